@@ -24,6 +24,10 @@ type Cluster struct {
 	OnEvent func(ui.Event) // gets the progress; may be nil
 	Wait    bool           // wait until another run has ended that changes the cluster; else refuse the operation
 	Limit   time.Duration  // of a short task of Proxmox VE; default 15 minutes
+	// Here is the node on which this program runs, "" on another machine. A rolling update takes it last, and a drill refuses it.
+	Here string
+	// Job is set by the program quorate, which runs long operations as units of systemd. Other programs leave it empty.
+	Job operation.Job
 
 	// Deprecated: Use OnEvent.
 	Tell func(ui.Event)
@@ -31,7 +35,10 @@ type Cluster struct {
 
 // core returns the cluster as the packages below internal/ use it.
 func (c *Cluster) core() *operation.Cluster {
-	return &operation.Cluster{Name: c.Name, Names: c.Names, Nodes: c.Nodes, Clock: c.Clock, OnEvent: c.onEvent(), Wait: c.Wait, Limit: c.Limit}
+	return &operation.Cluster{
+		Name: c.Name, Names: c.Names, Nodes: c.Nodes, Clock: c.Clock, OnEvent: c.onEvent(), Wait: c.Wait, Limit: c.Limit,
+		OwnNode: c.Here, Job: c.Job,
+	}
 }
 
 // Names of risks that people can accept, beside those of the state of the cluster and the codes of Ceph's health checks.

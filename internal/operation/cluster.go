@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/ui"
@@ -24,6 +25,8 @@ type Cluster struct {
 	OnEvent func(ui.Event) // gets the progress; may be nil
 	Wait    bool           // wait until another run has ended that changes the cluster; else refuse the operation
 	Limit   time.Duration  // replaces TaskLimit if it is not 0
+	OwnNode string         // the node on which this program runs, "" on another machine
+	Job     Job
 
 	Unguarded    nodes.Set // Nodes without the check of the lock; nil if this run does not have the lock
 	LockOptional bool      // continue if the lock cannot be taken because there is no SSH
@@ -99,6 +102,7 @@ type StateCheck func(context.Context, cluster.State) (done bool, state string, e
 // WaitState reads the state until check returns true. It does not ask the nodes in except.
 func (c *Cluster) WaitState(ctx context.Context, what string, every, limit time.Duration, check StateCheck, except ...string) error {
 	p := wait.Poll{Clock: c.Clock, What: what, Every: every, Limit: limit, Again: Passing}
+	defer c.Waiting(progress.Wait{For: what, Until: c.Clock.Now().Add(limit)})()
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		s, err := c.ReadState(ctx, except...)
 		if err != nil {

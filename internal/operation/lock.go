@@ -36,11 +36,16 @@ func (c *Cluster) Lock(ctx context.Context, what string, r nodes.LockRequest) (l
 		guarded := *c
 		guarded.Unguarded = c.Nodes
 		guarded.Nodes = lock.Guard(c.Nodes)
-		return &guarded, func() {
+		unlock = func() {
 			if err := lock.Release(ctx); err != nil {
 				log.Warning("", "", "cannot release the cluster lock, which expires after 2 minutes: "+err.Error(), nil)
 			}
-		}, nil
+		}
+		if err := c.Announce(ctx); err != nil {
+			unlock()
+			return nil, nil, err
+		}
+		return &guarded, unlock, nil
 	case errors.As(err, &held) || errors.Is(err, nodes.ErrNoQuorum):
 		return nil, nil, &RefusedError{What: what, Reasons: []string{err.Error()}}
 	case !c.LockOptional || ctx.Err() != nil:

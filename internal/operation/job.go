@@ -1,0 +1,45 @@
+package operation
+
+import (
+	"context"
+
+	"github.com/quorate/quorate/internal/progress"
+)
+
+// A Job connects an operation with the program that runs it. The zero value is a single call that publishes nothing.
+type Job struct {
+	ID      string // the same for all calls that belong to one request
+	AtBoot  bool   // the operation is called again after a boot of Cluster.OwnNode
+	Resumed bool   // an earlier call with this ID has not ended
+
+	Announce func(context.Context) error       // see Cluster.Announce
+	Waiting  func(progress.Wait) (done func()) // see Cluster.Waiting
+	AtEnd    func(func(context.Context) error) // see Cluster.AtEnd
+}
+
+// Announce makes this operation the one of its kind that `quorate status` shows. Lock calls it. It fails if the operation is
+// resumed although a newer one has replaced it.
+func (c *Cluster) Announce(ctx context.Context) error {
+	if c.Job.Announce == nil {
+		return nil
+	}
+	return c.Job.Announce(ctx)
+}
+
+// Waiting publishes what the operation waits for, until done is called. Of several waits, the newest is shown.
+func (c *Cluster) Waiting(w progress.Wait) (done func()) {
+	if c.Job.Waiting == nil {
+		return func() {}
+	}
+	return c.Job.Waiting(w)
+}
+
+// AtEnd carries out a last step that ends the program, such as switching its node off. A unit does that after it has delivered
+// the result of the operation, and AtEnd returns nil.
+func (c *Cluster) AtEnd(ctx context.Context, step func(context.Context) error) error {
+	if c.Job.AtEnd == nil {
+		return step(ctx)
+	}
+	c.Job.AtEnd(step)
+	return nil
+}

@@ -1,0 +1,121 @@
+package progress
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A State says whether an operation runs.
+type State string
+
+// The states of an operation.
+const (
+	Running   State = "running"
+	Rebooting State = "rebooting" // its node reboots, and it continues afterwards
+	Silent    State = "silent"    // it has neither ended nor reported
+	Failed    State = "failed"
+	Done      State = "done"
+)
+
+// State returns the state at a time of the nodes' clock.
+func (r Record) State(now time.Time) State {
+	switch {
+	case r.Ended && r.Exit == 0:
+		return Done
+	case r.Ended:
+		return Failed
+	case now.Before(r.Back):
+		return Rebooting
+	case now.Sub(r.Alive).Abs() > Silence:
+		return Silent
+	}
+	return Running
+}
+
+// An Operation is a record as people see it.
+type Operation struct {
+	Command string    `json:"command"`
+	State   State     `json:"state"`
+	Host    string    `json:"host"`
+	Unit    string    `json:"unit,omitempty"`
+	Began   time.Time `json:"began"`
+	Wait    *Wait     `json:"wait,omitempty"`
+	Text    string    `json:"text"`              // a sentence with the command and the state
+	Details []string  `json:"details,omitempty"` // what it waits for, and what people can do
+}
+
+// Troubled reports whether the operation needs a person.
+func (o Operation) Troubled() bool { return o.State == Silent || o.State == Failed }
+
+// resultShown is how long a result is shown that nobody has seen.
+const resultShown = 24 * time.Hour
+
+const stopCommand = "`quorate operation stop`"
+
+// Show returns the operations that have not ended, and recent results that nobody has seen. Times are in the zone of now.
+func Show(records []Record, now time.Time) []Operation {
+	var all []Operation
+	for _, r := range records {
+		if !r.Ended || !r.Seen && now.Sub(r.Alive) < resultShown {
+			all = append(all, r.show(now))
+		}
+	}
+	return all
+}
+
+func (r Record) show(now time.Time) Operation {
+	o := Operation{Command: r.Command, State: r.State(now), Host: r.Host, Unit: r.Unit, Began: r.Began}
+	name := "`quorate " + r.Command + "`"
+	add := func(format string, args ...any) { o.Details = append(o.Details, fmt.Sprintf(format, args...)) }
+	switch o.State {
+	case Running:
+		o.Text = fmt.Sprintf("%s runs on %s since %s", name, r.Host, clock(r.Began, now))
+		o.Wait = r.Wait
+	case Rebooting:
+		o.Text = fmt.Sprintf("%s is paused while %s reboots", name, r.Host)
+		o.Wait = &Wait{For: r.Host + " to boot", Until: r.Back}
+	case Silent:
+		o.Text = fmt.Sprintf("%s on %s is not finished, and has not reported since %s", name, r.Host, clock(r.Alive, now))
+	case Failed:
+		o.Text = fmt.Sprintf("%s on %s ended at %s with exit code %d", name, r.Host, clock(r.Alive, now), r.Exit)
+	case Done:
+		o.Text = fmt.Sprintf("%s on %s finished at %s", name, r.Host, clock(r.Alive, now))
+	}
+	if r.Step != "" && !r.Ended {
+		add("last step: %s", r.Step)
+	}
+	for line := range strings.Lines(r.Error) {
+		add("%s", strings.TrimSpace(line))
+	}
+	switch {
+	case o.Wait != nil && o.Wait.Until.IsZero():
+		add("waits for %s, without a time limit", o.Wait.For)
+	case o.Wait != nil:
+		add("waits for %s, until %s at most (%s left)", o.Wait.For, clock(o.Wait.Until, now), pve.Lasted(max(o.Wait.Until.Sub(now), 0)))
+	}
+	switch {
+	case o.Wait != nil:
+		add("to end the wait: %s", cmp.Or(o.Wait.End, stopCommand+" stops the operation"))
+	case o.State == Running:
+		add("to stop it: %s", stopCommand)
+	case o.State == Silent:
+		add("it was killed or hangs, or %s is off or has no quorum", r.Host)
+		add("to continue, run the command again; to give it up, run %s", stopCommand)
+	case r.Unit != "":
+		add("`quorate operation follow` shows the result")
+	}
+	return o
+}
+
+// clock returns a time of day, with the date if that is not today.
+func clock(t, now time.Time) string {
+	t = t.In(now.Location())
+	if t.Format(time.DateOnly) == now.Format(time.DateOnly) {
+		return t.Format(time.TimeOnly)
+	}
+	return t.Format(time.DateTime)
+}
