@@ -11,7 +11,6 @@ import (
 	"os/user"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -106,7 +105,7 @@ type Lock struct {
 	// monotonic clock stops while a laptop sleeps.
 	certain atomic.Int64
 
-	mu     sync.Mutex // held while nodes are asked
+	busy   chan struct{} // has an element while nodes are asked
 	places []*lockPlace
 	lost   error
 
@@ -126,7 +125,7 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 	if err != nil {
 		return nil, fmt.Errorf("name of this machine: %w", err)
 	}
-	l := &Lock{nodes: nodes, names: names, takes: r.TakeOver, ended: make(chan struct{})}
+	l := &Lock{nodes: nodes, names: names, takes: r.TakeOver, busy: make(chan struct{}, 1), ended: make(chan struct{})}
 	l.holder = Holder{Who: cmp.Or(r.Who, os.Getenv("SUDO_USER"), userName()), Host: host, PID: os.Getpid(), For: r.For, Token: rand.Text()}
 	if r.Report == nil {
 		r.Report = func(string, string) {}
@@ -369,8 +368,12 @@ func (l *Lock) Check(ctx context.Context) error {
 }
 
 func (l *Lock) confirm(ctx context.Context) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	select {
+	case l.busy <- struct{}{}:
+		defer func() { <-l.busy }()
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	if l.lost != nil {
 		return l.lost
 	}
