@@ -23,7 +23,7 @@ func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n
 		if err != nil {
 			return loss, err
 		}
-		reasons = slices.Concat(reasons, n.guestReasons(s), tasks)
+		reasons = slices.Concat(ownNodeReasons(c, s, n.Node), reasons, n.guestReasons(s), tasks)
 		if _, err := c.Members(ctx, n.Node); err != nil {
 			reasons.Add(operation.NoObserver, "no other node can observe the drill: %v", err)
 		}
@@ -63,6 +63,19 @@ func (n NodeDown) guestReasons(s cluster.State) (reasons operation.Reasons) {
 		}
 	}
 	return reasons
+}
+
+// ownNodeReasons is a reason if the drill runs on the node that it disturbs. It could end with that node, without a report and
+// without cleaning up.
+func ownNodeReasons(c *operation.Cluster, s cluster.State, node string) operation.Reasons {
+	if node != c.OwnNode {
+		return nil
+	}
+	where := "another machine"
+	if i := slices.IndexFunc(s.Nodes, func(n cluster.Node) bool { return n.Online && n.Name != node }); i >= 0 {
+		where = s.Nodes[i].Name
+	}
+	return operation.Because(operation.OwnNode, "this command runs on %s, so it cannot observe a failure of that node; run it on %s", node, where)
 }
 
 // needSSH is a reason if a node does not answer over SSH.

@@ -26,7 +26,7 @@ func LinkDown(
 	}
 	defer unlock()
 	concerns := func(subject string) bool { return subject != node && !operation.IsCeph(subject) }
-	reasons := append(operation.OfflineReasons(s, node), operation.ProblemReasons(s, accept, concerns)...)
+	reasons := slices.Concat(ownNodeReasons(c, s, node), operation.OfflineReasons(s, node), operation.ProblemReasons(s, accept, concerns))
 	observer, err := c.Members(ctx, node)
 	if err != nil {
 		reasons.Add(operation.NoObserver, "no other node can observe the drill: %v", err)

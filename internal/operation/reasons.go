@@ -35,11 +35,13 @@ const (
 
 	// Of rolling updates.
 	PackagesWouldBeRemoved cluster.Code = "PackagesWouldBeRemoved"
+	NewMajorVersion        cluster.Code = "NewMajorVersion"
 	MonitorDown            cluster.Code = "MonitorDown"
 	OSDDown                cluster.Code = "OSDDown"
 
 	// Of drills.
 	NoObserver      cluster.Code = "NoObserver"
+	OwnNode         cluster.Code = "OwnNode"
 	NoSSH           cluster.Code = "NoSSH"
 	NoNFT           cluster.Code = "NoNFT"
 	NoHAGuest       cluster.Code = "NoHAGuest"
