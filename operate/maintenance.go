@@ -38,7 +38,7 @@ func (c *Cluster) EnableMaintenance(ctx context.Context, m Maintenance) (*Mainte
 // enableMaintenance implements Cluster.EnableMaintenance.
 func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance) (*MaintenanceReport, error) {
 	what := "put " + m.Node + " into maintenance mode"
-	c, s, unlock, err := c.Begin(ctx, "maintenance enable "+m.Node, what)
+	c, s, unlock, err := begin(ctx, c, "maintenance enable "+m.Node, what)
 	if err != nil {
 		return nil, err
 	}
@@ -57,10 +57,7 @@ func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance)
 	if err != nil {
 		return nil, err
 	}
-	m.Leave = slices.DeleteFunc(slices.Clone(m.Leave), func(id int) bool {
-		g, _ := s.Guest(id)
-		return s.UnderHA(g) && migrate.Pinned(rules, s, g) == ""
-	})
+	m.Leave = mayStay(rules, s, m.Leave)
 	var guests []pve.Guest // to be moved
 	if n.Online {
 		if guests, err = leavingGuests(ctx, c, s, m); err != nil {
@@ -68,7 +65,25 @@ func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance)
 		}
 	}
 	requested := manager.maintenance(m.Node)
+	list := &guestList{c: c, node: m.Node}
+	if n.Name != "" { // it exists, so its name can be part of a path
+		if list, err = readGuestList(ctx, c, m.Node); err != nil {
+			return nil, err
+		}
+	}
+	if !requested { // the last maintenance was ended by other means
+		list.forget()
+	}
 	if requested && n.HA == pve.HANodeMaintenance && len(guests) == 0 && len(busyServices(s, m)) == 0 {
+		if n.Online {
+			err = list.remember(ctx, s, m)
+		}
+		if err == nil {
+			r.NotRunning, err = list.checkMoved(ctx)
+		}
+		if err != nil {
+			return nil, stillInMaintenance(ctx, c, m, err)
+		}
 		return r, nil
 	}
 	reasons, err := maintenanceReasons(ctx, c, s, m, guests, requested)
@@ -78,6 +93,9 @@ func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance)
 		}
 	}
 	if err := cmp.Or(err, operation.Refuse(what, reasons)); err != nil {
+		return nil, err
+	}
+	if err := list.remember(ctx, s, m); err != nil {
 		return nil, err
 	}
 	r.Changed = true
@@ -92,6 +110,10 @@ func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance)
 		if slices.Contains(m.Leave, g.VMID) {
 			r.Stay = append(r.Stay, g.SID()+" stays on "+m.Node+" and stops when the node shuts down")
 		}
+		if slices.Contains(m.Leave, g.VMID) && s.UnderHA(g) {
+			r.Stay = append(r.Stay, fmt.Sprintf("%s does not shut down while HA runs %s: before a reboot, run `ha-manager set %[2]s --state stopped`",
+				m.Node, g.SID()))
+		}
 	}
 	if m.NoWait {
 		if others := slices.DeleteFunc(guests, s.UnderHA); len(others) > 0 {
@@ -104,12 +126,23 @@ func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance)
 	if err == nil {
 		r.Moved, err = evacuate(ctx, c, s.Reader, m, guests, log)
 	}
+	if err == nil {
+		r.NotRunning, err = list.checkMoved(ctx)
+	}
 	if err != nil {
 		return nil, stillInMaintenance(ctx, c, m, err)
 	}
 	r.Waited = true
 	r.Duration = operation.SecondsOf(c.Clock.Now().Sub(began))
 	return r, nil
+}
+
+// mayStay returns the guests of leave that the HA manager does not move.
+func mayStay(rules []pve.HARule, s cluster.State, leave []int) []int {
+	return slices.DeleteFunc(slices.Clone(leave), func(id int) bool {
+		g, _ := s.Guest(id)
+		return s.UnderHA(g) && migrate.Pinned(rules, s, g) == ""
+	})
 }
 
 // maintenanceReasons are the reasons why a node cannot go into maintenance mode. Guests that cannot move are a reason also
@@ -124,13 +157,27 @@ func maintenanceReasons(
 		if reasons, err = c.LossReasons(ctx, s, m.Node, append(m.Accept, cluster.FlagsCheck)...); err != nil {
 			return nil, err
 		}
-		if len(s.Homeless(s.HAGuests(m.Node), m.Node)) == 0 { // else that is a reason already
-			reasons = append(reasons, operation.Unaccepted(s.Memory(guests, m.Node, "stop a guest, or use --leave"), m.Accept)...)
-		}
+		reasons = append(reasons, memoryReasons(s, m, guests)...)
 	}
 	if m.NoWait || requested {
 		return reasons, nil
 	}
+	moves, err := moveReasons(ctx, c, s, m, guests)
+	return append(reasons, moves...), err
+}
+
+// memoryReasons is a reason if the other nodes do not have the memory for all these guests.
+func memoryReasons(s cluster.State, m Maintenance, guests []pve.Guest) operation.Reasons {
+	if len(s.Homeless(s.HAGuests(m.Node), m.Node)) > 0 { // the loss of the node has that reason already
+		return nil
+	}
+	return operation.Unaccepted(s.Memory(guests, m.Node, "stop a guest, or use --leave"), m.Accept)
+}
+
+// moveReasons are the guests that no other node can take.
+func moveReasons(
+	ctx context.Context, c *operation.Cluster, s cluster.State, m Maintenance, guests []pve.Guest,
+) (reasons operation.Reasons, err error) {
 	for _, g := range guests {
 		_, why, err := migrate.FindTarget(ctx, c, s, g, m.Accept)
 		if err != nil {
@@ -166,7 +213,7 @@ func stillInMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance
 }
 
 // DisableMaintenance ends the maintenance mode of a node, and waits until the HA manager has moved its guests back. Guests
-// without HA do not move back.
+// without HA do not move back. It starts the guests that stayed on the node and that its reboot has stopped.
 func (c *Cluster) DisableMaintenance(ctx context.Context, m Maintenance) (*MaintenanceReport, error) {
 	return disableMaintenance(ctx, c.core(), m)
 }
@@ -174,7 +221,7 @@ func (c *Cluster) DisableMaintenance(ctx context.Context, m Maintenance) (*Maint
 // disableMaintenance implements Cluster.DisableMaintenance.
 func disableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance) (*MaintenanceReport, error) {
 	what := "end the maintenance of " + m.Node
-	c, s, unlock, err := c.Begin(ctx, "maintenance disable "+m.Node, what)
+	c, s, unlock, err := begin(ctx, c, "maintenance disable "+m.Node, what)
 	if err != nil {
 		return nil, err
 	}
@@ -186,20 +233,45 @@ func disableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance
 		return nil, err
 	}
 	var away []string // HA guests that the maintenance has moved away
+	var started []int // those that have to run
 	for _, v := range s.HA.Services {
 		if manager.Services[v.SID].Home == m.Node {
 			away = append(away, v.SID)
 		}
 	}
+	for _, g := range s.Guests {
+		if g.Status == "running" && slices.Contains(away, g.SID()) {
+			started = append(started, g.VMID)
+		}
+	}
 	n, exists := s.Node(m.Node)
-	switch {
-	case !exists, !n.Online && !m.Force:
+	if !exists || !n.Online && !m.Force {
 		return nil, operation.Refuse(what, operation.OfflineReasons(s, m.Node))
-	case !manager.maintenance(m.Node) && n.HA != pve.HANodeMaintenance && away == nil:
+	}
+	list, err := readGuestList(ctx, c, m.Node)
+	if err != nil {
+		return nil, err
+	}
+	if !manager.maintenance(m.Node) && n.HA != pve.HANodeMaintenance && away == nil {
+		// An interrupted run can have left the list. If other means have ended the maintenance, no guest is started any more.
+		if n.Online {
+			r.Changed = len(list.describe()) > 0
+			if err := list.restoreSettings(ctx, s, c.Log("maintenance")); err != nil {
+				return nil, err
+			}
+		}
+		if r.NotRunning, err = list.finish(ctx, nil); err != nil {
+			return nil, err
+		}
 		return r, nil
 	}
 	r.Changed = true
 	log := c.Log("maintenance")
+	if n.Online && !m.NoWait {
+		if err := list.afterReboot(ctx, s, log); err != nil {
+			return nil, stillInMaintenance(ctx, c, m, err)
+		}
+	}
 	if manager.maintenance(m.Node) {
 		log.Change(m.Node, "end the maintenance mode")
 		if err := setMaintenance(ctx, c, s, m.Node, false); err != nil {
@@ -208,12 +280,19 @@ func disableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance
 	}
 	r.Stay = []string{"guests that are not under HA do not move back"}
 	if m.NoWait {
+		r.Stay = append(r.Stay, list.describe()...)
+		if len(list.Left)+len(list.Off) > 0 {
+			r.Stay = append(r.Stay, "with --no-wait, the guests that stayed on the node are not started")
+		}
 		return r, nil
 	}
+	watch := watchMoves(ctx, c, s.Reader, log, func(t pve.Task) bool {
+		return slices.Contains(away, "vm:"+string(t.ID)) || slices.Contains(away, "ct:"+string(t.ID))
+	})
 	var stay []string
 	err = waitHAState(ctx, c, m.Node, pve.HANodeOnline, log)
 	if err == nil {
-		err = waitReturn(ctx, c, movesLimit, func(s cluster.State) {
+		err = waitReturn(ctx, c, movesLimit, watch, func(s cluster.State) {
 			r.Moved = nil
 			stay = nil
 			for _, sid := range away {
@@ -227,6 +306,9 @@ func disableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance
 			log.Percent = 100 * len(r.Moved) / max(len(away), 1)
 			log.Progress(m.Node, fmt.Sprintf("%d of %d HA guests moved back", len(r.Moved), len(away)))
 		})
+	}
+	if err == nil {
+		r.NotRunning, err = list.finish(ctx, started)
 	}
 	if err != nil {
 		return nil, operation.Unfinished(err, m.Node+" is no longer in maintenance mode",

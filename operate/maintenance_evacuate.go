@@ -24,7 +24,8 @@ func evacuate(
 	ctx context.Context, c *operation.Cluster, reader string, m Maintenance, all []pve.Guest, log *operation.EventLog,
 ) (moved []MovedGuest, err error) {
 	began := c.Clock.Now()
-	failed := failedMigrations(ctx, c, reader, m.Node)
+	watch := watchMoves(ctx, c, reader, log, func(t pve.Task) bool { return t.Node == m.Node })
+	tries := map[int]int{} // of this run, by VMID
 	empty := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		if n, _ := s.Node(m.Node); !n.Online {
 			return false, "", wentOffline(m.Node)
@@ -37,17 +38,6 @@ func evacuate(
 		log.Percent = 100 * gone / max(len(all), 1)
 		state := fmt.Sprintf("%d of %d guests moved after %s", gone, len(all), c.Clock.Now().Sub(began).Round(time.Second))
 		log.Progress(m.Node, state)
-		for _, t := range failedMigrations(ctx, c, s.Reader, m.Node) {
-			if slices.Contains(failed, t) {
-				continue
-			}
-			failed = append(failed, t) // the HA manager repeats it without a message
-			why := string(t.Status)
-			if lines, err := c.Tasks(operation.TaskLimit).Log(t.UPID, 100).Read(ctx); err == nil && len(lines) > 0 {
-				why += ": " + migrate.LastError(lines)
-			}
-			log.Warning(m.Node, t.UPID, fmt.Sprintf("migration of guest %s failed: %s", t.ID, why), nil)
-		}
 		left := busyServices(s, m)
 		for _, g := range guests {
 			switch {
@@ -55,11 +45,19 @@ func evacuate(
 			case g.Lock == "migrate": // an interrupted run has started this migration
 				left = append(left, g.SID()+operation.Brackets(g.Lock))
 			default:
-				return false, state, moveAway(ctx, c, s, g, m.Accept)
+				err := moveAway(ctx, c, s, g, m.Accept)
+				if tries[g.VMID]++; operation.Passing(err) && ctx.Err() == nil && tries[g.VMID] >= maxFailures {
+					err = fmt.Errorf("the migration of %s has failed %d times: %s", g, maxFailures, err.Error()) // no longer passing
+				}
+				return false, state, err
 			}
 		}
 		if len(guests)+len(left) > 0 {
-			return false, state + "; still on the node: " + strings.Join(left, ", "), nil
+			waiting := "still on the node: " + strings.Join(left, ", ")
+			if len(left) == 0 {
+				waiting += cluster.WithMemory(guests)
+			}
+			return false, state + "; " + waiting, watch.check(ctx, s, waiting)
 		}
 		for _, g := range all {
 			if now, ok := s.Guest(g.VMID); ok {
@@ -70,12 +68,6 @@ func evacuate(
 	}
 	err = c.WaitState(ctx, "guests to leave "+m.Node, operation.PollEvery, movesLimit, empty)
 	return moved, err
-}
-
-// failedMigrations are the migrations from a node that have failed.
-func failedMigrations(ctx context.Context, c *operation.Cluster, reader, node string) []pve.Task {
-	tasks, _ := c.ClusterTasks(ctx, reader) // the next call returns what is missing after an error
-	return slices.DeleteFunc(tasks, func(t pve.Task) bool { return t.Node != node || !t.Failed() || !operation.IsMigration(t) })
 }
 
 // moveAway migrates a guest to the node that fits best.

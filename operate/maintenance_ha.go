@@ -57,8 +57,8 @@ func wentOffline(node string) error {
 }
 
 // waitReturn waits until the HA manager has moved all guests back that have left their node for maintenance. Its rules can
-// prefer another node for a guest, so it also ends when the HA manager has moved nothing for some time.
-func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, progress func(cluster.State)) error {
+// prefer another node for a guest, so it also ends when the HA manager has moved nothing for some time. watch can be nil.
+func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, watch *moveWatch, progress func(cluster.State)) error {
 	lastMove := c.Clock.Now()
 	finished := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		m, err := readHAManager(ctx, c, s.Reader)
@@ -81,7 +81,11 @@ func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, 
 			lastMove = c.Clock.Now()
 		}
 		done := moving == nil && (!away || c.Clock.Now().Sub(lastMove) >= movesPause)
-		return done, "moving: " + strings.Join(moving, ", "), nil
+		state := "moving: " + strings.Join(moving, ", ")
+		if !done && watch != nil {
+			err = watch.check(ctx, s, state)
+		}
+		return done, state, err
 	}
 	return c.WaitState(ctx, "the HA manager to finish its migrations", operation.PollEvery, limit, finished)
 }

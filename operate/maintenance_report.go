@@ -18,6 +18,8 @@ type MaintenanceReport struct {
 	Moved    []MovedGuest `json:"moved"`
 	Stay     []string     `json:"stay,omitempty"` // guests that do not move, a sentence each
 	Duration *Seconds     `json:"durationSeconds,omitempty"`
+	// NotRunning has a sentence for each guest that ran before and does not run now.
+	NotRunning []string `json:"notRunning,omitempty"`
 }
 
 // A MovedGuest is a guest and its new node.
@@ -26,8 +28,8 @@ type MovedGuest struct {
 	Node  string `json:"node"`
 }
 
-// OK reports whether there is no problem.
-func (*MaintenanceReport) OK() bool { return true }
+// OK reports whether all guests run that ran before.
+func (r *MaintenanceReport) OK() bool { return len(r.NotRunning) == 0 }
 
 // Text returns the report for people.
 func (r *MaintenanceReport) Text() string {
@@ -47,6 +49,9 @@ func (r *MaintenanceReport) Text() string {
 		fmt.Fprintf(&b, "%s %s maintenance mode; `quorate status` shows the progress\n", r.Node, verb)
 	default:
 		fmt.Fprintf(&b, "%s is %s; %s moved %s in %s\n", r.Node, state, ui.Count(len(r.Moved), "guest"), where, r.Duration)
+	}
+	for _, s := range r.NotRunning {
+		fmt.Fprintf(&b, "  ! %s\n", plaintext.Line(s))
 	}
 	for _, m := range r.Moved {
 		fmt.Fprintf(&b, "  %s is now on %s\n", plaintext.Line(m.Guest), m.Node)

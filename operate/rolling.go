@@ -55,15 +55,21 @@ func (u RollingUpdate) willReboot(h Host, resumed bool) bool {
 	return u.reboots(h, resumed) || u.Reboot != RebootNever && h.newKernel()
 }
 
-// nextNode is the next node to update. The first one is a node that an interrupted run has left in maintenance mode. The last
-// one is the node with the active HA manager, because another node takes over when it goes into maintenance mode.
-func nextNode(ctx context.Context, c *operation.Cluster, s cluster.State, left []string) (node string, resumed bool, err error) {
+// nextNode is the next node to update. The first one is a node that an interrupted run has left unfinished or in maintenance mode. The
+// last one is the node that runs the update. Before it comes the node with the active HA manager, because another node takes over when it
+// goes into maintenance mode.
+func nextNode(
+	ctx context.Context, c *operation.Cluster, s cluster.State, left []string, unfinished string,
+) (node string, resumed bool, err error) {
 	m, err := readHAManager(ctx, c, s.Reader)
 	if err != nil {
 		return "", false, err
 	}
-	if i := slices.IndexFunc(left, m.maintenance); i >= 0 {
+	if i := slices.IndexFunc(left, func(n string) bool { return m.maintenance(n) || n == unfinished }); i >= 0 {
 		return left[i], true, nil
+	}
+	if len(left) > 1 {
+		left = without(left, c.OwnNode)
 	}
 	i := slices.IndexFunc(left, func(n string) bool { return n != s.HA.Master })
 	return left[max(i, 0)], false, nil
@@ -89,34 +95,19 @@ func planRollingUpdate(ctx context.Context, c *operation.Cluster, u RollingUpdat
 	if err != nil {
 		return nil, err
 	}
-	r := &RollingReport{Cluster: c.Name, Planned: true}
-	for len(left) > 0 {
-		node, resumed, err := nextNode(ctx, c, s, left)
-		if err != nil {
-			return nil, err
-		}
-		left = without(left, node)
-		v := &nodeRun{NodeUpdate: &NodeUpdate{Node: node, Resumed: resumed}, c: c, update: u}
-		if n, _ := s.Node(node); n.Online {
-			if v.Host, err = readHost(ctx, c, node); err != nil {
-				return nil, err
-			}
-		}
-		v.Reboot = u.willReboot(v.Host, resumed)
-		v.Skipped = !resumed && !v.hasUpdates() && !v.Reboot
-		if !v.Skipped {
-			reasons, err := v.reasons(ctx, s)
-			if err != nil {
-				return nil, err
-			}
-			v.Reasons = reasons.Texts()
-		}
-		r.Nodes = append(r.Nodes, *v.NodeUpdate)
+	saved, _, err := readSavedUpdate(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	r, err := planNodes(ctx, c, u, s, left, saved.unfinishedNode(c.Clock.Now()))
+	if err != nil {
+		return nil, err
 	}
 	return r, nil
 }
 
-// RollingUpdate updates the nodes. It stops at the first one that fails. Another run continues with this node.
+// RollingUpdate updates the nodes. It checks all of them before its first change, and stops at the first one that fails.
+// Another run continues with this node.
 func (c *Cluster) RollingUpdate(ctx context.Context, u RollingUpdate) (*RollingReport, error) {
 	return rollingUpdate(ctx, c.core(), u)
 }
@@ -136,51 +127,130 @@ func rollingUpdate(ctx context.Context, c *operation.Cluster, u RollingUpdate) (
 			return nil, cmp.Or(err, ErrNotConfirmed)
 		}
 	}
-	c, _, unlock, err := c.Begin(ctx, "rolling-update", "update "+strings.Join(left, ", "))
+	c, _, unlock, err := begin(ctx, c, "rolling-update", "update "+strings.Join(left, ", "))
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
-	began := c.Clock.Now()
-	if err := waitReturn(ctx, c, checkLimit, func(cluster.State) {}); err != nil {
+	r := &rollingRun{c: c, update: u, left: left, all: len(left), report: &RollingReport{Cluster: c.Name}}
+	if r.saved, r.sameJob, err = readSavedUpdate(ctx, c); err != nil {
 		return nil, err
 	}
-	r := &RollingReport{Cluster: c.Name}
-	for all := len(left); len(left) > 0; {
-		node, err := updateNext(ctx, c, u, left, 100*(all-len(left))/all, r)
-		if err != nil {
-			return r, r.stopped(left, err)
-		}
-		left = without(left, node)
+	for _, n := range r.saved.Done {
+		r.report.Nodes = append(r.report.Nodes, n)
+		r.left = without(r.left, n.Node)
 	}
-	r.Duration = operation.SecondsOf(c.Clock.Now().Sub(began))
-	return r, nil
+	if err = r.run(ctx); err == nil {
+		return r.report, nil
+	}
+	return r.report, r.stopped(ctx, err)
 }
 
-// updateNext updates the next node, and adds the result to r.
-func updateNext(ctx context.Context, c *operation.Cluster, u RollingUpdate, left []string, percent int, r *RollingReport) (string, error) {
-	s, err := steadyState(ctx, c)
-	if err != nil {
-		return "", err
+// A rollingRun is one call of a rolling update.
+type rollingRun struct {
+	c       *operation.Cluster
+	update  RollingUpdate
+	left    []string // nodes
+	all     int
+	saved   *savedUpdate
+	sameJob bool           // an earlier call of this job has saved it
+	plan    *RollingReport // of checkAll; nil before it
+	report  *RollingReport
+}
+
+func (r *rollingRun) run(ctx context.Context) error {
+	if err := waitReturn(ctx, r.c, checkLimit, nil, func(cluster.State) {}); err != nil {
+		return err
 	}
-	node, resumed, err := nextNode(ctx, c, s, left)
-	if err != nil {
-		return "", err
+	for len(r.left) > 0 {
+		if err := r.updateNext(ctx); err != nil {
+			return err
+		}
 	}
-	v := &nodeRun{NodeUpdate: &NodeUpdate{Node: node, Resumed: resumed}, c: c, update: u, log: c.Log("rolling-update"), touched: resumed}
-	v.log.Percent = percent
-	if !r.unchanged() || resumed {
+	var err error
+	if r.report.NotRunning, err = waitRunning(ctx, r.c, r.saved.Ran); err != nil {
+		return err
+	}
+	if err := r.finish(ctx); err != nil {
+		return err
+	}
+	r.report.Duration = operation.SecondsOf(r.c.Clock.Now().Sub(r.saved.Began))
+	return nil
+}
+
+// finish removes the saved state. A job keeps its results, so that it does not begin again if it is resumed now.
+func (r *rollingRun) finish(ctx context.Context) error {
+	switch {
+	case !r.changed() && len(r.saved.Ran) == 0, r.saved.Current != nil && r.report.unchanged():
+		return nil
+	case r.saved.ID == "" && r.saved.Current == nil:
+		return removeSaved(ctx, r.c, rollingFile)
+	}
+	r.saved.Ran = nil
+	return r.saved.save(ctx, r.c)
+}
+
+// changed reports whether this job has changed a node.
+func (r *rollingRun) changed() bool { return r.sameJob || !r.report.unchanged() }
+
+// updateNext updates the next node, and adds the result to the report. A node that an earlier run has left is finished before the
+// others are checked, because their guests need it.
+func (r *rollingRun) updateNext(ctx context.Context) error {
+	s, err := steadyState(ctx, r.c)
+	if err != nil {
+		return err
+	}
+	node, resumed, err := nextNode(ctx, r.c, s, r.left, r.saved.unfinishedNode(r.c.Clock.Now()))
+	if err != nil {
+		return err
+	}
+	v := &nodeRun{NodeUpdate: &NodeUpdate{Node: node, Resumed: resumed}, c: r.c, update: r.update, saved: r.saved, touched: resumed}
+	if !resumed && r.plan == nil {
+		if err := r.checkAll(ctx); err != nil {
+			return err
+		}
+	}
+	v.log = r.c.Log("rolling-update")
+	v.log.Percent = 100 * (r.all - len(r.left)) / r.all
+	v.fresh = !resumed && r.report.unchanged()
+	if r.changed() || resumed {
 		v.checkLimit = checkLimit
 	}
+	if n := r.saved.Current; n != nil && n.Node == node {
+		v.earlier = n
+		v.sameJob = r.sameJob
+	}
 	err = v.run(ctx)
-	r.Nodes = append(r.Nodes, *v.NodeUpdate)
-	return node, err
+	r.report.Nodes = append(r.report.Nodes, *v.NodeUpdate)
+	if err != nil {
+		return err
+	}
+	r.left = without(r.left, node)
+	r.saved.Done = r.report.Nodes
+	if v.Skipped && v.earlier == nil {
+		return nil
+	}
+	r.saved.Current = nil
+	if err := r.saved.save(ctx, r.c); err != nil {
+		return err
+	}
+	if len(v.notStarted) > 0 && len(r.left) > 0 { // the same can happen on the other nodes
+		return fmt.Errorf("after the update of %s: %s", node, strings.Join(v.notStarted, "; "))
+	}
+	return nil
 }
 
-// stopped adds the nodes that were updated to an error.
-func (r *RollingReport) stopped(left []string, err error) error {
+// stopped adds the guests that do not run to the report, and the nodes that were updated to an error.
+func (r *rollingRun) stopped(ctx context.Context, err error) error {
+	ctx, cancel := operation.AfterEnd(ctx)
+	defer cancel()
+	if len(r.saved.Ran) > 0 {
+		if s, err := r.c.ReadState(ctx); err == nil { // the update has failed anyway
+			r.report.NotRunning, _ = notRunning(ctx, r.c, s, r.saved.Ran)
+		}
+	}
 	var done []string
-	for _, n := range r.Nodes {
+	for _, n := range r.report.Nodes {
 		if n.Done && !n.Skipped {
 			done = append(done, n.Node)
 		}
@@ -189,17 +259,24 @@ func (r *RollingReport) stopped(left []string, err error) error {
 	if errors.As(err, &already) || done == nil {
 		return err
 	}
-	return operation.Unfinished(err, fmt.Sprintf("updated: %s; not updated yet: %s", strings.Join(done, ", "), strings.Join(left, ", ")),
-		"run this command again to continue")
+	state := "updated: " + strings.Join(done, ", ")
+	if len(r.left) > 0 {
+		state += "; not updated yet: " + strings.Join(r.left, ", ")
+	}
+	return operation.Unfinished(err, state, "run this command again to continue")
 }
 
 // steadyState reads the state, and waits for nodes that restart their API.
-func steadyState(ctx context.Context, c *operation.Cluster) (s cluster.State, err error) {
+func steadyState(ctx context.Context, c *operation.Cluster) (cluster.State, error) {
+	return readStateWithin(ctx, c, steadyLimit)
+}
+
+func readStateWithin(ctx context.Context, c *operation.Cluster, limit time.Duration) (s cluster.State, err error) {
 	keep := func(_ context.Context, now cluster.State) (bool, string, error) {
 		s = now
 		return true, "", nil
 	}
-	err = c.WaitState(ctx, "the cluster to answer", operation.PollEvery, steadyLimit, keep)
+	err = c.WaitState(ctx, "the cluster to answer", operation.PollEvery, limit, keep)
 	return s, err
 }
 

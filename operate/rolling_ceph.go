@@ -13,7 +13,7 @@ import (
 // setNoout keeps Ceph from copying the data of the node to other nodes during the reboot.
 func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
 	switch {
-	case v.noout:
+	case v.noout && slices.Contains(s.Ceph.Flags, "noout"):
 		return nil
 	case slices.Contains(s.Ceph.Flags, "noout"):
 		return v.adoptNoout(ctx, s)
@@ -22,16 +22,20 @@ func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
 	}
 	v.log.Change(v.Node, "set the OSD flag noout")
 	v.noout = true // also after an error, because only the reply can be lost
+	if err := v.save(ctx); err != nil {
+		return err
+	}
 	return v.writeNoout(ctx, s, true)
 }
 
-// adoptNoout decides whether a flag that is set belongs to this update. It does if an interrupted run has also left the node
-// in maintenance mode.
+// adoptNoout decides whether a flag that is set belongs to this update. An interrupted run has saved that. An earlier
+// release has not: then it does if the node is also in maintenance mode.
 func (v *nodeRun) adoptNoout(_ context.Context, s cluster.State) error {
 	set := slices.Contains(s.Ceph.Flags, "noout")
-	v.noout = set && v.Resumed
-	if set && !v.Resumed {
-		v.Notes = append(v.Notes, "the OSD flag noout was already set before the update, and stays set")
+	v.noout = set && (v.noout || v.Resumed && v.earlier == nil)
+	const note = "the OSD flag noout was already set before the update, and stays set"
+	if set && !v.noout && !slices.Contains(v.Notes, note) {
+		v.Notes = append(v.Notes, note)
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/ui"
@@ -28,45 +29,97 @@ type nodeRun struct {
 	checkLimit  time.Duration // until the checks have to succeed
 	touched     bool          // this run or an interrupted one has changed the node
 	noout       bool          // the OSD flag noout belongs to this update, which has to remove it
+	fresh       bool          // its package lists were just refreshed
+	saved       *savedUpdate
+	earlier     *savedNode // of an interrupted run; nil if that has not saved this node
+	sameJob     bool       // that run belongs to this job
+	rebooted    bool       // by that run, after the installation
+	began       time.Time
+	notStarted  []string // guests that the reboot has stopped and that do not run, a sentence each
 }
 
 // run chooses the steps that the node needs, and carries them out.
 func (v *nodeRun) run(ctx context.Context) error {
-	began := v.c.Clock.Now()
+	v.began = v.c.Clock.Now()
+	if v.sameJob {
+		v.began = v.earlier.Began
+	}
+	v.noout = v.earlier != nil && v.earlier.Noout && v.Resumed
 	if err := v.begin(ctx); err != nil {
 		return v.failed(ctx, err)
 	}
 	work := v.hasUpdates() || v.update.reboots(v.Host, v.Resumed) || v.started != "" && !v.Resumed
+	work = work && !v.rebooted
 	if !work && !v.Resumed {
 		v.log.Progress(v.Node, "nothing to do")
 		v.Skipped = true
 		v.Done = true
 		return nil
 	}
-	steps := []func(context.Context, cluster.State) error{
-		v.check,
-		v.enterMaintenance,
-		v.setNoout,
-		v.check,
-		v.upgrade,
-		v.reboot,
-		v.waitCeph,
-		v.unsetNoout,
-		v.leaveMaintenance,
-	}
+	steps := []func(context.Context, cluster.State) error{v.adoptNoout}
 	switch {
-	case work && !v.Resumed && !v.update.willReboot(v.Host, false): // the guests can stay
-		steps = slices.Concat(steps[:1], steps[4:])
 	case !work:
-		steps = []func(context.Context, cluster.State) error{v.adoptNoout, v.waitCeph, v.unsetNoout, v.leaveMaintenance}
+	case v.Resumed || v.update.willReboot(v.Host, false):
+		steps = append(steps, v.check, v.remember, v.enterMaintenance, v.setNoout, v.check, v.upgrade, v.reboot)
+	default: // the guests can stay
+		steps = []func(context.Context, cluster.State) error{v.check, v.remember, v.upgrade, v.reboot}
 	}
-	if err := v.do(ctx, steps...); err != nil {
+	steps = append(steps, v.startLeftGuests, v.waitCeph, v.unsetNoout, v.leaveMaintenance)
+	err := v.do(ctx, steps...)
+	*v.NodeUpdate = v.result()
+	if err != nil {
 		return v.failed(ctx, err)
 	}
 	v.Done = true
-	v.Duration = operation.SecondsOf(v.c.Clock.Now().Sub(began))
+	v.Duration = operation.SecondsOf(v.c.Clock.Now().Sub(v.began))
 	v.log.Send(ui.Event{Event: ui.EventDone, Node: v.Node, Text: "(" + ui.Count(len(v.Updates), "update") + ")"})
 	return nil
+}
+
+// result returns the result so far. It includes what this job has done before the reboot of its own node.
+func (v *nodeRun) result() NodeUpdate {
+	n := *v.NodeUpdate
+	if !v.sameJob {
+		return n
+	}
+	n.Resumed = v.earlier.Resumed
+	n.Updates = v.earlier.Updates
+	n.Removes = v.earlier.Removes
+	if v.earlier.Reboot && !n.Reboot {
+		n.Reboot = true
+		n.Kernel = v.earlier.Kernel
+		n.Boots = v.earlier.Boots
+	}
+	n.Notes = slices.Clone(v.earlier.Notes)
+	for _, note := range v.Notes {
+		if !slices.Contains(n.Notes, note) {
+			n.Notes = append(n.Notes, note)
+		}
+	}
+	return n
+}
+
+// save saves the state of the node before a change.
+func (v *nodeRun) save(ctx context.Context) error {
+	v.saved.Current = &savedNode{NodeUpdate: v.result(), Began: v.began, Noout: v.noout}
+	return v.saved.save(ctx, v.c)
+}
+
+// remember saves which guests run.
+func (v *nodeRun) remember(ctx context.Context, _ cluster.State) error {
+	read := func(ctx context.Context, s cluster.State) (bool, string, error) {
+		running, err := runningGuests(ctx, v.c, s)
+		if err != nil {
+			return false, "", err
+		}
+		ids, err := inUse(ctx, v.c, running)
+		v.saved.Ran = union(v.saved.Ran, ids)
+		return err == nil, "", err
+	}
+	if err := v.c.WaitState(ctx, "the list of running guests", operation.PollEvery, steadyLimit, read); err != nil {
+		return err
+	}
+	return v.save(ctx)
 }
 
 // do carries out steps. Each one gets a new state.
@@ -88,23 +141,45 @@ func (v *nodeRun) begin(ctx context.Context) error {
 	if !v.Resumed {
 		return v.refresh(ctx)
 	}
-	v.log.Change(v.Node, "continue the update of an earlier run, which left the node in maintenance mode")
-	return wait.Retry(ctx, wait.Policy{Clock: v.c.Clock, Tries: 3}, func(ctx context.Context) error {
+	if v.sameJob {
+		v.log.Change(v.Node, "continue the update")
+	} else {
+		v.log.Change(v.Node, "continue the update of an earlier run, which left the node in maintenance mode")
+	}
+	return wait.Retry(ctx, wait.Policy{Clock: v.c.Clock, Tries: 3, Again: func(err error) bool { return !errors.Is(err, nodes.ErrLockLost) }}, func(ctx context.Context) error {
 		if err := v.waitOnline(ctx, v.Node+" to be back in the cluster", ""); err != nil {
+			return err
+		}
+		if done, err := v.hasRebooted(ctx); done || err != nil {
 			return err
 		}
 		return v.refresh(ctx)
 	})
 }
 
+// hasRebooted reports whether an earlier run has installed the updates and rebooted the node. What is left then needs no repository,
+// whose router can be a guest of this node. Newer updates are for the next rolling update.
+func (v *nodeRun) hasRebooted(ctx context.Context) (bool, error) {
+	if v.earlier == nil || !v.earlier.Reboot {
+		return false, nil
+	}
+	h, err := readHost(ctx, v.c, v.Node)
+	if err != nil || h.started == h.bootID || !v.sameJob && (h.hasUpdates() || h.Kernel != h.Boots) {
+		return false, err
+	}
+	v.noteKernel(h)
+	v.Host = Host{Kernel: h.Kernel, Boots: h.Boots, bootID: h.bootID}
+	v.rebooted = true
+	return true, nil
+}
+
 // refresh updates the package lists, and reads the updates.
 func (v *nodeRun) refresh(ctx context.Context) (err error) {
-	v.log.Progress(v.Node, "refresh the package lists")
-	if err = v.c.Tasks(operation.TaskLimit).Start(ctx, v.Node, "POST", "/nodes/"+v.Node+"/apt/update", nil, v.log.Reporter); err != nil {
-		return &engine.Advice{
-			Node: v.Node,
-			Err:  fmt.Errorf("cannot refresh the package lists of %s: %w", v.Node, err),
-			Do:   "check its repositories and its network",
+	if !v.fresh {
+		v.log.Progress(v.Node, "refresh the package lists")
+		defer v.c.Waiting(progress.Wait{For: "the package lists of " + v.Node, Until: v.c.Clock.Now().Add(operation.TaskLimit)})()
+		if err = refreshLists(ctx, v.c, v.Node, v.log.Reporter); err != nil {
+			return err
 		}
 	}
 	v.Host, err = readHost(ctx, v.c, v.Node)
@@ -157,7 +232,7 @@ func (v *nodeRun) enterMaintenance(ctx context.Context, _ cluster.State) error {
 func (v *nodeRun) upgrade(ctx context.Context, _ cluster.State) error {
 	v.touched = true
 	if v.Resumed || v.started != "" {
-		if err := v.c.Run(ctx, v.Node, nodes.FinishPackages()); err != nil {
+		if err := v.finishPackages(ctx); err != nil {
 			return err
 		}
 	}
@@ -172,6 +247,8 @@ func (v *nodeRun) upgrade(ctx context.Context, _ cluster.State) error {
 	v.log.Change(v.Node, "install "+ui.Count(len(v.Updates), "update")+" (apt-get dist-upgrade)")
 	stop := context.AfterFunc(ctx, func() { v.log.Change(v.Node, "interrupted; stopping when apt has finished") })
 	defer stop()
+	end := "nothing does, because packages would be half installed; `quorate operation stop` stops the update when apt has finished"
+	defer v.c.Waiting(progress.Wait{For: "apt on " + v.Node, Until: v.c.Clock.Now().Add(upgradeLimit), End: end})()
 	err := operation.Within(context.WithoutCancel(ctx), upgradeLimit, func(ctx context.Context) error {
 		return v.c.Run(ctx, v.Node, nodes.InstallPackages())
 	})
@@ -179,6 +256,20 @@ func (v *nodeRun) upgrade(ctx context.Context, _ cluster.State) error {
 		return &engine.Advice{Node: v.Node, Err: err, Do: "run `apt-get dist-upgrade` on this node to see the problem"}
 	}
 	return nil
+}
+
+// finishPackages configures what an interrupted run has unpacked. The apt of that run can still be at work.
+func (v *nodeRun) finishPackages(ctx context.Context) error {
+	locked := func(err error) bool {
+		failed, ok := errors.AsType[*nodes.CommandError](err)
+		return ok && strings.Contains(failed.Stderr, "locked by another process")
+	}
+	poll := wait.Poll{Clock: v.c.Clock, What: "another apt or dpkg on " + v.Node, Every: recoveryEvery, Limit: upgradeLimit, Again: locked}
+	defer v.c.Waiting(progress.Wait{For: poll.What, Until: v.c.Clock.Now().Add(poll.Limit)})()
+	return poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
+		err := v.c.Run(ctx, v.Node, nodes.FinishPackages())
+		return err == nil, "", err
+	})
 }
 
 // reboot reboots the node if necessary, and waits until it is online.
@@ -197,8 +288,16 @@ func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
 	v.Kernel = h.Kernel
 	v.Boots = h.Boots
 	// The upgrade has taken time, in which a guest may have started on the node, or another node may have failed.
-	if err := v.do(ctx, v.enterMaintenance, v.setNoout, v.check); err != nil {
+	if err := v.do(ctx, v.enterMaintenance, v.setNoout, v.check, v.prepareReboot); err != nil {
 		return err
+	}
+	if err := v.save(ctx); err != nil {
+		return err
+	}
+	if v.Node == v.c.OwnNode && v.c.Job.AtBoot {
+		v.log.Change(v.Node, "this node runs the update, which continues after the boot; `quorate operation follow` then shows it")
+	} else if v.Node == v.c.OwnNode {
+		v.log.Warning(v.Node, "", endsAtReboot, nil)
 	}
 	v.log.Change(v.Node, "reboot")
 	var lost *nodes.LostError
@@ -208,12 +307,39 @@ func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
 	if err := v.waitOnline(ctx, v.Node+" to reboot", h.bootID); err != nil {
 		return &engine.Advice{Node: v.Node, Err: err, Do: "check the console of this node"}
 	}
-	if h, err = readHost(ctx, v.c, v.Node); err == nil && h.Kernel != h.Boots {
+	if h, err = readHost(ctx, v.c, v.Node); err == nil {
+		v.noteKernel(h)
+	}
+	return err
+}
+
+func (v *nodeRun) prepareReboot(ctx context.Context, s cluster.State) error {
+	guests, err := readGuestList(ctx, v.c, v.Node)
+	if err != nil {
+		return err
+	}
+	return guests.prepareReboot(ctx, s, v.log)
+}
+
+// noteKernel notes if the node has booted another kernel than it should.
+func (v *nodeRun) noteKernel(h Host) {
+	if h.Kernel != h.Boots {
 		v.Notes = append(v.Notes,
 			fmt.Sprintf("the running kernel is %s, although %s is installed; check `proxmox-boot-tool kernel list` on this node",
 				h.Kernel, h.Boots))
 	}
-	return err
+}
+
+// startLeftGuests starts the guests that stayed on the node, because the recovery of Ceph can take long.
+func (v *nodeRun) startLeftGuests(ctx context.Context, s cluster.State) error {
+	if !v.Reboot && !v.Resumed {
+		return nil
+	}
+	guests, err := readGuestList(ctx, v.c, v.Node)
+	if err != nil {
+		return err
+	}
+	return guests.afterReboot(ctx, s, v.log)
 }
 
 // noteOldVersions notes which programs run in their old version until the next restart.
@@ -256,9 +382,11 @@ func (v *nodeRun) waitOnline(ctx context.Context, what, oldBootID string) error 
 
 // leaveMaintenance lets the HA guests return, and ends the update of the node.
 func (v *nodeRun) leaveMaintenance(ctx context.Context, _ cluster.State) error {
-	if _, err := disableMaintenance(ctx, v.c, Maintenance{Node: v.Node}); err != nil {
+	r, err := disableMaintenance(ctx, v.c, Maintenance{Node: v.Node})
+	if err != nil {
 		return err
 	}
+	v.notStarted = r.NotRunning
 	v.touched = false
 	return v.c.Run(ctx, v.Node, nodes.RemoveFile(startedFile))
 }
@@ -284,9 +412,12 @@ func (v *nodeRun) failed(ctx context.Context, err error) error {
 		}
 		if slices.Contains(s.Ceph.Flags, "noout") {
 			state = append(state, "the OSD flag noout is set")
-			if v.noout || v.Resumed {
+			if v.noout || v.Resumed && v.earlier == nil {
 				undo = append(undo, "`ceph osd unset noout`")
 			}
+		}
+		if guests, err := readGuestList(ctx, v.c, v.Node); err == nil {
+			state = append(state, guests.describe()...)
 		}
 		if state == nil {
 			state = []string{v.Node + " is online"}

@@ -80,12 +80,13 @@ var required = []string{
 // reasons are the reasons why the node must not be updated.
 func (h Host) reasons(node string) operation.Reasons {
 	lost := slices.DeleteFunc(slices.Clone(h.Removes), func(p string) bool { return !slices.Contains(required, p) })
-	if len(lost) == 0 {
-		return nil
+	reasons := h.majorReasons(node)
+	if len(lost) > 0 {
+		reasons.Add(operation.PackagesWouldBeRemoved,
+			"apt would remove %s from %s; correct its repositories first, `apt-get --simulate dist-upgrade` on this node shows the problem",
+			strings.Join(lost, ", "), node)
 	}
-	return operation.Because(operation.PackagesWouldBeRemoved,
-		"apt would remove %s from %s; correct its repositories first, `apt-get --simulate dist-upgrade` on this node shows the problem",
-		strings.Join(lost, ", "), node)
+	return reasons
 }
 
 // parseUpgrade reads the output of apt-get --simulate: "Inst NAME [OLD] (NEW ORIGIN [ARCH])", without [OLD] for a new

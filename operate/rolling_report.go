@@ -15,6 +15,8 @@ type RollingReport struct {
 	Planned  bool         `json:"planned"` // it is a plan
 	Nodes    []NodeUpdate `json:"nodes"`   // in the order of their updates
 	Duration *Seconds     `json:"durationSeconds,omitempty"`
+	// NotRunning has a sentence for each guest that ran before the update and does not run now.
+	NotRunning []string `json:"notRunning,omitempty"`
 }
 
 // A NodeUpdate is the result or the plan for one node.
@@ -26,18 +28,22 @@ type NodeUpdate struct {
 	Reboot   bool     `json:"reboot"`
 	Done     bool     `json:"done"`
 	Reasons  []string `json:"against,omitempty"` // in a plan: the reasons why the update cannot start now
+	Blocks   bool     `json:"blocks,omitempty"`  // in a plan: because of these reasons, no node is updated
 	Notes    []string `json:"notes,omitempty"`
 	Duration *Seconds `json:"durationSeconds,omitempty"`
 }
 
-// OK reports whether there is no problem. A plan is OK if the update of the first node can start.
+// OK reports whether there is no problem. A plan is OK if the update can start. A result is OK if all guests run that ran before.
 func (r *RollingReport) OK() bool {
 	for _, n := range r.Nodes {
+		if !n.Skipped && len(n.Reasons) > 0 {
+			return false
+		}
 		if !n.Skipped {
-			return len(n.Reasons) == 0
+			break
 		}
 	}
-	return true
+	return len(r.NotRunning) == 0 && !slices.ContainsFunc(r.Nodes, func(n NodeUpdate) bool { return n.Blocks })
 }
 
 // unchanged reports whether no node was updated.
@@ -54,12 +60,15 @@ func (r *RollingReport) Text() string {
 	switch {
 	case r.Planned:
 		fmt.Fprintf(&b, "Plan of the rolling update of %s. A node that reboots is in maintenance mode during its update:\n", r.Cluster)
+	case r.Duration == nil:
+		fmt.Fprintf(&b, "%s: the update is not finished\n", r.Cluster)
 	case r.unchanged():
 		fmt.Fprintf(&b, "%s is up to date; nothing was changed\n", r.Cluster)
-	case r.Duration != nil:
-		fmt.Fprintf(&b, "%s is up to date; the update took %s\n", r.Cluster, r.Duration)
 	default:
-		fmt.Fprintf(&b, "%s: the update is not finished\n", r.Cluster)
+		fmt.Fprintf(&b, "%s is up to date; the update took %s\n", r.Cluster, r.Duration)
+	}
+	for _, t := range r.NotRunning {
+		fmt.Fprintf(&b, "  ! %s\n", plaintext.Line(t))
 	}
 	for i, n := range r.Nodes {
 		fmt.Fprintf(&b, "%d. %s: %s\n", i+1, n.Node, n.text(r.Planned))

@@ -246,11 +246,13 @@ func TestFailedRollingUpdateShowsTheState(t *testing.T) {
 				t.Fatal(err)
 			}
 		}},
-		{"apt-get update fails", func(l *lab) {
-			l.fake.Inject(pvesim.Rule{TaskType: "aptupdate", TaskStatus: "command 'apt-get update' failed: exit code 100", Times: 1, Nth: 2})
+		{"apt-get update fails after the checks of all nodes", func(l *lab) {
+			l.fake.Inject(pvesim.Rule{TaskType: "aptupdate", TaskStatus: "command 'apt-get update' failed: exit code 100", Times: 1, Nth: 4})
 		}, []string{"cannot refresh the package lists of pve3", "updated: pve2; not updated yet: pve1, pve3\n  Next step: run this command again to continue"}, func(*testing.T, *lab) {}},
-		{"apt would remove Proxmox VE from another node", func(l *lab) {
-			l.fake.SetUpdates(3, pvesim.Update{Package: "proxmox-ve", From: "9.0.0", Removes: true})
+		{"apt would remove Proxmox VE from another node after the checks of all nodes", func(l *lab) {
+			l.OnEvent = operatelab.OnFirst(l.OnEvent, "apt-get dist-upgrade", func() {
+				l.fake.SetUpdates(3, pvesim.Update{Package: "proxmox-ve", From: "9.0.0", Removes: true})
+			})
 		}, []string{"cannot update pve3: apt would remove proxmox-ve from pve3", "updated: pve2; not updated yet: pve1, pve3"}, func(_ *testing.T, l *lab) { l.fake.SetUpdates(3) }},
 		{"a guest cannot be moved", func(l *lab) {
 			l.fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskID: "200", TaskStatus: "migration aborted"})

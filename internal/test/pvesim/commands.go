@@ -123,6 +123,7 @@ func commands() (all []command) {
 		{`pvecm expected (\d+)`, do(expectVotes)},
 		{`pvecm qdevice setup (\S+)`, do(setUpQDevice)},
 		{`ha-manager crm-command node-maintenance (enable|disable) (\S+)`, do(nodeMaintenance)},
+		{`(?:qm|pct) set (\d+) --onboot ([01])`, do(setOnBoot)},
 		{`qm guest (?:exec|cmd) (\d+) .*`, guestAgent},
 
 		// Ceph.

@@ -1,0 +1,193 @@
+package operate
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/progress"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
+)
+
+// guestStartLimit is the time limit for the start of the guests of a node, with their delays.
+const guestStartLimit = 30 * time.Minute
+
+// maintenanceGuests are the guests that ran on a node before its maintenance. They are saved before the first change.
+type maintenanceGuests struct {
+	Moving []int  `json:"moving,omitempty"` // until they run on other nodes
+	Left   []int  `json:"left,omitempty"`   // on the node, during the boot with BootID
+	BootID string `json:"bootID,omitempty"`
+	Off    []int  `json:"off,omitempty"` // were left, and a reboot has stopped them
+	rebootSettings
+}
+
+func maintenanceFile(node string) string {
+	return "/etc/pve/priv/quorate-maintenance-" + node + ".json"
+}
+
+// A guestList is the maintenanceGuests of a node, and what its file has.
+type guestList struct {
+	maintenanceGuests
+	c     *operation.Cluster
+	node  string
+	saved maintenanceGuests
+}
+
+func readGuestList(ctx context.Context, c *operation.Cluster, node string) (*guestList, error) {
+	saved, err := readSaved[maintenanceGuests](ctx, c, maintenanceFile(node))
+	return &guestList{maintenanceGuests: saved, c: c, node: node, saved: saved}, err
+}
+
+// save writes the list if it has changed.
+func (l *guestList) save(ctx context.Context) (err error) {
+	if len(l.Left) == 0 {
+		l.BootID = ""
+	}
+	switch {
+	case reflect.DeepEqual(l.maintenanceGuests, l.saved):
+	case reflect.ValueOf(l.maintenanceGuests).IsZero():
+		err = removeSaved(ctx, l.c, maintenanceFile(l.node))
+	default:
+		err = writeSaved(ctx, l.c, maintenanceFile(l.node), l.maintenanceGuests)
+	}
+	if err == nil {
+		l.saved = l.maintenanceGuests
+	}
+	return err
+}
+
+// forget empties the list. Settings that were not restored stay in it.
+func (l *guestList) forget() {
+	l.maintenanceGuests = maintenanceGuests{rebootSettings: l.rebootSettings}
+}
+
+// noticeReboot moves the guests from Left to Off if the node has booted since they were left.
+func (l *guestList) noticeReboot(ctx context.Context) error {
+	out, err := l.c.Nodes.Shell(l.node).Run(ctx, nodes.BootID())
+	if err != nil {
+		return err
+	}
+	if now := strings.TrimSpace(out.Stdout); now != l.BootID {
+		l.Off = union(l.Off, l.Left)
+		l.Left = nil
+		l.BootID = now
+	}
+	return nil
+}
+
+// remember saves the guests that run on the node now. A guest that a person has stopped since the last call is no longer left.
+func (l *guestList) remember(ctx context.Context, s cluster.State, m Maintenance) error {
+	running, err := l.c.RunningOn(ctx, s.Reader, l.node)
+	if err != nil {
+		return err
+	}
+	ids, err := inUse(ctx, l.c, running)
+	if err != nil {
+		return err
+	}
+	var left, moving []int
+	for _, id := range ids {
+		if slices.Contains(m.Leave, id) {
+			left = append(left, id)
+		} else if !m.NoWait {
+			moving = append(moving, id)
+		}
+	}
+	if len(left)+len(l.Left) > 0 {
+		if err := l.noticeReboot(ctx); err != nil {
+			return err
+		}
+	}
+	l.Left = union(left, nil)
+	l.Moving = union(l.Moving, moving)
+	return l.save(ctx)
+}
+
+// checkMoved returns a sentence for each guest that has moved and does not run.
+func (l *guestList) checkMoved(ctx context.Context) ([]string, error) {
+	sentences, err := waitRunning(ctx, l.c, l.Moving)
+	if err != nil {
+		return nil, err
+	}
+	l.Moving = nil
+	return sentences, l.save(ctx)
+}
+
+// startStopped starts the guests that a reboot of the node has stopped, in their order. HA starts its guests itself. A start that
+// fails is a warning, because the caller checks which guests run.
+func (l *guestList) startStopped(ctx context.Context, log *operation.EventLog) error {
+	if len(l.Left)+len(l.Off) == 0 {
+		return nil
+	}
+	if err := l.noticeReboot(ctx); err != nil || len(l.Off) == 0 {
+		return err
+	}
+	var off []string
+	afterBoot := func(ctx context.Context, s cluster.State) (bool, string, error) {
+		tasks, err := l.c.ClusterTasks(ctx, s.Reader)
+		if err != nil || slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Node == l.node && t.Type == "startall" && t.Runs() }) {
+			return false, "its task startall runs", err
+		}
+		running, err := l.c.RunningOn(ctx, s.Reader, l.node)
+		off = nil
+		for _, g := range s.Guests {
+			runs := slices.ContainsFunc(running, func(r pve.Guest) bool { return r.VMID == g.VMID })
+			if slices.Contains(l.Off, g.VMID) && g.Node == l.node && !runs && !s.UnderHA(g) {
+				off = append(off, strconv.Itoa(g.VMID))
+			}
+		}
+		return err == nil, "", err
+	}
+	err := l.c.WaitState(ctx, l.node+" to start its guests with \"Start at boot\"", operation.PollEvery, guestStartLimit, afterBoot)
+	if err != nil || off == nil {
+		return err
+	}
+	log.Change(l.node, "start the guests that the reboot has stopped: "+strings.Join(off, ", "))
+	defer l.c.Waiting(progress.Wait{For: "guests to start on " + l.node, Until: l.c.Clock.Now().Add(guestStartLimit)})()
+	params := pve.Params{"vms": strings.Join(off, ","), "force": true}
+	err = l.c.Tasks(guestStartLimit).Start(ctx, l.node, "POST", pve.NodePath(l.node, "startall"), params, log.Reporter)
+	if err != nil && ctx.Err() == nil && !errors.Is(err, nodes.ErrLockLost) {
+		log.Warning(l.node, "", err.Error(), nil)
+		return nil
+	}
+	return err
+}
+
+// afterReboot starts the guests that a reboot has stopped, and restores their settings. Guests that run afterwards count as left
+// again, so that they are not started a second time after a person has stopped them.
+func (l *guestList) afterReboot(ctx context.Context, s cluster.State, log *operation.EventLog) error {
+	if err := l.startStopped(ctx, log); err != nil {
+		return err
+	}
+	if err := l.restoreSettings(ctx, s, log); err != nil || len(l.Off) == 0 {
+		return err
+	}
+	running, err := l.c.RunningOn(ctx, s.Reader, l.node)
+	if err != nil {
+		return err
+	}
+	for _, g := range running {
+		if slices.Contains(l.Off, g.VMID) {
+			l.Off = withoutID(l.Off, g.VMID)
+			l.Left = union(l.Left, []int{g.VMID})
+		}
+	}
+	return l.save(ctx)
+}
+
+// finish returns a sentence for each guest of the list, and of more, that does not run. It then removes the list.
+func (l *guestList) finish(ctx context.Context, more []int) ([]string, error) {
+	sentences, err := waitRunning(ctx, l.c, slices.Concat(l.Moving, l.Left, l.Off, more))
+	if err != nil {
+		return nil, err
+	}
+	l.forget()
+	return sentences, l.save(ctx)
+}

@@ -1,0 +1,167 @@
+package operate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// rebootSettings are the settings of guests that were changed for the reboot of their node, and that have to be restored.
+type rebootSettings struct {
+	// HAStopped are HA guests that stay on the node. In maintenance mode, the LRM delays the reboot as long as one of them is started
+	// (PVE::HA::LRM, state maintenance).
+	HAStopped []int `json:"haStopped,omitempty"`
+	// NoBoot are guests that are off and have "Start at boot". The boot would start them.
+	NoBoot []int `json:"noBoot,omitempty"`
+}
+
+// describe returns the changed settings, for the state in an error.
+func (r rebootSettings) describe() (state []string) {
+	list := func(ids []int) string { return strings.Trim(strings.ReplaceAll(fmt.Sprint(ids), " ", ", "), "[]") }
+	if len(r.HAStopped) > 0 {
+		state = append(state, "the requested HA state of guest "+list(r.HAStopped)+" is stopped")
+	}
+	if len(r.NoBoot) > 0 {
+		state = append(state, "\"Start at boot\" of guest "+list(r.NoBoot)+" is switched off")
+	}
+	return state
+}
+
+// offWithBoot returns the guests of a node that are off, and that its boot would start.
+func offWithBoot(ctx context.Context, c *operation.Cluster, s cluster.State, node string) (guests []pve.Guest, err error) {
+	all, err := pve.ReadNodeGuests(ctx, c.Nodes.API(s.Reader), node)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range all {
+		if _, managed := s.HA.Service(g.SID()); g.Status != "stopped" || g.Template || managed {
+			continue
+		}
+		config, err := pve.Read[struct {
+			OnBoot pve.Bool `json:"onboot"`
+		}](ctx, c.Nodes.API(s.Reader), pve.NodePath(node, fmt.Sprintf("%s/%d/config", g.Kind, g.VMID)))
+		if err != nil {
+			return nil, err
+		}
+		if config.OnBoot.V {
+			guests = append(guests, g)
+		}
+	}
+	return guests, nil
+}
+
+// prepareReboot stops the HA guests that stay on the node, and keeps the boot from starting guests that are off.
+func (l *guestList) prepareReboot(ctx context.Context, s cluster.State, log *operation.EventLog) error {
+	off, err := offWithBoot(ctx, l.c, s, l.node)
+	if err != nil {
+		return err
+	}
+	off = slices.DeleteFunc(off, func(g pve.Guest) bool { return slices.Contains(l.Off, g.VMID) })
+	for _, g := range off {
+		l.NoBoot = union(l.NoBoot, []int{g.VMID})
+	}
+	var stop []pve.Guest
+	for _, g := range s.Guests {
+		v, _ := s.HA.Service(g.SID())
+		if g.Node == l.node && s.UnderHA(g) && v.Requested == "started" && slices.Contains(slices.Concat(l.Left, l.Off), g.VMID) {
+			stop = append(stop, g)
+			l.HAStopped = union(l.HAStopped, []int{g.VMID})
+		}
+	}
+	l.Off = union(l.Off, l.HAStopped)
+	if err := l.save(ctx); err != nil {
+		return err
+	}
+	for _, g := range off {
+		log.Change(l.node, fmt.Sprintf("switch off \"Start at boot\" of %s until after the reboot, because the guest is off", g))
+		if err := l.setOnBoot(ctx, g, false, log); err != nil {
+			return err
+		}
+	}
+	for _, g := range stop {
+		log.Change(l.node, fmt.Sprintf("stop %s, which HA rules allow on no other node", g))
+		if err := l.requestHAState(ctx, s, g, "stopped"); err != nil {
+			return err
+		}
+	}
+	return nil // the LRM delays the reboot until they are stopped
+}
+
+// setOnBoot only warns if Proxmox VE refuses the change, as it does for a locked guest.
+func (l *guestList) setOnBoot(ctx context.Context, g pve.Guest, on bool, log *operation.EventLog) error {
+	program := "qm"
+	if g.Kind == "lxc" {
+		program = "pct"
+	}
+	value := "0"
+	if on {
+		value = "1"
+	}
+	err := l.c.Run(ctx, g.Node, nodes.Change(program, "set", strconv.Itoa(g.VMID), "--onboot", value))
+	if _, refused := errors.AsType[*nodes.CommandError](err); refused && !on {
+		log.Warning(l.node, "", fmt.Sprintf("the reboot may start %s: %v", g, err), nil)
+		l.NoBoot = withoutID(l.NoBoot, g.VMID)
+		return l.save(ctx)
+	}
+	return err
+}
+
+func (l *guestList) requestHAState(ctx context.Context, s cluster.State, g pve.Guest, state string) error {
+	return l.c.Nodes.API(s.Reader).Do(ctx, "PUT", "/cluster/ha/resources/"+g.SID(), pve.Params{"state": state}, nil)
+}
+
+// restoreSettings takes prepareReboot back. The node has to be online.
+func (l *guestList) restoreSettings(ctx context.Context, s cluster.State, log *operation.EventLog) error {
+	for _, g := range s.Guests {
+		if v, _ := s.HA.Service(g.SID()); slices.Contains(l.HAStopped, g.VMID) && v.Requested == "stopped" {
+			log.Change(l.node, fmt.Sprintf("let HA start %s again", g))
+			if err := l.requestHAState(ctx, s, g, "started"); err != nil {
+				return err
+			}
+		}
+	}
+	l.HAStopped = nil
+	if err := l.save(ctx); err != nil || len(l.NoBoot) == 0 {
+		return err
+	}
+	if err := l.waitBooted(ctx); err != nil {
+		return err
+	}
+	for _, g := range s.Guests {
+		if slices.Contains(l.NoBoot, g.VMID) {
+			log.Change(l.node, fmt.Sprintf("switch on \"Start at boot\" of %s again", g))
+			if err := l.setOnBoot(ctx, g, true, log); err != nil {
+				return err
+			}
+		}
+	}
+	l.NoBoot = nil
+	return l.save(ctx)
+}
+
+// waitBooted waits until the node has started its guests, which it does after a configurable delay. Another unit that never
+// finishes its start does not stop the operation.
+func (l *guestList) waitBooted(ctx context.Context) error {
+	booted := func(ctx context.Context, _ cluster.State) (bool, string, error) {
+		out, err := l.c.Nodes.Shell(l.node).Run(ctx, nodes.SystemState())
+		if _, ran := errors.AsType[*nodes.CommandError](err); err != nil && !ran {
+			return false, "", err
+		}
+		state := strings.TrimSpace(out.Stdout)
+		return !slices.Contains([]string{"initializing", "starting", "stopping"}, state), "systemd is " + state, nil
+	}
+	err := l.c.WaitState(ctx, l.node+" to finish its boot", operation.PollEvery, guestStartLimit, booted)
+	if errors.Is(err, wait.ErrTimeout) {
+		return nil
+	}
+	return err
+}
