@@ -60,6 +60,7 @@ func readStatus(ctx context.Context, c *operation.Cluster, accept ...string) (*S
 		readWithoutQuorum(ctx, c, r)
 	}
 	r.state.Answers = r.Answers
+	readOperations(ctx, c, r)
 	readFromNodes(ctx, c, r)
 	var unread []string
 	if r.Reader != "" && r.state.HA != nil && r.state.Guests != nil && r.state.Ceph != nil {

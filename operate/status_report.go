@@ -18,6 +18,9 @@ type Status struct {
 	Unknown  []string  `json:"unknown,omitempty"` // values that the health depends on and that could not be read
 	NotRead  []string  `json:"notRead,omitempty"` // other values that could not be read
 
+	// Operations are the long operations that have not ended, and results that nobody has seen.
+	Operations []StatusOperation `json:"operations,omitempty"`
+
 	Answers []cluster.Answer `json:"voices"` // of the nodes in the cluster file
 	// The following values come from one node with quorum. Without quorum, nodes have only outdated values of each other.
 	Reader  string         `json:"toldBy,omitempty"`

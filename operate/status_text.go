@@ -28,6 +28,7 @@ func (r *Status) Text() string {
 		health = "healthy, but the loss of a node is a risk"
 	}
 	fmt.Fprintf(&b, "Cluster %s: %s (%s)\n", plaintext.Line(r.Cluster), health, r.At.Format("2006-01-02 15:04:05 MST"))
+	r.writeOperations(&b)
 	for _, p := range r.Details {
 		mark := "!"
 		if p.IsEffect() {

@@ -169,16 +169,22 @@ func (f *connectionFlags) stateDir() (string, error) {
 	return filepath.Join(home, ".local", "state", "quorate"), nil
 }
 
+// errCtrlC is the cause if SIGINT has ended the context of interrupts.
+var errCtrlC = errors.New("SIGINT")
+
 // interrupts returns a context that ends at the first SIGINT or SIGTERM. It cancels at the second.
 func interrupts(ctx context.Context, cancel context.CancelFunc) context.Context {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	first, stop := context.WithCancel(context.Background())
+	first, stop := context.WithCancelCause(context.Background())
 	go func() {
 		defer signal.Stop(signals)
 		select {
-		case <-signals:
-			stop()
+		case s := <-signals:
+			if s == os.Interrupt {
+				stop(errCtrlC)
+			}
+			stop(nil)
 		case <-ctx.Done():
 			return
 		}

@@ -3,7 +3,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +18,7 @@ import (
 	"github.com/prometheus/common/version"
 
 	"github.com/quorate/quorate/internal/plaintext"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -104,5 +104,5 @@ func say(w io.Writer, format string, args ...any) {
 
 // plain returns the text of an error, in which it replaces the errors of contexts.
 func plain(err error) string {
-	return strings.NewReplacer(context.Canceled.Error(), "interrupted", context.DeadlineExceeded.Error(), "no answer in time").Replace(err.Error())
+	return ui.PlainError(err.Error())
 }

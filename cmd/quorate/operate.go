@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,7 @@ func newOperateCommands(app *kingpin.Application) []subcommand {
 		[]subcommand{newHistoryCommand(app), newMigrateCommand(app)},
 		newMaintenanceCommands(app),
 		[]subcommand{newRollingUpdateCommand(app), newShutdownCommand(app)},
+		newOperationCommands(app),
 		newDrillCommands(app),
 		newBackupCommands(app),
 	)
@@ -38,20 +40,9 @@ func withCluster[R interface {
 	comparable
 	operate.Report
 }](f *connectionFlags, stdout, stderr io.Writer, do func(context.Context, *operate.Cluster) (R, error)) (int, error) {
-	return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		context.AfterFunc(l.stop, cancel)
-		printer := &engine.Printer{Out: l.redact.Writer(stderr), Terminal: isTerminal(stderr), Verbose: *f.verbose}
-		go printer.Refresh(ctx)
-		onEvent := printer.Print
-		if *f.format == provision.FormatJSONL {
-			onEvent = engine.JSONLines(l.redact.Writer(stdout))
-		}
-		report, err := do(ctx, &operate.Cluster{
-			Name: l.spec.Metadata.Name, Names: l.spec.NodeNames(), Nodes: l.fleet, Clock: wait.WallClock{}, OnEvent: onEvent, Wait: f.wait != nil && *f.wait,
-		})
-		printer.Close()
+	return withDisplay(f, stdout, stderr, func(_ context.Context, d *display) (int, error) {
+		report, err := do(d.untilHangup(), d.cluster)
+		d.printer.Close()
 		var none R
 		if report != none {
 			if werr := writeResult(stdout, *f.format, report); werr != nil {
@@ -59,13 +50,50 @@ func withCluster[R interface {
 			}
 		}
 		if err != nil {
-			return operate.ExitCode(err, nodes.Unreachable), errors.New(l.redact.Clean(err.Error()))
+			return d.fail(err)
 		}
 		if report != none && !report.OK() {
 			return exitVerify, nil
 		}
 		return 0, nil
 	})
+}
+
+// A display is a connection to a cluster whose events are shown.
+type display struct {
+	connection
+	cluster       *operate.Cluster
+	interruptible context.Context // ends at the first interrupt
+	printer       *engine.Printer
+	stdout        io.Writer
+	format        string
+}
+
+// withDisplay connects to the cluster. The context of do ends at the second interrupt.
+func withDisplay(f *connectionFlags, stdout, stderr io.Writer, do func(context.Context, *display) (int, error)) (int, error) {
+	return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
+		interruptible, cancel := context.WithCancel(ctx)
+		defer cancel()
+		context.AfterFunc(l.stop, cancel)
+		printer := &engine.Printer{Out: l.redact.Writer(stderr), Terminal: isTerminal(stderr), Verbose: *f.verbose}
+		go printer.Refresh(interruptible)
+		onEvent := printer.Print
+		if *f.format == provision.FormatJSONL {
+			onEvent = engine.JSONLines(l.redact.Writer(stdout))
+		}
+		name, names := l.spec.Metadata.Name, l.spec.NodeNames()
+		cluster := &operate.Cluster{
+			Name: name, Names: names, Nodes: l.fleet, Clock: wait.WallClock{}, OnEvent: onEvent, Wait: f.wait != nil && *f.wait,
+			Here: ownNode(ctx, name, names),
+		}
+		return do(ctx, &display{connection: l, cluster: cluster, interruptible: interruptible, printer: printer, stdout: stdout, format: *f.format})
+	})
+}
+
+// fail returns the exit code of an error, and the error without secrets.
+func (d *display) fail(err error) (int, error) {
+	d.printer.Close()
+	return operate.ExitCode(err, nodes.Unreachable), errors.New(d.redact.Clean(err.Error()))
 }
 
 func writeResult(w io.Writer, format string, r operate.Report) error {
@@ -96,6 +124,14 @@ func confirmation[R operate.Report](stderr io.Writer, question string) func(R) (
 		}
 		return (&provision.Terminal{In: os.Stdin, Out: stderr}).Confirm(question)
 	}
+}
+
+// confirm shows a plan and asks. The error is operate.ErrNotConfirmed if the answer is not yes.
+func confirm(stderr io.Writer, plan operate.Report, question string) error {
+	if yes, err := confirmation[operate.Report](stderr, question)(plan); err != nil || !yes {
+		return cmp.Or(err, operate.ErrNotConfirmed)
+	}
+	return nil
 }
 
 // A number is a kingpin.Value with a plain error.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
@@ -18,15 +19,27 @@ func newMaintenanceCommands(app *kingpin.Application) []subcommand {
 	enable := parent.Command("enable", "Move all guests away from a node. Puts the node into maintenance mode, moves the guests without HA too, and waits until no guest runs on the node.")
 	disable := parent.Command("disable", "End the maintenance mode of a node. Waits until the HA manager has moved the HA guests back.")
 	return []subcommand{
-		newMaintenance(enable, (*operate.Cluster).EnableMaintenance, acceptFlag(enable),
+		newMaintenance(enable, enableMaintenanceOperation(), acceptFlag(enable),
 			enable.Flag("leave", "Guests that stay on the node, because they are not under HA or because HA rules allow them nowhere else. They stop when the node shuts down.").PlaceHolder("VMID,…").String()),
-		newMaintenance(disable, (*operate.Cluster).DisableMaintenance, new(string), new(string)),
+		newMaintenance(disable, disableMaintenanceOperation(), new(string), new(string)),
 	}
 }
 
-type maintenanceRun func(*operate.Cluster, context.Context, operate.Maintenance) (*operate.MaintenanceReport, error)
+func enableMaintenanceOperation() longOperation[operate.Maintenance] {
+	do := func(ctx context.Context, c *operate.Cluster, m operate.Maintenance) (operate.Report, error) {
+		return reportOf(c.EnableMaintenance(ctx, m))
+	}
+	return longOperation[operate.Maintenance]{kind: progress.Maintenance, name: "maintenance enable", atBoot: true, do: do}
+}
 
-func newMaintenance(c *kingpin.CmdClause, do maintenanceRun, accept, leave *string) subcommand {
+func disableMaintenanceOperation() longOperation[operate.Maintenance] {
+	do := func(ctx context.Context, c *operate.Cluster, m operate.Maintenance) (operate.Report, error) {
+		return reportOf(c.DisableMaintenance(ctx, m))
+	}
+	return longOperation[operate.Maintenance]{kind: progress.Maintenance, name: "maintenance disable", atBoot: true, do: do}
+}
+
+func newMaintenance(c *kingpin.CmdClause, o longOperation[operate.Maintenance], accept, leave *string) subcommand {
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
 	node := c.Arg("node", "Name of the node.").Required().String()
 	f.wait = new(bool)
@@ -39,9 +52,8 @@ func newMaintenance(c *kingpin.CmdClause, do maintenanceRun, accept, leave *stri
 		}
 		*f.wait = *f.wait && *wait
 		m := operate.Maintenance{Node: *node, Leave: ids, Accept: list(*accept), Force: *force, NoWait: !*wait}
-		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.MaintenanceReport, error) {
-			return do(cluster, ctx, m)
-		})
+		command := o.name + " " + m.Node + listFlag("--leave", m.Leave) + listFlag("--accept", m.Accept)
+		return o.run(f, stdout, stderr, longRequest[operate.Maintenance]{command: command, options: m, attached: m.NoWait, avoid: m.Node})
 	}}
 }
 

@@ -2,10 +2,12 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"io"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
@@ -26,16 +28,66 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 		if err != nil {
 			return exitSyntax, err
 		}
-		u := operate.RollingUpdate{Nodes: list(*names), Reboot: *reboot, Leave: ids, Accept: list(*accept)}
-		if !*yes && !*plan {
-			u.Confirm = confirmation[*operate.RollingReport](stderr, "Update these nodes?")
+		o := rollingOptions{Nodes: list(*names), Reboot: *reboot, Leave: ids, Accept: list(*accept)}
+		if *plan {
+			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.RollingReport, error) {
+				cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
+				if host, err := findHost(ctx, cluster, ""); err == nil {
+					cluster.Here = host.Node
+					cluster.Job.AtBoot = true
+				}
+				return cluster.PlanRollingUpdate(ctx, o.update())
+			})
 		}
-		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.RollingReport, error) {
-			run := cluster.RollingUpdate
-			if *plan {
-				cluster.Nodes, run = nodes.ReadOnly(cluster.Nodes), cluster.PlanRollingUpdate
+		call := longRequest[rollingOptions]{command: o.command(), options: o}
+		if !*yes {
+			call.confirm = func(ctx context.Context, cluster *operate.Cluster) error {
+				plan, err := cluster.PlanRollingUpdate(ctx, o.update())
+				if err != nil {
+					return err
+				}
+				return confirm(stderr, plan, "Update these nodes?")
 			}
-			return run(ctx, u)
-		})
+		}
+		return rollingOperation().run(f, stdout, stderr, call)
 	}}
+}
+
+// rollingOptions are the flags of a rolling update.
+type rollingOptions struct {
+	Nodes  []string `json:"nodes,omitempty"`
+	Reboot string   `json:"reboot"`
+	Leave  []int    `json:"leave,omitempty"`
+	Accept []string `json:"accept,omitempty"`
+}
+
+func (o rollingOptions) update() operate.RollingUpdate {
+	return operate.RollingUpdate{Nodes: o.Nodes, Reboot: o.Reboot, Leave: o.Leave, Accept: o.Accept}
+}
+
+// command returns the command that a person types to continue.
+func (o rollingOptions) command() string {
+	text := "rolling-update" + listFlag("--nodes", o.Nodes)
+	if o.Reboot != operate.RebootAuto {
+		text += " --reboot " + o.Reboot
+	}
+	return text + listFlag("--leave", o.Leave) + listFlag("--accept", o.Accept)
+}
+
+func rollingOperation() longOperation[rollingOptions] {
+	do := func(ctx context.Context, c *operate.Cluster, o rollingOptions) (operate.Report, error) {
+		return reportOf(c.RollingUpdate(ctx, o.update()))
+	}
+	return longOperation[rollingOptions]{kind: progress.RollingUpdate, name: "rolling-update", atBoot: true, do: do}
+}
+
+// listFlag returns a flag with its values, "" if there are none.
+func listFlag[T string | int](flag string, values []T) string {
+	text := ""
+	before := " " + flag + " "
+	for _, v := range values {
+		text += before + fmt.Sprint(v)
+		before = ","
+	}
+	return text
 }

@@ -166,6 +166,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		PVE:            page,
 		History:        &history.Recent{URL: p.Prometheus, Client: &http.Client{Transport: &http.Transport{}}},
 		Alerts:         p.alertFinder(root),
+		Operations:     operationsFrom(root),
 		DefaultTimeout: p.DefaultTimeout,
 		Offset:         p.Offset,
 		MaxRequests:    p.Requests,

@@ -57,6 +57,7 @@ const (
 	readFailoverStamp                             // uint64
 	readFailoverConfig                            // pve.FailoverConfig
 	readLocalNeeds                                // map[string]bool
+	readOperations                                // []progress.Record
 )
 
 type machine struct {
@@ -116,6 +117,7 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		readDropin:     handler("the configuration of /pve", f.PVE.dropin),
 		readWeb:        handler("the web configuration", (&webConfig{path: web, authkey: f.Probe.Authkey, log: log}).read),
 		readPagerLogin: handler("the login of the pager", func() (string, error) { return pagerPassword(f.Probe.Authkey) }),
+		readOperations: f.PVE.operationsHandler(m),
 		openICMP4:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(true) }},
 		openICMP6:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(false) }},
 	}

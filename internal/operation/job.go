@@ -9,6 +9,7 @@ import (
 // A Job connects an operation with the program that runs it. The zero value is a single call that publishes nothing.
 type Job struct {
 	ID      string // the same for all calls that belong to one request
+	Who     string // has made the request; default: the user of this process
 	AtBoot  bool   // the operation is called again after a boot of Cluster.OwnNode
 	Resumed bool   // an earlier call with this ID has not ended
 

@@ -1,6 +1,7 @@
 package operation
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -28,6 +29,7 @@ func (c *Cluster) Lock(ctx context.Context, what string, r nodes.LockRequest) (l
 		return c, func() {}, nil
 	}
 	log := c.Log("lock")
+	r.Who = cmp.Or(r.Who, c.Job.Who)
 	r.Report = ui.WaitEvents(log.send)
 	lock, err := nodes.TakeLock(ctx, c.Nodes, c.Names, r)
 	var held *nodes.HeldError

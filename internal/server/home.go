@@ -56,6 +56,8 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 			wg.Go(func() { known.pager, known.pagerErr = h.cfg.Alerts.Read(ctx) })
 		}
 		wg.Go(func() { day, err = h.cfg.History.Read(ctx) })
+		var running operations
+		wg.Go(func() { running = h.readOperations(ctx) })
 		scrape := h.cfg.Scraper.Scrape(ctx, collector.Filter{})
 		wg.Wait()
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -65,6 +67,7 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 			known.failover = scrape.Failover()
 			v := newView(collector.NewFacts(families), time.Now(), known)
 			v.Version = h.cfg.Version
+			v.Operations = running
 			v.addHistory(day, err)
 			var b bytes.Buffer
 			if err := h.page.Execute(&b, v); err != nil {

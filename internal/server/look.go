@@ -19,6 +19,7 @@ type view struct {
 	Node, Cluster string
 	At            time.Time
 	Version       string
+	Operations    operations
 	Problems      []cluster.Problem
 	Risks         []cluster.Problem // without those that follow from how the cluster was built
 	Sections      []section

@@ -30,6 +30,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/activealerts"
 	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/progress"
 )
 
 type Config struct {
@@ -38,6 +39,8 @@ type Config struct {
 	PVE     Page                 // at /pve; nil leaves it out
 	History *history.Recent      // of the status page
 	Alerts  *activealerts.Finder // of the status page; nil leaves them out
+
+	Operations func(context.Context) ([]progress.Record, error) // of the status page; nil leaves them out
 
 	DefaultTimeout time.Duration // of a request without a timeout of its own
 	Offset         time.Duration // subtracted from the timeout, because sending the response takes time too

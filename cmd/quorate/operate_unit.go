@@ -1,0 +1,223 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/progress"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/runner"
+	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/operate"
+	"github.com/quorate/quorate/provision"
+)
+
+func newOperationCommands(app *kingpin.Application) []subcommand {
+	parent := app.Command("operation", "Follow or stop a rolling update, a maintenance or a shutdown that runs on a node.")
+	return []subcommand{newFollowCommand(parent), newStopCommand(parent), newUnitCommand(parent), newUnitCheckCommand(parent)}
+}
+
+func newFollowCommand(parent *kingpin.CmdClause) subcommand {
+	c := parent.Command("follow", "Show the progress and the result of the last operation. Has the output and the exit code of the command that started it. Ctrl-C ends only the display.")
+	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
+	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
+		return withDisplay(f, stdout, stderr, func(ctx context.Context, d *display) (int, error) {
+			r, _, found, err := d.chooseRecord()
+			switch {
+			case err != nil:
+				return d.fail(err)
+			case !found:
+				return d.fail(errors.New("no operation has run on this cluster"))
+			case r.Unit == "":
+				return d.fail(fmt.Errorf("`quorate %s` was run in a terminal on %s, and its output is only there; `quorate status` shows whether it still runs", r.Command, r.Host))
+			}
+			code, err := d.follow(ctx, runner.Follower{ID: r.ID, Kind: r.Kind, AtBoot: !r.Ended, Node: r.Host}, false)
+			if r.Ended && code == r.Exit {
+				_ = runner.MarkSeen(d.interruptible, d.anyNode(), r) // else `quorate status` shows the result for a day
+			}
+			return code, err
+		})
+	}}
+}
+
+func newStopCommand(parent *kingpin.CmdClause) subcommand {
+	c := parent.Command("stop", "Stop the operation that runs, as Ctrl-C does. Does not take its changes back.")
+	f := newLivingFlags(c, provision.FormatText)
+	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
+		return withDisplay(f, stdout, stderr, func(_ context.Context, d *display) (int, error) {
+			r, now, found, err := d.chooseRecord()
+			if err != nil {
+				return d.fail(err)
+			}
+			if !found || r.Ended {
+				say(stdout, "No operation runs; nothing was changed\n")
+				return 0, nil
+			}
+			if err := runner.Stop(d.interruptible, d.cluster.Nodes, d.anyNode(), r, now); err != nil {
+				return d.fail(err)
+			}
+			if r.State(now) == progress.Silent {
+				say(stdout, "`quorate %s` does not continue; `quorate status` shows what it has left\n", r.Command)
+			} else {
+				say(stdout, "`quorate %s` on %s was asked to stop; `quorate status` shows when it has stopped, and what it has left\n", r.Command, r.Host)
+			}
+			return 0, nil
+		})
+	}}
+}
+
+// chooseRecord returns the operation that the user means, and the time of the nodes. A node without quorum has old records.
+func (d *display) chooseRecord() (r progress.Record, now time.Time, found bool, err error) {
+	shell := d.anyNode()
+	core := &operation.Cluster{Name: d.cluster.Name, Names: d.cluster.Names, Nodes: d.cluster.Nodes}
+	if m, err := core.Members(d.interruptible); err == nil {
+		shell = d.cluster.Nodes.Shell(m.Node)
+	}
+	records, now, err := runner.ReadRecords(d.interruptible, shell)
+	r, found = runner.Choose(records, now)
+	return r, now, found, err
+}
+
+// newUnitCommand is what the unit of an operation runs.
+func newUnitCommand(parent *kingpin.CmdClause) subcommand {
+	c := parent.Command("run", "Run an operation as a unit of systemd.").Hidden()
+	id := c.Arg("id", "ID of the operation.").Required().String()
+	return subcommand{c, func(_, stderr io.Writer) (int, error) {
+		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
+		defer stop()
+		host, err := os.Hostname()
+		if err != nil {
+			return exitFailed, err
+		}
+		node, _, _ := strings.Cut(host, ".") // as Proxmox VE does
+		login := newNodeLogin(stderr)
+		defer login.close()
+		journal := &ui.Printer{Out: stderr}
+		unit := runner.Unit{ID: *id, Node: node, Shell: runner.LocalShell{Node: node}, Redact: login.redact, OnEvent: journal.Print, Work: login.work}
+		return 0, unit.Serve(ctx)
+	}}
+}
+
+// A nodeLogin connects from this node to all nodes, with the SSH key of root. It needs neither a person nor an ssh-agent.
+type nodeLogin struct {
+	redact *ui.Redactor
+	stderr io.Writer
+	fleets chan *nodes.Fleet // has the last one, which the last step of an operation still uses
+}
+
+func newNodeLogin(stderr io.Writer) *nodeLogin {
+	return &nodeLogin{redact: &ui.Redactor{}, stderr: stderr, fleets: make(chan *nodes.Fleet, 1)}
+}
+
+func (l *nodeLogin) close() {
+	select {
+	case fleet := <-l.fleets:
+		_ = fleet.Close() // always nil
+	default:
+	}
+}
+
+// connect reads the nodes again, because their addresses are complete only with quorum.
+func (l *nodeLogin) connect(ctx context.Context, transport string) (*operate.Cluster, error) {
+	dir, err := (&connectionFlags{state: new(string)}).stateDir()
+	if err != nil {
+		return nil, err
+	}
+	limited, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	file, err := provision.FileFromCluster(limited, provision.OnThisNode(), dir)
+	if err != nil {
+		return nil, err
+	}
+	terminal := &provision.Terminal{In: os.Stdin, Out: l.stderr}
+	fleet, err := provision.Connect(ctx, file, terminal, l.redact, provision.Connection{
+		Via: transport, StateDir: dir, Tickets: true, Now: time.Now, Confirm: terminal.HostKeys(false),
+		Log: slog.New(slog.NewTextHandler(l.stderr, &slog.HandlerOptions{Level: slog.LevelWarn})),
+	})
+	if err != nil {
+		return nil, err
+	}
+	l.close()
+	l.fleets <- fleet
+	name, names := file.Metadata.Name, file.NodeNames()
+	return &operate.Cluster{Name: name, Names: names, Nodes: fleet, Clock: wait.WallClock{}, Here: ownNode(ctx, name, names)}, nil
+}
+
+// work returns the operation of a request.
+func (l *nodeLogin) work(r runner.Request) runner.Work {
+	return func(ctx context.Context, job operation.Job, onEvent func(ui.Event)) (runner.Report, error) {
+		all := longOperations()
+		i := slices.IndexFunc(all, func(o unitOperation) bool { return o.is(r.Name) })
+		if i < 0 {
+			return nil, fmt.Errorf("this version of quorate cannot run the operation %q", r.Name)
+		}
+		if job.Resumed && r.AtBoot {
+			if err := needLocalQuorum(ctx); err != nil {
+				return nil, err
+			}
+		}
+		c, err := l.connect(ctx, r.Transport)
+		if err != nil {
+			return nil, err
+		}
+		c.Names = r.Nodes
+		c.Wait = r.Wait || job.Resumed
+		c.Job = job
+		c.OnEvent = onEvent
+		return all[i].doJSON(ctx, c, r.Options)
+	}
+}
+
+func needLocalQuorum(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	defer cancel()
+	text, err := provision.OnThisNode()(ctx, ".members")
+	if err != nil {
+		return err
+	}
+	m, err := pve.ParseMembers(text)
+	if err == nil && !m.Quorate {
+		return fmt.Errorf("%w on %s", nodes.ErrNoQuorum, m.Node)
+	}
+	return err
+}
+
+// newUnitCheckCommand tells a command whether a unit on this node could do its work.
+func newUnitCheckCommand(parent *kingpin.CmdClause) subcommand {
+	c := parent.Command("check", "Show the version, if this node can log in to the others without a person.").Hidden()
+	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
+		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second) // a shutdown has little time
+		defer cancel()
+		login := newNodeLogin(stderr)
+		defer login.close()
+		cluster, err := login.connect(ctx, nodes.ViaSSH)
+		if err == nil {
+			err = parallel.Each(cluster.Names, func(node string) error {
+				if _, err := cluster.Nodes.Shell(node).Run(ctx, nodes.BootID()); !nodes.Passing(err) { // else the node is off
+					return err
+				}
+				return nil
+			})
+		}
+		if err != nil {
+			return runner.ExitNotReady, err
+		}
+		_, err = io.WriteString(stdout, runner.ReadyText(exactVersion()))
+		return 0, err
+	}}
+}
