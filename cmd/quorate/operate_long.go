@@ -188,11 +188,8 @@ func exactVersion() string { return version.Version + " " + version.GetRevision(
 // ownNode returns the node of the cluster on which this program runs, "" on another machine. The host name is not enough: a node
 // of another cluster can have the same one.
 func ownNode(ctx context.Context, clusterName string, names []string) string {
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
-	defer cancel()
-	text, err := provision.OnThisNode()(ctx, ".members")
-	m, parseErr := pve.ParseMembers(text)
-	if err != nil || parseErr != nil { // pmxcfs is stopped or hangs, or this is no node
+	m, err := localMembers(ctx, 3*time.Second)
+	if err != nil { // pmxcfs is stopped or hangs, or this is no node
 		if _, err := os.Stat("/var/lib/pve-cluster"); errors.Is(err, fs.ErrNotExist) {
 			return ""
 		}
@@ -213,7 +210,7 @@ func (d *display) follow(ctx context.Context, f runner.Follower, stops bool) (in
 	following, leave := context.WithCancel(context.WithoutCancel(ctx))
 	defer leave()
 	defer context.AfterFunc(ctx, func() {
-		if errors.Is(ctx.Err(), context.Canceled) { // by the second signal
+		if !stops || errors.Is(ctx.Err(), context.Canceled) { // by the second signal
 			leave()
 		}
 	})()

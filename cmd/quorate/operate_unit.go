@@ -167,8 +167,12 @@ func (l *nodeLogin) work(r runner.Request) runner.Work {
 			return nil, fmt.Errorf("this version of quorate cannot run the operation %q", r.Name)
 		}
 		if job.Resumed && r.AtBoot {
-			if err := needLocalQuorum(ctx); err != nil {
+			m, err := localMembers(ctx, 30*time.Second)
+			if err != nil {
 				return nil, err
+			}
+			if !m.Quorate {
+				return nil, fmt.Errorf("%w on %s", nodes.ErrNoQuorum, m.Node)
 			}
 		}
 		c, err := l.connect(ctx, r.Transport)
@@ -183,38 +187,45 @@ func (l *nodeLogin) work(r runner.Request) runner.Work {
 	}
 }
 
-func needLocalQuorum(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+// localMembers reads the members of the cluster as this node sees them.
+func localMembers(ctx context.Context, limit time.Duration) (pve.Members, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	text, err := provision.OnThisNode()(ctx, ".members")
 	if err != nil {
+		return pve.Members{}, err
+	}
+	return pve.ParseMembers(text)
+}
+
+// check logs in to all nodes that are online.
+func (l *nodeLogin) check(ctx context.Context) error {
+	m, err := localMembers(ctx, time.Minute)
+	if err != nil {
 		return err
 	}
-	m, err := pve.ParseMembers(text)
-	if err == nil && !m.Quorate {
-		return fmt.Errorf("%w on %s", nodes.ErrNoQuorum, m.Node)
+	c, err := l.connect(ctx, nodes.ViaSSH)
+	if err != nil {
+		return err
 	}
-	return err
+	return parallel.Each(m.Nodes, func(n pve.Member) error {
+		if !n.Online.V {
+			return nil
+		}
+		_, err := c.Nodes.Shell(n.Name).Run(ctx, nodes.BootID())
+		return err
+	})
 }
 
 // newUnitCheckCommand tells a command whether a unit on this node could do its work.
 func newUnitCheckCommand(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("check", "Show the version, if this node can log in to the others without a person.").Hidden()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second) // a shutdown has little time
+		ctx, cancel := context.WithTimeout(context.Background(), 12*time.Second) // the command waits for 15 s
 		defer cancel()
 		login := newNodeLogin(stderr)
 		defer login.close()
-		cluster, err := login.connect(ctx, nodes.ViaSSH)
-		if err == nil {
-			err = parallel.Each(cluster.Names, func(node string) error {
-				if _, err := cluster.Nodes.Shell(node).Run(ctx, nodes.BootID()); !nodes.Passing(err) { // else the node is off
-					return err
-				}
-				return nil
-			})
-		}
-		if err != nil {
+		if err := login.check(ctx); err != nil {
 			return runner.ExitNotReady, err
 		}
 		_, err = io.WriteString(stdout, runner.ReadyText(exactVersion()))

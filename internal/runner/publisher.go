@@ -24,9 +24,10 @@ var errReplaced = errors.New("a newer command has replaced this operation")
 // A publisher keeps the record of one operation up to date. A failure to write it does not stop the operation: the record gets
 // old, and is then not shown as running.
 type publisher struct {
-	shell  nodes.Shell
-	redact *ui.Redactor
-	stop   func() // is called when a person asks the operation to stop
+	shell   nodes.Shell
+	redact  *ui.Redactor
+	stop    func() // is called when a person asks the operation to stop
+	resumes bool   // an earlier start of the unit has published the record
 
 	writing chan struct{} // has an element while the file is read and written
 
@@ -111,6 +112,17 @@ func (p *publisher) announce(ctx context.Context, again bool) error {
 	return nil
 }
 
+// resume publishes again before the operation has the lock, if the record is still its own. So a resumed operation shows what it
+// waits for, and can be stopped.
+func (p *publisher) resume(ctx context.Context) {
+	if _, announced := p.state(); announced || !p.resumes {
+		return
+	}
+	if current, err := p.current(ctx); err == nil && current != nil && current.ID == p.record.ID && !current.Ended {
+		p.update(func() { p.announced = true })
+	}
+}
+
 // isPlaced reports whether the record has replaced that of the operation before.
 func (p *publisher) isPlaced() bool {
 	p.mu.Lock()
@@ -133,7 +145,7 @@ func (p *publisher) publish(ctx context.Context) {
 	p.changed = false
 	p.written = time.Now()
 	p.mu.Unlock()
-	if r, _ := p.state(); current == nil || current.Serial <= r.Serial {
+	if r, _ := p.state(); current == nil || current.ID == r.ID || current.Serial < r.Serial {
 		_ = writeRecord(ctx, p.shell, r) // repeated at the next heartbeat
 	}
 }
@@ -153,6 +165,7 @@ func (p *publisher) place(ctx context.Context, current *progress.Record) error {
 		case current.ID == p.record.ID:
 			p.record.Serial = current.Serial
 			p.record.Began = current.Began
+		case p.resumes: // it was replaced just now, so it keeps a lower serial number
 		default:
 			p.record.Serial = current.Serial + 1
 			p.before = current
@@ -169,6 +182,7 @@ func (p *publisher) isAskedToStop(ctx context.Context) bool {
 // start publishes in the background, until the returned function is called.
 func (p *publisher) start(ctx context.Context) (end func()) {
 	return every(context.WithoutCancel(ctx), publishEvery, func(ctx context.Context) {
+		p.resume(ctx)
 		p.mu.Lock()
 		announced := p.announced
 		due := p.changed || time.Since(p.written) >= progress.Heartbeat-publishEvery
@@ -184,6 +198,7 @@ func (p *publisher) start(ctx context.Context) (end func()) {
 
 // finish publishes the result. An operation that has changed nothing puts the record back that it has replaced.
 func (p *publisher) finish(ctx context.Context, result Result, seen bool) {
+	p.resume(ctx)
 	p.update(func() {
 		p.record.Ended = true
 		p.record.Exit = result.Exit

@@ -27,6 +27,7 @@ type Request struct {
 	Who       string          `json:"who,omitempty"`
 	Wait      bool            `json:"wait,omitempty"`   // for another run that has the lock
 	AtBoot    bool            `json:"atBoot,omitempty"` // continue after a boot of the node
+	Made      time.Time       `json:"made"`             // set by Start, by the clock of the node
 	Timeout   time.Duration   `json:"timeout"`
 }
 

@@ -104,7 +104,10 @@ func (d directory) unitFile(r Request) string {
 // Start starts the unit of a request. After an error, the operation does not run.
 func Start(ctx context.Context, h Host, r Request) error {
 	d := directory{h.Shell, r.ID}
-	err := d.write(ctx, requestFile, r)
+	var err error
+	if r.Made, err = nodeTime(ctx, h.Shell); err == nil {
+		err = d.write(ctx, requestFile, r)
+	}
 	if err == nil {
 		_, err = run(ctx, h.Shell, d.installCommands(h.Program, r)...)
 	}

@@ -17,13 +17,14 @@ import (
 
 // Limits of a unit.
 const (
-	maxStarts   = 10               // after crashes and boots; then it gives up
-	rebootLimit = 20 * time.Minute // for its node
-	resumeLimit = 30 * time.Minute // until a resumed operation has the lock again
-	resumePause = 10 * time.Second
-	pauseLimit  = 10 * time.Second // for the operation to release the lock when the node shuts down
-	finishLimit = 10 * time.Second // for the last record
-	seenLimit   = 3 * time.Second  // for the command to read the result
+	maxStarts       = 10               // after crashes and boots; then it gives up
+	firstStartLimit = 10 * time.Minute // after the request
+	rebootLimit     = 20 * time.Minute // for its node
+	resumeLimit     = 30 * time.Minute // until a resumed operation has the lock again
+	resumePause     = 10 * time.Second
+	pauseLimit      = 10 * time.Second // for the operation to release the lock when the node shuts down
+	finishLimit     = 10 * time.Second // for the last record
+	seenLimit       = 3 * time.Second  // for the command to read the result
 )
 
 // A Unit is the process that systemd runs for an operation.
@@ -39,10 +40,9 @@ type Unit struct {
 
 // starts is what a unit knows about its earlier starts.
 type starts struct {
-	Count     int       `json:"count"`
-	Deadline  time.Time `json:"deadline"`
-	Announced bool      `json:"announced"` // it has had the lock, so it may have changed the cluster
-	Published bool      `json:"published"`
+	Count     int  `json:"count"`
+	Announced bool `json:"announced"` // it has had the lock, so it may have changed the cluster
+	Published bool `json:"published"`
 }
 
 // A unitRun is one start of a Unit.
@@ -64,9 +64,10 @@ func (u Unit) Serve(ctx context.Context) error {
 	if ended, err := v.load(ctx); ended || err != nil {
 		return err
 	}
-	work, cancel := context.WithDeadline(ctx, v.starts.Deadline)
+	work, cancel := context.WithDeadline(ctx, v.request.Made.Add(v.request.Timeout))
 	defer cancel()
 	v.publisher = newPublisher(u.Shell, v.request, u.Node, v.dir.unit(), u.Redact, cancel)
+	v.publisher.resumes = v.starts.Published
 	endPublishing := v.publisher.start(ctx)
 	defer endPublishing()
 	stopIfAsked := func(ctx context.Context) {
@@ -117,7 +118,6 @@ func (v *unitRun) load(ctx context.Context) (ended bool, err error) {
 	if !found || v.dir.has(ctx, resultFile) {
 		return true, v.dir.removeUnit(ctx, Request{AtBoot: v.request.AtBoot || !found})
 	}
-	v.starts.Deadline = time.Now().Add(v.request.Timeout)
 	if _, err := v.dir.read(ctx, startsFile, &v.starts); err != nil {
 		return false, err
 	}
@@ -162,6 +162,9 @@ func (v *unitRun) attempts(ctx context.Context) (Report, error) {
 		return nil, v.unfinished(fmt.Errorf("the operation was started %d times and never ended; see `journalctl -u %s` on %s",
 			maxStarts, v.dir.unit(), v.Node))
 	}
+	if !resumed && time.Since(v.request.Made) > firstStartLimit { // the command was killed, and a boot has started the unit
+		return nil, errors.New("the operation did not start in time; nothing was changed")
+	}
 	limit := time.Now().Add(resumeLimit)
 	for ctx.Err() == nil {
 		report, locked, err := v.attempt(ctx, resumed)
@@ -179,6 +182,9 @@ func (v *unitRun) attempts(ctx context.Context) (Report, error) {
 		cause, _, _ := strings.Cut(err.Error(), "\n  Current state")
 		v.send(ui.Event{Time: time.Now(), Step: string(v.request.Kind), Event: ui.EventRetry, Text: cause})
 		_ = wait.Sleep(ctx, resumePause)
+	}
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return nil, v.unfinished(fmt.Errorf("the operation has reached its --timeout of %s", v.request.Timeout.Round(time.Minute)))
 	}
 	return nil, v.unfinished(ctx.Err())
 }
@@ -238,11 +244,6 @@ func (v *unitRun) finish(ctx context.Context, result Result) error {
 		ctx, cancel := context.WithTimeout(ctx, finishLimit)
 		defer cancel()
 		v.publisher.finish(ctx, result, seen)
-	}
-	if v.starts.Published { // also if this start has never had the lock
-		if current, err := v.publisher.current(ctx); err == nil && current != nil && current.ID == v.ID && !current.Ended {
-			v.publisher.update(func() { v.publisher.announced = true })
-		}
 	}
 	publish(false)
 	// Without a result, another start would repeat the operation. So no error is returned from here on.
