@@ -1,0 +1,43 @@
+package operate
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/progress"
+	"github.com/quorate/quorate/internal/test/operatelab"
+	"github.com/quorate/quorate/internal/test/pvesim"
+)
+
+func TestStatusShowsAnOperationFirst(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	at := func(clock string) time.Time {
+		d, _ := time.Parse(time.DateTime, "2026-01-01 "+clock)
+		return d
+	}
+	l.sim.LoseNode(2)
+	record := progress.Record{
+		Kind: progress.RollingUpdate, Command: "rolling-update", Host: "pve1", Began: at("00:00:10"), Alive: l.Clock.Now(),
+		Step: "pve2: reboot", Wait: &progress.Wait{For: "pve2 to reboot", Until: at("00:20:00")},
+	}
+	text, _ := json.Marshal(record)
+	l.fake.RunCommand(1, "tee /etc/pve/"+record.Kind.File(), string(text))
+	afterFirstLine := func() string {
+		s, err := l.Status(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, rest, _ := strings.Cut(s.Text(), "\n")
+		rest, _, _ = strings.Cut(rest, "  ! ")
+		return rest
+	}
+	shown := afterFirstLine()
+	wantWords(t, shown, "> `quorate rolling-update` runs on pve1")
+	operatelab.WantInDocs(t, "../docs/operate.md", shown)
+
+	l.sim.LoseNode(1)
+	l.fake.Advance(time.Minute)
+	wantWords(t, afterFirstLine(), "> `quorate rolling-update` on pve1 is not finished, and has not reported since 00:01:00")
+}
