@@ -228,7 +228,7 @@ func newUnitCheckCommand(parent *kingpin.CmdClause) subcommand {
 		if err := login.check(ctx); err != nil {
 			return runner.ExitNotReady, err
 		}
-		_, err = io.WriteString(stdout, runner.ReadyText(exactVersion()))
+		_, err := io.WriteString(stdout, runner.ReadyText(exactVersion()))
 		return 0, err
 	}}
 }
