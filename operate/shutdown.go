@@ -31,8 +31,21 @@ func (c *Cluster) PlanShutdown(ctx context.Context, d Shutdown) (*ShutdownReport
 	return shutdown.Plan(ctx, c.core(), d)
 }
 
-// UndoShutdown starts everything that Shutdown has stopped, after a start of the nodes or instead of it. It asks a running shutdown
-// to end, and waits for quorum. All nodes call it when they start; the first one does the work.
+// UndoShutdown ends a running Shutdown, and starts everything that it has stopped. It waits for quorum.
 func (c *Cluster) UndoShutdown(ctx context.Context) (*StartReport, error) {
 	return shutdown.Undo(ctx, c.core())
+}
+
+// StartOptions are the options of StartAfterShutdown.
+type StartOptions = shutdown.StartOptions
+
+// StartAfterShutdown is UndoShutdown with options.
+func (c *Cluster) StartAfterShutdown(ctx context.Context, o StartOptions) (*StartReport, error) {
+	return shutdown.Start(ctx, c.core(), o)
+}
+
+// ResumeShutdown continues a Shutdown or the start after it, whichever was asked for last, if no other program does. The node
+// Here calls it during a shutdown and after its next boot. It returns when that node has nothing left to do.
+func (c *Cluster) ResumeShutdown(ctx context.Context) (*StartReport, error) {
+	return shutdown.Resume(ctx, c.core(), c.Here)
 }

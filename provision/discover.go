@@ -79,7 +79,15 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 	file := filepath.Join(dir, m.Name, "known_hosts")
 	saved, _ := os.ReadFile(file) // also has keys that the user has confirmed
 	var known strings.Builder
+	addressFile := filepath.Join(dir, m.Name, "addresses")
+	seen, addresses := readAddresses(addressFile), ""
 	for _, n := range m.Nodes {
+		if n.IP == "" { // pmxcfs has not seen the node since its start, and SSH may not be allowed on the network of corosync
+			n.IP = seen[n.Name]
+		}
+		if n.IP != "" {
+			addresses += n.Name + " " + n.IP + "\n"
+		}
 		node := spec.Node{Name: n.Name, Management: memberAddress(ctx, n, read)}
 		c.Spec.Nodes = append(c.Spec.Nodes, node)
 		host := knownhosts.Normalize(node.Host())
@@ -95,9 +103,22 @@ func FileFromCluster(ctx context.Context, read ClusterFile, dir string) (*spec.C
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), OSFiles{}.Write(file, []byte(known.String()), 0o600)); err != nil {
 		return nil, fmt.Errorf("save the SSH host keys of the cluster: %w", err)
 	}
+	_ = OSFiles{}.Write(addressFile, []byte(addresses), 0o600) // without it, the address of corosync is used
 	c.Spec.Access.SSH = rootSSH()
 	c.Spec.Access.SSH.KnownHosts = file
 	return c, nil
+}
+
+// readAddresses reads the addresses that the nodes had when they were last seen. The file can be missing.
+func readAddresses(file string) map[string]string {
+	text, _ := os.ReadFile(file)
+	all := map[string]string{}
+	for line := range strings.Lines(string(text)) {
+		if name, address, ok := strings.Cut(strings.TrimSpace(line), " "); ok {
+			all[name] = address
+		}
+	}
+	return all
 }
 
 // keysOf returns the lines of a known_hosts file for one of the names. They get the name host.

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"io"
 	"os"
-	"slices"
+	"os/signal"
+	"syscall"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
@@ -19,29 +21,59 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 	limit := c.Flag("within", "Switch everything off within this time, for a UPS. Guests that do not stop in their part of it are stopped like by a power failure, and warnings do not end the shutdown.").PlaceHolder("8m").Duration()
 	stay := c.Flag("stay-on", "Leave the node on that runs the command, so that it can switch off the UPS.").Bool()
 	plan := c.Flag("plan", "Only show the plan. Changes nothing.").Bool()
-	undo := c.Flag("undo", "End a running shutdown, and start everything that it has stopped. Waits for nodes that are off.").Bool()
+	undo := c.Flag("undo", "End a running shutdown, and start everything that it has stopped. Waits for quorum.").Bool()
+	skip := c.Flag("skip-missing", "With --undo: do not wait for nodes and storages that are missing. Their guests start when they are back.").Bool()
+	resume := c.Flag("resume", "Continue the shutdown or the start, without a new request. The unit of each node runs this.").Hidden().Bool()
 	yes := c.Flag("yes", "Do not ask for confirmation.").Short('y').Bool()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		if *undo && (*plan || *stay || *limit != 0) || *limit < 0 {
+		if (*undo || *resume) && (*plan || *stay || *limit != 0) || *limit < 0 {
 			return exitSyntax, errors.New("--undo cannot be used with --within, --stay-on or --plan, and --within must be positive")
 		}
-		d := operate.Shutdown{Within: *limit, StayOn: *stay}
-		if !*yes {
-			d.Confirm = confirmation[*operate.ShutdownReport](stderr, "Switch the cluster off?")
+		if *skip && !*undo {
+			return exitSyntax, errors.New("--skip-missing needs --undo")
 		}
-		if *undo {
-			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.StartReport, error) {
-				return cluster.UndoShutdown(ctx)
+		d := operate.Shutdown{Within: *limit, StayOn: *stay}
+		if *plan {
+			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.ShutdownReport, error) {
+				return cluster.PlanShutdown(ctx, d)
 			})
 		}
-		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.ShutdownReport, error) {
-			if name, err := os.Hostname(); err == nil && slices.Contains(cluster.Names, name) {
-				d.Here = name
+		// It runs in this process, because it must not depend on another one. The units of the nodes continue it if this one ends.
+		call := longRequest[struct{}]{command: "shutdown --undo", attached: true}
+		do := func(ctx context.Context, cluster *operate.Cluster) (operate.Report, error) {
+			return reportOf(cluster.StartAfterShutdown(ctx, operate.StartOptions{SkipMissing: *skip}))
+		}
+		switch {
+		case *resume, *undo && os.Getenv("PVE_LOG_ID") == "pve-guests": // an earlier release runs --undo in pve-guests.service
+			call.command = "shutdown --resume"
+			do = func(ctx context.Context, cluster *operate.Cluster) (operate.Report, error) {
+				return reportOf(cluster.ResumeShutdown(ctx))
 			}
-			if *plan {
-				return cluster.PlanShutdown(ctx, d)
+		case !*undo:
+			call.command = "shutdown"
+			if *limit > 0 {
+				call.command += " --within " + limit.String()
 			}
-			return cluster.Shutdown(ctx, d)
-		})
+			do = func(ctx context.Context, cluster *operate.Cluster) (operate.Report, error) {
+				return reportOf(cluster.Shutdown(ctx, d))
+			}
+			if !*yes {
+				call.confirm = func(ctx context.Context, cluster *operate.Cluster) error {
+					plan, err := cluster.PlanShutdown(ctx, d)
+					if err != nil {
+						return err
+					}
+					return confirm(stderr, plan, "Switch the cluster off?")
+				}
+			}
+		}
+		return longOperation[struct{}]{
+			kind: progress.Shutdown,
+			name: "shutdown",
+			do: func(ctx context.Context, cluster *operate.Cluster, _ struct{}) (operate.Report, error) {
+				signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE) // the way to the terminal often leads through a guest
+				return do(ctx, cluster)
+			},
+		}.run(f, stdout, stderr, call)
 	}}
 }

@@ -101,7 +101,7 @@ func (s State) shutdownProblems() []Problem {
 		Subject:  "cluster",
 		Since:    s.Shutdown,
 		Text:     "`quorate shutdown` stops the cluster, or the start after it is not complete",
-		Next:     "guests start when the nodes and Ceph are back (see `journalctl -u pve-guests`), or with `quorate shutdown --undo`",
+		Next:     "guests start when the nodes and Ceph are back (see `journalctl -u quorate-shutdown`), or with `quorate shutdown --undo`",
 	}}
 }
 

@@ -3,12 +3,10 @@ package shutdown
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/wait"
 )
 
 // noout is the only OSD flag that a shutdown sets. It keeps Ceph from copying the data of nodes that are off.
@@ -22,30 +20,31 @@ func (v *shutdownRun) flagsToSet() []string {
 	return nil
 }
 
-// setNoout sets the OSD flag after the last client has written.
+// setNoout sets the OSD flag. The guests are off by now, so an error does not keep the nodes on.
 func (v *shutdownRun) setNoout(ctx context.Context) error {
-	ceph := v.seen.Ceph
-	if !ceph.Runs() {
+	flags := v.flagsToSet()
+	if !v.seen.Ceph.Runs() || len(flags) == 0 {
 		return nil
 	}
-	api := v.Nodes.API(ceph.Node)
-	poll := wait.Poll{Clock: v.Clock, What: "the clients of Ceph to stop writing", Limit: lastWritesTimeout, Again: operation.Passing}
-	v.warn(poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		status, err := pve.ReadCephStatus(ctx, api, ceph.Node)
-		return status.PGMap.Writes == 0, fmt.Sprintf("they write %d bytes/s", status.PGMap.Writes), err
-	}))
-	flags := v.flagsToSet()
-	if len(flags) == 0 {
-		return nil
+	node := v.seen.Ceph.Node
+	if !slices.Contains(v.up, node) {
+		node = v.reader()
 	}
 	v.log.Change("", "set the OSD flag "+noout)
-	return setOSDFlags(ctx, api, flags, true)
+	err := setOSDFlags(ctx, v.Nodes.API(node), flags, true)
+	if ctx.Err() != nil {
+		return err
+	}
+	v.warn(err)
+	return nil
 }
 
 // setOSDFlags sets or removes flags. It continues after an error.
 func setOSDFlags(ctx context.Context, api pve.API, flags []string, on bool) (err error) {
 	for _, f := range flags {
-		err = errors.Join(err, api.Do(ctx, "PUT", "/cluster/ceph/flags/"+f, pve.Params{"value": on}, nil))
+		err = errors.Join(err, operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
+			return api.Do(ctx, "PUT", "/cluster/ceph/flags/"+f, pve.Params{"value": on}, nil)
+		}))
 	}
 	return err
 }

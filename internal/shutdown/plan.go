@@ -17,44 +17,93 @@ import (
 
 // Plan returns what Run would do. It changes nothing.
 func Plan(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport, error) {
-	v := &shutdownRun{Cluster: c, Shutdown: d, log: c.Log("shutdown")}
-	err := v.plan(ctx)
-	return v.report, err
+	s := newSession(c, "shutdown", d.Here)
+	s.exchange(ctx, s.Names, false) // a new session has nothing to write
+	if len(s.answering()) == 0 {
+		return nil, s.whyNoAnswer(ctx)
+	}
+	s.findReader(ctx)
+	v := s.newShutdownRun(request{})
+	err := v.plan(ctx, d.request(s, c.Clock.Now()))
+	if err != nil && d.Within == 0 {
+		return nil, err
+	}
+	if err != nil {
+		v.report.Warnings = append(v.report.Warnings, strings.Split(err.Error(), "\n")...)
+	}
+	return v.report, nil
 }
 
-// plan reads the state of the cluster. Only quorum is necessary: without it, nothing could be kept for the next start.
-func (v *shutdownRun) plan(ctx context.Context) error {
-	m, err := v.Members(ctx)
-	if err != nil {
-		return err
-	}
-	if v.Here != "" { // other nodes can fail at any time
-		if own, err := nodes.MembersAt(ctx, v.Nodes, v.Here); err == nil && own.Quorate {
-			m = own
+// plan reads the state of the cluster. After an error, the plan has what could be read.
+func (v *shutdownRun) plan(ctx context.Context, r request) error {
+	v.report.Planned = true
+	var stateErr, readerErr error
+	v.state, _, stateErr = v.loadState(ctx)
+	if m := v.view(); m.Node != "" {
+		reader := v.StateReader()
+		reader.Limit = answerTimeout
+		if r.Within > 0 {
+			reader.Limit = min(max(r.Within/20, 5*time.Second), answerTimeout)
 		}
+		v.seen = reader.Read(ctx, m)
+		v.warnOfProblems()
+	} else {
+		_, readerErr = v.Members(ctx)
 	}
-	r := v.StateReader()
-	r.Limit = 15 * time.Second
-	v.seen = r.Read(ctx, m)
-	v.report = &ShutdownReport{Cluster: v.Name, Planned: true}
+	v.findNodes()
+	v.renewState(ctx)
+	guestErr := v.readGuests(ctx)
+	v.report.fill(v, r)
+	missing := parallel.Each(v.up, func(n string) error {
+		if _, ran := errors.AsType[*nodes.CommandError](v.run(ctx, n, nodes.FindProgram())); ran {
+			return fmt.Errorf("quorate is not installed on %s, which therefore cannot continue the shutdown or lead the start; "+
+				"run `quorate setup`", n)
+		}
+		return nil
+	})
+	if missing != nil {
+		v.report.Warnings = append(v.report.Warnings, strings.Split(missing.Error(), "\n")...)
+	}
+	return errors.Join(stateErr, readerErr, guestErr)
+}
+
+func (v *shutdownRun) warnOfProblems() {
+	if !v.quorate() {
+		v.report.Warnings = append(v.report.Warnings,
+			"without quorum, HA cannot be disarmed, and only nodes that answer over SSH go off; a watchdog can reset a node with HA guests")
+		return
+	}
 	for _, err := range v.seen.Unread {
 		v.report.Warnings = append(v.report.Warnings, err.Error())
 	}
 	problems, _ := cluster.Sentences(v.seen.Problems())
 	v.report.Warnings = append(v.report.Warnings, problems...)
-	if v.state, err = readState(ctx, v.Cluster, m.Node); err != nil {
-		return err
-	}
-	if v.state.Began.IsZero() || v.state.Late {
-		v.state = savedState{Began: v.Clock.Now(), HA: map[string]string{}}
+}
+
+// findNodes sets the nodes that are on. One that has left the cluster can still run guests.
+func (v *shutdownRun) findNodes() {
+	v.up = slices.DeleteFunc(slices.Clone(v.Names), func(n string) bool { return !v.online(n) && !v.peer(n).answers })
+}
+
+// renewState makes the saved state that of this shutdown. It keeps what an earlier one has not started yet.
+func (v *shutdownRun) renewState(ctx context.Context) {
+	old := v.state
+	if old.Began.IsZero() || old.Late {
+		v.state = savedState{Began: v.Clock.Now(), Flags: old.Flags}
+		v.state.Nodes = slices.DeleteFunc(slices.Clone(old.Nodes), func(n string) bool { return !slices.Contains(v.Names, n) })
+		var err error
 		if v.state.Disarm, err = v.disarmed(ctx); err != nil {
 			v.report.Warnings = append(v.report.Warnings, err.Error())
 		}
 	}
-	for _, n := range v.seen.Nodes {
-		if n.Online && !slices.Contains(v.state.Nodes, n.Name) {
-			v.state.Nodes = append(v.state.Nodes, n.Name)
-		}
+	v.state.Guests = slices.DeleteFunc(slices.Clone(old.Guests), func(g Guest) bool { // those that run are added again
+		return v.started(old, g) || old.Late && !slices.Contains(old.Nodes, g.Node)
+	})
+	v.state.Started = nil
+	v.state.Missing = ""
+	v.state.Reported = time.Time{}
+	if v.state.HA == nil {
+		v.state.HA = map[string]string{}
 	}
 	if v.seen.HA != nil {
 		for _, s := range v.seen.HA.Services {
@@ -64,25 +113,22 @@ func (v *shutdownRun) plan(ctx context.Context) error {
 		}
 	}
 	if ceph := v.seen.Ceph; ceph.Runs() {
-		mds, err := pve.ReadCephDaemons(ctx, v.Nodes.API(ceph.Node), ceph.Node, "mds")
-		v.cephFS = err != nil || len(mds) > 0
 		v.state.Ceph = true
-		if !slices.Contains(ceph.Flags, noout) && !slices.Contains(v.state.Flags, noout) {
-			v.state.Flags = append(v.state.Flags, noout)
+		if !slices.Contains(ceph.Flags, noout) {
+			v.state.Flags = union(v.state.Flags, []string{noout})
 		}
 	}
-	running, gerr := v.running(ctx)
-	tasks, terr := v.busyTasks(ctx)
-	v.report.fill(v, running, tasks)
-	missing := parallel.Each(v.state.Nodes, func(n string) error {
-		if err := v.Run(ctx, n, nodes.FindProgram()); err != nil {
-			return fmt.Errorf("quorate is not installed on %s, which therefore does not wait for Ceph when it starts; "+
-				"run `quorate setup`", n)
-		}
-		return nil
-	})
-	if missing = errors.Join(missing, gerr, terr); missing != nil {
-		v.report.Warnings = append(v.report.Warnings, strings.Split(missing.Error(), "\n")...)
+}
+
+// bootOf returns the boot ID of a node. If that is unknown, the result is valid only in this process.
+func (s *session) bootOf(node string) string {
+	if boot := s.peer(node).boot; boot != "" {
+		return boot
 	}
-	return nil
+	return s.id
+}
+
+// started reports whether a guest has run again since the last boot of its node.
+func (s *session) started(state savedState, g Guest) bool {
+	return state.Started[g.VMID] == s.bootOf(g.Node)
 }

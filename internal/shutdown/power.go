@@ -7,77 +7,136 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/wait"
 )
 
+// last is the node that goes off last: that of this process, or the reader.
+func (v *shutdownRun) last() string { return cmp.Or(v.here, v.reader()) }
+
 // offOrder are the nodes in the order in which they go off: those without a monitor first, the one that runs the command last.
-func (v *shutdownRun) offOrder() []string {
+func (v *shutdownRun) offOrder(stay []string) []string {
 	place := func(n string) int {
 		switch {
-		case n == cmp.Or(v.Here, v.seen.Reader):
+		case slices.Contains(stay, n):
+			return 3
+		case n == v.last():
 			return 2
 		case v.seen.Ceph != nil && slices.Contains(v.seen.Ceph.MonNodes, n):
 			return 1
 		}
 		return 0
 	}
-	return slices.SortedStableFunc(slices.Values(v.state.Nodes), func(a, b string) int { return place(a) - place(b) })
+	return slices.SortedStableFunc(slices.Values(v.up), func(a, b string) int { return place(a) - place(b) })
 }
 
-// powerOff switches the nodes off. After the first one, the shutdown cannot be ended.
+// unmount unmounts the network storages: without its server, a node would wait for one when it goes off. Only force unmounts
+// those that are in use.
+func (v *shutdownRun) unmount(ctx context.Context, force bool) {
+	err := parallel.Each(v.answering(), func(n string) error { return v.run(ctx, n, nodes.UnmountNetworkStorages(force)) })
+	if force && ctx.Err() == nil {
+		v.warn(err)
+	}
+}
+
+// powerOff switches the other nodes off. After the first one, the shutdown cannot be ended.
 func (v *shutdownRun) powerOff(ctx context.Context) error {
-	if v.cephFS { // without its servers, a node would wait for it when it goes off
-		v.warn(parallel.Each(v.state.Nodes, func(n string) error {
-			return operation.Within(ctx, answerTimeout, func(ctx context.Context) error { return v.Run(ctx, n, nodes.UnmountCephFS()) })
-		}))
-	}
-	order := v.offOrder()
-	others := order[:len(order)-1]
-	last := order[len(order)-1]
-	off := func(n string) error {
-		v.log.Change(n, "power off")
-		var lost *nodes.LostError
-		err := operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
-			_, err := v.Unguarded.Shell(n).Run(ctx, nodes.Change("systemctl", "poweroff"))
-			return err
-		})
-		if errors.As(err, &lost) {
-			return nil
-		}
+	v.saved = "" // a start that ran at the same time can have removed the state and the files
+	clear(v.prepared)
+	if err := v.refresh(ctx); err != nil {
 		return err
 	}
-	for _, n := range others {
-		v.warn(off(n))
+	v.unmount(ctx, len(v.report.Unstopped) == 0)
+	v.endIdleLRMs(ctx)
+	if err := v.check(ctx); err != nil {
+		return err
 	}
-	v.unlock() // as long as there is quorum
-	limit := powerOffTimeout - lastNodeTimeout
-	if v.Within > 0 {
-		limit = max(v.end.Sub(v.Clock.Now())-lastNodeTimeout, 0)
-	}
-	poll := wait.Poll{Clock: v.Clock, What: "the other nodes to go off", Limit: limit}
-	err := poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		var on []string
-		for _, n := range others {
-			if v.isOn(ctx, n) {
-				on = append(on, n)
-			}
-		}
-		return len(on) == 0, strings.Join(on, ", ") + " on", nil
+	stay := v.wanted().Stay
+	v.report.Nodes = v.offOrder(stay)
+	v.report.StayOn = stay
+	report := *v.report
+	v.editWorker(func(w *worker) {
+		w.Final = true
+		w.Stop = &report
 	})
-	if ctx.Err() != nil || v.StayOn {
-		return err
+	v.releaseLock() // as long as there is quorum
+	v.amend(ctx, func(r *request) bool {
+		stops := r.stops()
+		r.Phase = done
+		return stops
+	})
+	others := slices.DeleteFunc(slices.Clone(v.report.Nodes), func(n string) bool { return n == v.last() || slices.Contains(stay, n) })
+	for _, n := range others {
+		v.log.Change(n, "power off")
 	}
-	v.warn(err)
-	return off(last)
+	v.warn(parallel.Each(others, func(n string) error { return v.switchOff(ctx, n) }))
+	return v.awaitOff(ctx, others)
 }
 
-// isOn reports whether a node still answers over SSH.
-func (v *shutdownRun) isOn(ctx context.Context, node string) bool {
-	ctx, cancel := context.WithTimeout(ctx, operation.PollEvery)
-	defer cancel()
-	_, err := v.Unguarded.Shell(node).Run(ctx, nodes.BootID())
-	return err == nil
+// switchOff tells a node to go off.
+func (s *session) switchOff(ctx context.Context, node string) error {
+	answered := s.peer(node).answers
+	err := s.run(ctx, node, nodes.Change("systemctl", "poweroff"))
+	if _, lost := errors.AsType[*nodes.LostError](err); lost && answered { // sshd has ended
+		return nil
+	}
+	if err != nil {
+		return errors.Join(errors.New(node+" was not switched off"), err)
+	}
+	return nil
+}
+
+// awaitOff waits until nodes no longer answer. A third of the time for the nodes is left for the last one.
+func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
+	w := progress.Wait{For: "the other nodes to go off", Until: v.Clock.Now().Add(powerOffTimeout * 2 / 3), End: "it cannot be ended"}
+	if r := v.asked.with(v.wanted()); !r.End.IsZero() {
+		w.Until = r.End.Add(-nodeTime(r.Within) / 3)
+	}
+	v.waitFor(w)
+	poll := wait.Poll{Clock: v.Clock, What: w.For, Every: round, Limit: min(w.Until.Sub(v.Clock.Now()), guestTimeout)}
+	err := poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
+		boots := map[string]string{}
+		for _, n := range names {
+			boots[n] = v.peer(n).boot
+		}
+		v.exchange(ctx, v.answering(), false)
+		names = slices.DeleteFunc(names, func(n string) bool { return !v.peer(n).answers || v.peer(n).boot != boots[n] })
+		return len(names) == 0, strings.Join(names, ", ") + " on", nil
+	})
+	if errors.Is(err, wait.ErrTimeout) {
+		v.warn(err)
+		return nil
+	}
+	return err
+}
+
+// powerOffLast switches the last node off, unless it has to stay on. If the cluster is wanted on again by now, the node stays on
+// and wakes the others.
+func (v *shutdownRun) powerOffLast(ctx context.Context) error {
+	last := v.last()
+	r := v.wanted()
+	switch {
+	case last == "" || slices.Contains(v.asked.with(r).Stay, last) || slices.Contains(v.report.StayOn, last):
+		return nil
+	case !r.Off:
+		return errUndone
+	}
+	v.log.Change(last, "power off")
+	return v.switchOff(ctx, last)
+}
+
+// followPowerOff waits while another worker switches the nodes off. A node that stays on tells the UPS to cut the power, so it
+// must be the last one.
+func (v *shutdownRun) followPowerOff(ctx context.Context) error {
+	if v.here == "" {
+		return nil
+	}
+	stay := union(v.asked.with(v.wanted()).Stay, v.report.StayOn)
+	if !slices.Contains(stay, v.here) {
+		return v.powerOffLast(ctx)
+	}
+	v.sync(ctx)
+	return v.awaitOff(ctx, slices.DeleteFunc(v.answering(), func(n string) bool { return slices.Contains(stay, n) }))
 }

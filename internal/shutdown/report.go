@@ -2,12 +2,12 @@ package shutdown
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/plaintext"
-	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui"
 )
 
@@ -21,10 +21,12 @@ type ShutdownReport struct {
 	Nodes     []string           `json:"nodes"` // in the order in which they go off
 	AtMost    *operation.Seconds `json:"atMostSeconds"`
 	Within    *operation.Seconds `json:"withinSeconds,omitempty"`
-	Share     float64            `json:"guestTimeShare"`      // part of their time that the guests get; 1 if the time is long enough
+	Share     float64            `json:"guestTimeShare"`      // part of the sum of their timeouts that the guests have; 1 if that is all
 	AtOnce    bool               `json:"allAtOnce,omitempty"` // there is no time for the startup order
 	Cancelled []string           `json:"cancelledTasks,omitempty"`
-	Forced    []string           `json:"forcedGuests,omitempty"` // that did not react in time
+	Forced    []string           `json:"forcedGuests,omitempty"`     // that did not react in time
+	Unstopped []string           `json:"guestsNotStopped,omitempty"` // that can still run when their nodes go off
+	StayOn    []string           `json:"nodesThatStayOn,omitempty"`
 	Warnings  []string           `json:"warnings,omitempty"`
 	Duration  *operation.Seconds `json:"durationSeconds,omitempty"`
 
@@ -32,22 +34,29 @@ type ShutdownReport struct {
 }
 
 // fill adds what will be done.
-func (r *ShutdownReport) fill(v *shutdownRun, running []Guest, tasks []pve.Task) {
-	r.Guests = running
+func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
+	r.Guests = slices.DeleteFunc(slices.Clone(v.running), func(g Guest) bool { return v.idle[g.VMID] })
 	r.Flags = v.flagsToSet()
-	r.Nodes = v.offOrder()
-	r.usesHA = v.usesHA()
+	r.Nodes = v.offOrder(wanted.Stay)
+	r.StayOn = wanted.Stay
+	r.usesHA = v.usesHA() && v.quorate()
 	r.Share = 1
-	for _, t := range tasks {
+	for _, t := range v.busyTasks() {
 		r.Tasks = append(r.Tasks, t.String())
 	}
-	r.AtMost = operation.SecondsOf(guestTime(running) + disarmTimeout + powerOffTimeout)
-	if v.Within > 0 {
-		r.Within = operation.SecondsOf(v.Within)
-		n, share := nextGuests(running, max(v.Within-usualDisarmTime-powerOffTimeout, 0))
-		r.Share = share
-		r.AtOnce = n > firstGroup(running)
+	r.AtMost = operation.SecondsOf(guestTime(r.Guests) + disarmTimeout + powerOffTimeout)
+	if wanted.Within == 0 {
+		return
 	}
+	r.Within = operation.SecondsOf(wanted.Within)
+	left := wanted.Within - nodeTime(wanted.Within)
+	if r.usesHA {
+		left -= min(usualDisarmTime, left/2)
+	}
+	if len(r.Guests) > 0 {
+		r.Share = min(1, float64(left)/float64(guestTime(r.Guests)))
+	}
+	r.AtOnce = firstGroup(r.Guests) < len(r.Guests) && left <= killTime+lastCall(wanted.Within)
 }
 
 // OK reports whether there is no problem.
@@ -66,13 +75,17 @@ func (r *ShutdownReport) Text() string {
 		}
 	}
 	if !r.Planned {
-		if r.Duration == nil {
+		switch {
+		case r.Duration == nil:
 			line("%s: the shutdown has ended before all nodes were off", r.Cluster)
-		} else {
+		case len(r.Unstopped) > 0:
+			line("%s: the nodes that answer are off or going off, but not all guests are stopped (%s)", r.Cluster, r.Duration)
+		default:
 			line("%s: all guests are stopped, and the nodes are off or going off (%s)", r.Cluster, r.Duration)
 		}
 		list("Cancelled tasks:", r.Cancelled)
 		list("Guests that did not react and were stopped:", r.Forced)
+		list("Guests that can still run:", r.Unstopped)
 		list("Warnings:", r.Warnings)
 		return b.String()
 	}
@@ -107,18 +120,33 @@ func (r *ShutdownReport) Text() string {
 			names = append(names, g.String()+" on "+g.Node)
 			longest = max(longest, g.Down)
 		}
-		line("     %s, up to %s: %s", order, time.Duration(r.Share*float64(longest))*time.Second, strings.Join(names, ", "))
+		line("     %s, up to %s: %s", order, r.limit(longest), strings.Join(names, ", "))
 		rest = rest[n:]
 	}
 	if len(r.Flags) > 0 {
 		next("set the OSD flag %s", strings.Join(r.Flags, ", "))
 	}
-	next("switch off %s", strings.Join(r.Nodes, ", "))
+	if off := slices.DeleteFunc(slices.Clone(r.Nodes), func(n string) bool { return slices.Contains(r.StayOn, n) }); len(off) > 0 {
+		next("switch off %s", strings.Join(off, ", "))
+	}
 	if r.Within != nil && r.Share < 1 {
-		line("%s is too short for the normal way: a guest that does not stop in its time is stopped like by a power failure", r.Within)
+		within := r.Within.Duration()
+		force := max(within-nodeTime(within)-killTime, 0)
+		line("%s is too short if all guests need their whole timeout: after %s, all that still run shut down at the same time, "+
+			"and after %s they are stopped like by a power failure", r.Within, (force - lastCall(within)).Round(time.Second), force.Round(time.Second))
 	}
 	list("Warnings:", r.Warnings)
 	return b.String()
+}
+
+// limit is the longest time that a guest with this timeout in seconds can get.
+func (r *ShutdownReport) limit(down int) time.Duration {
+	limit := time.Duration(down) * time.Second
+	if r.Within != nil {
+		within := r.Within.Duration()
+		limit = min(limit, max(within-nodeTime(within)-killTime, shortestTime).Round(time.Second))
+	}
+	return limit
 }
 
 // A StartReport is the result of Undo.

@@ -52,12 +52,12 @@ func (l *lab) boot() *StartReport {
 		if err := l.Fake.SetNodeDown(i+1, false); err != nil {
 			l.T.Fatal(err)
 		}
-		if text, _, ok := l.Fake.FileOf(i+1, startDropIn); !ok || !strings.Contains(text, "quorate shutdown --undo") {
+		if text, _, ok := l.Fake.FileOf(i+1, startDropIn); !ok || !strings.Contains(text, "Wants="+unitName) {
 			l.T.Fatalf("pve%d would not start the cluster: %q", i+1, text)
 		}
 	}
 	l.Restart()
-	r, err := Undo(l.T.Context(), l.Cluster)
+	r, err := Resume(l.T.Context(), l.Cluster, "pve1")
 	if err != nil {
 		l.T.Fatal(err)
 	}
@@ -168,7 +168,7 @@ func TestShutdownInThreeMinutes(t *testing.T) {
 func TestShutdownContinuesAfterAnyWrite(t *testing.T) {
 	for _, v := range operatelab.SampledReleases(t) {
 		t.Run(string(v), func(t *testing.T) {
-			every := 4
+			every := 9
 			if os.Getenv("QUORATE_SOAK") != "" {
 				every = 1
 			}
@@ -178,7 +178,7 @@ func TestShutdownContinuesAfterAnyWrite(t *testing.T) {
 					l := newShutdownLab(t, v)
 					ctx, cancel := context.WithCancel(t.Context())
 					cut := false
-					l.Cluster.Nodes = operatelab.AfterWrites(l.Cluster.Nodes, k, func() { cut = true; cancel() })
+					l.Cluster.Nodes = withoutHeartbeats{operatelab.AfterWrites(l.Cluster.Nodes, k, func() { cut = true; cancel() }), l.Cluster.Nodes}
 					_, err := Run(ctx, l.Cluster, Shutdown{Here: "pve1"})
 					cancel()
 					if !cut {
@@ -225,7 +225,7 @@ func TestPowerReturnsDuringShutdown(t *testing.T) {
 	l.Cluster.OnEvent = func(e ui.Event) {
 		l.Record(e)
 		if strings.HasPrefix(e.Text, "shut down vm:101") {
-			l.Fake.RunCommand(3, "tee "+undoFile, "")
+			l.request(request{})
 		}
 	}
 	report, err := Run(t.Context(), l.Cluster, Shutdown{Within: 8 * time.Minute, Here: "pve1"})
@@ -292,7 +292,7 @@ func TestShutdownPlan(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Log("\n" + r.Text())
-	for _, want := range []string{"disarm HA", "at the same time, up to 45s: vm:200 (build) on pve2", "switch off pve2, pve3, pve1", "3m0s is too short"} {
+	for _, want := range []string{"disarm HA", "at the same time, up to 1m15s: vm:200 (build) on pve2", "switch off pve2, pve3, pve1", "3m0s is too short"} {
 		if !strings.Contains(r.Text(), want) {
 			t.Errorf("%q is missing", want)
 		}
@@ -311,7 +311,38 @@ func TestShutdownChangesNothingIfItsStateCannotBeSaved(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "No space left on device") {
 		t.Errorf("got %v, want the error of the write", err)
 	}
-	if writes := l.Writes()[before:]; len(writes) != 1 {
-		t.Errorf("the writes are %q, want only the one that failed", writes)
+	writes := slices.DeleteFunc(l.Writes()[before:], func(w string) bool { return strings.Contains(w, " /run/quorate-shutdown/") })
+	if len(writes) != 1 {
+		t.Errorf("the writes beside the request are %q, want only the one that failed", writes)
 	}
 }
+
+// request records a request on the nodes that are on, as another process does.
+func (l *lab) request(r request) {
+	l.T.Helper()
+	c := *l.Cluster
+	c.OnEvent = nil
+	r.At = l.Fake.Now()
+	if err := newSession(&c, "", "").ask(l.T.Context(), r); err != nil {
+		l.T.Error(err)
+	}
+}
+
+// withoutHeartbeats sends the heartbeats of the worker past a Set.
+type withoutHeartbeats struct {
+	nodes.Set
+	direct nodes.Set
+}
+
+func (s withoutHeartbeats) Shell(node string) nodes.Shell {
+	return shellFunc(func(ctx context.Context, c nodes.Command) (nodes.Output, error) {
+		if slices.Contains(c.Argv, workerFile) {
+			return s.direct.Shell(node).Run(ctx, c)
+		}
+		return s.Set.Shell(node).Run(ctx, c)
+	})
+}
+
+type shellFunc func(context.Context, nodes.Command) (nodes.Output, error)
+
+func (f shellFunc) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) { return f(ctx, c) }

@@ -2,222 +2,255 @@ package shutdown
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/internal/pve/nodes"
-	"github.com/quorate/quorate/internal/wait"
 )
 
-// Time limits of a start. After each of them, the start continues with what is there.
+// Time limits of a start, from the time at which the cluster has quorum.
 const (
-	nodeStartTimeout  = 10 * time.Minute // from the time at which the cluster has quorum
-	guestStartTimeout = 30 * time.Minute // for a group of guests
+	orderTimeout   = time.Minute      // a guest waits for an earlier one whose node is not back
+	nodeTimeout    = 3 * time.Minute  // HA stays disarmed for a node that is not back
+	storageTimeout = 10 * time.Minute // until the message names the guests that wait for their storage
 )
 
-// A startRun is one run of Undo.
-type startRun struct {
-	*operation.Cluster
-	log    *operation.EventLog
-	state  savedState
-	late   savedState // of nodes that are off
-	online []string
-	reader string
-	report *StartReport
+// wakeEvery is how often nodes that are off get a packet for Wake-on-LAN. The first one is late, too: a UPS may be about to cut
+// the power.
+const wakeEvery = time.Minute
 
-	cephErr error // why the OSD flags cannot be removed
+// How a person ends a wait of the start.
+const endBySkip = "`quorate shutdown --undo --skip-missing`"
+
+var errQuorumLost = errors.New("the cluster has lost its quorum")
+
+// StartOptions are the options of Start.
+type StartOptions struct {
+	Here        string // the node that runs the command, "" if that is another machine
+	SkipMissing bool   // do not wait for nodes and storages that are missing; their guests start when they are back
 }
 
-// Undo starts everything that Run has stopped, after a start of the nodes or instead of it. It asks a running shutdown
-// to end, and waits for quorum. All nodes call it when they start; the first one does the work.
+// Undo is Start without options.
 func Undo(ctx context.Context, c *operation.Cluster) (*StartReport, error) {
+	return Start(ctx, c, StartOptions{})
+}
+
+// Start ends a shutdown that is running, and starts everything that it has stopped. It waits for quorum.
+func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (*StartReport, error) {
 	began := c.Clock.Now()
-	v := &startRun{log: c.Log("start"), report: &StartReport{Cluster: c.Name}}
-	poll := wait.Poll{
-		Clock: c.Clock,
-		What:  "quorum",
-		Every: operation.PollEvery,
-		Limit: 365 * 24 * time.Hour,
-		Again: func(error) bool { return true },
-	}
-	poll.Report = func(state string) { v.log.Progress("", "waiting for quorum: "+state) }
-	err := poll.Until(ctx, func(ctx context.Context) (_ bool, _ string, err error) {
-		m, err := c.Members(ctx)
+	s := newSession(c, "start", o.Here)
+	defer s.close()
+	report := &StartReport{Cluster: c.Name}
+	for {
+		err := s.ask(ctx, request{At: began, SkipMissing: o.SkipMissing})
 		if err == nil {
-			v.reader = m.Node
-			v.state, err = readState(ctx, c, m.Node)
+			break
 		}
-		return err == nil, "", err
-	})
-	if err != nil || v.state.Began.IsZero() {
-		return v.report, err
-	}
-	if err := c.Run(ctx, v.reader, nodes.WriteClusterFile(undoFile, []byte("stop\n"))); err != nil {
-		return nil, err
-	}
-	locked, unlock, err := c.Lock(ctx, "start the cluster", nodes.LockRequest{For: "shutdown --undo", Wait: true})
-	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	v.Cluster = locked
-	if v.state, err = readState(ctx, v.Cluster, v.reader); err != nil || v.state.Began.IsZero() { // another node has done the work
-		return v.report, err
-	}
-	if err := v.awaitNodes(ctx); err != nil || len(v.state.Nodes) == 0 {
-		return v.report, err
-	}
-	for _, step := range []func(context.Context) error{v.resumeCeph, v.startGuests, v.requireCeph, v.armHA, v.finishCeph, v.finish} {
-		if err := step(ctx); err != nil {
-			return v.report, operation.Unfinished(err, "the cluster is partly started", "run `quorate shutdown --undo` again")
+		s.waitFor(progress.Wait{For: "a node to answer"})
+		if sleepErr := s.Clock.Sleep(ctx, operation.PollEvery); sleepErr != nil {
+			return report, errors.Join(sleepErr, err)
 		}
 	}
-	v.report.Started = true
-	v.report.Duration = operation.SecondsOf(c.Clock.Now().Sub(began))
-	return v.report, nil
-}
-
-// awaitNodes waits for all nodes that were online before the shutdown. A node that still goes off does not count.
-func (v *startRun) awaitNodes(ctx context.Context) error {
-	var away []string
-	poll := wait.Poll{
-		Clock: v.Clock,
-		What:  "all nodes to start",
-		Every: operation.PollEvery,
-		Limit: nodeStartTimeout,
-		Again: operation.Passing,
-	}
-	if v.state.Late {
-		poll.Limit = 0
-	}
-	err := poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		m, err := v.Members(ctx)
-		if err != nil {
-			return false, "", err
-		}
-		v.reader = m.Node
-		v.online = nil
-		for _, n := range m.Nodes {
-			if n.Online.V && v.serves(ctx, n.Name) {
-				v.online = append(v.online, n.Name)
+	before, _ := s.worker()
+	wake := s.waker()
+	for {
+		w, works := s.otherWorks()
+		switch {
+		case s.wanted().Off:
+			return report, operation.Unfinished(errStopped, "the cluster goes off", "nothing; run this command again to start it")
+		case w.Ended && w.Start != nil && !(before.Ended && w.Since.Equal(before.Since)):
+			return w.Start, nil
+		case !works && s.hasQuorum(ctx, wake):
+			r, err := s.start(ctx)
+			if r != nil {
+				report = r
 			}
-		}
-		away = slices.DeleteFunc(slices.Clone(v.state.Nodes), func(n string) bool { return slices.Contains(v.online, n) })
-		if away != nil {
-			v.log.Progress("", "waiting for "+strings.Join(away, ", "))
-		}
-		return len(away) == 0, strings.Join(away, ", ") + " off", nil
-	})
-	if !errors.Is(err, wait.ErrTimeout) {
-		return err
-	}
-	for _, n := range away {
-		v.missing(n + " is off")
-	}
-	v.late = savedState{Began: v.state.Began, Nodes: away, Late: true}
-	for _, g := range v.state.Guests {
-		if slices.Contains(away, g.Node) {
-			v.late.Guests = append(v.late.Guests, g)
-		}
-	}
-	v.state.Nodes = slices.DeleteFunc(v.state.Nodes, func(n string) bool { return slices.Contains(away, n) })
-	return nil
-}
-
-// serves returns whether a node answers and does not shut down.
-func (v *startRun) serves(ctx context.Context, node string) bool {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
-	defer cancel()
-	out, err := v.Nodes.Shell(node).Run(ctx, nodes.SystemState())
-	var failed *nodes.CommandError
-	return (err == nil || errors.As(err, &failed)) && strings.TrimSpace(out.Stdout) != "stopping"
-}
-
-// missing adds to the report what has not come back.
-func (v *startRun) missing(text string) {
-	v.report.Missing = append(v.report.Missing, text)
-	v.log.Warning("", "", text, nil)
-}
-
-// startGuests starts the guests that ran, in their order. Proxmox VE does it for each node, with the pauses of the order.
-func (v *startRun) startGuests(ctx context.Context) error {
-	left := slices.Clone(v.state.Guests)
-	slices.SortFunc(left, func(a, b Guest) int { return b.Order - a.Order })
-	for len(left) > 0 {
-		first := slices.IndexFunc(left, func(g Guest) bool { return g.Order == left[len(left)-1].Order })
-		group := left[first:]
-		left = left[:first]
-		err := parallel.Each(v.state.Nodes, func(node string) error {
-			var ids []string
-			for _, g := range group {
-				if g.Node == node {
-					ids = append(ids, strconv.Itoa(g.VMID))
+			if !errors.Is(err, errReplaced) && !errors.Is(err, errStopped) && !errors.Is(err, errQuorumLost) {
+				if report.Started {
+					report.Duration = operation.SecondsOf(c.Clock.Now().Sub(began))
 				}
+				return report, partlyStarted(err)
 			}
-			if ids == nil {
-				return nil
-			}
-			v.log.Change(node, "start "+strings.Join(ids, ", "))
-			params := pve.Params{"vms": strings.Join(ids, ","), "force": true}
-			return v.Tasks(guestStartTimeout).Start(ctx, node, "POST", pve.NodePath(node, "startall"), params, v.log.Reporter)
-		})
-		if ctx.Err() != nil {
-			return err
 		}
-		if err != nil {
-			v.log.Warning("", "", err.Error(), nil)
+		if err := s.follow(ctx); err != nil {
+			return report, partlyStarted(fmt.Errorf("while waiting for %s: %w", s.waiting.For, err))
 		}
 	}
-	return v.checkGuests(ctx)
 }
 
-// checkGuests notes the guests that do not run.
-func (v *startRun) checkGuests(ctx context.Context) error {
-	running := map[int]bool{}
-	for _, n := range v.online {
-		guests, err := v.RunningOn(ctx, v.reader, n)
-		if err != nil {
+func partlyStarted(err error) error {
+	if err == nil {
+		return nil
+	}
+	return operation.Unfinished(err, "the cluster is partly started, and the nodes continue by themselves",
+		"run `quorate status`, and correct what it shows")
+}
+
+// hasQuorum reports whether the cluster has quorum. If not, it shows that, and calls wake with the nodes that are missing.
+func (s *session) hasQuorum(ctx context.Context, wake func(context.Context, []string)) bool {
+	if s.findReader(ctx); s.quorate() {
+		return true
+	}
+	off := slices.DeleteFunc(slices.Clone(s.Names), func(n string) bool { return s.peer(n).answers })
+	what := "quorum"
+	if len(off) > 0 {
+		what += ": switch on " + strings.Join(off, ", ")
+	}
+	s.waitFor(progress.Wait{For: what})
+	if state, _, _ := s.loadState(ctx); !state.Late {
+		wake(ctx, slices.DeleteFunc(off, func(n string) bool { return !slices.Contains(state.Nodes, n) }))
+	}
+	return false
+}
+
+// waker returns a function that wakes nodes, if it has not done so for a while.
+func (s *session) waker() func(context.Context, []string) {
+	last := s.Clock.Now()
+	return func(ctx context.Context, names []string) {
+		if len(names) == 0 || s.reader() == "" || s.Clock.Now().Sub(last) < wakeEvery {
+			return
+		}
+		last = s.Clock.Now()
+		_ = parallel.Each(names, func(n string) error { // it fails for a node without the setting wakeonlan
+			return s.run(ctx, s.reader(), nodes.Change("pvenode", "wakeonlan", n))
+		})
+	}
+}
+
+// A startRun is the work of starting the cluster.
+type startRun struct {
+	*session
+	began  time.Time
+	state  savedState
+	saved  string // the state as it was last saved
+	report *StartReport
+	wake   func(context.Context, []string)
+
+	ready  map[string]string // nodes that can start guests, with their boot IDs
+	uptime map[string]time.Duration
+	guests map[int]*guestStart
+	ceph   cephView
+}
+
+// start starts the cluster as the worker, if a shutdown has left something to start.
+func (s *session) start(ctx context.Context) (*StartReport, error) {
+	v := &startRun{
+		session: s,
+		began:   s.Clock.Now(),
+		report:  &StartReport{Cluster: s.Name},
+		wake:    s.waker(),
+		ready:   map[string]string{},
+		guests:  map[int]*guestStart{},
+	}
+	return v.report, s.work(ctx, false, func(ctx context.Context) (err error) {
+		var own []string
+		if v.state, own, err = s.loadState(ctx); err != nil {
 			return err
 		}
-		for _, g := range guests {
-			running[g.VMID] = true
+		if v.state.Began.IsZero() {
+			return nil
 		}
-	}
-	for _, g := range v.state.Guests {
-		if running[g.VMID] {
-			v.report.Guests++
-		} else {
-			v.missing(fmt.Sprintf("%s does not run on %s", g, g.Node))
+		if err := v.adopt(ctx, own); err != nil {
+			return err
 		}
+		if !v.state.Late {
+			s.takeLock(ctx, "shutdown --undo")
+		}
+		for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.settle, v.finish} {
+			if err := step(ctx); err != nil {
+				return err
+			}
+		}
+		v.report.Started = true
+		v.report.Duration = operation.SecondsOf(s.Clock.Now().Sub(v.began))
+		report := *v.report
+		s.editWorker(func(w *worker) { w.Start = &report })
+		return nil
+	})
+}
+
+// adopt saves the state, which now has those that nodes have kept without quorum, and removes them there.
+func (v *startRun) adopt(ctx context.Context, names []string) error {
+	if len(names) == 0 {
+		return nil
 	}
+	if err := v.save(ctx); err != nil {
+		return err
+	}
+	return parallel.Each(names, func(n string) error { return v.run(ctx, n, nodes.RemoveFile(nodeStateFile)) })
+}
+
+// save writes the state if it has changed.
+func (v *startRun) save(ctx context.Context) error {
+	text, err := json.Marshal(v.state)
+	if err != nil || string(text) == v.saved {
+		return err
+	}
+	if err := v.check(ctx); err != nil {
+		return err
+	}
+	if err := v.writeState(ctx, v.state); err != nil {
+		return err
+	}
+	v.saved = string(text)
 	return nil
 }
 
-// finish starts the services that were stopped on nodes that have not gone off, writes what the pager reports, and removes the state
-// of the shutdown.
-func (v *startRun) finish(ctx context.Context) error {
-	metric := stateMetric("back", strings.Join(v.report.Missing, "; "), v.Clock.Now())
-	err := parallel.Each(v.state.Nodes, func(n string) error {
-		return v.Run(ctx, n,
-			nodes.Change("systemctl", "start", "pve-ha-crm"),
-			nodes.Change("systemctl", "start", "pve-ha-lrm"),
-			nodes.Change("systemctl", "start", "pvestatd"),
-			nodes.WriteFile(MetricsFile, "0644", metric),
-			nodes.RemoveFile(startDropIn),
-		)
+// awayNodes are the nodes of the state that cannot start guests.
+func (v *startRun) awayNodes() []string {
+	return slices.DeleteFunc(slices.Clone(v.state.Nodes), func(n string) bool { return v.ready[n] != "" })
+}
+
+// readyNodes are the others.
+func (v *startRun) readyNodes() []string {
+	return slices.DeleteFunc(slices.Clone(v.state.Nodes), func(n string) bool { return v.ready[n] == "" })
+}
+
+// findNodes notes the nodes that are back. One that has not gone off gets the services that the shutdown has stopped.
+func (v *startRun) findNodes(ctx context.Context) error {
+	v.state.Nodes = slices.DeleteFunc(v.state.Nodes, func(n string) bool { return !slices.Contains(v.Names, n) })
+	var fresh []string
+	for _, n := range v.Names {
+		switch {
+		case !v.online(n):
+			delete(v.ready, n)
+		case v.ready[n] != v.bootOf(n):
+			delete(v.ready, n)
+			fresh = append(fresh, n)
+		}
+	}
+	back, _ := parallel.Map(fresh, func(n string) (bool, error) {
+		if !v.peer(n).answers { // the API can still work
+			return true, nil
+		}
+		if state, _ := v.systemState(ctx, n); state == "stopping" {
+			return false, nil
+		}
+		if slices.Contains(v.state.Nodes, n) { // finish tries it again, and reports the error
+			_ = v.run(ctx, n, startServices("pve-ha-crm", "pve-ha-lrm", "pvestatd"))
+		}
+		return true, nil
 	})
-	if err != nil {
-		return err
+	var asked []string
+	for i, n := range fresh {
+		if back[i] {
+			v.ready[n] = v.bootOf(n)
+			if v.peer(n).answers {
+				asked = append(asked, n)
+			}
+		}
 	}
-	if len(v.late.Nodes) > 0 { // they start their guests when they are back
-		return writeState(ctx, v.Cluster, v.reader, v.late)
-	}
-	return v.Run(ctx, v.reader, nodes.RemoveFile(stateFile, undoFile))
+	return v.adopt(ctx, v.mergeNodeStates(ctx, &v.state, asked))
+}
+
+// startServices does not wait: at a boot, pvescheduler starts only after the unit that runs this command.
+func startServices(names ...string) nodes.Command {
+	return nodes.Change(append([]string{"systemctl", "start", "--no-block"}, names...)...)
 }

@@ -9,122 +9,101 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/wait"
 )
 
 // Times of Ceph during a start.
 const (
-	cephStartTimeout = 10 * time.Minute // until all placement groups are active
-	osdStartTimeout  = 2 * time.Minute  // for the remaining OSDs, while the guests already run
-	cephReadTimeout  = time.Minute
+	osdStartTimeout = 2 * time.Minute // for the remaining OSDs, while the guests already run
 	// staleReportTime is how long Ceph can show the states from before the shutdown. A manager that is gone counts as active
 	// for 30 s (mon_mgr_beacon_grace), and a new one sends its first report after up to 20 s (four times mgr_stats_period).
 	staleReportTime = 45 * time.Second
 )
 
-// resumeCeph waits until Ceph serves its data. It does not wait for single OSDs: the guests need only active placement groups.
-func (v *startRun) resumeCeph(ctx context.Context) error {
-	if v.state.Late { // the cluster already runs
-		return nil
+// A cephView is Ceph as the start has last seen it.
+type cephView struct {
+	ceph       *cluster.Ceph // nil if it does not answer
+	manager    string
+	managerErr error
+	waits      string // why guests cannot use it yet, "" if they can
+	pgs        pgWatch
+}
+
+// watchCeph reads Ceph. The guests need only active placement groups, and do not wait for single OSDs.
+func (v *startRun) watchCeph(ctx context.Context) {
+	c := &v.ceph
+	var err error
+	if c.ceph, err = v.readCeph(ctx); err != nil {
+		*c = cephView{waits: err.Error()} // the daemons may restart
+		return
+	}
+	c.waits = ""
+	if c.ceph.Absent {
+		return
 	}
 	// The state of an earlier release has more flags. With nodown, Ceph would not notice the OSDs that have not started.
-	blocking := slices.DeleteFunc(slices.Clone(v.state.Flags), func(f string) bool { return f == noout })
-	var pgs pgWatch
-	var readErr error
-	poll := wait.Poll{Clock: v.Clock, What: "Ceph", Every: operation.PollEvery, Limit: cephStartTimeout, Again: operation.Passing}
-	poll.Report = func(state string) { v.log.Progress("", "waiting for Ceph: "+state) }
-	err := poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		var ceph *cluster.Ceph
-		if ceph, readErr = v.readCeph(ctx); readErr != nil {
-			pgs = pgWatch{} // the daemons may restart
-			return false, "", readErr
-		}
-		if ceph.Absent {
-			return true, "", nil
-		}
-		if err := v.removeFlags(ctx, ceph.Node, blocking); err != nil {
-			return false, "", err
-		}
-		blocking = nil
-		manager, err := v.activeManager(ctx, ceph.Node)
-		if err != nil {
-			return false, "", err
-		}
-		missing := pgs.missing(ceph, manager, v.online, v.Clock.Now())
-		return missing == "", missing, nil
-	})
-	if !errors.Is(err, wait.ErrTimeout) {
-		return err
+	if err := v.removeFlags(ctx, slices.DeleteFunc(slices.Clone(v.state.Flags), func(f string) bool { return f == noout })); err != nil {
+		c.waits = err.Error()
+		return
 	}
-	if len(blocking) > 0 || readErr != nil && v.state.hasCeph() {
-		v.cephErr = err
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	if c.manager, c.managerErr = v.activeManager(ctx, c.ceph.Node); c.managerErr != nil {
+		c.waits = "its managers cannot be read: " + c.managerErr.Error()
+		return
 	}
-	v.log.Warning("", "", "start the guests without Ceph: "+err.Error(), nil)
-	return nil
+	if v.state.Late && len(v.state.Flags) == 0 || v.keptRunning(c.ceph.MonNodes) {
+		c.pgs.sawInactive = true
+	}
+	online := slices.DeleteFunc(slices.Clone(v.Names), func(n string) bool { return !v.online(n) })
+	c.waits = c.pgs.missing(c.ceph, c.manager, online, v.Clock.Now())
 }
 
-// requireCeph ends the start if the OSD flags cannot be removed. Guests on other storages run by then. HA stays disarmed, because
-// it would give up on the guests that need Ceph.
-func (v *startRun) requireCeph(context.Context) error { return v.cephErr }
-
-// finishCeph gives slow OSDs some more time, reports what is still missing, and removes the flag noout.
-func (v *startRun) finishCeph(ctx context.Context) error {
-	if v.state.Late {
-		return nil
-	}
-	var ceph *cluster.Ceph
-	var readErr error
-	poll := wait.Poll{
-		Clock: v.Clock,
-		What:  "the remaining OSDs",
-		Every: operation.PollEvery,
-		Limit: osdStartTimeout,
-		Again: operation.Passing,
-	}
-	poll.Report = func(state string) { v.log.Progress("", "waiting for Ceph: "+state) }
-	err := poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		if ceph, readErr = v.readCeph(ctx); readErr != nil {
-			return false, "", readErr
+// keptRunning reports whether none of the nodes has booted since the shutdown began.
+func (v *startRun) keptRunning(names []string) bool {
+	for _, n := range names {
+		if v.uptime[n] <= v.Clock.Now().Sub(v.state.Began)+cephReadTimeout {
+			return false
 		}
-		missing := slices.Concat(downOSDs(ceph, v.online), inactivePGs(ceph))
-		return len(missing) == 0, strings.Join(missing, ", "), nil
-	})
+	}
+	return len(names) > 0
+}
+
+// cephProblems is what Ceph lacks. With names, it leaves out the OSDs of other nodes.
+func (v *startRun) cephProblems(names []string) []string {
+	c := v.ceph
 	switch {
-	case err != nil && !errors.Is(err, wait.ErrTimeout), readErr != nil && v.state.hasCeph():
-		return err
-	case readErr != nil:
-		v.missing("Ceph: " + readErr.Error())
-		return nil
-	case ceph.Absent:
+	case c.ceph == nil && v.state.hasCeph():
+		return []string{c.waits}
+	case c.ceph == nil || c.ceph.Absent:
 		return nil
 	}
-	missing := slices.Concat(downOSDs(ceph, nil), inactivePGs(ceph))
-	if manager, err := v.activeManager(ctx, ceph.Node); err != nil {
-		missing = append(missing, "its managers cannot be read: "+err.Error())
-	} else if manager == "" {
+	missing := slices.Concat(downOSDs(c.ceph, names), inactivePGs(c.ceph))
+	if names == nil && c.managerErr != nil {
+		missing = append(missing, c.waits)
+	} else if names == nil && c.manager == "" {
 		missing = append(missing, noManager)
 	}
-	if len(missing) > 0 {
-		v.missing("Ceph: " + strings.Join(missing, ", "))
-	}
-	if !slices.Contains(v.state.Flags, noout) {
-		return nil
-	}
-	return v.removeFlags(ctx, ceph.Node, []string{noout})
+	return missing
 }
+
+const cephReadTimeout = 30 * time.Second
 
 // readCeph reads the state of Ceph from one of the nodes that have started.
 func (v *startRun) readCeph(ctx context.Context) (*cluster.Ceph, error) {
 	ctx, cancel := context.WithTimeout(ctx, cephReadTimeout)
 	defer cancel()
-	s := cluster.State{Reader: v.reader}
-	for _, n := range v.state.Nodes {
-		s.Nodes = append(s.Nodes, cluster.Node{Name: n, Online: true})
+	s := cluster.State{Reader: v.reader()}
+	for _, n := range v.Names {
+		s.Nodes = append(s.Nodes, cluster.Node{Name: n, Online: v.online(n) && v.peer(n).answers})
 	}
-	err := v.StateReader().ReadCeph(ctx, &s)
-	return s.Ceph, err
+	if err := v.StateReader().ReadCeph(ctx, &s); err != nil {
+		return nil, err
+	}
+	if s.Ceph.Absent && v.state.hasCeph() && len(v.awayNodes()) > 0 {
+		return nil, errors.New("none of its nodes is on")
+	}
+	return s.Ceph, nil
 }
 
 // activeManager returns the name of the active manager of Ceph, "" if there is none.
@@ -141,13 +120,23 @@ func (v *startRun) activeManager(ctx context.Context, node string) (string, erro
 	return "", nil
 }
 
-// removeFlags removes OSD flags through a node.
-func (v *startRun) removeFlags(ctx context.Context, node string, flags []string) error {
+// removeFlags removes OSD flags, also from the state.
+func (v *startRun) removeFlags(ctx context.Context, flags []string) error {
 	if len(flags) == 0 {
 		return nil
 	}
-	v.log.Change("", "remove the OSD flags "+strings.Join(flags, ", "))
-	return setOSDFlags(ctx, v.Nodes.API(node), flags, false)
+	if !v.ceph.ceph.Absent {
+		if err := v.check(ctx); err != nil {
+			return err
+		}
+		v.log.Change("", "remove the OSD flags "+strings.Join(flags, ", "))
+		if err := setOSDFlags(ctx, v.Nodes.API(v.ceph.ceph.Node), flags, false); err != nil {
+			return err
+		}
+	}
+	v.state.Ceph = true
+	v.state.Flags = slices.DeleteFunc(v.state.Flags, func(f string) bool { return slices.Contains(flags, f) })
+	return nil
 }
 
 // noManager is the state without an active manager.

@@ -175,7 +175,7 @@ func TestStartDoesNotWaitForTheOSDsOfANodeThatIsOff(t *testing.T) {
 			switchOff(l)
 			l.powerOn(1, 2)
 			r, waited := l.timedStart(nil)
-			if waited > 11*time.Minute+30*time.Second || r.Guests != 4 || len(l.Fake.CephFlags()) > 0 {
+			if waited > 90*time.Second || r.Guests != 4 || len(l.Fake.CephFlags()) > 0 {
 				t.Errorf("%d guests started after %s, with the flags %v", r.Guests, waited, l.Fake.CephFlags())
 			}
 			want := []string{"pve3 is off", "Ceph: osd.4 on pve3 is down, osd.5 on pve3 is down"}
@@ -253,16 +253,40 @@ func TestStartWithoutAManagerOfCeph(t *testing.T) {
 
 func TestGuestsStartAlthoughTheMonitorsDoNotAnswer(t *testing.T) {
 	l := newShutdownLab(t, pvesim.V92)
+	l.addGuest(pvesim.Guest{VMID: 990, Node: 3, Name: "router", DiskBytes: 1 << 30}, "order=5")
 	l.switchOff()
 	repair := l.Fake.Inject(pvesim.Rule{Path: "/nodes/*/ceph/status", Status: 500, Reason: "got timeout"})
 	l.powerOn(1, 2, 3)
+	began := l.Fake.Now()
+	var routerAfter time.Duration
+	l.OnEvent("start 990", func() { routerAfter = l.Fake.Now().Sub(began) })
 	_, err := Undo(t.Context(), l.Cluster)
-	if err == nil || !strings.Contains(err.Error(), "the cluster is partly started") || !l.Reported("start 100") || l.Reported("remove the OSD") {
-		t.Fatalf("%v; guests were started: %v", err, l.Reported("start 100"))
+	if err == nil || !strings.Contains(err.Error(), "HA stays disarmed until Ceph works") || l.Reported("start 100") || l.Reported("remove the OSD") {
+		t.Fatalf("%v; guests in Ceph were started: %v", err, l.Reported("start 100"))
 	}
+	if !l.runs(990) || routerAfter > 30*time.Second {
+		t.Errorf("the router on a local disk runs: %v, after %s", l.runs(990), routerAfter)
+	}
+	if metric, _, _ := l.Fake.FileOf(2, MetricsFile); !strings.Contains(metric, `missing="vm:100 (dns) does not run on pve1; `) {
+		t.Errorf("no message names the guests: %s", metric)
+	}
+	l.Fake.KillGuest(990) // a person stops it
 	repair()
-	if r, _ := l.timedStart(nil); !r.OK() {
-		t.Errorf("the next start: %+v", r)
+	if r, _ := l.timedStart(nil); !r.OK() || l.runs(990) {
+		t.Errorf("the next start: %+v; it has started a guest that was stopped since: %v", r, l.runs(990))
 	}
 	l.asBefore()
+}
+
+func (l *lab) addGuest(g pvesim.Guest, startup string) {
+	l.T.Helper()
+	if err := l.Fake.AddVM(g); err != nil {
+		l.T.Fatal(err)
+	}
+	l.Fake.SetConfig(g.VMID, "startup", startup)
+}
+
+func (l *lab) runs(vmid int) bool {
+	_, running := l.Fake.GuestNode(vmid)
+	return running
 }

@@ -4,26 +4,35 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
-// A savedState is what Undo needs. It is in the cluster file system from before the first change until everything
+// A savedState is what the start needs. It is in the cluster file system from before the first change until everything
 // runs again, so a command that was killed at any point can be repeated or taken back.
 type savedState struct {
 	Began  time.Time         `json:"began"`
-	Nodes  []string          `json:"nodes"`            // that were online
+	Nodes  []string          `json:"nodes"`            // that were on
 	Guests []Guest           `json:"guests"`           // that ran
 	Disarm string            `json:"disarm,omitempty"` // resource mode in which HA was already disarmed, "" if it was armed
 	HA     map[string]string `json:"ha,omitempty"`     // requested states of the HA resources
 	Ceph   bool              `json:"ceph,omitempty"`   // it ran at the shutdown
 	Flags  []string          `json:"flags,omitempty"`  // OSD flags that were not set before; the start removes them
-	Late   bool              `json:"late,omitempty"`   // the cluster runs without these nodes, which were off
+	Late   bool              `json:"late,omitempty"`   // the cluster runs again, and Nodes are those that still have to start guests
+
+	// Started has the guests that have run again, with the boot ID of their node. A person can stop them after that.
+	Started map[int]string `json:"started,omitempty"`
+	// The last message about the start, and its time.
+	Missing  string    `json:"missing,omitempty"`
+	Reported time.Time `json:"reported,omitzero"`
 }
 
 // A Guest is a running guest.
@@ -41,39 +50,122 @@ func (g Guest) String() string {
 	return pve.Guest{VMID: g.VMID, Kind: g.Kind, Name: g.Name}.String()
 }
 
+func (g Guest) sid() string { return pve.Guest{VMID: g.VMID, Kind: g.Kind}.SID() }
+
+// timeout is the time that the guest has to shut down.
+func (g Guest) timeout() time.Duration { return time.Duration(g.Down) * time.Second }
+
 // noOrder is the order of guests without one.
 const noOrder = math.MaxInt32
 
-// Files of a shutdown in the cluster file system.
+// Files with the state of a shutdown.
 const (
 	stateFile = "/etc/pve/priv/quorate-shutdown.json"
-	undoFile  = "/etc/pve/priv/quorate-shutdown-stop" // asks a running shutdown to end
+	// nodeStateFile has the state with the guests of one node, if there was no quorum. The start moves it into stateFile.
+	nodeStateFile = "/var/lib/quorate/shutdown.json"
+	oldUndoFile   = "/etc/pve/priv/quorate-shutdown-stop" // of an earlier release
 )
 
 // readState reads the state of a shutdown from a node. Without one, it is zero.
-func readState(ctx context.Context, c *operation.Cluster, node string) (s savedState, err error) {
-	out, err := c.Nodes.Shell(node).Run(ctx, nodes.ReadFile(stateFile))
-	var failed *nodes.CommandError
-	if errors.As(err, &failed) && strings.Contains(failed.Stderr, "No such file") { // not while the file system is being mounted
-		return s, nil
-	}
-	if err == nil {
-		err = json.Unmarshal([]byte(out.Stdout), &s)
-	}
-	return s, err
+func readState(ctx context.Context, c *operation.Cluster, node string) (savedState, error) {
+	return readStateFile(ctx, c, node, stateFile)
 }
 
+func readStateFile(ctx context.Context, c *operation.Cluster, node, file string) (s savedState, err error) {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	out, err := c.Nodes.Shell(node).Run(ctx, nodes.ReadFile(file))
+	var failed *nodes.CommandError
+	if errors.As(err, &failed) && strings.Contains(failed.Stderr, "No such file") {
+		if file == stateFile { // no file is there while pmxcfs restarts
+			return s, c.Run(ctx, node, nodes.ReadFile("/etc/pve/.members"))
+		}
+		return s, nil
+	}
+	if err != nil {
+		return s, err
+	}
+	if err := json.Unmarshal([]byte(out.Stdout), &s); err != nil {
+		return savedState{}, fmt.Errorf("%s: %s is %w: %w", node, file, errDamaged, err)
+	}
+	return s, nil
+}
+
+var errDamaged = errors.New("damaged")
+
 // writeState replaces the state as a whole, so that an interrupt cannot leave half of it.
-func writeState(ctx context.Context, c *operation.Cluster, node string, s savedState) error {
-	text, err := json.Marshal(s)
+func (s *session) writeState(ctx context.Context, state savedState) error {
+	if !s.quorate() {
+		return nodes.ErrNoQuorum
+	}
+	text, err := json.Marshal(state)
 	if err != nil {
 		return err
 	}
-	return c.Run(ctx, node, nodes.WriteClusterFile(stateFile+".new", text), nodes.Change("mv", "-f", stateFile+".new", stateFile))
+	return s.run(ctx, s.reader(), nodes.WriteClusterFile(stateFile+".new", text), nodes.Change("mv", "-f", stateFile+".new", stateFile))
 }
 
 // hasCeph reports whether Ceph must answer after the start. An earlier release saved only the flags.
 func (s savedState) hasCeph() bool { return s.Ceph || len(s.Flags) > 0 }
+
+// index is the place of a guest, or -1.
+func (s savedState) index(vmid int) int {
+	return slices.IndexFunc(s.Guests, func(g Guest) bool { return g.VMID == vmid })
+}
+
+// put adds a guest that has to start, or replaces it.
+func (s *savedState) put(g Guest) {
+	delete(s.Started, g.VMID)
+	if i := s.index(g.VMID); i >= 0 {
+		s.Guests[i] = g
+	} else {
+		s.Guests = append(s.Guests, g)
+	}
+}
+
+// on returns the guests of a node.
+func (s savedState) on(node string) []Guest {
+	return slices.DeleteFunc(slices.Clone(s.Guests), func(g Guest) bool { return g.Node != node })
+}
+
+// merge adds the state that a node has saved without quorum.
+func (s *savedState) merge(node string, o savedState) {
+	switch {
+	case o.Began.IsZero():
+		return
+	case s.Began.IsZero() || s.Late && o.Began.After(s.Began):
+		*s = o
+		return
+	case !s.Late:
+		s.Nodes = union(s.Nodes, o.Nodes)
+		s.Flags = union(s.Flags, o.Flags)
+	}
+	s.Nodes = union(s.Nodes, []string{node})
+	s.Guests = slices.DeleteFunc(s.Guests, func(g Guest) bool { return g.Node == node && o.index(g.VMID) < 0 })
+	for _, g := range o.Guests {
+		s.put(g)
+	}
+}
+
+// loadState reads the state of the cluster, and adds those of the nodes. It returns the nodes that have one.
+func (s *session) loadState(ctx context.Context) (state savedState, own []string, err error) {
+	if reader := s.reader(); reader != "" {
+		state, err = readState(ctx, s.Cluster, reader)
+	}
+	return state, s.mergeNodeStates(ctx, &state, s.answering()), err
+}
+
+// mergeNodeStates adds the states of nodes, and returns the nodes that have one.
+func (s *session) mergeNodeStates(ctx context.Context, state *savedState, names []string) (own []string) {
+	all, _ := parallel.Map(names, func(n string) (savedState, error) { return readStateFile(ctx, s.Cluster, n, nodeStateFile) })
+	for i, o := range all {
+		if !o.Began.IsZero() {
+			state.merge(names[i], o)
+			own = append(own, names[i])
+		}
+	}
+	return own
+}
 
 // Began returns the start of a shutdown after which the guests have not been started. It is zero if there is none.
 func Began(ctx context.Context, c *operation.Cluster, node string) (time.Time, error) {

@@ -3,52 +3,79 @@ package shutdown
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/wait"
 )
 
 // busyTasks are the tasks that would be cut off.
-func (v *shutdownRun) busyTasks(ctx context.Context) ([]pve.Task, error) {
-	tasks, err := v.ClusterTasks(ctx, v.seen.Reader)
-	var busy []pve.Task
-	for _, t := range tasks {
-		stops := strings.HasSuffix(t.Type, "shutdown") || strings.HasSuffix(t.Type, "stop")
-		if t.Runs() && slices.Contains(v.state.Nodes, t.Node) && !operation.IsHarmless(t) && !stops {
-			busy = append(busy, t)
+func (v *shutdownRun) busyTasks() (busy []pve.Task) {
+	for _, node := range v.up {
+		for _, t := range v.nodes[node].tasks {
+			stops := strings.HasSuffix(t.Type, "shutdown") || strings.HasSuffix(t.Type, "stop") || t.Type == "stopall"
+			if !operation.IsHarmless(t) && !stops {
+				busy = append(busy, t)
+			}
 		}
 	}
-	return busy, err
+	return busy
 }
 
-// endTasks waits for backups, migrations and other tasks as long as there is time, and then cancels them.
+// endTasks waits for backups, migrations and other tasks as long as there is time, and then cancels them. It also stops the
+// scheduler, which would start new ones.
 func (v *shutdownRun) endTasks(ctx context.Context) error {
-	timeout := taskTimeout
-	if v.Within > 0 {
-		timeout = max(v.left()-v.report.AtMost.Duration()+powerOffTimeout, 0)
-	}
-	poll := wait.Poll{Clock: v.Clock, What: "running tasks", Every: operation.PollEvery, Limit: timeout, Again: operation.Passing}
-	ended := func(ctx context.Context) (bool, string, error) {
-		tasks, err := v.busyTasks(ctx)
-		if err != nil || len(tasks) == 0 {
-			return err == nil, "", err
+	for _, t := range v.busyTasks() {
+		if t.Type == "startall" { // of a start that this shutdown has ended
+			v.warn(v.cancel(ctx, t))
 		}
-		v.log.Progress(tasks[0].Node, "waiting for "+tasks[0].String())
-		return false, tasks[0].String(), v.checkUndo(ctx)
 	}
-	err := poll.Until(ctx, ended)
-	if !errors.Is(err, wait.ErrTimeout) {
+	spare := func() time.Duration { return v.left() - guestTime(v.running) - disarmTimeout }
+	err := v.awaitTasks(ctx, min(taskTimeout, spare()), func() bool { return spare() <= 0 })
+	if err != nil && !errors.Is(err, wait.ErrTimeout) {
 		return err
 	}
-	tasks, err := v.busyTasks(ctx)
+	v.warn(parallel.Each(v.answering(), func(n string) error {
+		return v.run(ctx, n, nodes.Change("systemctl", "stop", "--no-block", "pvescheduler"))
+	}))
+	tasks := v.busyTasks()
 	for _, t := range tasks {
 		v.log.Change(t.Node, "cancel "+t.String())
 		v.report.Cancelled = append(v.report.Cancelled, t.String())
-		err = errors.Join(err, v.Nodes.API(t.Node).Do(ctx, "DELETE", pve.NodePath(t.Node, "tasks/"+t.UPID), nil, nil))
 	}
-	poll.Limit = killTime // until they have unlocked their guests
-	return errors.Join(err, poll.Until(ctx, ended))
+	v.warn(parallel.Each(tasks, func(t pve.Task) error { return v.cancel(ctx, t) }))
+	// They unlock their guests when they end.
+	if err = v.awaitTasks(ctx, min(killTime, v.left()/4), func() bool { return false }); errors.Is(err, wait.ErrTimeout) {
+		v.warn(err)
+		return nil
+	}
+	return err
+}
+
+// awaitTasks waits until no task runs, or until giveUp returns true.
+func (v *shutdownRun) awaitTasks(ctx context.Context, limit time.Duration, giveUp func() bool) error {
+	tasks := v.busyTasks()
+	if len(tasks) == 0 || giveUp() {
+		return nil
+	}
+	return v.poll(ctx, v.until("running tasks, such as "+tasks[0].String(), limit), func(ctx context.Context) (bool, string, error) {
+		if err := v.refresh(ctx); err != nil {
+			return false, "", err
+		}
+		if tasks := v.busyTasks(); len(tasks) > 0 {
+			return giveUp(), tasks[0].String(), nil
+		}
+		return true, "", nil
+	})
+}
+
+// cancel ends a task.
+func (v *shutdownRun) cancel(ctx context.Context, t pve.Task) error {
+	return operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
+		return v.api(t.Node).Do(ctx, "DELETE", pve.NodePath(t.Node, "tasks/"+t.UPID), nil, nil)
+	})
 }

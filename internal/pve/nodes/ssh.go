@@ -47,6 +47,8 @@ const (
 const (
 	sshFirstPause = 2 * time.Second
 	sshLastPause  = 15 * time.Second
+
+	sshRefusedPause = 20 * time.Second // longer than the penalty for all keys of a login
 )
 
 // An sshShell is the SSH connection to a node. It is made at the first command, and again after it was lost.
@@ -217,13 +219,16 @@ func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*s
 	if s.client != nil {
 		return s.client, nil
 	}
-	if s.failed != nil && (!Passing(s.failed) || s.f.cfg.Now().Before(s.until)) {
+	if s.failed != nil && (!Passing(s.failed) && !s.keyRefused(s.failed) || s.f.cfg.Now().Before(s.until)) {
 		return nil, s.failed
 	}
 	client, err := s.dial(ctx, confirm)
 	if err != nil {
 		if ctx.Err() == nil { // else the node may be reachable
 			s.pause = min(max(2*s.pause, sshFirstPause), sshLastPause)
+			if s.keyRefused(err) {
+				s.pause = sshRefusedPause
+			}
 			s.failed, s.until = err, s.f.cfg.Now().Add(s.pause)
 		}
 		return nil, err
@@ -231,6 +236,12 @@ func (s *sshShell) connect(ctx context.Context, confirm func(HostKey) error) (*s
 	s.client, s.dropped, s.failed, s.pause = client, nil, nil, 0
 	go s.keepAlive(client)
 	return client, nil
+}
+
+// keyRefused reports whether a login without a password has failed. A node that boots refuses each key until /etc/pve is
+// mounted, because authorized_keys is there. A wrong password is not tried again.
+func (s *sshShell) keyRefused(err error) bool {
+	return has[*LoginError](err) && s.f.cfg.SSH.Password == "" && s.f.cfg.SSH.Ask == nil
 }
 
 // resolve reads the options for the node. s.host.SSH gets a port.

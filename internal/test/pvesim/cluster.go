@@ -32,10 +32,12 @@ type Cluster struct {
 	ceph            *cephState       // nil: none
 	spaces          map[string]space // how full storages are, by name
 	wantsHA         bool
-	failing         map[string]bool // services whose start fails, by sid
-	deaf            map[int]bool    // guests of IgnoreShutdown
-	tasks           []*task         // oldest first
-	held            map[string]bool // types of tasks that do not end by themselves
+	detached        bool                  // the command that runs now does not wait for its task
+	failing         map[string]bool       // services whose start fails, by sid
+	deaf            map[int]bool          // guests of IgnoreShutdown
+	slow            map[int]time.Duration // guests of ShutDownAfter
+	tasks           []*task               // oldest first
+	held            map[string]bool       // types of tasks that do not end by themselves
 	nextPID         int
 
 	rules        []*Rule
@@ -57,7 +59,7 @@ func New(opt Options) (*Cluster, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	c := &Cluster{
 		opt: opt, ctx: ctx, cancel: cancel, nextPID: 4100, running: map[int]*process{}, held: map[string]bool{}, failing: map[string]bool{}, deaf: map[int]bool{},
-		spaces: map[string]space{},
+		spaces: map[string]space{}, slow: map[int]time.Duration{},
 	}
 	if err := c.attempt(c.build); err != nil {
 		c.Close()

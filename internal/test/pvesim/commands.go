@@ -16,7 +16,8 @@ import (
 )
 
 // commands are all that a node knows. The first pattern that matches the whole command counts.
-func commands() (all []command) {
+func commands() []command {
+	all := shutdownCommands()
 	line := func(text func(*shell) string) func(*shell) string {
 		return func(s *shell) string { return text(s) + "\n" }
 	}
@@ -93,7 +94,6 @@ func commands() (all []command) {
 			s.stopping = true
 			s.c.later(5*time.Second, func() { s.goDown(false) })
 		})},
-		{`bash -c systemctl stop pvestatd; umount --all --types ceph`, do(func(s *shell) { s.halt("pvestatd") })},
 		{`which quorate`, func(s *shell) string {
 			_, packaged := s.readFile("/usr/bin/quorate")
 			_, copied := s.readFile("/usr/local/bin/quorate")
@@ -243,7 +243,7 @@ func (s *shell) callAPI(verb, path string, params map[string]string) string {
 		refuse(255, "%s%s%s", choose(refused.errors == nil, "", "400 "), refused.text, settingLines("\n%s: %s", refused.errors))
 	}
 	log := ""
-	if upid, ok := data.(string); ok && strings.HasPrefix(upid, "UPID:") {
+	if upid, ok := data.(string); ok && strings.HasPrefix(upid, "UPID:") && !s.c.detached {
 		t := s.c.findTask(upid)
 		s.c.runToEnd(t)
 		log = strings.Join(t.log, "\n") + "\n"

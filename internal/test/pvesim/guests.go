@@ -46,6 +46,7 @@ type process struct {
 	pid     int
 	started time.Time
 	real    bool // SetGuestProcess: it is not simulated
+	paused  bool // StartForBackup
 }
 
 func (g *guestConf) typ() string        { return choose(g.lxc, "lxc", "qemu") }
@@ -207,7 +208,7 @@ func guestCalls() map[string]handler {
 	all := map[string]handler{
 		"GET " + vm + "/migrate": migrateCheck, "POST /nodes/{node}/qemu": guestCreate, "DELETE " + vm: guestDelete, "PUT " + vm + "/config": guestConfigure,
 		"PUT " + vm + "/resize": guestResize, "POST " + vm + "/status/stop": guestStop, "GET /cluster/nextid": nextID,
-		"POST /nodes/{node}/startall": guestsStart,
+		"POST /nodes/{node}/startall": guestsStart, "POST " + vm + "/monitor": guestMonitor,
 	}
 	for _, typ := range []string{"qemu", "lxc"} {
 		base := "/nodes/{node}/" + typ
@@ -277,7 +278,7 @@ func guestCurrent(q *call) any {
 	if r := q.view().find(haResources, g.sid()); r != nil {
 		ha = obj{"managed": 1, "state": r.set["state"]}
 	}
-	return with(row, obj{"ha": ha, "qmpstatus": row["status"]})
+	return with(row, obj{"ha": ha, "qmpstatus": q.qemuState(g)})
 }
 
 func nextID(q *call) any {
@@ -313,20 +314,31 @@ func guestStop(q *call) any {
 // IgnoreShutdown makes a guest not react to a request to shut down.
 func (c *Cluster) IgnoreShutdown(vmid int) { c.update(func() { c.deaf[vmid] = true }) }
 
-// guestShutdown waits for the guest. With forceStop, it stops a guest that does not react.
+// guestShutdown waits for the guest. With forceStop, it stops a guest that does not react. A lock ends the task at once.
 func guestShutdown(q *call) any {
 	g, limit := q.findGuest(), time.Duration(q.num("timeout", 60))*time.Second
-	lasts := min(limit, 4*time.Second)
-	deaf := q.c.deaf[g.vmid]
+	invalidIf(q.flag("skiplock") && q.id.name() != rootUser, "skiplock", "Only root may use this option.")
+	needs, slow := q.c.slow[g.vmid]
+	if !slow {
+		needs = 4 * time.Second
+	}
+	lasts := min(limit, needs)
+	deaf := q.c.deaf[g.vmid] || slow && needs > limit
 	if deaf {
 		lasts = limit + time.Second
+	}
+	locked := g.conf["lock"] != "" && !q.flag("skiplock")
+	if locked || q.managed(g) != nil {
+		lasts = min(lasts, time.Second)
 	}
 	t := q.perform(g.taskPrefix()+"shutdown", q.str("vmid"), lasts, func(*task) {
 		if r := q.managed(g); r != nil && q.n.quorate {
 			r.set["state"] = "stopped"
 			return
 		}
-		g.refuseLocked()
+		if locked {
+			g.refuseLocked()
+		}
 		refuseIf(deaf && !q.flag("forceStop"), 500, "VM quit/powerdown failed - got timeout")
 		delete(q.c.running, g.vmid)
 	})
@@ -344,7 +356,11 @@ func guestsStart(q *call) any {
 		}
 	}
 	wanted := listFields(q.str("vms"))
+	backup := slices.ContainsFunc(q.c.tasks, func(t *task) bool { return t.typ == "vzdump" && t.node == q.n && t.running() })
 	for _, g := range q.view().sortedGuests() {
+		if g.node == q.n && g.conf["lock"] == "backup" && !backup { // left over
+			g.change("lock", "")
+		}
 		named := len(wanted) == 0 || slices.Contains(wanted, fmt.Sprint(g.vmid))
 		if g.node != q.n || !named || !q.flag("force") && g.conf["onboot"] != "1" || q.c.runsOn(g, q.n) {
 			continue

@@ -6,6 +6,7 @@ import (
 	"math"
 	"net"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -30,6 +31,7 @@ type node struct {
 	expected int            // votes by `pvecm expected`; 0: those of corosync.conf
 
 	up        bool            // powered
+	wakes     bool            // WakeOnLAN
 	stuck     bool            // StayDown
 	unplugged bool            // no interface has its address
 	stopping  bool            // it shuts down
@@ -168,6 +170,7 @@ func (n *node) powerOn() {
 	n.up, n.booted, n.lostAt, n.stats, n.cutLinks, n.unplugged = true, c.now, c.now, nil, nil, false
 	n.updatePorts()
 	maps.DeleteFunc(n.units, func(_ string, u *unit) bool { return u.transient })
+	maps.DeleteFunc(n.files, func(name string, _ nodeFile) bool { return strings.HasPrefix(name, "/run/") })
 	n.stopping, n.halted = false, nil
 	c.ceph.booted(n)
 	n.members, n.met, n.pending = map[int]bool{n.id: true}, map[int]bool{n.id: true}, c.now.Add(joinDelay)

@@ -1,0 +1,79 @@
+package shutdown
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve/nodes"
+)
+
+// save writes the state to the cluster, and prepares each node for its next start. It writes only what has changed.
+// Without quorum, each node keeps its part of the state.
+func (v *shutdownRun) save(ctx context.Context) error {
+	v.state.Nodes = union(v.state.Nodes, v.up)
+	text, err := json.Marshal(v.state)
+	if err != nil {
+		return err
+	}
+	if string(text) != v.saved {
+		err = v.writeState(ctx, v.state)
+	}
+	switch {
+	case err == nil:
+		v.saved = string(text)
+	case len(v.prepared) == 0 && v.quorate() && !v.limited():
+		return err
+	case v.quorate():
+		v.warn(fmt.Errorf("each node keeps its part of the state: %w", err))
+	}
+	own := err != nil
+	names := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return !v.peer(n).answers })
+	prepared, err := parallel.Map(names, func(n string) (string, error) { return v.prepare(ctx, n, own) })
+	for i, n := range names {
+		v.prepared[n] = prepared[i]
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	v.warn(err)
+	return nil
+}
+
+// prepare writes the files of a node, and starts its unit. With own, the node also gets its part of the state. The result
+// stands for what the node has now.
+func (v *shutdownRun) prepare(ctx context.Context, node string, own bool) (string, error) {
+	part := v.state
+	part.Guests = v.state.on(node)
+	state, err := json.Marshal(part)
+	text, scriptErr := script(v.state, node)
+	if err = errors.Join(err, scriptErr); err != nil {
+		return "", err
+	}
+	has := fmt.Sprint(v.bootOf(node), own, string(text))
+	if v.prepared[node] == has {
+		return has, nil
+	}
+	commands := []nodes.Command{
+		nodes.WriteFile(MetricsFile, "0644", stateMetric("off", "", v.state.Began)),
+		nodes.WriteFile(scriptFile, "0644", text),
+		nodes.WriteFile(unitFile, "0644", []byte(unitText)),
+		nodes.RemoveFile(nodeStateFile),
+		nodes.Change("sync", scriptFile, unitFile), // the power can fail at any time
+		nodes.WriteFile(startDropIn, "0644", []byte(dropInText)),
+		nodes.Change("sync", startDropIn),
+	}
+	if own {
+		commands[3] = nodes.WriteFile(nodeStateFile, "0600", state)
+	}
+	if err := v.run(ctx, node, commands...); err != nil {
+		return "", fmt.Errorf("%s starts its guests as usual at its next boot: %w", node, err)
+	}
+	if err := v.run(ctx, node, nodes.Change("systemctl", "start", "--no-block", unitName)); err != nil {
+		return has, fmt.Errorf("%s cannot continue the shutdown if this command ends: %w", node, err)
+	}
+	return has, nil
+}

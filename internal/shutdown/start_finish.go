@@ -1,0 +1,159 @@
+package shutdown
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/progress"
+	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// errPending is part of the error of a start that has to be continued, because the cluster and not quorate has a fault.
+var errPending = errors.New("the start is not complete")
+
+// restoreHA arms HA, unless its guests wait for Ceph: HA would try to start them, and then give up for good.
+func (v *startRun) restoreHA(ctx context.Context) error {
+	if v.state.Late {
+		return nil
+	}
+	waits := slices.ContainsFunc(v.state.Guests, func(g Guest) bool { return v.guests[g.VMID].needsCeph() && v.state.HA[g.sid()] != "" })
+	if waits && !v.skips() {
+		return v.pending(ctx, errors.New("HA stays disarmed until Ceph works"))
+	}
+	err := v.armHA(ctx)
+	if err == nil || mustEnd(ctx, err) || errors.Is(err, errQuorumLost) {
+		return err
+	}
+	return v.pending(ctx, fmt.Errorf("HA is not armed: %w", err))
+}
+
+// pending reports what is missing, and returns an error that says so.
+func (v *startRun) pending(ctx context.Context, why error) error {
+	v.sumUp(why.Error())
+	v.publish(ctx)
+	return errors.Join(fmt.Errorf("%w: %w", errPending, why), v.save(ctx))
+}
+
+// settle gives slow OSDs and the guests that HA starts some more time, and removes the flag noout.
+func (v *startRun) settle(ctx context.Context) error {
+	ready := v.readyNodes()
+	w := progress.Wait{For: "the remaining OSDs and HA guests", Until: v.Clock.Now().Add(osdStartTimeout), End: endBySkip}
+	err := v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
+		if err := v.round(ctx); err != nil {
+			return false, "", err
+		}
+		_, busy := v.find(guestReady, guestStarting, guestRetry)
+		ofHA := slices.ContainsFunc(v.state.Guests, func(g Guest) bool { return v.guests[g.VMID].state == guestOfHA && v.ready[g.Node] != "" })
+		missing := v.cephProblems(append([]string{}, ready...))
+		return len(ready) == 0 || busy == nil && (v.skips() || !ofHA && len(missing) == 0), strings.Join(missing, ", "), nil
+	})
+	if err != nil && !errors.Is(err, wait.ErrTimeout) {
+		return err
+	}
+	if v.ceph.ceph == nil { // the flags stay in the state
+		return nil
+	}
+	if err = v.removeFlags(ctx, slices.Clone(v.state.Flags)); err != nil && !mustEnd(ctx, err) {
+		v.log.Warning("", "", err.Error(), nil)
+		return nil
+	}
+	return err
+}
+
+// sumUp puts what runs and what is missing into the report.
+func (v *startRun) sumUp(more ...string) {
+	var missing []string
+	for _, n := range v.awayNodes() {
+		if v.online(n) {
+			missing = append(missing, n+" does not answer")
+		} else {
+			missing = append(missing, n+" is off")
+		}
+	}
+	v.report.Guests = 0
+	for _, g := range v.state.Guests {
+		text := fmt.Sprintf("%s does not run on %s", g, g.Node)
+		switch s := v.guests[g.VMID]; {
+		case s.state == guestDone:
+			v.report.Guests++
+			continue
+		case s.state == guestBlocked && !s.needsCeph():
+			text += ", and waits for " + s.why
+		case s.state == guestOfHA:
+			text += ", and HA has to start it"
+		case s.state == guestFailed && s.tries > 0:
+			text += ": its start fails"
+		}
+		missing = append(missing, text)
+	}
+	if problems := v.cephProblems(nil); len(problems) > 0 {
+		missing = append(missing, "Ceph: "+strings.Join(problems, ", "))
+	}
+	v.report.Missing = append(missing, more...)
+	for _, text := range v.report.Missing {
+		v.log.Warning("", "", text, nil)
+	}
+}
+
+// publish writes the metric for the message of the pager. The same result keeps its time, so that it makes one message.
+func (v *startRun) publish(ctx context.Context) {
+	if missing := strings.Join(v.report.Missing, "; "); v.state.Reported.IsZero() || missing != v.state.Missing {
+		v.state.Missing = missing
+		v.state.Reported = v.Clock.Now()
+	}
+	metric := stateMetric("back", v.state.Missing, v.state.Reported)
+	if err := parallel.Each(v.answering(), func(n string) error { return v.run(ctx, n, nodes.WriteFile(MetricsFile, "0644", metric)) }); err != nil {
+		v.log.Warning("", "", err.Error(), nil)
+	}
+}
+
+// finish reports the result, and removes the files of the nodes that are back. The state stays for the others.
+func (v *startRun) finish(ctx context.Context) error {
+	var flags []string
+	if len(v.state.Flags) > 0 {
+		flags = []string{"the OSD flags " + strings.Join(v.state.Flags, ", ") + " are still set"}
+	}
+	v.sumUp(flags...)
+	v.state.Late = true
+	v.state.HA = nil
+	if err := v.save(ctx); err != nil {
+		return err
+	}
+	v.publish(ctx)
+	if err := v.check(ctx); err != nil {
+		return err
+	}
+	ready := v.readyNodes()
+	clean, err := parallel.Map(ready, func(n string) (bool, error) {
+		err := v.cleanUp(ctx, n)
+		return err == nil, err
+	})
+	if err != nil {
+		v.log.Warning("", "", err.Error(), nil)
+	}
+	v.state.Nodes = slices.DeleteFunc(v.state.Nodes, func(n string) bool {
+		i := slices.Index(ready, n)
+		waits := slices.ContainsFunc(v.state.on(n), func(g Guest) bool {
+			return !slices.Contains([]guestState{guestDone, guestFailed, guestOfHA}, v.guests[g.VMID].state)
+		})
+		return i >= 0 && clean[i] && !waits && len(v.state.Flags) == 0
+	})
+	if len(v.state.Nodes) > 0 {
+		return v.save(ctx)
+	}
+	if err := v.check(ctx); err != nil {
+		return err
+	}
+	return v.run(ctx, v.reader(), nodes.RemoveFile(stateFile, oldUndoFile))
+}
+
+// cleanUp makes a node as it was before the shutdown. systemd is not reloaded: a node that is still booting would start its
+// guests as usual, also those that were off.
+func (s *session) cleanUp(ctx context.Context, node string) error {
+	return s.run(ctx, node, startServices("pve-ha-crm", "pve-ha-lrm", "pvestatd", "pvescheduler"), nodes.RemoveFile(nodeFiles()...))
+}

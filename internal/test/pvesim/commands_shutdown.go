@@ -1,0 +1,105 @@
+package pvesim
+
+import (
+	"regexp"
+	"strings"
+	"time"
+)
+
+// shutdownCommands are those with which nodes are switched off and started again.
+func shutdownCommands() (all []command) {
+	for _, c := range []struct {
+		pattern string
+		run     func(*shell)
+	}{
+		{`sync (.+)`, func(s *shell) {
+			for _, name := range strings.Fields(s.args[1]) {
+				s.needFile(name)
+			}
+		}},
+		{`systemctl start --no-block (quorate-shutdown\.service)`, func(s *shell) { s.needUnits() }}, // tests run its program
+		{`systemctl start --no-block (pve.+)`, startUnits},
+		{`systemctl stop --no-block (pve.+)`, stopUnits},
+		{`systemctl kill --signal=KILL (pve-ha-lrm)`, func(s *shell) {
+			if s.own().ha.lrm[s.name].hasLock() { // watchdog-mux notices that its client is gone
+				s.c.later(time.Minute, func() { s.goDown(true) })
+			}
+			s.halt(s.args[1])
+		}},
+		{`systemd-run --collect --quiet -- ((?:pvesh create|qm stop|pct stop) .+)`, runDetached},
+		{`bash -c types=ceph,.* unmount(.*)`, func(*shell) {}}, // no storage is mounted
+		{`lxc-stop --name (\d+) --nokill --nowait`, func(s *shell) {
+			g := s.c.guest(numberOr(s.args[1], 0))
+			refuseIf(!g.lxc || !s.c.runsOn(g, s.node), 2, "lxc-stop: %d is not running", g.vmid)
+			s.c.later(4*time.Second, func() {
+				if !s.c.deaf[g.vmid] {
+					delete(s.c.running, g.vmid)
+				}
+			})
+		}},
+		{`pvenode wakeonlan (\S+)`, func(s *shell) {
+			n := s.mate(s.args[1])
+			refuseIf(n == nil || !n.wakes, 255, "No wake on LAN MAC address defined for '%s'!", s.args[1])
+			s.c.later(s.c.opt.BootTime, func() {
+				if !n.up {
+					n.powerOn()
+				}
+			})
+		}},
+	} {
+		all = append(all, command{regexp.MustCompile(`(?s)^(?:` + c.pattern + `)$`), func(s *shell) string {
+			c.run(s)
+			return ""
+		}})
+	}
+	return all
+}
+
+// runDetached runs a command as a unit. The caller gets no result, and does not wait for a task.
+func runDetached(s *shell) {
+	s.c.detached = true
+	defer func() { s.c.detached = false }()
+	s.execute(s.args[1], "")
+}
+
+// WakeOnLAN gives node i a MAC address in its configuration, so that other nodes can switch it on.
+func (c *Cluster) WakeOnLAN(i int) { c.update(func() { c.node(i).wakes = true }) }
+
+// ShutDownAfter makes a guest need this time to shut down.
+func (c *Cluster) ShutDownAfter(vmid int, d time.Duration) { c.update(func() { c.slow[vmid] = d }) }
+
+// StartForBackup starts a paused QEMU for a VM that is off, and locks it, as vzdump does (PVE::VZDump::QemuServer).
+func (c *Cluster) StartForBackup(vmid int) {
+	c.update(func() {
+		g := c.guest(vmid)
+		c.startProcess(g)
+		c.running[vmid].paused = true
+		g.change("lock", "backup")
+	})
+}
+
+// qemuState is the state of a guest as QEMU reports it.
+func (q *call) qemuState(g *guestConf) string {
+	if !q.c.runsOn(g, q.n) {
+		return "stopped"
+	}
+	return choose(q.c.running[g.vmid].paused, "prelaunch", "running")
+}
+
+// guestMonitor knows the power button. A VM that reacts to it does so without a task.
+func guestMonitor(q *call) any {
+	g := q.findGuest()
+	refuseIf(q.str("command") != "system_powerdown", 500, "the command %q is not simulated", q.str("command"))
+	if _, slow := q.c.slow[g.vmid]; q.c.runsOn(g, q.n) && !slow && !q.c.deaf[g.vmid] {
+		p := q.c.running[g.vmid]
+		q.c.later(4*time.Second, func() {
+			if q.c.running[g.vmid] == p {
+				delete(q.c.running, g.vmid)
+			}
+		})
+	}
+	return ""
+}
+
+// HeedShutdown ends IgnoreShutdown, as for a VM that has finished booting. It does not react to earlier requests.
+func (c *Cluster) HeedShutdown(vmid int) { c.update(func() { delete(c.deaf, vmid) }) }
