@@ -15,6 +15,8 @@ import (
 var (
 	migrationActive = NewGauge("qemu_migration_active",
 		"1 while the VM migrates from this node to another. Snapshots with memory are not included.", "vmid")
+	migrationIncoming = NewGauge("qemu_migration_incoming",
+		"1 while this node waits for the memory of a VM that migrates to it.", "vmid")
 	migrationStatus = NewGauge("qemu_migration_status",
 		"Status of a running migration in QEMU: 1 for the current status, 0 for the others. Status other means one that this exporter does not know.", "vmid", "status")
 	migrationConverging = NewGauge("qemu_migration_converging",
@@ -75,7 +77,7 @@ func MigrationSpec() Spec {
 	return Spec{
 		Name: "migration", Scope: Node, On: true,
 		Help: "Live migrations of this node's VMs, as reported by QEMU: progress, results and pauses of the guests. Also VMs that QEMU has stopped.",
-		Families: slices.Concat([]*Family{migrationActive, migrationStatus}, migrationGauges.families, []*Family{
+		Families: slices.Concat([]*Family{migrationActive, migrationIncoming, migrationStatus}, migrationGauges.families, []*Family{
 			migrationConverging, migrationResults, migrationDuration, migrationDowntime, migrationPause, migrationTransferred,
 			migrationStopped, vmHalted, migrationSourceStopped, migrationDestinationRunning, migrationMovedPaused,
 			qmpBusy, qmpTimeouts, qmpSampleDuration,
@@ -116,6 +118,9 @@ func addMigrations(m *Metrics, v qemu.View) {
 		if r.Converging.Known {
 			m.Add(migrationConverging, boolean(r.Converging.V), vmid)
 		}
+	}
+	for _, vmid := range v.Arriving {
+		m.Add(migrationIncoming, 1, strconv.Itoa(vmid))
 	}
 	for vmid, d := range v.Stopped {
 		m.Add(migrationStopped, d.Seconds(), strconv.Itoa(vmid))

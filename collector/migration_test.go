@@ -64,6 +64,7 @@ func migrationExample() qemu.View {
 	v.Durations = []time.Duration{2 * time.Second, 20 * time.Second}
 	v.Downtimes = []time.Duration{20 * time.Millisecond}
 	v.Pauses = []time.Duration{900 * time.Millisecond}
+	v.Arriving = []int{107}
 	v.Stopped[103] = 90 * time.Second
 	v.Halted[106] = "io-error"
 	v.SourceStopped[104] = time.UnixMilli(1795223668500)
@@ -86,6 +87,7 @@ qemu_migration_elapsed_seconds{vmid="100"} 5.5
 qemu_migration_expected_downtime_seconds{vmid="100"} 0.3
 qemu_migration_guest_pause_seconds_count 1
 qemu_migration_guest_pause_seconds_sum 0.9
+qemu_migration_incoming{vmid="107"} 1
 qemu_migration_iterations{vmid="100"} 2
 qemu_migration_ram_remaining_bytes{vmid="100"} 2.51277312e+08
 qemu_migration_ram_total_bytes{vmid="100"} 2.68967936e+08

@@ -26,6 +26,8 @@ var (
 		"Time of the last task of this node that destroyed or created a guest with this ID. Older backups are of another guest.", "id")
 	guestBackupInterval = NewGauge("quorate_guest_backup_interval_seconds",
 		"Time between the last two backup tasks of this node that saved the guest.", "id")
+	guestNotMoved = NewGauge("quorate_guest_migration_failed_timestamp_seconds",
+		"End of the last failed migration of the guest from this node. Present for 10 minutes.", "node", "id")
 	guestStopped = NewGauge("quorate_guest_stop_timestamp_seconds",
 		"Time of the last task of this node that stopped the guest. Absent if it was part of the last shutdown of the node.", "id")
 )
@@ -38,7 +40,7 @@ func TasksSpec() Spec {
 		Help: "Finished tasks of this node: migrations, backups, starts of guests, replication.",
 		Families: []*Family{
 			taskMigrations, taskMigrationsFailed, taskMigrationDuration, taskMigrationDowntime, taskTotal, taskFailed,
-			guestStarted, guestStopped, guestBackup, guestBackupInterval, guestBackupStorage, guestReplaced,
+			guestStarted, guestStopped, guestBackup, guestBackupInterval, guestBackupStorage, guestReplaced, guestNotMoved,
 		},
 		Has:   func(s Sources) bool { return s.Tasks != nil },
 		Lacks: "no Proxmox VE on this machine: run the exporter on a node",
@@ -65,6 +67,9 @@ func TasksSpec() Spec {
 			}
 			for id, at := range t.Replaced {
 				m.Add(guestReplaced, float64(at.Unix()), id)
+			}
+			for id, at := range t.NotMoved {
+				m.Add(guestNotMoved, float64(at.Unix()), t.Node, id)
 			}
 			durations.add(m, t.Durations)
 			downtimes.add(m, t.Downtimes)

@@ -81,7 +81,10 @@ func migrationRangeTiles() []Panel {
 
 func migrationTable() Panel {
 	return table("Running now", "All running migrations. The progress can go back if the guest changes its memory. Pause if now: the estimate of QEMU for the pause if the migration ended now.",
-		[]Key{{Label: "vmid", Title: "VM", Width: 70}, {Label: "name", Title: "Name"}, {Label: "node", Title: "From", Link: uidGuests, Width: 90}, {Label: "status", Title: "Status"}},
+		[]Key{
+			{Label: "vmid", Title: "VM", Width: 70}, {Label: "name", Title: "Name"}, {Label: "node", Title: "From", Link: uidGuests, Width: 90},
+			{Label: "target", Title: "To", Width: 90}, {Label: "status", Title: "Status"},
+		},
 		Column{Title: "Sent", Expr: `1 - ` + vm("qemu_migration_ram_remaining_bytes") + ` / ` + vm("qemu_migration_ram_total_bytes"), Unit: "percentunit", Bar: true},
 		Column{Title: "Left", Expr: vm("qemu_migration_ram_remaining_bytes"), Unit: "bytes"},
 		Column{Title: "Changed", Expr: vm("qemu_migration_dirty_bytes_per_second"), Unit: "Bps"},
@@ -92,7 +95,16 @@ func migrationTable() Panel {
 		Column{Title: "Duration", Expr: vm("qemu_migration_elapsed_seconds"), Unit: "s"},
 		Column{Expr: `max by (cluster, vmid, status) (qemu_migration_status{CLUSTER, vmid=~"$vmid"} == 1)`},
 		Column{Expr: `max by (cluster, vmid, node) (` + onNode(`qemu_migration_ram_total_bytes{CLUSTER, vmid=~"$vmid"}`) + `)`},
+		Column{Expr: migrationTarget()},
 		Column{Expr: `topk by (cluster, vmid) (1, max by (cluster, vmid, name) (label_replace(pve_guest_info{CLUSTER}, "vmid", "$1", "id", "qemu/(.+)")))
 and on (cluster, vmid) ` + vm("qemu_migration_ram_total_bytes")},
 	).shows(WhileMigrating)
+}
+
+// migrationTarget has the target node of each running migration. The label is missing while that node does not report the VM.
+func migrationTarget() string {
+	running := vm("qemu_migration_ram_total_bytes")
+	arriving := `label_replace(` + onNode(`qemu_migration_incoming{CLUSTER, vmid=~"$vmid"}`) + `, "target", "$1", "node", "(.+)")`
+	return `max by (cluster, vmid, target) (` + arriving + `) and on (cluster, vmid) ` + running + `
+or on (cluster, vmid) ` + running
 }

@@ -6,10 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
-
-	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/activealerts"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
@@ -25,9 +21,11 @@ type nodeReport struct {
 	pools       []cluster.LocalPool
 	undelivered []cluster.Undelivered
 	pager       *cluster.Pager
-	pagerErr    error // the node has a pager, which cannot be read
+	pagerErr    error // the node has a pager or may have one, which cannot be read
 	notRead     []string
 	unchecked   []string // see cluster.State.Unchecked
+	blind       []cluster.BlindExporter
+	noExporter  bool // none is installed
 }
 
 // readFromNodes reads the exporters and pagers over SSH. Nodes that do not answer are not asked again.
@@ -49,7 +47,12 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Status) {
 	s := &r.state
 	var pagers []*cluster.Pager
 	var errs []error
-	for _, report := range reports {
+	var withoutExporter []string
+	for i, report := range reports {
+		if report.noExporter {
+			withoutExporter = append(withoutExporter, names[i])
+		}
+		s.Blind = append(s.Blind, report.blind...)
 		s.Halted = append(s.Halted, report.halted...)
 		s.Disks = append(s.Disks, report.disks...)
 		s.LocalPools = append(s.LocalPools, report.pools...)
@@ -63,6 +66,11 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Status) {
 		} else {
 			pagers = append(pagers, report.pager)
 		}
+	}
+	if withoutExporter != nil {
+		text := exporterFacts + " of " + strings.Join(withoutExporter, ", ") + ": `quorate setup` installs the exporter that reads them"
+		r.NotRead = append(r.NotRead, text)
+		s.Unchecked = append(s.Unchecked, text)
 	}
 	s.SetPager(activealerts.Best(pagers))
 	if s.Pager == nil {
@@ -85,9 +93,8 @@ func (n *nodeReport) readPager(ctx context.Context, c *operation.Cluster, node s
 		return true
 	}
 	if err != nil {
-		text := fmt.Sprintf("the exporter and the pager of %s, if it has them: %v", node, err)
-		n.notRead = append(n.notRead, text)
-		n.unchecked = append(n.unchecked, text)
+		n.skip(fmt.Sprintf("the exporter and the pager of %s, if it has them: %v", node, err))
+		n.pagerErr = fmt.Errorf("%s may have one, and SSH to it fails: %w", node, err)
 		return false
 	}
 	local := pager.LocalChain(nil, nil)
@@ -113,37 +120,4 @@ func getOverSSH(shell nodes.Shell) activealerts.Getter {
 		}
 		return []byte(out.Stdout), err
 	}
-}
-
-// readExporter reads the disks, the local pools and the halted VMs of a node. Only its exporter knows them.
-func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node string) {
-	process, err := shell.Run(ctx, nodes.ExporterProcess())
-	if err != nil {
-		n.unchecked = append(n.unchecked, "the disks and local pools of "+node+": its exporter was not found; run `quorate setup` or `quorate check` there")
-		return
-	}
-	read := func(name string) collector.Facts {
-		out, err := shell.Run(ctx, nodes.ReadExporter(process.Stdout, name))
-		if err != nil {
-			return nil // the collector is off, or the exporter requires a login
-		}
-		parser := expfmt.NewTextParser(model.UTF8Validation)
-		families, err := parser.TextToMetricFamilies(strings.NewReader(out.Stdout))
-		if err != nil {
-			n.notRead = append(n.notRead, fmt.Sprintf("the collector %s of %s: %v", name, node, err))
-			return nil
-		}
-		return families
-	}
-	n.halted = read("migration").HaltedVMs()
-	readHardware := func(name, what string) collector.Facts {
-		facts := read(name)
-		if facts == nil || facts.Is("quorate_scrape_collector_success", 0) {
-			n.unchecked = append(n.unchecked,
-				fmt.Sprintf("%s of %s: the collector %s fails, is off or needs a login; run `quorate check` there", what, node, name))
-		}
-		return facts
-	}
-	n.disks = readHardware("disk", "the disks").ClusterDisks()
-	n.pools = readHardware("pools", "the local pools").ClusterPools()
 }

@@ -12,7 +12,13 @@ groups:
           subject: migration
         annotations:
           summary: 'A migration away from node {{ $labels.node }} failed{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'Failed migrations in the last 10 minutes: {{ $value | printf "%.0f" }}. The guests usually still run on {{ $labels.node }}. HA does not report this error.'
+          description: >-
+            Failed migrations in the last 10 minutes: {{ $value | printf "%.0f" }}
+            {{- $cluster := or $labels.cluster "" }}
+            {{- $failed := printf "group by (id) (quorate_guest_migration_failed_timestamp_seconds{cluster=%q, node=%q})" $cluster $labels.node }}
+            {{- range $i, $guest := $failed | query | sortByLabel "id" }}{{ if $i }},{{ else }}, of{{ end }} {{ .Labels.id }}
+            {{- with printf "pve_guest_info{cluster=%q, id=%q, name!=''}" $cluster .Labels.id | query }} {{ . | first | label "name" }}{{ end }}
+            {{- end }}. The guests usually still run on {{ $labels.node }}. HA does not report this error.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
 
       - alert: MigrationFailing

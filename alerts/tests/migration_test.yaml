@@ -21,6 +21,25 @@ tests:
       - {eval_time: 12m, alertname: HAMigrationFailed, exp_alerts: []}
       - {eval_time: 5m, alertname: MigrationFailing, exp_alerts: []}
 
+  - name: the message names the guests whose migration from this node has failed
+    interval: 15s
+    input_series:
+      - {series: 'pve_vm_migrate_failed_total{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '0x4 2x20'}
+      - {series: 'quorate_guest_migration_failed_timestamp_seconds{cluster="east",node="pve1",id="qemu/100"}', values: '_x5 70x20'}
+      - {series: 'quorate_guest_migration_failed_timestamp_seconds{cluster="east",node="pve1",id="lxc/101"}', values: '_x5 70x20'}
+      - {series: 'quorate_guest_migration_failed_timestamp_seconds{cluster="east",node="pve2",id="qemu/102"}', values: '_x5 70x20'}
+      - {series: 'quorate_guest_migration_failed_timestamp_seconds{cluster="west",node="pve1",id="qemu/103"}', values: '_x5 70x20'}
+      - {series: 'pve_guest_info{cluster="east",node="pve1",id="qemu/100",name="mail"}', values: '1x25'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: HAMigrationFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: migration, cluster: east, node: pve1}
+            exp_annotations:
+              summary: 'A migration away from node pve1 failed (east)'
+              description: 'Failed migrations in the last 10 minutes: 2, of lxc/101, qemu/100 mail. The guests usually still run on pve1. HA does not report this error.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
+
   - name: without a label cluster, and asked of two exporters, it is the same one alert
     interval: 15s
     input_series:

@@ -21,12 +21,16 @@ type LocalPool struct {
 
 func (p LocalPool) isFull() bool { return p.ThinFailed || p.ThinMetadata > thinFull }
 
-// hardwareProblems are lost disks, and local pools that are broken.
+// hardwareProblems are lost disks, local pools that are broken, and exporters that fail to report them.
 func (s State) hardwareProblems() (all []Problem) {
 	for _, d := range s.Disks {
 		if d.Lost {
 			all = append(all, Problem{Code: DiskLost, Severity: Warning, Subject: d.Node, Text: d.name() + " is missing or cannot be read"})
 		}
+	}
+	for _, b := range s.Blind {
+		text := fmt.Sprintf("%s of %s: %s; run `quorate check` there", b.What, b.Node, b.Why)
+		all = append(all, Problem{Code: NotRead, Severity: Unknown, Subject: b.Node, Text: text})
 	}
 	for _, pool := range s.LocalPools {
 		p := Problem{Severity: Critical, Subject: pool.Node, Text: fmt.Sprintf("ZFS pool %s on %s is %s", pool.Name, pool.Node, pool.ZFSState)}

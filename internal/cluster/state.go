@@ -47,7 +47,11 @@ type State struct {
 	Undelivered []Undelivered
 	Growth      Growth
 	Unchecked   []string // failed reads of disks, local pools and growth, whose risks are then unknown
+	Blind       []BlindExporter
 }
+
+// A BlindExporter is an exporter that should report something about its node, and does not.
+type BlindExporter struct{ Node, What, Why string }
 
 // An Undelivered is a receiver to which the pager of a node cannot send alerts.
 type Undelivered struct{ Node, To string }

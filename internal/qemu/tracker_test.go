@@ -182,6 +182,18 @@ func TestMigrationCountsWhenItsTaskHasEnded(t *testing.T) {
 	}
 }
 
+func TestAVMArrivesUntilItsMemoryIsHere(t *testing.T) {
+	tr := trackerAt0()
+	tr.all(sampleAt(1, stateInmigrate, status("active")))
+	if got := tr.View(moment(1)).Arriving; len(got) != 1 || got[0] != 100 {
+		t.Errorf("during the migration: %v", got)
+	}
+	tr.Sampled(100, sampleAt(2, stateRunning, status(statusCompleted)))
+	if got := tr.View(moment(2)).Arriving; got != nil {
+		t.Errorf("after the migration: %v", got)
+	}
+}
+
 func TestGuestThatStaysPausedAfterItsMigration(t *testing.T) {
 	here := status(statusCompleted)
 	tr := trackerAt0()

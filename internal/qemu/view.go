@@ -56,6 +56,8 @@ type Running struct {
 type View struct {
 	Counts
 	Running []Running // by VMID
+	// Arriving has the VMs that migrate to this node, and whose memory is not here yet.
+	Arriving []int
 	// Halted has the status of VMs that do not run, although their QEMU process does.
 	Halted map[int]string
 	// Stopped is the time for which guests have been paused since their migration.
@@ -88,6 +90,9 @@ func (t *Tracker) View(at time.Time) View {
 		}
 		if slices.Contains(haltedStates, p.last.VMState) {
 			v.Halted[id] = p.last.VMState
+		}
+		if p.last.VMState == stateInmigrate {
+			v.Arriving = append(v.Arriving, id)
 		}
 		if p.source.current != nil {
 			v.Running = append(v.Running, p.source.current.view(p.last.At))

@@ -122,6 +122,27 @@ func TestTaskMigrationsAreCountedByUPID(t *testing.T) {
 	}
 }
 
+func TestGuestsOfFailedMigrationsAreKeptForTenMinutes(t *testing.T) {
+	tasks := indexLine(upid(1, 10, "qmigrate", "100"), 40, "OK") + indexLine(upid(2, 20, "vzmigrate", "101"), 50, "migration aborted") +
+		indexLine(upid(3, 30, "qmigrate", "102"), 60, "migration problems")
+	w := newTaskWatch(fstest.MapFS{"var/log/pve/tasks/index": {Data: []byte(tasks)}}, 0)
+	at := func(s int) time.Time { return taskEpoch.Add(time.Duration(s) * time.Second) }
+	for _, step := range []struct {
+		now  int
+		want map[string]time.Time
+	}{
+		{70, map[string]time.Time{"lxc/101": at(50), "qemu/102": at(60)}},
+		{655, map[string]time.Time{"qemu/102": at(60)}},
+		{665, map[string]time.Time{}},
+	} {
+		w.now = func() time.Time { return at(step.now) }
+		c, err := w.Tasks(t.Context())
+		if d := cmp.Diff(step.want, c.NotMoved); d != "" || err != nil {
+			t.Errorf("after %d s: %v\n%s", step.now, err, d)
+		}
+	}
+}
+
 func TestTaskIdentitiesAreBoundedAndNeverCountAgain(t *testing.T) {
 	ended, n := NewEndedTasks(taskEpoch), 0
 	var all []NodeTask

@@ -35,7 +35,13 @@ type TaskCounts struct {
 
 	// Replaced has the ends of the last tasks in the lists that destroyed or created a guest.
 	Replaced map[string]time.Time
+
+	// NotMoved has the ends of the failed migrations of the last 10 minutes, by guest.
+	NotMoved map[string]time.Time
 }
+
+// notMovedFor is the time for which a failed migration stays in TaskCounts.NotMoved.
+const notMovedFor = 10 * time.Minute
 
 // replicationType is the type for replication runs, which are not tasks.
 const replicationType = "replication"
@@ -69,7 +75,7 @@ func NewTaskWatch(node string, files TaskFiles, now func() time.Time, stats *sou
 	}
 	c := TaskCounts{
 		Node: node, Total: map[string]uint64{}, Failed: map[string]uint64{}, Started: map[string]time.Time{}, Stopped: map[string]time.Time{},
-		Backups: map[string]Backups{}, Stored: map[StoredGuest]time.Time{},
+		Backups: map[string]Backups{}, Stored: map[StoredGuest]time.Time{}, NotMoved: map[string]time.Time{},
 	}
 	for _, kind := range taskTypes {
 		c.Total[kind], c.Failed[kind] = 0, 0
@@ -107,6 +113,8 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	c.Stored = maps.Clone(c.Stored)
 	c.Durations, c.Downtimes = slices.Clip(c.Durations), slices.Clip(c.Downtimes)
 	now := w.now()
+	c.NotMoved = maps.Clone(c.NotMoved)
+	maps.DeleteFunc(c.NotMoved, func(_ string, end time.Time) bool { return now.Sub(end) > notMovedFor })
 	for _, t := range w.ended.Next(tasks, now) {
 		w.count(&c, t)
 	}
@@ -121,6 +129,7 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 		c.Migrations++
 		if !t.OK() {
 			c.MigrationsFail++
+			c.NotMoved[guestOfTask(t)] = t.End
 			return
 		}
 		if d := t.End.Sub(t.Start); d >= 0 {
