@@ -213,6 +213,11 @@ func (r *stateReader) readStoppedGuests() {
 	onBoot := r.By("pve_onboot_status", "id")
 	started := r.By("quorate_guest_start_timestamp_seconds", "id")
 	stopped := r.By("quorate_guest_stop_timestamp_seconds", "id")
+	for node, running := range r.By("quorate_guest_tasks_running", "node") {
+		if running == 0 {
+			r.Idle = append(r.Idle, node)
+		}
+	}
 	for _, g := range r.Guests {
 		if g.Status == "stopped" {
 			id := pve.GuestRef{Type: g.Kind, VMID: int64(g.VMID)}.String()

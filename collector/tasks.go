@@ -28,6 +28,12 @@ var (
 		"Time between the last two backup tasks of this node that saved the guest.", "id")
 	guestNotMoved = NewGauge("quorate_guest_migration_failed_timestamp_seconds",
 		"End of the last failed migration of the guest from this node. Present for 10 minutes.", "node", "id")
+	guestRestarted = NewGauge("quorate_guest_restart_timestamp_seconds",
+		"Time of the last start of the guest on this node after it had ended without a task, as in a crash.", "id")
+	guestInterrupted = NewGauge("quorate_guest_interrupted",
+		"1 for a guest that was started before this node failed, and has had no task since. Present for a day after the boot.", "node", "id")
+	tasksRunning = NewGauge("quorate_guest_tasks_running",
+		"Tasks that run on this node and can lock a guest. If it is 0, the locks of its guests are left over.", "node")
 	guestStopped = NewGauge("quorate_guest_stop_timestamp_seconds",
 		"Time of the last task of this node that stopped the guest. Absent if it was part of the last shutdown of the node.", "id")
 )
@@ -41,6 +47,7 @@ func TasksSpec() Spec {
 		Families: []*Family{
 			taskMigrations, taskMigrationsFailed, taskMigrationDuration, taskMigrationDowntime, taskTotal, taskFailed,
 			guestStarted, guestStopped, guestBackup, guestBackupInterval, guestBackupStorage, guestReplaced, guestNotMoved,
+			guestRestarted, guestInterrupted, tasksRunning,
 		},
 		Has:   func(s Sources) bool { return s.Tasks != nil },
 		Lacks: "no Proxmox VE on this machine: run the exporter on a node",
@@ -70,6 +77,15 @@ func TasksSpec() Spec {
 			}
 			for id, at := range t.NotMoved {
 				m.Add(guestNotMoved, float64(at.Unix()), t.Node, id)
+			}
+			for id, at := range t.Restarted {
+				m.Add(guestRestarted, float64(at.Unix()), id)
+			}
+			for _, id := range t.Interrupted {
+				m.Add(guestInterrupted, 1, t.Node, id)
+			}
+			if err == nil {
+				m.Add(tasksRunning, float64(t.Running), t.Node)
 			}
 			durations.add(m, t.Durations)
 			downtimes.add(m, t.Downtimes)

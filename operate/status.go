@@ -203,5 +203,13 @@ func readTasks(ctx context.Context, c *operation.Cluster, r *Status) error {
 			r.Failed = append(r.Failed, row)
 		}
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	for _, n := range r.state.Nodes {
+		if !slices.ContainsFunc(r.Running, func(t StatusTask) bool { return t.Node == n.Name && pve.CanLockGuest(t.Type) }) {
+			r.state.Idle = append(r.state.Idle, n.Name)
+		}
+	}
+	return nil
 }

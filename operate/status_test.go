@@ -177,6 +177,16 @@ func TestStatusProblems(t *testing.T) {
 			l.fake.KillGuest(200)
 			l.fake.Advance(20 * time.Minute)
 		}, []string{"! vm:200 (build) does not run, although no task has stopped it"}, nil},
+		{"a guest crashed, and has the lock of a task that has died", func(_ *testing.T, l *lab) {
+			l.fake.SetConfig(200, "onboot", "1")
+			l.fake.AddTask(2, "qmstart", "200", "root@pam", "OK", 2*time.Hour, time.Second)
+			l.fake.KillGuest(200)
+			l.fake.SetLock(200, "snapshot")
+			l.fake.Advance(20 * time.Minute)
+		}, []string{`! vm:200 (build) does not run, although no task has stopped it; it has the lock "snapshot", although no task runs`}, nil},
+		{"SSH fails to a node that may have the pager", func(_ *testing.T, l *lab) {
+			l.fake.Inject(pvesim.Rule{Command: pager.AlertmanagerUnitFile, Node: 2, CloseBefore: true})
+		}, []string{"? unknown: the alerts of the pager: pve2 may have one, and SSH to it fails"}, nil},
 		{"a guest crashed after a backup in mode stop", func(t *testing.T, l *lab) {
 			l.fake.SetConfig(200, "onboot", "1")
 			l.fake.AddTask(2, "qmstart", "200", "root@pam", "OK", 2*time.Hour, time.Second)

@@ -98,6 +98,9 @@ func (s State) guestProblems() (all []Problem) {
 		p := Problem{Code: GuestDown, Severity: Critical, Subject: g.SID(), Guests: []Guest{guestOf(g)}, also: []Code{GuestStillDown}}
 		p.Text = g.String() + " does not run, although no task has stopped it"
 		p.Next = "it stays off until you start it"
+		if g.Lock != "" {
+			p.Next = fmt.Sprintf("it has the lock %q, although no task runs, and stays off until you unlock and start it", g.Lock)
+		}
 		if s.Shutdown.IsZero() { // else the task is from before the boot
 			all = append(all, p)
 		}

@@ -40,6 +40,7 @@ type State struct {
 	LocalPools []LocalPool
 	Disks      []Disk
 	LastSeen   []LastSeen     // of guests whose node reports nothing
+	Idle       []string       // nodes on which no task runs that can lock a guest
 	Shutdown   time.Time      // of a `quorate shutdown` after which the guests have not been started; else zero
 	Unread     map[Part]error // why parts could not be read
 
@@ -315,8 +316,13 @@ func (s State) Answering() (names []string) {
 func (s State) IsOff(g pve.Guest) bool {
 	const booted = 15 * 60 // seconds after which all guests of a node have started
 	n, _ := find(s.Nodes, func(n Node) bool { return n.Name == g.Node })
-	return g.Status == "stopped" && !g.Template && g.Lock == "" && n.Online && !s.Unreachable(g.Node) && n.Uptime > booted && s.HA != nil && !s.UnderHA(g) &&
+	return g.Status == "stopped" && !g.Template && !s.isLocked(g) && n.Online && !s.Unreachable(g.Node) && n.Uptime > booted && s.HA != nil && !s.UnderHA(g) &&
 		!slices.Contains(strings.Split(g.Tags, ";"), "no-alert")
+}
+
+// isLocked reports whether a guest has a lock that has a reason. That of a task that has died stays until somebody removes it.
+func (s State) isLocked(g pve.Guest) bool {
+	return g.Lock == "suspended" || g.Lock != "" && !slices.Contains(s.Idle, g.Node)
 }
 
 func (s State) Running(node string) (out []pve.Guest) {

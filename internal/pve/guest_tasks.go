@@ -23,6 +23,11 @@ func StartsGuest(taskType string) bool { return startTypes.MatchString(taskType)
 // StopsGuest reports whether a task of this type stops its guest.
 func StopsGuest(taskType string) bool { return stopTypes.MatchString(taskType) }
 
+// CanLockGuest reports whether a task of this type can hold the lock of a guest. Consoles and updates of packages cannot.
+func CanLockGuest(taskType string) bool {
+	return !slices.Contains([]string{"vncproxy", "vncshell", "spiceproxy", "spiceshell", "termproxy", "aptupdate"}, taskType)
+}
+
 // A GuestTask is a task that has started or stopped a guest. A start can have failed, a stop has not.
 type GuestTask struct {
 	Type       string

@@ -38,6 +38,13 @@ type TaskCounts struct {
 
 	// NotMoved has the ends of the failed migrations of the last 10 minutes, by guest.
 	NotMoved map[string]time.Time
+
+	// Running is the number of tasks that run now, and that can lock a guest.
+	Running int
+	// Restarted has the end of the last start of a guest that followed another start, without any task between them.
+	Restarted map[string]time.Time
+	// Interrupted has the guests that were started before the node's last boot and not stopped, if the node was not shut down.
+	Interrupted []string
 }
 
 // notMovedFor is the time for which a failed migration stays in TaskCounts.NotMoved.
@@ -118,7 +125,9 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	for _, t := range w.ended.Next(tasks, now) {
 		w.count(&c, t)
 	}
-	w.addGuests(&c, tasks, w.files.boot(now))
+	boot := w.files.boot(now)
+	w.addGuests(&c, tasks, boot)
+	c.addUnstopped(tasks, boot, now)
 	err = errors.Join(w.addBackups(&c, tasks), w.countReplications(&c))
 	w.last.Store(&c)
 	return c, err

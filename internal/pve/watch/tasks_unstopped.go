@@ -1,0 +1,68 @@
+package watch
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// interruptedFor is the time after a boot for which TaskCounts.Interrupted has guests.
+const interruptedFor = 24 * time.Hour
+
+// addUnstopped notes the tasks that run, and the guests that have ended without a task. c must have the starts and stops.
+func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot, now time.Time) {
+	ended := map[string]NodeTask{} // by UPID, because a task can be in two lists
+	for _, t := range tasks {
+		if !t.End.IsZero() {
+			ended[t.UPID] = t
+		}
+	}
+	c.Running = 0
+	for _, t := range tasks {
+		if _, over := ended[t.UPID]; !over && pve.CanLockGuest(t.Type) && t.Start.After(boot) {
+			c.Running++
+		}
+	}
+
+	last := map[string]NodeTask{} // that has started, stopped or moved a guest
+	var shutDown time.Time        // the last shutdown of the node before its boot
+	c.Restarted = map[string]time.Time{}
+	for _, t := range inOrder(ended) {
+		switch {
+		case t.Type == "stopall" && t.Start.Before(boot):
+			shutDown = t.End
+		case pve.StartsGuest(t.Type), t.OK() && (pve.StopsGuest(t.Type) || isMigration(t)):
+			id := guestOfTask(t)
+			if before := last[id]; isGoodStart(before) && isGoodStart(t) && before.End.After(boot) {
+				c.Restarted[id] = t.End
+			}
+			last[id] = t
+		}
+	}
+
+	c.Interrupted = nil
+	if now.Sub(boot) > interruptedFor {
+		return
+	}
+	for id, t := range last {
+		started := c.Started[id]
+		ran := pve.StartsGuest(t.Type) && t.OK() || started.After(t.End) // a backup starts a VM without a task
+		if ran && started.After(shutDown) && started.Before(boot) {
+			c.Interrupted = append(c.Interrupted, id)
+		}
+	}
+	slices.Sort(c.Interrupted)
+}
+
+func inOrder(tasks map[string]NodeTask) []NodeTask {
+	return slices.SortedFunc(maps.Values(tasks), func(a, b NodeTask) int {
+		return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.UPID, b.UPID))
+	})
+}
+
+func isGoodStart(t NodeTask) bool { return (t.Type == "qmstart" || t.Type == "vzstart") && t.OK() }
+
+func isMigration(t NodeTask) bool { return t.Type == "qmigrate" || t.Type == "vzmigrate" }
