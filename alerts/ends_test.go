@@ -35,6 +35,7 @@ var endsByItself = map[string]string{
 	"QuorateSourceStuck":      "without an exporter it is QuorateDown or NodeDown",
 	"QuorateCollectorFailing": "without an exporter it is QuorateDown or NodeDown",
 	"QuorateFactsOld":         "without an exporter it is QuorateDown or NodeDown",
+	"GuestRestartLoop":        "tells of the past minutes",
 	"GuestStillDown":          "without the API it is QuorateSourceDown",
 	"QuorateTokenExpires":     "without an exporter it is QuorateDown or NodeDown",
 	"NodeStatusUnknown":       "without the API it is QuorateSourceDown",

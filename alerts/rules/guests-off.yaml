@@ -59,7 +59,7 @@ groups:
             (
               topk by (cluster, id) (1, quorate:guest_up == 0) + time()
               and on (cluster, id) (cluster_id_state:pve_ha_state:max{state=~"started|migrate|relocate|error"} == 1)
-              unless on (cluster, id) (pve_lock_state == 1 or quorate:guest_boot_timestamp_seconds > time() - 120)
+              unless on (cluster, id) (quorate:guest_locked or quorate:guest_boot_timestamp_seconds > time() - 120)
             )
           )
           unless on (cluster, id)

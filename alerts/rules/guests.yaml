@@ -56,14 +56,18 @@ groups:
           or quorate:guest_listed unless on (cluster) (pve_node_info or pve_guest_info or quorate:cluster_removed)
 
       # Guests that ran when their status was last known, with their node and name. The texts of NodeDown and ClusterQuorumLost list them.
-      # A guest must be off in two evaluations, because quorate:node_up can be one behind.
+      # A guest must be off in two evaluations, because quorate:node_up can be one behind. HA restarts its guests faster than that.
       - record: quorate:guest_ran
         expr: |
           quorate:guest_up == 1
           or on (cluster, id)
           (
             quorate:guest_ran and on (cluster, id) quorate:guest_listed
-            unless on (cluster, id) (quorate:guest_up and on (cluster, id) (quorate:guest_up offset 10s == 0))
+            unless on (cluster, id)
+            (
+              quorate:guest_up and on (cluster, id) (quorate:guest_up offset 10s == 0)
+              unless on (cluster, id, node) (quorate:guest_ran and on (cluster, id) (pve_ha_state{state="started"} == 1))
+            )
           )
 
       # The time of a stop after which the guest ran again for two minutes: not each start is a task. A backup starts a stopped VM
@@ -111,8 +115,25 @@ groups:
           unless on (cluster, id) (quorate:guest_stopped or quorate:guest_new)
           unless on (cluster, id) (pve_ha_state{id!~"node/.+", state!="started"} == 1 unless on (cluster, instance) (pve_ha_quorate == 0))
 
+      # Guests with a lock that has a reason. The lock of a task that has died stays, also after a boot, and prevents each start.
+      - record: quorate:guest_locked
+        expr: |
+          group by (cluster, id) (pve_lock_state{state!="suspended"} == 1)
+          unless on (cluster, id) (quorate:guest_up and on (cluster, node) (quorate_guest_tasks_running == 0))
+          or group by (cluster, id) (pve_lock_state{state="suspended"} == 1)
+
+      # Guests that Prometheus has seen off since they last ran, other than after a boot of their node.
+      - record: quorate:guest_seen_off
+        expr: |
+          (
+            quorate:guest_seen_off and on (cluster, id) quorate:guest_listed
+            or group by (cluster, id) (quorate:guest_up == 0) unless on (cluster, id) quorate:guest_boot_timestamp_seconds
+          )
+          unless on (cluster, id) quorate:guest_runs
+
       # Guests without HA that ran when their node failed, and that do not run again yet. Without quorum, a node counts as failed if its
-      # exporter does not answer. After a day, a guest that is still off no longer counts.
+      # exporter does not answer. After a day, a guest that is still off no longer counts. If Prometheus has failed with the node, as in
+      # a power cut, only the tasks of the node show which guests ran.
       - record: quorate:guest_lost
         expr: |
           (
@@ -134,7 +155,15 @@ groups:
               (
                 min_over_time(quorate:node_up[1d]) == 0
                 or quorate:instance_node and on (cluster, instance) (min_over_time(up{job="proxmox"}[1d]) == 0)
+                or quorate_guest_interrupted
               )
+            )
+            or on (cluster, id)
+            (
+              (quorate:guest_up == 0) + 1
+              and on (cluster, id, node) quorate_guest_interrupted
+              and on (cluster, id) quorate:guest_boot_timestamp_seconds
+              unless on (cluster, id) (quorate:guest_seen_off or quorate:guest_stopped or pve_ha_requested_state or pve_onboot_status == 1)
             )
           )
 
@@ -161,7 +190,7 @@ groups:
             quorate:guest_up == 0
             and on (cluster, id) quorate:guest_wanted
             unless on (cluster, id) quorate:guest_stopped # after a restart, Prometheus still has guest_wanted from before
-            unless on (cluster, id) (quorate:guest_up == 1 or pve_lock_state == 1 or pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"})
+            unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_locked or pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"})
             unless on (cluster, id)
             (
               quorate:guest_boot_timestamp_seconds
@@ -202,3 +231,21 @@ groups:
           summary: 'Guest {{ $labels.id }}{{ with $labels.name }} {{ . }}{{ end }} is still off after the failure of {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: 'It ran when the node failed. The node is back, but the guest does not start at boot.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStillDown.md
+
+      - alert: GuestRestartLoop
+        # HA starts the guest again within seconds, so GuestDown does not fire.
+        expr: |
+          max by (cluster, id) (changes(quorate_guest_restart_timestamp_seconds[30m])) >= 3
+          and on (cluster, id) (pve_ha_requested_state{state="started"} == 1)
+          unless on (cluster, id) pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}
+        for: 0s # the value already covers 30 minutes
+        labels:
+          severity: warning
+          subject: guests
+        annotations:
+          summary: >-
+            HA guest {{ $labels.id }}
+            {{- with printf "pve_guest_info{cluster=%q, id=%q, name!=''}" (or $labels.cluster "") $labels.id | query }}
+            {{ . | first | label "name" }}{{ end }} ends again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
+          description: 'It has ended at least {{ $value }} times in 30 minutes, although no task has stopped it. HA started it again each time.'
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md

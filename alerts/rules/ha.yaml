@@ -15,7 +15,8 @@ groups:
             label_replace(cluster_id_state:pve_ha_state:max{id=~"node/.+"}, "node", "$1", "id", "node/(.+)")
           )
 
-      # The node of a guest. While a guest moves, exporters can disagree: then one of the nodes is chosen.
+      # The node of a guest. While a guest moves, exporters can disagree: then one of the nodes is chosen. After a restart,
+      # Prometheus still has the node from before for 5 minutes. So the rules below take only the value of this evaluation.
       - record: cluster_id_node:pve_ha_service_node_info:topk
         expr: |
           topk by (cluster, id) (1,
@@ -77,7 +78,7 @@ groups:
       - alert: HARecoveryStuck
         expr: |
           max by (cluster, id) (cluster_id_state:pve_ha_state:max{id!~"node/.+", state="recovery"})
-            * on (cluster, id) group_left (node) cluster_id_node:pve_ha_service_node_info:topk
+            * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
           or on (cluster, id) quorate:ha:stays{alertname="HARecoveryStuck"}
         for: 1m # the guest of a fenced node gets a new node within one round of 10 s, or never
         labels:
@@ -97,7 +98,7 @@ groups:
               cluster_node_state:pve_ha_state:max{state="fence"}
             or
               max by (cluster, id) (cluster_id_state:pve_ha_state:max{id!~"node/.+", state="fence"})
-                * on (cluster, id) group_left (node) cluster_id_node:pve_ha_service_node_info:topk
+                * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
           )
           unless on (cluster) (quorate:members_changed == 1 unless on (cluster) ALERTS{alertname="HAFenceNotConfirmed", alertstate="firing"})
           or on (cluster, node) quorate:ha:stays{alertname="HAFenceNotConfirmed"}
@@ -146,7 +147,7 @@ groups:
             unless on (cluster, id)
               cluster_id_state:pve_ha_state:max{state=~"fence|recovery"}
           )
-            * on (cluster, id) group_left (node) cluster_id_node:pve_ha_service_node_info:topk
+            * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
           and on (cluster, node)
             cluster_node_state:pve_ha_state:max{state=~"unknown|gone"}
           or on (cluster, id) quorate:ha:stays{alertname="HAServiceFrozenOnDeadNode"}

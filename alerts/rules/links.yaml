@@ -59,6 +59,21 @@ groups:
           (quorate:link_flaps:share > bool 0)
           * (quorate:link_flaps:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_flaps:share))
 
+      # Share of observers for which the link went down in the last minute.
+      - record: quorate:link_fell:share
+        expr: |
+          avg by (cluster, node, link) (
+            label_replace(changes(corosync_link_down_total[1m]) > bool 0, "node", "$1", "peer", "(.+)")
+            and on (cluster, instance) (corosync_quorate == 1)
+          )
+
+      # 1 for the nodes with the largest share, else 0. A good node between two bad ones has as many reports in 10 minutes as they
+      # have, but not at the same time.
+      - record: quorate:link_fell:worst
+        expr: |
+          (quorate:link_fell:share > bool 0)
+          * (quorate:link_fell:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_fell:share))
+
       # 95 % of the round trips are faster than this. The second half is for a Prometheus that stores only native histograms.
       - record: quorate:link_rtt:p95
         expr: |
@@ -163,6 +178,11 @@ groups:
               )
             )
             or max by (cluster, node, link) (ALERTS{alertname="CorosyncLinkFlapping", alertstate="firing"})
+          )
+          unless
+          (
+            avg_over_time(quorate:link_fell:worst[10m]) < 0.1
+            unless on (cluster, node, link) ALERTS{alertname="CorosyncLinkFlapping", alertstate="firing"}
           )
           unless on (cluster, node) (changes(quorate:node_up[10m]) > 0)
           unless on (cluster) max_over_time(quorate:outage[10m])

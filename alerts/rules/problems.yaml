@@ -35,7 +35,7 @@ groups:
               quorate:alert:since{subject=~".+", alertname!="ClusterUnreachable"}
               and on (cluster) quorate:alert:since{alertname="ClusterUnreachable"}
               or
-              quorate:alert:since{subject=~".+", alertname!~"ClusterUnreachable|ClusterQuorumLost|ClusterSplitView"}
+              quorate:alert:since{subject=~".+", subject!="hardware", alertname!~"ClusterUnreachable|ClusterQuorumLost|ClusterSplitView|VMStoppedByError|StorageFull"}
               and on (cluster) quorate:alert:since{alertname="ClusterQuorumLost"}
               or
               quorate:alert:since{subject=~"quorum|links|exporter", alertname!="ClusterSplitView"}

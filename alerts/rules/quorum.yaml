@@ -162,6 +162,29 @@ groups:
               corosync_member_up
           )
 
+      # Nodes that the cluster lost because corosync does not answer there. Their exporter does, which can reach
+      # Prometheus on another network. The value is the time in seconds for which corosync hangs, 0 if it does not run.
+      - record: quorate:node_corosync_down
+        expr: |
+          max by (cluster, node) (
+            (
+              quorate_source_stuck_seconds{source="corosync"}
+              and on (cluster, instance) (quorate_source_up{source="corosync"} == 0)
+            )
+            * on (cluster, instance) group_left (node)
+            quorate:instance_node
+          )
+          and on (cluster, node) (quorate:node_up == 0)
+
+      # Nodes on which only corosync has stopped. In a shutdown, the guests stop before it, and the exporter at about the same time. The
+      # watchdog can reset such a node before NodeCorosyncDown fires.
+      - record: quorate:node_stayed
+        expr: |
+          group by (cluster, node) (
+            count_over_time(quorate:node_corosync_down[2m]) > 1 and on (cluster, node) quorate:guest_ran
+            or ALERTS{alertname="NodeCorosyncDown", alertstate="firing"}
+          )
+
       # 1 for a node that left the cluster in good order, as in a shutdown or reboot: no other node lost the token. The value
       # stays until the node is back. Without this evidence (an exporter that cannot read corosync, missing scrapes) a node
       # counts as dead. 5 min are the 2 min in which the rule sees that the node left, 32 s and two scrapes. While no node
@@ -194,28 +217,14 @@ groups:
                 ) == 0
               )
           ) + 1
-          unless on (cluster, node) ALERTS{alertname="NodeCorosyncDown", alertstate="firing"}
+          unless on (cluster, node) quorate:node_stayed
           or on (cluster, node)
           (
             quorate:node_left and on (cluster, node) (quorate:node_up == 0)
-            unless on (cluster, node) ALERTS{alertname="NodeCorosyncDown", alertstate="firing"}
+            unless on (cluster, node) quorate:node_stayed
           )
           or on (cluster, node)
           (quorate:node_left unless on (cluster) (quorate:node_up or quorate:cluster_removed))
-
-      # Nodes that the cluster lost because corosync does not answer there. Their exporter does, which can reach
-      # Prometheus on another network. The value is the time in seconds for which corosync hangs, 0 if it does not run.
-      - record: quorate:node_corosync_down
-        expr: |
-          max by (cluster, node) (
-            (
-              quorate_source_stuck_seconds{source="corosync"}
-              and on (cluster, instance) (quorate_source_up{source="corosync"} == 0)
-            )
-            * on (cluster, instance) group_left (node)
-            quorate:instance_node
-          )
-          and on (cluster, node) (quorate:node_up == 0)
 
       # The number of guests that run on a node. While the node is offline or the state of its guests is unknown, the last value stays.
       - record: quorate:node_guests_running
@@ -530,13 +539,18 @@ groups:
 
       # No message is sent for this alert. It suppresses the alerts that follow from a node that is away on purpose, or is not
       # back yet after an outage. In the second case it fires until NodeDown can fire. After a node is back, its OSDs and
-      # its monitor need up to two minutes to start.
+      # its monitor need up to two minutes to start. Maintenance mode explains no fault of a node that is online.
       - alert: NodeAway
         expr: |
           quorate:node_left
-          or on (cluster, node) quorate:node_maintenance
+          or on (cluster, node) (quorate:node_maintenance unless on (cluster, node) (quorate:node_up == 1))
           or on (cluster, node) (max_over_time(quorate:node_boots[3m]) and on (cluster, node) (quorate:node_up == 0))
           or on (cluster, node) (quorate:node_up == 1 and min_over_time(quorate:node_up[2m]) == 0)
+          or on (cluster, node)
+          (
+            quorate:node_up == 1 and on (cluster) max_over_time(quorate:outage[2m])
+            and on (cluster, node) max_over_time(ALERTS{alertname=~"NodeDown|NodeNotBack", alertstate="firing"}[2m])
+          )
         # At once, because the alerts that it suppresses must not fire earlier.
         for: 0s
         labels:

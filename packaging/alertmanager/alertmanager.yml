@@ -49,7 +49,11 @@ inhibit_rules:
     target_matchers: ['subject =~ ".+"', alertname != ClusterUnreachable]
     equal: [cluster]
   - source_matchers: [alertname = ClusterQuorumLost]
-    target_matchers: ['subject =~ ".+"', 'alertname !~ "ClusterUnreachable|ClusterQuorumLost|ClusterSplitView"']
+    # Guests continue to run without quorum, so it does not explain what happens to their disks.
+    target_matchers:
+      - 'subject =~ ".+"'
+      - subject != hardware
+      - 'alertname !~ "ClusterUnreachable|ClusterQuorumLost|ClusterSplitView|VMStoppedByError|StorageFull"'
     equal: [cluster]
   - source_matchers: [alertname = ClusterSplitView]
     target_matchers: ['subject =~ "quorum|links|exporter"', alertname != ClusterSplitView]

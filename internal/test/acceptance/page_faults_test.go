@@ -88,7 +88,8 @@ var cephPages = []pageFault{
 // The HA manager is played, and its guests too, so that their migrations take no time. It resets no
 // node that lost quorum, as the watchdog does: faults that cost quorum are made without it.
 var proxmoxPages = []pageFault{
-	{name: "node down under HA", faults: []string{"node-down 3"}, pages: []string{`NodeDown{node="pve3"}`}, later: []string{`ClusterQuorumAtRisk`}, may: regrouping, most: 4, stays: "GuestStillDown"},
+	{name: "node down under HA", faults: []string{"node-down 3"}, pages: []string{`NodeDown{node="pve3"}`}, later: []string{`ClusterQuorumAtRisk`}, may: regrouping,
+		after: []string{`GuestStillDown{id="qemu/105"}`}, most: 5, stays: "GuestStillDown"},
 	{name: "HA service in error", faults: []string{"ha-error 103"}, pages: []string{`HAServiceError{id="qemu/103"}`}},
 	{name: "migration failed", faults: []string{"migration-fail"}, pages: []string{`HAMigrationFailed`}},
 	// Last: afterwards the guests move back, which is to fail nowhere.
