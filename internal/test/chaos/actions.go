@@ -9,7 +9,7 @@ import (
 type action struct {
 	name   string
 	work   bool // somebody does it on purpose; otherwise it is a fault
-	weight int
+	weight int  // 0 if only plans that a test has written have it
 	fits   func(shape) bool
 	do     func(*world, event)
 }
@@ -28,6 +28,7 @@ func actions() []action {
 		{"power-loss", false, 5, always, (*world).powerLoss},
 		{"master-power-loss", false, 2, withHA, (*world).masterPowerLoss},
 		{"blackout", false, 1, inCluster, (*world).blackout},
+		{"blackout-with-pager", false, 0, always, (*world).blackoutWithPager},
 		{"dead-for-good", false, 1, resizable, (*world).deadForGood},
 		{"reboot-hangs", false, 1, inCluster, (*world).rebootHangs},
 		{"loss-in-maintenance", false, 1, withHA, (*world).lossInMaintenance},

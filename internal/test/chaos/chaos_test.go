@@ -114,8 +114,15 @@ func explore(t *testing.T, all []uint64, o options, counts func(violation) bool)
 		v, _ := s.find(sort)
 		story := fmt.Sprintf("    at %s: %s\n", v.at, v.text)
 		if i < *shrinks {
+			quick, before := o, s.plan
+			quick.stopAt = sort
+			quick.skipViews = o.skipViews || v.check == silence || v.check == ends
+			before.events = where(before.events, func(e event) bool { return e.at <= v.at })
+			if !strings.Contains(sort, "history") && before.end() > v.at {
+				s.plan = before
+			}
 			shrink(s.plan, func(p plan) bool {
-				shorter := play(t, b, p, o)
+				shorter := play(t, b, p, quick)
 				_, fails := shorter.find(sort)
 				if fails {
 					s = shorter
@@ -143,7 +150,7 @@ func TestChaos(t *testing.T) {
 }
 
 func TestASampleOfSequencesHasNoViolation(t *testing.T) {
-	haveFoundFaults := []uint64{17, 22, 48, 52, 80, 81, 134, 140, 227, 229, 241, 244, 256, 273, 276}
+	haveFoundFaults := []uint64{17, 22, 48, 52, 80, 81, 134, 140, 227, 229, 241, 244, 256, 273, 276, 1031, 1069, 1078, 1114, 1132}
 	seeds := append(seedsFrom(1, 15), haveFoundFaults...)
 	if testing.Short() {
 		seeds = seeds[:4]

@@ -38,6 +38,8 @@ func claimOf(alert string) claim {
 		return of("id", guestOff, guestLost)
 	case "HAFailoverSlow":
 		return of("id", guestOff, guestLost)
+	case "GuestRestartLoop":
+		return claim{kinds: []kind{guestOff}, label: "id", past: 30 * time.Minute}
 	case "HAFailoverFailed":
 		return claim{kinds: []kind{guestOff, guestLost}, past: 15 * time.Minute}
 	case "VMStoppedByError", "VMPausedAfterMigration":

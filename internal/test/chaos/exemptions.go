@@ -23,9 +23,10 @@ func exemptions() []exemption {
 			hides:  func(s *sequence, _ *trouble) bool { return s.restarts() },
 		},
 		{
-			reason: "While the cluster has no quorum, that is the one message. Nodes then report old values of each other.",
+			reason: "While the cluster has no quorum, that is the one message, unless a disk halts a VM. Nodes then report old values of each other.",
 			hides: func(s *sequence, t *trouble) bool {
-				return !t.kind.in(quorumLost, allOff) && s.truth.has(0, quorumLost, allOff)
+				byDisk := t.kind == guestHalted && t.guest.halted == "io-error"
+				return !t.kind.in(quorumLost, allOff) && !byDisk && s.truth.has(0, quorumLost, allOff)
 			},
 		},
 		{
@@ -40,11 +41,12 @@ func exemptions() []exemption {
 			},
 		},
 		{
-			reason: "After an outage of the whole cluster, the nodes get 10 minutes to boot. The message about its end names them.",
+			reason: "After an outage of the whole cluster or of all exporters, the nodes get 10 minutes to boot. The message about its end names them.",
 			hides: func(s *sequence, t *trouble) bool {
 				waits := t.kind.in(nodeLost, guestLost) || t.kind == guestOff && t.guest.node.lost() == "off"
 				return waits && slices.ContainsFunc(s.truth.all, func(outage *trouble) bool {
-					return outage.kind.in(quorumLost, allOff) && t.since <= outage.until+90*time.Second && s.world.now-outage.until < 11*time.Minute
+					notBack := min(t.since, t.home().inRingAt) <= outage.until+90*time.Second
+					return outage.kind.in(quorumLost, allOff, noExporter) && notBack && s.world.now-outage.until < 11*time.Minute
 				})
 			},
 		},
@@ -84,7 +86,7 @@ func exemptions() []exemption {
 			hides: func(s *sequence, t *trouble) bool {
 				n := t.node
 				return t.kind.in(osdDown, monDown, mgrDown, linkDown, linkFlaps, exporterDown, apiDown) && !s.world.standalone() &&
-					(!n.reachable() || n.maintenance || s.world.now-n.joinedAt < 2*time.Minute)
+					(!n.reachable() || s.world.now-n.joinedAt < 2*time.Minute)
 			},
 		},
 		{
@@ -130,6 +132,16 @@ func exemptions() []exemption {
 			code:   "GuestDown after GuestDown, after a restart of Prometheus",
 		},
 		{
+			reason: "A shutdown shows only in the moment in which the node leaves. If that was not seen, the node counts as failed.",
+			check:  noise,
+			code:   "NodeDown without its fault, after a shutdown that was not seen",
+		},
+		{
+			reason: "As above.",
+			check:  views,
+			code:   "history: a node was lost that was not, after a shutdown that was not seen",
+		},
+		{
 			reason: "Alertmanager drops the end of an alert that is suppressed at that time, and does not send it later.",
 			check:  ends,
 			code:   ".* never ends, because its end was suppressed",
@@ -145,7 +157,7 @@ func exemptions() []exemption {
 			code:   "CephMgrStandbyLost ends too early",
 		},
 		{
-			reason: "These faults harm only the monitoring, and `quorate status` and the page do not use the exporters of other nodes.",
+			reason: "These faults harm no guest. A view shows them when their alert fires, which takes up to 15 minutes.",
 			check:  allClear,
 			code:   "(page|status): healthy with (exporter down|no exporter answers|API down|manager down)",
 		},

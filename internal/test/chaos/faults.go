@@ -38,6 +38,16 @@ func (w *world) blackout(e event) {
 	}
 }
 
+// blackoutWithPager takes the power from all nodes, and from a pager that runs on one of them.
+func (w *world) blackoutWithPager(e event) {
+	for _, n := range where(w.members(), func(n *node) bool { return n.on }) {
+		w.cutPower(n, e.lasts)
+	}
+	e.lasts += w.shape.bootTime + exporterStart
+	w.hold(e, &w.monitor.prometheusOff, "Prometheus is off")
+	w.hold(e, &w.monitor.pagerOff, "Alertmanager and the relay are off")
+}
+
 // removable returns whether a node can leave the cluster without a change of the monitors.
 func (w *world) removable(n *node) bool {
 	return len(w.members()) > 2 && (w.ceph == nil || n.id > len(w.ceph.mons))
@@ -117,8 +127,16 @@ func (w *world) cutOffNode(e event) {
 	}
 }
 
+// corosyncCrash ends corosync. In one of four cases it leaves in good order, as in a restart that fails.
 func (w *world) corosyncCrash(e event) {
-	if n := w.pickNode(e, (*node).reachable); n != nil {
+	n := w.pickNode(e, (*node).reachable)
+	switch {
+	case n == nil:
+	case e.pick%4 == 3 && n.exporterRuns && !n.planned:
+		n.leaving = true
+		w.afterOn(n, 2*tick, func() { n.leaving = false })
+		w.hold(e, &n.corosyncOff, "corosync has stopped on "+n.name)
+	default:
 		w.hold(e, &n.corosyncOff, "corosync has crashed on "+n.name)
 	}
 }
@@ -180,6 +198,11 @@ func (w *world) guestCrash(e event) {
 		w.note("%s %s crashes", g.id(), g.name)
 		g.running = false
 		g.crashes++
+		if e.pick%7 == 6 && !g.ha {
+			w.note("%s keeps the lock of a task that has died", g.id())
+			g.lock = "snapshot"
+			w.afterOn(g.node, e.lasts, func() { g.lock = "" })
+		}
 		w.after(e.lasts, func() { w.startByHand(g) })
 	}
 }

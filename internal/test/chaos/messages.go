@@ -26,6 +26,7 @@ type notice struct {
 	labels         map[string]string
 	text           string // of the messages that listed it
 	sentAt, trueAt time.Duration
+	listedAt       time.Duration // in the last message
 }
 
 // A reader is the person who gets the messages.
@@ -53,6 +54,7 @@ func (r *reader) read(hook pager.Message, text string) {
 	r.world.note("MESSAGE %s", title)
 	r.messages = append(r.messages, entry{r.world.now, text})
 	news := false
+	listedAt := r.world.now - 5*time.Minute
 	for _, a := range hook.Alerts {
 		id := fmt.Sprint(a.Labels)
 		switch n := r.standing[id]; {
@@ -69,15 +71,17 @@ func (r *reader) read(hook pager.Message, text string) {
 			}
 		case n != nil:
 			n.text += text
+			listedAt = min(listedAt, n.listedAt)
+			n.listedAt = r.world.now
 			news = r.announce(a) || news
 		default:
 			news = true
-			r.standing[id] = &notice{labels: a.Labels, text: text, sentAt: r.world.now, trueAt: r.world.now}
+			r.standing[id] = &notice{labels: a.Labels, text: text, sentAt: r.world.now, trueAt: r.world.now, listedAt: r.world.now}
 			r.readStart(a)
 		}
 	}
 	if !news {
-		r.report(noise, hook.Alerts[0].Labels["alertname"]+" is repeated"+r.afterRestart(r.world.now-5*time.Minute), "nothing is new in %q", title)
+		r.report(noise, hook.Alerts[0].Labels["alertname"]+" is repeated"+r.afterRestart(listedAt), "nothing is new in %q", title)
 	}
 	r.checkSentences(text)
 }
@@ -115,7 +119,7 @@ func (r *reader) readStart(a pager.Alert) {
 		r.announce(a)
 		r.report(noise, name+" with fewer than two good links", "%q is sent, and %s", summary, r.situation())
 	case troubles == nil:
-		r.report(noise, name+" without its fault", "%q is sent, and %s", summary, r.situation())
+		r.report(noise, name+" without its fault"+r.afterUnseenShutdown(a.Labels["node"], r.world.now), "%q is sent, and %s", summary, r.situation())
 	case !r.announce(a):
 		r.report(noise, name+" after "+troubles[0].announcedBy+r.afterPrometheusRestart(), "%q is a second message about: %s", summary, troubles[0])
 	case troubles[0].kind.in(votesAtRisk, monsAtRisk, copyMissing):

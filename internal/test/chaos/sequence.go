@@ -44,6 +44,10 @@ func (v violation) sort() string { return string(v.check) + ": " + v.code }
 type options struct {
 	plain     bool // scrape and evaluate everything at each time
 	skipViews bool
+	// stopAt is a sort of violation at which the sequence ends.
+	stopAt string
+	// prepare changes the world before the sequence begins. It can be nil.
+	prepare func(*world)
 }
 
 // A sequence runs a plan. It must run in a bubble of testing/synctest, whose clock is that of the product.
@@ -70,6 +74,7 @@ type sequence struct {
 	prometheusOffAt    time.Duration // the last time
 	prometheusOffSince time.Duration // the start of that time
 	pagerOffAt         time.Duration
+	leftUnseen         map[string]time.Duration // by node: the last time at which it was off after a shutdown that nothing could see
 
 	messages   []entry
 	violations []violation
@@ -77,6 +82,9 @@ type sequence struct {
 
 func newSequence(b *bundle, p plan, o options) *sequence {
 	s := &sequence{options: o, plan: p, world: newWorld(p.shape, p.seed), store: newStore(o.plain), exemptions: exemptions()}
+	if o.prepare != nil {
+		o.prepare(s.world)
+	}
 	s.start = epoch()
 	s.cluster = clusterName
 	s.views = simulatedViews{s}
@@ -115,11 +123,15 @@ func (s *sequence) play(ctx context.Context, stepProduct func(context.Context) e
 			return err
 		}
 		s.noteRestarts()
+		s.noteUnseenShutdowns()
 		s.reader.step()
 		if looks[w.now] && !s.skipViews {
 			if err := s.look(ctx); err != nil {
 				return fmt.Errorf("at %s: %w", w.now, err)
 			}
+		}
+		if slices.ContainsFunc(s.violations, func(v violation) bool { return v.sort() == s.stopAt }) {
+			return nil
 		}
 	}
 	if s.skipViews {
@@ -200,6 +212,30 @@ func (s *sequence) noteRestarts() {
 		s.prometheusOffSince = s.world.now
 	}
 	s.prometheusOffAt = s.world.now
+}
+
+// noteUnseenShutdowns notes the nodes that have left in good order while Prometheus or the quorum was missing, or beside a failure.
+func (s *sequence) noteUnseenShutdowns() {
+	const seenAfter = 45 * time.Second
+	w := s.world
+	if s.leftUnseen == nil {
+		s.leftUnseen = map[string]time.Duration{}
+	}
+	for _, n := range where(w.nodes, func(n *node) bool { return !n.on && n.planned }) {
+		failure := slices.ContainsFunc(s.truth.all, func(t *trouble) bool { return t.kind == nodeLost && w.now-t.since < 2*time.Minute })
+		blind := s.restarts() || !w.quorate || failure || !s.hasWitness(&trouble{subject: subject{kind: nodeLost}})
+		if at, is := s.leftUnseen[n.name]; is && at == w.now-tick || blind && w.now-n.reachableAt < seenAfter {
+			s.leftUnseen[n.name] = w.now
+		}
+	}
+}
+
+// afterUnseenShutdown returns a part of the code of a violation if a node was off after such a shutdown at a time, or later.
+func (s *sequence) afterUnseenShutdown(node string, at time.Duration) string {
+	if last, is := s.leftUnseen[node]; is && last+noticeLag >= at {
+		return ", after a shutdown that was not seen"
+	}
+	return ""
 }
 
 // afterPrometheusRestart returns a part of the code of a violation if Prometheus can still have series from before its restart.

@@ -104,6 +104,14 @@ func (s subject) name() string {
 	return ""
 }
 
+// home returns the node of the subject, or that of its guest.
+func (s subject) home() *node {
+	if s.node == nil && s.guest != nil {
+		return s.guest.node
+	}
+	return s.node
+}
+
 // label returns the value that a label of an alert has for the subject.
 func (s subject) label(name string) string {
 	switch {

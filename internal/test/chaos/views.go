@@ -73,6 +73,7 @@ func (s *sequence) steady(n *node) bool {
 
 var (
 	isOffline     = regexp.MustCompile(`(pve\d) is (offline|down)`)
+	namesOnlySome = regexp.MustCompile(` and \d+ more`)
 	dataIsBlocked = regexp.MustCompile(`(?i)cannot read or write|inactive`)
 )
 
@@ -86,7 +87,7 @@ func (s *sequence) checkVerdict(view string, healthy bool, head string) {
 		case healthy:
 			s.report(allClear, view+": healthy with "+t.code(), "in spite of: %s", t)
 		case t.kind == dataBlocked && !dataIsBlocked.MatchString(head),
-			t.kind.in(nodeLost, nodeOverdue, guestLost, guestOff, osdDown) && !strings.Contains(head, t.name()) && !strings.Contains(head, " more"),
+			t.kind.in(nodeLost, nodeOverdue, guestLost, guestOff, osdDown) && !strings.Contains(head, t.name()) && !namesOnlySome.MatchString(head),
 			t.kind == guestHalted && !strings.Contains(head, t.label("vmid")):
 			s.report(views, view+": does not name "+t.code(), "%s is not in %q", t, head)
 		}

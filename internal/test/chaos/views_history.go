@@ -65,7 +65,7 @@ func (s *sequence) checkEvent(e history.Event) {
 		})
 		switch {
 		case strings.HasPrefix(e.Text, n.name+" lost contact") && !happened(n.name, nodeLost):
-			wrong("a node was lost that was not")
+			wrong("a node was lost that was not" + s.afterUnseenShutdown(n.name, start))
 		case lost && (e.Text == n.name+" was off for maintenance" || e.Text == n.name+" was shut down or rebooted"):
 			wrong("a lost node was off on purpose")
 		}

@@ -537,6 +537,7 @@ func (w *world) powerDown(n *node, off func()) {
 			g.lock = ""
 			w.shutDown(g)
 		}
+		w.endTask(n, "stopall", &guest{}, "OK")
 	})
 	w.afterOn(n, 8*tick, func() {
 		n.leaving = n.reachable()

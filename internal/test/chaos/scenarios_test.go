@@ -1,0 +1,90 @@
+package chaos
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Random plans have these sequences seldom or never.
+func TestSequencesThatMustSendAMessage(t *testing.T) {
+	const minute = time.Minute
+	plain := shape{nodes: 3, guestsPerNode: 3, links: 2, bootTime: 2 * minute}
+	withHA := plain
+	withHA.ha = true
+	withCeph := withHA
+	withCeph.osdsPerNode = 2
+	var crashes []event
+	for i := range 6 {
+		crashes = append(crashes, event{at: time.Duration(10+2*i) * minute, lasts: minute, action: "guest-crash"})
+	}
+	underHA := func(g *guest) { g.ha, g.onBoot, g.haState, g.haRequested = true, false, "started", "started" }
+	byHand := func(g *guest) { g.ha, g.onBoot, g.haState, g.haRequested = false, false, "", "" }
+	atBoot := func(g *guest) { g.onBoot = true }
+	b := testBundle(t)
+	for _, tt := range []struct {
+		name    string
+		shape   shape
+		first   func(*guest) // sets the options of the first guest of pve1, which runs
+		prepare func(*world)
+		events  []event
+		want    string
+	}{
+		{
+			name: "corosync is stopped, and the watchdog resets the node", shape: withHA, first: underHA,
+			events: []event{{at: 10 * minute, lasts: never, action: "corosync-crash", pick: 3}},
+			want:   "CRITICAL Node pve1 is down",
+		},
+		{
+			name: "a long power cut takes the pager too", shape: plain, first: byHand,
+			events: []event{{at: 10 * minute, lasts: 20 * minute, action: "blackout-with-pager"}},
+			want:   "srv-aa is still off after the failure of pve1",
+		},
+		{
+			name: "a short power cut takes the pager too", shape: plain, first: byHand,
+			events: []event{{at: 10 * minute, lasts: 20 * time.Second, action: "blackout-with-pager"}},
+			want:   "srv-aa is still off after the failure of pve1",
+		},
+		{
+			name: "a guest with an old lock crashes", shape: plain, first: atBoot,
+			events: []event{{at: 10 * minute, lasts: never, action: "guest-crash", pick: 27}},
+			want:   "srv-aa does not run",
+		},
+		{name: "an HA guest crashes again and again", shape: withHA, first: underHA, events: crashes, want: "srv-aa ends again and again"},
+		{
+			name: "an OSD fails on a node in maintenance mode", shape: withCeph, first: underHA,
+			prepare: func(w *world) { w.nodes[0].maintenance = true },
+			events:  []event{{at: 10 * minute, lasts: never, action: "osd-fails"}},
+			want:    "osd.0 is down",
+		},
+		{
+			name: "a disk halts a VM while there is no quorum", shape: plain, first: atBoot,
+			events: []event{
+				{at: 10 * minute, lasts: never, action: "corosync-crash", pick: 1},
+				{at: 11 * minute, lasts: never, action: "corosync-crash", pick: 2},
+				{at: 20 * minute, lasts: never, action: "io-error"},
+			},
+			want: "was stopped by an error",
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			prepare := func(w *world) {
+				g := w.guests[0]
+				g.wanted, g.running = true, true
+				tt.first(g)
+				g.node.tasks = append(g.node.tasks, task{kind: g.taskPrefix() + "start", status: "OK", vmid: g.vmid, start: -time.Hour, end: -time.Hour})
+				if tt.prepare != nil {
+					tt.prepare(w)
+				}
+			}
+			s := play(t, b, plan{seed: 1, shape: tt.shape, events: tt.events, aftermath: 12 * minute}, options{prepare: prepare})
+			if !slices.ContainsFunc(s.messages, func(m entry) bool { return strings.Contains(m.text, tt.want) }) {
+				t.Errorf("no message says %q:\n%s", tt.want, s.diary(s.world.now))
+			}
+			for _, v := range s.violations {
+				t.Errorf("%s\n%s", v.sort(), s.story(v))
+			}
+		})
+	}
+}
