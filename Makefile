@@ -70,7 +70,7 @@ rest: ## run all other tests
 
 # The race detector makes tests several times slower. So it runs those without daemons, and a few of the whole provisionings.
 # Left out are tests that only drive other programs (promtool, the built quorate). `make soak` runs all of them with it.
-NORACE      := /(alerts|dashboards|cmd/quorate|internal/test/(acceptance|chaos|goapi|provisionproof))$$
+NORACE      := /(alerts|dashboards|cmd/quorate|internal/test/(acceptance|chaos|opchaos|goapi|provisionproof))$$
 RACEWHOLE   := ^Test(ApplyBuildsTheHomelab|AnInstalledPager)
 
 race: ## run the tests again with the race detector, for all packages that start goroutines
@@ -85,9 +85,18 @@ test-on: ## run the tests on another Debian release: make test-on RELEASE=trixie
 	@GOBIN=$(CURDIR)/bin CGO_ENABLED=0 $(GO) install $(TESTSUM)
 	@QUORATE_LAB=required $(TIED) .ci/root $(RELEASE) bin/gotestsum --format pkgname -- -vet=off -count=1 -p 4 -parallel 4 -timeout 60m $(or $(PACKAGES),./...)
 
-chaos: ## test alerts and views with random faults: make chaos SEED=1 RUNS=100 (docs/dev/chaos.md)
-	@$(TIED) $(GO) test -vet=off -count=1 -timeout 0 ./internal/test/chaos -run '^TestChaos$$' -seed '$(or $(SEED),1)' -runs '$(or $(RUNS),100)' \
-	  -only '$(value ONLY)' -shrink '$(or $(SHRINK),3)' -show '$(value SHOW)' $(if $(filter no,$(VIEWS)),-skip-views)
+CHAOS        = @$(TIED) $(GO) test -vet=off -count=1 -timeout 0 $(1) -run '^TestChaos$$' -seed '$(or $(SEED),1)' -runs '$(or $(RUNS),100)' \
+               -only '$(value ONLY)' -shrink '$(or $(SHRINK),3)' -show '$(value SHOW)'
+
+.PHONY: chaos-alerts chaos-operations
+
+chaos: $(addprefix chaos-,$(or $(PART),alerts operations)) ## test with random faults: make chaos SEED=1 RUNS=100 [PART=alerts|operations] (docs/dev/chaos.md)
+
+chaos-alerts:
+	$(call CHAOS,./internal/test/chaos) $(if $(filter no,$(VIEWS)),-skip-views)
+
+chaos-operations:
+	$(call CHAOS,-v ./internal/test/opchaos)
 
 fuzz: ## run each fuzz target for FUZZTIME (default 5s)
 	@$(TIED) bash .ci/fuzz $(FUZZTIME)

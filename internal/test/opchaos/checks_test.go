@@ -1,0 +1,65 @@
+package opchaos
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// Each case does by hand what a wrong operation would do.
+func TestTheChecksNoticeWhatGoesWrong(t *testing.T) {
+	const plain, off, underHA = 100, 101, 102
+	p := plan{shape: shape{
+		nodes: 3, version: version9, policy: "conditional", ceph: true, upsNode: 1,
+		bootTimes: []time.Duration{time.Minute, time.Minute, time.Minute},
+		guests: []guestShape{
+			{home: 1, storage: cephStorage, order: 1, stopTime: time.Minute},
+			{home: 2, storage: cephStorage, off: true},
+			{home: 3, storage: cephStorage, order: 2, ha: true, stopTime: time.Second},
+		},
+	}}
+	stop := func(w *world, timeout time.Duration) {
+		w.shutDownGuest(w.guest(plain), stopRequest{timeout: timeout, force: true, by: byQuorate})
+	}
+	command := func(c crmCommand) func(*world) {
+		return func(w *world) {
+			c.node = w.nodes[0]
+			w.ha.commands = append(w.ha.commands, c)
+		}
+	}
+	for want, do := range map[string]func(*world){
+		"":                                 func(*world) {},
+		"killed: timeout":                  func(w *world) { stop(w, 10*time.Second) },
+		"does not run: after other work":   func(w *world) { stop(w, 2*time.Minute) },
+		"stopped guest starts: by quorate": func(w *world) { w.startGuest(w.guest(off), byQuorate) },
+		"left: OSD flag":                   func(w *world) { w.ceph.setFlag("noout", true) },
+		"left: maintenance mode":           command(crmCommand{verb: "enable"}),
+		"left: HA is disarmed":             command(crmCommand{verb: "disarm", mode: "ignore"}),
+		"left: requested HA state":         func(w *world) { w.guest(underHA).haState = "ignored" },
+		"left: lock migrate":               func(w *world) { w.guest(plain).lock = "migrate" },
+		"off with mains on: node":          func(w *world) { w.halt(w.nodes[1], false, byQuorate) },
+		"order: shutdown": func(w *world) {
+			w.want(true)
+			stop(w, 2*time.Minute)
+		},
+		"late: start": func(w *world) {
+			w.want(true)
+			stop(w, 2*time.Minute)
+			w.after(nil, 2*time.Minute, func() { w.want(false) })
+		},
+		"killed: watchdog": func(w *world) {
+			w.halt(w.nodes[0], true, byQuorate)
+			w.halt(w.nodes[1], true, byQuorate)
+			w.nodes[1].bootTime = 5 * time.Minute
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(p, false)
+			w.after(nil, warmUp, func() { do(w) })
+			w.playAll()
+			if _, found := w.violation(want); !found && (want != "" || len(w.violations) > 0) {
+				t.Errorf("want the violation %q:\n%s", want, w.story(len(w.diary)))
+			}
+		})
+	}
+}

@@ -1,0 +1,99 @@
+package opchaos
+
+import (
+	"slices"
+	"time"
+)
+
+// An exemption is a case in which a check does not apply.
+type exemption struct {
+	name    string
+	checks  []string
+	reason  string
+	applies func(*world, violation) bool
+}
+
+func (w *world) exemption(v violation) *exemption {
+	for _, e := range exemptions() {
+		if slices.Contains(e.checks, v.check) && e.applies(w, v) {
+			return &e
+		}
+	}
+	return nil
+}
+
+// exemptions are all of them.
+func exemptions() []exemption {
+	return []exemption{
+		{
+			name: "its timeout is over", checks: []string{"killed"},
+			reason: "The guest has had its whole shutdown timeout. It was too slow, or a fault has taken its storage.",
+			applies: func(w *world, v violation) bool {
+				g := v.guest
+				had := w.now - g.askedAt
+				return g.askedAt != 0 && had >= g.timeout()-5*time.Second && (g.stopTime >= had-2*peeringTime || w.cephFaults > 0)
+			},
+		},
+		{
+			name: "the time is over", checks: []string{"killed"},
+			reason: "The guest was asked, and the nodes need the rest of --within.",
+			applies: func(w *world, v violation) bool {
+				return v.guest.askedAt != 0 && w.offDeadline != 0 && w.offDeadline-w.now <= w.offReserve+20*time.Second
+			},
+		},
+		{
+			name: "HA has its own timeout", checks: []string{"killed"},
+			reason: "HA gives a container that it moves, and a guest whose node reboots, 60 s. No setting changes that.",
+			applies: func(w *world, v violation) bool {
+				return v.code == string(killedAtTimeout) && (v.by == byMigration || v.by == byHA && !w.wantsOff)
+			},
+		},
+		{
+			name: "the battery gave no time", checks: []string{"killed"},
+			reason: "The battery was empty before the end of the shortest shutdown, counted from the power cut or from the boot.",
+			applies: func(w *world, v violation) bool {
+				since := max(w.ups.cutAt, w.ups.primary.bootedAt+w.ups.primary.bootTime)
+				return v.code == string(killedByBattery) && w.now-since < 2*time.Minute+noticeTime
+			},
+		},
+		{
+			name: "nothing reads the UPS", checks: []string{"killed"},
+			reason: "The node with the cable of the UPS was broken before the power failed.",
+			applies: func(w *world, v violation) bool {
+				return v.code == string(killedByBattery) && !w.wantsOff && !w.ups.primary.api
+			},
+		},
+		{
+			name: "a crash has ended the quorum", checks: []string{"killed"},
+			reason: "The watchdog of HA resets a node without quorum.",
+			applies: func(w *world, v violation) bool {
+				return v.code == string(killedByWatchdog) && w.crashes > 0
+			},
+		},
+		{
+			name: "the order needs too long", checks: []string{"order"},
+			reason: "Near the end of --within, all guests shut down together, so that each has its timeout.",
+			applies: func(w *world, v violation) bool {
+				return w.offDeadline != 0 && w.offDeadline-w.now <= w.offReserve+noticeTime+stopallTimeout
+			},
+		},
+		{
+			name: "onboot", checks: []string{"stopped guest starts"},
+			reason:  "Proxmox VE starts a guest with onboot when its node boots. Quorate prevents that only if it has switched the node off.",
+			applies: func(_ *world, v violation) bool { return v.by == byPVEGuests && v.guest.node.haltedBy != byQuorate },
+		},
+		{
+			name: "nothing switches the UPS", checks: []string{"off with mains on"},
+			reason:  "The node with the cable of the UPS has crashed, so nothing tells the UPS to switch its output off and on.",
+			applies: func(w *world, _ violation) bool { return w.upsNodeLost },
+		},
+		{
+			name: "it has crashed", checks: []string{"does not run", "exit 0"},
+			reason: "A guest has lost power outside of a shutdown. Only HA or onboot starts it again: Quorate repairs nothing by itself.",
+			applies: func(w *world, v violation) bool {
+				g := v.guest
+				return g.lost && (v.check == "does not run" && !g.ha || w.now-g.stoppedAt < noticeTime)
+			},
+		},
+	}
+}

@@ -1,0 +1,238 @@
+package opchaos
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// An actor is who starts or stops a guest.
+type actor string
+
+const (
+	byQuorate   actor = "quorate"
+	byHA        actor = "HA"
+	byPVEGuests actor = "pve-guests"
+	byMigration actor = "a migration"
+	byPerson    actor = "a person"
+	byNode      actor = "its node"
+)
+
+// A killCause is why a guest has ended without a shutdown, or why a node has lost power.
+type killCause string
+
+const (
+	killedAtTimeout  killCause = "timeout"
+	killedByStop     killCause = "stop"
+	killedByHalt     killCause = "halt"
+	killedByWatchdog killCause = "watchdog"
+	killedByRecovery killCause = "recovery"
+	killedByUPS      killCause = "the UPS switches off"
+	killedByBattery  killCause = "empty battery"
+	killedByCrash    killCause = "crash"
+)
+
+// history is what has really happened, as far as the checks need it.
+type history struct {
+	wantsOff     bool          // the newest request of a person or of the UPS
+	wantedSince  time.Duration // of wantsOff
+	offDeadline  time.Duration // the earliest of the requests that count; 0 for none
+	offReserve   time.Duration // the part of that time which the nodes need
+	crashes      int           // of nodes
+	upsNodeLost  bool          // in a crash
+	cephFaults   int
+	dead         *node  // never boots again
+	lastResult   string // of a rolling update or a maintenance, which `quorate status` shows
+	hasCommanded bool   // the person's first command has ended
+
+	violations []violation
+	exempted   map[string]int // by the name of the exemption
+}
+
+type guestHistory struct {
+	startedAt     time.Duration
+	stoppedAt     time.Duration
+	lost          bool // it has gone off in a fault, and no shutdown can know that it ran
+	forShutdown   bool // it has gone off while the cluster was wanted off
+	couldRunSince time.Duration
+}
+
+// noticeTime is what a program may need to notice a request or a fault.
+const noticeTime = 30 * time.Second
+
+func (w *world) processStarted(p *process) {
+	line, err := parseArguments(p.args)
+	switch {
+	case err != nil:
+		w.violate(violation{check: "model", code: "unknown flag", text: err.Error()})
+	case line.command != opShutdown || line.resume:
+	case line.undo:
+		w.want(false)
+	default:
+		w.want(true)
+		if end := w.now + line.within; line.within > 0 && (w.offDeadline == 0 || end < w.offDeadline) {
+			w.offDeadline = end
+			w.offReserve = min(90*time.Second, line.within/2)
+		}
+	}
+}
+
+func (w *world) want(off bool) {
+	if w.wantsOff != off {
+		w.wantsOff = off
+		w.wantedSince = w.now
+	}
+	if off && w.wantedSince == w.now {
+		w.offDeadline = 0
+	}
+}
+
+// powerReturned is the request to start of a UPS that gives power again, or of a person who switches the nodes on.
+func (w *world) powerReturned() {
+	w.want(false)
+	w.offDeadline = 0
+}
+
+// nodeChanged follows a node that goes off or on. When all have been off, a node that runs means that the cluster is wanted on.
+func (w *world) nodeChanged() {
+	on := count(w.nodes, func(n *node) bool { return n.powered })
+	if on > 0 && on == count(w.nodes, func(n *node) bool { return n.powered && n.bootedAt > w.wantedSince }) && w.wantsOff {
+		w.powerReturned()
+	}
+}
+
+// processEnded checks the exit code of a command.
+func (w *world) processEnded(p *process) {
+	line, _ := parseArguments(p.args) // processStarted has reported an error
+	if p == w.person.terminal && !w.hasCommanded {
+		w.hasCommanded = true
+		w.checkRefusal(p)
+	}
+	if line.command == opShutdown && p.exit == 0 && strings.Contains(p.output, "runs again") {
+		w.checkSuccess("start", func(g *guest) bool { return g.forShutdown })
+	}
+}
+
+// operationEnded checks the result of a rolling update or a maintenance, at the moment in which it is made.
+func (w *world) operationEnded(p *process, command string, exit int, output string) {
+	if p.killed {
+		return
+	}
+	w.lastResult = output
+	if exit == 0 {
+		w.checkSuccess(command, func(g *guest) bool {
+			return g.stoppedAt > w.person.typedAt && (command == opRolling || g.home == w.work.node)
+		})
+	}
+}
+
+// checkSuccess checks that the guests run which an operation is responsible for.
+func (w *world) checkSuccess(command string, concerns func(*guest) bool) {
+	for _, g := range w.guests {
+		if !g.off && !g.running && !w.wantsOff && concerns(g) {
+			w.violate(violation{check: "exit 0", code: command, guest: g, text: g.sid() + " does not run"})
+		}
+	}
+}
+
+// checkRefusal checks that a rolling update has found what was wrong from the beginning, before it has changed a node.
+func (w *world) checkRefusal(p *process) {
+	obstacle := w.work.obstacle
+	bound := slices.ContainsFunc(w.guests, func(g *guest) bool { return !g.off && g.home <= 3 && (g.passthrough || g.pinned) })
+	if obstacle == "" && bound && !slices.Contains(p.args, "--leave") {
+		obstacle = "a guest cannot move"
+	}
+	if w.work.operation != opRolling || obstacle == "" {
+		return
+	}
+	if n := find(w.nodes, func(n *node) bool { return n.updates == nil || w.ha.maintenance[n] }); n != nil {
+		w.violate(violation{check: "not checked first", code: obstacle, text: n.name + " was changed"})
+	}
+}
+
+func (w *world) guestStarted(g *guest, by actor) {
+	w.note("%s starts on %s (%s)", g.sid(), g.node.name, by)
+	switch {
+	case g.wasOff:
+		w.violate(violation{check: "stopped guest starts", code: "by " + string(by), guest: g, by: by, text: g.sid() + " was off"})
+	case w.wantsOff && g.forShutdown && w.now-w.wantedSince > noticeTime:
+		w.violate(violation{check: "starts while off is wanted", code: "by " + string(by), guest: g, by: by, text: g.sid() + " starts"})
+	}
+	g.running = true
+	g.wasOff = false
+	g.guestHistory = guestHistory{startedAt: w.now}
+}
+
+// guestAsked checks the order: the guests that are later in the startup order must be off.
+func (w *world) guestAsked(g *guest, by actor) {
+	if g.askedAt != 0 {
+		return
+	}
+	w.note("%s is asked to shut down (%s)", g.sid(), by)
+	g.askedAt = w.now
+	later := find(w.guests, func(o *guest) bool {
+		return o.running && o.place() > g.place() && o.node.api && o.startedAt < w.wantedSince
+	})
+	if w.wantsOff && by == byQuorate && later != nil {
+		w.violate(violation{check: "order", code: "shutdown", guest: g, text: fmt.Sprintf("%s is asked while %s runs; %s", g.sid(), later.sid(), w.timeLeft())})
+	}
+}
+
+func (w *world) timeLeft() string {
+	if w.offDeadline == 0 {
+		return "there is no time limit"
+	}
+	return fmt.Sprintf("%s are left", w.offDeadline-w.now)
+}
+
+func (w *world) guestStopped(g *guest) {
+	w.note("%s has shut down", g.sid())
+	w.guestOff(g)
+}
+
+func (w *world) guestKilled(g *guest, cause killCause, by actor) {
+	if !g.running {
+		return
+	}
+	w.note("%s is killed (%s, %s)", g.sid(), cause, by)
+	asked := "was never asked to shut down"
+	if g.askedAt != 0 {
+		asked = fmt.Sprintf("has had %s of its %s", w.now-g.askedAt, g.timeout())
+	}
+	if cause != killedByCrash {
+		text := fmt.Sprintf("%s %s; %s", g.sid(), asked, w.timeLeft())
+		w.violate(violation{check: "killed", code: string(cause), guest: g, by: by, text: text})
+	}
+	w.guestOff(g)
+	g.lost = by == byNode && cause != killedByHalt && !g.forShutdown
+}
+
+func (w *world) guestOff(g *guest) {
+	g.running = false
+	g.askedAt = 0
+	g.shutsDown.kill()
+	g.stoppedAt = w.now
+	g.forShutdown = w.wantsOff && (w.now-w.wantedSince > noticeTime || g.node.api)
+}
+
+// canRun reports whether the node and the storage of a guest work.
+func (w *world) canRun(g *guest) bool {
+	n := g.node
+	return n.api && !n.stopping && w.quorate(n) && w.storageWorks(g) && !g.cannotStart
+}
+
+// startLimit is how long a guest may stay off after a shutdown, although it can run.
+const startLimit = 5 * time.Minute
+
+func (w *world) watchStarts() {
+	disturbed := slices.ContainsFunc(w.nodes, func(n *node) bool { return n.apiFault != apiWorks || n.sshDown })
+	for _, g := range w.guests {
+		switch {
+		case g.off || !g.forShutdown || w.wantsOff || disturbed || !w.ups.mains() || !w.canRun(g) || g.prelaunch:
+			g.couldRunSince = w.now
+		case w.now-g.couldRunSince == startLimit:
+			w.violate(violation{check: "late", code: "start", guest: g, text: fmt.Sprintf("%s could run for %s", g.sid(), startLimit)})
+		}
+	}
+}

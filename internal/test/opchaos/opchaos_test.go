@@ -1,0 +1,157 @@
+package opchaos
+
+import (
+	"flag"
+	"maps"
+	"regexp"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+var (
+	firstSeed = flag.Uint64("seed", 1, "seed of the first sequence of TestChaos")
+	runs      = flag.Int("runs", 0, "number of sequences of TestChaos")
+	only      = flag.String("only", "", `report only violations whose "CHECK: CODE" matches this regular expression`)
+	shrinks   = flag.Int("shrink", 3, "number of sorts of violations whose sequence is shortened")
+	show      = flag.String("show", "", `"diary" prints each sequence, "calls" also the calls of the product`)
+)
+
+// playPlan plays a plan in simulated time.
+func playPlan(t *testing.T, p plan) (w *world) {
+	t.Helper()
+	synctest.Test(t, func(*testing.T) {
+		w = newWorld(p, *show == "calls")
+		w.playAll()
+	})
+	return w
+}
+
+func (w *world) violation(sort string) (violation, bool) {
+	i := slices.IndexFunc(w.violations, func(v violation) bool { return v.sort() == sort })
+	if i < 0 {
+		return violation{}, false
+	}
+	return w.violations[i], true
+}
+
+// story is the plan and the first lines of the diary. A line that only repeats one of the last ones is left out.
+func (w *world) story(lines int) string {
+	var told, texts []string
+	for _, line := range w.diary[:lines] {
+		text := line[len("    "+w.clock()):]
+		if !slices.Contains(texts[max(len(texts)-8, 0):], text) {
+			told, texts = append(told, line), append(texts, text)
+		}
+	}
+	return w.plan.String() + strings.Join(told, "\n")
+}
+
+// explore plays sequences, and reports each sort of violation once, with its shortest sequence.
+func explore(t *testing.T, all []uint64, counts func(violation) bool) {
+	before := debug.SetGCPercent(1000) // a sequence keeps little memory, so the collector would run all the time
+	defer debug.SetGCPercent(before)
+	seeds := map[string][]uint64{}
+	examples := map[string]*world{}
+	exempted := map[string]int{}
+	for _, seed := range all {
+		w := playPlan(t, newPlan(seed))
+		if *show != "" && len(all) == 1 && *only == "" {
+			t.Logf("seed %d\n%s", seed, w.story(len(w.diary)))
+		}
+		for name := range w.exempted {
+			exempted[name]++
+		}
+		for _, v := range w.violations {
+			if !counts(v) {
+				continue
+			}
+			seeds[v.sort()] = append(seeds[v.sort()], seed)
+			if e := examples[v.sort()]; e == nil || len(w.events) < len(e.events) {
+				examples[v.sort()] = w
+			}
+		}
+	}
+	for _, e := range exemptions() {
+		t.Logf("%4d sequences with the exemption %q: %s", exempted[e.name], e.name, e.reason)
+	}
+	for i, sort := range slices.Sorted(maps.Keys(seeds)) {
+		w := examples[sort]
+		v, _ := w.violation(sort)
+		story := "    " + v.text
+		if i < *shrinks {
+			story = shortestStory(t, w, sort)
+		}
+		t.Errorf("%s\n    in %d of %d sequences, first %v; make chaos PART=operations SEED=%d RUNS=1 ONLY='%s'\n%s",
+			sort, len(seeds[sort]), len(all), seeds[sort][:min(len(seeds[sort]), 12)], w.seed, regexp.QuoteMeta(sort), story)
+	}
+}
+
+func shortestStory(t *testing.T, w *world, sort string) string {
+	shrink(w.plan, func(p plan) bool {
+		shorter := playPlan(t, p)
+		_, fails := shorter.violation(sort)
+		if fails {
+			w = shorter
+		}
+		return fails
+	})
+	v, _ := w.violation(sort)
+	return w.story(v.line)
+}
+
+func seedsFrom(first uint64, n int) (all []uint64) {
+	for i := range uint64(n) {
+		all = append(all, first+i)
+	}
+	return all
+}
+
+// TestChaos is the part of `make chaos` with the operations.
+func TestChaos(t *testing.T) {
+	if *runs == 0 {
+		t.Skip("run it with: make chaos PART=operations SEED=1 RUNS=100")
+	}
+	wanted, err := regexp.Compile(*only)
+	if err != nil {
+		t.Fatalf("-only: %v", err)
+	}
+	explore(t, seedsFrom(*firstSeed, *runs), func(v violation) bool { return wanted.MatchString(v.sort()) })
+}
+
+func TestASampleOfSequencesHasNoViolation(t *testing.T) {
+	seeds := seedsFrom(11, 25)
+	if testing.Short() {
+		seeds = seeds[:4]
+	}
+	explore(t, seeds, func(violation) bool { return true })
+}
+
+// Without this, a seed would not show its violation again, and a sequence could not be shortened.
+func TestASeedHasTheSameCourseInEachRun(t *testing.T) {
+	course := func(seed uint64) []string {
+		ofProcess := func(line string) bool { return strings.Contains(line, "[") } // their texts have random IDs
+		return slices.DeleteFunc(playPlan(t, newPlan(seed)).diary, ofProcess)
+	}
+	for _, seed := range []uint64{6, 16} {
+		if diff := cmp.Diff(course(seed), course(seed)); diff != "" {
+			t.Errorf("seed %d (-first +second):\n%s", seed, diff)
+		}
+	}
+}
+
+func TestShrinkKeepsOnlyWhatIsNeeded(t *testing.T) {
+	p := newPlan(1)
+	p.events = []event{{action: "backup"}, {action: "ctrl-c"}, {action: "power-cut"}}
+	guest := p.shape.guests[1]
+	got := shrink(p, func(q plan) bool {
+		return slices.Contains(q.events, p.events[1]) && slices.Contains(q.shape.guests, guest)
+	})
+	if !slices.Equal(got.events, p.events[1:2]) || !slices.Equal(got.shape.guests, []guestShape{guest}) {
+		t.Errorf("the plan is\n%s", got)
+	}
+}

@@ -1,0 +1,142 @@
+package opchaos
+
+import (
+	"context"
+	"flag"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/runner"
+	"github.com/quorate/quorate/internal/shutdown"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/operate"
+)
+
+// program is the path of quorate on the nodes.
+const program = "/usr/bin/quorate"
+
+// Exit codes of the program.
+const (
+	exitNotFound    = 127
+	exitInterrupted = 130
+	exitProblem     = 6
+	exitUsage       = 64
+)
+
+// A commandLine has the arguments of the program.
+type commandLine struct {
+	command              string // shutdown, maintenance enable, …
+	operand              string
+	within               time.Duration
+	stayOn, undo, resume bool
+	force                bool
+	leave, accept        string
+}
+
+func parseArguments(args []string) (c commandLine, err error) {
+	c.command, args = args[0], args[1:]
+	if c.command == "maintenance" || c.command == "operation" {
+		c.command, args = c.command+" "+args[0], args[1:]
+	}
+	if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
+		c.operand, args = args[0], args[1:]
+	}
+	f := flag.NewFlagSet("quorate", flag.ContinueOnError)
+	f.SetOutput(io.Discard)
+	f.Bool("yes", false, "")
+	f.Duration("timeout", 0, "")
+	f.DurationVar(&c.within, "within", 0, "")
+	f.BoolVar(&c.stayOn, "stay-on", false, "")
+	f.BoolVar(&c.undo, "undo", false, "")
+	f.BoolVar(&c.resume, "resume", false, "")
+	f.BoolVar(&c.force, "force", false, "")
+	f.StringVar(&c.leave, "leave", "", "")
+	f.StringVar(&c.accept, "accept", "", "")
+	err = f.Parse(args)
+	return c, err
+}
+
+func (c commandLine) leaves() (vmids []int) {
+	for word := range strings.SplitSeq(c.leave, ",") {
+		if vmid, err := strconv.Atoi(word); err == nil {
+			vmids = append(vmids, vmid)
+		}
+	}
+	return vmids
+}
+
+func (c commandLine) accepts() []string {
+	return strings.FieldsFunc(c.accept, func(r rune) bool { return r == ',' })
+}
+
+// cluster is what the program connects to.
+func (p *process) cluster() *operate.Cluster {
+	c := &operate.Cluster{Name: clusterName, Nodes: p, Clock: wait.WallClock{}, OnEvent: p.observe}
+	for _, n := range p.w.nodes {
+		c.Names = append(c.Names, n.name)
+	}
+	if p.node != nil {
+		c.Here = p.node.name
+	}
+	return c
+}
+
+// main does what package main does with the arguments. The signals of the process end ctx.
+func (p *process) main(ctx context.Context) (exit int, output string) {
+	line, err := parseArguments(p.args)
+	if err != nil {
+		return exitUsage, err.Error()
+	}
+	switch line.command {
+	case "operation run":
+		return p.serveUnit(ctx, line.operand)
+	case opShutdown:
+		return result(p.shutdown(ctx, line))
+	}
+	return p.runLong(ctx, line)
+}
+
+func (p *process) shutdown(ctx context.Context, line commandLine) (runner.Report, error) {
+	c := p.cluster()
+	switch {
+	case line.resume:
+		core := &operation.Cluster{Name: c.Name, Names: c.Names, Nodes: c.Nodes, Clock: c.Clock, OnEvent: c.OnEvent, OwnNode: c.Here}
+		return reportOf(shutdown.Resume(ctx, core, c.Here))
+	case line.undo:
+		return reportOf(c.UndoShutdown(ctx))
+	}
+	return reportOf(c.Shutdown(ctx, operate.Shutdown{Within: line.within, StayOn: line.stayOn, Here: c.Here}))
+}
+
+// reportOf converts the results of an operation. A nil pointer becomes no report.
+func reportOf[R interface {
+	comparable
+	runner.Report
+}](report R, err error) (runner.Report, error) {
+	var none R
+	if report == none {
+		return nil, err
+	}
+	return report, err
+}
+
+// result returns the exit code and the output of an operation.
+func result(report runner.Report, err error) (exit int, output string) {
+	if err != nil {
+		exit, output = failure(err)
+	} else if report != nil && !report.OK() {
+		exit = exitProblem
+	}
+	if report != nil {
+		output = report.Text() + output
+	}
+	return exit, output
+}
+
+func failure(err error) (exit int, output string) {
+	return operate.ExitCode(err, nodes.Unreachable), err.Error()
+}

@@ -1,0 +1,99 @@
+package opchaos
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// script plays bash and sh with the few scripts of the product. Each is recognised by its beginning.
+func (s *shell) script(args []string) (string, error) {
+	switch {
+	case len(args) == 1 && args[0] == shutdownScript:
+		text, err := s.readFile(s.n, shutdownScript)
+		if err == nil {
+			s.shutdownScript(text)
+		}
+		return "", err
+	case len(args) < 2:
+	case strings.HasPrefix(args[1], `for p in "$@"; do if test -e`):
+		var out string
+		for _, name := range args[3:] {
+			if s.exists(name) {
+				out += "yes\n"
+			} else {
+				out += "no\n"
+			}
+		}
+		return out, nil
+	case strings.HasPrefix(args[1], "types=ceph,"): // it unmounts the network storages
+		if s.shape.ceph {
+			return "", nil
+		}
+		return s.systemctl([]string{"stop", "pvestatd"})
+	}
+	return "", errUnknown
+}
+
+// Files of a shutdown that its script reads.
+const (
+	shutdownScript = "/var/lib/quorate/shutdown.sh"
+	shutdownDropIn = unitDir + "/" + guestsUnit + ".d/quorate.conf"
+	requestFile    = "/run/quorate-shutdown/request.json"
+	workerFile     = "/run/quorate-shutdown/worker.json"
+	shutdownState  = etcPVE + "/priv/quorate-shutdown.json"
+)
+
+// scriptCommand matches the lines of the script that depend on the cluster. Those with an indent restore its settings.
+var scriptCommand = regexp.MustCompile(`(?m)^( *)((?:systemctl start|pvesh|ha-manager|timeout \d+ ceph|rm -f) .*)$`)
+
+// shutdownScript plays the loops of the script that the unit of a shutdown runs, and runs its commands.
+func (s *shell) shutdownScript(text string) {
+	for failures := 0; failures < 3; s.a.sleep(10 * time.Second) {
+		_, status := s.execute([]string{"quorate", "shutdown", "--resume"})
+		if status.code == 0 || status.code == exitProblem {
+			return
+		}
+		if status.code == exitNotFound {
+			break
+		}
+		failures += bit(status.code != exitInterrupted)
+	}
+	s.note("%s: the script starts the cluster without quorate", s.n.name)
+	if !s.awaitTurn() {
+		return
+	}
+	if strings.Contains(text, "ceph pg stat") {
+		s.a.sleep(45 * time.Second)
+		s.a.within(250*time.Second, s.ceph.serves)
+		if !s.awaitTurn() {
+			return
+		}
+	}
+	restores := func() bool {
+		state, err := s.readFile(s.n, shutdownState)
+		return err == nil && !strings.Contains(state, `"late":true`)
+	}
+	lines := scriptCommand.FindAllStringSubmatch(text, -1)
+	first := slices.IndexFunc(lines, func(line []string) bool { return line[1] != "" })
+	for i, restore := 0, false; i < len(lines); i++ {
+		if i == first {
+			restore = restores()
+		}
+		if lines[i][1] == "" || restore {
+			s.execute(strings.Fields(lines[i][2]))
+		}
+	}
+}
+
+// awaitTurn reports whether the node still has to start its guests.
+func (s *shell) awaitTurn() bool {
+	for ; s.exists(shutdownDropIn); s.a.sleep(5 * time.Second) {
+		worked, has := s.n.written[workerFile]
+		if s.quorate(s.n) && !strings.Contains(s.n.files[requestFile], `"off":true`) && !(has && s.now-worked < time.Minute) {
+			return true
+		}
+	}
+	return false
+}

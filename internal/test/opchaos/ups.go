@@ -1,0 +1,166 @@
+package opchaos
+
+import (
+	"slices"
+	"time"
+)
+
+// ups supplies all nodes. NUT is set up as docs/shutdown.md describes it: one node is the primary, all others are secondaries.
+type ups struct {
+	w       *world
+	primary *node
+
+	cuts      int           // events that keep the mains off
+	output    bool          // the nodes have power
+	charge    time.Duration // how long the battery lasts
+	cutAt     time.Duration // when the mains failed
+	forced    bool          // the primary has set FSD
+	killPower bool          // it has also written its POWERDOWNFLAG
+	cycling   bool          // the output is about to go off, or stays off for some seconds
+}
+
+// Times of the UPS and of NUT.
+const (
+	fullCharge   = 15 * time.Minute
+	lowCharge    = 3 * time.Minute
+	rechargeRate = 10 // seconds with mains for one on battery
+	offDelay     = 20 * time.Second
+	onDelay      = 10 * time.Second
+
+	upsmonPoll     = 5 * time.Second
+	deadTime       = 15 * time.Second // until a secondary takes a lost UPS on battery for a low one
+	finalDelay     = 5 * time.Second
+	onBatteryTimer = time.Minute
+)
+
+func (u *ups) mains() bool { return u.cuts == 0 }
+
+func (u *ups) low() bool { return !u.mains() && u.charge <= lowCharge }
+
+func (u *ups) tick() {
+	switch {
+	case u.mains():
+		u.charge = min(u.charge+time.Second/rechargeRate, fullCharge)
+		if !u.output && !u.cycling {
+			u.switchOn()
+		}
+	case !u.output:
+	case u.charge <= 0:
+		u.switchOff(killedByBattery)
+	default:
+		u.charge -= time.Second
+	}
+}
+
+func (u *ups) switchOff(cause killCause) {
+	u.w.note("UPS: output off")
+	u.output = false
+	for _, n := range u.w.nodes {
+		u.w.powerOff(n, cause)
+	}
+	u.forced = false
+	u.killPower = false
+}
+
+func (u *ups) switchOn() {
+	u.w.note("UPS: output on")
+	u.output = true
+	u.w.powerReturned()
+	for _, n := range u.w.nodes {
+		u.w.powerOn(n)
+	}
+}
+
+// hostHalts is the last step of a node. After FSD, the primary tells the UPS to switch its output off and on again.
+func (u *ups) hostHalts(n *node, reboot bool) {
+	if n != u.primary || !u.killPower || reboot {
+		return
+	}
+	u.cycling = true
+	u.w.spawn(nil, func(a *activity) {
+		a.sleep(offDelay)
+		u.switchOff(killedByUPS)
+		a.sleep(onDelay)
+		u.cycling = false
+	})
+}
+
+// startUpsmon starts the monitor of NUT on a node.
+func (w *world) startUpsmon(n *node) {
+	if n == w.ups.primary {
+		w.ups.forced = false
+		w.ups.killPower = false
+		w.spawn(n, w.ups.runPrimary)
+	} else {
+		w.spawn(n, func(a *activity) { w.ups.runSecondary(a, n) })
+	}
+}
+
+// Commands of the documented scripts.
+func timerCommand() []string      { return []string{"shutdown", "--yes", "--within", "8m", "--stay-on"} }
+func lowBatteryCommand() []string { return []string{"shutdown", "--yes", "--within", "2m"} }
+
+func (u *ups) runPrimary(a *activity) {
+	w, n := u.w, u.primary
+	var timer *activity
+	onBattery := false
+	for ; !u.forced && !u.low(); a.sleep(upsmonPoll) {
+		switch {
+		case n.stopping:
+			timer.kill()
+			return
+		case onBattery == !u.mains():
+		case u.mains():
+			timer.kill()
+			w.run(n, nil, "shutdown", "--undo")
+		default:
+			timer = w.spawn(n, func(a *activity) {
+				a.sleep(onBatteryTimer)
+				w.spawn(n, u.runTimerScript)
+			})
+		}
+		onBattery = !u.mains()
+	}
+	timer.kill()
+	if n.stopping {
+		return
+	}
+	w.note("%s: upsmon sets FSD", n.name)
+	u.forced = true
+	u.killPower = true
+	a.sleep(finalDelay)
+	a.until(w.run(n, nil, slices.Concat(lowBatteryCommand(), []string{"--stay-on"})...).hasEnded)
+	w.halt(n, false, byQuorate)
+}
+
+func (u *ups) runTimerScript(a *activity) {
+	p := u.w.run(u.primary, nil, timerCommand()...)
+	if a.until(p.hasEnded); p.exit == 0 {
+		u.forced = true
+	}
+}
+
+func (u *ups) runSecondary(a *activity, n *node) {
+	w := u.w
+	onBattery := false
+	answered := w.now
+	for ; ; a.sleep(upsmonPoll) {
+		if n.stopping {
+			return
+		}
+		if u.primary.api && !u.primary.stopping {
+			answered = w.now
+			onBattery = !u.mains()
+			if u.forced {
+				break
+			}
+		} else if onBattery && w.now-answered > deadTime {
+			break
+		}
+	}
+	a.sleep(finalDelay + 20*time.Second)
+	if !n.stopping {
+		a.until(w.run(n, nil, lowBatteryCommand()...).hasEnded)
+		w.halt(n, false, byQuorate)
+	}
+}
