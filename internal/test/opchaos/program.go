@@ -2,8 +2,7 @@ package opchaos
 
 import (
 	"context"
-	"flag"
-	"io"
+	"errors"
 	"strconv"
 	"strings"
 	"time"
@@ -45,18 +44,27 @@ func parseArguments(args []string) (c commandLine, err error) {
 	if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
 		c.operand, args = args[0], args[1:]
 	}
-	f := flag.NewFlagSet("quorate", flag.ContinueOnError)
-	f.SetOutput(io.Discard)
-	f.Bool("yes", false, "")
-	f.Duration("timeout", 0, "")
-	f.DurationVar(&c.within, "within", 0, "")
-	f.BoolVar(&c.stayOn, "stay-on", false, "")
-	f.BoolVar(&c.undo, "undo", false, "")
-	f.BoolVar(&c.resume, "resume", false, "")
-	f.BoolVar(&c.force, "force", false, "")
-	f.StringVar(&c.leave, "leave", "", "")
-	f.StringVar(&c.accept, "accept", "", "")
-	err = f.Parse(args)
+	for name, value := range options(args) {
+		switch name {
+		case "yes":
+		case "within":
+			c.within, err = time.ParseDuration(value)
+		case "stay-on":
+			c.stayOn = true
+		case "undo":
+			c.undo = true
+		case "resume":
+			c.resume = true
+		case "force":
+			c.force = true
+		case "leave":
+			c.leave = value
+		case "accept":
+			c.accept = value
+		default:
+			return c, errors.New("unknown flag --" + name)
+		}
+	}
 	return c, err
 }
 
