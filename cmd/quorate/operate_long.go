@@ -239,8 +239,18 @@ func (d *display) untilHangup() context.Context {
 	if signal.Ignored(syscall.SIGHUP) {
 		return d.interruptible
 	}
-	ctx, stop := signal.NotifyContext(d.interruptible, syscall.SIGHUP)
-	context.AfterFunc(d.interruptible, stop)
+	ctx, cancel := context.WithCancelCause(d.interruptible)
+	hangup := make(chan os.Signal, 1)
+	signal.Notify(hangup, syscall.SIGHUP)
+	go func() {
+		select {
+		case <-hangup:
+			cancel(runner.ErrHangup)
+		case <-ctx.Done():
+		}
+		<-d.interruptible.Done() // the shell sends the signal again
+		signal.Stop(hangup)
+	}()
 	return ctx
 }
 

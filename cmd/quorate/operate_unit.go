@@ -65,8 +65,8 @@ func newStopCommand(parent *kingpin.CmdClause) subcommand {
 				return d.fail(err)
 			}
 			if !found || r.Ended {
-				say(stdout, "No operation runs; nothing was changed\n")
-				return 0, nil
+				say(stdout, "No operation runs\n")
+				return 0, d.forgetResults()
 			}
 			if err := runner.Stop(d.interruptible, d.cluster.Nodes, d.anyNode(), r, now); err != nil {
 				return d.fail(err)
@@ -79,6 +79,18 @@ func newStopCommand(parent *kingpin.CmdClause) subcommand {
 			return 0, nil
 		})
 	}}
+}
+
+// forgetResults ends the display of all results in `quorate status`.
+func (d *display) forgetResults() error {
+	shell := d.anyNode()
+	records, _, err := runner.ReadRecords(d.interruptible, shell)
+	for _, r := range records {
+		if r.Ended {
+			err = errors.Join(err, runner.MarkSeen(d.interruptible, shell, r))
+		}
+	}
+	return err
 }
 
 // chooseRecord returns the operation that the user means, and the time of the nodes. A node without quorum has old records.
@@ -117,7 +129,7 @@ func newUnitCommand(parent *kingpin.CmdClause) subcommand {
 type nodeLogin struct {
 	redact *ui.Redactor
 	stderr io.Writer
-	fleets chan *nodes.Fleet // has the last one, which the last step of an operation still uses
+	fleets chan *nodes.Fleet // has that of the last attempt
 }
 
 func newNodeLogin(stderr io.Writer) *nodeLogin {

@@ -15,7 +15,6 @@ type Job struct {
 
 	Announce func(context.Context) error       // see Cluster.Announce
 	Waiting  func(progress.Wait) (done func()) // see Cluster.Waiting
-	AtEnd    func(func(context.Context) error) // see Cluster.AtEnd
 }
 
 // Announce makes this operation the one of its kind that `quorate status` shows. Lock calls it. It fails if the operation is
@@ -33,14 +32,4 @@ func (c *Cluster) Waiting(w progress.Wait) (done func()) {
 		return func() {}
 	}
 	return c.Job.Waiting(w)
-}
-
-// AtEnd carries out a last step that ends the program, such as switching its node off. A unit does that after it has delivered
-// the result of the operation, and AtEnd returns nil.
-func (c *Cluster) AtEnd(ctx context.Context, step func(context.Context) error) error {
-	if c.Job.AtEnd == nil {
-		return step(ctx)
-	}
-	c.Job.AtEnd(step)
-	return nil
 }

@@ -107,6 +107,8 @@ func (r Record) show(now time.Time) Operation {
 		add("to continue, run the command again; to give it up, run %s", stopCommand)
 	case r.Unit != "":
 		add("`quorate operation follow` shows the result")
+	default:
+		add("%s removes these lines", stopCommand)
 	}
 	return o
 }

@@ -2,6 +2,8 @@ package runner
 
 import (
 	"context"
+	"errors"
+	"fmt"
 
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve/nodes"
@@ -22,12 +24,10 @@ func (a Attached) Run(ctx context.Context, r Request, work Work) Result {
 	defer cancel()
 	p := newPublisher(a.Cluster, r, a.Host, "", a.Redact, cancel)
 	endPublishing := p.start(ctx)
-	var last func(context.Context) error
 	job := operation.Job{
 		ID:       r.ID,
 		Announce: func(ctx context.Context) error { return p.announce(ctx, false) },
 		Waiting:  p.waiting,
-		AtEnd:    func(step func(context.Context) error) { last = step },
 	}
 	report, err := work(ctx, job, func(e ui.Event) {
 		p.observe(e)
@@ -36,9 +36,10 @@ func (a Attached) Run(ctx context.Context, r Request, work Work) Result {
 	endPublishing()
 	after, cancelAfter := context.WithTimeout(context.WithoutCancel(ctx), finishLimit)
 	defer cancelAfter()
-	p.finish(after, resultOf(report, err, a.Redact), true)
-	if last != nil && err == nil {
-		err = last(ctx)
-	}
-	return resultOf(report, err, a.Redact)
+	result := resultOf(report, err, a.Redact)
+	p.finish(after, result, !errors.Is(context.Cause(ctx), ErrHangup))
+	return result
 }
+
+// ErrHangup is the cause of a context that has ended because the terminal was closed. Nobody sees the result then.
+var ErrHangup = fmt.Errorf("the terminal was closed: %w", context.Canceled)

@@ -407,6 +407,15 @@ func TestAnAttachedOperationIsShownAndCanBeStopped(t *testing.T) {
 	})
 }
 
+func TestTheEndOfAnAttachedOperationIsShownIfItsTerminalWasClosed(t *testing.T) {
+	inBubble(t, nil, func(t *testing.T, m *machine) {
+		ctx, cancel := context.WithCancelCause(t.Context())
+		time.AfterFunc(time.Minute, func() { cancel(ErrHangup) })
+		Attached{Host: "laptop", Cluster: m, Redact: &ui.Redactor{}, OnEvent: func(ui.Event) {}}.Run(ctx, request("a"), tenMinutes)
+		m.wantShown(progress.Failed, "on laptop ended at", "with exit code 130", "Current state: pve2 is in maintenance mode")
+	})
+}
+
 func TestLocalShell(t *testing.T) {
 	shell := LocalShell{Node: "pve1"}
 	file := filepath.Join(t.TempDir(), "new", "file")

@@ -52,8 +52,7 @@ type unitRun struct {
 	request   Request
 	starts    starts
 	publisher *publisher
-	paused    atomic.Bool                 // the node shuts down
-	last      func(context.Context) error // see operation.Cluster.AtEnd
+	paused    atomic.Bool // the node shuts down
 }
 
 // Serve runs the operation, or continues it. ctx ends when systemd stops the unit. After an error, systemd starts the unit again.
@@ -197,7 +196,6 @@ func (v *unitRun) attempt(ctx context.Context, resumed bool) (_ Report, locked b
 		AtBoot:  v.request.AtBoot,
 		Resumed: resumed,
 		Waiting: v.publisher.waiting,
-		AtEnd:   func(step func(context.Context) error) { v.last = step },
 	}
 	job.Announce = func(ctx context.Context) error {
 		if locked {
@@ -256,9 +254,6 @@ func (v *unitRun) finish(ctx context.Context, result Result) error {
 	}
 	_, err := run(ctx, v.Shell, nodes.Change("find", operationsDir, "-mindepth", "1", "-maxdepth", "1", "-mtime", "+90", "-exec", "rm", "-rf", "{}", "+"))
 	errs = append(errs, err)
-	if v.last != nil && result.Error == "" {
-		errs = append(errs, operation.Within(ctx, time.Minute, v.last))
-	}
 	if err := errors.Join(errs...); err != nil {
 		v.OnEvent(ui.Event{Time: time.Now(), Node: v.Node, Event: ui.EventWarning, Text: v.Redact.Clean(err.Error())})
 	}
