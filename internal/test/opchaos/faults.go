@@ -138,7 +138,7 @@ func powerCut(w *world, a *activity, e event) {
 
 // oldBattery is a power cut in which the battery is low at once, or before the time that the shutdown was given.
 func oldBattery(w *world, a *activity, e event) {
-	w.ups.charge = min(w.ups.charge, lowCharge+time.Duration(e.pick%3*(e.pick%90))*time.Second)
+	w.ups.charge = min(w.ups.charge, lowCharge-time.Minute+time.Duration(e.pick%4*(e.pick%90))*time.Second)
 	powerCut(w, a, e)
 }
 

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"maps"
 	"regexp"
+	"runtime"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -55,6 +56,7 @@ func (w *world) story(lines int) string {
 func explore(t *testing.T, all []uint64, counts func(violation) bool) {
 	before := debug.SetGCPercent(1000) // a sequence keeps little memory, so the collector would run all the time
 	defer debug.SetGCPercent(before)
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // only one goroutine has work at a time, and a change of the thread is slow
 	seeds := map[string][]uint64{}
 	examples := map[string]*world{}
 	exempted := map[string]int{}
@@ -70,6 +72,7 @@ func explore(t *testing.T, all []uint64, counts func(violation) bool) {
 			if !counts(v) {
 				continue
 			}
+			t.Logf("seed %d: %s", seed, v.sort())
 			seeds[v.sort()] = append(seeds[v.sort()], seed)
 			if e := examples[v.sort()]; e == nil || len(w.events) < len(e.events) {
 				examples[v.sort()] = w

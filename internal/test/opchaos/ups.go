@@ -22,14 +22,14 @@ type ups struct {
 // Times of the UPS and of NUT.
 const (
 	fullCharge   = 15 * time.Minute
-	lowCharge    = 3 * time.Minute
+	lowCharge    = 4 * time.Minute
 	rechargeRate = 10 // seconds with mains for one on battery
-	offDelay     = 20 * time.Second
-	onDelay      = 10 * time.Second
+	offDelay     = time.Minute
+	onDelay      = time.Minute // after offDelay
 
 	upsmonPoll     = 5 * time.Second
 	deadTime       = 15 * time.Second // until a secondary takes a lost UPS on battery for a low one
-	finalDelay     = 5 * time.Second
+	secondaryDelay = 20 * time.Second
 	onBatteryTimer = time.Minute
 )
 
@@ -128,7 +128,7 @@ func (u *ups) runPrimary(a *activity) {
 	w.note("%s: upsmon sets FSD", n.name)
 	u.forced = true
 	u.killPower = true
-	a.sleep(finalDelay)
+	a.sleep(upsmonPoll) // until the secondaries have seen it
 	a.until(w.run(n, nil, slices.Concat(lowBatteryCommand(), []string{"--stay-on"})...).hasEnded)
 	w.halt(n, false, byQuorate)
 }
@@ -158,7 +158,7 @@ func (u *ups) runSecondary(a *activity, n *node) {
 			break
 		}
 	}
-	a.sleep(finalDelay + 20*time.Second)
+	a.sleep(secondaryDelay)
 	if !n.stopping {
 		a.until(w.run(n, nil, lowBatteryCommand()...).hasEnded)
 		w.halt(n, false, byQuorate)
