@@ -128,6 +128,13 @@ func (s *shell) cephTool(args []string) (string, error) {
 	case "osd set", "osd unset":
 		s.ceph.setFlag(args[2], args[1] == "set")
 		return "", nil
+	case "osd down": // an OSD that runs marks itself up again
+		for id, h := range s.ceph.hosts {
+			if h.up && slices.Contains(args[2:], strconv.Itoa(id)) {
+				s.ceph.mark(h, false)
+			}
+		}
+		return "", nil
 	case "osd ok-to-stop":
 		id, _ := strconv.Atoi(args[2]) // a node has one OSD
 		others := slices.Delete(slices.Clone(s.ceph.hosts), id, id+1)
