@@ -159,12 +159,12 @@ func (v *startRun) unfreeze(ctx context.Context, h pve.HA) error {
 		}
 		err := operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
 			file := "/etc/pve/nodes/" + l.Node + "/lrm_status"
-			out, err := v.Nodes.Shell(v.reader()).Run(ctx, nodes.ReadFile(file))
+			out, err := v.Nodes.Shell(v.fileNode()).Run(ctx, nodes.ReadFile(file))
 			if err != nil {
 				return err
 			}
 			status := strings.Replace(out.Stdout, `"mode":"restart"`, `"mode":"shutdown"`, 1)
-			return v.Run(ctx, v.reader(), nodes.WriteClusterFile(file, []byte(status)))
+			return v.onCluster(ctx, nodes.WriteClusterFile(file, []byte(status)))
 		})
 		if err != nil {
 			return err

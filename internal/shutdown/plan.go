@@ -37,8 +37,8 @@ func Plan(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownRepor
 // plan reads the state of the cluster. After an error, the plan has what could be read.
 func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.report.Planned = true
-	var stateErr, readerErr error
-	v.state, _, stateErr = v.loadState(ctx)
+	var readerErr error
+	v.state, _, v.stateErr = v.loadState(ctx)
 	if m := v.view(); m.Node != "" {
 		reader := v.StateReader()
 		reader.Limit = answerTimeout
@@ -64,7 +64,7 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	if missing != nil {
 		v.report.Warnings = append(v.report.Warnings, strings.Split(missing.Error(), "\n")...)
 	}
-	return errors.Join(stateErr, readerErr, guestErr)
+	return errors.Join(v.stateErr, readerErr, guestErr)
 }
 
 func (v *shutdownRun) warnOfProblems() {

@@ -158,7 +158,7 @@ func (u *unit) serveOn(ctx context.Context) (over bool, err error) {
 		return false, ctx.Err()
 	case err == nil:
 		u.report = report
-		if again, err := readState(ctx, u.Cluster, u.reader()); err == nil && !slices.Contains(again.Nodes, u.here) {
+		if again, err := u.clusterState(ctx); err == nil && !slices.Contains(again.Nodes, u.here) {
 			return true, nil
 		}
 	case !errors.Is(err, errPending):

@@ -19,7 +19,9 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if string(text) != v.saved {
+	if v.stateErr != nil && !errors.Is(v.stateErr, errDamaged) {
+		err = v.stateErr
+	} else if string(text) != v.saved {
 		err = v.writeState(ctx, v.state)
 	}
 	switch {

@@ -254,7 +254,7 @@ func (s *session) takeLock(ctx context.Context, command string) {
 		limited, cancel := context.WithTimeout(ctx, answerTimeout)
 		defer cancel()
 		c := *s.Cluster
-		c.Names = union([]string{s.reader()}, s.answering())
+		c.Names = union([]string{s.fileNode()}, s.answering())
 		c.Job = operation.Job{}
 		_, unlock, err := c.Lock(limited, command, nodes.LockRequest{For: command + " (" + s.id[:6] + ")", TakeOver: true})
 		if err != nil && ctx.Err() == nil {

@@ -46,6 +46,8 @@ type shutdownRun struct {
 	state  savedState
 	report *ShutdownReport
 
+	stateErr error // why the state of the cluster could not be read; it must not be replaced then
+
 	up       []string             // nodes that are online or answer
 	nodes    map[string]nodeState // of up
 	running  []Guest              // now, those that stop first at the beginning
@@ -97,6 +99,10 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 		began = c.Clock.Now()
 	}
 	asked := d.request(s, began)
+	if report := s.justDone(ctx, asked); report != nil {
+		report.Duration = operation.SecondsOf(c.Clock.Now().Sub(began))
+		return report, nil
+	}
 	err := s.ask(ctx, asked)
 	if errors.Is(err, errNoNode) {
 		return nil, err
@@ -125,12 +131,27 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 		"nothing, or run `quorate shutdown --undo` on a node to start everything again")
 }
 
+// justDone returns the report of a shutdown that has just switched off all nodes but those that stay on, as asked. NUT runs a
+// second shutdown after the first one, and that should not use up the battery.
+func (s *session) justDone(ctx context.Context, asked request) *ShutdownReport {
+	if s.here == "" || len(asked.Stay) == 0 {
+		return nil
+	}
+	s.exchange(ctx, []string{s.here}, false)
+	r := s.wanted()
+	w, _ := s.worker()
+	if r.Phase != done || !slices.Contains(r.Stay, s.here) || !w.Ended || w.Stop == nil || s.Clock.Now().Sub(w.Alive) > time.Minute {
+		return nil
+	}
+	return w.Stop
+}
+
 // waitForOthers takes the cluster lock like other operations, unless a shutdown or start has it.
 func (s *session) waitForOthers(ctx context.Context) (err error) {
 	if !s.quorate() {
 		return nil
 	}
-	state, _ := readState(ctx, s.Cluster, s.reader()) // the plan reports its error
+	state, _ := s.clusterState(ctx) // the plan reports its error
 	if _, works := s.otherWorks(); works || !state.Began.IsZero() && !state.Late {
 		return nil
 	}

@@ -114,12 +114,12 @@ func (s *session) hasQuorum(ctx context.Context, wake func(context.Context, []st
 func (s *session) waker() func(context.Context, []string) {
 	last := s.Clock.Now()
 	return func(ctx context.Context, names []string) {
-		if len(names) == 0 || s.reader() == "" || s.Clock.Now().Sub(last) < wakeEvery {
+		if len(names) == 0 || s.fileNode() == "" || s.Clock.Now().Sub(last) < wakeEvery {
 			return
 		}
 		last = s.Clock.Now()
 		_ = parallel.Each(names, func(n string) error { // it fails for a node without the setting wakeonlan
-			return s.run(ctx, s.reader(), nodes.Change("pvenode", "wakeonlan", n))
+			return s.run(ctx, s.fileNode(), nodes.Change("pvenode", "wakeonlan", n))
 		})
 	}
 }

@@ -149,7 +149,7 @@ func (v *startRun) finish(ctx context.Context) error {
 	if err := v.check(ctx); err != nil {
 		return err
 	}
-	return v.run(ctx, v.reader(), nodes.RemoveFile(stateFile, oldUndoFile))
+	return v.onCluster(ctx, nodes.RemoveFile(stateFile, oldUndoFile))
 }
 
 // cleanUp makes a node as it was before the shutdown. systemd is not reloaded: a node that is still booting would start its

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -95,14 +96,11 @@ var errDamaged = errors.New("damaged")
 
 // writeState replaces the state as a whole, so that an interrupt cannot leave half of it.
 func (s *session) writeState(ctx context.Context, state savedState) error {
-	if !s.quorate() {
-		return nodes.ErrNoQuorum
-	}
 	text, err := json.Marshal(state)
 	if err != nil {
 		return err
 	}
-	return s.run(ctx, s.reader(), nodes.WriteClusterFile(stateFile+".new", text), nodes.Change("mv", "-f", stateFile+".new", stateFile))
+	return s.onCluster(ctx, nodes.WriteClusterFile(stateFile+".new", text), nodes.Change("mv", "-f", stateFile+".new", stateFile))
 }
 
 // hasCeph reports whether Ceph must answer after the start. An earlier release saved only the flags.
@@ -128,31 +126,75 @@ func (s savedState) on(node string) []Guest {
 	return slices.DeleteFunc(slices.Clone(s.Guests), func(g Guest) bool { return g.Node != node })
 }
 
-// merge adds the state that a node has saved without quorum.
+// merge adds the state that a node has saved without quorum. It removes no guest that still has to start: the node may not have
+// been able to read the state of the cluster.
 func (s *savedState) merge(node string, o savedState) {
-	switch {
-	case o.Began.IsZero():
-		return
-	case s.Began.IsZero() || s.Late && o.Began.After(s.Began):
-		*s = o
-		return
-	case !s.Late:
+	if s.Began.IsZero() || s.Late && o.Began.After(s.Began) { // a new shutdown
+		late := *s
+		*s = savedState{Began: o.Began, Disarm: o.Disarm, Nodes: late.Nodes, Flags: late.Flags}
+		for _, g := range late.Guests {
+			if _, ran := late.Started[g.VMID]; !ran && slices.Contains(late.Nodes, g.Node) {
+				s.put(g)
+			}
+		}
+	}
+	if !s.Late {
 		s.Nodes = union(s.Nodes, o.Nodes)
 		s.Flags = union(s.Flags, o.Flags)
+		s.Ceph = s.Ceph || o.Ceph
+		states := map[string]string{}
+		maps.Copy(states, o.HA)
+		maps.Copy(states, s.HA)
+		s.HA = states
 	}
 	s.Nodes = union(s.Nodes, []string{node})
-	s.Guests = slices.DeleteFunc(s.Guests, func(g Guest) bool { return g.Node == node && o.index(g.VMID) < 0 })
 	for _, g := range o.Guests {
 		s.put(g)
 	}
 }
 
+// fileNode returns the node through which the cluster file system is read and written: the reader, unless its SSH does not
+// answer. It is "" if no node with the reader's view answers.
+func (s *session) fileNode() string {
+	if reader := s.reader(); s.peer(reader).answers {
+		return reader
+	}
+	for _, n := range s.answering() {
+		if s.online(n) || !s.quorate() {
+			return n
+		}
+	}
+	return ""
+}
+
+var errNoFileNode = errors.New("no node with quorum answers over SSH")
+
+// clusterState reads the state in the cluster file system.
+func (s *session) clusterState(ctx context.Context) (savedState, error) {
+	node := s.fileNode()
+	if node == "" {
+		return savedState{}, errNoFileNode
+	}
+	return readState(ctx, s.Cluster, node)
+}
+
+// onCluster runs commands that change the cluster file system.
+func (s *session) onCluster(ctx context.Context, commands ...nodes.Command) error {
+	switch node := s.fileNode(); {
+	case !s.quorate():
+		return nodes.ErrNoQuorum
+	case node == "":
+		return errNoFileNode
+	default:
+		return s.run(ctx, node, commands...)
+	}
+}
+
 // loadState reads the state of the cluster, and adds those of the nodes. It returns the nodes that have one.
 func (s *session) loadState(ctx context.Context) (state savedState, own []string, err error) {
-	if reader := s.reader(); reader != "" {
-		state, err = readState(ctx, s.Cluster, reader)
-	}
-	return state, s.mergeNodeStates(ctx, &state, s.answering()), err
+	state, err = s.clusterState(ctx)
+	own = s.mergeNodeStates(ctx, &state, s.answering())
+	return state, own, err
 }
 
 // mergeNodeStates adds the states of nodes, and returns the nodes that have one.

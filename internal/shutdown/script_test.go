@@ -1,0 +1,67 @@
+package shutdown
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// The script runs in a directory that stands for /, with programs that only note their arguments.
+func TestScriptStartsTheClusterWithoutQuorate(t *testing.T) {
+	state := savedState{
+		Guests: []Guest{{VMID: 100, Node: "pve1"}, {VMID: 101, Node: "pve2"}, {VMID: 110, Node: "pve1"}},
+		HA:     map[string]string{"vm:100": "started"},
+		Flags:  []string{noout},
+	}
+	const start = "systemctl start --no-block pve-ha-crm pve-ha-lrm pvestatd pvescheduler\n" +
+		"pvesh --nooutput create /nodes/localhost/startall --force 1 --vms 100,110\n"
+	const restore = "ha-manager set vm:100 --state started\npvesh create /cluster/ha/status/arm-ha\nceph osd unset noout\n"
+	const resume, ceph, reload = "quorate shutdown --resume --timeout=8760h\n", "ceph pg stat\n", "systemctl daemon-reload\n"
+	for _, tt := range []struct {
+		name, exit, state, request, want string
+	}{
+		{"quorate works", "0", "{}", "", resume + reload},
+		{"quorate is gone", "127", "{}", "", resume + ceph + start + restore + reload},
+		{"quorate fails", "2", "{}", "", strings.Repeat(resume, 3) + ceph + start + restore + reload},
+		{"the cluster runs already", "127", `{"late":true}`, "", resume + ceph + start + reload},
+		{"the cluster is wanted off", "127", "{}", `{"request":{"off":true}}`, resume},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			root := t.TempDir()
+			text, err := script(state, "pve1")
+			if err != nil {
+				t.Fatal(err)
+			}
+			files := map[string]string{
+				scriptFile:          strings.NewReplacer(" /etc/", " "+root+"/etc/", " /run/", " "+root+"/run/", " /var/", " "+root+"/var/").Replace(string(text)),
+				startDropIn:         dropInText,
+				stateFile:           tt.state,
+				requestFile:         tt.request,
+				"/etc/pve/.members": `"cluster": { "name": "lab", "version": 3, "nodes": 3, "quorate": 1 },`,
+				"/bin/sleep":        "#!/bin/sh\ntest $1 != 5 || kill $PPID\n", // it would wait for ever
+			}
+			for name, exit := range map[string]string{"quorate": tt.exit, "pvesh": "0", "ceph": "0", "ha-manager": "0", "systemctl": "0"} {
+				files["/bin/"+name] = "#!/bin/sh\necho " + name + ` "$@" >>` + root + "/calls\nexit " + exit + "\n"
+			}
+			for name, content := range files {
+				if err := os.MkdirAll(filepath.Dir(root+name), 0o755); err != nil {
+					t.Fatal(err)
+				}
+				if err := os.WriteFile(root+name, []byte(content), 0o755); err != nil {
+					t.Fatal(err)
+				}
+			}
+			sh := exec.CommandContext(t.Context(), "sh", root+scriptFile)
+			sh.Env = []string{"PATH=" + root + "/bin:" + os.Getenv("PATH")}
+			out, _ := sh.CombinedOutput() // the calls show what it has done
+			if calls, _ := os.ReadFile(root + "/calls"); string(calls) != tt.want {
+				t.Errorf("got\n%swant\n%s%s", calls, tt.want, out)
+			}
+			if _, err := os.Stat(root + startDropIn); (err != nil) != strings.Contains(tt.want, start) {
+				t.Errorf("the drop-in: %v", err)
+			}
+		})
+	}
+}
