@@ -208,6 +208,7 @@ func merge(problems []*model.Sample, firing map[identity]bool, managed []managed
 // isNoProblem reports whether an alert is only a notice, or is sent by the pager about itself.
 func isNoProblem(a cluster.Alert) bool {
 	return a.Severity != cluster.Critical && a.Severity != cluster.Warning || a.Code == "PagerTest" ||
+		a.Code == "ClusterShutdown" ||
 		a.Code == "ClusterStarted" && a.Severity == cluster.Warning
 }
 

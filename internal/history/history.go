@@ -62,7 +62,7 @@ func Read(ctx context.Context, url string, client *http.Client, from, to time.Ti
 	b.ceph()
 	b.tasks()
 	b.alerts()
-	return ordered(b.events), b.err
+	return ordered(b.withoutShutdownEffects()), b.err
 }
 
 // connect returns a client for a Prometheus. The URL can be only HOST:PORT.

@@ -241,6 +241,8 @@ func TestShutdownIsOneEvent(t *testing.T) {
 	start, on, off := float64(from.Add(10*time.Minute).Unix()), [2]float64{0, 1}, [2]float64{15, nan}
 	n.add(`up{job="proxmox",cluster="home",instance="pve1:9921"}`, on, off, [2]float64{40, 1})
 	n.add(`quorate:node_up{cluster="home",node="pve1"}`, on, off, [2]float64{40, 1})
+	n.add(`quorate:node_up{cluster="home",node="pve2"}`, on, [2]float64{13, 0}, off, [2]float64{40, 0}, [2]float64{42, 1})
+	n.add(`quorate_source_up{cluster="home",source="ceph"}`, on, [2]float64{13, 0}, off, [2]float64{40, 0}, [2]float64{43, 1})
 	n.add(`quorate_shutdown_timestamp_seconds{cluster="home",state="off"}`, [2]float64{10.25, start}, off, [2]float64{40, start}, [2]float64{44, nan})
 	events, err := Read(t.Context(), n.serve(t), http.DefaultClient, from, from.Add(time.Hour))
 	if err != nil {
@@ -250,7 +252,7 @@ func TestShutdownIsOneEvent(t *testing.T) {
 	if err := Write(&got, events, from, from.Add(time.Hour)); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(got.String(), "\n02:10  39m") || strings.Count(got.String(), "quorate shutdown") != 1 {
+	if !strings.Contains(got.String(), "\n02:10  39m") || strings.Count(got.String(), "quorate shutdown") != 1 || len(events) != 1 {
 		t.Error(got.String())
 	}
 }

@@ -46,6 +46,8 @@ const (
 	testAlert        = "PagerTest"
 	undeliveredAlert = "AlertsNotDelivered"
 	startedAlert     = "ClusterStarted"
+	shutdownAlert    = "ClusterShutdown"
+	offAlert         = "ClusterOff"
 )
 
 //go:embed rules.yaml

@@ -50,6 +50,15 @@ func (c Config) alertmanager() ([]byte, error) {
 		// Each node has its own test alert. In a common group, each of them would cause messages for all others.
 		"matchers": []string{"alertname = " + testAlert}, "receiver": pageReceiver, "group_by": []string{"alertname", "instance", "test"},
 		"group_wait": "0s", "group_interval": "1m", "repeat_interval": "1d",
+	}, object{
+		// The message about a shutdown must leave before the router and the pager go off.
+		"matchers": []string{fmt.Sprintf(`alertname =~ "%s|%s"`, shutdownAlert, startedAlert), "severity = warning"},
+		"group_by": []string{"cluster", "alertname"}, "group_wait": "0s", "group_interval": "1m",
 	}}, routes...)
+	doc.Inhibit = append(doc.Inhibit, object{
+		"source_matchers": []string{"alertname = " + offAlert},
+		"target_matchers": []string{`subject =~ ".+"`, "subject != hardware"},
+		"equal":           []string{"cluster"},
+	})
 	return marshal(doc)
 }

@@ -155,7 +155,7 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		http.Error(w, "the request is not a webhook of Alertmanager: "+err.Error(), http.StatusBadRequest)
 		return
 	}
-	if m.Status != "firing" && (m.only(testAlert) || m.only(startedAlert)) {
+	if m.Status != "firing" && (m.only(testAlert) || m.only(startedAlert) || m.only(shutdownAlert)) {
 		return // the end of these is no news
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), sendTimeout)
