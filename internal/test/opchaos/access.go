@@ -46,9 +46,6 @@ func (p *process) Shell(node string) nodes.Shell { return connection{p: p, n: p.
 
 // travel waits for 5 to 50 ms. The time depends only on the call, so that parallel calls arrive in the same order in each run.
 func (c connection) travel(ctx context.Context, call string) error {
-	if c.n == nil {
-		return errors.New("the node is not in the cluster file")
-	}
 	h := fnv.New32a()
 	_, _ = h.Write(append([]byte{byte(c.p.id), byte(c.n.id)}, call...)) // it never fails
 	return wait.Sleep(ctx, 5*time.Millisecond+time.Duration(h.Sum32())%(45*time.Millisecond))
@@ -56,6 +53,9 @@ func (c connection) travel(ctx context.Context, call string) error {
 
 // Do implements pve.API.
 func (c connection) Do(ctx context.Context, method, path string, params pve.Params, out any) error {
+	if c.n == nil {
+		return errNoSuchNode
+	}
 	failure := &pve.Error{Kind: pve.Timeout, Method: method, Path: path}
 	if err := c.travel(ctx, method+path); err != nil {
 		failure.Text = err.Error()
@@ -137,6 +137,9 @@ func errorKind(status int, err error) pve.Kind {
 
 // Run implements nodes.Shell. A command goes on if its caller has ended.
 func (c connection) Run(ctx context.Context, command nodes.Command) (nodes.Output, error) {
+	if c.n == nil {
+		return nodes.Output{}, errNoSuchNode
+	}
 	line := strings.Join(command.Argv, " ")
 	lost := func(err error) error { return &nodes.LostError{Node: c.n.name, What: "ssh", Err: err} }
 	if err := c.travel(ctx, command.Argv[0]+stablePart(line)); err != nil {
@@ -193,7 +196,10 @@ func (c connection) Run(ctx context.Context, command nodes.Command) (nodes.Outpu
 	return s.result()
 }
 
-var errNoRoute = errors.New("no route to host")
+var (
+	errNoRoute    = errors.New("no route to host")
+	errNoSuchNode = errors.New("the node is not in the cluster file")
+)
 
 // stablePart is the beginning of a command. Its end can have random names.
 func stablePart(line string) string { return line[:min(len(line), 32)] }

@@ -78,6 +78,11 @@ func exemptions() []exemption {
 			},
 		},
 		{
+			name: "the request has died", checks: []string{"starts while off is wanted"},
+			reason:  "The command was killed in its first 3 s, before the nodes could continue it. HA works as before.",
+			applies: func(w *world, v violation) bool { return w.requestLost && v.by == byHA },
+		},
+		{
 			name: "onboot", checks: []string{"stopped guest starts"},
 			reason:  "Proxmox VE starts a guest with onboot when its node boots. Quorate prevents that only if it has switched the node off.",
 			applies: func(_ *world, v violation) bool { return v.by == byPVEGuests && v.guest.node.haltedBy != byQuorate },

@@ -41,6 +41,7 @@ type history struct {
 	offReserve   time.Duration // the part of that time which the nodes need
 	crashes      int           // of nodes
 	upsNodeLost  bool          // in a crash
+	requestLost  bool          // the only command that has asked to go off was killed in its first seconds
 	cephFaults   int
 	dead         *node  // never boots again
 	lastResult   string // of a rolling update or a maintenance, which `quorate status` shows
@@ -71,6 +72,7 @@ func (w *world) processStarted(p *process) {
 		w.want(false)
 	default:
 		w.want(true)
+		w.requestLost = false
 		if end := w.now + line.within; line.within > 0 && (w.offDeadline == 0 || end < w.offDeadline) {
 			w.offDeadline = end
 			w.offReserve = min(90*time.Second, line.within/2)
@@ -105,6 +107,9 @@ func (w *world) nodeChanged() {
 // processEnded checks the exit code of a command.
 func (w *world) processEnded(p *process) {
 	line, _ := parseArguments(p.args) // processStarted has reported an error
+	if p.killed && w.wantsOff && p.began == w.wantedSince && w.now-p.began <= 3*time.Second {
+		w.requestLost = true
+	}
 	if p == w.person.terminal && !w.hasCommanded {
 		w.hasCommanded = true
 		w.checkRefusal(p)
@@ -175,7 +180,8 @@ func (w *world) guestAsked(g *guest, by actor) {
 		return o.running && o.place() > g.place() && o.node.api && o.startedAt < w.wantedSince
 	})
 	if w.wantsOff && by == byQuorate && later != nil {
-		w.violate(violation{check: "order", code: "shutdown", guest: g, text: fmt.Sprintf("%s is asked while %s runs; %s", g.sid(), later.sid(), w.timeLeft())})
+		text := fmt.Sprintf("%s is asked while %s runs; %s", g.sid(), later.sid(), w.timeLeft())
+		w.violate(violation{check: "order", code: "shutdown", guest: g, text: text})
 	}
 }
 

@@ -20,6 +20,7 @@ const program = "/usr/bin/quorate"
 
 // Exit codes of the program.
 const (
+	exitUnfinished  = 5
 	exitNotFound    = 127
 	exitInterrupted = 130
 	exitProblem     = 6

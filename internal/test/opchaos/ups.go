@@ -134,9 +134,13 @@ func (u *ups) runPrimary(a *activity) {
 }
 
 func (u *ups) runTimerScript(a *activity) {
-	p := u.w.run(u.primary, nil, timerCommand()...)
-	if a.until(p.hasEnded); p.exit == 0 {
-		u.forced = true
+	for try := 1; try <= 3 && !u.primary.stopping; try++ {
+		p := u.w.run(u.primary, nil, timerCommand()...)
+		a.until(p.hasEnded)
+		u.forced = u.forced || p.exit == 0
+		if p.exit == 0 || p.exit == exitUnfinished || p.exit == exitInterrupted {
+			return
+		}
 	}
 }
 
