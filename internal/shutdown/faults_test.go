@@ -276,3 +276,12 @@ func TestNodeWakesTheOthers(t *testing.T) {
 	}
 	l.asBefore()
 }
+
+func TestStartEndsAlthoughAServiceIsMasked(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V92)
+	l.switchOff()
+	l.Fake.Inject(pvesim.Rule{Command: "pvestatd pvescheduler", Status: 1, Reason: "Unit pvescheduler.service is masked."})
+	l.powerOn(1, 2, 3)
+	l.timedStart(nil)
+	l.asBefore()
+}

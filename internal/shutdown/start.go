@@ -137,6 +137,8 @@ type startRun struct {
 	uptime map[string]time.Duration
 	guests map[int]*guestStart
 	ceph   cephView
+
+	markedDown []string // IDs of OSDs
 }
 
 // start starts the cluster as the worker, if a shutdown has left something to start.

@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 // Times of Ceph during a start.
@@ -46,6 +48,7 @@ func (v *startRun) watchCeph(ctx context.Context) {
 		c.waits = err.Error()
 		return
 	}
+	v.markLostOSDs(ctx)
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	if c.manager, c.managerErr = v.activeManager(ctx, c.ceph.Node); c.managerErr != nil {
@@ -57,6 +60,27 @@ func (v *startRun) watchCeph(ctx context.Context) {
 	}
 	online := slices.DeleteFunc(slices.Clone(v.Names), func(n string) bool { return !v.online(n) })
 	c.waits = c.pgs.missing(c.ceph, c.manager, online, v.Clock.Now())
+}
+
+// markLostOSDs marks the OSDs of nodes that are off as down. They can still count as up from before the shutdown, and Ceph can need
+// minutes to notice it. No placement group becomes active until then. An OSD that does run marks itself up again, but it ends if
+// that happens too often, so each one is marked once.
+func (v *startRun) markLostOSDs(ctx context.Context) {
+	var ids []string
+	for _, o := range v.ceph.ceph.OSDs {
+		off := slices.Contains(v.state.Nodes, o.Node) && !v.online(o.Node) && !v.peer(o.Node).answers
+		if id := strconv.Itoa(o.ID); o.Up && off && !v.state.Late && !slices.Contains(v.markedDown, id) {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) == 0 {
+		return
+	}
+	v.markedDown = append(v.markedDown, ids...)
+	v.log.Change("", "mark the OSDs "+strings.Join(ids, ", ")+" as down, because their nodes are off")
+	if err := v.run(ctx, v.ceph.ceph.Node, nodes.Change(append([]string{"ceph", "osd", "down"}, ids...)...)); err != nil && ctx.Err() == nil {
+		v.log.Warning("", "", err.Error(), nil)
+	}
 }
 
 // keptRunning reports whether none of the nodes has booted since the shutdown began.

@@ -178,6 +178,9 @@ func TestStartDoesNotWaitForTheOSDsOfANodeThatIsOff(t *testing.T) {
 			if waited > 90*time.Second || r.Guests != 4 || len(l.Fake.CephFlags()) > 0 {
 				t.Errorf("%d guests started after %s, with the flags %v", r.Guests, waited, l.Fake.CephFlags())
 			}
+			if name == "the earlier release" && !l.Reported("mark the OSDs 4, 5 as down") {
+				t.Error("the OSDs of pve3 were left up")
+			}
 			want := []string{"pve3 is off", "Ceph: osd.4 on pve3 is down, osd.5 on pve3 is down"}
 			if !slices.Equal(r.Missing, want) {
 				t.Errorf("missing: %q, want %q", r.Missing, want)

@@ -155,5 +155,11 @@ func (v *startRun) finish(ctx context.Context) error {
 // cleanUp makes a node as it was before the shutdown. systemd is not reloaded: a node that is still booting would start its
 // guests as usual, also those that were off.
 func (s *session) cleanUp(ctx context.Context, node string) error {
-	return s.run(ctx, node, startServices("pve-ha-crm", "pve-ha-lrm", "pvestatd", "pvescheduler"), nodes.RemoveFile(nodeFiles()...))
+	err := s.run(ctx, node, startServices("pve-ha-crm", "pve-ha-lrm", "pvestatd", "pvescheduler"))
+	if _, ran := errors.AsType[*nodes.CommandError](err); ran { // one is masked, and systemctl has started the others
+		s.log.Warning(node, "", err.Error(), nil)
+	} else if err != nil {
+		return err
+	}
+	return s.run(ctx, node, nodes.RemoveFile(nodeFiles()...))
 }

@@ -37,6 +37,15 @@ func shutdownCommands() (all []command) {
 				}
 			})
 		}},
+		{`ceph osd down ([\d ]+)`, func(s *shell) {
+			refuseIf(s.c.ceph == nil || s.c.ceph.quorum() == nil, 1, "monclient(hunting): authenticate timed out after 300")
+			for _, id := range strings.Fields(s.args[1]) {
+				if o := s.c.ceph.osd(numberOr(id, -1)); o != nil && !o.up() { // one that runs marks itself up again
+					o.heldUp = false
+					o.heldUntil = time.Time{}
+				}
+			}
+		}},
 		{`pvenode wakeonlan (\S+)`, func(s *shell) {
 			n := s.mate(s.args[1])
 			refuseIf(n == nil || !n.wakes, 255, "No wake on LAN MAC address defined for '%s'!", s.args[1])
