@@ -112,12 +112,16 @@ func (s *session) hasQuorum(ctx context.Context, wake func(context.Context, []st
 
 // waker returns a function that wakes nodes, if it has not done so for a while.
 func (s *session) waker() func(context.Context, []string) {
-	last := s.Clock.Now()
+	var last time.Time
 	return func(ctx context.Context, names []string) {
-		if len(names) == 0 || s.fileNode() == "" || s.Clock.Now().Sub(last) < wakeEvery {
+		now := s.Clock.Now()
+		if last.IsZero() { // a unit has made this function at the beginning of the shutdown
+			last = now
+		}
+		if len(names) == 0 || s.fileNode() == "" || now.Sub(last) < wakeEvery || now.Sub(s.wanted().At) < wakeEvery {
 			return
 		}
-		last = s.Clock.Now()
+		last = now
 		_ = parallel.Each(names, func(n string) error { // it fails for a node without the setting wakeonlan
 			return s.run(ctx, s.fileNode(), nodes.Change("pvenode", "wakeonlan", n))
 		})

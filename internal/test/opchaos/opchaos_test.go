@@ -127,7 +127,7 @@ func TestChaos(t *testing.T) {
 }
 
 func TestASampleOfSequencesHasNoViolation(t *testing.T) {
-	haveFoundFaults := []uint64{34, 35, 37, 38, 41, 150, 169, 170, 210, 278}
+	haveFoundFaults := []uint64{34, 35, 37, 38, 41, 150, 169, 170, 210, 278, 663}
 	seeds := append(seedsFrom(1, 20), haveFoundFaults...)
 	if testing.Short() {
 		seeds = seeds[:4]
