@@ -204,7 +204,7 @@ func (s *sshShell) open(ctx context.Context) (*ssh.Client, error) {
 		s.f.meetUnknownHosts(ctx, func(s *sshShell, confirm func(HostKey) error) {
 			s.mu.Lock()
 			defer s.mu.Unlock()
-			if _, err := s.connect(ctx, confirm); err != nil && s.host.HostKey != "" {
+			if _, err := s.connect(ctx, confirm); Passing(err) && s.host.HostKey != "" {
 				s.until = time.Time{} // confirmed, but the server did not wait so long
 			}
 		})
