@@ -126,6 +126,9 @@ func (s State) lostGuestProblems(node string) []Problem {
 	default:
 		p.Text = count(n, "guest") + " without HA " + plural(n, "is off", "are off")
 		p.Next = "nothing starts " + plural(n, "it", "them") + " before " + node + ` is back, and then only with "Start at boot"`
+		if !s.Shutdown.IsZero() {
+			p.Next = "the guests that ran before `quorate shutdown` start when " + node + " is back"
+		}
 	}
 	return []Problem{p}
 }

@@ -101,7 +101,8 @@ func (s State) shutdownProblems() []Problem {
 		Subject:  "cluster",
 		Since:    s.Shutdown,
 		Text:     "`quorate shutdown` stops the cluster, or the start after it is not complete",
-		Next:     "guests start when the nodes and Ceph are back (see `journalctl -u quorate-shutdown`), or with `quorate shutdown --undo`",
+		Next: "`journalctl -u quorate-shutdown` on a node shows what it waits for. After Ctrl-C or an error, it waits for " +
+			"`quorate shutdown` to continue, or for `quorate shutdown --undo` to start the guests",
 	}}
 }
 

@@ -285,3 +285,34 @@ func TestStartEndsAlthoughAServiceIsMasked(t *testing.T) {
 	l.timedStart(nil)
 	l.asBefore()
 }
+
+func TestHAKeepsRunningIfItStillManagesGuests(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V84)
+	l.Fake.Inject(pvesim.Rule{Method: "PUT", Path: "/cluster/ha/resources/*", Status: 500, Reason: "update resource failed"})
+	if r := l.shutDown(Shutdown{Within: 8 * time.Minute, Here: "pve1"}); len(r.Forced) > 0 || len(r.Warnings) == 0 {
+		t.Errorf("%+v", r)
+	}
+}
+
+// A node ends its SSH sessions as soon as it begins to shut down. The UPS must not cut the power yet.
+func TestNodeThatLosesOneSessionIsNotOff(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V92)
+	l.Fake.Inject(pvesim.Rule{Node: 2, Command: "systemctl poweroff", CloseBefore: true})
+	var slowUntil time.Time
+	l.OnEvent("power off", func() { slowUntil = l.Fake.Now().Add(30 * time.Second) })
+	l.Cluster.Clock = steppingClock{l.Cluster.Clock, func() {
+		switch left := slowUntil.Sub(l.Fake.Now()); {
+		case slowUntil.IsZero():
+		case left == 28*time.Second:
+			l.Fake.Inject(pvesim.Rule{Node: 2, Command: requestFile, Times: 1, CloseBefore: true})
+		case left <= 0:
+			if err := l.Fake.SetNodeDown(2, true); err != nil {
+				t.Error(err)
+			}
+		}
+	}}
+	l.shutDown(Shutdown{Here: "pve1", StayOn: true})
+	if off := l.Fake.DownNodes(); !slices.Equal(off, []string{"pve2", "pve3"}) {
+		t.Errorf("the command has ended while only %v are off", off)
+	}
+}

@@ -81,13 +81,13 @@ func (v *shutdownRun) disarm(ctx context.Context) error {
 		busy := v.stillManaged(h, old)
 		return busy == "", busy, err
 	})
-	if !old || mustEnd(ctx, err) {
+	if !old || err != nil { // only a running HA can stop the guests that it still manages
 		return err
 	}
 	v.warn(parallel.Each(v.answering(), func(n string) error { // else their watchdogs stay active for 10 minutes
 		return v.run(ctx, n, nodes.Change("systemctl", "stop", "--no-block", "pve-ha-lrm", "pve-ha-crm"))
 	}))
-	return err
+	return nil
 }
 
 // askToDisarm sends the command. Proxmox VE before 9.2 does not have it, and each resource gets the state ignored instead.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/progress"
@@ -88,6 +89,10 @@ func (s *session) switchOff(ctx context.Context, node string) error {
 	return nil
 }
 
+// offSilence is how long a node must not answer to count as off. It ends all SSH sessions as soon as it begins to shut down, but
+// accepts new ones until its services have stopped.
+const offSilence = 10 * time.Second
+
 // awaitOff waits until nodes no longer answer. A third of the time for the nodes is left for the last one.
 func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 	w := progress.Wait{For: "the other nodes to go off", Until: v.Clock.Now().Add(powerOffTimeout * 2 / 3), End: "it cannot be ended"}
@@ -96,13 +101,20 @@ func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 	}
 	v.waitFor(w)
 	poll := wait.Poll{Clock: v.Clock, What: w.For, Every: round, Limit: min(w.Until.Sub(v.Clock.Now()), guestTimeout)}
+	boots := map[string]string{}
+	answered := map[string]time.Time{}
+	for _, n := range names {
+		boots[n] = v.peer(n).boot
+		answered[n] = v.Clock.Now()
+	}
 	err := poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		boots := map[string]string{}
-		for _, n := range names {
-			boots[n] = v.peer(n).boot
-		}
-		v.exchange(ctx, v.answering(), false)
-		names = slices.DeleteFunc(names, func(n string) bool { return !v.peer(n).answers || v.peer(n).boot != boots[n] })
+		v.exchange(ctx, union(v.answering(), names), false)
+		names = slices.DeleteFunc(names, func(n string) bool {
+			if v.peer(n).answers {
+				answered[n] = v.Clock.Now()
+			}
+			return v.Clock.Now().Sub(answered[n]) >= offSilence || boots[n] != "" && v.peer(n).boot != boots[n]
+		})
 		return len(names) == 0, strings.Join(names, ", ") + " on", nil
 	})
 	if errors.Is(err, wait.ErrTimeout) {
@@ -138,5 +150,5 @@ func (v *shutdownRun) followPowerOff(ctx context.Context) error {
 		return v.powerOffLast(ctx)
 	}
 	v.sync(ctx)
-	return v.awaitOff(ctx, slices.DeleteFunc(v.answering(), func(n string) bool { return slices.Contains(stay, n) }))
+	return v.awaitOff(ctx, slices.DeleteFunc(union(v.answering(), v.report.Nodes), func(n string) bool { return slices.Contains(stay, n) }))
 }
