@@ -89,6 +89,9 @@ var (
 		"pool_id", "name", "type", "description", "compression_mode", "application")
 	cephPoolMetadataOld = newUntyped("ceph_pool_metadata", cephPoolMetadata.Help, cephPoolMetadata.Labels[:5]...)
 
+	quoratePoolCopies    = NewGauge("quorate_ceph_pool_copies", "Number of copies or shards that the pool keeps: its size.", "pool_id")
+	quoratePoolMinCopies = NewGauge("quorate_ceph_pool_min_copies", "Number of copies or shards without which a PG of the pool is inactive: its min_size.", "pool_id")
+
 	cephPoolRepaired = newCounter("ceph_pool_objects_repaired",
 		"Objects in the pool that scrubs have repaired. Before Ceph 17.2.7 the label is poolid.", "pool_id")
 	cephPoolRepairedOld = newCounter("ceph_pool_objects_repaired", cephPoolRepaired.Help, "poolid")
@@ -131,7 +134,7 @@ var cephPoolRates = newFields([]string{"pool_id"}, []field[ceph.PoolRates]{
 func cephPoolFamilies() []*Family {
 	return slices.Concat([]*Family{
 		cephTotalBytes, cephUsedBytes, cephUsedRaw, cephClassTotal, cephClassUsed, cephClassUsedRaw,
-		cephPoolMetadata, cephPoolRepaired,
+		cephPoolMetadata, quoratePoolCopies, quoratePoolMinCopies, cephPoolRepaired,
 	}, cephPoolRates.families, sortedFamilies(cephPoolUse))
 }
 
@@ -151,6 +154,8 @@ func addCephPoolMetadata(m *Metrics, mon ceph.MonPart) {
 				description = "ec:" + profile["k"] + "+" + profile["m"]
 			}
 		}
+		m.Add(quoratePoolCopies, float64(p.Size), id(p.ID))
+		m.Add(quoratePoolMinCopies, float64(p.MinSize), id(p.ID))
 		labels := []string{id(p.ID), p.Name, kind, description, cmp.Or(p.Options.Compression, "none")}
 		if old {
 			m.Add(cephPoolMetadataOld, 1, labels...)

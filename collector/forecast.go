@@ -15,6 +15,8 @@ var (
 	guestFailoverIssue = NewGauge("quorate_guest_failover_issue",
 		"For each reason why an HA guest does not start for sure on another node: 1, or 0 if the risk is accepted. Label reason is the "+
 			"name of the risk, and label text describes the first issue of that name.", "id", "reason", "text")
+	guestStorage = NewGauge("quorate_guest_storage_info",
+		"1 for each storage on which a guest has a disk. Unused disks and ISO images are not included.", "id", "storage")
 	riskAccepted = NewGauge("quorate_risk_accepted",
 		"1 for each risk that `quorate accept` has accepted. Label of is its subject, and is empty for all subjects.", "risk", "of")
 )
@@ -25,12 +27,17 @@ func ForecastSpec() Spec {
 		Name: "forecast", Scope: Cluster, On: true,
 		Help: "Which HA guests start on other nodes if their node fails, see [forecast.md](forecast.md). The forecast is only in a " +
 			"scrape that also has the collectors `corosync`, `ha` and `pve`.",
-		Families: []*Family{guestFailover, guestFailoverIssue, riskAccepted},
+		Families: []*Family{guestFailover, guestFailoverIssue, guestStorage, riskAccepted},
 		Has:      func(s Sources) bool { return s.Failover != nil },
 		Lacks:    "this machine is not a Proxmox VE node with an API token: run `quorate setup` on a node",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) (err error) {
 			if m.failover, err = s.Failover(ctx); m.failover == nil {
 				return err
+			}
+			for guest, storages := range m.failover.DisksOn {
+				for _, name := range storages {
+					m.Add(guestStorage, 1, guest.String(), name)
+				}
 			}
 			for _, a := range m.failover.Accepted {
 				m.Add(riskAccepted, 1, a.Risk, a.Subject)

@@ -35,6 +35,8 @@ var (
 		"Time for which a guest has been paused on this node since its migration. A few seconds are normal; after minutes the guest must be resumed by hand. A guest that was suspended before its migration has this series too.", "vmid")
 	vmHalted = NewGauge("qemu_vm_halted",
 		"1 for each VM that QEMU does not run, with the status: io-error after an error of a disk, internal-error, guest-panicked, watchdog, paused by a command, or suspended by the guest. Proxmox VE shows such a VM as running.", "vmid", "status")
+	vmSilent = NewGauge("qemu_vm_silent_seconds",
+		"For each VM whose status is unknown: the time for which requests to its QEMU monitor have timed out. 0 if the monitor is only busy.", "vmid")
 	migrationSourceStopped = NewGauge("qemu_migration_source_stopped_timestamp_seconds",
 		"Time when the guest stopped running on this node because of its migration to another. Present for 10 minutes.", "vmid")
 	migrationDestinationRunning = NewGauge("qemu_migration_destination_running_timestamp_seconds",
@@ -79,7 +81,7 @@ func MigrationSpec() Spec {
 		Help: "Live migrations of this node's VMs, as reported by QEMU: progress, results and pauses of the guests. Also VMs that QEMU has stopped.",
 		Families: slices.Concat([]*Family{migrationActive, migrationIncoming, migrationStatus}, migrationGauges.families, []*Family{
 			migrationConverging, migrationResults, migrationDuration, migrationDowntime, migrationPause, migrationTransferred,
-			migrationStopped, vmHalted, migrationSourceStopped, migrationDestinationRunning, migrationMovedPaused,
+			migrationStopped, vmHalted, vmSilent, migrationSourceStopped, migrationDestinationRunning, migrationMovedPaused,
 			qmpBusy, qmpTimeouts, qmpSampleDuration,
 		}),
 		Has:   func(s Sources) bool { return s.Migrations != nil },
@@ -127,6 +129,9 @@ func addMigrations(m *Metrics, v qemu.View) {
 	}
 	for vmid, status := range v.Halted {
 		m.Add(vmHalted, 1, strconv.Itoa(vmid), status)
+	}
+	for vmid, d := range v.Silent {
+		m.Add(vmSilent, d.Seconds(), strconv.Itoa(vmid))
 	}
 	for vmid, at := range v.SourceStopped {
 		m.Add(migrationSourceStopped, unixSeconds(at), strconv.Itoa(vmid))

@@ -112,6 +112,12 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 		m.Add(pveOnBoot, boolean(onBoot), g.String(), members.Node, g.Type)
 	}
 	m.addPVENode(members.Node, d, kinds)
+	for _, j := range d.replication {
+		// PVE::ReplicationState has 0 for no next run and 1 for a removal. A disabled job keeps its last time.
+		if j.NextSync.V > 1 && !j.Disable.V {
+			m.Add(replicationDue, float64(j.NextSync.V), j.ID)
+		}
+	}
 	return err
 }
 

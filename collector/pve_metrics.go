@@ -107,9 +107,12 @@ func pveClusterFamilies() []*Family {
 	}, pveNumbers.families...)
 }
 
+var replicationDue = NewGauge("quorate_replication_due_timestamp_seconds",
+	"Time at which the replication job should run next. Absent if it is disabled, is being removed, or waits for its target node.", "id")
+
 func pveNodeFamilies() []*Family {
 	return slices.Concat([]*Family{pveOnBoot, pveReplicationInfo}, pveReplication.families,
-		[]*Family{pveSubscriptionInfo, pveSubscriptionStatus, pveSubscriptionDue})
+		[]*Family{replicationDue, pveSubscriptionInfo, pveSubscriptionStatus, pveSubscriptionDue})
 }
 
 // pveLocks are the locks that prometheus-pve-exporter knows. Some other locks of containers are missing.

@@ -327,8 +327,19 @@ pve_subscription_status{id="node/pve1",status="invalid"} 0
 pve_subscription_status{id="node/pve1",status="new"} 0
 pve_subscription_status{id="node/pve1",status="notfound"} 1
 pve_subscription_status{id="node/pve1",status="suspended"} 0
+quorate_replication_due_timestamp_seconds{id="100-0"} 1.7000009e+09
 `; sortedLines(have) != want {
 		t.Errorf("have\n%s", have)
+	}
+}
+
+func TestADisabledReplicationIsNeverDue(t *testing.T) {
+	f := aNode()
+	for i := range f.jobs {
+		f.jobs[i].Disable = pve.Bool{V: true, Known: true}
+	}
+	if have, err := pveNodeText(t, f); err != nil || strings.Contains(have, "quorate_replication_due") {
+		t.Errorf("%v, have\n%s", err, have)
 	}
 }
 

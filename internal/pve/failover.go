@@ -26,6 +26,8 @@ type FailoverConfig struct {
 	Storages  map[string]Storage    // by ID
 	// Guests has the HA guests, and other guests that use a mapped PCI device, by VMID. A guest is missing if it was not read.
 	Guests map[int]GuestNeeds
+	// DisksOn has the storages with disks of each guest that was read. From the API, these are only the HA guests.
+	DisksOn map[GuestRef][]string
 	// Mappings has the number of devices by the name of a Need and by node.
 	Mappings map[string]map[string]int
 	// Complete is false if the configuration is from the API. It then has no Mappings, and perhaps not all Storages.
@@ -107,6 +109,12 @@ func ReadFailoverConfig(ctx context.Context, api API, guests []Guest) (c Failove
 		_, underHA := c.Resources[g.SID()]
 		return !underHA
 	}))
+	c.DisksOn = map[GuestRef][]string{}
+	for _, g := range guests {
+		if needs, read := c.Guests[g.VMID]; read {
+			c.DisksOn[GuestRef{Type: g.Kind, VMID: int64(g.VMID)}] = needs.diskStorages()
+		}
+	}
 	return c, nil
 }
 

@@ -33,6 +33,7 @@ func ParseFailoverConfig(files map[string]string, needs map[GuestRef]GuestNeeds)
 		Resources: parseHAResources(files["ha/resources.cfg"]),
 		Storages:  map[string]Storage{},
 		Guests:    map[int]GuestNeeds{},
+		DisksOn:   map[GuestRef][]string{},
 		Mappings:  map[string]map[string]int{},
 		Complete:  true,
 		Accepted:  ParseAccepted(files[AcceptedFile]),
@@ -50,6 +51,7 @@ func ParseFailoverConfig(files map[string]string, needs map[GuestRef]GuestNeeds)
 	c.addMappings("usb/", files["mapping/usb.cfg"])
 	c.addMappings("dir/", files["mapping/directory.cfg"])
 	for ref, g := range needs {
+		c.DisksOn[ref] = g.diskStorages()
 		if _, underHA := c.Resources[Guest{Kind: ref.Type, VMID: int(ref.VMID)}.SID()]; underHA || g.usesExclusiveDevice() {
 			c.Guests[int(ref.VMID)] = g
 		}

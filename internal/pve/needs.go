@@ -179,6 +179,17 @@ func usbNeeds(p Properties) []Need {
 	return nil
 }
 
+// diskStorages returns the storages with disks of the guest, ordered by name.
+func (g GuestNeeds) diskStorages() (all []string) {
+	for _, n := range g.Needs {
+		if n.Kind == NeedVolume {
+			all = append(all, n.Storage())
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
 // usesExclusiveDevice reports whether the guest takes a mapped device away from other guests.
 func (g GuestNeeds) usesExclusiveDevice() bool {
 	return slices.ContainsFunc(g.Needs, func(n Need) bool { return n.Exclusive })

@@ -43,6 +43,7 @@ type ReplicationJob struct {
 	LastTry   Int    `json:"last_try"`
 	NextSync  Int    `json:"next_sync"`
 	FailCount Int    `json:"fail_count"` // since the last successful sync
+	Disable   Bool   `json:"disable"`
 }
 
 // Replication reads /nodes/NODE/replication. Do not call it without quorum: the node waits ten seconds for a lock, and

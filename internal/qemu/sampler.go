@@ -74,6 +74,7 @@ type vm struct {
 	notBefore time.Time     // next request after timeouts
 	retry     time.Duration // the last delay while nothing listens on the socket
 	failing   bool          // the last request failed
+	silent    time.Time     // of the first timeout since its last answer
 }
 
 // NewSampler returns a Sampler that counts migrations which end from now on.
@@ -92,7 +93,13 @@ func (s *Sampler) Migrations(context.Context) (View, error) {
 	defer s.mu.Unlock()
 	now := time.Now()
 	s.tracker.Advance(now)
-	return s.tracker.View(now), s.listErr
+	v := s.tracker.View(now)
+	for vmid, vm := range s.vms { // the Tracker does not know those that have never answered
+		if !vm.silent.IsZero() {
+			v.Silent[vmid] = now.Sub(vm.silent)
+		}
+	}
+	return v, s.listErr
 }
 
 // Status returns the state of the monitors. It is up if no VM fails, or if another one has answered since.
@@ -280,11 +287,16 @@ func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urge
 			s.Log.Info("QEMU monitor answers again", "socket", path)
 		}
 		vm.timeouts, vm.notBefore = 0, time.Time{}
+		vm.silent = time.Time{}
 	case errors.Is(err, ErrBusy):
 	case errors.Is(err, ErrGone):
 		vm.failing, vm.timeouts = false, 0
+		vm.silent = time.Time{}
 	case errors.Is(err, ErrNoGreeting), errors.Is(err, ErrTimeout):
 		s.answered, vm.failing = false, true
+		if vm.silent.IsZero() {
+			vm.silent = time.Now()
+		}
 		if urgent {
 			return
 		}

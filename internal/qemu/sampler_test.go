@@ -446,3 +446,30 @@ func TestLongRequestCountsAsATimeout(t *testing.T) {
 		}
 	})
 }
+
+func TestAVMThatDoesNotAnswerIsShownAsSilent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var err error
+		s := NewSampler(SamplerConfig{Took: ignore, Log: slog.New(slog.DiscardHandler), Querier: querier(func(string) error { return err })})
+		s.vms[100] = &vm{}
+		for i, c := range []struct {
+			err    error
+			silent time.Duration
+		}{
+			{ErrNoGreeting, 10 * time.Minute}, // it has never answered
+			{ErrTimeout, 20 * time.Minute},
+			{ErrBusy, 30 * time.Minute},
+			{nil, 0},
+			{ErrBusy, 0},
+			{ErrTimeout, 10 * time.Minute},
+			{ErrGone, 0},
+		} {
+			err = c.err
+			s.sample(t.Context(), 100, s.vms[100], "")
+			time.Sleep(10 * time.Minute)
+			if v, _ := s.Migrations(t.Context()); v.Silent[100] != c.silent {
+				t.Errorf("step %d: silent for %s, want %s", i, v.Silent[100], c.silent)
+			}
+		}
+	})
+}

@@ -60,6 +60,8 @@ type View struct {
 	Arriving []int
 	// Halted has the status of VMs that do not run, although their QEMU process does.
 	Halted map[int]string
+	// Silent has the VMs whose status is unknown. A Sampler adds the time for which their requests have timed out.
+	Silent map[int]time.Duration
 	// Stopped is the time for which guests have been paused since their migration.
 	Stopped map[int]time.Duration
 	// SourceStopped is the time when a guest stopped running here because of its migration. DestinationRunning is the time
@@ -78,7 +80,7 @@ const maxSampleAge = 5 * time.Second
 // View returns the state at a time. The caller must not change its slices.
 func (t *Tracker) View(at time.Time) View {
 	v := View{
-		Counts: t.counts, Halted: map[int]string{}, Stopped: map[int]time.Duration{},
+		Counts: t.counts, Halted: map[int]string{}, Silent: map[int]time.Duration{}, Stopped: map[int]time.Duration{},
 		SourceStopped: maps.Clone(t.stopped), DestinationRunning: maps.Clone(t.resumed), MovedPaused: maps.Clone(t.movedPaused),
 	}
 	v.Results = maps.Clone(v.Results)
@@ -86,6 +88,7 @@ func (t *Tracker) View(at time.Time) View {
 	for _, id := range slices.Sorted(maps.Keys(t.processes)) {
 		p := t.processes[id]
 		if p.silent || at.Sub(p.last.At) > maxSampleAge {
+			v.Silent[id] = 0
 			continue
 		}
 		if slices.Contains(haltedStates, p.last.VMState) {
