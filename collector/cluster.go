@@ -122,7 +122,7 @@ func (r *stateReader) readNodes() {
 		_, reports := uptime[id]
 		r.Nodes = append(r.Nodes, cluster.Node{
 			Name: name, Online: online[name], HA: ha[id], Uptime: int64(uptime[id]), Memory: int64(size[id]), MemoryUsed: int64(used[id]),
-			Silent: online[name] && !reports && len(uptime) > 0, CPUs: cpus[name],
+			Silent: online[name] && !reports && (len(uptime) > 0 || r.listsWithoutStatus(name)), CPUs: cpus[name],
 		})
 	}
 	for l, v := range r.Each("corosync_link_connected") {
@@ -130,6 +130,22 @@ func (r *stateReader) readNodes() {
 			r.Links = append(r.Links, cluster.Link{Peer: l.Label("peer"), Number: l.Label("link")})
 		}
 	}
+}
+
+// listsWithoutStatus reports whether Proxmox VE lists a storage or a guest of a node, but does not know its status, and knows of
+// none that works. Only this shows that pvestatd is silent if no node has an uptime.
+func (r *stateReader) listsWithoutStatus(node string) (lists bool) {
+	for _, metric := range []string{"pve_storage_info", "pve_guest_info"} {
+		for m := range r.Each(metric) {
+			switch up, known := r.up[m.Label("id")]; {
+			case up == 1:
+				return false
+			case !known && m.Label("node") == node && m.Label("template") != "1":
+				lists = true
+			}
+		}
+	}
+	return lists
 }
 
 func (r *stateReader) readHA() {
@@ -227,12 +243,17 @@ func (r *stateReader) readStoppedGuests() {
 	r.Halted = r.HaltedVMs()
 }
 
-// HaltedVMs returns the VMs of the exporter's node that QEMU does not run.
+// HaltedVMs returns the VMs of the exporter's node that QEMU does not run, or whose QEMU does not answer.
 func (f Facts) HaltedVMs() (all []cluster.HaltedVM) {
 	paused := f.By("qemu_paused_after_migration_seconds", "vmid")
 	for vm := range f.Each("qemu_vm_halted") {
 		vmid := vm.Label("vmid")
 		all = append(all, cluster.HaltedVM{VMID: vmid, Status: vm.Label("status"), AfterMigration: time.Duration(paused[vmid]) * time.Second})
+	}
+	for vm, seconds := range f.Each("qemu_vm_silent_seconds") {
+		if seconds > 0 {
+			all = append(all, cluster.HaltedVM{VMID: vm.Label("vmid"), Status: cluster.NoAnswer, Silent: time.Duration(seconds) * time.Second})
+		}
 	}
 	return all
 }
@@ -372,9 +393,10 @@ func (r *stateReader) readPGs(c *cluster.Ceph) {
 	for pool, undersized := range r.By("ceph_pg_undersized", "pool_id") {
 		c.Degraded += int(max(undersized, degraded[pool]))
 	}
+	needed := r.By("quorate_ceph_pool_min_copies", "pool_id")
 	for p := range r.Each("ceph_pool_metadata") {
 		copies, _ := strconv.Atoi(strings.TrimPrefix(p.Label("description"), "replica:")) // 0 for erasure coding
-		c.Pools = append(c.Pools, pve.Pool{Name: p.Label("name"), Type: p.Label("type"), Size: copies})
+		c.Pools = append(c.Pools, pve.Pool{Name: p.Label("name"), Type: p.Label("type"), Size: copies, MinSize: int(needed[p.Label("pool_id")])})
 	}
 }
 

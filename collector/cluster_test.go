@@ -49,3 +49,24 @@ pve_up{id="qemu/100"} 0
 		}
 	}
 }
+
+func TestANodeIsSilentAlsoIfNoOtherNodeReports(t *testing.T) {
+	const (
+		node    = "pve_cluster_quorum 1\n" + `pve_up{id="node/pve1"} 1` + "\n"
+		storage = `pve_storage_info{id="storage/pve1/local",node="pve1",storage="local"} 1` + "\n"
+	)
+	for text, want := range map[string]bool{
+		node:           false, // the resources were not read
+		node + storage: true,
+		node + storage + `pve_up{id="storage/pve1/local"} 1` + "\n": false,
+	} {
+		parser := expfmt.NewTextParser(model.LegacyValidation)
+		families, err := parser.TextToMetricFamilies(strings.NewReader(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s := NewFacts(slices.Collect(maps.Values(families))).ClusterState(time.Unix(0, 0)); s.Nodes[0].Silent != want {
+			t.Errorf("%sgot %+v", text, s.Nodes)
+		}
+	}
+}

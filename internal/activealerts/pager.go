@@ -216,6 +216,10 @@ func isNoProblem(a cluster.Alert) bool {
 func newAlert(labels model.Metric) cluster.Alert {
 	id := identify(labels)
 	a := cluster.Alert{Code: cluster.Code(id.name), Severity: cluster.Severity(labels["severity"]), Node: id.node, Daemon: id.daemon}
+	a.Detail = string(cmp.Or(labels["storage"], labels["pool"]))
+	if a.Code == cluster.CephHealthWarning || a.Code == cluster.CephHealthError {
+		a.Detail = string(labels["name"])
+	}
 	a.Summary = cmp.Or(strings.TrimSuffix(runbooks.PlainText(runbooks.Meaning(id.name)), "."), id.name)
 	switch kind, vmid, _ := strings.Cut(id.id, "/"); {
 	case kind == "qemu":

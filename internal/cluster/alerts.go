@@ -24,6 +24,7 @@ type Alert struct {
 	Severity Severity  `json:"severity"`
 	Node     string    `json:"node,omitempty"`
 	Daemon   string    `json:"daemon,omitempty"` // of Ceph
+	Detail   string    `json:"detail,omitempty"` // the storage, local pool or health check that it is about
 	Guest    Guest     `json:"guest,omitzero"`
 	Summary  string    `json:"summary"`
 	Since    time.Time `json:"since"`
@@ -48,7 +49,13 @@ func (p Problem) reports(a Alert) bool {
 	if a.Code != p.Code && !slices.Contains(p.also, a.Code) {
 		return false
 	}
+	if a.Detail != "" && p.detail != "" && a.Detail != p.detail {
+		return false
+	}
 	subject := a.subject()
+	if subject == "" && p.detail == rootStorage { // only alerts about shared storages have no node
+		return false
+	}
 	return subject == "" || subject == p.Subject || slices.Contains(p.parts, subject) ||
 		slices.ContainsFunc(p.Guests, func(g Guest) bool { return g.ID == subject })
 }

@@ -108,15 +108,51 @@ func (c *Ceph) BlockedPGs() int {
 	if !c.Runs() {
 		return 0
 	}
-	if slices.ContainsFunc(c.Checks, func(k Check) bool { return k.Code == "PG_AVAILABILITY" }) {
+	if c.raises("PG_AVAILABILITY") {
 		return min(c.Inactive+c.UnknownPGs, c.PGs)
 	}
 	return max(c.Inactive-c.Peering, 0)
 }
 
+// raises reports whether a health check is raised. A muted one has the same effect on guests.
+func (c *Ceph) raises(code string) bool {
+	return c.Runs() && slices.ContainsFunc(c.Checks, func(k Check) bool { return k.Code == code })
+}
+
+// hasTooFewOSDs reports whether no manager counts the placement groups, but the OSD map shows that some have fewer copies than their
+// pool needs. It assumes one copy on each host, so it leaves out pools with more copies than hosts.
+func (c *Ceph) hasTooFewOSDs() bool {
+	if !c.Runs() || !c.NoPGs {
+		return false
+	}
+	hosts := map[string]bool{}
+	withData := map[string]bool{}
+	serving := map[string]bool{}
+	for _, o := range c.OSDs {
+		if o.Node == "" { // it has never started
+			continue
+		}
+		hosts[o.Node] = true
+		if o.In {
+			withData[o.Node] = true
+		}
+		if o.In && o.Up {
+			serving[o.Node] = true
+		}
+	}
+	lost := len(withData) - len(serving)
+	return slices.ContainsFunc(c.Pools, func(p pve.Pool) bool {
+		return p.Name != ".mgr" && p.Size > 0 && p.Size <= len(hosts) && min(p.Size, len(withData))-lost < p.MinSize
+	})
+}
+
 // pgProblems are data that is not available or has too few copies. Data that only moves is no problem.
 func (s State) pgProblems(daemons []Problem) (all []Problem) {
 	c := s.Ceph
+	if c.hasTooFewOSDs() {
+		all = append(all, Problem{Code: CephPGsInactive, Severity: Critical, Subject: "Ceph", Next: "guests hang until enough OSDs are back",
+			Text: "guests cannot read or write: OSDs are down on more hosts than a pool in Ceph tolerates"})
+	}
 	switch blocked := c.BlockedPGs(); {
 	case blocked > 0:
 		p := Problem{Code: CephPGsInactive, Severity: Critical, Subject: "Ceph"}
@@ -259,6 +295,9 @@ func (s State) checkProblems(told []Problem) (all []Problem) {
 	for _, k := range c.Checks {
 		p := Problem{Subject: "Ceph", Text: "Ceph reports " + k.Code}
 		p.Code, p.Severity = checkAlert(k)
+		if p.Code == CephHealthWarning || p.Code == CephHealthError {
+			p.detail = k.Code
+		}
 		if k.Muted || slices.ContainsFunc(told, func(t Problem) bool { return t.Code == p.Code && t.Severity != Unknown }) {
 			continue
 		}

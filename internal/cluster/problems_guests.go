@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -68,6 +69,12 @@ func (s State) haltProblems() (all []Problem) {
 		}
 		p := Problem{Severity: Critical, Subject: g.ID, Guests: []Guest{g}}
 		switch {
+		case vm.Status == NoAnswer && vm.Silent <= maxSilence:
+			continue
+		case vm.Status == NoAnswer:
+			p.Code = VMStoppedByError
+			p.Since = s.At.Add(-vm.Silent)
+			p.Text = fmt.Sprintf("%s seems to hang: its QEMU does not answer, but Proxmox VE shows it as running", g)
 		case vm.Status != "paused" && vm.Status != "suspended":
 			p.Code = VMStoppedByError
 			p.Text = fmt.Sprintf("QEMU has stopped %s with the status %s, but Proxmox VE shows it as running", g, vm.Status)
@@ -167,6 +174,7 @@ func (s State) GuestConditions(problems []Problem) []GuestCondition {
 			}
 		}
 	}
+	critical := s.criticalStorages()
 	all := make([]GuestCondition, 0, len(s.Guests))
 	for _, g := range s.Guests {
 		if g.Template {
@@ -176,14 +184,21 @@ func (s State) GuestConditions(problems []Problem) []GuestCondition {
 		if len(affected) > 0 {
 			p = affected[g.SID()]
 		}
-		all = append(all, GuestCondition{Guest: g, Condition: s.guestCondition(g, p)})
+		c := s.guestCondition(g, p)
+		if disks, affected := s.diskCondition(g, critical); affected && c.Severity == OK {
+			c = disks
+		}
+		all = append(all, GuestCondition{Guest: g, Condition: c})
 	}
 	return all
 }
 
 // guestCondition is the state of a guest. p is the problem that affects it, or zero.
 func (s State) guestCondition(g pve.Guest, p Problem) Condition {
+	vm, halted := find(s.Halted, func(vm HaltedVM) bool { return vm.VMID == strconv.Itoa(g.VMID) })
 	switch {
+	case vm.Status == NoAnswer:
+		return Condition{cmp.Or(p.Severity, Unknown), "does not answer"}
 	case p.Code == VMStoppedByError:
 		return Condition{Critical, "stopped by an error"}
 	case p.Code == VMPausedAfterMigration:
@@ -201,7 +216,7 @@ func (s State) guestCondition(g pve.Guest, p Problem) Condition {
 	case g.Status != "running":
 		return Condition{Unknown, "unknown"}
 	}
-	if vm, halted := find(s.Halted, func(vm HaltedVM) bool { return vm.VMID == strconv.Itoa(g.VMID) }); halted {
+	if halted {
 		return Condition{Text: vm.Status}
 	}
 	return Condition{OK, "running"}

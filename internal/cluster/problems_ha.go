@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -100,11 +101,12 @@ func (s State) waitsForFailover(v pve.HAService) bool {
 
 // failoverProblems are the HA guests of nodes that are offline. Guests with the same future are one problem.
 func (s State) failoverProblems() (all []Problem) {
+	forecasts := s.lostGuestForecasts()
 	for _, v := range s.HA.Services {
 		if !s.waitsForFailover(v) {
 			continue
 		}
-		code, next := s.failoverOutlook(v)
+		code, next := s.failoverOutlook(v, forecasts[v.SID])
 		i := slices.IndexFunc(all, func(p Problem) bool { return p.Subject == v.Node && p.Next == next })
 		if i < 0 {
 			i = len(all)
@@ -124,8 +126,28 @@ func (s State) failoverProblems() (all []Problem) {
 	return all
 }
 
+// lostGuestForecasts returns the forecast for the guests of the nodes that are offline, by SID.
+func (s State) lostGuestForecasts() map[string]GuestForecast {
+	var lost []string
+	for _, n := range s.Nodes {
+		if !n.Online {
+			lost = append(lost, n.Name)
+		}
+	}
+	if lost == nil || s.Failover == nil {
+		return nil
+	}
+	all := map[string]GuestForecast{}
+	for _, g := range s.newForecaster().guests(lost) {
+		all[g.ID] = g
+	}
+	return all
+}
+
 // failoverOutlook says what HA does with a guest of a lost node. %s in next stands for the guests.
-func (s State) failoverOutlook(v pve.HAService) (code Code, next string) {
+func (s State) failoverOutlook(v pve.HAService, forecast GuestForecast) (code Code, next string) {
+	worst, _ := find(forecast.Reasons, func(i FailoverIssue) bool { return i.outcome == forecast.Outcome })
+	reason := strings.ReplaceAll(worst.Text, "%", "%%")
 	lost := s.lostAt(v.Node)
 	age := s.At.Sub(lost)
 	usual := failoverTime
@@ -139,6 +161,10 @@ func (s State) failoverOutlook(v pve.HAService) (code Code, next string) {
 		return HAServiceFrozenOnDeadNode, "HA has frozen %s until the node is back"
 	case v.State == pve.HAServiceRecovery:
 		return HARecoveryStuck, "HA restarts %s as soon as an online node is allowed to take over"
+	case forecast.Outcome == StaysOff:
+		return NodeDown, "HA cannot start %s on another node: " + reason
+	case forecast.Outcome == MayNotStart && (lost.IsZero() || age <= failoverLimit):
+		return NodeDown, "HA tries to restart %s when the node is fenced, which may fail: " + reason
 	case lost.IsZero():
 		return NodeDown, "HA restarts %s when the node is fenced, usually 2 to 3 minutes after its loss"
 	case age < usual:

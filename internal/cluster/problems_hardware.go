@@ -21,6 +21,13 @@ type LocalPool struct {
 
 func (p LocalPool) isFull() bool { return p.ThinFailed || p.ThinMetadata > thinFull }
 
+func (p LocalPool) isUnavailable() bool {
+	return slices.Contains([]string{"suspended", "faulted", "unavail"}, p.ZFSState)
+}
+
+// isBroken reports whether guests cannot use their disks in the pool.
+func (p LocalPool) isBroken() bool { return p.isFull() || p.isUnavailable() }
+
 // hardwareProblems are lost disks, local pools that are broken, and exporters that fail to report them.
 func (s State) hardwareProblems() (all []Problem) {
 	for _, d := range s.Disks {
@@ -38,7 +45,7 @@ func (s State) hardwareProblems() (all []Problem) {
 		case pool.isFull():
 			p.Code = ThinPoolMetadataFull
 			p.Text = fmt.Sprintf("thin pool %s on %s has failed, or its metadata is full", pool.Name, pool.Node)
-		case slices.Contains([]string{"suspended", "faulted", "unavail"}, pool.ZFSState):
+		case pool.isUnavailable():
 			p.Code = ZFSPoolUnavailable
 			p.also = []Code{ZFSPoolDegraded}
 		case pool.ZFSState != "" && pool.ZFSState != "online":
@@ -46,6 +53,10 @@ func (s State) hardwareProblems() (all []Problem) {
 			p.Severity = Warning
 		default:
 			continue
+		}
+		p.detail = pool.Name
+		if pool.isBroken() {
+			p.Guests = s.guestsInPool(pool)
 		}
 		all = append(all, p)
 	}

@@ -92,7 +92,14 @@ type Node struct {
 type HaltedVM struct {
 	VMID, Status   string
 	AfterMigration time.Duration // for which it has been paused since its migration, 0 if it was not paused by one
+	Silent         time.Duration // for which its QEMU has not answered, with the Status NoAnswer
 }
+
+// NoAnswer is the Status of a HaltedVM whose QEMU does not answer.
+const NoAnswer = "no-answer"
+
+// maxSilence is the time after which such a VM is a problem, as in the alert VMStoppedByError.
+const maxSilence = 10 * time.Minute
 
 // maxResumeTime is the time in which Proxmox VE resumes a VM after its migration, as in the alert VMPausedAfterMigration.
 const maxResumeTime = 30 * time.Second
@@ -138,7 +145,7 @@ type Ceph struct {
 	MonNodes []string   `json:"-"` // nodes with a monitor in quorum
 	MonsDown []Monitor  `json:"-"` // not in quorum
 	OSDs     []pve.OSD  `json:"-"`
-	Pools    []pve.Pool `json:"-"` // nil if they were not read; the exporter does not know MinSize
+	Pools    []pve.Pool `json:"-"` // nil if they were not read
 	// Needed is true for a node if placement groups would go offline without its OSDs. Unsure says why it is unknown for a
 	// node that is missing.
 	Needed map[string]bool `json:"-"`

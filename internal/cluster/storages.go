@@ -19,6 +19,9 @@ const (
 	minHistory      = 7 * 24 * time.Hour  // a shorter history does not show how fast a storage grows
 )
 
+// rootStorage is the name of a root file system in alerts.
+const rootStorage = "/"
+
 // A Storage is a storage as one node reports it.
 type Storage struct {
 	Name      string
@@ -51,6 +54,7 @@ type StorageCondition struct {
 	Condition
 	code    Code     // of its problem or risk, "" if it has none of its own
 	missing []string // online nodes on which it is not available
+	guests  []Guest  // that run on these nodes and have disks there
 }
 
 func (c StorageCondition) title() string {
@@ -95,11 +99,17 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 			c.missing = append(c.missing, v.Node)
 		}
 	}
+	c.guests = s.guestsWithDisks(c.Storage, c.missing)
+	pool, poolIsBroken := s.brokenPoolOf(first)
 	switch {
+	case poolIsBroken:
+		c.Condition = Condition{Critical, "pool " + pool.Name + " does not work"}
 	case c.inCeph() && s.Ceph != nil && s.Ceph.Silent:
 		c.Condition = Condition{Critical, "Ceph does not answer"}
-	case c.inCeph() && (s.Ceph.BlockedPGs() > 0 || s.Ceph.Runs() && slices.Contains(s.Ceph.Flags, "pause")):
+	case c.inCeph() && (s.Ceph.BlockedPGs() > 0 || s.Ceph.hasTooFewOSDs() || s.Ceph.Runs() && slices.Contains(s.Ceph.Flags, "pause")):
 		c.Condition = Condition{Critical, "I/O is blocked"}
+	case c.inCeph() && s.Ceph.raises("OSD_FULL"):
+		c.Condition = Condition{Critical, "writes are blocked"}
 	case !s.HasQuorum():
 		c.Condition = Condition{Unknown, "unknown"}
 	case !c.Shared && s.isOffline(first.Node):
@@ -110,9 +120,15 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 	case c.missing != nil:
 		c.code = StorageUnavailable
 		c.Condition = Condition{Warning, "not available"}
+		if c.guests != nil {
+			c.code = GuestStorageLost
+			c.Severity = Critical
+		}
 		if c.Available {
 			c.Text += " on " + pve.FirstOf(c.missing)
 		}
+	case c.inCeph() && s.Ceph.raises("POOL_FULL"): // the check does not say which
+		c.Condition = Condition{Warning, "a pool in Ceph is full"}
 	case !c.Available || c.inCeph() && (s.Ceph == nil || s.Ceph.NoPGs):
 		c.Condition = Condition{Unknown, "unknown"}
 	case c.use() > storageNearFull && (c.hasGuestDisks() || strings.Contains(c.Content, "backup")):
@@ -138,12 +154,20 @@ func (s State) storageProblems() (all []Problem) {
 func (s State) storageFindings() (all []Problem) {
 	for _, c := range s.StorageConditions() {
 		n, _ := s.Node(c.Node)
-		p := Problem{Code: c.code, Severity: c.Severity, Subject: c.title(), parts: append(c.missing, c.Node)}
+		p := Problem{Code: c.code, Severity: c.Severity, Subject: c.title(), parts: append(c.missing, c.Node), detail: c.Name}
 		switch {
 		case c.code == "":
 			continue
 		case c.code == StorageUnavailable:
 			p.Text = c.title() + " is " + c.Text
+		case c.code == GuestStorageLost:
+			p.Text = fmt.Sprintf("%s is %s, and %s disks there", c.title(), c.Text, count(len(c.guests), "running guest")+plural(len(c.guests), " has", " have"))
+			p.Guests = c.guests
+			p.Next = "such guests hang or get I/O errors, and HA does not move them"
+			p.also = []Code{StorageUnavailable}
+			if c.inCeph() {
+				p.also = append(p.also, CephNodeCutOff)
+			}
 		case c.Type == "dir" && c.Size == n.RootSize:
 			continue // it is on the root file system
 		default:
@@ -156,7 +180,7 @@ func (s State) storageFindings() (all []Problem) {
 	}
 	for _, n := range s.Nodes {
 		use := Storage{Size: n.RootSize, Used: n.RootUsed}.use()
-		p := Problem{Code: StorageNearFull, Severity: Warning, Subject: n.Name}
+		p := Problem{Code: StorageNearFull, Severity: Warning, Subject: n.Name, detail: rootStorage}
 		word := "nearly full"
 		if use > storageFull {
 			p.Code = StorageFull

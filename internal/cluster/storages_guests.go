@@ -1,0 +1,90 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// disksOn returns the storages with disks of a guest, and whether they are known.
+func (s State) disksOn(g pve.Guest) (storages []string, known bool) {
+	if s.Failover == nil {
+		return nil, false
+	}
+	storages, known = s.Failover.DisksOn[pve.GuestRef{Type: g.Kind, VMID: int64(g.VMID)}]
+	return storages, known
+}
+
+// guestsWithDisks returns the guests that run on some nodes and have disks on a storage. If the disks of a guest are unknown, they
+// count as in Ceph, as in the alert GuestStorageLost.
+func (s State) guestsWithDisks(v Storage, nodes []string) (all []Guest) {
+	if len(nodes) == 0 {
+		return nil
+	}
+	for _, g := range s.Guests {
+		if g.Status != "running" || !slices.Contains(nodes, g.Node) {
+			continue
+		}
+		if storages, known := s.disksOn(g); slices.Contains(storages, v.Name) || !known && v.Type == "rbd" {
+			all = append(all, guestOf(g))
+		}
+	}
+	return all
+}
+
+// isInPool reports whether a storage is known to be in a local pool.
+func (s State) isInPool(storage string, p LocalPool) bool {
+	if s.Failover == nil {
+		return false
+	}
+	switch config := s.Failover.Storages[storage]; config.Type {
+	case "zfspool":
+		pool, _, _ := strings.Cut(config.Pool, "/")
+		return p.ZFSState != "" && pool == p.Name
+	case "lvmthin":
+		return config.Rest["vgname"]+"/"+config.Rest["thinpool"] == p.Name
+	}
+	return false
+}
+
+// brokenPoolOf returns the local pool of a storage, if guests cannot use it.
+func (s State) brokenPoolOf(v Storage) (LocalPool, bool) {
+	return find(s.LocalPools, func(p LocalPool) bool { return p.Node == v.Node && p.isBroken() && s.isInPool(v.Name, p) })
+}
+
+// guestsInPool returns the running guests that are known to have disks in a local pool.
+func (s State) guestsInPool(p LocalPool) (all []Guest) {
+	for _, g := range s.Guests {
+		storages, _ := s.disksOn(g)
+		if g.Node == p.Node && g.Status == "running" && slices.ContainsFunc(storages, func(name string) bool { return s.isInPool(name, p) }) {
+			all = append(all, guestOf(g))
+		}
+	}
+	return all
+}
+
+// criticalStorages returns the storages that guests cannot use on at least one node.
+func (s State) criticalStorages() []StorageCondition {
+	return slices.DeleteFunc(s.StorageConditions(), func(c StorageCondition) bool { return c.Severity != Critical })
+}
+
+// diskCondition returns the state of a running guest whose disks do not work, or may not. critical are the criticalStorages.
+func (s State) diskCondition(g pve.Guest, critical []StorageCondition) (Condition, bool) {
+	storages, known := s.disksOn(g)
+	for _, c := range critical {
+		affected := slices.Contains(storages, c.Name) && (c.Node == "" || c.Node == g.Node)
+		if c.code == GuestStorageLost {
+			affected = slices.Contains(c.guests, guestOf(g))
+		}
+		if affected {
+			return Condition{Critical, "storage " + c.Name + ": " + c.Text}, true
+		}
+	}
+	onBrokenNode := slices.ContainsFunc(s.LocalPools, func(p LocalPool) bool { return p.Node == g.Node && p.isBroken() })
+	inCeph := func(name string) bool { return s.Failover.Storages[name].InOwnCeph() }
+	if !known && onBrokenNode || s.Ceph.raises("POOL_FULL") && slices.ContainsFunc(storages, inCeph) {
+		return Condition{Unknown, "may hang"}, true
+	}
+	return Condition{}, false
+}

@@ -1,0 +1,188 @@
+package cluster
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// withDisks is a cluster in which vm:100 on pve1 has a disk on nas, and vm:104 on pve3 has disks on rbd and zfs.
+func withDisks() State {
+	s := named()
+	s.Failover = &pve.Failover{FailoverConfig: pve.ParseFailoverConfig(
+		map[string]string{"storage.cfg": "nfs: nas\nrbd: rbd\nzfspool: zfs\n\tpool tank/vms\nlvmthin: thin\n\tvgname pve\n\tthinpool data\n"},
+		map[pve.GuestRef]pve.GuestNeeds{
+			{Type: "qemu", VMID: 100}: pve.NeedsOf("qemu", "pve1", pve.Settings{"scsi0": "nas:a", "scsi1": "thin:a", "unused0": "rbd:b"}),
+			{Type: "qemu", VMID: 104}: pve.NeedsOf("qemu", "pve3", pve.Settings{"scsi0": "rbd:a", "scsi1": "zfs:b", "ide2": "nas:iso/c"}),
+			{Type: "lxc", VMID: 105}:  pve.NeedsOf("lxc", "pve3", pve.Settings{"rootfs": "nas:d"}),
+		})}
+	s.Storages = nil
+	for _, node := range s.NodeNames() {
+		for name, kind := range map[string]string{"nas": "nfs", "rbd": "rbd", "zfs": "zfspool", "thin": "lvmthin"} {
+			shared := kind == "nfs" || kind == "rbd"
+			s.Storages = append(s.Storages, Storage{Name: name, Node: node, Type: kind, Content: "images", Shared: shared, Available: true})
+		}
+	}
+	return s
+}
+
+func loseStorage(s *State, name string, nodes ...string) {
+	for i, v := range s.Storages {
+		if v.Name == name && strings.Contains(strings.Join(nodes, " "), v.Node) {
+			s.Storages[i].Available = false
+		}
+	}
+}
+
+// badRows returns the problems, and the storages and guests that are neither good nor stopped.
+func badRows(s State) string {
+	text := "\n"
+	problems := s.Problems()
+	for _, p := range problems {
+		if p.Code != NodeLossNotTolerated && !p.IsEffect() {
+			text += fmt.Sprintf("%s %s: %s%v\n", p.Severity, p.Code, p.Sentence(), p.Alerts)
+		}
+	}
+	for _, c := range s.StorageConditions() {
+		if c.Severity != OK {
+			text += fmt.Sprintf("- %s %s: %s\n", c.Severity, c.title(), c.Text)
+		}
+	}
+	for _, g := range s.GuestConditions(problems) {
+		if g.Severity != OK && g.Severity != "" {
+			text += fmt.Sprintf("- %s %s: %s\n", g.Severity, g.SID(), g.Text)
+		}
+	}
+	return strings.ReplaceAll(text, "[]", "")
+}
+
+func TestGuestsShareTheFaultsOfTheirStorages(t *testing.T) {
+	for _, tt := range []struct {
+		name string
+		do   func(s *State)
+		want string
+	}{
+		{"all is well", func(*State) {}, "\n"},
+		{"a storage is gone on all nodes", func(s *State) { loseStorage(s, "nas", "pve1", "pve2", "pve3") }, `
+critical GuestStorageLost: storage nas is not available, and 1 running guest has disks there: vm:100 (web); such guests hang or get I/O errors, and HA does not move them
+- critical storage nas: not available
+- critical vm:100: storage nas: not available
+`},
+		{"it is gone on a node with only an ISO image and a stopped guest there", func(s *State) { loseStorage(s, "nas", "pve3") }, `
+warning StorageUnavailable: storage nas is not available on pve3
+- warning storage nas: not available on pve3
+`},
+		{"a node cannot reach Ceph, and the disks of its guests are unknown", func(s *State) {
+			s.Failover = nil
+			loseStorage(s, "rbd", "pve3")
+			s.Pager = &Pager{Alerts: []Alert{{Code: CephNodeCutOff, Severity: Critical, Node: "pve3", Firing: true}}}
+		}, `
+critical GuestStorageLost: storage rbd is not available on pve3, and 1 running guest has disks there: vm:104 (db); such guests hang or get I/O errors, and HA does not move them[CephNodeCutOff]
+- critical storage rbd: not available on pve3
+- critical vm:104: storage rbd: not available on pve3
+`},
+		{"an OSD is full", func(s *State) { s.Ceph.Checks = []Check{{Code: "OSD_FULL"}} }, `
+critical CephOSDFull: Ceph reports OSD_FULL
+- critical storage rbd: writes are blocked
+- critical vm:104: storage rbd: writes are blocked
+`},
+		{"a pool is full", func(s *State) { s.Ceph.Checks = []Check{{Code: "POOL_FULL"}} }, `
+critical CephPoolFull: Ceph reports POOL_FULL
+- warning storage rbd: a pool in Ceph is full
+- unknown vm:104: may hang
+`},
+		{"local pools fail", func(s *State) {
+			s.LocalPools = []LocalPool{{Node: "pve3", Name: "tank", ZFSState: "suspended"}, {Node: "pve1", Name: "pve/data", ThinFailed: true}}
+		}, `
+critical ZFSPoolUnavailable: ZFS pool tank on pve3 is suspended: vm:104 (db)
+critical ThinPoolMetadataFull: thin pool pve/data on pve1 has failed, or its metadata is full: vm:100 (web)
+- critical storage thin on pve1: pool pve/data does not work
+- critical storage zfs on pve3: pool tank does not work
+- critical vm:100: storage thin: pool pve/data does not work
+- critical vm:104: storage zfs: pool tank does not work
+`},
+		{"a local pool fails, and the disks of the guests are unknown", func(s *State) {
+			s.Failover = nil
+			s.LocalPools = []LocalPool{{Node: "pve3", Name: "tank", ZFSState: "suspended"}}
+		}, `
+critical ZFSPoolUnavailable: ZFS pool tank on pve3 is suspended
+- unknown vm:104: may hang
+`},
+		{"two VMs do not answer", func(s *State) {
+			s.Halted = []HaltedVM{{VMID: "100", Status: NoAnswer, Silent: time.Minute}, {VMID: "104", Status: NoAnswer, Silent: time.Hour}}
+		}, `
+critical VMStoppedByError: vm:104 (db) seems to hang: its QEMU does not answer, but Proxmox VE shows it as running
+- unknown vm:100: does not answer
+- critical vm:104: does not answer
+`},
+	} {
+		s := withDisks()
+		tt.do(&s)
+		if got := badRows(s); got != tt.want {
+			t.Errorf("%s: got%swant%s", tt.name, got, tt.want)
+		}
+	}
+}
+
+func TestTooFewOSDsAreCriticalWithoutAManager(t *testing.T) {
+	s := withDisks()
+	s.Ceph.NoPGs = true
+	s.Ceph.Pools = []pve.Pool{{Name: "rbd", Size: 3, MinSize: 2}}
+	const blocked = "critical CephPGsInactive: guests cannot read or write: OSDs are down on more hosts than a pool in Ceph tolerates"
+	s.Ceph.OSDs[1] = pve.OSD{ID: 1, Node: "pve2"}
+	if got := badRows(s); strings.Contains(got, blocked) {
+		t.Errorf("with one host down:%s", got)
+	}
+	s.Ceph.OSDs[2].Up = false
+	if got := badRows(s); !strings.Contains(got, blocked) || !strings.Contains(got, "critical vm:104: storage rbd: I/O is blocked") {
+		t.Errorf("with two hosts down:%s", got)
+	}
+}
+
+func TestAnAlertJoinsOnlyTheProblemThatItIsAbout(t *testing.T) {
+	s := named()
+	s.Nodes[1].RootSize = 100
+	s.Nodes[1].RootUsed = 100
+	s.Ceph.Checks = []Check{{Code: "A"}}
+	s.LocalPools = []LocalPool{{Node: "pve1", Name: "tank", ZFSState: "degraded"}}
+	own := len(s.Problems())
+	for _, tt := range []struct {
+		alert Alert
+		joins bool
+	}{
+		{Alert{Code: StorageFull, Detail: "nas"}, false},
+		{Alert{Code: StorageFull}, false},
+		{Alert{Code: StorageFull, Node: "pve2", Detail: "data"}, false},
+		{Alert{Code: StorageFull, Node: "pve2", Detail: "/"}, true},
+		{Alert{Code: CephHealthWarning, Detail: "B"}, false},
+		{Alert{Code: CephHealthWarning, Detail: "A"}, true},
+		{Alert{Code: ZFSPoolDegraded, Node: "pve1", Detail: "rpool"}, false},
+		{Alert{Code: ZFSPoolDegraded, Node: "pve1", Detail: "tank"}, true},
+	} {
+		tt.alert.Severity = Warning
+		s.Pager = &Pager{Alerts: []Alert{tt.alert}}
+		if joins := len(s.Problems()) == own; joins != tt.joins {
+			t.Errorf("%+v:%s", tt.alert, lines(s))
+		}
+	}
+}
+
+func TestNoRestartIsPromisedThatTheForecastRulesOut(t *testing.T) {
+	for config, want := range map[string]string{
+		"":                    "; HA restarts it in about 160 s\n",
+		"scsi0: local:100%\n": "; HA cannot start it on another node: its local disk local:100% (scsi0) is not replicated\n",
+		"mp0: /srv,mp=/srv\n": "; HA tries to restart it when the node is fenced, which may fail: /srv (mp0) is a path of its node\n",
+	} {
+		s := withGuest(config, nil)
+		s.At = named().At
+		s.HA.Updated = s.At
+		s.HA.LRMs = []pve.HALRM{{Node: "pve2", Updated: s.At}, {Node: "pve3", Updated: s.At}}
+		powerOff(&s, "pve1", 40*time.Second)
+		if got := lines(s); !strings.Contains(got, want) {
+			t.Errorf("%q: got%swant %s", config, got, want)
+		}
+	}
+}
