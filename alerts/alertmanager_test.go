@@ -201,13 +201,34 @@ var faults = []fault{
 	},
 	{
 		name:  "PGs are inactive",
-		fires: []string{`CephPGsInactive`, `CephOSDDown{node="pve2",ceph_daemon="osd.4"}`, `CephPGsUndersized`, `CephSlowOps`, `CephClientsBlocked`, `CephHealthWarning{name="X"}`},
+		fires: []string{`CephPGsInactive`, `CephOSDDown{node="pve2",ceph_daemon="osd.4"}`, `CephPGsUndersized`, `CephSlowOps`, `CephClientsBlocked`, `CephHealthWarning{name="MDS_SLOW_METADATA_IO"}`},
 		told:  []string{"CephPGsInactive", "CephOSDDown"},
 	},
 	{
+		name:  "PGs are inactive, and a disk has errors",
+		fires: []string{`CephPGsInactive`, `CephHealthWarning{name="BLUESTORE_SPURIOUS_READ_ERRORS"}`},
+		told:  []string{"CephPGsInactive", "CephHealthWarning"},
+	},
+	{
+		name:  "an OSD has been dead for weeks, and others are slow",
+		fires: []string{`CephOSDDown{node="pve2",ceph_daemon="osd.4"}`, `CephSlowOps`, `CephPGsStuck`},
+		told:  []string{"CephOSDDown", "CephSlowOps", "CephPGsStuck"},
+	},
+	{
+		name: "a node with guests is cut off from the storage network",
+		fires: []string{`CephNodeCutOff{node="pve3"}`, `CephOSDHostDown{node="pve3"}`, `CephMonDown{node="pve3",ceph_daemon="mon.pve3"}`,
+			`QuorateSourceDown{node="pve3",source="ceph"}`, `CephOSDDown{node="pve2",ceph_daemon="osd.4"}`},
+		told: []string{"CephNodeCutOff", "CephOSDDown"},
+	},
+	{
+		name:  "a storage with disks of guests and one for backups are gone",
+		fires: []string{`GuestStorageLost{storage="nas"}`, `StorageUnavailable{storage="nas"}`, `StorageUnavailable{storage="pbs"}`},
+		told:  []string{"GuestStorageLost", `StorageUnavailable{storage="pbs"}`},
+	},
+	{
 		name:  "a guest is in error",
-		fires: []string{`HAServiceError{id="qemu/100"}`, `HAFailoverFailed{node="pve3"}`},
-		told:  []string{"HAServiceError"},
+		fires: []string{`HAServiceError{id="qemu/100"}`, `HAFailoverSlow{id="qemu/100"}`, `HAFailoverSlow{id="qemu/101"}`},
+		told:  []string{"HAServiceError", `HAFailoverSlow{id="qemu/101"}`},
 	},
 	{
 		name: "a failing disk of a mirror dies",

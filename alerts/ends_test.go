@@ -37,13 +37,11 @@ var endsByItself = map[string]string{
 	"QuorateFactsOld":         "without an exporter it is QuorateDown or NodeDown",
 	"GuestRestartLoop":        "tells of the past minutes",
 	"GuestStillDown":          "without the API it is QuorateSourceDown",
-	"QuorateTokenExpires":     "without an exporter it is QuorateDown or NodeDown",
-	"NodeStatusUnknown":       "without the API it is QuorateSourceDown",
 	"QuorateLinksNotMeasured": "nobody is told",
 	"QuorateClustersMixed":    "is about the configuration of Prometheus",
-	"DiskHot":                 "a node that is off becomes cool",
-	"TemperatureCritical":     "a node that is off becomes cool",
-	"TemperatureUnusual":      "a node that is off becomes cool",
+	"DiskHot":                 "stays while the exporter of its own node does not answer, see hardware-ends_test.yaml",
+	"TemperatureCritical":     "stays while the exporter of its own node does not answer, see hardware-ends_test.yaml",
+	"TemperatureUnusual":      "stays while the exporter of its own node does not answer, see hardware-ends_test.yaml",
 	"DisksNotRead":            "without an exporter it is QuorateDown or NodeDown",
 }
 
@@ -96,7 +94,8 @@ func TestAlertsEndOnlyWhenSomethingSaysSo(t *testing.T) {
 		put(a.Alert, "up", "", "0x40 1x40")
 		for _, healthy := range []string{
 			"pve_cluster_quorum", "corosync_quorate", "pve_ha_quorate", `corosync_member_up ,node="pve1",node_id="1"`, `pve_up ,id="cluster/a"`,
-			`quorate_source_up ,source="ceph"`, `quorate_source_up ,source="ceph_mgr"`, `ceph_mon_quorum_status ,ceph_daemon="mon.pve1"`,
+			`pve_storage_info ,id="storage/pve1/local",node="pve1",storage="local"`, `pve_up ,id="storage/pve1/local"`,
+			`quorate_source_up ,source="pve"`, `quorate_source_up ,source="ceph"`, `quorate_source_up ,source="ceph_mgr"`, `ceph_mon_quorum_status ,ceph_daemon="mon.pve1"`,
 			`ceph_osd_up ,ceph_daemon="osd.0"`, `ceph_pg_total ,pool_id="1"`, `ceph_pg_active ,pool_id="1"`, `ceph_pg_clean ,pool_id="1"`,
 			`pve_node_info ,id="node/pve1",name="pve1"`, "quorate_backup_timestamp_seconds", "quorate_ceph_backfillfull_ratio",
 			`quorate_scrape_collector_success ,collector="disk"`, `quorate_disk_state ,node="pve1",serial="new",state="ok"`,

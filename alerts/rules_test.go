@@ -139,7 +139,7 @@ func TestRulesUseWhatExists(t *testing.T) {
 					t.Errorf("%s: %s%s: nothing exports %s", g.File, r.Alert, r.Record, s.Name)
 				}
 				for _, m := range s.Matchers {
-					ofRule := s.Name == "ALERTS" && m.Label == "guests"
+					ofRule := s.Name == "ALERTS" && slices.Contains([]string{"guests", "node", "pool_id"}, m.Label)
 					if ok && !ofRule && !slices.Contains(labels, m.Label) && !slices.Contains(targetLabels, m.Label) {
 						t.Errorf("%s: %s%s: %s has no label %s", g.File, r.Alert, r.Record, s.Name, m.Label)
 					}

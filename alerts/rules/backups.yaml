@@ -2,12 +2,21 @@
 groups:
   - name: quorate-backups
     rules:
-      # pve_vm_migrate_total adds the name of the node.
+      - record: quorate:backups:node_unheard
+        expr: |
+          group by (cluster, node) (quorate:node_unheard or quorate:instance_node and on (cluster, instance) (resets(up{job="proxmox"}[1m]) > 0))
+
+      # The node of each exporter that reads tasks, also while it is off.
+      - record: quorate:task_node
+        expr: |
+          group by (cluster, instance, node) (pve_vm_migrate_total)
+          or on (cluster, instance) (quorate:task_node and on (cluster, instance) up)
+
       - alert: BackupFailed
         expr: |
           max by (cluster, node) (
             increase(pve_task_failed_total{type="vzdump"}[1d])
-              * on (cluster, job, instance) group_left (node) (1 + 0 * pve_vm_migrate_total)
+              * on (cluster, instance) group_left (node) quorate:task_node
           ) > 0
         for: 0s # each increase is a failed backup; the range of a day keeps the alert until working hours
         labels:
@@ -67,6 +76,15 @@ groups:
             + on (cluster, id) group_left () quorate:guest_backup_timestamp_seconds:max
           )
 
+      # Guests that may be off only because of their node: it is offline, or Proxmox VE has no status of them. Rules look back 15
+      # minutes, in which the guests start again.
+      - record: quorate:guest_status_unknown
+        expr: |
+          group by (cluster, id) (
+            pve_guest_info unless on (cluster, id) pve_up
+            or pve_guest_info and on (cluster, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")
+          )
+
       - alert: GuestNotBackedUp
         # Without templates and guests that are off: they do not change, so an old backup is enough. Proxmox VE does not list a guest
         # whose jobs are all disabled; such a guest has the value 2.
@@ -78,6 +96,10 @@ groups:
           or on (cluster, id) (
             max by (cluster, id) (ALERTS{alertname="GuestNotBackedUp", alertstate="firing"})
             unless on (cluster) (pve_not_backed_up_total or quorate:cluster_removed)
+          )
+          or on (cluster, id) (
+            max by (cluster, id) (ALERTS{alertname="GuestNotBackedUp", alertstate="firing"})
+            and on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
           )
         for: 1d # time to add a new guest to a backup job
         labels:
@@ -129,6 +151,10 @@ groups:
             unless on (cluster) (pve_node_info or quorate:cluster_removed)
           )
           or on (cluster, id, storage) (
+            0 * max by (cluster, id, storage) (ALERTS{alertname="GuestBackupOld", alertstate="firing"})
+            and on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
+          )
+          or on (cluster, id, storage) (
             0 * max by (cluster, id, storage) (ALERTS{alertname="GuestBackupOld", alertstate="firing", storage!=""})
             and on (cluster, id) max by (cluster, id) (pve_up) == 1
             unless on (cluster, id, storage) (
@@ -172,12 +198,37 @@ groups:
           description: 'The last complete archive of `quorate backup` is {{ with $value }}{{ . | humanizeDuration }}{{ else }}more than 2 days{{ end }} old. Backups of guests are not affected.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterBackupOld.md
 
+      # Jobs that are an hour behind their schedule: the scheduler does not run, or a replication hangs. The first one copies
+      # whole disks, and gets a day.
+      - record: quorate:replication_late
+        expr: |
+          group by (cluster, id) (
+            time() - quorate_replication_due_timestamp_seconds > 3600
+            unless (pve_replication_last_sync_timestamp_seconds == 0 and time() - pve_replication_last_try_timestamp_seconds < 86400)
+          )
+
       - alert: ReplicationFailed
+        # The value is the number of failures, or 1 if the job is late. The alert ends with a successful replication, or if the
+        # node of the guest no longer has the job. The ID of a job begins with that of its guest.
         expr: |
           max by (cluster, id) (pve_replication_failed_syncs) >= 2
+          or on (cluster, id) quorate:replication_late
           or on (cluster, id) (
             0 * max by (cluster, id) (ALERTS{alertname="ReplicationFailed", alertstate="firing"})
             unless on (cluster) (pve_node_info or quorate:cluster_removed)
+          )
+          or on (cluster, id) 0 * max by (cluster, id) (
+            ALERTS{alertname="ReplicationFailed", alertstate="firing"} and on (cluster, id) (pve_replication_failed_syncs > 0)
+            or
+            label_replace(ALERTS{alertname="ReplicationFailed", alertstate="firing"}, "guest", "$1", "id", "([0-9]+)-.*")
+            and on (cluster, guest) label_replace(
+              pve_guest_info and on (cluster, node) (
+                quorate:backups:node_unheard
+                or quorate:instance_node and on (cluster, instance) (quorate_scrape_collector_success{collector="pve-node"} == 0)
+              ),
+              "guest", "$1", "id", ".+/(.+)"
+            )
+            unless on (cluster, id) pve_replication_failed_syncs
           )
         for: 30m # Proxmox VE retries after 5, 10 and 15 minutes; by then the other node has rebooted
         labels:
@@ -185,13 +236,22 @@ groups:
           subject: backups
         annotations:
           summary: 'Replication job {{ $labels.id }} fails{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'The job failed{{ with $value }} {{ . }} times{{ end }} in a row, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.'
+          description: 'The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
 
   - name: quorate-storages
     rules:
-      # Storages without an answer, on nodes that are online. Proxmox VE does not list disabled storages. If Ceph does not
-      # answer, its own alerts fire.
+      - record: quorate:storage:node_unheard
+        expr: |
+          group by (cluster, node) (quorate:node_unheard or quorate:instance_node and on (cluster, instance) (resets(up{job="proxmox"}[1m]) > 0))
+
+      # Storages that are not known to be available on a node, also because the node is offline or reports nothing. Proxmox VE does
+      # not list disabled storages.
+      - record: quorate:storage_not_up
+        expr: |
+          group by (cluster, node, storage) (pve_storage_info unless on (cluster, id) (pve_up{id=~"storage/.+"} == 1))
+
+      # Storages without an answer, on nodes that are online. If Ceph does not answer most nodes or this node, its own alerts fire.
       - record: quorate:storage_away
         expr: |
           max by (cluster, node, storage) (
@@ -200,7 +260,55 @@ groups:
           )
           unless on (cluster, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")
           unless on (cluster, node, storage)
-          (pve_storage_info{plugintype=~"rbd|cephfs"} and on (cluster) (quorate_source_up{source="ceph"} == 0))
+          (
+            pve_storage_info{plugintype=~"rbd|cephfs"} and on (cluster) (avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5)
+            or
+            pve_storage_info{plugintype=~"rbd|cephfs"}
+            and on (cluster, node) (quorate:instance_node and on (cluster, instance) (quorate_source_up{source="ceph"} == 0))
+          )
+
+      # The same until the storage is available on the node, or is removed. It stays if the node fails.
+      - record: quorate:storage_missed
+        expr: |
+          group by (cluster, node, storage) (
+            quorate:storage_away
+            or quorate:storage_missed and on (cluster, node, storage) quorate:storage_not_up
+            or quorate:storage_missed and on (cluster, node) quorate:storage:node_unheard unless on (cluster, node) pve_storage_info
+            or quorate:storage_missed and on (cluster) up{job="proxmox"} unless on (cluster) pve_storage_info
+          )
+
+      # Storages that are not back on all nodes. A node that is offline does not count if the storage is shared and works on another.
+      - record: quorate:storage_not_back
+        expr: |
+          group by (cluster, storage) (
+            quorate:storage_missed
+            unless on (cluster, node, storage) (
+              quorate:storage_missed
+              and on (cluster, node) (quorate:node_up == 0)
+              and on (cluster, storage) (pve_storage_info and on (cluster, id) (pve_storage_shared == 1 and on (cluster, id) pve_up == 1))
+            )
+          )
+
+      # Guests that ran when their status was last known, with each storage of their disks that is not known to be available on their
+      # node. If no exporter reports the disks of any guest, they count as on Ceph.
+      - record: quorate:guest_storage_not_up
+        expr: |
+          group by (cluster, id, name, node, storage) (
+            group by (cluster, id, storage) (quorate_guest_storage_info and on (cluster, storage) quorate:storage_not_up)
+            * on (cluster, id) group_left (node, name) topk by (cluster, id) (1, quorate:guest_ran)
+            or
+            quorate:guest_ran
+            * on (cluster, node) group_left (storage) topk by (cluster, node) (1,
+              quorate:storage_not_up
+              and on (cluster, node, storage) pve_storage_info{plugintype="rbd"}
+              unless on (cluster) quorate_guest_storage_info
+            )
+          )
+          and on (cluster, node, storage) quorate:storage_not_up
+          unless on (cluster, node) (quorate:node_up == 0)
+
+      - record: quorate:storage_needed_away
+        expr: quorate:storage_away and on (cluster, node, storage) quorate:guest_storage_not_up
 
       # Used share of the file systems and storages for disks of guests or for backups. A shared storage has one series, without
       # the label node. The root file system has the storage "/", and a directory on it is left out. LVM without thin
@@ -243,27 +351,73 @@ groups:
             "storage", "/", "", ""
           )
 
+      # Storages and root file systems that exist, but whose use is unknown: they are not available, or their node reports nothing.
+      - record: quorate:storage_unmeasured
+        expr: |
+          group by (cluster, node, storage) (
+            pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes{id=~"storage/.+"} and pve_disk_size_bytes > 0)
+            or label_replace(
+              label_replace(pve_node_info unless on (cluster, id) pve_disk_usage_bytes{id=~"node/.+"}, "node", "$1", "id", "node/(.+)"),
+              "storage", "/", "", ""
+            )
+          )
+
       # If the series behind an alert disappear while it fires, it continues to fire, with the value 0.
       - record: quorate:storage:stays
         expr: |
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"Storage.*"})
-          unless on (cluster) (pve_node_info and on (cluster) (pve_node_info offset 1m))
+          0 * max without (alertstate, severity, subject) (
+            ALERTS{alertstate="firing", alertname=~"Storage.*|GuestStorageLost"}
+            unless on (cluster) (pve_storage_info and on (cluster) (pve_storage_info offset 1m))
+            or
+            (
+              ALERTS{alertstate="firing", alertname=~"Storage(Full|NearFull|Growth)"} and on (cluster, node, storage) quorate:storage_unmeasured
+              or ALERTS{alertstate="firing", alertname=~"Storage(Full|NearFull|Growth)", node=""} and on (cluster, storage) quorate:storage_unmeasured
+              or ALERTS{alertstate="firing", alertname=~"Storage(Full|NearFull|Growth)"} and on (cluster, node) quorate:storage:node_unheard
+            )
+            unless on (cluster, node, storage) quorate:storage_used:ratio
+            or ALERTS{alertstate="firing", alertname=~"StorageUnavailable|GuestStorageLost"} and on (cluster, node, storage) quorate:storage_missed
+            or ALERTS{alertstate="firing", alertname=~"StorageUnavailable|GuestStorageLost", node=""} and on (cluster, storage) quorate:storage_not_back
+          )
           unless on (cluster) quorate:cluster_removed
 
+      - alert: GuestStorageLost
+        # The labels are as for StorageUnavailable. Stopping the guests does not end the alert.
+        expr: |
+          quorate:storage_needed_away and on (cluster, storage) (count by (cluster, storage) (quorate:storage_needed_away) == 1)
+          unless on (cluster, storage) ALERTS{alertname="GuestStorageLost", node=""}
+          or count by (cluster, storage) (quorate:storage_needed_away) > 1
+          or count by (cluster, storage) (quorate:storage_needed_away) and on (cluster, storage) ALERTS{alertname="GuestStorageLost", node=""}
+          or on (cluster, node, storage) quorate:storage:stays{alertname="GuestStorageLost"}
+        for: 3m # guests report hung tasks after 2 minutes, and pvestatd needs up to a minute to see that a storage is back
+        labels:
+          severity: critical
+          subject: backups
+        annotations:
+          summary: 'Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: >-
+            Storage {{ $labels.storage }} is not available on {{ or $labels.node "several nodes" }}. Guests with disks there hang or get I/O errors
+            {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }}
+            {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }}
+            {{- range $i, $g := printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }}{{ if $i }},{{ else }}:{{ end }}
+            {{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
+
       - alert: StorageUnavailable
-        # One alert for each storage. It has the label node if only one node is affected.
+        # It has the label node if only one node is affected. If the fault spreads, that alert stays, and one without the label is
+        # added. If it shrinks, no new alert begins.
         expr: |
           quorate:storage_away and on (cluster, storage) (count by (cluster, storage) (quorate:storage_away) == 1)
-          or
-          count by (cluster, storage) (quorate:storage_away) > 1
-          or on (cluster, storage) quorate:storage:stays{alertname="StorageUnavailable"}
+          unless on (cluster, storage) ALERTS{alertname="StorageUnavailable", node=""}
+          or count by (cluster, storage) (quorate:storage_away) > 1
+          or count by (cluster, storage) (quorate:storage_away) and on (cluster, storage) ALERTS{alertname="StorageUnavailable", node=""}
+          or on (cluster, node, storage) quorate:storage:stays{alertname="StorageUnavailable"}
         for: 15m # longer than a file server or a backup server takes to reboot
         labels:
           severity: warning
           subject: backups
         annotations:
           summary: 'Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ with $value }}{{ . }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }}. Guests with disks there may hang, and backups to it fail.'
+          description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }}. Guests with disks there may hang, and backups to it fail.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
 
       - alert: StorageFull
@@ -284,7 +438,10 @@ groups:
       - alert: StorageNearFull
         expr: |
           quorate:storage_used:ratio > 0.9
-          unless on (cluster, node, storage) ALERTS{alertname="StorageFull", alertstate="firing"}
+          unless on (cluster, node, storage) (
+            ALERTS{alertname="StorageFull", alertstate="firing"}
+            unless on (cluster, node, storage) ALERTS{alertname="StorageNearFull", alertstate="firing"}
+          )
           or on (cluster, node, storage) quorate:storage:stays{alertname="StorageNearFull"}
         for: 6h # longer than the backups of a night, after which old ones are removed
         labels:
@@ -313,6 +470,9 @@ groups:
           quorate:storage_full:seconds < 4 * 86400
           unless on (cluster, node, storage) quorate:storage_used:ratio > 0.9
           or on (cluster, node, storage) quorate:storage:stays{alertname="StorageGrowth"}
+          or on (cluster, node, storage) (
+            0 * (quorate:storage_used:ratio > 0.9) and on (cluster, node, storage) ALERTS{alertname="StorageGrowth", alertstate="firing"}
+          )
         for: 3h # longer than a backup takes, after which old ones are removed
         labels:
           severity: warning

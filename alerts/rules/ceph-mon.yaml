@@ -14,9 +14,15 @@ groups:
             unless on (cluster) quorate:ceph_unread{source="ceph"}
           )
           unless on (cluster) quorate:cluster_removed
+          # Without a manager there are no checks of its modules, and no standby.
+          or
+          0 * max without (alertstate, severity, subject) (
+            ALERTS{alertstate="firing", alertname=~"CephMgr.*"} and on (cluster) max_over_time(quorate:ceph_unread[1m])
+            or ALERTS{alertstate="firing", alertname="CephMonDiskLow"} and on (cluster) (ceph_health_detail{name="MON_DISK_CRIT"} == 1)
+          )
 
       # While the monitors have no quorum, all ceph_* series are absent, so no other Ceph alert can start.
-      # If only a few exporters cannot reach the monitors, QuorateSourceDown fires instead.
+      # If only a few exporters cannot reach the monitors, CephNodeCutOff or QuorateSourceDown fires instead.
       - alert: CephMonitorsUnreachable
         expr: |
           avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5
@@ -37,14 +43,45 @@ groups:
             migrate. The values in Ceph's own dashboard are old.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md
 
-      # Monitors are missing, and the others are exactly the majority. Silent during a maintenance (noout).
+      # The exporter of a node reaches no monitor although others do, and Proxmox VE on this node has no access to a storage in Ceph
+      # either. The alert ends when one of them has access again, or the node is removed.
+      - alert: CephNodeCutOff
+        expr: |
+          group by (cluster, node) (
+            quorate:instance_node and on (cluster, instance) (quorate_source_up{source="ceph"} == 0 unless on (cluster, job, instance) (up == 0))
+            and on (cluster, node) (quorate:guest_storage_not_up and on (cluster, node, storage) pve_storage_info{plugintype="rbd"})
+            and on (cluster) (quorate_source_up{source="ceph"} == 1 unless on (cluster, job, instance) (up == 0))
+          )
+          or
+          (
+            group by (cluster, node) (ALERTS{alertname="CephNodeCutOff", alertstate="firing"})
+            unless on (cluster, node) (quorate:instance_node and on (cluster, instance) (quorate_source_up{source="ceph"} == 1))
+            unless on (cluster, node) (
+              ALERTS{alertname="CephNodeCutOff"} and on (cluster) pve_storage_info
+              unless on (cluster, node) (pve_storage_info{plugintype="rbd"} and on (cluster, node, storage) quorate:storage_not_up)
+            )
+            unless on (cluster) quorate:cluster_removed
+          )
+        for: 2m # guests report hung tasks after 2 minutes; after an election, all exporters are connected again before that
+        labels: {severity: critical, subject: ceph}
+        annotations:
+          summary: "Node {{ $labels.node }} cannot reach Ceph, and its guests hang{{ with $labels.cluster }} ({{ . }}){{ end }}"
+          description: >-
+            Other nodes reach Ceph, so check the Ceph network of {{ $labels.node }}. HA does not move guests because of this.
+            {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
+            {{- $guests := printf "quorate:guest_storage_not_up{%s} and on (cluster, storage) pve_storage_info{plugintype='rbd'}" $in }}
+            {{- with printf "group by (id, name) (%s)" $guests | query | sortByLabel "id" }} Guests with disks in Ceph:
+            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.{{ end }}
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNodeCutOff.md
+
+      # Monitors are missing, and the others are exactly the majority. It does not begin during a maintenance (noout).
       - alert: CephMonQuorumAtRisk
         expr: |
           (
             sum by (cluster) (ceph_daemon:ceph_mon_quorum_status:max)
               == floor(count by (cluster) (ceph_daemon:ceph_mon_quorum_status:max) / 2) + 1
           ) < count by (cluster) (ceph_daemon:ceph_mon_quorum_status:max)
-          unless on (cluster) cluster:ceph_maintenance:bool == 1
+          unless on (cluster) (cluster:ceph_maintenance:bool == 1 unless on (cluster) ALERTS{alertname="CephMonQuorumAtRisk", alertstate="firing"})
           or on (cluster) quorate:ceph_mon:stays{alertname="CephMonQuorumAtRisk"}
         for: 15m # longer than a server takes to reboot
         labels: {severity: critical, subject: ceph}
@@ -70,10 +107,22 @@ groups:
             have quorum, so guests are not affected.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
 
+      # Ceph checks only the monitors in quorum. So these alerts do not end while a monitor is missing that left after they began.
+      - record: quorate:ceph_mon_check:stays
+        expr: |
+          0 * max without (alertstate, severity, subject) (
+            ALERTS{alertstate="firing", alertname=~"CephMon(ClockSkew|DiskLow|DiskCritical)"}
+            and ignoring (alertstate) (
+              ALERTS_FOR_STATE{alertname=~"CephMon(ClockSkew|DiskLow|DiskCritical)"}
+              < on (cluster) group_left () max by (cluster) (ALERTS_FOR_STATE{alertname="CephMonDown"})
+            )
+          )
+
       - alert: CephMonClockSkew
         expr: |
           max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="MON_CLOCK_SKEW"}) == 1
           or on (cluster) quorate:ceph_mon:stays{alertname="CephMonClockSkew"}
+          or on (cluster) quorate:ceph_mon_check:stays{alertname="CephMonClockSkew"}
         for: 10m # monitors compare their clocks every 5 minutes, so two checks must fail
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -88,6 +137,7 @@ groups:
           max by (cluster, name) (cluster_name:ceph_health_detail:unmuted{name=~"MON_DISK_LOW|MON_DISK_BIG"}) == 1
           unless on (cluster) max by (cluster) (ceph_health_detail{name="MON_DISK_CRIT"}) == 1
           or on (cluster, name) quorate:ceph_mon:stays{alertname="CephMonDiskLow"}
+          or on (cluster, name) quorate:ceph_mon_check:stays{alertname="CephMonDiskLow"}
         for: 15m # a compaction of the database needs extra space for some minutes
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -101,6 +151,7 @@ groups:
         expr: |
           max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="MON_DISK_CRIT"}) == 1
           or on (cluster) quorate:ceph_mon:stays{alertname="CephMonDiskCritical"}
+          or on (cluster) quorate:ceph_mon_check:stays{alertname="CephMonDiskCritical"}
         for: 1m # no short event raises this check, and the monitor is about to stop
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -126,7 +177,7 @@ groups:
         annotations:
           summary: "No Ceph manager answers{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
-            Guests are not affected. But Ceph no longer updates its numbers about data and space, so alerts about lost
+            This does not stop guests. But Ceph no longer updates its numbers about data and space, so alerts about lost
             data and full pools cannot fire.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNoActiveMgr.md
 
@@ -232,6 +283,10 @@ groups:
           max by (cluster, name) (cluster_name:ceph_health_detail:unmuted{severity="HEALTH_WARN",
             name!~"OSD_([A-Z]+_)?DOWN|(OSD|POOL)_(NEARFULL|BACKFILLFULL|FULL)|POOL_NEAR_FULL|OSDMAP_FLAGS|OSD_FLAGS|OSD_SCRUB_ERRORS|PG_AVAILABILITY|PG_DEGRADED|PG_DAMAGED|OBJECT_UNFOUND|OBJECT_MISPLACED|SLOW_OPS|RECENT_CRASH|RECENT_MGR_MODULE_CRASH|MGR_DOWN|MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|MON_DOWN|MON_CLOCK_SKEW|MON_DISK_.*"}) == 1
           or on (cluster, name) quorate:ceph_health:stays{alertname="CephHealthWarning"}
+          or on (cluster, name) (
+            max by (cluster, name) (ALERTS{alertname="CephHealthWarning", alertstate="firing"})
+            and on (cluster, name) (cluster_name:ceph_health_detail:unmuted{severity="HEALTH_ERR"} == 1)
+          )
         for: 15m # longer than Ceph needs for what it repairs by itself
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -291,6 +346,11 @@ groups:
           and on (cluster) sum by (cluster) (max by (cluster, pool_id) (increase(ceph_pool_wr[1d])))
             > 100000 * max by (cluster) (cluster:ceph_osd_flag:max)
           unless on (cluster) (cluster:ceph_pg_inactive:sum > 0 or max by (cluster) (ceph_health_detail{name="OSD_FULL"}) == 1)
+          or on (cluster) (
+            0 * max by (cluster) (ALERTS{alertname="CephIOPaused", alertstate="firing"})
+            and on (cluster) (ceph_health_detail{name="OSDMAP_FLAGS"} == 1)
+            unless on (cluster) (increase(ceph_pool_wr[2m]) > 0)
+          )
           or on (cluster) quorate:ceph_health:stays{alertname="CephIOPaused"}
         for: 3m # a planned shutdown of the whole cluster, which sets this flag, is usually over by then
         labels: {severity: critical, subject: ceph}

@@ -14,6 +14,12 @@ groups:
             unless on (cluster) quorate:ceph_unread{source="ceph"}
           )
           unless on (cluster) quorate:cluster_removed
+          # An OSD that is down is not repaired, and only the manager has latencies.
+          or
+          0 * max without (alertstate, severity, subject) (
+            ALERTS{alertstate="firing", alertname=~"CephOSD(Flapping|Slow)"} and on (cluster, ceph_daemon) (ceph_daemon:ceph_osd_up:max == 0)
+            or ALERTS{alertstate="firing", alertname="CephOSDSlow"} and on (cluster) max_over_time(quorate:ceph_unread[1m])
+          )
 
       # Ceph's own check OSD_DOWN ends when the OSD is marked out, 10 minutes after it failed. The health is then
       # HEALTH_OK, although a disk is dead. So this alert uses the OSD map. It does not end if the other OSDs of the node fail too.
@@ -100,6 +106,19 @@ groups:
             unless on (cluster) quorate:ceph_unread{source="ceph"}
           )
           unless on (cluster) quorate:cluster_removed
+          # An alert does not end because the next limit is reached. Only the manager has the numbers of the pools.
+          or
+          0 * max without (alertstate, severity, subject) (
+            ALERTS{alertstate="firing", alertname=~"CephOSD(Near|Backfill)Full"} and on (cluster) (ceph_health_detail{name="OSD_FULL"} == 1)
+            or ALERTS{alertstate="firing", alertname="CephOSDNearFull"} and on (cluster) (ceph_health_detail{name="OSD_BACKFILLFULL"} == 1)
+            or ALERTS{alertstate="firing", alertname="CephPoolFull"} and on (cluster) (ceph_health_detail{name="OSD_FULL"} == 1)
+            and on (cluster) (ceph_health_detail{name="POOL_FULL"} == 1)
+            or ALERTS{alertstate="firing", alertname=~"CephPool(NearFull|Growth)"} and on (cluster, pool_id) (pool:ceph_pool_percent_used:max > 0.85)
+            or ALERTS{alertstate="firing", alertname="CephPoolNearFull"} and on (cluster, pool_id) (pool:ceph_pool_quota_used:max >= 1)
+            or ALERTS{alertstate="firing", alertname=~"CephPool.+", pool_id!=""} and on (cluster) max_over_time(quorate:ceph_unread[1m])
+            or ALERTS{alertstate="firing", alertname=~"CephPool.+", pool_id!=""} and on (cluster) (quorate_source_up{source="ceph_mgr"} == 0)
+            unless on (cluster) ceph_pool_stored
+          )
 
       # The health checks decide, because they work without the manager. Its numbers are used only in the text.
       - alert: CephOSDFull
@@ -148,12 +167,18 @@ groups:
 
       - alert: CephPoolFull
         expr: |
-          pool:ceph_pool_quota_used:max >= 1
+          (
+            pool:ceph_pool_quota_used:max >= 1
+            or on (cluster, pool_id) quorate:ceph_space:stays{alertname="CephPoolFull"}
+            or on (cluster, pool_id) (
+              0 * max by (cluster) (ALERTS{alertname="CephPoolFull", alertstate="firing", pool_id=""})
+              and on (cluster) (cluster_name:ceph_health_detail:unmuted{name="POOL_FULL"} == 1)
+            )
+          )
           or on (cluster) (
             max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="POOL_FULL"}) == 1
             unless on (cluster) max by (cluster) (ceph_health_detail{name="OSD_FULL"}) == 1
           )
-          or on (cluster, pool_id) quorate:ceph_space:stays{alertname="CephPoolFull"}
         for: 1m # Ceph checks quotas every few seconds, and deleted data is counted a moment later
         labels: {severity: critical, subject: ceph}
         annotations:

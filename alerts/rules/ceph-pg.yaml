@@ -24,11 +24,27 @@ groups:
             (ceph_pg_total or ceph_num_objects_degraded or ceph_num_objects_unfound) unless on (cluster) quorate:ceph_unread
             or quorate:cluster_removed
           )
+          or
+          0 * max without (alertstate, severity, subject) (
+            ALERTS{alertstate="firing", alertname=~"Ceph(PGRepairFailed|RecoveryStarvesClients|SlowOps|ClientsBlocked)"}
+            and on (cluster) (max_over_time(quorate:ceph_unread[1m]) or quorate_source_up{source="ceph_mgr"} == 0 unless on (cluster) ceph_pg_total)
+            # A worse state, or the flag noout, keeps these alerts from beginning. It does not end them.
+            or ALERTS{alertstate="firing", alertname="CephNextHostLossInactive"} and on (cluster) (quorate_ceph_osd_down_survivable < 0)
+            or ALERTS{alertstate="firing", alertname=~"CephNextHostLossInactive|CephPGsUndersized"}
+            and on (cluster) (cluster:ceph_maintenance:bool == 1 and cluster:ceph_pg_undersized:sum > 0)
+            or ALERTS{alertstate="firing", alertname=~"CephPGsDegraded|CephPGsStuck"}
+            and on (cluster) (cluster:ceph_pg_undersized:sum > 0 or cluster:ceph_pg_inactive:sum > 0)
+            or ALERTS{alertstate="firing", alertname="CephPGsStuck"} and on (cluster) (cluster:ceph_pg_degraded:sum > 0)
+            or ALERTS{alertstate="firing", alertname="CephPGsDamaged"} and on (cluster) (cluster_name:ceph_health_detail:unmuted{name="PG_DAMAGED"} == 1)
+          )
+          unless on (cluster) quorate:cluster_removed
 
-      # The sum is recorded in another group, so it can still be missing when its series are back.
+      # The sum is recorded in another group, so it can still be missing when its series are back. Without a manager, the OSD map
+      # decides, and the value is -1.
       - alert: CephPGsInactive
         expr: |
           cluster:ceph_pg_inactive:sum > 0
+          or on (cluster) -group by (cluster) (quorate:ceph_pool_copies_left < max by (cluster, pool_id) (quorate_ceph_pool_min_copies))
           or on (cluster)
           (
             0 * max by (cluster) (ALERTS{alertname="CephPGsInactive", alertstate="firing"})
@@ -41,8 +57,8 @@ groups:
           summary: >-
             Guests cannot read or write some of the data in Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            Guests hang when they use data in an inactive placement group (PG).{{ with $value }} Inactive PGs:
-            {{ . }}.{{ end }} Ceph itself may report only a warning.
+            Guests hang when they use data in an inactive placement group (PG).{{ if gt $value 0.0 }} Inactive PGs:
+            {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool tolerates.{{ end }} Ceph itself may report only a warning.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md
 
       # No copy can be spared, and Ceph does not rebuild any. Silent while recovery runs and during a maintenance
@@ -183,10 +199,12 @@ groups:
             s, or writes take more than four times as long as on the day before.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephRecoveryStarvesClients.md
 
+      # An OSD that goes down or comes back explains slow requests for some minutes, and has its own alerts.
       - alert: CephSlowOps
         expr: |
           max by (cluster) (ceph_healthcheck_slow_ops) > 0
           unless on (cluster) quorate_ceph_health_muted{name="SLOW_OPS"}
+          unless on (cluster) (changes(ceph_daemon:ceph_osd_up:max[10m]) > 0 unless on (cluster) ALERTS{alertname="CephSlowOps", alertstate="firing"})
           or on (cluster) quorate:ceph_pg:stays{alertname="CephSlowOps"}
         for: 2m # the restart of an OSD causes some slow requests
         labels: {severity: warning, subject: ceph}

@@ -30,14 +30,44 @@ groups:
             * on (cluster, ceph_daemon) group_left (node) ceph_daemon:ceph_osd_metadata:info
           or on (cluster, ceph_daemon)
           max by (cluster, ceph_daemon) (ceph_osd_up unless on (cluster, job, instance) (up == 0))
-      # Nodes without which fewer than three hosts have OSDs that are up, if a pool keeps three copies. For the text of NodeDown.
+      # Nodes without which fewer than three hosts have OSDs that are up, if a pool keeps three copies or more on different
+      # hosts. For the text of NodeDown. The pool .mgr has no data of guests, and keeps three copies also if all others keep two.
       - record: quorate:ceph_third_copy_needs
         expr: |
           (
             count by (cluster) (max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 1)
             - on (cluster) group_right () max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""})
           ) < 3
-          and on (cluster) ceph_pool_metadata{description="replica:3"}
+          and on (cluster) ceph_pool_metadata{description=~"replica:([3-9]|10)", name!=".mgr"}
+          and on (cluster) (count by (cluster) (group by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""})) >= 3)
+      - record: cluster:ceph_hosts_in:count
+        expr: count by (cluster) (group by (cluster, node) (ceph_daemon:ceph_osd_metadata:info and on (cluster, ceph_daemon) (ceph_osd_in == 1)))
+      # While no manager counts the PGs: the copies that the worst PG of a pool has left, estimated from the OSD map of the monitors.
+      # It assumes one copy on each host, so pools with more copies than hosts are left out. There are at most as many as hosts with
+      # OSDs that are in, and each host with an OSD that is down and in takes one. OSDs of different classes share no PG.
+      - record: quorate:ceph_pool_copies_left
+        expr: |
+          (
+            max by (cluster, pool_id) (quorate_ceph_pool_copies) <= on (cluster) group_left () cluster:ceph_hosts_in:count
+            or
+            cluster:ceph_hosts_in:count + on (cluster) group_right () 0 * (
+              max by (cluster, pool_id) (quorate_ceph_pool_copies)
+              <= on (cluster) group_left () count by (cluster) (group by (cluster, node) (ceph_daemon:ceph_osd_metadata:info))
+            )
+          )
+          - on (cluster) group_left () (
+            max by (cluster) (
+              count by (cluster, device_class) (
+                group by (cluster, device_class, node) (
+                  ceph_daemon:ceph_osd_metadata:info
+                  and on (cluster, ceph_daemon) (ceph_daemon:ceph_osd_up:max == 0 and on (cluster, ceph_daemon) ceph_osd_in == 1)
+                )
+              )
+            )
+            or 0 * group by (cluster) (quorate:ceph_unread)
+          )
+          and on (cluster) quorate:ceph_unread{source="ceph_mgr"}
+          and on (cluster, pool_id) ceph_pool_metadata{name!=".mgr"}
       - record: ceph_daemon:ceph_osd_commit_latency_ms:avg10m
         expr: |
           max by (cluster, ceph_daemon) (avg_over_time(ceph_osd_commit_latency_ms[10m]))

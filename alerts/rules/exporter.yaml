@@ -4,15 +4,39 @@
 groups:
   - name: quorate-exporter
     rules:
+      # Nodes whose exporter has not answered at some time in the last 2 minutes, so its series can be missing. Alerts about such a
+      # node must not end. A node that was removed from the cluster is left out. Rules of other groups see this one up to
+      # 15 s late, so they also read the last change of up.
+      - record: quorate:node_unheard
+        expr: |
+          group by (cluster, node) (
+            quorate:instance_node and on (cluster, instance) (min_over_time(up{job="proxmox"}[2m]) == 0 and up)
+            unless on (cluster, instance) (
+              quorate:instance_node and on (cluster) quorate:node_up
+              unless on (cluster, node) quorate:node_up
+              unless on (cluster, instance) quorate:standalone
+            )
+          )
+
       # Alerts that continue to fire, with the value 0, because the exporter of their node does not answer, or no node has quorum.
       - record: quorate:exporter:stays
         expr: |
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"Quorate(Down|SourceDown|SourceStuck)"})
+          0 * max without (alertstate, severity, subject) (
+            ALERTS{alertstate="firing", alertname=~"Quorate(Down|SourceDown|SourceStuck|CollectorFailing|FactsOld)"}
+          )
           and on (cluster, node)
           (
             quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0)
             or quorate:instance_node and on (cluster) quorate:outage
           )
+          # A source that fails and then hangs, or the other way round, is still the same fault.
+          or
+          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"QuorateSource(Down|Stuck)"})
+          and on (cluster, node, source) ((quorate_source_up == 0) * on (cluster, instance) group_left (node) quorate:instance_node)
+          # These two cannot be judged while a source is down.
+          or
+          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"Quorate(CollectorFailing|FactsOld)"})
+          and on (cluster, node) (quorate:instance_node and on (cluster, instance) (min_over_time(quorate_source_up[10m]) == 0))
 
       - alert: QuorateNoTargets
         expr: absent(up{job="proxmox"})
@@ -56,6 +80,7 @@ groups:
             quorate:instance_node
           )
           unless on (cluster) quorate:outage
+          unless on (cluster, node, source) quorate:exporter:stays{alertname="QuorateSourceStuck"}
           or on (cluster, node, source) quorate:exporter:stays{alertname="QuorateSourceDown"}
         # An upgrade restarts the services of a node over some minutes. In addition, this alert must fire later than the one
         # that names the cause and suppresses it. CephOSDHostDown, for example, needs 5 minutes, and Ceph up to one more to
@@ -78,6 +103,7 @@ groups:
             quorate:instance_node
           )
           unless on (cluster) quorate:outage
+          unless on (cluster, node, source) quorate:exporter:stays{alertname="QuorateSourceDown"}
           or on (cluster, node, source) quorate:exporter:stays{alertname="QuorateSourceStuck"}
         # As long as for QuorateSourceDown: the alert about the effect on the cluster (NodeCorosyncDown, CephNoActiveMgr) must
         # fire first, because it suppresses this one.
@@ -103,6 +129,7 @@ groups:
             * on (cluster, instance) group_left (node)
             quorate:instance_node
           )
+          or on (cluster, node, collector) quorate:exporter:stays{alertname="QuorateCollectorFailing"}
         # The value covers 10 minutes. A fault that ends by itself after 5 more needs no message.
         for: 5m
         labels:
@@ -110,7 +137,7 @@ groups:
           subject: exporter
         annotations:
           summary: 'Collector {{ $labels.collector }} of the exporter on node {{ $labels.node }} fails{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: '{{ $value | humanizePercentage }} of its runs failed in 10 minutes, although all sources answer. Most of its metrics are missing, so alerts about them cannot fire.'
+          description: '{{ with $value }}{{ . | humanizePercentage }} of its runs failed in 10 minutes, although all sources answer.{{ else }}Most of its runs failed.{{ end }} Most of its metrics are missing, so alerts about them cannot fire.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateCollectorFailing.md
 
       - alert: QuorateFactsOld
@@ -129,6 +156,7 @@ groups:
             * on (cluster, instance) group_left (node)
             quorate:instance_node
           )
+          or on (cluster, node) quorate:exporter:stays{alertname="QuorateFactsOld"}
         # The expression waits for ten missed readings. After the API was down, the exporter has 5 minutes for a new one.
         for: 5m
         labels:
@@ -136,25 +164,32 @@ groups:
           subject: exporter
         annotations:
           summary: 'Some values of Proxmox VE on node {{ $labels.node }} are out of date{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'The exporter read the backup jobs, the version, the quorum device and the subscription {{ $value | humanizeDuration }} ago. A guest without a backup may not be reported.'
+          description: 'The exporter read the backup jobs, the version, the quorum device and the subscription {{ with $value }}{{ . | humanizeDuration }}{{ else }}long{{ end }} ago. A guest without a backup may not be reported.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFactsOld.md
 
       - alert: QuorateTokenExpires
         # `quorate setup` renews a token when a third of its time is left, which is a week if it is valid for three. After the
-        # token has expired, QuorateSourceDown fires.
+        # token has expired, QuorateSourceDown fires too. The time is unknown then, so this alert stays until the API answers.
         expr: |
           min by (cluster) (quorate_pve_token_expiry_timestamp_seconds) - time() < 7 * 24 * 3600
+          or on (cluster) (
+            0 * max by (cluster) (ALERTS{alertname="QuorateTokenExpires", alertstate="firing"})
+            unless on (cluster) (quorate_pve_token_expiry_timestamp_seconds or quorate:cluster_removed)
+            unless on (cluster) (quorate_source_up{source="pve"} == 1 and quorate_source_up{source="pve"} offset 2m == 1)
+          )
         for: 10m # while the token is renewed, some exporters still have the old one
         labels:
           severity: warning
           subject: exporter
         annotations:
-          summary: 'The API token of the exporters expires in {{ $value | humanizeDuration }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: 'The API token of the exporters {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}expires soon or has expired{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: 'After that, the exporters cannot read the API of Proxmox VE, so alerts about guests, storages and HA cannot fire. `quorate setup` renews the token.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
 
       - alert: NodeStatusUnknown
-        # The node is online, but Proxmox VE has had no numbers from its pvestatd for five minutes.
+        # The node is online, but Proxmox VE has had no numbers from its pvestatd for five minutes. If that is true of all nodes, the
+        # guests and storages without a status show that the list of resources was read. The alert ends with new numbers, or when
+        # the node is removed.
         expr: |
           max by (cluster, node) (
             label_replace(
@@ -163,7 +198,17 @@ groups:
             )
           )
           and on (cluster)
-          pve_uptime_seconds{id=~"node/.+"}
+          (pve_uptime_seconds{id=~"node/.+"} or ((pve_storage_info or pve_guest_info) unless on (cluster, instance, id) pve_up))
+          or on (cluster, node)
+          (
+            0 * max by (cluster, node) (ALERTS{alertname="NodeStatusUnknown", alertstate="firing"})
+            unless on (cluster, node) label_replace(pve_uptime_seconds{id=~"node/.+"}, "node", "$1", "id", "node/(.+)")
+            unless on (cluster, node) (
+              ALERTS{alertname="NodeStatusUnknown"} and on (cluster) pve_node_info
+              unless on (cluster, node) (label_replace(pve_node_info, "node", "$1", "id", "node/(.+)") or quorate:node_unheard)
+            )
+            unless on (cluster) quorate:cluster_removed
+          )
         # When a node boots, pvestatd starts some minutes after corosync if a storage is slow.
         for: 10m
         labels:
@@ -171,7 +216,7 @@ groups:
           subject: exporter
         annotations:
           summary: 'Proxmox VE does not know the status of guests on node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'pvestatd on {{ $labels.node }} reports nothing, usually because a storage does not answer. The guests still run, but alerts about them and about the storages of this node cannot fire.'
+          description: 'pvestatd on {{ $labels.node }} reports nothing, usually because a storage does not answer. Guests with disks there hang. Alerts about the guests and storages of this node cannot fire.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md
 
       - alert: QuorateLinksNotMeasured

@@ -10,6 +10,16 @@ groups:
             quorate_guest_failover_issue{reason!~"FailoverUnknown|HAAgentDown|HAServiceFrozen"} == 1
           )
 
+      # HA guests that start on no other node. There is no forecast for a node that is lost, so the last one stays for the text of
+      # NodeDown. The exporter of the lost node may have known more than the others, and its series end up to 45 s before theirs.
+      - record: quorate:guest_stays_off
+        expr: |
+          group by (cluster, id, node) (
+            present_over_time(quorate_guest_failover_info{outcome="stays-off"}[45s])
+            or
+            quorate:guest_stays_off and on (cluster, id, node) quorate:guest_ran unless on (cluster, id) quorate_guest_failover_info
+          )
+
       # While a node is offline or in maintenance mode, rules, memory and replicas are short because of that. It does not explain a
       # local disk. The alert ends if an exporter has a forecast without an open issue, or if HA no longer has to run the guest.
       - alert: HAFailoverImpossible

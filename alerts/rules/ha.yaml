@@ -209,6 +209,12 @@ groups:
             )
             and on (cluster, node) cluster_node_state:pve_ha_state:max{state="online"}
             unless on (cluster) quorate:ha_manager_stopped
+          or on (cluster, node) (
+            0 * max by (cluster, node) (ALERTS{alertname="HALRMDead", alertstate="firing"})
+            and on (cluster, node) cluster_node_state:pve_ha_state:max{state!="gone"}
+            and on (cluster, node) (changes(pve_ha_lrm_last_update_timestamp_seconds[1m]) == 0)
+            unless on (cluster, node) (changes(pve_ha_lrm_last_update_timestamp_seconds[1m]) > 0)
+          )
           or on (cluster, node) quorate:ha:stays{alertname="HALRMDead"}
         for: 3m # Proxmox VE calls the agent dead after 30 s; if it manages guests, the watchdog resets the node within 60 s more
         labels:
@@ -240,12 +246,15 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverSlow.md
 
       # Records failovers that failed without a critical alert. It looks for critical alerts
-      # of the last 20 minutes, because they can end before the count does.
+      # of the last 20 minutes, because they can end before the count does. Those that began earlier are about another failover.
       - alert: HAFailoverFailed
         expr: |
           max by (cluster, node) (increase(pve_ha_failover_failed_total[15m])) > 0
           unless on (cluster)
-          max_over_time(ALERTS{alertname=~"HAServiceError|HARecoveryStuck|HAFenceNotConfirmed|HAServiceFrozenOnDeadNode|HAFailoverDisarmed", alertstate="firing"}[20m])
+          (
+            max_over_time(ALERTS{alertname=~"HAServiceError|HARecoveryStuck|HAFenceNotConfirmed|HAServiceFrozenOnDeadNode|HAFailoverDisarmed", alertstate="firing"}[20m])
+            unless ignoring (alertstate) (max_over_time(ALERTS_FOR_STATE{subject="ha"}[20m]) < time() - 1200)
+          )
         for: 1m # the critical alert with the reason may come a few scrapes after the count
         labels:
           severity: warning

@@ -21,7 +21,7 @@ groups:
       - record: quorate:disk:stays
         expr: |
           0 * max without (alertstate, severity, subject) (
-            ALERTS{alertstate="firing", alertname=~"Disk(Lost|HealthUnknown|Failing|Errors|Damaged|SpareLow|WearOut)"}
+            ALERTS{alertstate="firing", alertname=~"Disk(Lost|HealthUnknown|Failing|Errors|Damaged|SpareLow|WearOut|Hot)"}
             unless (
               ALERTS{subject="hardware"}
               and on (cluster, node)
@@ -196,7 +196,17 @@ groups:
 
       - alert: DiskHot
         expr: |
-          max without (instance, job) (quorate_disk_temperature_celsius > quorate_disk_temperature_limit_celsius)
+          (
+            quorate:disk:stays{alertname="DiskHot"}
+            or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_temperature_celsius)
+          )
+          + on (cluster, node, model, serial) group_left ()
+          max by (cluster, node, model, serial) (quorate_disk_temperature_celsius > quorate_disk_temperature_limit_celsius)
+          or on (cluster, node, serial)
+          (
+            quorate:disk:stays{alertname="DiskHot"}
+            unless on (cluster, node, serial) (quorate_disk_temperature_celsius or quorate_disk_state{state="asleep"})
+          )
         for: 30m # a scrub or a backup can heat a disk for some minutes
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -204,7 +214,7 @@ groups:
             Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is too hot: {{ $labels.path }},
             {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            The temperature is {{ $value | printf "%.0f" }} °C. Heat makes disks slow and shortens their life.
+            {{ with $value }}The temperature is {{ . | printf "%.0f" }} °C.{{ else }}It was too hot when it was last read.{{ end }} Heat makes disks slow and shortens their life.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskHot.md
 
       # The alerts about pools that fire, with the value 0, unless all pools of their node have been read. A damaged pool is often not
@@ -297,19 +307,27 @@ groups:
             (node_hwmon_sensor_label{label="Tctl"} and on (cluster, instance, chip) node_hwmon_sensor_label{label="Tdie"})
           )
 
+      # A node that is off may have switched itself off because of the heat. Its alerts continue to fire, with the value 0.
+      - record: quorate:temperature:stays
+        expr: |
+          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"Temperature.+"})
+          and on (cluster, node)
+          (quorate:node_unheard or quorate:instance_node and on (cluster, instance) (resets(up{job="proxmox"}[1m]) > 0))
+
       - alert: TemperatureCritical
         expr: |
           max by (cluster, node, chip, sensor) (
             (node_hwmon_temp_celsius >= on (cluster, job, instance, chip, sensor) quorate:sensor_critical:celsius)
             * on (cluster, instance) group_left (node) quorate:instance_node
           )
+          or on (cluster, node, chip, sensor) quorate:temperature:stays{alertname="TemperatureCritical"}
         for: 2m # a CPU reaches this temperature for seconds under load, and then becomes slower
         labels: {severity: critical, subject: hardware}
         annotations:
           summary: "{{ $labels.node }} is too hot{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
-            Sensor {{ $labels.sensor }} of {{ $labels.chip }} measures {{ $value | printf "%.0f" }} °C, which is its critical
-            temperature. The node can switch itself off.
+            Sensor {{ $labels.sensor }} of {{ $labels.chip }} {{ with $value }}measures {{ . | printf "%.0f" }} °C, which is its
+            critical temperature.{{ else }}had its critical temperature when the node last answered.{{ end }} The node can switch itself off.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureCritical.md
 
       # Load heats a CPU. So the rule compares with the highest temperatures of the last week, and ignores sensors that are
@@ -324,19 +342,27 @@ groups:
             )
             * on (cluster, instance) group_left (node) quorate:instance_node
           )
+          or on (cluster, node, chip, sensor) quorate:temperature:stays{alertname="TemperatureUnusual"}
         for: 30m # longer than a short load
         labels: {severity: warning, subject: hardware}
         annotations:
           summary: "{{ $labels.node }} is much hotter than usual{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
-            Sensor {{ $labels.sensor }} of {{ $labels.chip }} measures {{ $value | printf "%.0f" }} °C. In the
+            Sensor {{ $labels.sensor }} of {{ $labels.chip }} {{ with $value }}measures {{ . | printf "%.0f" }} °C{{ else }}was hot
+            when the node last answered{{ end }}. In the
             week before, it was at least 10 °C cooler. A fan or the air conditioning may have failed.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureUnusual.md
 
       # One alert for the cluster, because an old unit of the service has this effect on all nodes.
       - alert: DisksNotRead
         expr: |
-          count by (cluster) (avg_over_time(quorate_scrape_collector_success{collector="disk"}[10m]) < 0.5)
+          count by (cluster) (
+            avg_over_time(quorate_scrape_collector_success{collector="disk"}[10m]) < 0.5
+            or
+            last_over_time(quorate_scrape_collector_success{collector="disk"}[1d]) == 0
+            and on (cluster, job, instance) (up == 0)
+            and on (cluster) ALERTS{alertname="DisksNotRead", alertstate="firing"}
+          )
         for: 1h # time to upgrade all nodes
         labels: {severity: warning, subject: hardware}
         annotations:

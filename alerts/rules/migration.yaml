@@ -41,14 +41,17 @@ groups:
           )
           or (quorate:vm_moved_paused and on (cluster, vmid) qemu_paused_after_migration_seconds)
 
-      # Alerts about a VM that continue to fire, with the value 0, because the exporter on the node of the VM does not answer.
+      # Alerts about a VM that continue to fire, with the value 0, because its QEMU or the exporter on its node does not answer.
       - record: quorate:migration:stays
         expr: |
           0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"VMPausedAfterMigration|VMStoppedByError"})
           and on (cluster, vmid)
-          label_replace(
-            quorate:guest_ran and on (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0)),
-            "vmid", "$1", "id", "qemu/(.+)"
+          (
+            label_replace(
+              quorate:guest_ran and on (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0)),
+              "vmid", "$1", "id", "qemu/(.+)"
+            )
+            or present_over_time(qemu_vm_silent_seconds[1m])
           )
 
       # After a good migration, the process on the old node is also paused until it ends, while the VM runs on the new node.
@@ -73,11 +76,13 @@ groups:
           description: 'VM {{ $labels.vmid }} has not answered for {{ with $value }}{{ . | humanizeDuration }}{{ else }}some time{{ end }}, although Proxmox VE shows it as running. Do not stop it: you can resume it without data loss.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
 
-      # Without a fault, QEMU stops a VM only on request. Then the status is paused or suspended.
+      # Without a fault, QEMU stops a VM only on request. Then the status is paused or suspended. A QEMU that hangs
+      # has no status. The exporter asks it at least every 5 minutes, so 10 minutes are two requests.
       - alert: VMStoppedByError
         expr: |
           max by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended"}) == 1
           or on (cluster, vmid) quorate:migration:stays{alertname="VMStoppedByError"}
+          or on (cluster, vmid) label_replace(group by (cluster, vmid) (qemu_vm_silent_seconds > 600), "status", "no-answer", "", "")
         for: 30s # two scrapes; the VM does not continue by itself
         labels:
           severity: critical
@@ -86,8 +91,8 @@ groups:
           summary: >-
             VM {{ $labels.vmid }}
             {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!=''}" (or $labels.cluster "") $labels.vmid | query }}
-            {{ . | first | label "name" }}{{ end }} was stopped by an error{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: 'QEMU has stopped VM {{ $labels.vmid }} with the status {{ $labels.status }}{{ if eq $labels.status "io-error" }}, because it could not write to a disk. Usually the storage is full{{ end }}. The VM does not answer, although Proxmox VE shows it as running.'
+            {{ . | first | label "name" }}{{ end }} {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+          description: '{{ if eq $labels.status "no-answer" }}The QEMU monitor of VM {{ $labels.vmid }} has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.{{ else }}QEMU has stopped VM {{ $labels.vmid }} with the status {{ $labels.status }}{{ if eq $labels.status "io-error" }}, because it could not write to a disk. Usually the storage is full{{ end }}. The VM does not answer, although Proxmox VE shows it as running.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
 
       # An average, because such a migration looks good for some seconds now and then.

@@ -51,6 +51,12 @@ groups:
               and on (cluster) quorate:alert:since{alertname="CephNoActiveMgr"}
               or
               quorate:alert:since{subject="exporter", source=~"ceph|ceph_mgr"}
+              and on (cluster, node) quorate:alert:since{alertname="CephNodeCutOff"}
+              or
+              quorate:alert:since{alertname=~"CephOSDHostDown|CephMonDown"}
+              and on (cluster, node) quorate:alert:since{alertname="CephNodeCutOff"}
+              or
+              quorate:alert:since{subject="exporter", source=~"ceph|ceph_mgr"}
               and on (cluster, node) quorate:alert:since{alertname="CephOSDHostDown"}
               or
               quorate:alert:since{subject=~"links|exporter|ceph"}
@@ -83,10 +89,10 @@ groups:
               quorate:alert:since{alertname="CephMgrStandbyLost"}
               and on (cluster) quorate:alert:since{alertname="CephDaemonsAway", daemon="mgr"}
               or
-              quorate:alert:since{alertname=~"CephNextHostLossInactive|CephPGsUndersized|CephPGsDegraded|CephPGsStuck|CephSlowOps"}
+              quorate:alert:since{alertname=~"CephNextHostLossInactive|CephPGsUndersized|CephPGsDegraded"}
               and on (cluster) quorate:alert:since{alertname="CephDaemonsAway", daemon="osd"}
               or
-              quorate:alert:since{alertname=~"CephPGsUndersized|CephPGsDegraded|CephPGsStuck|CephSlowOps"}
+              quorate:alert:since{alertname=~"CephPGsUndersized|CephPGsDegraded"}
               and on (cluster) quorate:alert:since{alertname=~"CephOSDHostDown|CephOSDDown"}
               or
               quorate:alert:since{alertname="CephHealthWarning", name=~"PG_NOT_SCRUBBED|PG_NOT_DEEP_SCRUBBED|OSD_SLOW_PING_TIME_.+|TOO_FEW_OSDS|TOO_MANY_PGS|POOL_TOO_MANY_PGS"}
@@ -110,14 +116,23 @@ groups:
               quorate:alert:since{alertname="CephMonDown"}
               and on (cluster) quorate:alert:since{alertname="CephMonQuorumAtRisk"}
               or
-              quorate:alert:since{alertname=~"CephPGsUndersized|CephPGsDegraded|CephPGsStuck|CephNextHostLossInactive|CephClientsBlocked|CephSlowOps|CephHealthWarning"}
+              quorate:alert:since{alertname=~"CephPGsUndersized|CephPGsDegraded|CephPGsStuck|CephNextHostLossInactive|CephClientsBlocked|CephSlowOps"}
+              and on (cluster) quorate:alert:since{alertname="CephPGsInactive"}
+              or
+              quorate:alert:since{alertname="CephHealthWarning", name=~"PG_NOT_SCRUBBED|PG_NOT_DEEP_SCRUBBED|MDS_SLOW_.+|MDS_TRIM|FS_DEGRADED"}
               and on (cluster) quorate:alert:since{alertname="CephPGsInactive"}
               or
               quorate:alert:since{alertname="CephSlowOps"}
               and on (cluster) quorate:alert:since{alertname=~"CephClientsBlocked|CephRecoveryStarvesClients"}
               or
+              quorate:alert:since{alertname="HAFailoverSlow"}
+              and on (cluster, id) quorate:alert:since{alertname=~"HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed"}
+              or
+              quorate:alert:since{alertname="HAFailoverFailed"}
+              and on (cluster, node) quorate:alert:since{alertname=~"HARecoveryStuck|HAServiceFrozenOnDeadNode"}
+              or
               quorate:alert:since{alertname=~"HAFailoverSlow|HAFailoverFailed"}
-              and on (cluster) quorate:alert:since{alertname=~"HAServiceError|HARecoveryStuck|HAFenceNotConfirmed|HAServiceFrozenOnDeadNode|HAFailoverDisarmed|HAManagerDead"}
+              and on (cluster) quorate:alert:since{alertname=~"HAFenceNotConfirmed|HAManagerDead"}
               or
               quorate:alert:since{alertname=~"HADisarmed|HALRMDead"}
               and on (cluster) quorate:alert:since{alertname=~"HAManagerDead|HANoMaster"}
@@ -130,6 +145,9 @@ groups:
               or
               quorate:alert:since{alertname="GuestNotBackedUp"}
               and on (cluster, id) quorate:alert:since{alertname="GuestBackupOld"}
+              or
+              quorate:alert:since{alertname="StorageUnavailable"}
+              and on (cluster, storage) quorate:alert:since{alertname="GuestStorageLost"}
               or
               quorate:alert:since{alertname=~"DiskFailing|DiskErrors|DiskDamaged|DiskSpareLow|DiskWearOut"}
               and on (cluster, node, serial) quorate:alert:since{alertname="DiskLost"}

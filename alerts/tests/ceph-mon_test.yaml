@@ -335,7 +335,7 @@ tests:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
               summary: 'No Ceph manager answers'
-              description: 'Guests are not affected. But Ceph no longer updates its numbers about data and space, so alerts about lost data and full pools cannot fire.'
+              description: 'This does not stop guests. But Ceph no longer updates its numbers about data and space, so alerts about lost data and full pools cannot fire.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNoActiveMgr.md'
       - eval_time: 30m
         alertname: CephMonitorsUnreachable

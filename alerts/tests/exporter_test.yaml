@@ -551,7 +551,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: warning, subject: exporter}
             exp_annotations:
               summary: 'Proxmox VE does not know the status of guests on node pve3 (a)'
-              description: 'pvestatd on pve3 reports nothing, usually because a storage does not answer. The guests still run, but alerts about them and about the storages of this node cannot fire.'
+              description: 'pvestatd on pve3 reports nothing, usually because a storage does not answer. Guests with disks there hang. Alerts about the guests and storages of this node cannot fire.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeStatusUnknown.md'
 
   - name: one of three nodes that belong to no cluster is off

@@ -70,6 +70,13 @@ inhibit_rules:
     target_matchers: [subject = exporter, source = ceph_mgr]
     equal: [cluster]
 
+  # A node has no connection to Ceph: its exporter has none either, and its daemons are down for the others.
+  - source_matchers: [alertname = CephNodeCutOff]
+    target_matchers: [subject = exporter, 'source =~ "ceph|ceph_mgr"']
+    equal: [cluster, node]
+  - source_matchers: [alertname = CephNodeCutOff]
+    target_matchers: ['alertname =~ "CephOSDHostDown|CephMonDown"']
+    equal: [cluster, node]
   # All OSDs of a host are down: the host may have no network connection to Ceph. Then its exporter has none either.
   - source_matchers: [alertname = CephOSDHostDown]
     target_matchers: [subject = exporter, 'source =~ "ceph|ceph_mgr"']
@@ -110,11 +117,11 @@ inhibit_rules:
     target_matchers: [alertname = CephMgrStandbyLost]
     equal: [cluster]
   - source_matchers: [alertname = CephDaemonsAway, daemon = osd]
-    target_matchers: ['alertname =~ "CephNextHostLossInactive|CephPGsUndersized|CephPGsDegraded|CephPGsStuck|CephSlowOps"']
+    target_matchers: ['alertname =~ "CephNextHostLossInactive|CephPGsUndersized|CephPGsDegraded"']
     equal: [cluster]
-  # Effects of OSDs that are down, for whatever reason.
+  # Effects of OSDs that are down, for whatever reason. An OSD can be dead for weeks, so these are only the lasting ones.
   - source_matchers: ['alertname =~ "CephOSDHostDown|CephOSDDown"']
-    target_matchers: ['alertname =~ "CephPGsUndersized|CephPGsDegraded|CephPGsStuck|CephSlowOps"']
+    target_matchers: ['alertname =~ "CephPGsUndersized|CephPGsDegraded"']
     equal: [cluster]
   - source_matchers: ['alertname =~ "CephOSDHostDown|CephOSDDown"']
     target_matchers:
@@ -146,14 +153,24 @@ inhibit_rules:
     target_matchers: [alertname = CephMonDown]
     equal: [cluster]
   - source_matchers: [alertname = CephPGsInactive]
-    target_matchers: ['alertname =~ "CephPGsUndersized|CephPGsDegraded|CephPGsStuck|CephNextHostLossInactive|CephClientsBlocked|CephSlowOps|CephHealthWarning"']
+    target_matchers: ['alertname =~ "CephPGsUndersized|CephPGsDegraded|CephPGsStuck|CephNextHostLossInactive|CephClientsBlocked|CephSlowOps"']
+    equal: [cluster]
+  - source_matchers: [alertname = CephPGsInactive]
+    target_matchers: [alertname = CephHealthWarning, 'name =~ "PG_NOT_SCRUBBED|PG_NOT_DEEP_SCRUBBED|MDS_SLOW_.+|MDS_TRIM|FS_DEGRADED"']
     equal: [cluster]
   - source_matchers: ['alertname =~ "CephClientsBlocked|CephRecoveryStarvesClients"']
     target_matchers: [alertname = CephSlowOps]
     equal: [cluster]
 
   # HA. The cause of a slow or failed failover is more useful than the failover alert.
-  - source_matchers: ['alertname =~ "HAServiceError|HARecoveryStuck|HAFenceNotConfirmed|HAServiceFrozenOnDeadNode|HAFailoverDisarmed|HAManagerDead"']
+  # The state of a guest explains only its own failover.
+  - source_matchers: ['alertname =~ "HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed"']
+    target_matchers: [alertname = HAFailoverSlow]
+    equal: [cluster, id]
+  - source_matchers: ['alertname =~ "HARecoveryStuck|HAServiceFrozenOnDeadNode"']
+    target_matchers: [alertname = HAFailoverFailed]
+    equal: [cluster, node]
+  - source_matchers: ['alertname =~ "HAFenceNotConfirmed|HAManagerDead"']
     target_matchers: ['alertname =~ "HAFailoverSlow|HAFailoverFailed"']
     equal: [cluster]
   - source_matchers: ['alertname =~ "HAManagerDead|HANoMaster"']
@@ -170,6 +187,9 @@ inhibit_rules:
   - source_matchers: [alertname = GuestBackupOld]
     target_matchers: [alertname = GuestNotBackedUp]
     equal: [cluster, id]
+  - source_matchers: [alertname = GuestStorageLost]
+    target_matchers: [alertname = StorageUnavailable]
+    equal: [cluster, storage]
 
   # Hardware. A disk that fails has errors too.
   - source_matchers: [alertname = DiskLost]

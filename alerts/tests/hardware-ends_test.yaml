@@ -1,0 +1,23 @@
+# A node that is too hot switches itself off.
+rule_files: [../rules/quorum.yaml, ../rules/exporter.yaml, ../rules/hardware.yaml]
+evaluation_interval: 1m
+group_eval_order: [quorate-outage, quorate-quorum, quorate-disks, quorate-temperatures, quorate-exporter]
+tests:
+  - name: the alerts stay until the node is back and cool
+    interval: 1m
+    input_series:
+      - {series: 'up{job="proxmox", instance="pve1:9921"}', values: '1x39 0x19 1x20'}
+      - {series: 'node_hwmon_temp_celsius{job="proxmox", instance="pve1:9921", chip="a", sensor="t"}', values: '101x39 stale _x18 50x20'}
+      - {series: 'node_hwmon_temp_crit_celsius{job="proxmox", instance="pve1:9921", chip="a", sensor="t"}', values: '100x39 stale _x18 100x20'}
+      - {series: 'quorate_disk_temperature_celsius{job="proxmox", instance="pve1:9921", node="pve1", device="sda", path="/dev/sda", model="M", serial="A", use="osd.0"}', values: '80x39 stale _x18 40x20'}
+      - {series: 'quorate_disk_temperature_limit_celsius{job="proxmox", instance="pve1:9921", node="pve1", device="sda", path="/dev/sda", model="M", serial="A", use="osd.0"}', values: '70x39 stale _x18 70x20'}
+    promql_expr_test:
+      - expr: 'group by (alertname) (ALERTS{alertname=~"Temperature.*|DiskHot", alertstate="firing"})'
+        eval_time: 40m
+        exp_samples: [{labels: '{alertname="TemperatureCritical"}', value: 1}, {labels: '{alertname="DiskHot"}', value: 1}]
+      - expr: 'group by (alertname) (ALERTS{alertname=~"Temperature.*|DiskHot", alertstate="firing"})'
+        eval_time: 55m
+        exp_samples: [{labels: '{alertname="TemperatureCritical"}', value: 1}, {labels: '{alertname="DiskHot"}', value: 1}]
+      - expr: 'group by (alertname) (ALERTS{alertname=~"Temperature.*|DiskHot", alertstate="firing"})'
+        eval_time: 64m
+        exp_samples: []
