@@ -82,8 +82,8 @@ func migrationRangeTiles() []Panel {
 func migrationTable() Panel {
 	return table("Running now", "All running migrations. The progress can go back if the guest changes its memory. Pause if now: the estimate of QEMU for the pause if the migration ended now.",
 		[]Key{
-			{Label: "vmid", Title: "VM", Width: 70}, {Label: "name", Title: "Name"}, {Label: "node", Title: "From", Link: uidGuests, Width: 90},
-			{Label: "target", Title: "To", Width: 90}, {Label: "status", Title: "Status"},
+			{Label: "vmid", Title: "VM", Width: 70}, {Label: "name", Title: "Name"}, {Label: "node", Title: "From", Link: uidGuests, Width: 75},
+			{Label: "target", Title: "To", Width: 75}, {Label: "status", Title: "Status"},
 		},
 		Column{Title: "Sent", Expr: `1 - ` + vm("qemu_migration_ram_remaining_bytes") + ` / ` + vm("qemu_migration_ram_total_bytes"), Unit: "percentunit", Bar: true},
 		Column{Title: "Left", Expr: vm("qemu_migration_ram_remaining_bytes"), Unit: "bytes"},
