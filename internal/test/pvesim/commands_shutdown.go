@@ -95,10 +95,12 @@ func (q *call) qemuState(g *guestConf) string {
 	return choose(q.c.running[g.vmid].paused, "prelaunch", "running")
 }
 
-// guestMonitor knows the power button. A VM that reacts to it does so without a task.
+// guestMonitor knows only the power button; other commands print nothing. A VM that reacts to it does so without a task.
 func guestMonitor(q *call) any {
 	g := q.findGuest()
-	refuseIf(q.str("command") != "system_powerdown", 500, "the command %q is not simulated", q.str("command"))
+	if q.str("command") != "system_powerdown" {
+		return ""
+	}
 	if _, slow := q.c.slow[g.vmid]; q.c.runsOn(g, q.n) && !slow && !q.c.deaf[g.vmid] {
 		p := q.c.running[g.vmid]
 		q.c.later(4*time.Second, func() {
