@@ -34,9 +34,9 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/pager.md#if-no-message-arrives
 
       # `quorate shutdown` writes the metric with state="off" on each node before its first change. The value is that time. A
-      # node that boots later still has it, and must not send this message again.
+      # node that boots still has it, and must not send this message again. So the alert ends before a node can be back.
       - alert: ClusterShutdown
-        expr: max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"}) > time() - 300
+        expr: max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"}) > time() - 120
         labels:
           severity: warning
         annotations:

@@ -38,6 +38,11 @@ func TestAlertsOfAShutdown(t *testing.T) {
 			[]moment{{59, "ClusterOff"}},
 		},
 		{
+			"the nodes are back three minutes after the shutdown began",
+			"1x20", "_x10 600x10", "_",
+			[]moment{{11, "ClusterOff ClusterShutdown"}, {13, "ClusterOff"}},
+		},
+		{
 			"no quorum after the boot",
 			"1x12 _x47 1x30", "_x10 600x2 _x47 600x30", "_",
 			[]moment{{79, "ClusterOff"}, {82, "ShutdownNotOver"}},

@@ -316,3 +316,11 @@ func TestNodeThatLosesOneSessionIsNotOff(t *testing.T) {
 		t.Errorf("the command has ended while only %v are off", off)
 	}
 }
+
+func TestUnitOfTheLastShutdownIsReloaded(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V92)
+	l.Fake.Inject(pvesim.Rule{Node: 2, Command: "--no-block " + unitName, Times: 1, Status: 1, Reason: "Device or resource busy"})
+	if r := l.switchOff(); len(r.Warnings) > 0 {
+		t.Errorf("%q", r.Warnings)
+	}
+}

@@ -74,7 +74,11 @@ func (v *shutdownRun) prepare(ctx context.Context, node string, own bool) (strin
 	if err := v.run(ctx, node, commands...); err != nil {
 		return "", fmt.Errorf("%s starts its guests as usual at its next boot: %w", node, err)
 	}
-	if err := v.run(ctx, node, nodes.Change("systemctl", "start", "--no-block", unitName)); err != nil {
+	start := nodes.Change("systemctl", "start", "--no-block", unitName)
+	if err = v.run(ctx, node, start); err != nil { // systemd can still have the unit of the last shutdown, without its file
+		err = v.run(ctx, node, nodes.Change("systemctl", "daemon-reload"), start)
+	}
+	if err != nil {
 		return has, fmt.Errorf("%s cannot continue the shutdown if this command ends: %w", node, err)
 	}
 	return has, nil
