@@ -59,6 +59,7 @@ func inBubble(t *testing.T, work Work, do func(t *testing.T, m *machine)) {
 func wantResult(t *testing.T, end func() (Result, error), exit int, words string) {
 	t.Helper()
 	r, err := end()
+	synctest.Wait() // the unit writes its record after its result
 	if err != nil || r.Exit != exit || !strings.Contains(r.Text+r.Error, words) {
 		t.Errorf("got %+v, %v; want exit code %d and %q", r, err, exit, words)
 	}
