@@ -309,7 +309,7 @@ var labelValues = regexp.MustCompile(`^label_values\((.+), (\w+)\)$`)
 
 // What follows from a lost quorum or from lost monitors is not known any more.
 var (
-	withoutQuorum = []string{"pve_ha_quorate", "corosync_quorate"}
+	withoutQuorum = []string{"pve_ha_quorate", "corosync_quorate", "quorate_guest_failover_*"}
 	withoutCeph   = []string{"ceph_*", "quorate_ceph_*"}
 )
 
