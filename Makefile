@@ -29,7 +29,7 @@ deb: build ## build the Debian package bin/quorate_VERSION_ARCH.deb for the Debi
 release: ## write a release into dist/: a Debian package for Proxmox VE 8 and 9, programs for other machines, checksums
 	@.ci/release '$(VERSION)' '$(REVISION)'
 
-test: ## run lint and the tests, also on real daemons (about 20 minutes on 2 cores)
+test: ## run lint and the tests, also on real daemons (about 25 minutes on 2 cores)
 	@.ci/deps build lab
 	@$(TIED) $(MAKE) --no-print-directory stages
 
