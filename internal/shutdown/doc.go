@@ -5,7 +5,7 @@
 //
 // One process at a time is the worker, which carries out the wanted state for all nodes. This is normally the command that made
 // the request. Each node also has a unit that calls Resume, during the shutdown and after the next boot. It becomes the worker
-// if there is none. Two workers can overlap for some seconds, so each step reads the state first and can be repeated.
+// if no other process works. Two workers can overlap for some seconds, so each step reads the state first and is repeatable.
 //
 // Before its first change, the worker saves what it will change in the cluster file system, or without quorum on each node.
 // Each node also gets a shell script that starts its guests if quorate fails or is gone.

@@ -45,30 +45,32 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 	}
 	type found struct {
 		Guest
-		idle bool
+		idle, unread bool
 	}
 	all, readErr := parallel.MapLimit(running, 8, func(g pve.Guest) (found, error) {
-		if i := v.state.index(g.VMID); i >= 0 {
+		if i := v.state.index(g.VMID); i >= 0 && !v.unread[g.VMID] {
 			known := v.state.Guests[i]
 			known.Node = g.Node
 			return found{Guest: known}, nil
 		}
 		s := Guest{VMID: g.VMID, Kind: g.Kind, Name: g.Name, Node: g.Node, Order: noOrder, Down: int(guestTimeout.Seconds())}
 		if v.nodes[g.Node].err != nil {
-			return found{Guest: s}, nil
+			return found{Guest: s, unread: true}, nil
 		}
 		idle, err := v.startedByBackup(ctx, g)
 		if idle || v.idle[g.VMID] && (err != nil || g.Lock != "") {
-			return found{s, true}, nil
+			return found{Guest: s, idle: true}, nil
 		}
 		err = errors.Join(err, v.readStartup(ctx, &s))
-		return found{Guest: s}, err
+		return found{Guest: s, unread: err != nil}, err
 	})
 	v.running = nil
 	v.idle = map[int]bool{}
+	v.unread = map[int]bool{}
 	for _, g := range all {
 		v.running = append(v.running, g.Guest)
 		v.idle[g.VMID] = g.idle
+		v.unread[g.VMID] = g.unread
 		if !g.idle {
 			v.state.put(g.Guest)
 		}

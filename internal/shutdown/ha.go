@@ -67,6 +67,9 @@ func (v *shutdownRun) disarm(ctx context.Context) error {
 			return false, "", errors.New("the quorum is lost, or the time is over")
 		}
 		if !asked {
+			if err = v.rememberHA(ctx); err != nil {
+				return false, "", err
+			}
 			if old, err = v.askToDisarm(ctx); err != nil {
 				return false, "", err
 			}
@@ -88,6 +91,21 @@ func (v *shutdownRun) disarm(ctx context.Context) error {
 		return v.run(ctx, n, nodes.Change("systemctl", "stop", "--no-block", "pve-ha-lrm", "pve-ha-crm"))
 	}))
 	return nil
+}
+
+// rememberHA saves the states of the HA resources if the plan could not read them. Without them, a shutdown of an HA guest would
+// change its requested state for good.
+func (v *shutdownRun) rememberHA(ctx context.Context) error {
+	if v.seen.HA != nil {
+		return nil
+	}
+	h, err := v.readHA(ctx)
+	if err != nil {
+		return err
+	}
+	v.seen.HA = &h
+	v.state.addHA(h)
+	return v.save(ctx)
 }
 
 // askToDisarm sends the command. Proxmox VE before 9.2 does not have it, and each resource gets the state ignored instead.

@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
-	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
@@ -106,11 +105,7 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 		v.state.HA = map[string]string{}
 	}
 	if v.seen.HA != nil {
-		for _, s := range v.seen.HA.Services {
-			if v.state.HA[s.SID] == "" && s.Requested != "" && s.Requested != "ignored" && s.State != pve.HAServiceError {
-				v.state.HA[s.SID] = s.Requested
-			}
-		}
+		v.state.addHA(*v.seen.HA)
 	}
 	if ceph := v.seen.Ceph; ceph.Runs() {
 		v.state.Ceph = true

@@ -52,6 +52,7 @@ type shutdownRun struct {
 	nodes    map[string]nodeState // of up
 	running  []Guest              // now, those that stop first at the beginning
 	idle     map[int]bool         // VMs that a backup has started
+	unread   map[int]bool         // guests whose startup order could not be read yet
 	saved    string               // the state as it was last saved
 	prepared map[string]string    // by node: what it has got for its next start
 }

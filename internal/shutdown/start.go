@@ -253,7 +253,11 @@ func (v *startRun) findNodes(ctx context.Context) error {
 			}
 		}
 	}
-	return v.adopt(ctx, v.mergeNodeStates(ctx, &v.state, asked))
+	own, unread := v.mergeNodeStates(ctx, &v.state, asked)
+	for n := range unread { // its guests are unknown, so the next round reads it again
+		delete(v.ready, n)
+	}
+	return v.adopt(ctx, own)
 }
 
 // startServices does not wait: at a boot, pvescheduler starts only after the unit that runs this command.

@@ -50,7 +50,8 @@ func (v *startRun) settle(ctx context.Context) error {
 		_, busy := v.find(guestReady, guestStarting, guestRetry)
 		ofHA := slices.ContainsFunc(v.state.Guests, func(g Guest) bool { return v.guests[g.VMID].state == guestOfHA && v.ready[g.Node] != "" })
 		missing := v.cephProblems(append([]string{}, ready...))
-		return len(ready) == 0 || busy == nil && (v.skips() || !ofHA && len(missing) == 0), strings.Join(missing, ", "), nil
+		silent := slices.ContainsFunc(v.awayNodes(), v.online) // one read that fails must not put a node into the message
+		return len(ready) == 0 || busy == nil && (v.skips() || !ofHA && !silent && len(missing) == 0), strings.Join(missing, ", "), nil
 	})
 	if err != nil && !errors.Is(err, wait.ErrTimeout) {
 		return err

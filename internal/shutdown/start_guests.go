@@ -143,6 +143,9 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) 
 				v.uptime[r.Node] = time.Duration(r.Uptime.V) * time.Second
 			}
 		}
+		if len(v.uptime) < len(v.view().Nodes) { // as while pmxcfs restarts; the guests would count as removed
+			return fmt.Errorf("the API of %s does not list all nodes", v.reader())
+		}
 		now.storages, err = pve.Storages().ByName(ctx, api)
 		return err
 	})

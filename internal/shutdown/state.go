@@ -103,6 +103,15 @@ func (s *session) writeState(ctx context.Context, state savedState) error {
 	return s.onCluster(ctx, nodes.WriteClusterFile(stateFile+".new", text), nodes.Change("mv", "-f", stateFile+".new", stateFile))
 }
 
+// addHA adds the requested states of the resources that HA manages.
+func (s *savedState) addHA(h pve.HA) {
+	for _, v := range h.Services {
+		if s.HA[v.SID] == "" && v.Requested != "" && v.Requested != "ignored" && v.State != pve.HAServiceError {
+			s.HA[v.SID] = v.Requested
+		}
+	}
+}
+
 // hasCeph reports whether Ceph must answer after the start. An earlier release saved only the flags.
 func (s savedState) hasCeph() bool { return s.Ceph || len(s.Flags) > 0 }
 
@@ -190,23 +199,35 @@ func (s *session) onCluster(ctx context.Context, commands ...nodes.Command) erro
 	}
 }
 
-// loadState reads the state of the cluster, and adds those of the nodes. It returns the nodes that have one.
+// loadState reads the state of the cluster, and adds those of the nodes. It returns the nodes that have one. That of the own
+// node must be readable: the files of this node are removed if it has no guests to start.
 func (s *session) loadState(ctx context.Context) (state savedState, own []string, err error) {
 	state, err = s.clusterState(ctx)
-	own = s.mergeNodeStates(ctx, &state, s.answering())
-	return state, own, err
+	own, unread := s.mergeNodeStates(ctx, &state, s.answering())
+	return state, own, errors.Join(err, unread[s.here])
 }
 
-// mergeNodeStates adds the states of nodes, and returns the nodes that have one.
-func (s *session) mergeNodeStates(ctx context.Context, state *savedState, names []string) (own []string) {
-	all, _ := parallel.Map(names, func(n string) (savedState, error) { return readStateFile(ctx, s.Cluster, n, nodeStateFile) })
-	for i, o := range all {
-		if !o.Began.IsZero() {
-			state.merge(names[i], o)
+// mergeNodeStates adds the states of nodes, and returns the nodes that have one, and the errors by node.
+func (s *session) mergeNodeStates(ctx context.Context, state *savedState, names []string) (own []string, unread map[string]error) {
+	type result struct {
+		state savedState
+		err   error
+	}
+	all, _ := parallel.Map(names, func(n string) (r result, _ error) {
+		r.state, r.err = readStateFile(ctx, s.Cluster, n, nodeStateFile)
+		return r, nil
+	})
+	unread = map[string]error{}
+	for i, r := range all {
+		switch {
+		case r.err != nil:
+			unread[names[i]] = r.err
+		case !r.state.Began.IsZero():
+			state.merge(names[i], r.state)
 			own = append(own, names[i])
 		}
 	}
-	return own
+	return own, unread
 }
 
 // Began returns the start of a shutdown after which the guests have not been started. It is zero if there is none.
