@@ -207,7 +207,7 @@ func readTasks(ctx context.Context, c *operation.Cluster, r *Status) error {
 		return err
 	}
 	for _, n := range r.state.Nodes {
-		if !slices.ContainsFunc(r.Running, func(t StatusTask) bool { return t.Node == n.Name && pve.CanLockGuest(t.Type) }) {
+		if !slices.ContainsFunc(r.Running, func(t StatusTask) bool { return t.Node == n.Name && !pve.IsHarmlessTask(t.Type) }) {
 			r.state.Idle = append(r.state.Idle, n.Name)
 		}
 	}

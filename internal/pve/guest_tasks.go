@@ -23,10 +23,13 @@ func StartsGuest(taskType string) bool { return startTypes.MatchString(taskType)
 // StopsGuest reports whether a task of this type stops its guest.
 func StopsGuest(taskType string) bool { return stopTypes.MatchString(taskType) }
 
-// CanLockGuest reports whether a task of this type can hold the lock of a guest. Consoles and updates of packages cannot.
-func CanLockGuest(taskType string) bool {
-	return !slices.Contains([]string{"vncproxy", "vncshell", "spiceproxy", "spiceshell", "termproxy", "aptupdate"}, taskType)
+// IsHarmlessTask reports whether a task of this type neither locks a guest nor keeps its node from going down.
+func IsHarmlessTask(taskType string) bool {
+	return slices.Contains([]string{"vncproxy", "vncshell", "spiceproxy", "spiceshell", "termproxy", "aptupdate"}, taskType)
 }
+
+// MigratesGuest reports whether a task of this type migrates a VM or a container.
+func MigratesGuest(taskType string) bool { return taskType == "qmigrate" || taskType == "vzmigrate" }
 
 // A GuestTask is a task that has started or stopped a guest. A start can have failed, a stop has not.
 type GuestTask struct {

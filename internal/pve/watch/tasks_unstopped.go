@@ -22,7 +22,7 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot, now time.Time) {
 	}
 	c.Running = 0
 	for _, t := range tasks {
-		if _, over := ended[t.UPID]; !over && pve.CanLockGuest(t.Type) && t.Start.After(boot) {
+		if _, over := ended[t.UPID]; !over && !pve.IsHarmlessTask(t.Type) && t.Start.After(boot) {
 			c.Running++
 		}
 	}
@@ -34,7 +34,7 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot, now time.Time) {
 		switch {
 		case t.Type == "stopall" && t.Start.Before(boot):
 			shutDown = t.End
-		case pve.StartsGuest(t.Type), t.OK() && (pve.StopsGuest(t.Type) || isMigration(t)):
+		case pve.StartsGuest(t.Type), t.OK() && (pve.StopsGuest(t.Type) || pve.MigratesGuest(t.Type)):
 			id := guestOfTask(t)
 			if before := last[id]; isGoodStart(before) && isGoodStart(t) && before.End.After(boot) {
 				c.Restarted[id] = t.End
@@ -64,5 +64,3 @@ func inOrder(tasks map[string]NodeTask) []NodeTask {
 }
 
 func isGoodStart(t NodeTask) bool { return (t.Type == "qmstart" || t.Type == "vzstart") && t.OK() }
-
-func isMigration(t NodeTask) bool { return t.Type == "qmigrate" || t.Type == "vzmigrate" }
