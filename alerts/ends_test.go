@@ -35,7 +35,7 @@ var endsByItself = map[string]string{
 	"QuorateSourceStuck":      "without an exporter it is QuorateDown or NodeDown",
 	"QuorateCollectorFailing": "without an exporter it is QuorateDown or NodeDown",
 	"QuorateFactsOld":         "without an exporter it is QuorateDown or NodeDown",
-	"GuestRestartLoop":        "tells of the past minutes",
+	"GuestRestartLoop":        "counts the restarts of the last 30 minutes",
 	"GuestStillDown":          "without the API it is QuorateSourceDown",
 	"QuorateLinksNotMeasured": "nobody is told",
 	"QuorateClustersMixed":    "is about the configuration of Prometheus",

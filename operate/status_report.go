@@ -18,7 +18,7 @@ type Status struct {
 	Unknown  []string  `json:"unknown,omitempty"` // values that the health depends on and that could not be read
 	NotRead  []string  `json:"notRead,omitempty"` // other values that could not be read
 
-	// Operations are the long operations that have not ended, and results that nobody has seen.
+	// Operations are the long operations that have not ended, and unread results.
 	Operations []StatusOperation `json:"operations,omitempty"`
 
 	Answers []cluster.Answer `json:"voices"` // of the nodes in the cluster file

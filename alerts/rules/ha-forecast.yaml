@@ -10,7 +10,7 @@ groups:
             quorate_guest_failover_issue{reason!~"FailoverUnknown|HAAgentDown|HAServiceFrozen"} == 1
           )
 
-      # HA guests that start on no other node. There is no forecast for a node that is lost, so the last one stays for the text of
+      # HA guests that start on no other node. A lost node has no forecast, so the last one stays for the text of
       # NodeDown. The exporter of the lost node may have known more than the others, and its series end up to 45 s before theirs.
       - record: quorate:guest_stays_off
         expr: |

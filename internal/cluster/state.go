@@ -327,7 +327,7 @@ func (s State) IsOff(g pve.Guest) bool {
 		!slices.Contains(strings.Split(g.Tags, ";"), "no-alert")
 }
 
-// isLocked reports whether a guest has a lock that has a reason. That of a task that has died stays until somebody removes it.
+// isLocked reports whether a guest is suspended, or is locked while a task may run. A task that dies leaves its lock behind.
 func (s State) isLocked(g pve.Guest) bool {
 	return g.Lock == "suspended" || g.Lock != "" && !slices.Contains(s.Idle, g.Node)
 }

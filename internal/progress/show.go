@@ -51,12 +51,12 @@ type Operation struct {
 // Troubled reports whether the operation needs a person.
 func (o Operation) Troubled() bool { return o.State == Silent || o.State == Failed }
 
-// resultShown is how long a result is shown that nobody has seen.
+// resultShown is how long an unread result is shown.
 const resultShown = 24 * time.Hour
 
 const stopCommand = "`quorate operation stop`"
 
-// Show returns the operations that have not ended, and recent results that nobody has seen. Times are in the zone of now.
+// Show returns the operations that have not ended, and recent unread results. Times are in the zone of now.
 func Show(records []Record, now time.Time) []Operation {
 	var all []Operation
 	for _, r := range records {

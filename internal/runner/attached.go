@@ -41,5 +41,5 @@ func (a Attached) Run(ctx context.Context, r Request, work Work) Result {
 	return result
 }
 
-// ErrHangup is the cause of a context that has ended because the terminal was closed. Nobody sees the result then.
+// ErrHangup is the cause of a context that has ended because the terminal was closed. The result then stays unread.
 var ErrHangup = fmt.Errorf("the terminal was closed: %w", context.Canceled)

@@ -135,7 +135,7 @@ func readRecordFiles(ctx context.Context, shell nodes.Shell, kinds ...progress.K
 	return text, err
 }
 
-// ReadRecords returns the records of all kinds, and the time of the node. The time is zero if there is no record.
+// ReadRecords returns the records of all kinds, and the time of the node. Without records, the time is zero.
 func ReadRecords(ctx context.Context, shell nodes.Shell) ([]progress.Record, time.Time, error) {
 	text, err := readRecordFiles(ctx, shell, progress.Kinds()...)
 	if err != nil || text == "" {
@@ -149,7 +149,7 @@ func ReadRecords(ctx context.Context, shell nodes.Shell) ([]progress.Record, tim
 	return records, now, err
 }
 
-// nodeTime reads the clock of a node, because that of a workstation can be wrong.
+// nodeTime reads the clock of a node, because the clock of a workstation can be wrong.
 func nodeTime(ctx context.Context, shell nodes.Shell) (time.Time, error) {
 	text, err := run(ctx, shell, nodes.Query("date", "+%s.%N"))
 	if err != nil {

@@ -85,7 +85,7 @@ func (p *publisher) waiting(w progress.Wait) (done func()) {
 	}
 }
 
-// current reads the record of the kind. It is nil if there is none, or if it is damaged.
+// current reads the record of the kind. It returns nil for a missing or damaged record.
 func (p *publisher) current(ctx context.Context) (*progress.Record, error) {
 	text, err := readRecordFiles(ctx, p.shell, p.record.Kind)
 	if all, _ := progress.Parse([]byte(text)); err == nil && len(all) > 0 {

@@ -42,7 +42,7 @@ type Report interface {
 	OK() bool
 }
 
-// Work is an operation. The report is nil if there is none.
+// Work is an operation. It can return a nil report.
 type Work func(ctx context.Context, job operation.Job, onEvent func(ui.Event)) (Report, error)
 
 // A Result is what the command prints at the end, in each format, and its exit code.

@@ -249,10 +249,10 @@ func TestWhenAnOperationDoesNotContinueAfterABoot(t *testing.T) {
 			})
 	}
 	for _, tt := range []struct {
-		name      string
-		meanwhile func(m *machine)
-		exit      int
-		words     string
+		name    string
+		disturb func(m *machine)
+		exit    int
+		words   string
 	}{
 		{"a newer command has run", func(m *machine) { runAttached(m, nil) }, 5, "a newer command has replaced this operation"},
 		{"a refused command does not count", func(m *machine) { runAttached(m, &operation.RefusedError{}) }, 0, "a < b"},
@@ -270,7 +270,7 @@ func TestWhenAnOperationDoesNotContinueAfterABoot(t *testing.T) {
 				m.start(request("a"))
 				time.Sleep(time.Minute)
 				m.powerCut()
-				tt.meanwhile(m)
+				tt.disturb(m)
 				m.boot()
 				wantResult(t, m.follow(t.Context(), m.follower(request("a"))), tt.exit, tt.words)
 				m.wantShown("")
