@@ -181,11 +181,12 @@ func (b *boards) String() string {
 // boardsVM writes faster than its migration may send, so that QEMU slows it down.
 var boardsVM = lab.VMOptions{ID: 150, Name: "busy", MemoryMiB: 96, WorkingSetPages: 16384, DirtyPagesPerMs: 4}
 
-// migrate moves the VM to another node, as slowly as needed to see it.
+// migrate moves the VM to another node, as slowly as needed to see it. Multifd switches XBZRLE off, with which the transfer ends
+// right after QEMU has begun to throttle the VM.
 func migrate(t *testing.T, b *boards) {
 	done := make(chan error, 1)
 	go func() {
-		r, err := b.l.Migrate(context.WithoutCancel(t.Context()), boardsVM.ID, 2, lab.MigrateOptions{Bandwidth: 10 << 20})
+		r, err := b.l.Migrate(context.WithoutCancel(t.Context()), boardsVM.ID, 2, lab.MigrateOptions{Bandwidth: 8 << 20, Multifd: true})
 		if err == nil && r.Error != "" {
 			err = fmt.Errorf("%s: %s", r.Status, r.Error)
 		}
