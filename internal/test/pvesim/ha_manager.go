@@ -44,6 +44,9 @@ func (c *Cluster) paced(d time.Duration) time.Duration {
 func (c *Cluster) electMaster() *node {
 	h := &c.live.ha
 	if now := c.nodeByName(h.master); now != nil && now.running() && now.quorate {
+		if c.since(h.renewed) >= c.paced(cfsLockLifetime) { // it has lost its lock in an outage, and begins as a new master
+			c.restartFenceDelays()
+		}
 		return now
 	}
 	n := first(c.nodes, func(n *node) bool { return n.inCluster() && n.running() && n.quorate })
@@ -51,10 +54,15 @@ func (c *Cluster) electMaster() *node {
 		return nil
 	}
 	h.master = n.name
-	for _, o := range c.members() { // a new master gives every node the full delay again
-		o.lastOnline = c.now
-	}
+	c.restartFenceDelays()
 	return n
+}
+
+// restartFenceDelays gives every node the full delay again. NodeStatus.pm keeps these times only in the memory of the master.
+func (c *Cluster) restartFenceDelays() {
+	for _, n := range c.members() {
+		n.lastOnline = c.now
+	}
 }
 
 func latest(a, b time.Time) time.Time { return choose(a.After(b), a, b) }
