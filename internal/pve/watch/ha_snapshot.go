@@ -133,7 +133,14 @@ func mayRun(state string) bool {
 // lost node is left over from a command that the node did not carry out, and nothing recovers it.
 func (s haSnapshot) restarting(now pve.HAService) bool {
 	mode := s.lrms[now.Node].Mode
-	return now.State == pve.HAServiceFreeze && (mode == "restart" || mode == "shutdown")
+	return now.State == pve.HAServiceFreeze && (mode == "restart" || mode == "shutdown" || s.isBack(now.Node))
+}
+
+// isBack returns whether the LRM of a lost node writes its status again. A manager that does not work has not noticed that.
+func (s haSnapshot) isBack(node string) bool {
+	n := s.nodes[node]
+	updated := s.localTime(s.lrms[node].Updated)
+	return n != nil && !n.lost.IsZero() && updated.Sub(n.lost) > pve.HADeadAfter && s.h.At.Sub(updated).Abs() < pve.HADeadAfter
 }
 
 // newFailover starts a failover. If the new node of a failover is lost too, the failover continues with its first loss.

@@ -409,3 +409,15 @@ func FuzzHAFiles(f *testing.F) {
 		}
 	})
 }
+
+func TestHAAGuestIsNotFailedOverIfItsNodeIsBackFromARebootBeforeTheManagerSeesIt(t *testing.T) {
+	s := newHAStory(t).see(10*time.Second, both(guest("freeze", "pve3"), func(h *pve.HA) { h.LRMs[2].Mode = "restart" }))
+	s.see(10*time.Second, node3("unknown")).hold(5 * time.Minute)
+	s.see(10*time.Second, func(h *pve.HA) {
+		h.LRMs[2].Mode = "active"
+		h.LRMs[2].Updated = h.At
+	})
+	if got := s.tracker.Counts().InProgress; len(got) > 0 {
+		t.Errorf("in progress: %v", got)
+	}
+}
