@@ -229,10 +229,15 @@ func (r *stateReader) readStoppedGuests() {
 	onBoot := r.By("pve_onboot_status", "id")
 	started := r.By("quorate_guest_start_timestamp_seconds", "id")
 	stopped := r.By("quorate_guest_stop_timestamp_seconds", "id")
-	for node, running := range r.By("quorate_guest_tasks_running", "node") {
-		if running == 0 {
-			r.Idle = append(r.Idle, node)
+	r.Locking = map[string]pve.LockingTasks{}
+	for m, running := range r.Each("quorate_guest_tasks_running") {
+		tasks := r.Locking[m.Label("node")]
+		if m.Label("kind") == "backup" {
+			tasks.Backups = int(running)
+		} else {
+			tasks.Others = int(running)
 		}
+		r.Locking[m.Label("node")] = tasks
 	}
 	for _, g := range r.Guests {
 		if g.Status == "stopped" {

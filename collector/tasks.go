@@ -31,9 +31,10 @@ var (
 	guestRestarted = NewGauge("quorate_guest_restart_timestamp_seconds",
 		"Time of the last start of the guest on this node after it had ended without a task, as in a crash.", "id")
 	guestInterrupted = NewGauge("quorate_guest_interrupted",
-		"1 for a guest that was started before this node failed, and has had no task since. Present for a day after the boot.", "node", "id")
+		"1 for a guest that was started before this node failed, 0 if a task had stopped it. "+
+			"Present for a day after the boot, until the next task of the guest.", "node", "id")
 	tasksRunning = NewGauge("quorate_guest_tasks_running",
-		"Tasks that run on this node and can lock a guest. If it is 0, the locks of its guests are left over.", "node")
+		"Tasks that run on this node and can lock a guest. kind is backup or other. A lock without such a task is left over.", "node", "kind")
 	guestStopped = NewGauge("quorate_guest_stop_timestamp_seconds",
 		"Time of the last task of this node that stopped the guest. Absent if it was part of the last shutdown of the node.", "id")
 )
@@ -84,8 +85,12 @@ func TasksSpec() Spec {
 			for _, id := range t.Interrupted {
 				m.Add(guestInterrupted, 1, t.Node, id)
 			}
+			for _, id := range t.StoppedBeforeBoot {
+				m.Add(guestInterrupted, 0, t.Node, id)
+			}
 			if err == nil {
-				m.Add(tasksRunning, float64(t.Running), t.Node)
+				m.Add(tasksRunning, float64(t.Running.Backups), t.Node, "backup")
+				m.Add(tasksRunning, float64(t.Running.Others), t.Node, "other")
 			}
 			durations.add(m, t.Durations)
 			downtimes.add(m, t.Downtimes)

@@ -41,7 +41,8 @@ func TestTasksExposition(t *testing.T) {
 	}
 	want := strings.Split(strings.TrimSpace(tasksExample), "\n")
 	got := haLines(t, scraped{t: t, collect: newTasksCollector(t, counts, nil)})
-	if d := cmp.Diff(append(want, `quorate_guest_tasks_running{node="pve1"} 0`), got); d != "" {
+	if d := cmp.Diff(append(want,
+		`quorate_guest_tasks_running{kind="backup",node="pve1"} 0`, `quorate_guest_tasks_running{kind="other",node="pve1"} 0`), got); d != "" {
 		t.Error(d)
 	}
 	broken := errors.New("no such file")

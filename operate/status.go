@@ -206,10 +206,15 @@ func readTasks(ctx context.Context, c *operation.Cluster, r *Status) error {
 	if err != nil {
 		return err
 	}
+	r.state.Locking = map[string]pve.LockingTasks{}
 	for _, n := range r.state.Nodes {
-		if !slices.ContainsFunc(r.Running, func(t StatusTask) bool { return t.Node == n.Name && !pve.IsHarmlessTask(t.Type) }) {
-			r.state.Idle = append(r.state.Idle, n.Name)
+		var tasks pve.LockingTasks
+		for _, t := range r.Running {
+			if t.Node == n.Name {
+				tasks.Add(t.Type)
+			}
 		}
+		r.state.Locking[n.Name] = tasks
 	}
 	return nil
 }

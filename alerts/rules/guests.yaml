@@ -115,11 +115,17 @@ groups:
           unless on (cluster, id) (quorate:guest_stopped or quorate:guest_new)
           unless on (cluster, id) (pve_ha_state{id!~"node/.+", state!="started"} == 1 unless on (cluster, instance) (pve_ha_quorate == 0))
 
-      # Guests with a lock that has a reason. The lock of a task that has died stays, also after a boot, and prevents each start.
+      # Guests with a lock that has a reason. The lock of a task that has died stays, also after a boot, and prevents each start. A
+      # backup can take all night, and explains only its own lock.
       - record: quorate:guest_locked
         expr: |
           group by (cluster, id) (pve_lock_state{state!="suspended"} == 1)
-          unless on (cluster, id) (quorate:guest_up and on (cluster, node) (quorate_guest_tasks_running == 0))
+          unless on (cluster, id) (quorate:guest_up and on (cluster, node) (sum by (cluster, node) (quorate_guest_tasks_running) == 0))
+          unless on (cluster, id)
+          (
+            quorate:guest_up and on (cluster, node) (quorate_guest_tasks_running{kind="other"} == 0)
+            unless on (cluster, id) (pve_lock_state{state="backup"} == 1)
+          )
           or group by (cluster, id) (pve_lock_state{state="suspended"} == 1)
 
       # Guests that Prometheus has seen off since they last ran, other than after a boot of their node.
@@ -147,10 +153,12 @@ groups:
             )
             unless on (cluster, node) quorate:node_left
             unless on (cluster, id) (pve_ha_requested_state or quorate:guest_stopped)
+            unless on (cluster, id, node) (quorate_guest_interrupted == 0)
             or on (cluster, id)
             (
               quorate:guest_lost and on (cluster, id) quorate:guest_listed
-              unless on (cluster, id) (quorate:guest_runs or pve_ha_requested_state)
+              unless on (cluster, id) (quorate:guest_runs or quorate:guest_stopped or pve_ha_requested_state)
+              unless on (cluster, id, node) (quorate_guest_interrupted == 0)
               and on (cluster, node)
               (
                 min_over_time(quorate:node_up[1d]) == 0
@@ -161,7 +169,7 @@ groups:
             or on (cluster, id)
             (
               (quorate:guest_up == 0) + 1
-              and on (cluster, id, node) quorate_guest_interrupted
+              and on (cluster, id, node) (quorate_guest_interrupted == 1)
               and on (cluster, id) quorate:guest_boot_timestamp_seconds
               unless on (cluster, id) (quorate:guest_seen_off or quorate:guest_stopped or pve_ha_requested_state or pve_onboot_status == 1)
             )

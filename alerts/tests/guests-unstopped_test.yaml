@@ -24,7 +24,7 @@ tests:
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md
       - {eval_time: 35m, alertname: GuestRestartLoop}
 
-  - name: a lock counts while a task runs on its node or that is unknown, and always for a guest that was suspended
+  - name: a lock counts while a task that can hold it runs on its node or that is unknown, and always for a guest that was suspended
     interval: 1m
     input_series:
       - {series: 'pve_guest_info{cluster="a",instance="pve1:9921",id="qemu/100",node="pve1",name="a"}', values: '1x10'}
@@ -36,11 +36,18 @@ tests:
       - {series: 'pve_lock_state{cluster="a",instance="pve1:9921",id="qemu/100",state="snapshot"}', values: '1x10'}
       - {series: 'pve_lock_state{cluster="a",instance="pve1:9921",id="qemu/101",state="suspended"}', values: '1x10'}
       - {series: 'pve_lock_state{cluster="a",instance="pve1:9921",id="qemu/102",state="backup"}', values: '1x10'}
-      - {series: 'quorate_guest_tasks_running{cluster="a",instance="pve1:9921",node="pve1"}', values: '1x4 0x5'}
+      - {series: 'pve_guest_info{cluster="a",instance="pve1:9921",id="qemu/103",node="pve1",name="d"}', values: '1x10'}
+      - {series: 'pve_up{cluster="a",instance="pve1:9921",id="qemu/103"}', values: '0x10'}
+      - {series: 'pve_lock_state{cluster="a",instance="pve1:9921",id="qemu/103",state="backup"}', values: '1x10'}
+      - {series: 'quorate_guest_tasks_running{cluster="a",instance="pve1:9921",node="pve1",kind="other"}', values: '1x4 0x5'}
+      - {series: 'quorate_guest_tasks_running{cluster="a",instance="pve1:9921",node="pve1",kind="backup"}', values: '0x7 1x2'}
     promql_expr_test:
+      - expr: group by (id) (quorate:guest_locked{id=~"qemu/10[03]"})
+        eval_time: 9m
+        exp_samples: [{labels: '{id="qemu/103"}', value: 1}]
       - expr: count(quorate:guest_locked)
         eval_time: 4m
-        exp_samples: [{labels: '{}', value: 3}]
+        exp_samples: [{labels: '{}', value: 4}]
       - expr: quorate:guest_locked
         eval_time: 6m
         exp_samples:

@@ -39,10 +39,10 @@ type State struct {
 	Crashed    []pve.Guest // see AddCrashed
 	LocalPools []LocalPool
 	Disks      []Disk
-	LastSeen   []LastSeen     // of guests whose node reports nothing
-	Idle       []string       // nodes on which no task runs that can lock a guest
-	Shutdown   time.Time      // of a `quorate shutdown` after which the guests have not been started; else zero
-	Unread     map[Part]error // why parts could not be read
+	LastSeen   []LastSeen                  // of guests whose node reports nothing
+	Locking    map[string]pve.LockingTasks // by node, as far as they are known
+	Shutdown   time.Time                   // of a `quorate shutdown` after which the guests have not been started; else zero
+	Unread     map[Part]error              // why parts could not be read
 
 	// Only `quorate status` reads these.
 	Undelivered []Undelivered
@@ -329,7 +329,8 @@ func (s State) IsOff(g pve.Guest) bool {
 
 // isLocked reports whether a guest is suspended, or is locked while a task may run. A task that dies leaves its lock behind.
 func (s State) isLocked(g pve.Guest) bool {
-	return g.Lock == "suspended" || g.Lock != "" && !slices.Contains(s.Idle, g.Node)
+	tasks, known := s.Locking[g.Node]
+	return g.Lock == "suspended" || g.Lock != "" && (!known || tasks.CanHold(g.Lock))
 }
 
 func (s State) Running(node string) (out []pve.Guest) {

@@ -28,6 +28,25 @@ func IsHarmlessTask(taskType string) bool {
 	return slices.Contains([]string{"vncproxy", "vncshell", "spiceproxy", "spiceshell", "termproxy", "aptupdate"}, taskType)
 }
 
+// LockingTasks counts the running tasks of a node that can lock a guest.
+type LockingTasks struct{ Backups, Others int }
+
+// Add counts a task that runs.
+func (l *LockingTasks) Add(taskType string) {
+	switch {
+	case IsHarmlessTask(taskType):
+	case taskType == "vzdump":
+		l.Backups++
+	default:
+		l.Others++
+	}
+}
+
+// CanHold reports whether one of the tasks can be the reason for a lock.
+func (l LockingTasks) CanHold(lock string) bool {
+	return l.Others > 0 || l.Backups > 0 && lock == "backup"
+}
+
 // MigratesGuest reports whether a task of this type migrates a VM or a container.
 func MigratesGuest(taskType string) bool { return taskType == "qmigrate" || taskType == "vzmigrate" }
 

@@ -20,10 +20,10 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot, now time.Time) {
 			ended[t.UPID] = t
 		}
 	}
-	c.Running = 0
+	c.Running = pve.LockingTasks{}
 	for _, t := range tasks {
-		if _, over := ended[t.UPID]; !over && !pve.IsHarmlessTask(t.Type) && t.Start.After(boot) {
-			c.Running++
+		if _, over := ended[t.UPID]; !over && t.Start.After(boot) {
+			c.Running.Add(t.Type)
 		}
 	}
 
@@ -44,8 +44,15 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot, now time.Time) {
 	}
 
 	c.Interrupted = nil
+	c.StoppedBeforeBoot = nil
 	if now.Sub(boot) > interruptedFor {
 		return
+	}
+	var backups []NodeTask
+	for _, t := range tasks {
+		if t.Type == "vzdump" {
+			backups = append(backups, t)
+		}
 	}
 	for id, t := range last {
 		started := c.Started[id]
@@ -53,7 +60,11 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot, now time.Time) {
 		if ran && started.After(shutDown) && started.Before(boot) {
 			c.Interrupted = append(c.Interrupted, id)
 		}
+		if !ran && t.End.Before(boot) && leavesOff(t, backups) {
+			c.StoppedBeforeBoot = append(c.StoppedBeforeBoot, id)
+		}
 	}
+	slices.Sort(c.StoppedBeforeBoot)
 	slices.Sort(c.Interrupted)
 }
 
@@ -64,3 +75,11 @@ func inOrder(tasks map[string]NodeTask) []NodeTask {
 }
 
 func isGoodStart(t NodeTask) bool { return (t.Type == "qmstart" || t.Type == "vzstart") && t.OK() }
+
+// leavesOff reports whether a guest is certainly off after a task. A rollback, a restore and a backup can start it without a task.
+func leavesOff(t NodeTask, backups []NodeTask) bool {
+	duringBackup := slices.ContainsFunc(backups, func(b NodeTask) bool {
+		return !b.Start.After(t.Start) && (b.End.IsZero() || !b.End.Before(t.Start))
+	})
+	return slices.Contains([]string{"qmstop", "qmshutdown", "vzstop", "vzshutdown"}, t.Type) && !duringBackup
+}

@@ -70,7 +70,28 @@ func TestStartsWithoutAStopBetweenThem(t *testing.T) {
 
 func TestOnlyTasksOfThisBootThatCanLockAGuestCountAsRunning(t *testing.T) {
 	active := upid(1, 900, "qmsnapshot", "100") + " 0\n" + upid(2, 1010, "vncproxy", "100") + " 0\n" + upid(3, 1020, "vzdump", "") + " 0\n"
-	if got := countsAfterBoot(t, "", active).Running; got != 1 {
-		t.Errorf("%d tasks run, want only the backup", got)
+	if got := countsAfterBoot(t, "", active).Running; got.Backups != 1 || got.Others != 0 {
+		t.Errorf("%+v run, want only the backup", got)
+	}
+}
+
+func TestGuestsThatWereStoppedBeforeTheNodeFailed(t *testing.T) {
+	start, stop := taskAt(100, "qmstart", "100", "OK"), taskAt(200, "qmshutdown", "100", "OK")
+	for name, tt := range map[string]struct {
+		tasks string
+		want  bool
+	}{
+		"it was stopped":                 {start + stop, true},
+		"a rollback can have started it": {start + taskAt(200, "qmrollback", "100", "OK"), false},
+		"a backup can have started it":   {start + stop + indexLine(upid(190, 190, "vzdump", ""), 300, "OK"), false},
+		"it was not stopped":             {start, false},
+		"its stop has failed":            {start + taskAt(200, "qmshutdown", "100", "got timeout"), false},
+		"it was started again":           {start + stop + taskAt(300, "qmstart", "100", "OK"), false},
+		"it was moved":                   {start + taskAt(200, "qmigrate", "100", "OK"), false},
+		"it was stopped after the boot":  {start + taskAt(1050, "qmshutdown", "100", "OK"), false},
+	} {
+		if got := countsAfterBoot(t, tt.tasks, "").StoppedBeforeBoot; slices.Contains(got, "qemu/100") != tt.want {
+			t.Errorf("%s: %v", name, got)
+		}
 	}
 }

@@ -39,12 +39,13 @@ type TaskCounts struct {
 	// NotMoved has the ends of the failed migrations of the last 10 minutes, by guest.
 	NotMoved map[string]time.Time
 
-	// Running is the number of tasks that run now, and that can lock a guest.
-	Running int
+	Running pve.LockingTasks
 	// Restarted has the end of the last start of a guest that followed another start, without any task between them.
 	Restarted map[string]time.Time
 	// Interrupted has the guests that were started before the node's last boot and not stopped, if the node was not shut down.
 	Interrupted []string
+	// StoppedBeforeBoot has the guests whose last task has stopped them before the node's last boot.
+	StoppedBeforeBoot []string
 }
 
 // notMovedFor is the time for which a failed migration stays in TaskCounts.NotMoved.
