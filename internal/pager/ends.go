@@ -2,6 +2,7 @@ package pager
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -14,6 +15,9 @@ const (
 	// checkTimeout limits all requests to Prometheus for one message.
 	checkTimeout = 3 * time.Second
 )
+
+// errUndecided makes Alertmanager try again with its next interval.
+var errUndecided = errors.New("the alert is pending again, so its end is not known yet")
 
 // openAlerts has the alerts whose start this relay has sent, and whose end not. It is safe for concurrent use.
 type openAlerts struct {
@@ -59,13 +63,15 @@ func (o *openAlerts) update(receiver string, m Message) {
 
 // withOnlyNews removes what would mislead a receiver: the ends that it knows, those of alerts whose start was not sent, and the
 // start of an alert that another pager has already reported from start to end. Alertmanager lists an end without a start if the
-// alert was suppressed while it fired. The result has no alerts if nothing else is new.
-func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) Message {
+// alert was suppressed while it fired. The result has no alerts if nothing else is new. The error is errUndecided if one of its ends
+// must then be checked again.
+func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Message, error) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	e := newEvidence(r)
 	since := r.open.begin(r.Now())
 	var kept []Alert
+	var undecided []Alert
 	for _, a := range r.withoutKnownEnds(t, m).Alerts {
 		sentAs := r.open.id(t.path, a)
 		switch {
@@ -79,17 +85,23 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) Message
 			continue
 		default:
 			if a.end = e.endOf(ctx, a); a.end == endNotOver {
+				a.end = endUnknown
+				undecided = append(undecided, a)
 				continue
 			}
 			a.missing = e.stillMissing(ctx, a)
 		}
 		kept = append(kept, a)
 	}
-	if len(kept) < len(m.Alerts) && !slices.ContainsFunc(kept, func(a Alert) bool { return !a.known }) {
-		kept = nil
+	hasNews := slices.ContainsFunc(kept, func(a Alert) bool { return !a.known })
+	switch {
+	case !hasNews && undecided != nil:
+		return Message{}, errUndecided
+	case !hasNews && len(kept) < len(m.Alerts):
+		return Message{}, nil
 	}
-	m.Alerts = kept
-	return m
+	m.Alerts = append(kept, undecided...) // Alertmanager does not list these again
+	return m, nil
 }
 
 // noteEnd notes that a receiver knows the end of an alert.

@@ -1,6 +1,7 @@
 package pager
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -17,6 +18,7 @@ type endLab struct {
 	t        *testing.T
 	relay    *Relay
 	results  map[string]string // of queries, by a metric in them; "" is an error
+	pending  string            // the result for alerts that are pending now
 	messages []string          // title|body
 }
 
@@ -26,6 +28,9 @@ const (
 	freshSeries   = "}[30s])"
 	endedSeries   = "[5m]) unless"
 )
+
+// tryAgain stands for the answer after which Alertmanager posts the same alerts again.
+const tryAgain = "try again"
 
 func endNow() time.Time { return time.Date(2026, 1, 2, 3, 16, 0, 0, time.UTC) }
 
@@ -38,6 +43,10 @@ func newEndLab(t *testing.T) *endLab {
 				t.Error(err)
 			}
 			l.messages = append(l.messages, note.Title+"|"+note.Message)
+			return
+		}
+		if strings.Contains(req.FormValue("query"), `alertstate="pending"`) {
+			fmt.Fprintf(w, `{"data":{"result":%s}}`, cmp.Or(l.pending, "[]"))
 			return
 		}
 		for metric, result := range l.results {
@@ -80,6 +89,9 @@ func (l *endLab) send(alerts ...string) string {
 	before := len(l.messages)
 	w := httptest.NewRecorder()
 	l.relay.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/0", strings.NewReader(string(body))))
+	if strings.Contains(w.Body.String(), errUndecided.Error()) && len(l.messages) == before {
+		return tryAgain
+	}
 	if w.Code != http.StatusOK {
 		l.t.Fatal(w.Code, w.Body)
 	}
@@ -154,7 +166,7 @@ func TestAnAlertThatExpiresIsNotCalledSolved(t *testing.T) {
 		"Prometheus does not answer":    {"", "", "", unknown},
 		"Prometheus has just started":   {series, "[]", "[]", unknown},
 		"it has ended during a restart": {series, other, samples("", 1), "Solved: CephMonDown on pve1"},
-		"it is pending after a restart": {series, series, samples("", 1), ""},
+		"it is pending after a restart": {series, series, samples("", 1), tryAgain},
 	} {
 		l := newEndLab(t)
 		l.send("firing CephMonDown pve1")
@@ -219,6 +231,29 @@ func TestTheEndOfAnOutageNamesWhatIsNotBack(t *testing.T) {
 	l.send("firing ClusterQuorumLost all")
 	l.send("resolved ClusterQuorumLost all")
 	if got := l.messages[1]; !strings.HasSuffix(got, "\nNodes that are not back yet: pve3. Guests that do not run yet: mail.") {
+		t.Errorf("the message is %q", got)
+	}
+}
+
+func TestAFaultThatHasComeAgainIsNotCalledSolved(t *testing.T) {
+	l := newEndLab(t)
+	l.send("firing CephMonDown pve1")
+	l.pending = samples(monDownLabels, 1)
+	if got := l.send("resolved CephMonDown pve1"); got != tryAgain {
+		t.Errorf("while the alert is pending: %q", got)
+	}
+	l.pending = ""
+	if got := l.send("resolved CephMonDown pve1"); got != "Solved: CephMonDown on pve1" {
+		t.Errorf("after it is no longer pending: %q", got)
+	}
+}
+
+func TestAnUndecidedEndIsListedInAMessageThatCannotWait(t *testing.T) {
+	l := newEndLab(t)
+	l.send("firing CephMonDown pve1")
+	l.pending = samples(monDownLabels, 1)
+	l.send("resolved CephMonDown pve1", "firing CephMonDown pve2")
+	if got := l.messages[len(l.messages)-1]; !strings.HasSuffix(got, "may not be solved: CephMonDown on pve1") {
 		t.Errorf("the message is %q", got)
 	}
 }

@@ -115,7 +115,7 @@ const (
 	endNodeRemoved     // from the cluster
 	endNodeUnknown     // the alert about a lost node has ended, but the node is not known to be online
 	endUnknown         // the alert has expired because Prometheus did not repeat it, or its series are missing
-	endNotOver         // it has expired, and Prometheus has it again
+	endNotOver         // Prometheus has it again
 )
 
 func (e *evidence) endOf(ctx context.Context, a Alert) end {
@@ -141,6 +141,9 @@ func (e *evidence) endOf(ctx context.Context, a Alert) end {
 		return endUnknown
 	case expired:
 		return e.endOfExpired(ctx, a)
+	}
+	if again, err := e.has(ctx, a, `ALERTS{alertname=%q, alertstate="pending"}`, e.now); again && err == nil {
+		return endNotOver
 	}
 	return endSolved
 }

@@ -189,15 +189,15 @@ func (r *Relay) sendOnce(ctx context.Context, t receiver, m Message) error {
 	if last.refused && r.Now().Sub(last.at) < refusedPause && !m.only(testAlert) {
 		return last.err
 	}
-	m = r.withOnlyNews(ctx, t, m)
+	m, err := r.withOnlyNews(ctx, t, m)
 	if len(m.Alerts) == 0 {
-		return nil
+		return err
 	}
 	if r.repeats.tooSoon(t.path, m, r.Now()) {
 		return errRepeated
 	}
 	title, body := m.Text(r.Now())
-	err := withoutURL(r.send(ctx, t.to, note{title, body, m.rings()}))
+	err = withoutURL(r.send(ctx, t.to, note{title, body, m.rings()}))
 	if err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("no answer within %s", sendTimeout)
 	}
