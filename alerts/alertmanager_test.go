@@ -124,8 +124,13 @@ var faults = []fault{
 	},
 	{
 		name:  "a node dies and HA cannot recover its guests",
-		fires: []string{`NodeDown{node="pve3"}`, `HALRMDead{node="pve3"}`, `HAFenceNotConfirmed{node="pve3"}`, `HAFailoverFailed{node="pve3"}`, `HAFailoverSlow{id="qemu/100"}`, `CephPGsInactive`, `CephSlowOps`},
+		fires: []string{`NodeDown{node="pve3"}`, `HALRMDead{node="pve3"}`, `HAFenceNotConfirmed{node="pve3"}`, `HAFailoverFailed{node="pve3"}`, `CephPGsInactive`, `CephSlowOps`},
 		told:  []string{"NodeDown", "HAFenceNotConfirmed", "CephPGsInactive"},
+	},
+	{
+		name:  "a node is not fenced, and the guests of another one do not start",
+		fires: []string{`HAFenceNotConfirmed{node="pve3"}`, `HAFailoverFailed{node="pve2"}`, `HAFailoverSlow{id="qemu/100"}`},
+		told:  []string{"HAFenceNotConfirmed", "HAFailoverFailed", "HAFailoverSlow"},
 	},
 	{
 		name: "only corosync died on a node",
@@ -169,10 +174,15 @@ var faults = []fault{
 	},
 	{
 		name: "quorum is lost",
-		fires: []string{`ClusterQuorumLost`, `CephMonitorsUnreachable`, `QuorateDown{node="pve2"}`, `QuorateDown{node="pve3"}`, `QuorateSourceDown{node="pve1",source="ceph"}`,
+		fires: []string{`ClusterQuorumLost`, `NodeDown{node="pve2",guests="off"}`, `QuorateDown{node="pve2"}`, `QuorateDown{node="pve3"}`, `QuorateSourceDown{node="pve1",source="ceph"}`,
 			`HAManagerDead`, `CorosyncTokenLosses`, `VMPausedAfterMigration{vmid="100"}`},
 		told:   []string{"ClusterQuorumLost"},
 		others: []string{`CephMonitorsUnreachable`, `HAManagerDead`},
+	},
+	{
+		name:  "a node and Ceph fail some time after the quorum",
+		fires: []string{`ClusterQuorumLost`, `NodeDown{node="pve3",guests="off",quorum="lost"}`, `CephPGsInactive`, `CephOSDHostDown{node="pve2"}`},
+		told:  []string{"ClusterQuorumLost", "NodeDown", "CephPGsInactive"},
 	},
 	{
 		name:  "the cluster is dark",

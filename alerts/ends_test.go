@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -45,6 +46,9 @@ var endsByItself = map[string]string{
 	"DisksNotRead":            "without an exporter it is QuorateDown or NodeDown",
 }
 
+// recordedAlert matches the expression of an alert whose state is a recorded series.
+var recordedAlert = regexp.MustCompile(`^last_over_time\(([\w:]+)\[10s\]\)$`)
+
 // Each alert fires, then all nodes go dark. It has to go on, and to end when all is well again, or when the
 // targets are taken away. Each has a cluster of its own, named after it.
 func TestAlertsEndOnlyWhenSomethingSaysSo(t *testing.T) {
@@ -78,20 +82,25 @@ func TestAlertsEndOnlyWhenSomethingSaysSo(t *testing.T) {
 		}
 		labels := ""
 		for name, value := range firingLabels(t, a.Alert) {
-			if name != "cluster" {
+			if !slices.Contains([]string{"cluster", "guests", "quorum"}, name) {
 				labels += fmt.Sprintf(",%s=%q", name, value)
 			}
 		}
-		for _, cluster := range []string{a.Alert, a.Alert + " given up"} {
-			inputs = append(inputs, series{fmt.Sprintf(`ALERTS{cluster=%q,alertname=%q,alertstate="firing"%s}`, cluster, a.Alert, labels), "1x12"})
+		own := a.Alert + a.Labels["guests"] + a.Labels["quorum"]
+		for _, cluster := range []string{own, own + " given up"} {
+			fired := series{fmt.Sprintf(`ALERTS{cluster=%q,alertname=%q,alertstate="firing"%s}`, cluster, a.Alert, labels), "1x12"}
+			if memory := recordedAlert.FindStringSubmatch(a.Expr); memory != nil {
+				fired = series{fmt.Sprintf(`%s{cluster=%q,node="pve1"}`, memory[1], cluster), "0"}
+			}
+			inputs = append(inputs, fired)
 			look := func(at string, want ...sample) {
 				checks = append(checks, check{fmt.Sprintf(`group(ALERTS{cluster=%q,alertname=%q,alertstate="firing"})`, cluster, a.Alert), at, want})
 			}
 			look("10m", sample{"{}", 1})
 			look("15m")
 		}
-		put(a.Alert+" given up", "up", "", "0x40 stale")
-		put(a.Alert, "up", "", "0x40 1x40")
+		put(own+" given up", "up", "", "0x40 stale")
+		put(own, "up", "", "0x40 1x40")
 		for _, healthy := range []string{
 			"pve_cluster_quorum", "corosync_quorate", "pve_ha_quorate", `corosync_member_up ,node="pve1",node_id="1"`, `pve_up ,id="cluster/a"`,
 			`pve_storage_info ,id="storage/pve1/local",node="pve1",storage="local"`, `pve_up ,id="storage/pve1/local"`,
@@ -102,10 +111,10 @@ func TestAlertsEndOnlyWhenSomethingSaysSo(t *testing.T) {
 			`quorate_disk_state ,node="pve2",serial="new",state="ok"`, `quorate_pools_read_timestamp_seconds ,node="pve1"`,
 		} {
 			name, labels, _ := strings.Cut(healthy, " ")
-			put(a.Alert, name, labels, "_x41 1x40")
+			put(own, name, labels, "_x41 1x40")
 		}
 		for _, none := range []string{"ceph_health_status", "ceph_num_objects_degraded", "ceph_pg_stale", "pve_not_backed_up_total"} {
-			put(a.Alert, none, "", "_x41 0x40")
+			put(own, none, "", "_x41 0x40")
 		}
 	}
 	// What takes hours need not take them here.

@@ -39,7 +39,7 @@ func TestRulesAreLabelledAndAnnotated(t *testing.T) {
 	seen := map[string]string{}
 	for _, a := range alertRules(t) {
 		t.Run(a.Alert, func(t *testing.T) {
-			id := a.Alert + a.Labels["guests"] // NodeDown has a second rule with this label
+			id := a.Alert + a.Labels["guests"] + a.Labels["quorum"] // NodeDown has further rules with these labels
 			if other, dup := seen[id]; dup {
 				t.Errorf("is in %s and in %s", other, a.file)
 			}
@@ -448,7 +448,9 @@ func TestAlertsDocIsCurrent(t *testing.T) {
 	for _, subject := range subjects {
 		fmt.Fprintf(&b, "\n### %s\n| alert | severity | for | meaning |\n| --- | --- | --- | --- |\n", subjectTitles[subject])
 		for _, a := range alertRules(t) {
-			if a.Labels["guests"] != "" && a.subject() == subject {
+			if a.Labels["quorum"] != "" && a.subject() == subject {
+				fmt.Fprintf(&b, "| [%s](runbooks/%s.md) | %s | %s | The same during a loss of quorum: see the label `quorum`. |\n", a.Alert, a.Alert, a.Labels["severity"], a.For)
+			} else if a.Labels["guests"] != "" && a.subject() == subject {
 				fmt.Fprintf(&b, "| [%s](runbooks/%s.md) | %s | %s | The same if guests ran on it: see the label `guests`. |\n", a.Alert, a.Alert, a.Labels["severity"], a.For)
 			} else if a.subject() == subject {
 				fmt.Fprintf(&b, "| [%s](runbooks/%s.md) | %s | %s | %s |\n", a.Alert, a.Alert, a.Labels["severity"], a.For, strings.ReplaceAll(runbooks.Meaning(a.Alert), "|", "\\|"))

@@ -9,8 +9,8 @@ import (
 // cluster is folded by itself first, and only then clusters with each other.
 
 const (
-	// quorumNow is 0 if no node of a cluster has quorum.
-	quorumNow = `min(max by (cluster) (pve_cluster_quorum{CLUSTER}))`
+	// quorumNow is 0 if no node of a cluster has quorum. The values of a node that fails during a restart of Prometheus stay for 5 minutes.
+	quorumNow = `min(max by (cluster) (pve_cluster_quorum{CLUSTER} unless on (cluster, job, instance) (up == 0)))`
 
 	// spareNode is 2 if every cluster tolerates the loss of any node, 1 if that is unknown, 0 if not, or without quorum.
 	spareNode = `min(

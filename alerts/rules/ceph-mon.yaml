@@ -27,7 +27,7 @@ groups:
         expr: |
           avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5
           unless on (cluster)
-          (max_over_time(quorate:outage[2m]) unless on (cluster) ALERTS{alertname="CephMonitorsUnreachable", alertstate="firing"})
+          (max_over_time(quorate:outage:ceph[2m]) unless on (cluster) ALERTS{alertname="CephMonitorsUnreachable", alertstate="firing"})
           or on (cluster) (
             0 * max by (cluster) (ALERTS{alertname="CephMonitorsUnreachable", alertstate="firing"})
             unless on (cluster) quorate_source_up{source="ceph"}

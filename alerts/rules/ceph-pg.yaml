@@ -39,12 +39,18 @@ groups:
           )
           unless on (cluster) quorate:cluster_removed
 
-      # The sum is recorded in another group, so it can still be missing when its series are back. Without a manager, the OSD map
-      # decides, and the value is -1.
-      - alert: CephPGsInactive
+      # The number of inactive PGs, if there are any. Without a manager, the OSD map decides, and the value is -1.
+      - record: quorate:ceph_data_blocked
         expr: |
           cluster:ceph_pg_inactive:sum > 0
           or on (cluster) -group by (cluster) (quorate:ceph_pool_copies_left < max by (cluster, pool_id) (quorate_ceph_pool_min_copies))
+
+      # The sum is recorded in another group, so it can still be missing when its series are back. This alert and those about
+      # slow requests do not begin during an outage that explains them.
+      - alert: CephPGsInactive
+        expr: |
+          last_over_time(quorate:ceph_data_blocked[10s])
+          unless on (cluster) (quorate:outage:ceph unless on (cluster) ALERTS{alertname="CephPGsInactive", alertstate="firing"})
           or on (cluster)
           (
             0 * max by (cluster) (ALERTS{alertname="CephPGsInactive", alertstate="firing"})
@@ -205,6 +211,7 @@ groups:
           max by (cluster) (ceph_healthcheck_slow_ops) > 0
           unless on (cluster) quorate_ceph_health_muted{name="SLOW_OPS"}
           unless on (cluster) (changes(ceph_daemon:ceph_osd_up:max[10m]) > 0 unless on (cluster) ALERTS{alertname="CephSlowOps", alertstate="firing"})
+          unless on (cluster) (quorate:outage:ceph unless on (cluster) ALERTS{alertname="CephSlowOps", alertstate="firing"})
           or on (cluster) quorate:ceph_pg:stays{alertname="CephSlowOps"}
         for: 2m # the restart of an OSD causes some slow requests
         labels: {severity: warning, subject: ceph}
@@ -218,6 +225,7 @@ groups:
       - alert: CephClientsBlocked
         expr: |
           sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*"})) > 0
+          unless on (cluster) (quorate:outage:ceph unless on (cluster) ALERTS{alertname="CephClientsBlocked", alertstate="firing"})
           or on (cluster) quorate:ceph_pg:stays{alertname="CephClientsBlocked"}
         for: 10m # scrubs and recovery on slow disks cause slow requests that come and go
         labels: {severity: critical, subject: ceph}

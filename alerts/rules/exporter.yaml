@@ -68,11 +68,12 @@ groups:
           subject: exporter
         annotations:
           summary: 'The exporter of node {{ $labels.node }} does not answer{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'The node itself seems to run, and its guests are not affected. But the metrics of its links, tasks and migrations are missing.'
+          description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
 
       - alert: QuorateSourceDown
-        # If the source hangs, QuorateSourceStuck fires instead.
+        # If the source hangs, QuorateSourceStuck fires instead. The time for Ceph's manager begins when the monitors answer, like that
+        # of CephNoActiveMgr.
         expr: |
           max by (cluster, node, source) (
             ((quorate_source_up == 0) unless (quorate_source_stuck_seconds > 30))
@@ -80,6 +81,7 @@ groups:
             quorate:instance_node
           )
           unless on (cluster) quorate:outage
+          unless on (cluster, source) (quorate:ceph_unread{source="ceph_mgr"} and on (cluster) ALERTS{alertname="CephMonitorsUnreachable"})
           unless on (cluster, node, source) quorate:exporter:stays{alertname="QuorateSourceStuck"}
           or on (cluster, node, source) quorate:exporter:stays{alertname="QuorateSourceDown"}
         # An upgrade restarts the services of a node over some minutes. In addition, this alert must fire later than the one

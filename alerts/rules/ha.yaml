@@ -8,11 +8,12 @@ groups:
       - record: cluster_id_state:pve_ha_state:max
         expr: max by (cluster, id, state) ((pve_ha_state == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0)))
 
-      # The HA states of nodes, with the label node.
+      # The HA states of nodes, with the label node. A state that ends during a restart of Prometheus stays for 5 minutes. So the
+      # rules of this group take only the states of this evaluation.
       - record: cluster_node_state:pve_ha_state:max
         expr: |
           max by (cluster, node, state) (
-            label_replace(cluster_id_state:pve_ha_state:max{id=~"node/.+"}, "node", "$1", "id", "node/(.+)")
+            label_replace(last_over_time(cluster_id_state:pve_ha_state:max{id=~"node/.+"}[10s]), "node", "$1", "id", "node/(.+)")
           )
 
       # The node of a guest. While a guest moves, exporters can disagree: then one of the nodes is chosen. After a restart,
@@ -54,12 +55,12 @@ groups:
         expr: |
           0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", subject="ha"})
           unless on (cluster)
-          (group by (cluster) (pve_ha_quorate == 1) and on (cluster) (pve_ha_quorate offset 1m == 1))
+          (group by (cluster) (pve_ha_quorate == 1 unless (up == 0)) and on (cluster) (pve_ha_quorate offset 1m == 1))
           unless on (cluster) quorate:cluster_removed
 
       - alert: HAServiceError
         expr: |
-          max by (cluster, id) (cluster_id_state:pve_ha_state:max{id!~"node/.+", state="error"}) == 1
+          max by (cluster, id) (last_over_time(cluster_id_state:pve_ha_state:max{id!~"node/.+", state="error"}[10s])) == 1
           or on (cluster, id) quorate:ha:stays{alertname="HAServiceError"}
         for: 0s # the manager has given up: the state changes only when you act
         labels:
@@ -77,7 +78,7 @@ groups:
 
       - alert: HARecoveryStuck
         expr: |
-          max by (cluster, id) (cluster_id_state:pve_ha_state:max{id!~"node/.+", state="recovery"})
+          max by (cluster, id) (last_over_time(cluster_id_state:pve_ha_state:max{id!~"node/.+", state="recovery"}[10s]))
             * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
           or on (cluster, id) quorate:ha:stays{alertname="HARecoveryStuck"}
         for: 1m # the guest of a fenced node gets a new node within one round of 10 s, or never
@@ -95,9 +96,9 @@ groups:
       - alert: HAFenceNotConfirmed
         expr: |
           max by (cluster, node) (
-              cluster_node_state:pve_ha_state:max{state="fence"}
+              last_over_time(cluster_node_state:pve_ha_state:max{state="fence"}[10s])
             or
-              max by (cluster, id) (cluster_id_state:pve_ha_state:max{id!~"node/.+", state="fence"})
+              max by (cluster, id) (last_over_time(cluster_id_state:pve_ha_state:max{id!~"node/.+", state="fence"}[10s]))
                 * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
           )
           unless on (cluster) (quorate:members_changed == 1 unless on (cluster) ALERTS{alertname="HAFenceNotConfirmed", alertstate="firing"})
@@ -145,11 +146,11 @@ groups:
             unless on (cluster)
               cluster:pve_ha_disarmed:group
             unless on (cluster, id)
-              cluster_id_state:pve_ha_state:max{state=~"fence|recovery"}
+              last_over_time(cluster_id_state:pve_ha_state:max{state=~"fence|recovery"}[10s])
           )
             * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
           and on (cluster, node)
-            cluster_node_state:pve_ha_state:max{state=~"unknown|gone"}
+            last_over_time(cluster_node_state:pve_ha_state:max{state=~"unknown|gone"}[10s])
           or on (cluster, id) quorate:ha:stays{alertname="HAServiceFrozenOnDeadNode"}
         for: 3m # the HA manager marks a lost node "fence" after 60 s; this is three times as long
         labels:
@@ -207,11 +208,11 @@ groups:
               max by (cluster, node) (pve_ha_lrm_last_update_timestamp_seconds)
               == max by (cluster, node) (pve_ha_lrm_last_update_timestamp_seconds offset 30s)
             )
-            and on (cluster, node) cluster_node_state:pve_ha_state:max{state="online"}
+            and on (cluster, node) last_over_time(cluster_node_state:pve_ha_state:max{state="online"}[10s])
             unless on (cluster) quorate:ha_manager_stopped
           or on (cluster, node) (
             0 * max by (cluster, node) (ALERTS{alertname="HALRMDead", alertstate="firing"})
-            and on (cluster, node) cluster_node_state:pve_ha_state:max{state!="gone"}
+            and on (cluster, node) last_over_time(cluster_node_state:pve_ha_state:max{state!="gone"}[10s])
             and on (cluster, node) (changes(pve_ha_lrm_last_update_timestamp_seconds[1m]) == 0)
             unless on (cluster, node) (changes(pve_ha_lrm_last_update_timestamp_seconds[1m]) > 0)
           )
@@ -228,10 +229,17 @@ groups:
             {{ . | humanizeDuration }}{{ end }}. HA cannot start or stop guests there.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HALRMDead.md
 
+      # For the guests of a node that is not fenced in time, HAFenceNotConfirmed fires instead.
       - alert: HAFailoverSlow
         expr: |
           max by (cluster, id) (pve_ha_failover_in_progress_seconds and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0))) > 240
           unless on (cluster) max_over_time(quorate:outage[10m])
+          unless on (cluster, id)
+          (
+            cluster_id_node:pve_ha_service_node_info:topk
+            and on (cluster, node) (ALERTS_FOR_STATE{alertname="HAFenceNotConfirmed"} < time() - 120)
+            unless on (cluster, id) ALERTS{alertname="HAFailoverSlow", alertstate="firing"}
+          )
           or on (cluster, id) quorate:ha:stays{alertname="HAFailoverSlow"}
         for: 0s # the expression has the limit: 140 s are usual, 200 s if the HA master was on the lost node
         labels:
@@ -283,7 +291,7 @@ groups:
 
       - alert: HAMaintenanceLeftOn
         expr: |
-          max by (cluster, node) (cluster_node_state:pve_ha_state:max{state="maintenance"}) == 1
+          max by (cluster, node) (last_over_time(cluster_node_state:pve_ha_state:max{state="maintenance"}[10s])) == 1
           or on (cluster, node) quorate:ha:stays{alertname="HAMaintenanceLeftOn"}
         for: 8h # a working day
         labels:

@@ -124,7 +124,7 @@ groups:
         expr: |
           0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", subject="links"})
           unless on (cluster)
-          (group by (cluster) (corosync_quorate == 1) and on (cluster) (corosync_quorate offset 1m == 1))
+          (group by (cluster) (corosync_quorate == 1 unless (up == 0)) and on (cluster) (corosync_quorate offset 1m == 1))
           unless on (cluster) quorate:cluster_removed
           or
           0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", subject="links"})

@@ -1,4 +1,6 @@
 # VMs and their migrations. pve_vm_migrate_* come from the task log of the old node of the guest, qemu_* from the QEMU processes.
+#
+# A series that ends during a restart of Prometheus stays for 5 minutes. It is older than the last scrape of its target then.
 groups:
   - name: quorate-migration
     rules:
@@ -58,7 +60,10 @@ groups:
       # This is no fault. The values of the two nodes can be 30 s apart, because each scrape is up to 15 s old.
       - alert: VMPausedAfterMigration
         expr: |
-          max by (cluster, vmid) (qemu_paused_after_migration_seconds) > 30
+          max by (cluster, vmid) (
+            qemu_paused_after_migration_seconds
+            unless (timestamp(qemu_paused_after_migration_seconds) < on (cluster, job, instance) group_left () timestamp(up))
+          ) > 30
             unless on (cluster, vmid)
               max by (cluster, vmid) (qemu_migration_destination_running_timestamp_seconds)
                 > time() - max by (cluster, vmid) (qemu_paused_after_migration_seconds) - 30
@@ -80,7 +85,10 @@ groups:
       # has no status. The exporter asks it at least every 5 minutes, so 10 minutes are two requests.
       - alert: VMStoppedByError
         expr: |
-          max by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended"}) == 1
+          max by (cluster, vmid, status) (
+            qemu_vm_halted{status!~"paused|suspended"}
+            unless (timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () timestamp(up))
+          ) == 1
           or on (cluster, vmid) quorate:migration:stays{alertname="VMStoppedByError"}
           or on (cluster, vmid) label_replace(group by (cluster, vmid) (qemu_vm_silent_seconds > 600), "status", "no-answer", "", "")
         for: 30s # two scrapes; the VM does not continue by itself

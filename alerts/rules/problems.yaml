@@ -35,7 +35,7 @@ groups:
               quorate:alert:since{subject=~".+", alertname!="ClusterUnreachable"}
               and on (cluster) quorate:alert:since{alertname="ClusterUnreachable"}
               or
-              quorate:alert:since{subject=~".+", subject!="hardware", alertname!~"ClusterUnreachable|ClusterQuorumLost|ClusterSplitView|VMStoppedByError|StorageFull"}
+              quorate:alert:since{subject=~".+", subject!="hardware", quorum!="lost", alertname!~"ClusterUnreachable|ClusterQuorumLost|ClusterSplitView|VMStoppedByError|StorageFull", alertname!~"CephMonitorsUnreachable|CephPGsInactive"}
               and on (cluster) quorate:alert:since{alertname="ClusterQuorumLost"}
               or
               quorate:alert:since{subject=~"quorum|links|exporter", alertname!="ClusterSplitView"}
@@ -129,10 +129,10 @@ groups:
               and on (cluster, id) quorate:alert:since{alertname=~"HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed"}
               or
               quorate:alert:since{alertname="HAFailoverFailed"}
-              and on (cluster, node) quorate:alert:since{alertname=~"HARecoveryStuck|HAServiceFrozenOnDeadNode"}
+              and on (cluster, node) quorate:alert:since{alertname=~"HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFenceNotConfirmed"}
               or
               quorate:alert:since{alertname=~"HAFailoverSlow|HAFailoverFailed"}
-              and on (cluster) quorate:alert:since{alertname=~"HAFenceNotConfirmed|HAManagerDead"}
+              and on (cluster) quorate:alert:since{alertname="HAManagerDead"}
               or
               quorate:alert:since{alertname=~"HADisarmed|HALRMDead"}
               and on (cluster) quorate:alert:since{alertname=~"HAManagerDead|HANoMaster"}
@@ -190,7 +190,26 @@ groups:
           unless on (cluster, node) (quorate:node_offline:since and on (cluster) quorate:node_up unless quorate:node_up)
           unless on (cluster) quorate:cluster_removed
 
-      # The problems with the start that they had before a restart of Prometheus. The alert about a node can begin long after its loss.
+      # Exists while Ceph does not work, with the name of the alert for that.
+      - record: quorate:ceph_blocked
+        expr: |
+          label_replace(group by (cluster) (avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5), "alertname", "CephMonitorsUnreachable", "", "")
+          or label_replace(group by (cluster) (quorate:ceph_data_blocked), "alertname", "CephPGsInactive", "", "")
+
+      - record: quorate:ceph_blocked:since
+        expr: |
+          (quorate:ceph_blocked:since or time() * quorate:ceph_blocked) and quorate:ceph_blocked
+
+      # The time since which an OSD is down.
+      - record: quorate:osd_down:since
+        expr: |
+          (quorate:osd_down:since or time() + (ceph_daemon:ceph_osd_up:max == 0))
+          unless on (cluster, ceph_daemon) (ceph_daemon:ceph_osd_up:max == 1)
+          unless on (cluster, ceph_daemon) (quorate:osd_down:since and on (cluster) ceph_daemon:ceph_osd_up:max unless ceph_daemon:ceph_osd_up:max)
+          unless on (cluster) quorate:cluster_removed
+
+      # The problems with the start that they had before a restart of Prometheus. An alert can begin long after its fault: after an
+      # outage, or when it takes the place of another one.
       - record: quorate:problem:since
         expr: |
           min without (from) (
@@ -202,6 +221,12 @@ groups:
             or label_replace(
               0 * quorate:problem:cause{alertname=~"Node(Down|NotBack|CorosyncDown)"} + on (cluster, node) group_left () quorate:node_offline:since,
               "from", "node", "", ""
+            )
+            or label_replace(
+              0 * quorate:problem:cause + on (cluster, alertname) group_left () quorate:ceph_blocked:since
+              or 0 * quorate:problem:cause{alertname="CephOSDDown"} + on (cluster, ceph_daemon) group_left () min by (cluster, ceph_daemon) (quorate:osd_down:since)
+              or 0 * quorate:problem:cause{alertname="CephOSDHostDown"} + on (cluster, node) group_left () max by (cluster, node) (quorate:osd_down:since),
+              "from", "ceph", "", ""
             )
           )
 

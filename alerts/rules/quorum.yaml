@@ -17,7 +17,8 @@ groups:
     rules:
       # 1 if a node that answers has quorum, 0 if none has. A 0 only counts if the exporter already answered a minute ago.
       # Otherwise its node boots, or Prometheus itself has just started and still has the values from before. For the same
-      # reason, values do not count if their target does not answer.
+      # reason, values do not count if their target does not answer. A node that has long been outside of the cluster knows nothing
+      # about the others, so its 0 counts only after they have missed two scrapes: their exporter may be restarting.
       - record: quorate:cluster_quorate
         expr: |
           max by (cluster) (pve_cluster_quorum == 1 unless on (cluster, instance) (up{job="proxmox"} == 0))
@@ -26,6 +27,9 @@ groups:
             pve_cluster_quorum
             and present_over_time(pve_cluster_quorum[1m] offset 30s)
             unless on (cluster, instance) (min_over_time(up{job="proxmox"}[1m]) == 0)
+            unless on (cluster, instance) (
+              max_over_time(pve_cluster_quorum[1m]) == 0 and on (cluster) (max_over_time(pve_cluster_quorum[38s]) == 1)
+            )
           )
           or on (cluster)
           (max by (cluster) (pve_up{id=~"cluster/.+"}) unless on (cluster) pve_cluster_quorum)
@@ -49,7 +53,8 @@ groups:
           )
           unless on (cluster) (quorate:cluster_quorate == 1)
           unless on (cluster) quorate:cluster_removed
-          unless on (cluster) ALERTS{alertname="ClusterUnreachable", alertstate="firing"}
+          unless on (cluster)
+          (ALERTS{alertname="ClusterUnreachable", alertstate="firing"} unless on (cluster) ALERTS{alertname="ClusterQuorumLost", alertstate="firing"})
         # At once, because the message must leave before HA resets the last node.
         for: 0s
         labels:
@@ -68,7 +73,8 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
       - alert: ClusterUnreachable
-        # One outage is one alert: ClusterQuorumLost if an exporter reported the loss of quorum, otherwise this one.
+        # One outage is one alert: ClusterQuorumLost if an exporter reported the loss of quorum, otherwise this one. Both fire if
+        # guests have run on without quorum, and their nodes fail later.
         expr: |
           (
             max by (cluster) (up{job="proxmox"}) == 0
@@ -84,7 +90,11 @@ groups:
           unless on (cluster) (quorate:cluster_quorate == 1)
           unless on (cluster) (up{job="proxmox"} == 1 unless on (cluster) (pve_cluster_quorum or pve_up))
           unless on (cluster) quorate:cluster_removed
-          unless on (cluster) ALERTS{alertname="ClusterQuorumLost", alertstate="firing"}
+          unless on (cluster)
+          (
+            ALERTS{alertname="ClusterQuorumLost", alertstate="firing"}
+            unless on (cluster) (quorate:guest_up_without_quorum == 1 or ALERTS{alertname="ClusterUnreachable", alertstate="firing"})
+          )
         # 8 scrapes. A router between Prometheus and the cluster can restart in this time. With a single target, a planned
         # reboot looks the same as a failure, so the expression waits 10 minutes, in which servers boot.
         for: 2m
@@ -101,6 +111,22 @@ groups:
         expr: |
           group by (cluster) (ALERTS{alertname=~"ClusterQuorumLost|ClusterUnreachable", alertstate="firing"})
           unless on (cluster) (quorate:cluster_quorate == 1)
+
+      # Exists if Ceph has worked for a minute since the nodes with HA guests have reset themselves. The cause of the outage then does
+      # not explain a later failure of Ceph, unless all nodes go off.
+      - record: quorate:outage:ceph_worked
+        expr: |
+          (
+            group by (cluster) (ALERTS_FOR_STATE{alertname="ClusterQuorumLost"} < time() - 150)
+            and on (cluster) (max_over_time(cluster:ceph_pg_inactive:sum[1m]) == 0 and count_over_time(cluster:ceph_pg_inactive:sum[1m]) > 3)
+            or quorate:outage:ceph_worked
+          )
+          and on (cluster) quorate:outage
+          and on (cluster) (up{job="proxmox"} == 1)
+
+      # Exists while an outage explains that Ceph does not work.
+      - record: quorate:outage:ceph
+        expr: quorate:outage unless quorate:outage:ceph_worked
 
   # One group, so that alerts use new values at once: groups are evaluated up to 15 s after each other.
   - name: quorate-quorum
@@ -182,14 +208,20 @@ groups:
         expr: |
           group by (cluster, node) (
             count_over_time(quorate:node_corosync_down[2m]) > 1 and on (cluster, node) quorate:guest_ran
+            or count_over_time(quorate:node_corosync_down[2m]) > 2
             or ALERTS{alertname="NodeCorosyncDown", alertstate="firing"}
           )
+
+      # Nodes that have come back in the last 5 minutes. If that was during a restart of Prometheus, the series about their absence
+      # have not ended. So rules take their own last value only if it is new, and others take only values of this evaluation.
+      - record: quorate:node_returned
+        expr: changes(quorate:node_up[5m]) > resets(quorate:node_up[5m])
 
       # 1 for a node that left the cluster in good order, as in a shutdown or reboot: no other node lost the token. The value
       # stays until the node is back. Without this evidence (an exporter that cannot read corosync, missing scrapes) a node
       # counts as dead. 5 min are the 2 min in which the rule sees that the node left, 32 s and two scrapes. While no node
       # has quorum, the value does not change. A node on which only corosync stopped has not left. In the first 30 s, 2 min
-      # are enough, so that an earlier loss of another node does not count.
+      # are enough, so that an earlier loss of another node does not count. A node that has booted since did not see it leave.
       - record: quorate:node_left
         expr: |
           (
@@ -217,10 +249,19 @@ groups:
                 ) == 0
               )
           ) + 1
+          and on (cluster, node)
+          (
+            (
+              max_over_time(corosync_member_up[45s]) == 1
+              or max_over_time(corosync_member_up[135s]) == 1 unless on (cluster, instance) (avg_over_time(up{job="proxmox"}[135s]) < 0.75)
+            )
+            and on (cluster, instance) (corosync_quorate == 1)
+          )
           unless on (cluster, node) quorate:node_stayed
           or on (cluster, node)
           (
             quorate:node_left and on (cluster, node) (quorate:node_up == 0)
+            unless (quorate:node_returned unless present_over_time(quorate:node_left[20s]))
             unless on (cluster, node) quorate:node_stayed
           )
           or on (cluster, node)
@@ -262,7 +303,7 @@ groups:
           (
             quorate:node_guests_running > 0
             and on (cluster, node) (quorate:node_up == 0)
-            unless on (cluster, node) quorate:node_left
+            unless on (cluster, node) last_over_time(quorate:node_left[10s])
           )
 
       # 1 for a node that has not been online since the end of an outage of the whole cluster. Servers boot within 10 minutes,
@@ -289,11 +330,69 @@ groups:
           )
           unless on (cluster)
           (
-            group by (cluster) (pve_cluster_quorum == 1 or pve_up{id=~"cluster/.+"} == 1)
+            group by (cluster) ((pve_cluster_quorum == 1 or pve_up{id=~"cluster/.+"} == 1) unless on (cluster, job, instance) (up == 0))
             and on (cluster)
             (pve_cluster_quorum offset 1m == 1 or pve_up{id=~"cluster/.+"} offset 1m == 1)
           )
           unless on (cluster) quorate:cluster_removed
+
+      # 0 for a node that was lost with running guests, and whose exporter did not answer either. It stays until the node is back.
+      # ALERTS cannot be the memory for that: Prometheus does not write it in the first two evaluations after its start.
+      - record: quorate:node_lost_with_guests
+        expr: |
+          (
+            quorate:node_up == 0
+            and on (cluster, node) quorate:guest_ran
+            unless on (cluster, node) ((up{job="proxmox"} == 1) * on (cluster, instance) group_left (node) quorate:instance_node)
+            unless on (cluster, node) last_over_time(quorate:node_left[10s])
+            unless on (cluster, node) last_over_time(quorate:node_boots[10s])
+            unless on (cluster, node) quorate:node_lost_without_quorum
+          )
+          or
+          (
+            quorate:node_up == 0 and quorate:node_lost_with_guests
+            or quorate:node_lost_with_guests unless on (cluster) (quorate:node_up or quorate:cluster_removed)
+          )
+          unless (quorate:node_returned unless present_over_time(quorate:node_lost_with_guests[20s]))
+
+      # 1 for a guest that runs without quorum, 0 if it no longer does, as its own node last reported. It begins 90 s after the loss of
+      # quorum, when the nodes with active HA guests have reset themselves.
+      - record: quorate:guest_up_without_quorum
+        expr: |
+          (
+            max by (cluster, id, node) (
+              (
+                pve_up{id=~"(qemu|lxc)/.+"}
+                and on (cluster) (ALERTS_FOR_STATE{alertname="ClusterQuorumLost"} < time() - 90)
+                unless on (cluster, instance) (up{job="proxmox"} == 0)
+              )
+              * on (cluster, instance) group_left (node) topk by (cluster, instance) (1, quorate:instance_node)
+            )
+            and on (cluster, id, node) quorate:guest_ran
+            or quorate:guest_up_without_quorum
+          )
+          and on (cluster) quorate:outage
+
+      # 0 for a node with such guests that has missed two scrapes, and that no other node reaches. It stays until the node is in a
+      # cluster with quorum, or is removed. If no node answers, ClusterUnreachable fires instead.
+      - record: quorate:node_lost_without_quorum
+        expr: |
+          0 * group by (cluster, node) (quorate:guest_up_without_quorum == 1)
+          and on (cluster, node)
+          (
+            quorate:instance_node
+            and on (cluster, instance) (up{job="proxmox"} == 0 and count_over_time(up[44s]) - sum_over_time(up[44s]) > 1)
+          )
+          and on (cluster) (min_over_time(up{job="proxmox"}[1m]) == 1)
+          unless on (cluster) ALERTS{alertname="ClusterUnreachable"}
+          unless on (cluster, node) (corosync_member_up == 1 unless on (cluster, job, instance) (up == 0))
+          unless on (cluster, node) quorate:node_lost_with_guests
+          or
+          (
+            quorate:node_up == 0 and quorate:node_lost_without_quorum
+            or quorate:node_lost_without_quorum unless on (cluster) (quorate:node_up or quorate:cluster_removed)
+          )
+          unless (quorate:node_returned unless present_over_time(quorate:node_lost_without_quorum[20s]))
 
       - alert: ClusterQuorumAtRisk
         # Votes are missing, and the loss of the node with the most votes or of the quorum device would end the quorum. With
@@ -439,15 +538,15 @@ groups:
             or on (cluster, node) quorate:node_up == 0
           )
           unless on (cluster, node)
-          quorate:node_left
+          last_over_time(quorate:node_left[10s])
           unless on (cluster, node)
           quorate:node_maintenance
           unless on (cluster, node)
-          quorate:node_boots
+          last_over_time(quorate:node_boots[10s])
           unless on (cluster, node)
           (quorate:node_corosync_down and on (cluster, node) ALERTS{alertname="NodeCorosyncDown", alertstate="firing"})
           unless on (cluster, node)
-          ALERTS{alertname="NodeDown", guests="off"}
+          (quorate:node_lost_with_guests or quorate:node_lost_without_quorum)
           or on (cluster, node)
           (quorate:node_up == 0 and on (cluster, node) ALERTS{alertname="NodeDown", guests="", alertstate="firing"})
           or on (cluster, node) quorate:quorum:stays{alertname="NodeDown", guests=""}
@@ -464,17 +563,7 @@ groups:
 
       - alert: NodeDown
         # The same at once, if guests ran on the node and its exporter does not answer either. The value is 0.
-        expr: |
-          (
-            quorate:node_up == 0
-            and on (cluster, node) quorate:guest_ran
-            unless on (cluster, node) ((up{job="proxmox"} == 1) * on (cluster, instance) group_left (node) quorate:instance_node)
-            unless on (cluster, node) quorate:node_left
-            unless on (cluster, node) quorate:node_boots
-          )
-          or on (cluster, node)
-          (quorate:node_up == 0 and on (cluster, node) ALERTS{alertname="NodeDown", guests="off", alertstate="firing"})
-          or on (cluster, node) quorate:quorum:stays{alertname="NodeDown", guests="off"}
+        expr: last_over_time(quorate:node_lost_with_guests[10s])
         # Corosync has waited already, and an orderly shutdown is known when the node leaves. From the loss to the message: up
         # to 25 s until the scrape of the node has failed, 15 s until this rule, and 5 s in Alertmanager.
         for: 0s
@@ -504,6 +593,25 @@ groups:
             until the node is back.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
+      - alert: NodeDown
+        # The same while the cluster has no quorum. ClusterQuorumLost has said that the guests of this node run, and does not suppress it.
+        expr: last_over_time(quorate:node_lost_without_quorum[10s])
+        for: 0s # the expression waits for two scrapes, in which an exporter restarts
+        labels:
+          severity: critical
+          subject: quorum
+          guests: 'off'
+          quorum: lost
+        annotations:
+          summary: 'Node {{ $labels.node }} went down during the loss of quorum{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: >-
+            {{ $ran := printf "quorate:guest_ran{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node -}}
+            {{ $labels.node }} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it.
+            {{- with printf "%s unless on (cluster, id) (quorate:guest_up_without_quorum == 0)" $ran | query | sortByLabel "id" }}
+            Its guests are probably off: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.
+            {{- end }}
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
+
       - alert: StandaloneNodeDown
         # If no target answers, ClusterUnreachable fires.
         expr: |
@@ -524,7 +632,7 @@ groups:
 
       - alert: NodeNotBack
         expr: |
-          (quorate:node_left == 1)
+          (last_over_time(quorate:node_left[10s]) == 1)
           unless on (cluster, node)
           quorate:node_maintenance
           or on (cluster, node)
@@ -545,15 +653,20 @@ groups:
       # its monitor need up to two minutes to start. Maintenance mode explains no fault of a node that is online.
       - alert: NodeAway
         expr: |
-          quorate:node_left
+          last_over_time(quorate:node_left[10s])
           or on (cluster, node) (quorate:node_maintenance unless on (cluster, node) (quorate:node_up == 1))
           or on (cluster, node) (max_over_time(quorate:node_boots[3m]) and on (cluster, node) (quorate:node_up == 0))
           or on (cluster, node) (quorate:node_up == 1 and min_over_time(quorate:node_up[2m]) == 0)
           or on (cluster, node)
           (
             quorate:node_up == 1 and on (cluster) max_over_time(quorate:outage[2m])
-            and on (cluster, node) max_over_time(ALERTS{alertname=~"NodeDown|NodeNotBack", alertstate="firing"}[2m])
+            and on (cluster, node)
+            (
+              max_over_time(ALERTS{alertname=~"NodeDown|NodeNotBack", alertstate="firing"}[2m])
+              or quorate:instance_node and on (cluster, instance) (min_over_time(up{job="proxmox"}[2m]) == 0)
+            )
           )
+          or on (cluster, node) (quorate:quorum:stays{alertname="NodeAway"} unless on (cluster) quorate:node_up)
         # At once, because the alerts that it suppresses must not fire earlier.
         for: 0s
         labels:

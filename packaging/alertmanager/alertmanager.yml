@@ -49,11 +49,14 @@ inhibit_rules:
     target_matchers: ['subject =~ ".+"', alertname != ClusterUnreachable]
     equal: [cluster]
   - source_matchers: [alertname = ClusterQuorumLost]
-    # Guests continue to run without quorum, so it does not explain what happens to their disks.
+    # Guests continue to run without quorum, so it does not explain what happens to their disks, or to their node later. The two
+    # alerts about Ceph do not begin if Ceph has failed together with the quorum.
     target_matchers:
       - 'subject =~ ".+"'
       - subject != hardware
+      - quorum != lost
       - 'alertname !~ "ClusterUnreachable|ClusterQuorumLost|ClusterSplitView|VMStoppedByError|StorageFull"'
+      - 'alertname !~ "CephMonitorsUnreachable|CephPGsInactive"'
     equal: [cluster]
   - source_matchers: [alertname = ClusterSplitView]
     target_matchers: ['subject =~ "quorum|links|exporter"', alertname != ClusterSplitView]
@@ -167,10 +170,10 @@ inhibit_rules:
   - source_matchers: ['alertname =~ "HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed"']
     target_matchers: [alertname = HAFailoverSlow]
     equal: [cluster, id]
-  - source_matchers: ['alertname =~ "HARecoveryStuck|HAServiceFrozenOnDeadNode"']
+  - source_matchers: ['alertname =~ "HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFenceNotConfirmed"']
     target_matchers: [alertname = HAFailoverFailed]
     equal: [cluster, node]
-  - source_matchers: ['alertname =~ "HAFenceNotConfirmed|HAManagerDead"']
+  - source_matchers: [alertname = HAManagerDead]
     target_matchers: ['alertname =~ "HAFailoverSlow|HAFailoverFailed"']
     equal: [cluster]
   - source_matchers: ['alertname =~ "HAManagerDead|HANoMaster"']

@@ -250,7 +250,7 @@ func names(paged []lab.Paged) []string {
 func describe(labels map[string]string) string {
 	var rest []string
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
-		if !slices.Contains([]string{"alertname", "severity", "subject", "job", "instance", "guests"}, name) {
+		if !slices.Contains([]string{"alertname", "severity", "subject", "job", "instance", "guests", "quorum"}, name) {
 			rest = append(rest, fmt.Sprintf("%s=%q", name, labels[name]))
 		}
 	}
