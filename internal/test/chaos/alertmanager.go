@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -92,7 +93,8 @@ type alertmanager struct {
 	log     map[string]notification // the last one of each group
 	post    func(url string, m pager.Message) error
 
-	suppressedEnds map[string]bool // by labels: the alert was suppressed after it was last listed as firing
+	suppressedEnds map[string]bool      // by labels: the alert was suppressed after it was last listed as firing
+	suppressedAt   map[string]time.Time // by labels: the last time
 }
 
 type alertGroup struct {
@@ -115,6 +117,7 @@ func newAlertmanager(r routing, post func(string, pager.Message) error) *alertma
 		log:            map[string]notification{},
 		post:           post,
 		suppressedEnds: map[string]bool{},
+		suppressedAt:   map[string]time.Time{},
 	}
 }
 
@@ -164,6 +167,9 @@ func (m *alertmanager) inhibitors(target labels.Labels, now time.Time) (ids []st
 	return ids
 }
 
+// errTryAgain is an answer of the relay after which Alertmanager keeps a group as it is.
+var errTryAgain = errors.New("the relay asks for another attempt")
+
 // flush sends the groups that are due.
 func (m *alertmanager) flush(now time.Time) error {
 	for _, key := range slices.Sorted(maps.Keys(m.groups)) {
@@ -173,7 +179,10 @@ func (m *alertmanager) flush(now time.Time) error {
 		}
 		g.due = g.due.Add(time.Duration(*g.route.Interval))
 		g.flushed = true
-		if err := m.notify(key, g, now); err != nil {
+		switch err := m.notify(key, g, now); {
+		case errors.Is(err, errTryAgain):
+			continue
+		case err != nil:
 			return err
 		}
 		maps.DeleteFunc(g.alerts, func(_ string, a sentAlert) bool { return !a.endsAt.After(now) })
@@ -190,6 +199,7 @@ func (m *alertmanager) notify(key string, g *alertGroup, now time.Time) error {
 	for id, a := range g.alerts {
 		if m.inhibitors(a.labels, now) != nil {
 			m.suppressedEnds[id] = true
+			m.suppressedAt[id] = now
 			continue
 		}
 		if a.endsAt.After(now) {
@@ -205,7 +215,6 @@ func (m *alertmanager) notify(key string, g *alertGroup, now time.Time) error {
 	if len(listed) == 0 || !next.isNews(m.log[key], time.Duration(*g.route.Repeat)) {
 		return nil
 	}
-	m.log[key] = next
 	for _, r := range m.routing.Receivers {
 		for _, hook := range r.Webhooks {
 			if r.Name != g.route.Receiver {
@@ -220,6 +229,7 @@ func (m *alertmanager) notify(key string, g *alertGroup, now time.Time) error {
 			}
 		}
 	}
+	m.log[key] = next
 	return nil
 }
 

@@ -76,6 +76,9 @@ func claimOf(alert string) claim {
 
 // about returns whether an alert with these labels is about a trouble.
 func about(labels map[string]string, t *trouble) bool {
+	if labels["alertname"] == "HAFailoverFailed" && (t.diedWith == nil || !t.guest.ha || t.diedWith.name != labels["node"]) {
+		return false
+	}
 	c := claimOf(labels["alertname"])
 	return slices.Contains(c.kinds, t.kind) && (c.label == "" || t.label(c.label) == labels[c.label])
 }

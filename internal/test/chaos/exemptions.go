@@ -23,7 +23,7 @@ func exemptions() []exemption {
 			hides:  func(s *sequence, _ *trouble) bool { return s.restarts() },
 		},
 		{
-			reason: "While the cluster has no quorum, that is the one message, unless a disk halts a VM. Nodes then report old values of each other.",
+			reason: "Without quorum, nodes report old values of each other. Further messages are only about a halted VM and what failsLater has.",
 			hides: func(s *sequence, t *trouble) bool {
 				byDisk := t.kind == guestHalted && t.guest.halted == "io-error"
 				return !t.kind.in(quorumLost, allOff) && !byDisk && s.truth.has(0, quorumLost, allOff)
@@ -73,6 +73,57 @@ func exemptions() []exemption {
 				steady := where(s.world.ring(), func(n *node) bool { return n.exporterRuns && s.world.now-n.joinedAt > counted })
 				return t.kind == linkFlaps && (s.world.now-t.node.joinedAt < counted || s.truth.has(counted, quorumLost, allOff) ||
 					!slices.ContainsFunc(steady, func(n *node) bool { return n != t.node }))
+			},
+		},
+		{
+			reason: "One alert is about an OSD, another one about all OSDs of a node. If one takes the place of the other, its time begins again.",
+			hides: func(s *sequence, t *trouble) bool {
+				return t.kind == osdDown && slices.ContainsFunc(s.truth.all, func(o *trouble) bool {
+					return o != t && o.kind == osdDown && o.node == t.node && (o.since == s.world.now || o.until == s.world.now-tick)
+				})
+			},
+		},
+		{
+			reason: "A node that fails in the minute after its corosync was stopped looks like one that was shut down. NodeNotBack reports it.",
+			hides: func(_ *sequence, t *trouble) bool {
+				n := t.home()
+				return t.kind.in(nodeLost, guestLost, guestOff) && n.failedAfterStopAt > n.inRingAt
+			},
+		},
+		{
+			reason: "As above.",
+			check:  views,
+			code:   "history: a lost node was off on purpose, after its corosync was stopped",
+		},
+		{
+			reason: "If only nodes outside of the cluster answer, the loss of the other exporters looks like the loss of their nodes.",
+			check:  noise,
+			code:   "ClusterQuorumLost without its fault, while no exporter in the cluster answers",
+		},
+		{
+			reason: "Without quorum, the loss of an exporter looks like the loss of its node, if no other node reaches it.",
+			check:  noise,
+			code:   "NodeDown (without its fault|after \\w+), while its exporter is down and there is no quorum",
+		},
+		{
+			reason: "A failover that was late or has failed gets a warning afterwards, also if a message has said that it is slow.",
+			check:  noise,
+			code:   "HAFailoverFailed after (NodeDown|HAFailoverSlow|ClusterQuorumLost)",
+		},
+		{
+			reason: "An OSD that came back again and again, and now stays down, is news.",
+			check:  noise,
+			code:   "CephOSD(Host)?Down after CephOSDFlapping",
+		},
+		{
+			reason: "The state error needs another action than a guest that HA still tries to start.",
+			check:  noise,
+			code:   "HAServiceError after GuestDown",
+		},
+		{
+			reason: "After an outage of the whole cluster, the monitors get 2 minutes to start.",
+			hides: func(s *sequence, t *trouble) bool {
+				return t.kind == monsLost && s.truth.has(time.Minute, quorumLost, allOff)
 			},
 		},
 		{
@@ -127,6 +178,11 @@ func exemptions() []exemption {
 			code:   "(page|status): blames a good node, after a restart of Prometheus",
 		},
 		{
+			reason: "If a source fails when Prometheus stops and when it starts, Prometheus counts the time between as well.",
+			check:  noise,
+			code:   "QuorateSourceDown without its fault, at the start of Prometheus",
+		},
+		{
 			reason: "A guest that moves while Prometheus restarts is on both nodes for 5 minutes.",
 			check:  noise,
 			code:   "GuestDown after GuestDown, after a restart of Prometheus",
@@ -145,6 +201,11 @@ func exemptions() []exemption {
 			reason: "Alertmanager drops the end of an alert that is suppressed at that time, and does not send it later.",
 			check:  ends,
 			code:   ".* never ends, because its end was suppressed",
+		},
+		{
+			reason: "An alert that still fires after a worse problem has suppressed it can be sent once more.",
+			check:  noise,
+			code:   ".* is repeated, after it was suppressed",
 		},
 		{
 			reason: "A fault that takes the last reserve and lasts for 15 minutes gets one more message, which says what the next one does.",
@@ -201,4 +262,42 @@ func (s *sequence) blind() bool {
 	w := s.world
 	return !s.hasWitness(&trouble{subject: subject{kind: guestOff}}) || w.ceph != nil && !(w.ceph.answers && w.ceph.mgrRuns) ||
 		slices.ContainsFunc(w.members(), func(n *node) bool { return !n.exporterRuns || !n.reachable() })
+}
+
+// failsLater returns whether a trouble has begun minutes after the loss of quorum, and needs a message of its own although there is
+// no quorum: guests that are lost with their node, or data that was available.
+func (s *sequence) failsLater(t *trouble) bool {
+	const settled = 4 * time.Minute
+	before := t.since - settled
+	wasQuiet := !slices.ContainsFunc(s.truth.all, func(o *trouble) bool {
+		blinds := o.kind.in(noExporter, allOff) || o.kind.in(exporterDown, apiDown) && o.node == t.node
+		if t.kind != guestLost {
+			blinds = o.kind.in(noExporter, allOff, dataBlocked, monsLost, noManager)
+		}
+		return o != t && blinds && o.until >= before && (o.since < t.since || t.kind != guestLost)
+	})
+	inOutage := slices.ContainsFunc(s.truth.open, func(o *trouble) bool { return o.kind == quorumLost && o.since <= before })
+	wasWatched := s.prometheusOffAt < before && (t.kind != guestLost || t.guest.startedAt < before)
+	hasWitness := slices.ContainsFunc(s.world.nodes, func(n *node) bool { return n.exporterRuns && n.exporterStartedAt < t.since-time.Minute })
+	return t.kind.in(guestLost, dataBlocked, monsLost) && inOutage && wasQuiet && wasWatched && hasWitness
+}
+
+// blindSpot returns a part of the code of a violation if an alert has begun because exporters or Prometheus were down.
+func (s *sequence) blindSpot(labels map[string]string) string {
+	w := s.world
+	isDown := func(n *node) bool {
+		return slices.ContainsFunc(s.truth.all, func(t *trouble) bool {
+			return t.kind == exporterDown && t.node == n && w.now-t.until < time.Minute && t.until-t.since+tick > scrapeInterval
+		})
+	}
+	switch {
+	case labels["quorum"] == "lost" && isDown(w.nodeNamed(labels["node"])):
+		return ", while its exporter is down and there is no quorum"
+	case labels["alertname"] == "ClusterQuorumLost" && slices.ContainsFunc(w.ring(), isDown) &&
+		!slices.ContainsFunc(w.ring(), func(n *node) bool { return n.exporterRuns && !isDown(n) }):
+		return ", while no exporter in the cluster answers"
+	case labels["alertname"] == "QuorateSourceDown" && s.prometheusOffAt > 0 && w.now-s.prometheusOffAt < 90*time.Second:
+		return ", at the start of Prometheus"
+	}
+	return ""
 }

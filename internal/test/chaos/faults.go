@@ -134,6 +134,7 @@ func (w *world) corosyncCrash(e event) {
 	case n == nil:
 	case e.pick%4 == 3 && n.exporterRuns && !n.planned:
 		n.leaving = true
+		n.corosyncStoppedAt = w.now
 		w.afterOn(n, 2*tick, func() { n.leaving = false })
 		w.hold(e, &n.corosyncOff, "corosync has stopped on "+n.name)
 	default:
@@ -193,8 +194,11 @@ func (w *world) osdFails(e event) { w.daemonFails(e, w.ceph.osds) }
 func (w *world) monFails(e event) { w.daemonFails(e, w.ceph.mons) }
 func (w *world) mgrFails(e event) { w.daemonFails(e, w.ceph.mgrs) }
 
+// canCrash is false for a guest that HA is about to stop.
+func (g *guest) canCrash() bool { return g.works() && g.wanted }
+
 func (w *world) guestCrash(e event) {
-	if g := w.pickGuest(e, (*guest).works); g != nil {
+	if g := w.pickGuest(e, (*guest).canCrash); g != nil {
 		w.note("%s %s crashes", g.id(), g.name)
 		g.running = false
 		g.crashes++
@@ -230,7 +234,7 @@ func (w *world) startByHand(g *guest) {
 
 // startFails lets each start of a guest fail. In half of the cases, the guest crashes too.
 func (w *world) startFails(e event) {
-	g := w.pickGuest(e, func(g *guest) bool { return g.works() && !g.broken })
+	g := w.pickGuest(e, func(g *guest) bool { return g.canCrash() && !g.broken })
 	if g == nil {
 		return
 	}

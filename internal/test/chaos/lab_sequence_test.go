@@ -214,7 +214,7 @@ func (s *labSequence) forwardNotifications(ctx context.Context) error {
 		if err := json.Unmarshal(line, &m); err != nil {
 			return err
 		}
-		if err := s.postToRelay("/0", m); err != nil {
+		if err := s.postToRelay("/0", m); err != nil && !errors.Is(err, errTryAgain) {
 			return err
 		}
 	}

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -53,7 +54,7 @@ func (r *reader) read(hook pager.Message, text string) {
 	title, _, _ := strings.Cut(text, "\n")
 	r.world.note("MESSAGE %s", title)
 	r.messages = append(r.messages, entry{r.world.now, text})
-	news := false
+	news, wasSuppressed := false, false
 	listedAt := r.world.now - 5*time.Minute
 	for _, a := range hook.Alerts {
 		id := fmt.Sprint(a.Labels)
@@ -72,6 +73,7 @@ func (r *reader) read(hook pager.Message, text string) {
 		case n != nil:
 			n.text += text
 			listedAt = min(listedAt, n.listedAt)
+			wasSuppressed = wasSuppressed || r.alertmanager.suppressedAt[labels.FromMap(a.Labels).String()].After(r.start.Add(n.listedAt))
 			n.listedAt = r.world.now
 			news = r.announce(a) || news
 		default:
@@ -80,8 +82,14 @@ func (r *reader) read(hook pager.Message, text string) {
 			r.readStart(a)
 		}
 	}
-	if !news {
-		r.report(noise, hook.Alerts[0].Labels["alertname"]+" is repeated"+r.afterRestart(listedAt), "nothing is new in %q", title)
+	switch name := hook.Alerts[0].Labels["alertname"]; {
+	case news:
+	case r.linksAreUnclear(name):
+		r.report(noise, name+" with fewer than two good links", "nothing is new in %q", title)
+	case wasSuppressed:
+		r.report(noise, name+" is repeated, after it was suppressed", "nothing is new in %q", title)
+	default:
+		r.report(noise, name+" is repeated"+r.afterRestart(listedAt), "nothing is new in %q", title)
 	}
 	r.checkSentences(text)
 }
@@ -107,6 +115,10 @@ func (r *reader) announce(a pager.Alert) (first bool) {
 			t.announcedBy = a.Labels["alertname"]
 			first = true
 		}
+		if a.Labels["guests"] == "off" && !t.guestsNamed {
+			t.guestsNamed = true
+			first = true
+		}
 	}
 	return first
 }
@@ -119,9 +131,11 @@ func (r *reader) readStart(a pager.Alert) {
 		r.announce(a)
 		r.report(noise, name+" with fewer than two good links", "%q is sent, and %s", summary, r.situation())
 	case troubles == nil:
-		r.report(noise, name+" without its fault"+r.afterUnseenShutdown(a.Labels["node"], r.world.now), "%q is sent, and %s", summary, r.situation())
+		reason := cmp.Or(r.blindSpot(a.Labels), r.afterUnseenShutdown(a.Labels["node"], r.world.now))
+		r.report(noise, name+" without its fault"+reason, "%q is sent, and %s", summary, r.situation())
 	case !r.announce(a):
-		r.report(noise, name+" after "+troubles[0].announcedBy+r.afterPrometheusRestart(), "%q is a second message about: %s", summary, troubles[0])
+		reason := cmp.Or(r.blindSpot(a.Labels), r.afterPrometheusRestart())
+		r.report(noise, name+" after "+troubles[0].announcedBy+reason, "%q is a second message about: %s", summary, troubles[0])
 	case troubles[0].kind.in(votesAtRisk, monsAtRisk, copyMissing):
 		r.report(noise, name+" after its cause", "%q is a second message about a fault", summary)
 	}
@@ -242,7 +256,7 @@ func (r *reader) step() {
 				t.shownSince = now
 			}
 		}
-		if t.seenSince == now || t.kind.limit() == 0 || r.knows(t) {
+		if t.seenSince == now && !r.failsLater(t) || t.kind.limit() == 0 || r.knows(t) {
 			t.silentSince = now
 		}
 		if now-t.silentSince == t.kind.limit()+tick && t.kind.limit() > 0 {

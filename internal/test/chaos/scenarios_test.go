@@ -15,6 +15,12 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 	withHA.ha = true
 	withCeph := withHA
 	withCeph.osdsPerNode = 2
+	cephWithoutHA := plain
+	cephWithoutHA.osdsPerNode = 1
+	noQuorum := []event{
+		{at: 10 * minute, lasts: never, action: "corosync-crash", pick: 1},
+		{at: 11 * minute, lasts: never, action: "corosync-crash", pick: 2},
+	}
 	var crashes []event
 	for i := range 6 {
 		crashes = append(crashes, event{at: time.Duration(10+2*i) * minute, lasts: minute, action: "guest-crash"})
@@ -60,12 +66,38 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 		},
 		{
 			name: "a disk halts a VM while there is no quorum", shape: plain, first: atBoot,
+			events: append(slices.Clone(noQuorum), event{at: 20 * minute, lasts: never, action: "io-error"}),
+			want:   "was stopped by an error",
+		},
+		{
+			name: "a node dies while there is no quorum", shape: plain, first: atBoot,
+			events: append(slices.Clone(noQuorum), event{at: 20 * minute, lasts: 3 * minute, action: "power-loss"}),
+			want:   "pve1 stopped answering Prometheus while the cluster had no quorum, and no other node reaches it. Its guests are probably off: srv-aa",
+		},
+		{
+			name: "all nodes die while there is no quorum", shape: plain, first: atBoot,
+			events: append(slices.Clone(noQuorum), event{at: 20 * minute, lasts: 3 * minute, action: "blackout", pick: 2}),
+			want:   "CRITICAL No node of the cluster answers",
+		},
+		{
+			name: "a node dies right after its corosync was stopped", shape: plain, first: atBoot,
 			events: []event{
-				{at: 10 * minute, lasts: never, action: "corosync-crash", pick: 1},
-				{at: 11 * minute, lasts: never, action: "corosync-crash", pick: 2},
-				{at: 20 * minute, lasts: never, action: "io-error"},
+				{at: 10 * minute, lasts: never, action: "corosync-crash", pick: 3},
+				{at: 10*minute + 2*tick, lasts: 20 * minute, action: "power-loss"},
 			},
-			want: "was stopped by an error",
+			want: "Node pve1 was shut down and is not back",
+		},
+		{
+			name: "OSDs fail while there is no quorum", shape: cephWithoutHA, first: atBoot,
+			events: append(slices.Clone(noQuorum),
+				event{at: 20 * minute, lasts: never, action: "osd-fails"}, event{at: 21 * minute, lasts: never, action: "osd-fails"}),
+			want: "Guests cannot read or write",
+		},
+		{
+			name: "monitors fail while there is no quorum", shape: cephWithoutHA, first: atBoot,
+			events: append(slices.Clone(noQuorum),
+				event{at: 20 * minute, lasts: never, action: "mon-fails"}, event{at: 21 * minute, lasts: never, action: "mon-fails"}),
+			want: "Ceph monitors do not answer",
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -73,6 +73,7 @@ type sequence struct {
 	version            int           // of the snapshot
 	prometheusOffAt    time.Duration // the last time
 	prometheusOffSince time.Duration // the start of that time
+	prometheusStarts   []time.Duration
 	pagerOffAt         time.Duration
 	leftUnseen         map[string]time.Duration // by node: the last time at which it was off after a shutdown that nothing could see
 
@@ -206,6 +207,9 @@ func (s *sequence) stopPrometheus() {
 
 func (s *sequence) noteRestarts() {
 	if !s.world.monitor.prometheusOff {
+		if s.prometheusOffAt > 0 && s.prometheusOffAt == s.world.now-tick {
+			s.prometheusStarts = append(s.prometheusStarts, s.world.now)
+		}
 		return
 	}
 	if !s.restarts() {
@@ -214,7 +218,8 @@ func (s *sequence) noteRestarts() {
 	s.prometheusOffAt = s.world.now
 }
 
-// noteUnseenShutdowns notes the nodes that have left in good order while Prometheus or the quorum was missing, or beside a failure.
+// noteUnseenShutdowns notes the nodes that were shut down without corosync, while Prometheus or the quorum was missing, or beside a
+// failure.
 func (s *sequence) noteUnseenShutdowns() {
 	const seenAfter = 45 * time.Second
 	w := s.world
@@ -223,7 +228,7 @@ func (s *sequence) noteUnseenShutdowns() {
 	}
 	for _, n := range where(w.nodes, func(n *node) bool { return !n.on && n.planned }) {
 		failure := slices.ContainsFunc(s.truth.all, func(t *trouble) bool { return t.kind == nodeLost && w.now-t.since < 2*time.Minute })
-		blind := s.restarts() || !w.quorate || failure || !s.hasWitness(&trouble{subject: subject{kind: nodeLost}})
+		blind := !n.leaving || s.restarts() || !w.quorate || failure || !s.hasWitness(&trouble{subject: subject{kind: nodeLost}})
 		if at, is := s.leftUnseen[n.name]; is && at == w.now-tick || blind && w.now-n.reachableAt < seenAfter {
 			s.leftUnseen[n.name] = w.now
 		}
@@ -287,6 +292,9 @@ func (s *sequence) postToRelay(address string, m pager.Message) error {
 	s.hook = m
 	answer := httptest.NewRecorder()
 	s.relay.ServeHTTP(answer, httptest.NewRequest(http.MethodPost, address, bytes.NewReader(body)))
+	if strings.Contains(answer.Body.String(), "its end is not known yet") {
+		return errTryAgain
+	}
 	if answer.Code != http.StatusOK {
 		return fmt.Errorf("the relay answers %d: %s", answer.Code, answer.Body)
 	}

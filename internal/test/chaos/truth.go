@@ -76,8 +76,10 @@ type trouble struct {
 	how          string        // can change while it lasts
 	since, until time.Duration // until is the last time at which it was true
 	changedAt    time.Duration // of how
+	diedWith     *node         // whose loss has ended the guest
 
 	announcedBy string        // the alert of the first message since changedAt
+	guestsNamed bool          // a message about its node has named the guests
 	silentSince time.Duration // no message has named it since then, and no exemption has applied
 	seenSince   time.Duration // no exemption has applied since then
 	shownSince  time.Duration // the same without restarts of Prometheus after it was settled
@@ -162,6 +164,9 @@ func (t *truth) add(s subject, how string) {
 	}
 	one := t.open[i]
 	one.until = now
+	if s.guest != nil && s.guest.diedWith != nil {
+		one.diedWith = s.guest.diedWith
+	}
 	if one.how != how {
 		one.how = how
 		one.changedAt = now

@@ -87,7 +87,7 @@ func (s *sequence) checkVerdict(view string, healthy bool, head string) {
 		case healthy:
 			s.report(allClear, view+": healthy with "+t.code(), "in spite of: %s", t)
 		case t.kind == dataBlocked && !dataIsBlocked.MatchString(head),
-			t.kind.in(nodeLost, nodeOverdue, guestLost, guestOff, osdDown) && !strings.Contains(head, t.name()) && !namesOnlySome.MatchString(head),
+			t.kind.in(nodeLost, nodeOverdue, guestLost, guestOff, osdDown) && !names(head, t) && !namesOnlySome.MatchString(head),
 			t.kind == guestHalted && !strings.Contains(head, t.label("vmid")):
 			s.report(views, view+": does not name "+t.code(), "%s is not in %q", t, head)
 		}
@@ -102,6 +102,11 @@ func (s *sequence) checkVerdict(view string, healthy bool, head string) {
 	if strings.Contains(head, "no guest fails over") && s.world.quorate {
 		s.report(views, view+": no failover while HA elects a master", "%q", head)
 	}
+}
+
+// names returns whether a text names the subject of a trouble. Proxmox VE forgets the names of the guests of a lost node.
+func names(text string, t *trouble) bool {
+	return strings.Contains(text, t.name()) || t.guest != nil && strings.Contains(text, t.guest.haID) && !t.guest.node.reports
 }
 
 var (

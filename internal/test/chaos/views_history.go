@@ -67,7 +67,11 @@ func (s *sequence) checkEvent(e history.Event) {
 		case strings.HasPrefix(e.Text, n.name+" lost contact") && !happened(n.name, nodeLost):
 			wrong("a node was lost that was not" + s.afterUnseenShutdown(n.name, start))
 		case lost && (e.Text == n.name+" was off for maintenance" || e.Text == n.name+" was shut down or rebooted"):
-			wrong("a lost node was off on purpose")
+			if (start - n.failedAfterStopAt).Abs() < 2*time.Minute {
+				wrong("a lost node was off on purpose, after its corosync was stopped")
+			} else {
+				wrong("a lost node was off on purpose")
+			}
 		}
 	}
 	for _, g := range where(s.world.guests, func(g *guest) bool { return strings.Contains(e.Text, g.name) }) {
@@ -80,9 +84,14 @@ func (s *sequence) checkEvent(e history.Event) {
 	}
 }
 
-// ranAgain returns whether a guest ran at the end of an event, or shortly after.
+// ranAgain returns whether a guest ran at the end of an event, or shortly after. What happens while Prometheus is off has the time of
+// its start.
 func (s *sequence) ranAgain(g *guest, e history.Event) bool {
+	from := e.Start
+	if slices.ContainsFunc(s.prometheusStarts, func(at time.Duration) bool { return from.Sub(s.start.Add(at)).Abs() < time.Minute }) {
+		from = from.Add(-longestPagerReboot - time.Minute)
+	}
 	return e.End != nil && slices.ContainsFunc(g.runs, func(at time.Duration) bool {
-		return s.start.Add(at).After(e.Start) && s.start.Add(at).Before(e.End.Add(settleTime))
+		return s.start.Add(at).After(from) && s.start.Add(at).Before(e.End.Add(settleTime))
 	})
 }

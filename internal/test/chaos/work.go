@@ -264,9 +264,11 @@ func (w *world) restartPrometheus(e event) {
 	}
 }
 
+const longestPagerReboot = 3 * time.Minute
+
 func (w *world) rebootPager(e event) {
 	if !w.monitor.prometheusOff {
-		w.hold(atMost(e, 3*time.Minute), &w.monitor.prometheusOff, "Prometheus is off")
-		w.hold(atMost(e, 3*time.Minute), &w.monitor.pagerOff, "Alertmanager and the relay are off")
+		w.hold(atMost(e, longestPagerReboot), &w.monitor.prometheusOff, "Prometheus is off")
+		w.hold(atMost(e, longestPagerReboot), &w.monitor.pagerOff, "Alertmanager and the relay are off")
 	}
 }

@@ -66,6 +66,8 @@ type node struct {
 	lrmWroteAt, lockRenewedAt        time.Duration
 	joinedAt, exporterStartedAt      time.Duration
 	onlineForHAAt                    time.Duration
+	corosyncStoppedAt                time.Duration // in good order, while the node ran on
+	failedAfterStopAt                time.Duration // it failed in the minute after that
 }
 
 type nodeState struct {
@@ -368,6 +370,9 @@ func (w *world) stepNode(n *node) {
 
 // crash switches a node off without a shutdown.
 func (w *world) crash(n *node) {
+	if n.corosyncOff && w.now-n.corosyncStoppedAt < time.Minute {
+		n.failedAfterStopAt = w.now
+	}
 	for _, g := range w.guestsOn(n) {
 		if g.running {
 			g.diedWith = n
@@ -425,7 +430,9 @@ func (w *world) boot(n *node) {
 	n.peerLosses = [maxNodes]uint64{}
 	n.tokenLosses = 0
 	n.ringChanges = 0
-	w.afterOn(n, guestsStart+3*tick, func() { n.planned = false })
+	if n.planned {
+		w.afterOn(n, guestsStart+3*tick, func() { n.planned = false })
+	}
 }
 
 func (w *world) startAll(n *node) {

@@ -14,6 +14,7 @@ const (
 	pgCount      = 16
 	osdGrace     = 20 * time.Second // until the monitors mark an OSD down that did not say that it stops
 	osdOutAfter  = 10 * time.Minute
+	minInRatio   = 0.75 // mon_osd_min_in_ratio
 	backfillTime = 3 * time.Minute
 	electionTime = 15 * time.Second
 	mgrTakeover  = 35 * time.Second
@@ -150,7 +151,7 @@ func (c *cephCluster) step() {
 			o.in = true
 		case o.node.on || o.node.leaving || now-o.ranAt > osdGrace:
 			o.up = false
-			o.in = o.in && (c.noout || now-o.ranAt < osdOutAfter)
+			o.in = o.in && (now-o.ranAt < osdOutAfter || !c.canMarkOut())
 		}
 	}
 	up := c.osdsThat(isUp)
@@ -166,6 +167,13 @@ func (c *cephCluster) step() {
 			pg.backfills = false
 		}
 	}
+}
+
+// canMarkOut returns whether the monitors mark a further OSD out by themselves.
+func (c *cephCluster) canMarkOut() bool {
+	all := c.existingOSDs()
+	in := where(all, func(o *daemon) bool { return o.in })
+	return !c.noout && float64(len(in)) >= minInRatio*float64(len(all))
 }
 
 func (c *cephCluster) stepMonitors() {
