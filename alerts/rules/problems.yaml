@@ -32,7 +32,7 @@ groups:
               quorate:alert:since{severity=~"critical|warning"}
               unless (
               # generated from the inhibition rules in packaging/alertmanager/alertmanager.yml by "make docs"
-              quorate:alert:since{subject=~".+", alertname!="ClusterUnreachable"}
+              quorate:alert:since{subject=~".+", alertname!~"ClusterUnreachable|VMStoppedByError"}
               and on (cluster) quorate:alert:since{alertname="ClusterUnreachable"}
               or
               quorate:alert:since{subject=~".+", subject!="hardware", quorum!="lost", alertname!~"ClusterUnreachable|ClusterQuorumLost|ClusterSplitView|VMStoppedByError|StorageFull", alertname!~"CephMonitorsUnreachable|CephPGsInactive"}

@@ -46,7 +46,8 @@ route:
 inhibit_rules:
   # First the cluster must answer and have quorum. Before that, the other alerts are wrong or do not help.
   - source_matchers: [alertname = ClusterUnreachable]
-    target_matchers: ['subject =~ ".+"', alertname != ClusterUnreachable]
+    # It fires until a node has quorum, so it does not explain a VM that a node reports as halted before that.
+    target_matchers: ['subject =~ ".+"', 'alertname !~ "ClusterUnreachable|VMStoppedByError"']
     equal: [cluster]
   - source_matchers: [alertname = ClusterQuorumLost]
     # Guests continue to run without quorum, so it does not explain what happens to their disks, or to their node later. The two

@@ -154,8 +154,12 @@ func exemptions() []exemption {
 		{
 			reason: "A guest that stays off after its node is back is a warning, which can wait for the next message of its group.",
 			hides: func(s *sequence, t *trouble) bool {
-				return t.how == "since the loss of its node" && s.world.now-t.since < 2*time.Minute
+				return t.how == "since the loss of its node" && s.world.now-max(t.since, t.home().joinedAt) < 2*time.Minute
 			},
+		},
+		{
+			reason: "The status of a guest is unknown while its node is outside of the cluster. Its time begins again when the node is back.",
+			hides:  func(s *sequence, t *trouble) bool { return t.kind == guestOff && t.home().joinedAt == s.world.now },
 		},
 		{
 			reason: "If at most one node in the cluster has a good link, all nodes report each other, and nothing shows which end is broken.",

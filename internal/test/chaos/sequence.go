@@ -228,7 +228,8 @@ func (s *sequence) noteUnseenShutdowns() {
 	}
 	for _, n := range where(w.nodes, func(n *node) bool { return !n.on && n.planned }) {
 		failure := slices.ContainsFunc(s.truth.all, func(t *trouble) bool { return t.kind == nodeLost && w.now-t.since < 2*time.Minute })
-		blind := !n.leaving || s.restarts() || !w.quorate || failure || !s.hasWitness(&trouble{subject: subject{kind: nodeLost}})
+		watches := func(o *node) bool { return o.exporterRuns && w.writes(o) && w.now-o.exporterStartedAt > scrapeInterval }
+		blind := !n.leaving || s.restarts() || !w.quorate || failure || !slices.ContainsFunc(w.nodes, watches)
 		if at, is := s.leftUnseen[n.name]; is && at == w.now-tick || blind && w.now-n.reachableAt < seenAfter {
 			s.leftUnseen[n.name] = w.now
 		}

@@ -243,7 +243,7 @@ func (t *truth) observeNode(n *node) {
 }
 
 func (t *truth) observeGuest(g *guest) {
-	if g.excused || g.busy {
+	if g.excused || g.busy || g.haTarget != nil {
 		t.workAt = t.world.now
 	}
 	switch {
