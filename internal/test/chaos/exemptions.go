@@ -167,6 +167,11 @@ func exemptions() []exemption {
 			code:   "CorosyncLink(Down|Flapping) with fewer than two good links",
 		},
 		{
+			reason: "An alert about a link stays while one of its ends is outside of the cluster. After an outage it is sent late.",
+			check:  noise,
+			code:   "CorosyncLinkDown without its fault, from before an outage",
+		},
+		{
 			reason: "After a restart of the whole pager, alerts that still fire are sent once more, and ends from the time before are lost.",
 			check:  noise,
 			code:   ".* is repeated, after a restart of the pager",
@@ -286,7 +291,7 @@ func (s *sequence) failsLater(t *trouble) bool {
 	return t.kind.in(guestLost, dataBlocked, monsLost) && inOutage && wasQuiet && wasWatched && hasWitness
 }
 
-// blindSpot returns a part of the code of a violation if an alert has begun because exporters or Prometheus were down.
+// blindSpot returns a part of the code of a violation if an alert fires because something could not be seen.
 func (s *sequence) blindSpot(labels map[string]string) string {
 	w := s.world
 	isDown := func(n *node) bool {
@@ -302,6 +307,18 @@ func (s *sequence) blindSpot(labels map[string]string) string {
 		return ", while no exporter in the cluster answers"
 	case labels["alertname"] == "QuorateSourceDown" && s.prometheusOffAt > 0 && w.now-s.prometheusOffAt < 90*time.Second:
 		return ", at the start of Prometheus"
+	case labels["alertname"] == "CorosyncLinkDown" && len(w.ring()) < len(w.members()) && s.linkFailedBeforeOutage():
+		return ", from before an outage"
 	}
 	return ""
+}
+
+// linkFailedBeforeOutage returns whether a link was down at the start of an outage that has just ended.
+func (s *sequence) linkFailedBeforeOutage() bool {
+	const groupInterval = 5 * time.Minute
+	return slices.ContainsFunc(s.truth.all, func(outage *trouble) bool {
+		return outage.kind == quorumLost && s.world.now-outage.until < groupInterval && slices.ContainsFunc(s.truth.all, func(link *trouble) bool {
+			return link.kind == linkDown && link.since < outage.since && link.until >= outage.since
+		})
+	})
 }

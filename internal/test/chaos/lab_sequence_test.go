@@ -91,6 +91,10 @@ func (s *labSequence) startProduct(ctx context.Context) (err error) {
 		if err := s.useCephsTimes(ctx); err != nil {
 			return err
 		}
+		// The model has no erasure-coded pool, which stays inactive where three copies recover.
+		if _, err := s.lab.CephCLI(ctx, "osd", "pool", "rm", "ecpool", "ecpool", "--yes-i-really-really-mean-it"); err != nil {
+			return err
+		}
 	}
 	if s.paging.Prometheus, err = fs.ReadFile(packaging.Examples(), packaging.Prometheus); err != nil {
 		return err
