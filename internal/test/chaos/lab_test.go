@@ -35,6 +35,7 @@ func newLabPlan(seed uint64) plan {
 	const eventsLast = 8 * time.Minute
 	r := newRandom(seed, "lab")
 	s := shape{nodes: oneOf(r, 2, 3, 3, 3, 4, 5), guestsPerNode: 2, links: 2, bootTime: between(r, 45*time.Second, 90*time.Second)}
+	s.littleData = true
 	s.qdevice = s.nodes%2 == 0
 	s.ha = r.IntN(4) > 0
 	if s.nodes == 3 {

@@ -26,6 +26,7 @@ type shape struct {
 	master                            int           // index of the node that is the first HA master
 	bootTime                          time.Duration // from a reset until the services start
 	clockAhead                        time.Duration // of Prometheus, compared with the nodes
+	littleData                        bool          // in Ceph, as in a lab: a backfill takes seconds
 }
 
 // An event is a fault with its repair, or a piece of normal work. It does nothing if it is not possible at its time.
