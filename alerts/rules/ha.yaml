@@ -17,11 +17,18 @@ groups:
           )
 
       # The node of a guest. While a guest moves, exporters can disagree: then one of the nodes is chosen. After a restart,
-      # Prometheus still has the node from before for 5 minutes. So the rules below take only the value of this evaluation.
+      # Prometheus still has the node from before for 5 minutes, beside the new one of the same exporter. So the rules below take only
+      # the value of this evaluation.
       - record: cluster_id_node:pve_ha_service_node_info:topk
         expr: |
           topk by (cluster, id) (1,
-            max by (cluster, id, node) (pve_ha_service_node_info and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0)))
+            max by (cluster, id, node) (
+              pve_ha_service_node_info and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0))
+              unless (
+                pve_ha_service_node_info and on (cluster, job, instance, id) (count without (node) (pve_ha_service_node_info) > 1)
+                unless present_over_time(pve_ha_service_node_info[20s])
+              )
+            )
           )
 
       # Number of guests that HA must keep running.

@@ -70,7 +70,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter of node pve3 does not answer (a)'
-              description: 'The node itself seems to run, and its guests are not affected. But the metrics of its links, tasks and migrations are missing.'
+              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md'
       - {eval_time: 6m30s, alertname: ClusterUnreachable}
 
@@ -105,7 +105,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter of node pve3 does not answer (a)'
-              description: 'The node itself seems to run, and its guests are not affected. But the metrics of its links, tasks and migrations are missing.'
+              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md'
       - eval_time: 2h
         alertname: QuorateDown
@@ -113,7 +113,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter of node pve3 does not answer (a)'
-              description: 'The node itself seems to run, and its guests are not affected. But the metrics of its links, tasks and migrations are missing.'
+              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md'
 
   - name: 'it never answered: the name is that of the target, without port and domain'
@@ -130,17 +130,17 @@ tests:
           - exp_labels: {cluster: a, node: pve1, severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter of node pve1 does not answer (a)'
-              description: 'The node itself seems to run, and its guests are not affected. But the metrics of its links, tasks and migrations are missing.'
+              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md'
           - exp_labels: {cluster: a, node: '10.0.0.2', severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter of node 10.0.0.2 does not answer (a)'
-              description: 'The node itself seems to run, and its guests are not affected. But the metrics of its links, tasks and migrations are missing.'
+              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md'
           - exp_labels: {cluster: a, node: '[fd00::3]', severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter of node [fd00::3] does not answer (a)'
-              description: 'The node itself seems to run, and its guests are not affected. But the metrics of its links, tasks and migrations are missing.'
+              description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md'
 
   - name: a node is dead, and its exporter with it
