@@ -257,3 +257,12 @@ func TestAnUndecidedEndIsListedInAMessageThatCannotWait(t *testing.T) {
 		t.Errorf("the message is %q", got)
 	}
 }
+
+func TestAFaultIsNotCalledSolvedIfItIsUnknownWhetherItHasComeAgain(t *testing.T) {
+	l := newEndLab(t)
+	l.send("firing CephMonDown pve1")
+	l.pending = "not JSON"
+	if got := l.send("resolved CephMonDown pve1"); !strings.Contains(got, "may not be solved") {
+		t.Errorf("title %q", got)
+	}
+}

@@ -142,7 +142,10 @@ func (e *evidence) endOf(ctx context.Context, a Alert) end {
 	case expired:
 		return e.endOfExpired(ctx, a)
 	}
-	if again, err := e.has(ctx, a, `ALERTS{alertname=%q, alertstate="pending"}`, e.now); again && err == nil {
+	switch again, err := e.has(ctx, a, `ALERTS{alertname=%q, alertstate="pending"}`, e.now); {
+	case err != nil:
+		return endUnknown
+	case again:
 		return endNotOver
 	}
 	return endSolved
