@@ -103,7 +103,7 @@ func exemptions() []exemption {
 		{
 			reason: "Without quorum, the loss of an exporter looks like the loss of its node, if no other node reaches it.",
 			check:  noise,
-			code:   "NodeDown (without its fault|after \\w+), while its exporter is down and there is no quorum",
+			code:   "NodeDown (without its fault|after \\w+), while its exporter is down during a loss of quorum",
 		},
 		{
 			reason: "A failover that was late or has failed gets a warning afterwards, also if a message has said that it is slow.",
@@ -273,8 +273,8 @@ func (s *sequence) blind() bool {
 		slices.ContainsFunc(w.members(), func(n *node) bool { return !n.exporterRuns || !n.reachable() })
 }
 
-// failsLater returns whether a trouble has begun minutes after the loss of quorum, and needs a message of its own although there is
-// no quorum: guests that are lost with their node, or data that was available.
+// failsLater returns whether a trouble has begun minutes after the loss of quorum, and needs a message of its own even without
+// quorum: guests that are lost with their node, or data that was available.
 func (s *sequence) failsLater(t *trouble) bool {
 	const settled = 4 * time.Minute
 	before := t.since - settled
@@ -301,7 +301,7 @@ func (s *sequence) blindSpot(labels map[string]string) string {
 	}
 	switch {
 	case labels["quorum"] == "lost" && isDown(w.nodeNamed(labels["node"])):
-		return ", while its exporter is down and there is no quorum"
+		return ", while its exporter is down during a loss of quorum"
 	case labels["alertname"] == "ClusterQuorumLost" && slices.ContainsFunc(w.ring(), isDown) &&
 		!slices.ContainsFunc(w.ring(), func(n *node) bool { return n.exporterRuns && !isDown(n) }):
 		return ", while no exporter in the cluster answers"

@@ -65,17 +65,17 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 			want:    "osd.0 is down",
 		},
 		{
-			name: "a disk halts a VM while there is no quorum", shape: plain, first: atBoot,
+			name: "a disk halts a VM during a loss of quorum", shape: plain, first: atBoot,
 			events: append(slices.Clone(noQuorum), event{at: 20 * minute, lasts: never, action: "io-error"}),
 			want:   "was stopped by an error",
 		},
 		{
-			name: "a node dies while there is no quorum", shape: plain, first: atBoot,
+			name: "a node dies during a loss of quorum", shape: plain, first: atBoot,
 			events: append(slices.Clone(noQuorum), event{at: 20 * minute, lasts: 3 * minute, action: "power-loss"}),
 			want:   "pve1 stopped answering Prometheus while the cluster had no quorum, and no other node reaches it. Its guests are probably off: srv-aa",
 		},
 		{
-			name: "all nodes die while there is no quorum", shape: plain, first: atBoot,
+			name: "all nodes die during a loss of quorum", shape: plain, first: atBoot,
 			events: append(slices.Clone(noQuorum), event{at: 20 * minute, lasts: 3 * minute, action: "blackout", pick: 2}),
 			want:   "CRITICAL No node of the cluster answers",
 		},
@@ -88,13 +88,13 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 			want: "Node pve1 was shut down and is not back",
 		},
 		{
-			name: "OSDs fail while there is no quorum", shape: cephWithoutHA, first: atBoot,
+			name: "OSDs fail during a loss of quorum", shape: cephWithoutHA, first: atBoot,
 			events: append(slices.Clone(noQuorum),
 				event{at: 20 * minute, lasts: never, action: "osd-fails"}, event{at: 21 * minute, lasts: never, action: "osd-fails"}),
 			want: "Guests cannot read or write",
 		},
 		{
-			name: "monitors fail while there is no quorum", shape: cephWithoutHA, first: atBoot,
+			name: "monitors fail during a loss of quorum", shape: cephWithoutHA, first: atBoot,
 			events: append(slices.Clone(noQuorum),
 				event{at: 20 * minute, lasts: never, action: "mon-fails"}, event{at: 21 * minute, lasts: never, action: "mon-fails"}),
 			want: "Ceph monitors do not answer",
