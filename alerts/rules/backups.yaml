@@ -387,7 +387,7 @@ groups:
           unless on (cluster, storage) ALERTS{alertname="GuestStorageLost", node=""}
           or count by (cluster, storage) (quorate:storage_needed_away) > 1
           or count by (cluster, storage) (quorate:storage_needed_away) and on (cluster, storage) ALERTS{alertname="GuestStorageLost", node=""}
-          or on (cluster, node, storage) quorate:storage:stays{alertname="GuestStorageLost"}
+          or on (cluster, node, storage) last_over_time(quorate:storage:stays{alertname="GuestStorageLost"}[10s])
         for: 3m # guests report hung tasks after 2 minutes, and pvestatd needs up to a minute to see that a storage is back
         labels:
           severity: critical
@@ -410,7 +410,7 @@ groups:
           unless on (cluster, storage) ALERTS{alertname="StorageUnavailable", node=""}
           or count by (cluster, storage) (quorate:storage_away) > 1
           or count by (cluster, storage) (quorate:storage_away) and on (cluster, storage) ALERTS{alertname="StorageUnavailable", node=""}
-          or on (cluster, node, storage) quorate:storage:stays{alertname="StorageUnavailable"}
+          or on (cluster, node, storage) last_over_time(quorate:storage:stays{alertname="StorageUnavailable"}[10s])
         for: 15m # longer than a file server or a backup server takes to reboot
         labels:
           severity: warning
@@ -425,7 +425,7 @@ groups:
         expr: |
           quorate:storage_used:ratio > 0.98
           and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or pve_storage_info{content=~".*(images|rootdir).*"})
-          or on (cluster, node, storage) quorate:storage:stays{alertname="StorageFull"}
+          or on (cluster, node, storage) last_over_time(quorate:storage:stays{alertname="StorageFull"}[10s])
         for: 5m # a disk that is being moved or deleted needs space in both places for a moment
         labels:
           severity: critical
@@ -442,7 +442,7 @@ groups:
             ALERTS{alertname="StorageFull", alertstate="firing"}
             unless on (cluster, node, storage) ALERTS{alertname="StorageNearFull", alertstate="firing"}
           )
-          or on (cluster, node, storage) quorate:storage:stays{alertname="StorageNearFull"}
+          or on (cluster, node, storage) last_over_time(quorate:storage:stays{alertname="StorageNearFull"}[10s])
         for: 6h # longer than the backups of a night, after which old ones are removed
         labels:
           severity: warning
@@ -469,7 +469,7 @@ groups:
         expr: |
           quorate:storage_full:seconds < 4 * 86400
           unless on (cluster, node, storage) quorate:storage_used:ratio > 0.9
-          or on (cluster, node, storage) quorate:storage:stays{alertname="StorageGrowth"}
+          or on (cluster, node, storage) last_over_time(quorate:storage:stays{alertname="StorageGrowth"}[10s])
           or on (cluster, node, storage) (
             0 * (quorate:storage_used:ratio > 0.9) and on (cluster, node, storage) ALERTS{alertname="StorageGrowth", alertstate="firing"}
           )

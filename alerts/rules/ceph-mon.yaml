@@ -82,7 +82,7 @@ groups:
               == floor(count by (cluster) (ceph_daemon:ceph_mon_quorum_status:max) / 2) + 1
           ) < count by (cluster) (ceph_daemon:ceph_mon_quorum_status:max)
           unless on (cluster) (cluster:ceph_maintenance:bool == 1 unless on (cluster) ALERTS{alertname="CephMonQuorumAtRisk", alertstate="firing"})
-          or on (cluster) quorate:ceph_mon:stays{alertname="CephMonQuorumAtRisk"}
+          or on (cluster) last_over_time(quorate:ceph_mon:stays{alertname="CephMonQuorumAtRisk"}[10s])
         for: 15m # longer than a server takes to reboot
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -96,7 +96,7 @@ groups:
         expr: |
           ceph_daemon:ceph_mon_quorum_status:max == 0
           unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN"}
-          or on (cluster, ceph_daemon, node) quorate:ceph_mon:stays{alertname="CephMonDown"}
+          or on (cluster, ceph_daemon, node) last_over_time(quorate:ceph_mon:stays{alertname="CephMonDown"}[10s])
         for: 5m # a monitor that was away for long first copies the database of another one
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -121,8 +121,8 @@ groups:
       - alert: CephMonClockSkew
         expr: |
           max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="MON_CLOCK_SKEW"}) == 1
-          or on (cluster) quorate:ceph_mon:stays{alertname="CephMonClockSkew"}
-          or on (cluster) quorate:ceph_mon_check:stays{alertname="CephMonClockSkew"}
+          or on (cluster) last_over_time(quorate:ceph_mon:stays{alertname="CephMonClockSkew"}[10s])
+          or on (cluster) last_over_time(quorate:ceph_mon_check:stays{alertname="CephMonClockSkew"}[10s])
         for: 10m # monitors compare their clocks every 5 minutes, so two checks must fail
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -136,8 +136,8 @@ groups:
         expr: |
           max by (cluster, name) (cluster_name:ceph_health_detail:unmuted{name=~"MON_DISK_LOW|MON_DISK_BIG"}) == 1
           unless on (cluster) max by (cluster) (ceph_health_detail{name="MON_DISK_CRIT"}) == 1
-          or on (cluster, name) quorate:ceph_mon:stays{alertname="CephMonDiskLow"}
-          or on (cluster, name) quorate:ceph_mon_check:stays{alertname="CephMonDiskLow"}
+          or on (cluster, name) last_over_time(quorate:ceph_mon:stays{alertname="CephMonDiskLow"}[10s])
+          or on (cluster, name) last_over_time(quorate:ceph_mon_check:stays{alertname="CephMonDiskLow"}[10s])
         for: 15m # a compaction of the database needs extra space for some minutes
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -150,8 +150,8 @@ groups:
       - alert: CephMonDiskCritical
         expr: |
           max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="MON_DISK_CRIT"}) == 1
-          or on (cluster) quorate:ceph_mon:stays{alertname="CephMonDiskCritical"}
-          or on (cluster) quorate:ceph_mon_check:stays{alertname="CephMonDiskCritical"}
+          or on (cluster) last_over_time(quorate:ceph_mon:stays{alertname="CephMonDiskCritical"}[10s])
+          or on (cluster) last_over_time(quorate:ceph_mon_check:stays{alertname="CephMonDiskCritical"}[10s])
         for: 1m # no short event raises this check, and the monitor is about to stop
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -185,7 +185,7 @@ groups:
       - alert: CephMgrStandbyLost
         expr: |
           cluster:ceph_mgr_metadata:count < quantile_over_time(0.5, cluster:ceph_mgr_metadata:count[1d])
-          or on (cluster) quorate:ceph_mon:stays{alertname="CephMgrStandbyLost"}
+          or on (cluster) last_over_time(quorate:ceph_mon:stays{alertname="CephMgrStandbyLost"}[10s])
         for: 15m # longer than a server takes to reboot
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -200,7 +200,7 @@ groups:
           max by (cluster, name) (
             cluster_name:ceph_health_detail:unmuted{name=~"MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|RECENT_MGR_MODULE_CRASH"}
           ) == 1
-          or on (cluster, name) quorate:ceph_mon:stays{alertname="CephMgrModuleFailed"}
+          or on (cluster, name) last_over_time(quorate:ceph_mon:stays{alertname="CephMgrModuleFailed"}[10s])
         for: 15m # modules can fail and recover while another manager takes over
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -269,7 +269,7 @@ groups:
         expr: |
           max by (cluster, name) (cluster_name:ceph_health_detail:unmuted{severity="HEALTH_ERR",
             name!~"OSD_FULL|POOL_FULL|MON_DISK_CRIT|PG_DAMAGED|OSD_SCRUB_ERRORS|OBJECT_UNFOUND|PG_AVAILABILITY|PG_DEGRADED|MGR_DOWN|MGR_MODULE_ERROR"}) == 1
-          or on (cluster, name) quorate:ceph_health:stays{alertname="CephHealthError"}
+          or on (cluster, name) last_over_time(quorate:ceph_health:stays{alertname="CephHealthError"}[10s])
         for: 5m # errors that end with an election or a change of the manager are over by then
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -282,7 +282,7 @@ groups:
         expr: |
           max by (cluster, name) (cluster_name:ceph_health_detail:unmuted{severity="HEALTH_WARN",
             name!~"OSD_([A-Z]+_)?DOWN|(OSD|POOL)_(NEARFULL|BACKFILLFULL|FULL)|POOL_NEAR_FULL|OSDMAP_FLAGS|OSD_FLAGS|OSD_SCRUB_ERRORS|PG_AVAILABILITY|PG_DEGRADED|PG_DAMAGED|OBJECT_UNFOUND|OBJECT_MISPLACED|SLOW_OPS|RECENT_CRASH|RECENT_MGR_MODULE_CRASH|MGR_DOWN|MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|MON_DOWN|MON_CLOCK_SKEW|MON_DISK_.*"}) == 1
-          or on (cluster, name) quorate:ceph_health:stays{alertname="CephHealthWarning"}
+          or on (cluster, name) last_over_time(quorate:ceph_health:stays{alertname="CephHealthWarning"}[10s])
           or on (cluster, name) (
             max by (cluster, name) (ALERTS{alertname="CephHealthWarning", alertstate="firing"})
             and on (cluster, name) (cluster_name:ceph_health_detail:unmuted{severity="HEALTH_ERR"} == 1)
@@ -309,7 +309,7 @@ groups:
       - alert: CephDaemonCrash
         expr: |
           max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="RECENT_CRASH"}) == 1
-          or on (cluster) quorate:ceph_health:stays{alertname="CephDaemonCrash"}
+          or on (cluster) last_over_time(quorate:ceph_health:stays{alertname="CephDaemonCrash"}[10s])
         for: 1m # no short event raises this check: a crash counts as recent for two weeks, or until its report is archived
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -323,7 +323,7 @@ groups:
           unless on (cluster) quorate_ceph_health_muted{name="OSDMAP_FLAGS"}
           or
           label_replace(max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="OSD_FLAGS"}), "flag", "of a host or OSD", "", "") == 1
-          or on (cluster, flag) quorate:ceph_health:stays{alertname="CephFlagsLeftSet"}
+          or on (cluster, flag) last_over_time(quorate:ceph_health:stays{alertname="CephFlagsLeftSet"}[10s])
         for: 4h # longer than a planned maintenance
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -351,7 +351,7 @@ groups:
             and on (cluster) (ceph_health_detail{name="OSDMAP_FLAGS"} == 1)
             unless on (cluster) (increase(ceph_pool_wr[2m]) > 0)
           )
-          or on (cluster) quorate:ceph_health:stays{alertname="CephIOPaused"}
+          or on (cluster) last_over_time(quorate:ceph_health:stays{alertname="CephIOPaused"}[10s])
         for: 3m # a planned shutdown of the whole cluster, which sets this flag, is usually over by then
         labels: {severity: critical, subject: ceph}
         annotations:

@@ -33,7 +33,8 @@ groups:
             unless on (cluster, ceph_daemon) ALERTS{alertname="CephOSDDown", alertstate="firing"}
           )
           unless on (cluster) quorate_ceph_health_muted{name="OSD_DOWN"}
-          or on (cluster, ceph_daemon, node) quorate:ceph_osd:stays{alertname="CephOSDDown"}
+          or on (cluster, ceph_daemon, node)
+          (last_over_time(quorate:ceph_osd:stays{alertname="CephOSDDown"}[10s]) unless on (cluster, ceph_daemon) (ceph_daemon:ceph_osd_up:max == 1))
         for: 5m # a restart takes a minute; after 10 minutes Ceph marks the OSD out and moves its data
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -48,7 +49,7 @@ groups:
           count by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""} == 0)
             == count by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""})
           unless on (cluster) quorate_ceph_health_muted{name=~"OSD_(HOST_)?DOWN"}
-          or on (cluster, node) quorate:ceph_osd:stays{alertname="CephOSDHostDown"}
+          or on (cluster, node) (last_over_time(quorate:ceph_osd:stays{alertname="CephOSDHostDown"}[10s]) unless on (cluster, node) (ceph_daemon:ceph_osd_up:max == 1))
         for: 5m # like CephOSDDown
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -63,7 +64,7 @@ groups:
         expr: |
           changes(ceph_daemon:ceph_osd_up:max[30m]) >= 5
           unless on (cluster, node) (changes(quorate:node_up[30m]) > 0)
-          or on (cluster, ceph_daemon, node) quorate:ceph_osd:stays{alertname="CephOSDFlapping"}
+          or on (cluster, ceph_daemon, node) last_over_time(quorate:ceph_osd:stays{alertname="CephOSDFlapping"}[10s])
         for: 1m # the expression already counts over 30 minutes
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -81,7 +82,7 @@ groups:
             5 * quantile by (cluster, device_class) (0.5, ceph_daemon:ceph_osd_commit_latency_ms:avg10m)
           and on (cluster, device_class)
             count by (cluster, device_class) (ceph_daemon:ceph_osd_commit_latency_ms:avg10m) > 2
-          or on (cluster, ceph_daemon, node, device_class) quorate:ceph_osd:stays{alertname="CephOSDSlow"}
+          or on (cluster, ceph_daemon, node, device_class) last_over_time(quorate:ceph_osd:stays{alertname="CephOSDSlow"}[10s])
         for: 15m # a deep scrub of a PG takes minutes, and OSDs take turns
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -125,7 +126,7 @@ groups:
         expr: |
           (cluster:ceph_osd_use:max or on (cluster) max by (cluster) (ceph_osd_full_ratio))
           and on (cluster) max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="OSD_FULL"}) == 1
-          or on (cluster) quorate:ceph_space:stays{alertname="CephOSDFull"}
+          or on (cluster) last_over_time(quorate:ceph_space:stays{alertname="CephOSDFull"}[10s])
         for: 0m # Ceph refuses writes from this moment on
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -140,7 +141,7 @@ groups:
           (cluster:ceph_osd_use:max or on (cluster) max by (cluster) (ceph_osd_nearfull_ratio))
           and on (cluster) max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="OSD_BACKFILLFULL"}) == 1
           unless on (cluster) max by (cluster) (ceph_health_detail{name="OSD_FULL"}) == 1
-          or on (cluster) quorate:ceph_space:stays{alertname="CephOSDBackfillFull"}
+          or on (cluster) last_over_time(quorate:ceph_space:stays{alertname="CephOSDBackfillFull"}[10s])
         for: 5m # Ceph may still move other data away from the OSD
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -155,7 +156,7 @@ groups:
           (cluster:ceph_osd_use:max or on (cluster) max by (cluster) (ceph_osd_nearfull_ratio))
           and on (cluster) max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="OSD_NEARFULL"}) == 1
           unless on (cluster) max by (cluster) (ceph_health_detail{name=~"OSD_FULL|OSD_BACKFILLFULL"}) == 1
-          or on (cluster) quorate:ceph_space:stays{alertname="CephOSDNearFull"}
+          or on (cluster) last_over_time(quorate:ceph_space:stays{alertname="CephOSDNearFull"}[10s])
         for: 30m # recovery fills OSDs unevenly for a while
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -169,7 +170,7 @@ groups:
         expr: |
           (
             pool:ceph_pool_quota_used:max >= 1
-            or on (cluster, pool_id) quorate:ceph_space:stays{alertname="CephPoolFull"}
+            or on (cluster, pool_id) last_over_time(quorate:ceph_space:stays{alertname="CephPoolFull"}[10s])
             or on (cluster, pool_id) (
               0 * max by (cluster) (ALERTS{alertname="CephPoolFull", alertstate="firing", pool_id=""})
               and on (cluster) (cluster_name:ceph_health_detail:unmuted{name="POOL_FULL"} == 1)
@@ -198,7 +199,7 @@ groups:
             pool:ceph_pool_percent_used:max > 0.85
             unless on (cluster) max by (cluster) (ceph_health_detail{name=~"OSD_(NEAR|BACKFILL)?FULL"}) == 1
           )
-          or on (cluster, pool_id) quorate:ceph_space:stays{alertname="CephPoolNearFull"}
+          or on (cluster, pool_id) last_over_time(quorate:ceph_space:stays{alertname="CephPoolNearFull"}[10s])
         for: 30m # like CephOSDNearFull
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -212,7 +213,7 @@ groups:
         expr: |
           predict_linear(pool:ceph_pool_percent_used:max[2d], 5 * 86400) > 0.95
           and 0.85 >= pool:ceph_pool_percent_used:max > 0.5
-          or on (cluster, pool_id) quorate:ceph_space:stays{alertname="CephPoolGrowth"}
+          or on (cluster, pool_id) last_over_time(quorate:ceph_space:stays{alertname="CephPoolGrowth"}[10s])
         for: 6h # longer than a large import takes
         labels: {severity: warning, subject: ceph}
         annotations:

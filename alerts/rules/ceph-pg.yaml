@@ -28,8 +28,10 @@ groups:
           0 * max without (alertstate, severity, subject) (
             ALERTS{alertstate="firing", alertname=~"Ceph(PGRepairFailed|RecoveryStarvesClients|SlowOps|ClientsBlocked)"}
             and on (cluster) (max_over_time(quorate:ceph_unread[1m]) or quorate_source_up{source="ceph_mgr"} == 0 unless on (cluster) ceph_pg_total)
-            # A worse state, or the flag noout, keeps these alerts from beginning. It does not end them.
+            # A worse state, recovery or the flag noout keeps these alerts from beginning. It does not end them.
             or ALERTS{alertstate="firing", alertname="CephNextHostLossInactive"} and on (cluster) (quorate_ceph_osd_down_survivable < 0)
+            or ALERTS{alertstate="firing", alertname="CephNextHostLossInactive"}
+            and on (cluster) (quorate_ceph_osd_down_survivable == 0 and on (cluster) (cluster:ceph_pg_undersized:sum > 0))
             or ALERTS{alertstate="firing", alertname=~"CephNextHostLossInactive|CephPGsUndersized"}
             and on (cluster) (cluster:ceph_maintenance:bool == 1 and cluster:ceph_pg_undersized:sum > 0)
             or ALERTS{alertstate="firing", alertname=~"CephPGsDegraded|CephPGsStuck"}
@@ -56,7 +58,7 @@ groups:
             0 * max by (cluster) (ALERTS{alertname="CephPGsInactive", alertstate="firing"})
             unless on (cluster) (cluster:ceph_pg_inactive:sum or quorate:cluster_removed)
           )
-          or on (cluster) quorate:ceph_pg:stays{alertname="CephPGsInactive"}
+          or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephPGsInactive"}[10s])
         for: 1m # peering takes seconds, and guests report hung tasks after 2 minutes
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -67,22 +69,22 @@ groups:
             {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool tolerates.{{ end }} Ceph itself may report only a warning.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md
 
-      # No copy can be spared, and Ceph does not rebuild any. Silent while recovery runs and during a maintenance
-      # (noout). Pools with different failure domains give one alert.
+      # No copy can be spared, and Ceph does not rebuild any. It does not begin while recovery runs or during a
+      # maintenance (noout). Pools with different failure domains give one alert.
       - alert: CephNextHostLossInactive
         expr: |
           count by (cluster) (max by (cluster, failure_domain) (quorate_ceph_osd_down_survivable) == 0)
           and on (cluster) cluster:ceph_pg_undersized:sum > 0
           unless on (cluster) max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0
           unless on (cluster) cluster:ceph_maintenance:bool == 1
-          or on (cluster) quorate:ceph_pg:stays{alertname="CephNextHostLossInactive"}
+          or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephNextHostLossInactive"}[10s])
         for: 15m # Ceph marks OSDs out after 10 minutes, then recovery starts
         labels: {severity: critical, subject: ceph}
         annotations:
           summary: "Guests hang if one more host or OSD fails{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
-            Some placement groups (PGs) have only the minimum number of copies (min_size), and no recovery runs. They
-            become inactive if one more host or OSD with such a copy fails.
+            Some placement groups (PGs) have only the minimum number of copies (min_size){{ if $value }}, and no recovery runs{{ end }}.
+            They become inactive if one more host or OSD with such a copy fails.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNextHostLossInactive.md
 
       # Silent while recovery makes progress, however long it takes, and during a maintenance (noout).
@@ -92,7 +94,7 @@ groups:
           unless on (cluster) cluster:ceph_pg_undersized:sum < (cluster:ceph_pg_undersized:sum offset 20m)
           unless on (cluster) cluster:ceph_maintenance:bool == 1
           unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED"}
-          or on (cluster) quorate:ceph_pg:stays{alertname="CephPGsUndersized"}
+          or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephPGsUndersized"}[10s])
         for: 30m # Ceph marks OSDs out after 10 minutes, then the number has 20 minutes to fall
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -110,7 +112,7 @@ groups:
           unless on (cluster)
             max by (cluster) (ceph_num_objects_degraded) < max by (cluster) (ceph_num_objects_degraded offset 20m)
           unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED"}
-          or on (cluster) quorate:ceph_pg:stays{alertname="CephPGsDegraded"}
+          or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephPGsDegraded"}[10s])
         for: 30m # like CephPGsUndersized
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -129,7 +131,7 @@ groups:
             cluster:ceph_pg_undersized:sum > 0 or cluster:ceph_pg_degraded:sum > 0 or cluster:ceph_pg_inactive:sum > 0
           )
           unless on (cluster) max by (cluster) (cluster:ceph_osd_flag:max{flag=~"norebalance|nobackfill|norecover"}) == 1
-          or on (cluster) quorate:ceph_pg:stays{alertname="CephPGsStuck"}
+          or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephPGsStuck"}[10s])
         for: 30m # PGs wait for their turn while others recover, but then data moves
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -142,7 +144,7 @@ groups:
       - alert: CephObjectsUnfound
         expr: |
           max by (cluster) (ceph_num_objects_unfound) > 0
-          or on (cluster) quorate:ceph_pg:stays{alertname="CephObjectsUnfound"}
+          or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephObjectsUnfound"}[10s])
         for: 5m # Ceph finds the objects again when a restarted OSD is back
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -161,7 +163,7 @@ groups:
             max by (cluster) (cluster_name:ceph_health_detail:unmuted{name=~"PG_DAMAGED|OSD_SCRUB_ERRORS"}) == 1
             unless on (cluster) max by (cluster) (ceph_num_objects_unfound) > 0
           )
-          or on (cluster) quorate:ceph_pg:stays{alertname="CephPGsDamaged"}
+          or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephPGsDamaged"}[10s])
         for: 5m # a scrub with automatic repair corrects what it finds
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -174,7 +176,7 @@ groups:
       - alert: CephPGRepairFailed
         expr: |
           sum by (cluster) (max by (cluster, pool_id) (ceph_pg_failed_repair)) > 0
-          or on (cluster) quorate:ceph_pg:stays{alertname="CephPGRepairFailed"}
+          or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephPGRepairFailed"}[10s])
         for: 5m # the state remains until another repair
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -195,7 +197,7 @@ groups:
                 > 4 * avg_over_time(cluster:ceph_osd_commit_latency_ms:avg[1d] offset 1h)
             )
           )
-          or on (cluster) quorate:ceph_pg:stays{alertname="CephRecoveryStarvesClients"}
+          or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephRecoveryStarvesClients"}[10s])
         for: 10m # PGs that start to recover are slow for a minute or two
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -212,7 +214,7 @@ groups:
           unless on (cluster) quorate_ceph_health_muted{name="SLOW_OPS"}
           unless on (cluster) (changes(ceph_daemon:ceph_osd_up:max[10m]) > 0 unless on (cluster) ALERTS{alertname="CephSlowOps", alertstate="firing"})
           unless on (cluster) (quorate:outage:ceph unless on (cluster) ALERTS{alertname="CephSlowOps", alertstate="firing"})
-          or on (cluster) quorate:ceph_pg:stays{alertname="CephSlowOps"}
+          or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephSlowOps"}[10s])
         for: 2m # the restart of an OSD causes some slow requests
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -226,7 +228,7 @@ groups:
         expr: |
           sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*"})) > 0
           unless on (cluster) (quorate:outage:ceph unless on (cluster) ALERTS{alertname="CephClientsBlocked", alertstate="firing"})
-          or on (cluster) quorate:ceph_pg:stays{alertname="CephClientsBlocked"}
+          or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephClientsBlocked"}[10s])
         for: 10m # scrubs and recovery on slow disks cause slow requests that come and go
         labels: {severity: critical, subject: ceph}
         annotations:

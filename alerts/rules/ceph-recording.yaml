@@ -119,7 +119,7 @@ groups:
               - max by (cluster, pool_id) (ceph_pg_active unless on (cluster, job, instance) (up == 0))
               - max by (cluster, pool_id) (ceph_pg_creating)
           ) >= max by (cluster, pool_id) (ceph_pg_stale)
-          or max by (cluster, pool_id) (ceph_pg_stale)
+          or max by (cluster, pool_id) (ceph_pg_stale unless on (cluster, job, instance) (up == 0))
       - record: cluster:ceph_pg_inactive:sum
         expr: sum by (cluster) (pool:ceph_pg_inactive:max)
       - record: cluster:quorate_ceph_recovery_bytes_per_second:max

@@ -59,7 +59,7 @@ groups:
           )
           unless on (cluster, node) (quorate:node_up == 0)
           unless on (cluster) (max by (cluster) (up{job="proxmox"}) == 0 or quorate:outage)
-          or on (cluster, node) quorate:exporter:stays{alertname="QuorateDown"}
+          or on (cluster, node) last_over_time(quorate:exporter:stays{alertname="QuorateDown"}[10s])
         # 20 scrapes. When a node boots, its exporter starts later than corosync, and an upgrade stops the exporter for some
         # seconds. Both take less time.
         for: 5m
@@ -82,8 +82,8 @@ groups:
           )
           unless on (cluster) quorate:outage
           unless on (cluster, source) (quorate:ceph_unread{source="ceph_mgr"} and on (cluster) ALERTS{alertname="CephMonitorsUnreachable"})
-          unless on (cluster, node, source) quorate:exporter:stays{alertname="QuorateSourceStuck"}
-          or on (cluster, node, source) quorate:exporter:stays{alertname="QuorateSourceDown"}
+          unless on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceStuck"}[10s])
+          or on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceDown"}[10s])
         # An upgrade restarts the services of a node over some minutes. In addition, this alert must fire later than the one
         # that names the cause and suppresses it. CephOSDHostDown, for example, needs 5 minutes, and Ceph up to one more to
         # mark the OSDs as down.
@@ -105,8 +105,8 @@ groups:
             quorate:instance_node
           )
           unless on (cluster) quorate:outage
-          unless on (cluster, node, source) quorate:exporter:stays{alertname="QuorateSourceDown"}
-          or on (cluster, node, source) quorate:exporter:stays{alertname="QuorateSourceStuck"}
+          unless on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceDown"}[10s])
+          or on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceStuck"}[10s])
         # As long as for QuorateSourceDown: the alert about the effect on the cluster (NodeCorosyncDown, CephNoActiveMgr) must
         # fire first, because it suppresses this one.
         for: 7m
@@ -131,7 +131,7 @@ groups:
             * on (cluster, instance) group_left (node)
             quorate:instance_node
           )
-          or on (cluster, node, collector) quorate:exporter:stays{alertname="QuorateCollectorFailing"}
+          or on (cluster, node, collector) last_over_time(quorate:exporter:stays{alertname="QuorateCollectorFailing"}[10s])
         # The value covers 10 minutes. A fault that ends by itself after 5 more needs no message.
         for: 5m
         labels:
@@ -158,7 +158,7 @@ groups:
             * on (cluster, instance) group_left (node)
             quorate:instance_node
           )
-          or on (cluster, node) quorate:exporter:stays{alertname="QuorateFactsOld"}
+          or on (cluster, node) last_over_time(quorate:exporter:stays{alertname="QuorateFactsOld"}[10s])
         # The expression waits for ten missed readings. After the API was down, the exporter has 5 minutes for a new one.
         for: 5m
         labels:

@@ -13,7 +13,7 @@ groups:
               pve_guest_info{template!="1"} and on (cluster, instance, id) (pve_up{id=~"(qemu|lxc)/.+"} == 1)
               or 0 * pve_guest_info{template!="1"} and on (cluster, instance, id) (pve_up{id=~"(qemu|lxc)/.+"} == 0)
             )
-            unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+            unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0 or quorate_source_up{source="pve"} == 0)
           )
           unless on (cluster, node) (quorate:node_up == 0)
 
@@ -70,8 +70,8 @@ groups:
             )
           )
 
-      # The time of a stop after which the guest ran again for two minutes: not each start is a task. A backup starts a stopped VM
-      # in paused mode, so the time with a lock does not count.
+      # The time of a stop after which the guest was started, or ran again for two minutes: not each start is a task. A backup starts a
+      # stopped VM in paused mode, so the time with a lock does not count. The value stays if the node of the start fails.
       - record: quorate:guest_stop_outdated
         expr: |
           (
@@ -80,6 +80,7 @@ groups:
             and on (cluster, id) min by (cluster, id) (min_over_time(pve_up{id=~"(qemu|lxc)/.+"}[2m])) == 1
             unless on (cluster, id) max_over_time(pve_lock_state[2m]) == 1
           )
+          or max by (cluster, id) (quorate_guest_stop_timestamp_seconds) < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
           or on (cluster, id)
           (last_over_time(quorate:guest_stop_outdated[1h]) and on (cluster, id) quorate_guest_stop_timestamp_seconds)
 

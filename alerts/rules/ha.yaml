@@ -68,7 +68,7 @@ groups:
       - alert: HAServiceError
         expr: |
           max by (cluster, id) (last_over_time(cluster_id_state:pve_ha_state:max{id!~"node/.+", state="error"}[10s])) == 1
-          or on (cluster, id) quorate:ha:stays{alertname="HAServiceError"}
+          or on (cluster, id) last_over_time(quorate:ha:stays{alertname="HAServiceError"}[10s])
         for: 0s # the manager has given up: the state changes only when you act
         labels:
           severity: critical
@@ -87,7 +87,7 @@ groups:
         expr: |
           max by (cluster, id) (last_over_time(cluster_id_state:pve_ha_state:max{id!~"node/.+", state="recovery"}[10s]))
             * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
-          or on (cluster, id) quorate:ha:stays{alertname="HARecoveryStuck"}
+          or on (cluster, id) last_over_time(quorate:ha:stays{alertname="HARecoveryStuck"}[10s])
         for: 1m # the guest of a fenced node gets a new node within one round of 10 s, or never
         labels:
           severity: critical
@@ -109,7 +109,7 @@ groups:
                 * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
           )
           unless on (cluster) (quorate:members_changed == 1 unless on (cluster) ALERTS{alertname="HAFenceNotConfirmed", alertstate="firing"})
-          or on (cluster, node) quorate:ha:stays{alertname="HAFenceNotConfirmed"}
+          or on (cluster, node) last_over_time(quorate:ha:stays{alertname="HAFenceNotConfirmed"}[10s])
         for: 3m # fencing usually takes 60 to 70 s; the lock of the lost node expires after 120 s
         labels:
           severity: critical
@@ -131,7 +131,7 @@ groups:
           and on (cluster) cluster:pve_ha_disarmed:group
           unless on (cluster, id)
           (pve_up == 1 and on (cluster, id) (pve_guest_info and on (cluster, node) (quorate:node_up == 1)))
-          or on (cluster, id) quorate:ha:stays{alertname="HAFailoverDisarmed"}
+          or on (cluster, id) last_over_time(quorate:ha:stays{alertname="HAFailoverDisarmed"}[10s])
         for: 1m # if HA is armed again at once, there is nothing to do
         labels:
           severity: critical
@@ -158,7 +158,7 @@ groups:
             * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
           and on (cluster, node)
             last_over_time(cluster_node_state:pve_ha_state:max{state=~"unknown|gone"}[10s])
-          or on (cluster, id) quorate:ha:stays{alertname="HAServiceFrozenOnDeadNode"}
+          or on (cluster, id) last_over_time(quorate:ha:stays{alertname="HAServiceFrozenOnDeadNode"}[10s])
         for: 3m # the HA manager marks a lost node "fence" after 60 s; this is three times as long
         labels:
           severity: critical
@@ -178,7 +178,7 @@ groups:
             and on (cluster) cluster:pve_ha_requested_state_started:count > 0
             and on (cluster) quorate:ha_manager_stopped
             unless on (cluster) (quorate:members_changed == 1 unless on (cluster) ALERTS{alertname="HAManagerDead", alertstate="firing"})
-          or on (cluster) quorate:ha:stays{alertname="HAManagerDead"}
+          or on (cluster) last_over_time(quorate:ha:stays{alertname="HAManagerDead"}[10s])
         for: 3m # the lock of the old master expires after 120 s, also after an outage; then the next master needs a round of 10 s
         labels:
           severity: critical
@@ -194,7 +194,7 @@ groups:
         expr: |
           cluster:pve_ha_requested_state_started:count > 0 unless on (cluster) pve_ha_manager_info
           and on (cluster) (pve_ha_quorate == 1 unless (up == 0)) # after a restart, Prometheus still has the count from before
-          or on (cluster) quorate:ha:stays{alertname="HANoMaster"}
+          or on (cluster) last_over_time(quorate:ha:stays{alertname="HANoMaster"}[10s])
         for: 2m # the first master needs a round of 10 s, or 120 s if the lock of a former master must expire first
         labels:
           severity: critical
@@ -223,7 +223,7 @@ groups:
             and on (cluster, node) (changes(pve_ha_lrm_last_update_timestamp_seconds[1m]) == 0)
             unless on (cluster, node) (changes(pve_ha_lrm_last_update_timestamp_seconds[1m]) > 0)
           )
-          or on (cluster, node) quorate:ha:stays{alertname="HALRMDead"}
+          or on (cluster, node) last_over_time(quorate:ha:stays{alertname="HALRMDead"}[10s])
         for: 3m # Proxmox VE calls the agent dead after 30 s; if it manages guests, the watchdog resets the node within 60 s more
         labels:
           severity: warning
@@ -247,7 +247,7 @@ groups:
             and on (cluster, node) (ALERTS_FOR_STATE{alertname="HAFenceNotConfirmed"} < time() - 120)
             unless on (cluster, id) ALERTS{alertname="HAFailoverSlow", alertstate="firing"}
           )
-          or on (cluster, id) quorate:ha:stays{alertname="HAFailoverSlow"}
+          or on (cluster, id) last_over_time(quorate:ha:stays{alertname="HAFailoverSlow"}[10s])
         for: 0s # the expression has the limit: 140 s are usual, 200 s if the HA master was on the lost node
         labels:
           severity: warning
@@ -285,7 +285,7 @@ groups:
       - alert: HADisarmed
         expr: |
           cluster:pve_ha_disarmed:group
-          or on (cluster) quorate:ha:stays{alertname="HADisarmed"}
+          or on (cluster) last_over_time(quorate:ha:stays{alertname="HADisarmed"}[10s])
         for: 1h # HA is disarmed for work on the cluster network, which takes less than an hour
         labels:
           severity: warning
@@ -299,7 +299,7 @@ groups:
       - alert: HAMaintenanceLeftOn
         expr: |
           max by (cluster, node) (last_over_time(cluster_node_state:pve_ha_state:max{state="maintenance"}[10s])) == 1
-          or on (cluster, node) quorate:ha:stays{alertname="HAMaintenanceLeftOn"}
+          or on (cluster, node) last_over_time(quorate:ha:stays{alertname="HAMaintenanceLeftOn"}[10s])
         for: 8h # a working day
         labels:
           severity: warning

@@ -37,13 +37,13 @@ groups:
       # is for the inhibition of ZFSPoolDegraded.
       - alert: DiskLost
         expr: |
-          quorate:disk:stays{alertname="DiskLost"}
+          last_over_time(quorate:disk:stays{alertname="DiskLost"}[10s])
           unless on (cluster, node, serial) quorate_disk_state{serial!="", state=~"ok|asleep|no_data|virtual"}
           unless on (cluster, node, serial, device) quorate_disk_state{state=~"ok|asleep|no_data|virtual"}
           or on (cluster, node, serial, device)
           label_replace(
             max without (instance, job, state) (quorate_disk_state{state=~"unreadable|missing"})
-            unless on (cluster, node, serial) quorate:disk:stays{alertname="DiskLost", serial!=""},
+            unless on (cluster, node, serial) last_over_time(quorate:disk:stays{alertname="DiskLost", serial!=""}[10s]),
             "pool", "$1", "use", ".*ZFS pool ([^,]+).*"
           )
         for: 7m # two readings of the disk; one can meet a reset of the bus, or a controller that is not ready after a boot
@@ -59,13 +59,13 @@ groups:
 
       - alert: DiskHealthUnknown
         expr: |
-          quorate:disk:stays{alertname="DiskHealthUnknown"}
+          last_over_time(quorate:disk:stays{alertname="DiskHealthUnknown"}[10s])
           unless on (cluster, node, serial) quorate_disk_state{serial!="", state=~"ok|virtual"}
           unless on (cluster, node, serial, device) quorate_disk_state{state=~"ok|virtual"}
           or on (cluster, node, serial, device)
           (
             max without (instance, job, state) (quorate_disk_state{state="no_data"})
-            unless on (cluster, node, serial) quorate:disk:stays{alertname="DiskHealthUnknown", serial!=""}
+            unless on (cluster, node, serial) last_over_time(quorate:disk:stays{alertname="DiskHealthUnknown", serial!=""}[10s])
           )
         for: 6h # longer than an installer on a USB stick is plugged in
         labels: {severity: warning, subject: hardware}
@@ -79,7 +79,7 @@ groups:
 
       - alert: DiskFailing
         expr: |
-          quorate:disk:stays{alertname="DiskFailing"} unless on (cluster, node, serial) (quorate_disk_failing == 0)
+          last_over_time(quorate:disk:stays{alertname="DiskFailing"}[10s]) unless on (cluster, node, serial) (quorate_disk_failing == 0)
           or on (cluster, node, serial)
           max without (instance, job) (quorate_disk_failing) == 1
         for: 10m # two readings of the disk
@@ -104,13 +104,13 @@ groups:
       - alert: DiskErrors
         expr: |
           (
-            quorate:disk:stays{alertname="DiskErrors"}
+            last_over_time(quorate:disk:stays{alertname="DiskErrors"}[10s])
             or on (cluster, node, serial, type) 0 * max without (instance, job) (quorate_disk_errors)
           )
           + on (cluster, node, model, serial, type) group_left ()
           (quorate:disk_errors:growth1w{type="media"} > 0 or quorate:disk_errors:growth1w{type="link"} > 10)
           or on (cluster, node, serial, type)
-          (quorate:disk:stays{alertname="DiskErrors"} unless on (cluster, node, serial, type) quorate_disk_errors)
+          (last_over_time(quorate:disk:stays{alertname="DiskErrors"}[10s]) unless on (cluster, node, serial, type) quorate_disk_errors)
         for: 10m # two readings of the disk; a bad sector can disappear when it is written again
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -127,7 +127,7 @@ groups:
       # A disk with hundreds of bad sectors still reports that it works, and DiskErrors sees only their growth.
       - alert: DiskDamaged
         expr: |
-          quorate:disk:stays{alertname="DiskDamaged"}
+          last_over_time(quorate:disk:stays{alertname="DiskDamaged"}[10s])
           unless on (cluster, node, serial)
           (quorate_disk_errors{type="media"} < 50 unless on (cluster, node, serial) (quorate_disk_pending_sectors > 0))
           or on (cluster, node, serial)
@@ -146,7 +146,7 @@ groups:
 
       - alert: DiskSpareLow
         expr: |
-          quorate:disk:stays{alertname="DiskSpareLow"} unless on (cluster, node, serial) (quorate_disk_spare_low == 0)
+          last_over_time(quorate:disk:stays{alertname="DiskSpareLow"}[10s]) unless on (cluster, node, serial) (quorate_disk_spare_low == 0)
           or on (cluster, node, serial)
           max without (instance, job) (quorate_disk_spare_low) == 1
         for: 10m # two readings of the disk
@@ -168,7 +168,7 @@ groups:
       - alert: DiskWearOut
         expr: |
           (
-            quorate:disk:stays{alertname="DiskWearOut"}
+            last_over_time(quorate:disk:stays{alertname="DiskWearOut"}[10s])
             or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_wear_ratio)
           )
           + on (cluster, node, model, serial) group_left ()
@@ -180,7 +180,7 @@ groups:
             >= 0.99
           )
           or on (cluster, node, serial)
-          (quorate:disk:stays{alertname="DiskWearOut"} unless on (cluster, node, serial) quorate_disk_wear_ratio)
+          (last_over_time(quorate:disk:stays{alertname="DiskWearOut"}[10s]) unless on (cluster, node, serial) quorate_disk_wear_ratio)
         for: 1h # disks report the wear in steps of 1%, so this value changes seldom
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -197,14 +197,14 @@ groups:
       - alert: DiskHot
         expr: |
           (
-            quorate:disk:stays{alertname="DiskHot"}
+            last_over_time(quorate:disk:stays{alertname="DiskHot"}[10s])
             or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_temperature_celsius)
           )
           + on (cluster, node, model, serial) group_left ()
           max by (cluster, node, model, serial) (quorate_disk_temperature_celsius > quorate_disk_temperature_limit_celsius)
           or on (cluster, node, serial)
           (
-            quorate:disk:stays{alertname="DiskHot"}
+            last_over_time(quorate:disk:stays{alertname="DiskHot"}[10s])
             unless on (cluster, node, serial) (quorate_disk_temperature_celsius or quorate_disk_state{state="asleep"})
           )
         for: 30m # a scrub or a backup can heat a disk for some minutes
@@ -237,7 +237,7 @@ groups:
       - alert: ZFSPoolDegraded
         expr: |
           max by (cluster, node, pool) (quorate_zfs_pool_state{state!="online"})
-          or on (cluster, node, pool) quorate:local_pool:stays{alertname="ZFSPoolDegraded"}
+          or on (cluster, node, pool) last_over_time(quorate:local_pool:stays{alertname="ZFSPoolDegraded"}[10s])
         for: 15m # if the cause is a lost disk, DiskLost fires before and names it
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -250,7 +250,7 @@ groups:
       - alert: ZFSPoolUnavailable
         expr: |
           max by (cluster, node, pool) (quorate_zfs_pool_state{state=~"suspended|faulted|unavail"})
-          or on (cluster, node, pool) quorate:local_pool:stays{alertname="ZFSPoolUnavailable"}
+          or on (cluster, node, pool) last_over_time(quorate:local_pool:stays{alertname="ZFSPoolUnavailable"}[10s])
         for: 2m # two readings of the pool
         labels: {severity: critical, subject: hardware}
         annotations:
@@ -264,7 +264,7 @@ groups:
       - alert: ThinPoolMetadataNearFull
         expr: |
           max by (cluster, node, pool) (quorate_thin_pool_metadata_ratio) > 0.8
-          or on (cluster, node, pool) quorate:local_pool:stays{alertname="ThinPoolMetadataNearFull"}
+          or on (cluster, node, pool) last_over_time(quorate:local_pool:stays{alertname="ThinPoolMetadataNearFull"}[10s])
           or on (cluster, node, pool) (
             0 * max by (cluster, node, pool) (ALERTS{alertname="ThinPoolMetadataNearFull", alertstate="firing"})
             and on (cluster, node, pool) (quorate_thin_pool_failed == 1)
@@ -282,7 +282,7 @@ groups:
       - alert: ThinPoolMetadataFull
         expr: |
           max by (cluster, node, pool) (quorate_thin_pool_metadata_ratio > 0.95 or quorate_thin_pool_failed == 1)
-          or on (cluster, node, pool) quorate:local_pool:stays{alertname="ThinPoolMetadataFull"}
+          or on (cluster, node, pool) last_over_time(quorate:local_pool:stays{alertname="ThinPoolMetadataFull"}[10s])
         for: 2m # two readings of the pool
         labels: {severity: critical, subject: hardware}
         annotations:
@@ -320,7 +320,7 @@ groups:
             (node_hwmon_temp_celsius >= on (cluster, job, instance, chip, sensor) quorate:sensor_critical:celsius)
             * on (cluster, instance) group_left (node) quorate:instance_node
           )
-          or on (cluster, node, chip, sensor) quorate:temperature:stays{alertname="TemperatureCritical"}
+          or on (cluster, node, chip, sensor) last_over_time(quorate:temperature:stays{alertname="TemperatureCritical"}[10s])
         for: 2m # a CPU reaches this temperature for seconds under load, and then becomes slower
         labels: {severity: critical, subject: hardware}
         annotations:
@@ -342,7 +342,7 @@ groups:
             )
             * on (cluster, instance) group_left (node) quorate:instance_node
           )
-          or on (cluster, node, chip, sensor) quorate:temperature:stays{alertname="TemperatureUnusual"}
+          or on (cluster, node, chip, sensor) last_over_time(quorate:temperature:stays{alertname="TemperatureUnusual"}[10s])
         for: 30m # longer than a short load
         labels: {severity: warning, subject: hardware}
         annotations:

@@ -147,7 +147,7 @@ groups:
             unless on (cluster, node, link) ALERTS{alertname="CorosyncLinkDown", alertstate="firing"}
           )
           unless on (cluster, node) (quorate:node_up == 0) # after a restart, Prometheus still has the share from before
-          or on (cluster, node, link) quorate:links:stays{alertname="CorosyncLinkDown"}
+          or on (cluster, node, link) last_over_time(quorate:links:stays{alertname="CorosyncLinkDown"}[10s])
         # The links of a dead node go down before corosync removes the node: up to 32 s earlier (token + consensus timeout).
         # Two scrapes of 15 s are added.
         for: 1m
@@ -186,7 +186,7 @@ groups:
           )
           unless on (cluster, node) (changes(quorate:node_up[10m]) > 0)
           unless on (cluster) max_over_time(quorate:outage[10m])
-          or on (cluster, node, link) quorate:links:stays{alertname="CorosyncLinkFlapping"}
+          or on (cluster, node, link) last_over_time(quorate:links:stays{alertname="CorosyncLinkFlapping"}[10s])
         # The value already covers 10 minutes.
         for: 0s
         labels:
@@ -206,7 +206,7 @@ groups:
             == on (cluster, link) group_left ()
             max by (cluster, link) (quorate:link_slow:share)
           )
-          or on (cluster, node, link) quorate:links:stays{alertname="CorosyncLinkSlow"}
+          or on (cluster, node, link) last_over_time(quorate:links:stays{alertname="CorosyncLinkSlow"}[10s])
         # The value covers 5 minutes. A migration or a backup that fills the network for a short time is over after 10 more. A
         # slow link is not urgent: a cluster of 3 nodes still works at 800 ms.
         for: 10m
@@ -227,7 +227,7 @@ groups:
             == on (cluster, link) group_left ()
             max by (cluster, link) (quorate:link_lossy:share)
           )
-          or on (cluster, node, link) quorate:links:stays{alertname="CorosyncLinkLossy"}
+          or on (cluster, node, link) last_over_time(quorate:links:stays{alertname="CorosyncLinkLossy"}[10s])
         # The value covers 5 minutes, in which 1 % is 3 of 300 probes. A restart of the exporter on the other node loses as
         # many, but does not count after 10 minutes.
         for: 10m

@@ -68,7 +68,7 @@ groups:
               max by (cluster, vmid) (qemu_migration_destination_running_timestamp_seconds)
                 > time() - max by (cluster, vmid) (qemu_paused_after_migration_seconds) - 30
             unless on (cluster, vmid) quorate:vm_moved_paused
-          or on (cluster, vmid) quorate:migration:stays{alertname="VMPausedAfterMigration"}
+          or on (cluster, vmid) last_over_time(quorate:migration:stays{alertname="VMPausedAfterMigration"}[10s])
         for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
         labels:
           severity: critical
@@ -89,7 +89,7 @@ groups:
             qemu_vm_halted{status!~"paused|suspended"}
             unless (timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () timestamp(up))
           ) == 1
-          or on (cluster, vmid) quorate:migration:stays{alertname="VMStoppedByError"}
+          or on (cluster, vmid) last_over_time(quorate:migration:stays{alertname="VMStoppedByError"}[10s])
           or on (cluster, vmid) label_replace(group by (cluster, vmid) (qemu_vm_silent_seconds > 600), "status", "no-answer", "", "")
         for: 30s # two scrapes; the VM does not continue by itself
         labels:

@@ -422,7 +422,7 @@ groups:
             unless on (cluster) (corosync_qdevice_configured == 1 and corosync_quorate == 1 unless corosync_qdevice_cast_vote == 1)
             unless on (cluster) ALERTS{alertname="ClusterQuorumAtRisk", alertstate="firing"}
           )
-          or on (cluster) quorate:quorum:stays{alertname="ClusterQuorumAtRisk"}
+          or on (cluster) last_over_time(quorate:quorum:stays{alertname="ClusterQuorumAtRisk"}[10s])
         # While one of three nodes reboots, quorum is at risk. A big server needs up to 10 minutes for that, and 5 minutes are
         # a reserve. If a node fails, NodeDown fires earlier.
         for: 15m
@@ -442,7 +442,7 @@ groups:
               unless on (cluster, job, instance) (up == 0 or quorate_source_up{source="corosync"} == 0)
             )
           ) > 1
-          or on (cluster) quorate:quorum:stays{alertname="ClusterSplitView"}
+          or on (cluster) last_over_time(quorate:quorum:stays{alertname="ClusterSplitView"}[10s])
         # After a change of membership, Prometheus has old values of some nodes and new values of others for one scrape of
         # 15 s, or for two if a scrape failed. A third one confirms the alert.
         for: 45s
@@ -460,7 +460,7 @@ groups:
         expr: |
           min by (cluster) (corosync_expected_votes and (corosync_expected_votes < sum without (node, node_id) (corosync_member_votes)))
           unless on (cluster) (corosync_last_man_standing == 1)
-          or on (cluster) quorate:quorum:stays{alertname="CorosyncExpectedVotesForced"}
+          or on (cluster) last_over_time(quorate:quorum:stays{alertname="CorosyncExpectedVotesForced"}[10s])
         # When a node joins or is removed, the configuration and the expected votes change within seconds. Two scrapes of
         # 15 s see both, two more confirm the alert.
         for: 1m
@@ -479,7 +479,7 @@ groups:
             (corosync_qdevice_configured == 1) and (corosync_quorate == 1) unless (corosync_qdevice_cast_vote == 1)
             unless on (cluster, job, instance) (up == 0)
           )
-          or on (cluster) quorate:quorum:stays{alertname="CorosyncQdeviceLost"}
+          or on (cluster) last_over_time(quorate:quorum:stays{alertname="CorosyncQdeviceLost"}[10s])
         # The server of the device can reboot in about 4 minutes. corosync-qdevice then connects again within 8 s.
         for: 5m
         labels:
@@ -495,7 +495,7 @@ groups:
           max by (cluster) (corosync_config_version and (corosync_quorate == 1))
             - min by (cluster) (corosync_config_version and (corosync_quorate == 1))
           > 0
-          or on (cluster) quorate:quorum:stays{alertname="CorosyncConfigDiffers"}
+          or on (cluster) last_over_time(quorate:quorum:stays{alertname="CorosyncConfigDiffers"}[10s])
         # pmxcfs writes a new corosync.conf to all nodes and loads it within seconds. While a node joins, the versions can
         # differ for one or two minutes.
         for: 5m
@@ -513,7 +513,7 @@ groups:
           (quorate:node_corosync_down unless on (cluster, node) quorate:node_maintenance)
           or on (cluster, node)
           (quorate:node_up == 0 and on (cluster, node) ALERTS{alertname="NodeCorosyncDown", alertstate="firing"})
-          or on (cluster, node) quorate:quorum:stays{alertname="NodeCorosyncDown"}
+          or on (cluster, node) last_over_time(quorate:quorum:stays{alertname="NodeCorosyncDown"}[10s])
         # A node with active HA guests resets itself 60 s after it lost the cluster, and is NodeDown then. That is over
         # after 90 s, and NodeDown, which this alert replaces, does not fire before 2 minutes.
         for: 90s
@@ -549,7 +549,7 @@ groups:
           (quorate:node_lost_with_guests or quorate:node_lost_without_quorum)
           or on (cluster, node)
           (quorate:node_up == 0 and on (cluster, node) ALERTS{alertname="NodeDown", guests="", alertstate="firing"})
-          or on (cluster, node) quorate:quorum:stays{alertname="NodeDown", guests=""}
+          or on (cluster, node) last_over_time(quorate:quorum:stays{alertname="NodeDown", guests=""}[10s])
         # HA fences a dead node and starts its guests elsewhere within 140 s, without help. A node that resets itself
         # can be back by then.
         for: 2m
@@ -637,7 +637,7 @@ groups:
           quorate:node_maintenance
           or on (cluster, node)
           (quorate:node_up == 0 and on (cluster, node) ALERTS{alertname="NodeNotBack", alertstate="firing"})
-          or on (cluster, node) quorate:quorum:stays{alertname="NodeNotBack"}
+          or on (cluster, node) last_over_time(quorate:quorum:stays{alertname="NodeNotBack"}[10s])
         # A big server needs up to 10 minutes for a reboot: firmware, memory test, boot. 5 minutes are a reserve.
         for: 15m
         labels:
@@ -666,7 +666,7 @@ groups:
               or quorate:instance_node and on (cluster, instance) (min_over_time(up{job="proxmox"}[2m]) == 0)
             )
           )
-          or on (cluster, node) (quorate:quorum:stays{alertname="NodeAway"} unless on (cluster) quorate:node_up)
+          or on (cluster, node) (last_over_time(quorate:quorum:stays{alertname="NodeAway"}[10s]) unless on (cluster) quorate:node_up)
         # At once, because the alerts that it suppresses must not fire earlier.
         for: 0s
         labels:

@@ -10,8 +10,10 @@ import (
 
 const allGuests = `{id=~"(qemu|lxc)/.+"}`
 
-// guestUp leaves out old values: those of a node without quorum, and of an exporter that has ended during a restart of Prometheus.
-const guestUp = `max by (cluster, id) (pve_up{GUESTS} unless on (cluster, instance) (up{job="proxmox"} == 0 or pve_up{id=~"cluster/.+"} == 0))`
+// guestUp leaves out old values: those of a node without quorum, and of an exporter or an API that has ended during a restart of
+// Prometheus.
+const guestUp = `max by (cluster, id) (pve_up{GUESTS} unless on (cluster, instance)
+	(up{job="proxmox"} == 0 or pve_up{id=~"cluster/.+"} == 0 or quorate_source_up{source="pve"} == 0))`
 
 // guestFacts are what Prometheus knows about the guests that stopped, moved or lost their node.
 type guestFacts struct {

@@ -152,9 +152,17 @@ func exemptions() []exemption {
 			hides:  func(_ *sequence, t *trouble) bool { return t.kind == guestOff && t.how == "was started by hand" },
 		},
 		{
+			reason: "A guest that has run for less than 30 s was not yet seen running. The message about its node comes after 2 minutes.",
+			hides: func(_ *sequence, t *trouble) bool {
+				return t.kind == guestLost && t.node.reachableAt-t.guest.startedAt < 30*time.Second
+			},
+		},
+		{
 			reason: "A guest that stays off after its node is back is a warning, which can wait for the next message of its group.",
 			hides: func(s *sequence, t *trouble) bool {
-				return t.how == "since the loss of its node" && s.world.now-max(t.since, t.home().joinedAt) < 2*time.Minute
+				const pending = 2 * time.Minute
+				return t.how == "since the loss of its node" &&
+					(s.world.now-max(t.since, t.home().joinedAt) < pending || s.truth.has(pending, quorumLost))
 			},
 		},
 		{

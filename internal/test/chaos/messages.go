@@ -197,7 +197,7 @@ func (r *reader) checkSentences(text string) {
 		}
 	}
 	for _, t := range r.truth.open {
-		if t.kind == guestLost && strings.Contains(text, "Guests continue to run, but") {
+		if t.kind == guestLost && w.now-t.since > 30*time.Second && strings.Contains(text, "Guests continue to run, but") {
 			r.report(allClear, "message: guests continue to run", "in spite of: %s", t)
 		}
 		if t.kind == nodeLost && t.how == "off" && w.now-t.changedAt > 45*time.Second {
