@@ -17,7 +17,7 @@ const (
 )
 
 // errUndecided makes Alertmanager try again with its next interval.
-var errUndecided = errors.New("the alert is pending again, so its end is not known yet")
+var errUndecided = errors.New("it is not known yet whether the alert is over")
 
 // openAlerts has the alerts whose start this relay has sent, and whose end not. It is safe for concurrent use.
 type openAlerts struct {
@@ -63,8 +63,8 @@ func (o *openAlerts) update(receiver string, m Message) {
 
 // withOnlyNews removes what would mislead a receiver: the ends that it knows, those of alerts whose start was not sent, and the
 // start of an alert that another pager has already reported from start to end. Alertmanager lists an end without a start if the
-// alert was suppressed while it fired. The result has no alerts if nothing else is new. The error is errUndecided if one of its ends
-// must then be checked again.
+// alert was suppressed while it fired. The result has no alerts if nothing else is new. The error is errUndecided if one of its
+// alerts must then be checked again.
 func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Message, error) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -78,6 +78,9 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 		case a.Status == "firing" && sentAs == "" && e.isOver(ctx, a) && e.othersHaveSent(ctx, a):
 			// A pager waits for the pagers before it with the alerts that it had then.
 			r.noteEnd(t, a)
+			continue
+		case a.Status == "firing" && sentAs == "" && e.isFromBeforeRestart(ctx, a):
+			undecided = append(undecided, a)
 			continue
 		case a.Status == "firing":
 			a.known = sentAs == a.id()

@@ -19,6 +19,7 @@ type endLab struct {
 	relay    *Relay
 	results  map[string]string // of queries, by a metric in them; "" is an error
 	pending  string            // the result for alerts that are pending now
+	old      string            // the result for alerts from before a restart
 	messages []string          // title|body
 }
 
@@ -47,6 +48,10 @@ func newEndLab(t *testing.T) *endLab {
 		}
 		if strings.Contains(req.FormValue("query"), `alertstate="pending"`) {
 			fmt.Fprintf(w, `{"data":{"result":%s}}`, cmp.Or(l.pending, "[]"))
+			return
+		}
+		if strings.HasSuffix(req.FormValue("query"), "[45s])") {
+			fmt.Fprintf(w, `{"data":{"result":%s}}`, cmp.Or(l.old, "[]"))
 			return
 		}
 		for metric, result := range l.results {
@@ -264,5 +269,22 @@ func TestAFaultIsNotCalledSolvedIfItIsUnknownWhetherItHasComeAgain(t *testing.T)
 	l.pending = "not JSON"
 	if got := l.send("resolved CephMonDown pve1"); !strings.Contains(got, "may not be solved") {
 		t.Errorf("title %q", got)
+	}
+}
+
+func TestAnAlertFromBeforeARestartOfPrometheusWaits(t *testing.T) {
+	const start = "CRITICAL CephMonDown on pve1"
+	for name, c := range map[string]struct{ old, up, title string }{
+		"it has ended during the restart": {samples(monDownLabels, 1), samples("", 1), tryAgain},
+		"Prometheus has just started":     {samples(monDownLabels, 1), "[]", start},
+		"Prometheus has it again":         {"[]", samples("", 1), start},
+		"Prometheus does not answer":      {"not JSON", "", start},
+	} {
+		l := newEndLab(t)
+		l.old = c.old
+		l.results["(up["] = c.up
+		if got := l.send("firing CephMonDown pve1"); got != c.title {
+			t.Errorf("%s: title %q, want %q", name, got, c.title)
+		}
 	}
 }

@@ -75,6 +75,21 @@ func (e *evidence) isOver(ctx context.Context, a Alert) bool {
 	return over && err == nil
 }
 
+// isFromBeforeRestart returns whether an alert has ended during a restart of Prometheus. Alertmanager keeps it for some minutes, and
+// sends it if another alert no longer suppresses it.
+func (e *evidence) isFromBeforeRestart(ctx context.Context, a Alert) bool {
+	const old = `ALERTS{alertname=%[1]q, alertstate="firing"} unless ignoring (alertstate) present_over_time(ALERTS{alertname=%[1]q}[45s])`
+	is, err := e.has(ctx, a, old, e.now)
+	return is && err == nil && e.writesAlerts(ctx)
+}
+
+// writesAlerts returns whether Prometheus has run long enough: after its start, it needs a scrape and three evaluations until it
+// writes its alerts again.
+func (e *evidence) writesAlerts(ctx context.Context) bool {
+	ran, err := e.query(ctx, `group(present_over_time(up[20s] offset 70s))`, e.now)
+	return len(ran) > 0 && err == nil
+}
+
 // sentTimes returns when other pagers, or this one before its restart, last sent an alert. Their records have only its name.
 func (e *evidence) sentTimes(ctx context.Context, a Alert, at time.Time) (all []time.Time, err error) {
 	name := a.Labels["alertname"]
@@ -178,8 +193,7 @@ func (e *evidence) endOfExpired(ctx context.Context, a Alert) end {
 	if active, err := e.has(ctx, a, `present_over_time(ALERTS{alertname=%q}[30s])`, e.now); active && err == nil {
 		return endNotOver
 	}
-	// After its start, Prometheus needs a scrape and three evaluations until it writes its alerts again.
-	if ran, err := e.query(ctx, `group(present_over_time(up[20s] offset 70s))`, e.now); len(ran) == 0 || err != nil {
+	if !e.writesAlerts(ctx) {
 		return endUnknown
 	}
 	return endSolved

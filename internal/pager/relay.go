@@ -164,8 +164,13 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	for _, t := range to {
 		err := r.sendOnce(ctx, t, m)
 		r.recordTest(t, m, err)
-		if err != nil {
-			failed = append(failed, fmt.Sprintf("%s: %s", t.to.Kind(), t.to.clean(err)))
+		if err == nil {
+			continue
+		}
+		failed = append(failed, fmt.Sprintf("%s: %s", t.to.Kind(), t.to.clean(err)))
+		if errors.Is(err, errUndecided) {
+			r.Log.Info("message waits", "to", t.String(), "reason", err)
+		} else {
 			r.Log.Error("message not delivered, the next attempt follows", "to", t.String(), "kind", t.to.Kind(), "err", t.to.clean(err))
 		}
 	}

@@ -293,7 +293,7 @@ func (s *sequence) postToRelay(address string, m pager.Message) error {
 	s.hook = m
 	answer := httptest.NewRecorder()
 	s.relay.ServeHTTP(answer, httptest.NewRequest(http.MethodPost, address, bytes.NewReader(body)))
-	if strings.Contains(answer.Body.String(), "its end is not known yet") {
+	if strings.Contains(answer.Body.String(), "not known yet whether the alert is over") {
 		return errTryAgain
 	}
 	if answer.Code != http.StatusOK {
