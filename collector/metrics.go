@@ -50,7 +50,13 @@ func newUntyped(name, help string, labels ...string) *Family {
 type Metrics struct {
 	all      []metric
 	failover *pve.Failover // of the collector forecast
+
+	// Most samples of a large cluster are states. They share these values and labels.
+	zeroAndOne [2]*dto.Gauge
+	states     map[stateLabel]*dto.LabelPair
 }
+
+type stateLabel struct{ name, value string }
 
 type metric struct {
 	family *Family
@@ -75,25 +81,46 @@ func (m *Metrics) add(f *Family, value float64, labels []*dto.LabelPair) {
 	d := &dto.Metric{Label: labels}
 	switch f.Kind {
 	case Counter:
-		d.Counter = &dto.Counter{Value: &value}
+		d.Counter = &dto.Counter{Value: new(value)}
 	case Gauge:
-		d.Gauge = &dto.Gauge{Value: &value}
+		d.Gauge = m.gauge(value)
 	default:
-		d.Untyped = &dto.Untyped{Value: &value}
+		d.Untyped = &dto.Untyped{Value: new(value)}
 	}
 	m.all = append(m.all, metric{f, d})
 }
 
-// addStates adds 1 for the current state, 0 for the others. Large clusters have thousands, so they share the label of the ID.
+func (m *Metrics) gauge(value float64) *dto.Gauge {
+	if value != 0 && value != 1 {
+		return &dto.Gauge{Value: new(value)}
+	}
+	shared := &m.zeroAndOne[int(value)]
+	if *shared == nil {
+		*shared = &dto.Gauge{Value: new(value)}
+	}
+	return *shared
+}
+
+// addStates adds 1 for the current state, 0 for the others.
 func (m *Metrics) addStates(f *Family, id, current string, states []string) {
-	labels := make([]dto.LabelPair, 1+len(states))
-	labels[0].Name, labels[0].Value = &f.Labels[0], &id
+	idLabel := &dto.LabelPair{Name: &f.Labels[0], Value: &id}
 	pairs := make([]*dto.LabelPair, 0, 2*len(states))
 	for i, s := range states {
-		labels[i+1].Name, labels[i+1].Value = &f.Labels[1], &states[i]
-		pairs = append(pairs, &labels[0], &labels[i+1])
+		pairs = append(pairs, idLabel, m.state(stateLabel{f.Labels[1], s}))
 		m.add(f, boolean(s == current), pairs[2*i:])
 	}
+}
+
+func (m *Metrics) state(l stateLabel) *dto.LabelPair {
+	if m.states == nil {
+		m.states = map[stateLabel]*dto.LabelPair{}
+	}
+	pair := m.states[l]
+	if pair == nil {
+		pair = &dto.LabelPair{Name: new(l.name), Value: new(l.value)}
+		m.states[l] = pair
+	}
+	return pair
 }
 
 // addMetrics adds the metrics of a library type, such as a histogram.

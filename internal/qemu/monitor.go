@@ -10,7 +10,6 @@ import (
 	"net"
 	"os"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/digitalocean/go-qemu/qmp"
@@ -23,6 +22,8 @@ type monitor struct {
 	answers  *json.Decoder
 	canceled func() error // not nil if no further command may be sent
 	id       []byte       // of its commands, as JSON; a command is sent only after the reply to the last one
+	sent     bytes.Buffer // the last command
+	received message      // the last one
 }
 
 // A message is what QEMU sends: its greeting, an event or a reply.
@@ -33,11 +34,12 @@ type message struct {
 	Error  *struct{ Desc string }
 }
 
+// receive returns the next message, which is valid until the next call.
 func (m *monitor) receive() (message, error) {
-	var next message
-	err := m.answers.Decode(&next)
+	m.received = message{ID: m.received.ID[:0], Return: m.received.Return[:0]}
+	err := m.answers.Decode(&m.received)
 	if err == nil {
-		return next, nil
+		return m.received, nil
 	}
 	_, syntax := errors.AsType[*json.SyntaxError](err)
 	_, wrongType := errors.AsType[*json.UnmarshalTypeError](err)
@@ -79,7 +81,7 @@ func (m *monitor) waitForGreeting(ctx context.Context, limit time.Duration, star
 
 // sample reads the state of a VM whose QEMU has greeted.
 func (m *monitor) sample(started time.Time) (Sample, error) {
-	m.id = strconv.AppendQuote(nil, rand.Text())
+	m.id = []byte(`"` + rand.Text() + `"`)
 	if _, err := m.execute([]byte(`{"execute":"qmp_capabilities"}`)); err != nil {
 		return Sample{}, commandError("qmp_capabilities", err)
 	}
@@ -120,7 +122,12 @@ func (m *monitor) execute(command []byte) (json.RawMessage, error) {
 	if err := m.canceled(); err != nil {
 		return nil, err
 	}
-	if _, err := m.conn.Write(slices.Concat([]byte(`{"id":`), m.id, []byte(","), command[1:], []byte("\n"))); err != nil {
+	m.sent.WriteString(`{"id":`)
+	m.sent.Write(m.id)
+	m.sent.WriteByte(',')
+	m.sent.Write(command[1:])
+	m.sent.WriteByte('\n')
+	if _, err := m.sent.WriteTo(m.conn); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrLost, err)
 	}
 	for {

@@ -23,7 +23,17 @@ func (t target) String() string {
 	return net.JoinHostPort(t.host, strconv.Itoa(int(t.port)))
 }
 
-var hostName = regexp.MustCompile(`^\w[\w-]{0,62}(\.\w[\w-]{0,62})*$`)
+var hostLabel = regexp.MustCompile(`^\w[\w-]*$`)
+
+func isHostName(name string) bool {
+	const longestName, longestLabel = 253, 63
+	for label := range strings.SplitSeq(name, ".") {
+		if len(label) > longestLabel || !hostLabel.MatchString(label) {
+			return false
+		}
+	}
+	return len(name) <= longestName
+}
 
 // parseTarget parses HOST, HOST:PORT, ADDRESS or [ADDRESS]:PORT. It refuses everything that a URL parser could understand
 // differently: schemes, users, paths, escapes and spaces.
@@ -45,7 +55,7 @@ func parseTarget(s string) (t target, err error) {
 		return t, errors.New("addresses with a zone are not supported")
 	case err == nil && (addr.Is6() || !brackets):
 		t.host = addr.Unmap().String()
-	case err != nil && !brackets && len(host) <= 253 && hostName.MatchString(host):
+	case err != nil && !brackets && isHostName(host):
 		t.host = strings.ToLower(host)
 	default:
 		return t, errors.New("expected HOST, HOST:PORT or [ADDRESS]:PORT")

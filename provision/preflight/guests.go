@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -126,8 +127,9 @@ func diskNames(r *run) {
 // calendarWords are complete calendar events.
 var calendarWords = []string{"minutely", "hourly", "daily", "weekly", "monthly", "quarterly", "semiannually", "semi-annually", "yearly", "annually"}
 
-// A calendar event of Proxmox VE has up to three parts: weekdays, a date and a time. Each of them can be missing.
-var calendarParts = func() (parts []*regexp.Regexp) {
+// A calendar event of Proxmox VE has up to three parts: weekdays, a date and a time. Each of them can be missing. The expressions take
+// 300 KiB, which the exporter does not need.
+var calendarParts = sync.OnceValue(func() (parts []*regexp.Regexp) {
 	list := func(item string) string { return item + "(," + item + ")*" }
 	// values are lists such as *, 5, 1..7, */15 or 0/30.
 	values := func(number string) string {
@@ -143,7 +145,7 @@ var calendarParts = func() (parts []*regexp.Regexp) {
 		parts = append(parts, regexp.MustCompile("^("+part+")$"))
 	}
 	return parts
-}()
+})
 
 // checkCalendar returns an error if Proxmox VE would refuse a calendar event.
 func checkCalendar(s string) error {
@@ -154,7 +156,7 @@ func checkCalendar(s string) error {
 	if len(fields) == 1 && slices.Contains(calendarWords, fields[0]) {
 		return nil
 	}
-	for _, part := range calendarParts {
+	for _, part := range calendarParts() {
 		if len(fields) > 0 && part.MatchString(fields[0]) {
 			fields = fields[1:]
 		}
