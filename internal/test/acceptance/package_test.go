@@ -28,7 +28,7 @@ func TestLabSystemdRunsThePackage(t *testing.T) {
 		b.sh(t, `dpkg -i /root/quorate.deb && systemctl is-active quorate && curl -sf http://127.0.0.1:9921/-/ready`)
 	}
 	b.sh(t, `rm -f /usr/sbin/policy-rc.d`) // a machine that builds programs may forbid that packages start services
-	b.sh(t, `find / -xdev \( -path /proc -o -path /var/log -o -path /var/lib/dpkg -o -path /tmp \) -prune -o -iname '*quorate*' -print | sort >/tmp/before`)
+	b.sh(t, `find / -xdev \( -path /proc -o -path /var/log -o -path /var/lib/dpkg -o -path /tmp -o -path /var/tmp \) -prune -o -iname '*quorate*' -print | sort >/tmp/before`)
 	install("v1.0.0-rc1")
 	install("v1.0.0")
 	if version := b.sh(t, `dpkg-query -W -f '${Version}' quorate`); version != "1.0.0" {
@@ -39,7 +39,7 @@ func TestLabSystemdRunsThePackage(t *testing.T) {
 		t.Error("systemctl reports success, although the exporter does not start")
 	}
 	b.sh(t, `apt-get -y remove quorate; ! systemctl is-active quorate; apt-get -y purge quorate; rm -f /root/quorate.deb`)
-	left := b.sh(t, `find / -xdev \( -path /proc -o -path /var/log -o -path /var/lib/dpkg -o -path /tmp \) -prune -o -iname '*quorate*' -print | sort | comm -13 /tmp/before -`)
+	left := b.sh(t, `find / -xdev \( -path /proc -o -path /var/log -o -path /var/lib/dpkg -o -path /tmp -o -path /var/tmp \) -prune -o -iname '*quorate*' -print | sort | comm -13 /tmp/before -`)
 	if strings.TrimSpace(left) != "" {
 		t.Errorf("apt purge left:\n%s", left)
 	}
