@@ -212,7 +212,7 @@ groups:
         # node of the guest no longer has the job. The ID of a job begins with that of its guest.
         expr: |
           max by (cluster, id) (pve_replication_failed_syncs) >= 2
-          or on (cluster, id) quorate:replication_late
+          or on (cluster, id) last_over_time(quorate:replication_late[10s])
           or on (cluster, id) (
             0 * max by (cluster, id) (ALERTS{alertname="ReplicationFailed", alertstate="firing"})
             unless on (cluster) (pve_node_info or quorate:cluster_removed)

@@ -197,9 +197,8 @@ groups:
           or on (cluster, id)
           (
             quorate:guest_up == 0
-            and on (cluster, id) quorate:guest_wanted
-            unless on (cluster, id) quorate:guest_stopped # after a restart, Prometheus still has guest_wanted from before
-            unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_locked or pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"})
+            and on (cluster, id) last_over_time(quorate:guest_wanted[10s])
+            unless on (cluster, id) (quorate:guest_up == 1 or last_over_time(quorate:guest_locked[10s]) or pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"})
             unless on (cluster, id)
             (
               quorate:guest_boot_timestamp_seconds

@@ -128,7 +128,7 @@ groups:
       - alert: HAFailoverDisarmed
         expr: |
           max by (cluster, id) (pve_ha_failover_in_progress_seconds)
-          and on (cluster) cluster:pve_ha_disarmed:group
+          and on (cluster) last_over_time(cluster:pve_ha_disarmed:group[10s])
           unless on (cluster, id)
           (pve_up == 1 and on (cluster, id) (pve_guest_info and on (cluster, node) (quorate:node_up == 1)))
           or on (cluster, id) last_over_time(quorate:ha:stays{alertname="HAFailoverDisarmed"}[10s])
@@ -151,7 +151,7 @@ groups:
           (
               max by (cluster, id) (pve_ha_failover_in_progress_seconds)
             unless on (cluster)
-              cluster:pve_ha_disarmed:group
+              last_over_time(cluster:pve_ha_disarmed:group[10s])
             unless on (cluster, id)
               last_over_time(cluster_id_state:pve_ha_state:max{state=~"fence|recovery"}[10s])
           )
@@ -176,7 +176,7 @@ groups:
         expr: |
           time() - cluster:pve_ha_manager_last_update_timestamp_seconds:max > 120
             and on (cluster) cluster:pve_ha_requested_state_started:count > 0
-            and on (cluster) quorate:ha_manager_stopped
+            and on (cluster) last_over_time(quorate:ha_manager_stopped[10s])
             unless on (cluster) (quorate:members_changed == 1 unless on (cluster) ALERTS{alertname="HAManagerDead", alertstate="firing"})
           or on (cluster) last_over_time(quorate:ha:stays{alertname="HAManagerDead"}[10s])
         for: 3m # the lock of the old master expires after 120 s, also after an outage; then the next master needs a round of 10 s
@@ -216,7 +216,7 @@ groups:
               == max by (cluster, node) (pve_ha_lrm_last_update_timestamp_seconds offset 30s)
             )
             and on (cluster, node) last_over_time(cluster_node_state:pve_ha_state:max{state="online"}[10s])
-            unless on (cluster) quorate:ha_manager_stopped
+            unless on (cluster) last_over_time(quorate:ha_manager_stopped[10s])
           or on (cluster, node) (
             0 * max by (cluster, node) (ALERTS{alertname="HALRMDead", alertstate="firing"})
             and on (cluster, node) last_over_time(cluster_node_state:pve_ha_state:max{state!="gone"}[10s])
@@ -284,7 +284,7 @@ groups:
 
       - alert: HADisarmed
         expr: |
-          cluster:pve_ha_disarmed:group
+          last_over_time(cluster:pve_ha_disarmed:group[10s])
           or on (cluster) last_over_time(quorate:ha:stays{alertname="HADisarmed"}[10s])
         for: 1h # HA is disarmed for work on the cluster network, which takes less than an hour
         labels:

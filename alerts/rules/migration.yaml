@@ -67,7 +67,7 @@ groups:
             unless on (cluster, vmid)
               max by (cluster, vmid) (qemu_migration_destination_running_timestamp_seconds)
                 > time() - max by (cluster, vmid) (qemu_paused_after_migration_seconds) - 30
-            unless on (cluster, vmid) quorate:vm_moved_paused
+            unless on (cluster, vmid) last_over_time(quorate:vm_moved_paused[10s])
           or on (cluster, vmid) last_over_time(quorate:migration:stays{alertname="VMPausedAfterMigration"}[10s])
         for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
         labels:

@@ -308,12 +308,13 @@ groups:
 
       # 1 for a node that has not been online since the end of an outage of the whole cluster. Servers boot within 10 minutes,
       # and not all at the same time. A node for which NodeDown already fired is not included, nor one that has booted
-      # and does not join.
+      # and does not join, also if its watchdog resets it then.
       - record: quorate:node_boots
         expr: |
           (
             (quorate:node_up == 0) + 1
             and on (cluster) max_over_time(quorate:outage[1m])
+            unless on (cluster, node) (quorate:node_up offset 30s == 0)
             or on (cluster, node)
             (quorate:node_boots and on (cluster, node) (quorate:node_up == 0))
           )
@@ -456,9 +457,12 @@ groups:
 
       - alert: CorosyncExpectedVotesForced
         # Compared with the votes of the nodes, without the quorum device: corosync leaves out the votes of the device when it
-        # starts or reloads its configuration while a node is off.
+        # starts or reloads its configuration while a node is off. After a restart, Prometheus can still have the votes of a removed node.
         expr: |
-          min by (cluster) (corosync_expected_votes and (corosync_expected_votes < sum without (node, node_id) (corosync_member_votes)))
+          min by (cluster) (
+            corosync_expected_votes < sum without (node, node_id) (corosync_member_votes)
+            unless corosync_expected_votes >= corosync_configured_votes
+          )
           unless on (cluster) (corosync_last_man_standing == 1)
           or on (cluster) last_over_time(quorate:quorum:stays{alertname="CorosyncExpectedVotesForced"}[10s])
         # When a node joins or is removed, the configuration and the expected votes change within seconds. Two scrapes of
@@ -510,7 +514,7 @@ groups:
       - alert: NodeCorosyncDown
         # It ends only when the node is back. If the node stops answering before, NodeDown suppresses it.
         expr: |
-          (quorate:node_corosync_down unless on (cluster, node) quorate:node_maintenance)
+          (last_over_time(quorate:node_corosync_down[10s]) unless on (cluster, node) last_over_time(quorate:node_maintenance[10s]))
           or on (cluster, node)
           (quorate:node_up == 0 and on (cluster, node) ALERTS{alertname="NodeCorosyncDown", alertstate="firing"})
           or on (cluster, node) last_over_time(quorate:quorum:stays{alertname="NodeCorosyncDown"}[10s])
@@ -540,11 +544,11 @@ groups:
           unless on (cluster, node)
           last_over_time(quorate:node_left[10s])
           unless on (cluster, node)
-          quorate:node_maintenance
+          last_over_time(quorate:node_maintenance[10s])
           unless on (cluster, node)
           last_over_time(quorate:node_boots[10s])
           unless on (cluster, node)
-          (quorate:node_corosync_down and on (cluster, node) ALERTS{alertname="NodeCorosyncDown", alertstate="firing"})
+          (last_over_time(quorate:node_corosync_down[10s]) and on (cluster, node) ALERTS{alertname="NodeCorosyncDown", alertstate="firing"})
           unless on (cluster, node)
           (quorate:node_lost_with_guests or quorate:node_lost_without_quorum)
           or on (cluster, node)
@@ -634,7 +638,7 @@ groups:
         expr: |
           (last_over_time(quorate:node_left[10s]) == 1)
           unless on (cluster, node)
-          quorate:node_maintenance
+          last_over_time(quorate:node_maintenance[10s])
           or on (cluster, node)
           (quorate:node_up == 0 and on (cluster, node) ALERTS{alertname="NodeNotBack", alertstate="firing"})
           or on (cluster, node) last_over_time(quorate:quorum:stays{alertname="NodeNotBack"}[10s])
@@ -650,11 +654,12 @@ groups:
 
       # No message is sent for this alert. It suppresses the alerts that follow from a node that is away on purpose, or is not
       # back yet after an outage. In the second case it fires until NodeDown can fire. After a node is back, its OSDs and
-      # its monitor need up to two minutes to start. Maintenance mode explains no fault of a node that is online.
+      # its monitor need up to two minutes to start. Maintenance mode explains no fault of a node that is online. A node that was
+      # removed counts for another minute, in which the alerts about its daemons end.
       - alert: NodeAway
         expr: |
           last_over_time(quorate:node_left[10s])
-          or on (cluster, node) (quorate:node_maintenance unless on (cluster, node) (quorate:node_up == 1))
+          or on (cluster, node) (last_over_time(quorate:node_maintenance[10s]) unless on (cluster, node) (quorate:node_up == 1))
           or on (cluster, node) (max_over_time(quorate:node_boots[3m]) and on (cluster, node) (quorate:node_up == 0))
           or on (cluster, node) (quorate:node_up == 1 and min_over_time(quorate:node_up[2m]) == 0)
           or on (cluster, node)
@@ -666,6 +671,7 @@ groups:
               or quorate:instance_node and on (cluster, instance) (min_over_time(up{job="proxmox"}[2m]) == 0)
             )
           )
+          or on (cluster, node) (min_over_time(quorate:node_up[1m]) == 0 and on (cluster) quorate:node_up unless quorate:node_up)
           or on (cluster, node) (last_over_time(quorate:quorum:stays{alertname="NodeAway"}[10s]) unless on (cluster) quorate:node_up)
         # At once, because the alerts that it suppresses must not fire earlier.
         for: 0s

@@ -96,7 +96,7 @@ func exemptions() []exemption {
 			code:   "history: a lost node was off on purpose, after its corosync was stopped",
 		},
 		{
-			reason: "If only nodes outside of the cluster answer, the loss of the other exporters looks like the loss of their nodes.",
+			reason: "If only nodes outside of the cluster answer, an exporter that is down or not yet started looks like a lost node.",
 			check:  noise,
 			code:   "ClusterQuorumLost without its fault, while no exporter in the cluster answers",
 		},
@@ -307,11 +307,11 @@ func (s *sequence) blindSpot(labels map[string]string) string {
 			return t.kind == exporterDown && t.node == n && w.now-t.until < time.Minute && t.until-t.since+tick > scrapeInterval
 		})
 	}
+	answers := func(n *node) bool { return n.exporterRuns && w.now-n.bootedAt > time.Minute && !isDown(n) }
 	switch {
 	case labels["quorum"] == "lost" && isDown(w.nodeNamed(labels["node"])):
 		return ", while its exporter is down during a loss of quorum"
-	case labels["alertname"] == "ClusterQuorumLost" && slices.ContainsFunc(w.ring(), isDown) &&
-		!slices.ContainsFunc(w.ring(), func(n *node) bool { return n.exporterRuns && !isDown(n) }):
+	case labels["alertname"] == "ClusterQuorumLost" && len(w.ring()) > 0 && !slices.ContainsFunc(w.ring(), answers):
 		return ", while no exporter in the cluster answers"
 	case labels["alertname"] == "QuorateSourceDown" && s.prometheusOffAt > 0 && w.now-s.prometheusOffAt < 90*time.Second:
 		return ", at the start of Prometheus"
