@@ -66,18 +66,21 @@ or on (cluster, node) (group by (cluster, node) (quorate:instance_node{CLUSTER})
 	// guestsDown is the number of guests that should run and do not. It has no value without the rules, which always record
 	// instance_node. Without quorum, nodes know only their own guests, so it is never 0 then.
 	guestsDown = `sum(
-  count by (cluster) (quorate:guest_off{CLUSTER} or on (cluster, id) quorate:guest_lost{CLUSTER})
+  count by (cluster) (
+    quorate:guest_off{CLUSTER} or on (cluster, id) (quorate:guest_lost{CLUSTER} unless on (cluster, id) (quorate:guest_up == 1))
+  )
   or (0 * count by (cluster) (quorate:instance_node{CLUSTER}) unless on (cluster) (quorate:cluster_quorate{CLUSTER} == 0))
 )`
 
 	// haGuests has a value of haWords for each guest under HA. On a lost node, a guest keeps the state started for a minute,
-	// and for three minutes if the node was the HA master.
+	// and for three minutes if the node was the HA master. A state that ends during a restart of Prometheus stays for 5 minutes.
 	haGuests = `max by (cluster, id) (
      cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="started"} * 0
   or (cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="stopped"}
        and on (cluster, id) (max by (cluster, id) (pve_ha_requested_state{state="started"}) == 1)) * 0 + 2
   or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="stopped"} * 0 + 1
-  or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state=~"migrate|relocate|request_.+"} * 0 + 2
+  or (cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state=~"migrate|relocate|request_.+"}
+       and present_over_time(cluster_id_state:pve_ha_state:max{state=~"migrate|relocate|request_.+"}[30s])) * 0 + 2
   or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="freeze"} * 0 + 3
   or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="recovery"} * 0 + 4
   or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="fence"} * 0 + 4

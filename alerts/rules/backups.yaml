@@ -257,6 +257,7 @@ groups:
           max by (cluster, node, storage) (
             pve_storage_info and on (cluster, instance, id) (pve_up{id=~"storage/.+"} == 0)
             unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0) # without quorum, it has no values of other nodes
+            unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="pve"} == 0)
           )
           unless on (cluster, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")
           unless on (cluster, node, storage)

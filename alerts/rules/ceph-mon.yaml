@@ -92,10 +92,12 @@ groups:
             migrate, and running guests hang as soon as an OSD fails.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonQuorumAtRisk.md
 
+      # It does not begin while NodeDown waits, which suppresses it.
       - alert: CephMonDown
         expr: |
           ceph_daemon:ceph_mon_quorum_status:max == 0
           unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN"}
+          unless on (cluster, node) (ALERTS{alertname="NodeDown", alertstate="pending"} unless on (cluster, node) ALERTS{alertname="CephMonDown", alertstate="firing"})
           or on (cluster, ceph_daemon, node) last_over_time(quorate:ceph_mon:stays{alertname="CephMonDown"}[10s])
         for: 5m # a monitor that was away for long first copies the database of another one
         labels: {severity: warning, subject: ceph}

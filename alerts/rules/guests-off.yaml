@@ -36,8 +36,9 @@ groups:
               and on (cluster, id) (pve_guest_info and on (cluster, node) (quorate:node_up == 1))
               unless on (cluster, id) pve_ha_failover_in_progress_seconds
             )
-            unless on (cluster, node) (quorate:node_left or quorate:node_corosync_down)
-            unless on (cluster, id) (quorate:guest_node_lost and on (cluster) pve_guest_info unless on (cluster, id) pve_guest_info)
+            unless on (cluster, node) quorate:node_left
+            unless (quorate:guest_node_lost > time() - 120 and on (cluster, node) quorate:node_corosync_down)
+            unless on (cluster, id) (quorate:guest_node_lost and on (cluster) pve_node_info unless on (cluster, id) pve_guest_info)
             unless on (cluster) quorate:cluster_removed
           )
           or on (cluster, id)

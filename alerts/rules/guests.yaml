@@ -49,14 +49,16 @@ groups:
           )
           unless on (cluster, id) (quorate:guest_runs or quorate_guest_start_timestamp_seconds)
 
-      # All guests. While the API answers no exporter, they stay.
+      # All guests. While the API answers no exporter, they stay. A few old series from before a restart of Prometheus are no answer.
       - record: quorate:guest_listed
         expr: |
           group by (cluster, id) (pve_guest_info)
-          or quorate:guest_listed unless on (cluster) (pve_node_info or pve_guest_info or quorate:cluster_removed)
+          or quorate:guest_listed
+          unless on (cluster) ((pve_node_info or pve_guest_info) unless on (cluster, instance) (up{job="proxmox"} == 0) or quorate:cluster_removed)
 
       # Guests that ran when their status was last known, with their node and name. The texts of NodeDown and ClusterQuorumLost list them.
       # A guest must be off in two evaluations, because quorate:node_up can be one behind. HA restarts its guests faster than that.
+      # The last part is for a node that was lost while Prometheus was off for more than 5 minutes.
       - record: quorate:guest_ran
         expr: |
           quorate:guest_up == 1
@@ -68,6 +70,11 @@ groups:
               quorate:guest_up and on (cluster, id) (quorate:guest_up offset 10s == 0)
               unless on (cluster, id, node) (quorate:guest_ran and on (cluster, id) (pve_ha_state{state="started"} == 1))
             )
+          )
+          or on (cluster, id)
+          (
+            last_over_time(quorate:guest_up[15m]) == 1 and on (cluster, node) (quorate:node_up == 0)
+            and on (cluster, id, node) pve_guest_info
           )
 
       # The time of a stop after which the guest was started, or ran again for two minutes: not each start is a task. A backup starts a
@@ -82,7 +89,10 @@ groups:
           )
           or max by (cluster, id) (quorate_guest_stop_timestamp_seconds) < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
           or on (cluster, id)
-          (last_over_time(quorate:guest_stop_outdated[1h]) and on (cluster, id) quorate_guest_stop_timestamp_seconds)
+          (
+            last_over_time(quorate:guest_stop_outdated[1h]) and on (cluster, id) quorate_guest_stop_timestamp_seconds
+            or quorate:guest_stop_outdated and on (cluster, id) quorate:guest_listed and on (cluster) (up{job="proxmox"} == 0)
+          )
 
       # The time of the task that stopped a guest, until the guest starts or its node boots. A shutdown inside the guest is no task. The
       # value stays if the exporter no longer has it: the task lists of a busy node rotate.

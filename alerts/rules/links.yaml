@@ -12,11 +12,12 @@ groups:
           max by (cluster, instance, node, link) (
             label_replace(1 - (corosync_link_connected unless corosync_link_enabled == 0), "node", "$1", "peer", "(.+)")
           )
-          and on (cluster, instance) (corosync_quorate == 1 unless on (cluster, job, instance) (up == 0))
+          and on (cluster, instance)
+          (corosync_quorate == 1 unless on (cluster, job, instance) (up == 0 or quorate_source_up{source="corosync"} == 0))
           and on (cluster, node) (quorate:node_up == 1)
 
       - record: quorate:link_down:share
-        expr: avg by (cluster, node, link) (quorate:link_down)
+        expr: avg by (cluster, node, link) (last_over_time(quorate:link_down[10s]))
 
       # 0 if the node itself reaches another one on the link.
       - record: quorate:link_down:own
@@ -146,7 +147,8 @@ groups:
             label_replace(min by (cluster, peer, link) (changes(corosync_link_down_total[1m])) > 1, "node", "$1", "peer", "(.+)")
             unless on (cluster, node, link) ALERTS{alertname="CorosyncLinkDown", alertstate="firing"}
           )
-          unless on (cluster, node) (quorate:node_up == 0) # after a restart, Prometheus still has the share from before
+          unless on (cluster, node) (quorate:node_up == 0)
+          and present_over_time(quorate:link_down:share[30s]) # after a restart, Prometheus still has the share from before
           or on (cluster, node, link) last_over_time(quorate:links:stays{alertname="CorosyncLinkDown"}[10s])
         # The links of a dead node go down before corosync removes the node: up to 32 s earlier (token + consensus timeout).
         # Two scrapes of 15 s are added.

@@ -87,7 +87,7 @@ groups:
             or on (cluster)
             max by (cluster) (ALERTS{alertname="ClusterUnreachable", alertstate="firing"})
           )
-          unless on (cluster) (quorate:cluster_quorate == 1)
+          unless on (cluster) (last_over_time(quorate:cluster_quorate[10s]) == 1)
           unless on (cluster) (up{job="proxmox"} == 1 unless on (cluster) (pve_cluster_quorum or pve_up))
           unless on (cluster) quorate:cluster_removed
           unless on (cluster)
@@ -220,7 +220,7 @@ groups:
       # 1 for a node that left the cluster in good order, as in a shutdown or reboot: no other node lost the token. The value
       # stays until the node is back. Without this evidence (an exporter that cannot read corosync, missing scrapes) a node
       # counts as dead. 5 min are the 2 min in which the rule sees that the node left, 32 s and two scrapes. While no node
-      # has quorum, the value does not change. A node on which only corosync stopped has not left. In the first 30 s, 2 min
+      # has quorum, it stays until the node has booted. A node on which only corosync stopped has not left. In the first 30 s, 2 min
       # are enough, so that an earlier loss of another node does not count. A node that has booted since did not see it leave.
       - record: quorate:node_left
         expr: |
@@ -265,7 +265,10 @@ groups:
             unless on (cluster, node) quorate:node_stayed
           )
           or on (cluster, node)
-          (quorate:node_left unless on (cluster) (quorate:node_up or quorate:cluster_removed))
+          (
+            quorate:node_left unless on (cluster) (quorate:node_up or quorate:cluster_removed)
+            unless on (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 and up offset 30s == 0))
+          )
 
       # The number of guests that run on a node. While the node is offline or the state of its guests is unknown, the last value stays.
       - record: quorate:node_guests_running
@@ -517,7 +520,7 @@ groups:
           (last_over_time(quorate:node_corosync_down[10s]) unless on (cluster, node) last_over_time(quorate:node_maintenance[10s]))
           or on (cluster, node)
           (quorate:node_up == 0 and on (cluster, node) ALERTS{alertname="NodeCorosyncDown", alertstate="firing"})
-          or on (cluster, node) last_over_time(quorate:quorum:stays{alertname="NodeCorosyncDown"}[10s])
+          or on (cluster, node) (last_over_time(quorate:quorum:stays{alertname="NodeCorosyncDown"}[10s]) unless on (cluster, node) (quorate:node_up == 1))
         # A node with active HA guests resets itself 60 s after it lost the cluster, and is NodeDown then. That is over
         # after 90 s, and NodeDown, which this alert replaces, does not fire before 2 minutes.
         for: 90s
@@ -553,7 +556,7 @@ groups:
           (quorate:node_lost_with_guests or quorate:node_lost_without_quorum)
           or on (cluster, node)
           (quorate:node_up == 0 and on (cluster, node) ALERTS{alertname="NodeDown", guests="", alertstate="firing"})
-          or on (cluster, node) last_over_time(quorate:quorum:stays{alertname="NodeDown", guests=""}[10s])
+          or on (cluster, node) (last_over_time(quorate:quorum:stays{alertname="NodeDown", guests=""}[10s]) unless on (cluster, node) (quorate:node_up == 1))
         # HA fences a dead node and starts its guests elsewhere within 140 s, without help. A node that resets itself
         # can be back by then.
         for: 2m
@@ -641,7 +644,7 @@ groups:
           last_over_time(quorate:node_maintenance[10s])
           or on (cluster, node)
           (quorate:node_up == 0 and on (cluster, node) ALERTS{alertname="NodeNotBack", alertstate="firing"})
-          or on (cluster, node) last_over_time(quorate:quorum:stays{alertname="NodeNotBack"}[10s])
+          or on (cluster, node) (last_over_time(quorate:quorum:stays{alertname="NodeNotBack"}[10s]) unless on (cluster, node) (quorate:node_up == 1))
         # A big server needs up to 10 minutes for a reboot: firmware, memory test, boot. 5 minutes are a reserve.
         for: 15m
         labels:
@@ -667,7 +670,7 @@ groups:
             quorate:node_up == 1 and on (cluster) max_over_time(quorate:outage[2m])
             and on (cluster, node)
             (
-              max_over_time(ALERTS{alertname=~"NodeDown|NodeNotBack", alertstate="firing"}[2m])
+              max_over_time(ALERTS{alertname=~"NodeDown|NodeNotBack|NodeAway", alertstate="firing"}[2m])
               or quorate:instance_node and on (cluster, instance) (min_over_time(up{job="proxmox"}[2m]) == 0)
             )
           )

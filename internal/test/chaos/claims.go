@@ -79,6 +79,9 @@ func about(labels map[string]string, t *trouble) bool {
 	if labels["alertname"] == "HAFailoverFailed" && (t.diedWith == nil || !t.guest.ha || t.diedWith.name != labels["node"]) {
 		return false
 	}
+	if t.kind == guestHalted && (t.how == pausedByMigration) != (labels["alertname"] == "VMPausedAfterMigration") {
+		return false
+	}
 	c := claimOf(labels["alertname"])
 	return slices.Contains(c.kinds, t.kind) && (c.label == "" || t.label(c.label) == labels[c.label])
 }

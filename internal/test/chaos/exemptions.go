@@ -84,7 +84,7 @@ func exemptions() []exemption {
 			},
 		},
 		{
-			reason: "A node that fails in the minute after its corosync was stopped looks like one that was shut down. NodeNotBack reports it.",
+			reason: "A node that fails before it was seen for a minute with a stopped corosync looks shut down. NodeNotBack reports it.",
 			hides: func(_ *sequence, t *trouble) bool {
 				n := t.home()
 				return t.kind.in(nodeLost, guestLost, guestOff) && n.failedAfterStopAt > n.inRingAt
@@ -108,7 +108,7 @@ func exemptions() []exemption {
 		{
 			reason: "A failover that was late or has failed gets a warning afterwards, also if a message has said that it is slow.",
 			check:  noise,
-			code:   "HAFailoverFailed after (NodeDown|HAFailoverSlow|ClusterQuorumLost)",
+			code:   "HAFailoverFailed after (NodeDown|HAFailoverSlow|ClusterQuorumLost)(, after a restart of Prometheus)?",
 		},
 		{
 			reason: "An OSD that came back again and again, and now stays down, is news.",

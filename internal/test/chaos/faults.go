@@ -201,6 +201,7 @@ func (w *world) guestCrash(e event) {
 	if g := w.pickGuest(e, (*guest).canCrash); g != nil {
 		w.note("%s %s crashes", g.id(), g.name)
 		g.running = false
+		g.diedAt = w.now
 		g.crashes++
 		if e.pick%7 == 6 && !g.ha {
 			w.note("%s keeps the lock of a task that has died", g.id())

@@ -216,6 +216,11 @@ func (s *sequence) noteRestarts() {
 		s.prometheusOffSince = s.world.now
 	}
 	s.prometheusOffAt = s.world.now
+	for _, n := range s.world.nodes {
+		if s.world.now-n.corosyncStoppedAt < time.Minute {
+			n.corosyncStoppedAt = s.world.now // nothing has seen yet that the node runs on
+		}
+	}
 }
 
 // noteUnseenShutdowns notes the nodes that were shut down without corosync, while Prometheus or the quorum was missing, or beside a

@@ -248,7 +248,7 @@ func (t *truth) observeGuest(g *guest) {
 	}
 	switch {
 	case g.halted != "":
-		t.add(subject{kind: guestHalted, guest: g}, "")
+		t.add(subject{kind: guestHalted, guest: g}, g.halted)
 	case g.running || !g.wanted || g.excused || g.haRequested == "disabled":
 	case g.diedWith == g.node && g.node.lost() == "off" && g.node.bootedAt < g.diedAt:
 		t.add(subject{kind: guestLost, node: g.node, guest: g}, "")

@@ -539,7 +539,7 @@ func (w *world) powerDown(n *node, off func()) {
 	}
 	w.afterOn(n, 4*tick, func() {
 		for _, g := range w.guestsOn(n) {
-			g.excused = g.running
+			g.excused = g.excused || g.running || w.now-g.diedAt <= 30*time.Second // a crash at the start of a shutdown changes nothing
 			g.wanted = g.wanted && (g.ha || g.onBoot || !g.running)
 			g.lock = ""
 			w.shutDown(g)
