@@ -28,6 +28,19 @@ func limitMemory(resources int) {
 	}
 }
 
+// The growth of the heap between two garbage collections, in percent. Less saves memory, and costs CPU time in each scrape.
+const (
+	webGrowth  = 70
+	rootGrowth = 50 // this process reads only its own node
+)
+
+// limitGrowth sets the growth, unless the user has set it.
+func limitGrowth(percent int) {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(percent)
+	}
+}
+
 // A sizedAPI reports the size of the cluster whenever a scrape reads it.
 type sizedAPI struct {
 	collector.PVEAPI

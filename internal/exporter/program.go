@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -53,6 +52,7 @@ type Program struct {
 // Run serves until SIGTERM or SIGINT.
 func (p *Program) Run(log *slog.Logger) error {
 	limitMemory(0)
+	limitGrowth(webGrowth)
 	runtime.MemProfileRate = 0        // the profile cannot be read, and its tables take more than 1 MiB
 	webConfig := *p.Web.WebConfigFile // runWeb changes it
 	half, conn, err := privsep.Open(p.Half)
@@ -61,9 +61,7 @@ func (p *Program) Run(log *slog.Logger) error {
 		return err
 	case half == privsep.Root:
 		signal.Ignore(syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP) // the other process may still send requests
-		if os.Getenv("GOGC") == "" {
-			debug.SetGCPercent(50) // saves memory, and costs little CPU time, because this process reads only this node
-		}
+		limitGrowth(rootGrowth)
 		return p.Sources.ServeRoot(context.Background(), conn, p.On, webConfig, log)
 	case half == privsep.Web:
 		return p.runWeb(conn, log)
