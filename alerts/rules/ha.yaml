@@ -175,7 +175,7 @@ groups:
       - alert: HAManagerDead
         expr: |
           time() - cluster:pve_ha_manager_last_update_timestamp_seconds:max > 120
-            and on (cluster) cluster:pve_ha_requested_state_started:count > 0
+            and on (cluster) last_over_time(cluster:pve_ha_requested_state_started:count[10s]) > 0
             and on (cluster) last_over_time(quorate:ha_manager_stopped[10s])
             unless on (cluster) (quorate:members_changed == 1 unless on (cluster) ALERTS{alertname="HAManagerDead", alertstate="firing"})
           or on (cluster) last_over_time(quorate:ha:stays{alertname="HAManagerDead"}[10s])
