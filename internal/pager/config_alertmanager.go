@@ -22,7 +22,11 @@ func (c Config) alertmanager() ([]byte, error) {
 			names = append(names, everyReceiver)
 		}
 		for _, name := range names {
-			hooks[name] = append(hooks[name], object{"url": fmt.Sprintf("http://%s/%s", local(RelayPort), to.path), "send_resolved": name != heartbeatReceiver})
+			hooks[name] = append(hooks[name], object{
+				"url":           fmt.Sprintf("http://%s/%s", local(RelayPort), to.path),
+				"send_resolved": name != heartbeatReceiver,
+				"max_alerts":    maxAlerts,
+			})
 		}
 	}
 	doc.Receivers = append(doc.Receivers, object{"name": heartbeatReceiver}, object{"name": everyReceiver})

@@ -21,6 +21,8 @@ import (
 type Message struct {
 	Status string  `json:"status"`
 	Alerts []Alert `json:"alerts"`
+	// Truncated is the number of further alerts of the group, which Alertmanager has left out.
+	Truncated int `json:"truncatedAlerts,omitempty"`
 }
 
 type Alert struct {
@@ -122,6 +124,9 @@ func (m Message) Text(now time.Time) (title, body string) {
 		}
 		list("Also solved:", ended[1:], Alert.solved)
 		list("Not solved:", firing, Alert.summary)
+	}
+	if m.Truncated > 0 {
+		line("\nThe group has %d further alerts. `quorate status` shows what is not solved.", m.Truncated)
 	}
 	return title, strings.TrimSpace(b.String())
 }

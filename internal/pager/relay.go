@@ -81,7 +81,10 @@ const (
 	// retryInterval is the time between two attempts of one pager. The attempts of three pagers are then peerTimeout apart.
 	// After one minute, the first and the third pager would send at the same time, and the message would come twice.
 	retryInterval = 3 * peerTimeout
-	maxMessage    = 4 << 20
+
+	// maxAlerts is the number of alerts that Alertmanager lists in a webhook. They fit into maxMessage, which is in bytes.
+	maxAlerts  = 1000
+	maxMessage = 8 << 20
 
 	// refusedPause is the time without further messages to a service that refused one.
 	refusedPause = 10 * time.Minute
@@ -152,6 +155,7 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 	var m Message
 	if err := json.NewDecoder(io.LimitReader(req.Body, maxMessage)).Decode(&m); err != nil {
+		r.Log.Error("message not delivered, because it cannot be read", "limit_bytes", maxMessage, "err", err)
 		http.Error(w, "the request is not a webhook of Alertmanager: "+err.Error(), http.StatusBadRequest)
 		return
 	}
