@@ -231,7 +231,8 @@ groups:
           )
           and on (cluster) quorate:ceph_daemons_known
 
-      # Kinds of daemons of which some are missing, all of them on nodes that are off. Without values of Ceph or without quorum, they stay.
+      # Kinds of daemons of which some are missing, all of them on nodes that are off. They stay without values of Ceph, without quorum,
+      # and until a node that has just stopped answering has its alert.
       - record: quorate:ceph_daemons_away
         expr: |
           group by (cluster, daemon) (quorate:ceph_daemon_missing)
@@ -239,7 +240,7 @@ groups:
           (quorate:ceph_daemon_missing unless on (cluster, node) ALERTS{alertname=~"NodeDown|NodeNotBack|NodeAway"})
           or on (cluster, daemon)
           (quorate:ceph_daemons_away unless on (cluster) (quorate:ceph_daemons_known or quorate:cluster_removed))
-          or on (cluster, daemon) (quorate:ceph_daemons_away and on (cluster) quorate:outage)
+          or on (cluster, daemon) (quorate:ceph_daemons_away and on (cluster) (quorate:outage or resets(up{job="proxmox"}[30s]) > 0))
 
       # No message is sent for this alert. It fires for one more minute, so that the alerts that it suppresses end first.
       - alert: CephDaemonsAway
