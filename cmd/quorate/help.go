@@ -36,7 +36,7 @@ usage: {{.App.Name}} [<flags>] <command> [<args> ...]
 
 {{.App.Help|Wrap 0}}
 Commands:
-{{.App.FlattenedCommands|Summaries|FormatTwoColumns}}
+{{.App.Commands|Overview|FormatTwoColumns}}
 Flags:
 {{.App.Flags|FlagsToTwoColumns|FormatTwoColumns}}
 {{- end}}`
@@ -71,6 +71,18 @@ func summaries(commands []*kingpin.CmdModel) (rows [][2]string) {
 		}
 		first, _, _ := strings.Cut(c.Help, ". ")
 		rows = append(rows, [2]string{c.FullCommand, strings.TrimSuffix(first, ".")})
+	}
+	return rows
+}
+
+// overview returns the summaries of all commands. Those of silence share one line.
+func overview(commands []*kingpin.CmdModel) (rows [][2]string) {
+	for _, c := range commands {
+		if len(c.Commands) == 0 || c.Name == "silence" {
+			rows = append(rows, summaries([]*kingpin.CmdModel{c})...)
+		} else {
+			rows = append(rows, summaries(c.FlattenedCommands())...)
+		}
 	}
 	return rows
 }

@@ -33,7 +33,7 @@ func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 // run is main with its surroundings passed in. It returns the exit code.
 func run(args []string, stdout, stderr io.Writer) int {
 	app := kingpin.New("quorate", "Monitoring, alerting and provisioning for Proxmox VE + Ceph clusters.\n\nTo monitor a running cluster, run `quorate setup` and then `quorate pager install` on one of its nodes. `quorate COMMAND --help` describes a command.")
-	app.UsageWriter(stdout).ErrorWriter(stderr).UsageTemplate(usage).UsageFuncs(template.FuncMap{"Summaries": summaries, "FlagsToTwoColumns": flagRows})
+	app.UsageWriter(stdout).ErrorWriter(stderr).UsageTemplate(usage).UsageFuncs(template.FuncMap{"Overview": overview, "Summaries": summaries, "FlagsToTwoColumns": flagRows})
 	app.HelpFlag.Short('h').Help("Show the help of quorate or of a command.")
 	app.Version(versionText())
 	app.VersionFlag.Short('V').Help("Show the version.")
@@ -45,8 +45,10 @@ func run(args []string, stdout, stderr io.Writer) int {
 
 	log := &promslog.Config{}
 	promslogflag.AddFlags(app, log)
+	app.GetFlag(promslogflag.LevelFlagName).Help("Lowest level to log: debug, info, warn or error.")
 	// In this order, --help lists the commands. Those for a running cluster are first.
-	clusters := slices.Concat([]subcommand{newSetupCommand(app), newCheckCommand(app)}, newPagerCommands(app), newOperateCommands(app), newProvisionCommand(app))
+	clusters := slices.Concat([]subcommand{newSetupCommand(app), newCheckCommand(app)}, newPagerCommands(app), newSilenceCommands(app),
+		newOperateCommands(app), newProvisionCommand(app))
 	serve, _ := newServeCommand(app, log)
 	all := append(clusters, serve, newBundleCommand(app))
 

@@ -92,8 +92,8 @@ type ruleState struct {
 	Alerts   []Alert `json:"alerts"`
 }
 
-// rule returns the state of a rule, or a *BrokenError if Prometheus does not have it.
-func (c Chain) rule(ctx context.Context, name string) (ruleState, error) {
+// rules returns the states of all alert rules.
+func (c Chain) rules(ctx context.Context) ([]ruleState, error) {
 	var rules struct {
 		Data struct {
 			Groups []struct {
@@ -102,13 +102,24 @@ func (c Chain) rule(ctx context.Context, name string) (ruleState, error) {
 		} `json:"data"`
 	}
 	if err := c.call(ctx, http.MethodGet, c.Prometheus+"/api/v1/rules?type=alert", &rules); err != nil {
-		return ruleState{}, &BrokenError{"Prometheus", err.Error(), "start it, or check its log"}
+		return nil, &BrokenError{"Prometheus", err.Error(), "start it, or check its log"}
 	}
+	var all []ruleState
 	for _, g := range rules.Data.Groups {
-		for _, r := range g.Rules {
-			if r.Name == name {
-				return r, nil
-			}
+		all = append(all, g.Rules...)
+	}
+	return all, nil
+}
+
+// rule returns the state of a rule, or a *BrokenError if Prometheus does not have it.
+func (c Chain) rule(ctx context.Context, name string) (ruleState, error) {
+	all, err := c.rules(ctx)
+	if err != nil {
+		return ruleState{}, err
+	}
+	for _, r := range all {
+		if r.Name == name {
+			return r, nil
 		}
 	}
 	return ruleState{}, &BrokenError{"rule", "Prometheus has no rule " + name, "install the rules of `quorate bundle write`, and check rule_files in prometheus.yml"}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -20,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/silence"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -206,6 +208,24 @@ func TestPagersReachPeople(t *testing.T) {
 	time.Sleep(othersWait)
 	if got := people.with("A fault"); got != 1 {
 		t.Errorf("what three pagers see came %d times", got)
+	}
+
+	// A silence on one pager reaches the others, and the test names it.
+	request := silence.Request{Selector: silence.Selector{Alert: "NodeDown"}, Begins: time.Now(), Ends: time.Now().Add(time.Hour), By: "root@pve1"}
+	if _, err := nodes[0].chain.Silences().Add(t.Context(), request); err != nil {
+		t.Fatal(err)
+	}
+	waitFor(t, "the silence on another pager", func() bool {
+		var notes string
+		other := nodes[2].chain
+		other.Report = func(line string) { notes += line }
+		other.reportSilences(t.Context())
+		return strings.HasPrefix(notes, "NOTE: there is the silence ") && strings.Contains(notes, " for alert NodeDown, until ")
+	})
+	for alert, want := range map[string]string{"NodeDown": "<nil>", "nodedown": "write NodeDown", "NodeGone": `there is no alert "NodeGone"`} {
+		if err := nodes[0].chain.CheckSelector(t.Context(), silence.Selector{Alert: alert}); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("a silence for %s: %v, want %q", alert, err, want)
+		}
 	}
 
 	people.mu.Lock()

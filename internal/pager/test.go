@@ -65,6 +65,7 @@ func (c Chain) Test(ctx context.Context) error {
 	}
 	report("Alertmanager has received the alert and sends it to the receiver %s", pageReceiver)
 	c.neighbors(ctx)
+	c.reportSilences(ctx)
 	return c.accepted(ctx, report)
 }
 
@@ -99,7 +100,7 @@ func (c Chain) arrives(ctx context.Context, id string) error {
 		case i < 0:
 			return &BrokenError{"Alertmanager", "the alert fires, but Alertmanager has not received it", "check `journalctl -u " + prometheusUnit + "`"}
 		case all[i].SuppressedBy != "":
-			return &BrokenError{"route", "the test alert is suppressed by " + all[i].SuppressedBy, "end a silence with `amtool --alertmanager.url=" + c.Alertmanager + " silence expire ID`"}
+			return &BrokenError{"route", "the test alert is suppressed by " + all[i].SuppressedBy, "end a silence with `quorate silence end ID`"}
 		case !slices.Contains(all[i].Receivers, pageReceiver):
 			return &BrokenError{"route", "Alertmanager does not send critical alerts to the receiver " + pageReceiver, "run `quorate pager install` to restore its configuration"}
 		}

@@ -42,6 +42,7 @@ quorate pager install --auto-approve --notify /root/notify --heartbeat http://12
 			installPackage(t, "../../..", "", first)
 			t.Log(first.sh(t, `quorate setup --auto-approve`))
 			c.checkUpgraded(t, before)
+			c.checkSilenceWithoutOwnPager(t)
 			c.checkStrangerIsRefused(t)
 			c.checkLostNodeIsReported(t)
 		})
@@ -192,6 +193,23 @@ func (c bootedCluster) checkUpgraded(t *testing.T, before time.Time) {
 	if out := c.machines[0].sh(t, "quorate pager test"); strings.Contains(out, "WARNING") {
 		t.Errorf("the test of the pager:\n%s", out)
 	}
+}
+
+// checkSilenceWithoutOwnPager adds a silence on a node whose Alertmanager is down, so that the command must use another pager.
+func (c bootedCluster) checkSilenceWithoutOwnPager(t *testing.T) {
+	t.Helper()
+	first := c.machines[0]
+	first.sh(t, "systemctl stop quorate-alertmanager")
+	t.Log(first.sh(t, `quorate silence add --guest 999 --comment "by SSH"`))
+	if _, err := first.Run(t.Context(), nodes.Change("quorate", "silence", "add", "--node", "pve9")); !strings.Contains(fmt.Sprint(err), "use one of pve1, pve2, pve3") {
+		t.Errorf("a silence for a node that does not exist: %v", err)
+	}
+	first.sh(t, "systemctl start quorate-alertmanager")
+	for _, b := range c.machines {
+		b.until(t, "both parts of the silence", `[ "$(`+amtool+` silence query | grep -c 'by SSH')" = 2 ]`)
+	}
+	t.Log(c.machines[2].sh(t, `quorate silence list; quorate silence end $(quorate silence list | awk '/by SSH/ {print $1}')`))
+	first.until(t, "the end of the silence", `quorate silence list >/tmp/silences; grep -q Kept /tmp/silences; [ "$(grep -c 'by SSH' /tmp/silences)" = 0 ]`)
 }
 
 // checkStrangerIsRefused connects to the port of Alertmanager from a pager, and from another address in its network.
