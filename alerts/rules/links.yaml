@@ -134,7 +134,7 @@ groups:
           0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname="CorosyncLinkDown"})
           and on (cluster, node) quorate:node_up
           and on (cluster, link) (corosync_link_connected unless corosync_link_enabled == 0)
-          unless on (cluster, node, link) quorate:link_down:share
+          unless on (cluster, node, link) (quorate:link_down:share and present_over_time(quorate:link_down:share[20s]))
 
       - alert: CorosyncLinkDown
         # If few exporters run, a good node can have as many reports as the broken one. But it reaches a third node. A link that

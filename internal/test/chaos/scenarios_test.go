@@ -11,6 +11,8 @@ import (
 func TestSequencesThatMustSendAMessage(t *testing.T) {
 	const minute = time.Minute
 	plain := shape{nodes: 3, guestsPerNode: 3, links: 2, bootTime: 2 * minute}
+	twoNodes := plain
+	twoNodes.nodes = 2
 	withHA := plain
 	withHA.ha = true
 	withCeph := withHA
@@ -86,6 +88,15 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 				{at: 10*minute + 2*tick, lasts: 20 * minute, action: "power-loss"},
 			},
 			want: "Node pve1 was shut down and is not back",
+		},
+		{
+			name: "the only observer of a broken link ends during a restart of Prometheus", shape: twoNodes, first: atBoot,
+			events: []event{
+				{at: 7 * minute, lasts: never, action: "link-down"},
+				{at: 12 * minute, action: "prometheus-restart", pick: 1},
+				{at: 12 * minute, lasts: never, action: "exporter-down", pick: 1},
+			},
+			want: "Corosync link 1 of node pve1 is down",
 		},
 		{
 			name: "OSDs fail during a loss of quorum", shape: cephWithoutHA, first: atBoot,
