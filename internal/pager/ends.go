@@ -98,6 +98,9 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 	}
 	hasNews := slices.ContainsFunc(kept, func(a Alert) bool { return !a.known })
 	switch {
+	case m.Truncated > 0 && kept == nil && undecided == nil:
+		return m, nil // the news can be among the alerts that are not listed
+	case m.Truncated > 0:
 	case !hasNews && undecided != nil:
 		return Message{}, errUndecided
 	case !hasNews && len(kept) < len(m.Alerts):

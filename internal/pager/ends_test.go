@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/alerts"
 )
 
 // An endLab is a relay with a receiver and a Prometheus.
@@ -21,6 +23,8 @@ type endLab struct {
 	pending  string            // the result for alerts that are pending now
 	old      string            // the result for alerts from before a restart
 	messages []string          // title|body
+
+	truncated int // alerts that each webhook leaves out
 }
 
 // Parts of the queries for the series of an alert: at its end, in the last moments, and after a rule has ended it.
@@ -76,7 +80,7 @@ func newEndLab(t *testing.T) *endLab {
 // send posts alerts of the form "STATUS NAME NODE", and returns the title of the message, or "".
 func (l *endLab) send(alerts ...string) string {
 	l.t.Helper()
-	var m Message
+	m := Message{Truncated: l.truncated}
 	for _, text := range alerts {
 		words := strings.Fields(text)
 		m.Alerts = append(m.Alerts, Alert{
@@ -286,5 +290,48 @@ func TestAnAlertFromBeforeARestartOfPrometheusWaits(t *testing.T) {
 		if got := l.send("firing CephMonDown pve1"); got != c.title {
 			t.Errorf("%s: title %q, want %q", name, got, c.title)
 		}
+	}
+}
+
+func TestAnAlertOfASlowGroupIsNotTakenForAnOldOne(t *testing.T) {
+	groups, err := alerts.Load(alerts.Rules())
+	if err != nil {
+		t.Fatal(err)
+	}
+	checked := 0
+	for _, g := range groups {
+		interval, _ := time.ParseDuration(g.Interval) // 0 for the default of 15 s
+		for _, r := range g.Rules {
+			if r.Alert == "" || interval <= 15*time.Second {
+				continue
+			}
+			checked++
+			a := Alert{Labels: map[string]string{"alertname": r.Alert, "subject": r.Labels["subject"]}}
+			l := newEndLab(t)
+			l.old = samples(fmt.Sprintf(`"alertname":%q,"subject":%q`, r.Alert, r.Labels["subject"]), 1)
+			l.results["(up["] = samples("", 1)
+			if newEvidence(l.relay).isFromBeforeRestart(t.Context(), a) {
+				t.Errorf("%s waits whenever its series is 45 s old", r.Alert)
+			}
+			if newEvidence(l.relay).endOfExpired(t.Context(), a) == endSolved {
+				t.Errorf("%s is solved if it has expired, and its series is 30 s old", r.Alert)
+			}
+		}
+	}
+	if checked == 0 {
+		t.Error("no alert is in a slow group")
+	}
+}
+
+func TestATruncatedGroupIsNeitherDroppedNorCalledSolved(t *testing.T) {
+	l := newEndLab(t)
+	l.truncated = 7
+	l.send("firing GuestDown a", "firing GuestDown b")
+	if got := l.send("resolved GuestDown a", "firing GuestDown b"); got != "Partly solved: GuestDown on a" {
+		t.Errorf("the title is %q", got)
+	}
+	l.truncated = 8
+	if got := l.send("resolved GuestDown a", "firing GuestDown b"); got == "" || !strings.Contains(l.messages[2], "8 further alerts") {
+		t.Errorf("after a start among the alerts that are not listed: %q", l.messages[2:])
 	}
 }

@@ -114,6 +114,8 @@ func (m Message) Text(now time.Time) (title, body string) {
 		title = "Solved: " + a.solved()
 		if a.end != endSolved {
 			title = "Ended: " + a.solved()
+		} else if m.Truncated > 0 {
+			title = "Partly solved: " + a.solved()
 		}
 		line("From %s to %s (%s).", clock(a.began(), now), clock(a.EndsAt, now), length(a.EndsAt.Sub(a.began())))
 		if a.missing != "" {
