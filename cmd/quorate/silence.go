@@ -78,13 +78,58 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, pager
 	})
 }
 
+// where returns the flags with which another command finds the same Alertmanager. Its URL can have a password.
+func (f silenceFlags) where() string {
+	if *f.alertmanager != "" {
+		return " --alertmanager URL"
+	}
+	return f.connectionFlags.where()
+}
+
+// selectorFlags have all values of each flag, so that a flag that is empty or repeated does not change a silence unnoticed.
+type selectorFlags struct{ alert, node, guest, labels *[]string }
+
+func newSelectorFlags(c *kingpin.CmdClause) selectorFlags {
+	return selectorFlags{
+		alert:  c.Flag("alert", "Only the alert with this name.").PlaceHolder("NAME").Strings(),
+		node:   c.Flag("node", "Only alerts that name this node, also those about its links, OSDs and disks.").PlaceHolder("NODE").Strings(),
+		guest:  c.Flag("guest", "Only alerts about this guest.").PlaceHolder("VMID").Strings(),
+		labels: c.Flag("label", "Only alerts with this label, such as serial=S3Z9NB0K. Repeat the flag to add more.").PlaceHolder("NAME=VALUE").Strings(),
+	}
+}
+
+func (f selectorFlags) parse() (s silence.Selector, err error) {
+	var guest string
+	for _, flag := range []struct {
+		name   string
+		values []string
+		into   *string
+	}{{"alert", *f.alert, &s.Alert}, {"node", *f.node, &s.Node}, {"guest", *f.guest, &guest}} {
+		switch {
+		case len(flag.values) == 0:
+		case len(flag.values) > 1:
+			return s, fmt.Errorf("--%s has several values: add a silence for each", flag.name)
+		case flag.values[0] == "":
+			return s, fmt.Errorf("--%s is empty: give it a value, or leave it out", flag.name)
+		default:
+			*flag.into = flag.values[0]
+		}
+	}
+	if guest != "" {
+		if s.Guest, err = silence.ParseGuest(guest); err != nil {
+			return s, fmt.Errorf("--guest: %w", err)
+		}
+	}
+	if s.Labels, err = silence.ParseLabels(*f.labels); err != nil {
+		return s, fmt.Errorf("--label: %w", err)
+	}
+	return s, s.Check()
+}
+
 func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("add", "Silence an alert, a node or a guest for some time. An alert must meet all conditions. `quorate status` still shows it.")
-	r := silence.Request{Selector: silence.Selector{Labels: map[string]string{}}}
-	c.Flag("alert", "Only the alert with this name.").PlaceHolder("NAME").StringVar(&r.Alert)
-	c.Flag("node", "Only alerts that name this node, also those about its OSDs, disks and guests.").PlaceHolder("NODE").StringVar(&r.Node)
-	guest := c.Flag("guest", "Only alerts about this guest.").PlaceHolder("VMID").String()
-	c.Flag("label", "Only alerts with this label, such as serial=S3Z9NB0K. Repeat the flag to add more.").PlaceHolder("NAME=VALUE").StringMapVar(&r.Labels)
+	selector := newSelectorFlags(c)
+	var r silence.Request
 	duration := c.Flag("for", "End the silence after this time, such as 30m or 3d.").Default("2h").String()
 	c.Flag("comment", "The reason, for others who see the silence.").PlaceHolder("TEXT").StringVar(&r.Comment)
 	f := newSilenceFlags(c, provision.FormatText, provision.FormatJSON)
@@ -93,12 +138,7 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 		if err != nil || time.Duration(period) < time.Minute {
 			return exitSyntax, fmt.Errorf("--for: %q is not a duration of at least a minute: write it as 30m or 3d", *duration)
 		}
-		if *guest != "" {
-			if r.Guest, err = silence.ParseGuest(*guest); err != nil {
-				return exitSyntax, fmt.Errorf("--guest: %w", err)
-			}
-		}
-		if err := r.Check(); err != nil {
+		if r.Selector, err = selector.parse(); err != nil {
 			return exitSyntax, err
 		}
 		return f.withPager(stderr, func(ctx context.Context, chain pager.Chain, _ []silence.Silence) error {

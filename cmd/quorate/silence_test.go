@@ -40,6 +40,7 @@ func startAlertmanager(t *testing.T) alertmanager {
 	const alerts = `[
 		{"labels": {"alertname": "GuestDown", "id": "lxc/100", "node": "pve1"}, "annotations": {"summary": "100 does not run"}},
 		{"labels": {"alertname": "GuestDown", "id": "qemu/1001", "node": "pve2"}, "annotations": {"summary": "1001 does not run"}},
+		{"labels": {"alertname": "ReplicationFailed", "id": "100-0"}, "annotations": {"summary": "100 is not replicated"}},
 		{"labels": {"alertname": "VMStoppedByError", "vmid": "100"}, "annotations": {"summary": "100 was stopped"}},
 		{"labels": {"alertname": "DiskDamaged", "node": "pve2", "serial": "S1"}, "annotations": {"summary": "S1 is damaged"}}]`
 	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
@@ -77,7 +78,7 @@ func TestASilenceMatchesWhatItsFlagsSayUntilItIsEnded(t *testing.T) {
 	a := startAlertmanager(t)
 	listed := regexp.MustCompile(`(?m)^  \w+: (.*)$`)
 	for _, tt := range []struct{ flags, subject, alerts string }{
-		{"--guest 100", "guest 100", "100 does not run, 100 was stopped"},
+		{"--guest 100", "guest 100", "100 does not run, 100 is not replicated, 100 was stopped"},
 		{"--guest vm:1001 --alert GuestDown", "alert GuestDown, guest 1001", "1001 does not run"},
 		{"--node pve2", "node pve2", "S1 is damaged, 1001 does not run"},
 		{"--label serial=S1 --alert DiskDamaged", "alert DiskDamaged, serial=S1", "S1 is damaged"},
@@ -118,11 +119,14 @@ func TestWrongSilencesAreRefused(t *testing.T) {
 		code int
 		text string
 	}{
-		"--for 2h":             {exitSyntax, "nothing is selected"},
-		"--node pve1 --for 2":  {exitSyntax, "write it as 30m or 3d"},
-		"--guest mail":         {exitSyntax, "write its VMID"},
-		"--label serial=":      {exitSyntax, "is not a label with a value"},
-		"--node pve1 --for 2h": {exitUnreachable, "no answer from Alertmanager"},
+		"--for 2h":                {exitSyntax, "nothing is selected"},
+		"--node pve1 --for 2":     {exitSyntax, "write it as 30m or 3d"},
+		"--alert A --guest=":      {exitSyntax, "--guest is empty"},
+		"--node a --node b":       {exitSyntax, "add a silence for each"},
+		"--label a=1 --label a=2": {exitSyntax, "has two values"},
+		"--guest mail":            {exitSyntax, "write its VMID"},
+		"--label serial=":         {exitSyntax, "is not a label with a value"},
+		"--node pve1 --for 2h":    {exitUnreachable, "no answer from Alertmanager"},
 	} {
 		code, _, errs := command(strings.Fields("silence add --alertmanager " + nobody + " " + flags)...)
 		if code != want.code || !strings.Contains(errs, want.text) || strings.Contains(errs, "secret") {

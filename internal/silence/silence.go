@@ -58,17 +58,28 @@ func ParseGuest(text string) (int, error) {
 	return vmid, nil
 }
 
-var labelName = regexp.MustCompile(`^[a-zA-Z_]\w*$`)
+var labelWithValue = regexp.MustCompile(`^([a-zA-Z_]\w*)=(.+)$`)
 
-// Check returns an error if the selector has no condition, or one that no alert can meet.
+// ParseLabels returns the labels in texts of the form NAME=VALUE.
+func ParseLabels(texts []string) (map[string]string, error) {
+	labels := map[string]string{}
+	for _, text := range texts {
+		found := labelWithValue.FindStringSubmatch(text)
+		switch {
+		case found == nil:
+			return nil, fmt.Errorf("%q is not a label with a value: write it as serial=S3Z9NB0K", text)
+		case labels[found[1]] != "":
+			return nil, fmt.Errorf("the label %s has two values: add a silence for each", found[1])
+		}
+		labels[found[1]] = found[2]
+	}
+	return labels, nil
+}
+
+// Check returns an error if the selector has no condition.
 func (s Selector) Check() error {
 	if s.Alert == "" && s.Node == "" && s.Guest == 0 && len(s.Labels) == 0 {
 		return errors.New("nothing is selected: use --alert, --node, --guest or --label")
-	}
-	for _, name := range slices.Sorted(maps.Keys(s.Labels)) {
-		if !labelName.MatchString(name) || s.Labels[name] == "" {
-			return fmt.Errorf("%q is not a label with a value: write it as serial=S3Z9NB0K", name+"="+s.Labels[name])
-		}
 	}
 	return nil
 }
@@ -81,8 +92,8 @@ type matcher struct {
 	IsEqual *bool  `json:"isEqual,omitempty"` // true if it is missing
 }
 
-// anyGuest is the beginning of the expression for the label id.
-const anyGuest = "(qemu|lxc)/"
+// guestID returns the expression for the label id of a guest and of its replication jobs.
+func guestID(vmid string) string { return vmid + "-[0-9]+|(qemu|lxc)/" + vmid }
 
 // matchers returns the conditions of each silence that the selector needs.
 func (s Selector) matchers() [][]matcher {
@@ -101,20 +112,20 @@ func (s Selector) matchers() [][]matcher {
 	}
 	vmid := strconv.Itoa(s.Guest)
 	return [][]matcher{
-		append(slices.Clone(common), matcher{Name: "id", Value: anyGuest + vmid, IsRegex: true}),
+		append(slices.Clone(common), matcher{Name: "id", Value: guestID(vmid), IsRegex: true}),
 		append(common, matcher{Name: "vmid", Value: vmid}),
 	}
 }
 
 // String returns the same text for both forms of a guest.
 func (m matcher) String() string {
-	vmid, isGuest := strings.CutPrefix(m.Value, anyGuest)
+	vmid, _, _ := strings.Cut(m.Value, "-")
 	switch negated := m.IsEqual != nil && !*m.IsEqual; {
 	case negated && m.IsRegex:
 		return m.Name + "!~" + m.Value
 	case negated:
 		return m.Name + "!=" + m.Value
-	case m.IsRegex && m.Name == "id" && isGuest:
+	case m.IsRegex && m.Name == "id" && m.Value == guestID(vmid):
 		return "guest " + vmid
 	case m.IsRegex:
 		return m.Name + "=~" + m.Value
