@@ -241,6 +241,7 @@ groups:
           or on (cluster, daemon)
           (quorate:ceph_daemons_away unless on (cluster) (quorate:ceph_daemons_known or quorate:cluster_removed))
           or on (cluster, daemon) (quorate:ceph_daemons_away and on (cluster) (quorate:outage or resets(up{job="proxmox"}[30s]) > 0))
+          or on (cluster, daemon) (quorate:ceph_daemons_away{daemon="mgr"} unless on (cluster) (quorate:ceph_mgr_node or quorate:cluster_removed))
 
       # No message is sent for this alert. It fires for one more minute, so that the alerts that it suppresses end first.
       - alert: CephDaemonsAway

@@ -233,7 +233,7 @@ groups:
                 max by (cluster) (
                     increase(corosync_token_lost_total[5m]) + increase(corosync_consensus_timeouts_total[5m])
                   and on (cluster, instance)
-                    (corosync_quorate == 1)
+                    (corosync_quorate == 1 unless up == 0)
                 ) == 0
               )
             or
@@ -245,7 +245,7 @@ groups:
                 max by (cluster) (
                     corosync_token_lost_total != bool corosync_token_lost_total offset 2m
                   and on (cluster, instance)
-                    (corosync_quorate == 1)
+                    (corosync_quorate == 1 unless up == 0)
                 ) == 0
               )
           ) + 1
@@ -255,7 +255,7 @@ groups:
               max_over_time(corosync_member_up[45s]) == 1
               or max_over_time(corosync_member_up[135s]) == 1 unless on (cluster, instance) (avg_over_time(up{job="proxmox"}[135s]) < 0.75)
             )
-            and on (cluster, instance) (corosync_quorate == 1)
+            and on (cluster, instance) (corosync_quorate == 1 unless up == 0)
           )
           unless on (cluster, node) quorate:node_stayed
           or on (cluster, node)

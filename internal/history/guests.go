@@ -94,8 +94,9 @@ func (b *builder) guests() error {
 // exporter of a node did not answer, so that its tasks are unknown.
 func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported bool) {
 	ran := facts.lastRun(a.id, a.from)
+	const repeated = 30 * time.Second // for which a short restart of Prometheus repeats the last status
 	byTask := slices.ContainsFunc(facts.stops[a.id], func(at time.Time) bool {
-		return at.After(ran.Add(-together)) && at.Before(a.from.Add(together))
+		return at.After(ran.Add(-together-repeated)) && at.Before(a.from.Add(together))
 	})
 	short := !a.lasts && a.to.Sub(a.from) < together
 	moved := facts.stays[a.id].at(a.to) != a.before

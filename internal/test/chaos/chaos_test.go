@@ -153,6 +153,7 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 	haveFoundFaults := []uint64{
 		17, 22, 48, 52, 80, 81, 134, 140, 227, 229, 241, 244, 256, 273, 276, 370, 406, 439, 450, 549, 659, 683, 921, 959, 967,
 		1031, 1069, 1078, 1091, 1114, 1132, 1198, 1218, 1254, 1325, 1471, 1549, 1665, 3010, 5062, 5073, 5125, 5248, 5364, 5659,
+		10442, 10458, 10504,
 	}
 	seeds := append(seedsFrom(1, 10), haveFoundFaults...)
 	if testing.Short() {
