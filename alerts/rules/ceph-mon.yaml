@@ -232,7 +232,7 @@ groups:
           and on (cluster) quorate:ceph_daemons_known
 
       # Kinds of daemons of which some are missing, all of them on nodes that are off. They stay without values of Ceph, without quorum,
-      # and until a node that has just stopped answering has its alert.
+      # and until a node that has just stopped answering has its alert. OSDs also stay until recovery has brought their copies back.
       - record: quorate:ceph_daemons_away
         expr: |
           group by (cluster, daemon) (quorate:ceph_daemon_missing)
@@ -242,6 +242,11 @@ groups:
           (quorate:ceph_daemons_away unless on (cluster) (quorate:ceph_daemons_known or quorate:cluster_removed))
           or on (cluster, daemon) (quorate:ceph_daemons_away and on (cluster) (quorate:outage or resets(up{job="proxmox"}[30s]) > 0))
           or on (cluster, daemon) (quorate:ceph_daemons_away{daemon="mgr"} unless on (cluster) (quorate:ceph_mgr_node or quorate:cluster_removed))
+          or on (cluster, daemon)
+          (
+            quorate:ceph_daemons_away{daemon="osd"} unless on (cluster, daemon) quorate:ceph_daemon_missing
+            and on (cluster) (cluster:ceph_pg_undersized:sum > 0 and max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0)
+          )
 
       # No message is sent for this alert. It fires for one more minute, so that the alerts that it suppresses end first.
       - alert: CephDaemonsAway

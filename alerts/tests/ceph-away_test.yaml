@@ -73,3 +73,18 @@ tests:
     alert_rule_test:
       - {eval_time: 9m, alertname: CephDaemonsAway}
       - {eval_time: 19m, alertname: CephDaemonsAway}
+
+  - name: the node is back after 5 minutes, and explains its missing copies until recovery ends after 12 minutes
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x60'}
+      - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x60'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x60'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve3",node_id="3"}', values: '1x7 0x11 1x40'}
+      - {series: 'ceph_osd_up{cluster="a",job="proxmox",instance="pve1:9921",ceph_daemon="osd.0"}', values: '1x7 0x11 1x40'}
+      - {series: 'ceph_osd_metadata{cluster="a",job="proxmox",instance="pve1:9921",ceph_daemon="osd.0",hostname="pve3",device_class="ssd"}', values: '1x60'}
+      - {series: 'ceph_pg_undersized{cluster="a",job="proxmox",instance="pve1:9921",pool_id="1"}', values: '0x7 16x39 0x12'}
+      - {series: 'quorate_ceph_recovery_bytes_per_second{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x19 1000x27 0x12'}
+    promql_expr_test:
+      - {eval_time: 11m, expr: 'group by (daemon) (ALERTS{alertname="CephDaemonsAway"})', exp_samples: [{labels: '{daemon="osd"}', value: 1}]}
+      - {eval_time: 14m, expr: 'group by (daemon) (ALERTS{alertname="CephDaemonsAway"})', exp_samples: []}
