@@ -8,6 +8,7 @@ import (
 	"math"
 	"net"
 	"os"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -345,9 +346,10 @@ func (m *migration) transfer(ctx context.Context) error {
 	return err
 }
 
-// uri has one of 50 ports, as in Proxmox VE.
+// uri has one of 50 ports, as in Proxmox VE. Its own ones from 60000 on can be taken by a connection of Ceph, because Linux chooses
+// source ports up to 60999.
 func (m *migration) uri() string {
-	return fmt.Sprintf("tcp:%s:%d", m.l.Addr(m.to, Storage), 60000+m.vm.ID%50)
+	return fmt.Sprintf("tcp:%s:%d", m.l.Addr(m.to, Storage), 61000+m.vm.ID%50)
 }
 
 // startDestination starts a paused QEMU that waits for the memory.
@@ -448,7 +450,9 @@ func (m *migration) watch(ctx context.Context, began time.Time, limit time.Durat
 		case s.ended():
 			return m.ended(s, began)
 		case s.Status == "postcopy-active": // the rest of the memory follows only while the guest runs
-			err = m.resume(ctx)
+			if err = m.resume(ctx); err != nil && strings.Contains(err.Error(), `"write" lock`) {
+				continue // the source has this status a moment before it releases its disks
+			}
 		case m.o.Postcopy && time.Since(began) > 300*time.Millisecond:
 			err = m.qmp(ctx, m.result.From, "migrate-start-postcopy", nil, nil)
 		case !m.o.Postcopy && s.Status == "active":
