@@ -99,7 +99,12 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 	hasNews := slices.ContainsFunc(kept, func(a Alert) bool { return !a.known })
 	switch {
 	case m.Truncated > 0 && kept == nil && undecided == nil:
-		return m, nil // the news can be among the alerts that are not listed
+		// The news can be among the alerts that are not listed. Nothing has checked the listed ends.
+		m.Alerts = slices.Clone(m.Alerts)
+		for i := range m.Alerts {
+			m.Alerts[i].end = endUnknown
+		}
+		return m, nil
 	case m.Truncated > 0:
 	case !hasNews && undecided != nil:
 		return Message{}, errUndecided

@@ -335,3 +335,11 @@ func TestATruncatedGroupIsNeitherDroppedNorCalledSolved(t *testing.T) {
 		t.Errorf("after a start among the alerts that are not listed: %q", l.messages[2:])
 	}
 }
+
+func TestTheEndsOfATruncatedGroupNeedEvidenceToo(t *testing.T) {
+	l := newEndLab(t)
+	l.truncated = 7
+	if got := l.send("resolved GuestDown a"); !strings.Contains(got, "may not be solved") {
+		t.Errorf("the title is %q", got)
+	}
+}
