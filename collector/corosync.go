@@ -128,6 +128,7 @@ func addCorosync(m *Metrics, s corosync.Snapshot) {
 	if s.Standalone {
 		return
 	}
+	m.ring = newRing(s)
 	corosyncVotes.add(m, s)
 	corosyncRing.add(m, s)
 	corosyncTotem.add(m, s.Totem)

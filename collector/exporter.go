@@ -46,6 +46,8 @@ type Exporter struct {
 	dropped *source.ChangeLog
 	ceph    atomic.Pointer[seenCeph]
 	guests  atomic.Pointer[[]cluster.LastSeen] // ordered by VMID
+	ring    atomic.Pointer[ring]               // of the last scrape that has read corosync
+	states  seenStates
 }
 
 func NewExporter(specs []Spec, src Sources, o Options) (*Exporter, error) {
@@ -140,6 +142,9 @@ func (e *Exporter) Scrape(ctx context.Context, f Filter) *Scrape {
 		}
 		s.metrics.all = append(s.metrics.all, res.metrics.all...)
 		s.metrics.failover = cmp.Or(s.metrics.failover, res.metrics.failover)
+		if r.Name == "corosync" {
+			e.noteRing(res.metrics.ring)
+		}
 		s.metrics.Add(collectorSuccess, boolean(res.err == nil), r.Name)
 		s.metrics.Add(collectorDuration, res.took.Seconds(), r.Name)
 		for _, status := range e.opts.Statuses[r.Name] {
@@ -321,7 +326,7 @@ var (
 
 // SelfFamilies returns the metrics that the Exporter adds to those of the collectors.
 func SelfFamilies() []*Family {
-	return []*Family{collectorSuccess, collectorDuration, sourceUp, sourceStuck, sourceRequests, sourceErrors, nodeLossTolerated}
+	return []*Family{collectorSuccess, collectorDuration, sourceUp, sourceStuck, sourceRequests, sourceErrors, nodeLossTolerated, copiesOmitted}
 }
 
 // addStatus adds nothing for a source that this machine does not have. Else it would look like a source that is down.

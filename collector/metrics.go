@@ -50,6 +50,7 @@ func newUntyped(name, help string, labels ...string) *Family {
 type Metrics struct {
 	all      []metric
 	failover *pve.Failover // of the collector forecast
+	ring     *ring         // of the collector corosync
 
 	// Most samples of a large cluster are states. They share these values and labels.
 	zeroAndOne [2]*dto.Gauge

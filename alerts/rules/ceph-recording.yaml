@@ -6,9 +6,13 @@ groups:
   - name: ceph-recording
     rules:
       # Exists while the rules of this group have no values of the monitors (source ceph) or the manager (ceph_mgr). Rules of other
-      # groups can already see new values of the exporters then.
+      # groups can already see new values of the exporters then. An exporter that omits its copies brings no values.
       - record: quorate:ceph_unread
-        expr: max by (cluster, source) (quorate_source_up{source=~"ceph|ceph_mgr"}) == 0
+        expr: |
+          max by (cluster, source) (
+            quorate_source_up{source=~"ceph|ceph_mgr"} unless on (cluster, job, instance) quorate_scrape_copies_omitted
+            or 0 * quorate_source_up{source=~"ceph|ceph_mgr"}
+          ) == 0
       # A muted health check is a known problem, so no warnings about it are sent. Ceph's own module does not export
       # mutes: there, a check that is raised while the health is HEALTH_OK must be muted.
       - record: cluster_name:ceph_health_detail:unmuted

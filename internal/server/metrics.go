@@ -39,8 +39,12 @@ func (p metricsPage) Prepare(query url.Values) (string, func(context.Context) ht
 	if err := p.cfg.Scraper.Check(filter); err != nil {
 		return "", nil, err
 	}
-	return fmt.Sprint(filter), func(ctx context.Context) http.Handler {
-		gather := mergedGatherer{p.cfg.Scraper.Scrape(ctx, filter)}
+	reduction, err := collector.ParseReduction(query.Get)
+	if err != nil {
+		return "", nil, err
+	}
+	return fmt.Sprint(filter, reduction), func(ctx context.Context) http.Handler {
+		gather := mergedGatherer{p.cfg.Scraper.Scrape(ctx, filter).Reduced(ctx, reduction)}
 		if p.self != nil && len(filter.Collect) == 0 {
 			gather = append(gather, p.self)
 		}

@@ -1,0 +1,122 @@
+package collector
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+	dto "github.com/prometheus/client_model/go"
+)
+
+// A Reduction leaves out series that a Prometheus with all exporters of a cluster does not need from this one. The zero value
+// leaves out nothing.
+type Reduction struct {
+	// Copies is the number of nodes that export what all nodes have in common. 0 means all nodes.
+	Copies int
+	// SeenStates leaves out the 0 of each state that an HA guest or a daemon of Ceph has not had since the exporter started.
+	SeenStates bool
+	// NoUsage leaves out numbers that only dashboards show: CPU, memory, disk, network and HA settings of guests, weight and
+	// PGs of OSDs.
+	NoUsage bool
+}
+
+// ParseReduction reads the URL parameters copies, states and usage.
+func ParseReduction(parameter func(name string) string) (r Reduction, err error) {
+	if text := parameter("copies"); text != "" && text != "all" {
+		if r.Copies, err = strconv.Atoi(text); err != nil || r.Copies < 1 {
+			return r, fmt.Errorf("parameter copies: expected a number of nodes or all, got %.20q", text)
+		}
+	}
+	choice := func(name, all, fewer string) (bool, error) {
+		text := parameter(name)
+		if text != "" && text != all && text != fewer {
+			return false, fmt.Errorf("parameter %s: expected %s or %s, got %.20q", name, all, fewer, text)
+		}
+		return text == fewer, nil
+	}
+	if r.SeenStates, err = choice("states", "all", "seen"); err != nil {
+		return r, err
+	}
+	r.NoUsage, err = choice("usage", "yes", "no")
+	return r, err
+}
+
+var copiesOmitted = NewGauge("quorate_scrape_copies_omitted",
+	"1 if the scrape has the parameter copies, and other nodes export the metrics of the whole cluster. Else absent.")
+
+// Reduced returns the metrics of the scrape without those that r leaves out.
+func (s *Scrape) Reduced(ctx context.Context, r Reduction) prometheus.Gatherer {
+	return prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+		families, err := s.Gather()
+		if r == (Reduction{}) {
+			return families, err
+		}
+		facts := NewFacts(families)
+		if r.Copies > 0 && s.omitCopies(ctx, facts, r.Copies) {
+			var mark Metrics
+			mark.Add(copiesOmitted, 1)
+			more, _ := mark.Gather() // one sample without labels is valid
+			families = append(families, more...)
+		}
+		if r.SeenStates {
+			s.exporter.states.omitUnseen(facts)
+		}
+		if r.NoUsage {
+			for _, f := range slices.Concat(pveNumbers.families, haServiceNumbers.families) {
+				facts.omit(f, Series.isOfGuest)
+			}
+			facts.omitAll(cephOSDWeight)
+			facts.omitAll(cephOSDNumPG)
+		}
+		return slices.DeleteFunc(families, func(f *dto.MetricFamily) bool { return len(f.Metric) == 0 }), err
+	})
+}
+
+func (s Series) isOfGuest() bool {
+	id := s.Label("id")
+	return strings.HasPrefix(id, "qemu/") || strings.HasPrefix(id, "lxc/")
+}
+
+// omit removes the series of a family for which unwanted is true.
+func (f Facts) omit(family *Family, unwanted func(Series) bool) {
+	if all := f[family.Name]; all != nil {
+		all.Metric = slices.DeleteFunc(all.Metric, func(m *dto.Metric) bool { return unwanted(Series{m}) })
+	}
+}
+
+func (f Facts) omitAll(family *Family) { f.omit(family, func(Series) bool { return true }) }
+
+// seenStates remembers the states that each guest and each daemon has had in a scrape. A state that has ended must get the value 0:
+// if its series only ended during a restart of Prometheus, the old state would stay for 5 minutes.
+type seenStates struct {
+	mu   sync.Mutex
+	seen map[*Family]map[[2]string]bool // by the values of the two labels
+}
+
+func (h *seenStates) omitUnseen(facts Facts) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.seen == nil {
+		h.seen = map[*Family]map[[2]string]bool{}
+	}
+	for _, f := range []*Family{haState, haRequestedState, cephDaemonHealth} {
+		if len(facts[f.Name].GetMetric()) == 0 {
+			continue // it was not read, or the node omits its copies
+		}
+		before, now := h.seen[f], map[[2]string]bool{}
+		facts.omit(f, func(s Series) bool {
+			key := [2]string{s.Label(f.Labels[0]), s.Label(f.Labels[1])}
+			// A node keeps all states, because its exporter and its pager restart together.
+			if value(s.metric) == 0 && !before[key] && !strings.HasPrefix(key[0], "node/") {
+				return true
+			}
+			now[key] = true
+			return false
+		})
+		h.seen[f] = now
+	}
+}

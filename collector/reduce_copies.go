@@ -1,0 +1,131 @@
+package collector
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/corosync"
+)
+
+// A ring is what corosync on this node knows about the nodes of the cluster.
+type ring struct {
+	self    string
+	quorate bool
+	nodes   []corosync.Member // ordered by ID
+}
+
+func newRing(s corosync.Snapshot) *ring {
+	r := &ring{quorate: s.Quorate, nodes: slices.Clone(s.Members)}
+	slices.SortFunc(r.nodes, func(a, b corosync.Member) int { return cmp.Compare(a.ID, b.ID) })
+	for _, n := range r.nodes {
+		if n.ID == s.SelfID {
+			r.self = n.Name
+		}
+	}
+	return r
+}
+
+// noteRing keeps the nodes for scrapes without corosync. now is nil if corosync did not answer.
+func (e *Exporter) noteRing(now *ring) {
+	if last := e.ring.Load(); now == nil && last != nil {
+		now = &ring{self: last.self, nodes: last.nodes}
+	}
+	e.ring.Store(now)
+}
+
+// candidates returns the nodes in the order in which they export the copies. With quorum these are the members, so that another
+// node replaces one that is lost. Without quorum they are all nodes: else each node of a broken network would be the first one.
+func (r *ring) candidates() (names []string) {
+	for _, n := range r.nodes {
+		if n.Up || !r.quorate {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+// monitorHosts returns the nodes with a Ceph monitor in quorum, by rank. Other nodes need not have Ceph.
+func (r *ring) monitorHosts(facts Facts) []string {
+	inQuorum := facts.By(cephMonQuorum.Name, "ceph_daemon")
+	ranks := map[string]int{}
+	var names []string
+	for mon := range facts.Each(cephMonMetadata.Name) {
+		host, _, _ := strings.Cut(mon.Label("hostname"), ".")
+		isNode := slices.ContainsFunc(r.nodes, func(n corosync.Member) bool { return n.Name == host })
+		if isNode && inQuorum[mon.Label("ceph_daemon")] == 1 {
+			ranks[host], _ = strconv.Atoi(mon.Label("rank")) // the collector has written a number
+			names = append(names, host)
+		}
+	}
+	slices.SortFunc(names, func(a, b string) int { return ranks[a] - ranks[b] })
+	return names
+}
+
+// isAmongFirst reports whether this node is one of the first n different names.
+func (r *ring) isAmongFirst(n int, names []string) bool {
+	var first []string
+	for _, name := range names {
+		if len(first) < n && !slices.Contains(first, name) {
+			first = append(first, name)
+		}
+	}
+	return slices.Contains(first, r.self)
+}
+
+// omitCopies removes the metrics of the whole cluster, unless this node is one of the n that export them. A node that does not know
+// the others removes nothing.
+func (s *Scrape) omitCopies(ctx context.Context, facts Facts, n int) (omitted bool) {
+	r := s.exporter.ring.Load()
+	if read := s.exporter.sources.Corosync; r == nil && read != nil && !s.filter.selects("corosync") { // the first scrape is of Ceph
+		if now, err := read(ctx); err == nil {
+			r = newRing(now)
+		}
+	}
+	if r == nil || r.self == "" || len(r.nodes) <= n || s.exporter.opts.Clusters != ScopeAll {
+		return false
+	}
+	ownGuests := r.guestsToKeep(facts)
+	for _, c := range s.exporter.runners {
+		if c.Scope != Cluster || !s.filter.selects(c.Name) {
+			continue
+		}
+		order := r.candidates()
+		if c.Name == "ceph" {
+			order = append(r.monitorHosts(facts), order...)
+		}
+		if r.isAmongFirst(n, order) {
+			continue
+		}
+		omitted = true
+		for _, f := range c.Families {
+			switch f {
+			case pveClusterInfo, pveVersionInfo, pveQDeviceUp, pveQDeviceInfo, pveFactsRead, pveTokenExpiry: // of this node
+			case pveUp:
+				facts.omit(f, func(s Series) bool { return !strings.HasPrefix(s.Label("id"), "cluster/") && !ownGuests[s.Label("id")] })
+			default:
+				facts.omitAll(f)
+			}
+		}
+		if c.Name == "pve" {
+			facts.omitAll(nodeLossTolerated)
+		}
+	}
+	return omitted
+}
+
+// guestsToKeep returns the guests of this node if it has no quorum. No other node knows then whether they run.
+func (r *ring) guestsToKeep(facts Facts) map[string]bool {
+	if r.quorate {
+		return nil
+	}
+	own := map[string]bool{}
+	for g := range facts.Each(pveGuestInfo.Name) {
+		if g.Label("node") == r.self {
+			own[g.Label("id")] = true
+		}
+	}
+	return own
+}
