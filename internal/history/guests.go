@@ -76,7 +76,7 @@ func (b *builder) guests() error {
 		all = append(all, lost...)
 	}
 	told := slices.Clone(all)
-	silent := b.read(`group by (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0))`)
+	silent := b.readNodes(`group by (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0))`)
 	for _, s := range off {
 		id := s.label("id")
 		a := absence{span: s, id: id, name: names[id], before: stays[id].at(s.from.Add(-b.step))}

@@ -44,11 +44,15 @@ func (r reader) readGuests(ctx context.Context, outages []span) (guestFacts, err
 		atStep:  `max by (cluster, id, node, name) (pve_guest_info{GUESTS})`,
 	}
 	var f guestFacts
-	runningBlocks, err := r.readBlocks(ctx, running)
+	steady, err := r.readSteady(ctx, "guests")
 	if err != nil {
 		return f, err
 	}
-	placedBlocks, err := r.readBlocks(ctx, placed)
+	runningBlocks, err := r.readBlocks(ctx, running, steady)
+	if err != nil {
+		return f, err
+	}
+	placedBlocks, err := r.readBlocks(ctx, placed, steady)
 	if err != nil {
 		return f, err
 	}

@@ -49,6 +49,7 @@ func Read(ctx context.Context, url string, client *http.Client, from, to time.Ti
 	}
 	from = skipEmpty(ctx, v1.NewAPI(c), from, to)
 	b := builder{reader: newReader(c, from, to), ctx: ctx}
+	b.steadyNodes, b.err = b.readSteady(ctx, "nodes")
 	b.gaps()
 	b.quorum()
 	b.shutdowns()
@@ -154,6 +155,7 @@ type builder struct {
 	withoutQuorum []span
 	switchedOff   []span // by `quorate shutdown`
 	unseen        []span // in which Prometheus did not run
+	steadyNodes   []period
 }
 
 // query returns the runs of an expression in the whole period.
@@ -163,6 +165,18 @@ func (b *builder) query(expr string) (runs []span) {
 	}
 	return runs
 }
+
+// queryNodes is query for an expression that reads only the metrics of the rule quorate:history_steady:nodes. It is much faster.
+func (b *builder) queryNodes(expr string) (runs []span) {
+	if b.err == nil {
+		r := b.reader
+		r.steady = b.steadyNodes
+		runs, b.err = r.runs(b.ctx, expr)
+	}
+	return runs
+}
+
+func (b *builder) readNodes(expr string) []span { return b.join(b.queryNodes(expr)) }
 
 func (b *builder) read(expr string) []span { return b.join(b.query(expr)) }
 
@@ -179,7 +193,7 @@ func (b *builder) add(kind string, s span, format string, args ...any) {
 func (b *builder) gaps() {
 	at := b.from
 	// Without a new value, Prometheus would repeat the last one for 5 minutes.
-	for _, s := range b.read(fmt.Sprintf(`group(present_over_time(up{job="proxmox"}[%ds]))`, int((2 * b.step).Seconds()))) {
+	for _, s := range b.readNodes(fmt.Sprintf(`group(present_over_time(up{job="proxmox"}[%ds]))`, int((2 * b.step).Seconds()))) {
 		b.unseen = append(b.unseen, span{from: at, to: s.from})
 		if s.from.Sub(at) > together {
 			text := "no data: Prometheus did not run, or had no targets"
@@ -195,7 +209,7 @@ func (b *builder) gaps() {
 	}
 	// A node that belongs to no cluster has only the second series.
 	recorded := fmt.Sprintf("group(present_over_time(quorate:node_up[%ds]) or present_over_time(quorate:instance_node[%[1]ds]))", int((2 * b.step).Seconds()))
-	if len(b.read(recorded)) == 0 && b.err == nil {
+	if len(b.readNodes(recorded)) == 0 && b.err == nil {
 		b.err = errNoRules
 	}
 }
@@ -208,7 +222,7 @@ func (b *builder) unseenBetween(from, to time.Time) bool {
 }
 
 func (b *builder) quorum() {
-	for _, s := range b.read(`max by (cluster) (up{job="proxmox"}) == 0`) {
+	for _, s := range b.readNodes(`max by (cluster) (up{job="proxmox"}) == 0`) {
 		b.add("quorum", s, "no node answered")
 	}
 	b.withoutQuorum = b.read("quorate:cluster_quorate == 0")
@@ -245,7 +259,7 @@ func (b *builder) shutdowns() {
 }
 
 func (b *builder) ceph() {
-	for _, s := range b.read(`max by (cluster) (quorate_source_up{source="ceph"}) == 0`) {
+	for _, s := range b.readNodes(`max by (cluster) (quorate_source_up{source="ceph"}) == 0`) {
 		if s.to.Sub(s.from) > 2*b.step { // the monitors do not answer during an election
 			b.add("ceph", s, "Ceph did not answer")
 		}
@@ -255,7 +269,7 @@ func (b *builder) ceph() {
 		// Proxmox VE names a monitor after its node.
 		b.events[len(b.events)-1].node = strings.TrimPrefix(names(group, "ceph_daemon"), "mon.")
 	}
-	for _, group := range groups(b.read("ceph_daemon:ceph_osd_up:max == 0"), "node") {
+	for _, group := range groups(b.readNodes("ceph_daemon:ceph_osd_up:max == 0"), "node") {
 		switch s := whole(group); {
 		case s.label("node") != "":
 			b.add("ceph", s, "Ceph: %s on %s down", names(group, "ceph_daemon"), s.label("node"))
@@ -277,7 +291,7 @@ func (b *builder) ceph() {
 }
 
 func (b *builder) tasks() {
-	failed := rises(b.query(`max by (cluster, node, type) (pve_task_failed_total * on (cluster, instance) group_left (node) quorate:instance_node)
+	failed := rises(b.queryNodes(`max by (cluster, node, type) (pve_task_failed_total * on (cluster, instance) group_left (node) quorate:instance_node)
 		or label_replace(max by (cluster, node) (pve_vm_migrate_failed_total), "type", "migrate", "", "")`))
 	running := b.read("max by (cluster, node, vmid) (qemu_migration_active * on (cluster, instance) group_left (node) quorate:instance_node) == 1")
 	for _, r := range failed {

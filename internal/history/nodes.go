@@ -17,11 +17,11 @@ func sameNode(a, b span) bool {
 }
 
 func (b *builder) nodes() {
-	online := b.read("quorate:node_up == 1")
+	online := b.readNodes("quorate:node_up == 1")
 	maintenance := b.read("quorate:node_maintenance")
 	corosyncDown := b.read("quorate:node_corosync_down")
 	left := b.read("quorate:node_left == 1")
-	for _, s := range b.read(outagesQuery) {
+	for _, s := range b.readNodes(outagesQuery) {
 		// The rules need a moment to find the reason, and to drop a wrong one.
 		settled := s
 		settled.from = s.from.Add(min(2*b.step, s.to.Sub(s.from)-b.step))
@@ -76,7 +76,7 @@ func (b *builder) maintenance() {
 }
 
 func (b *builder) links() {
-	down := slices.DeleteFunc(b.read("quorate:link_down:share > 0.5"), func(l span) bool {
+	down := slices.DeleteFunc(b.readNodes("quorate:link_down:share > 0.5"), func(l span) bool {
 		return slices.ContainsFunc(b.outages, func(node span) bool {
 			// Corosync sees the links of a lost node fail first. If several are lost, their last reports can name a good node.
 			explained := sameNode(node, l) || l.to.Sub(l.from) <= b.step && node.label("cluster") == l.label("cluster")

@@ -26,7 +26,8 @@ type reader struct {
 	api      v1.API
 	from, to time.Time
 	step     time.Duration
-	part     int // steps in one query
+	part     int      // steps in one query
+	steady   []period // in which the series that it reads did not change, oldest first
 }
 
 func newReader(client api.Client, from, to time.Time) reader {
@@ -99,7 +100,7 @@ func tooLarge(err error) bool {
 func (r reader) runs(ctx context.Context, expr string) ([]span, error) {
 	var all []span
 	last := map[model.Fingerprint]int{} // index in all
-	err := r.each(ctx, expr, func(series *model.SampleStream) {
+	add := func(series *model.SampleStream) {
 		key := series.Metric.Fingerprint()
 		i, known := last[key]
 		for _, v := range series.Values {
@@ -112,7 +113,22 @@ func (r reader) runs(ctx context.Context, expr string) ([]span, error) {
 			}
 			all[i].to = at.Add(r.step)
 		}
-	})
+	}
+	rest := r
+	for _, same := range r.sameSteps() {
+		before := rest
+		before.to = same.from
+		if err := before.each(ctx, expr, add); err != nil {
+			return all, err
+		}
+		for _, i := range last {
+			if all[i].to.After(same.from) {
+				all[i].to = same.to.Add(r.step)
+			}
+		}
+		rest.from = same.to.Add(r.step)
+	}
+	err := rest.each(ctx, expr, add)
 	return all, err
 }
 
