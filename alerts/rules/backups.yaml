@@ -286,7 +286,7 @@ groups:
             unless on (cluster, node, storage) (
               quorate:storage_missed
               and on (cluster, node) (quorate:node_up == 0)
-              and on (cluster, storage) (pve_storage_info and on (cluster, id) (pve_storage_shared == 1 and on (cluster, id) pve_up == 1))
+              and on (cluster, storage) (pve_storage_info and on (cluster, id) (pve_storage_shared == 1 and on (cluster, id) pve_up{id=~"storage/.+"} == 1))
             )
           )
 

@@ -71,6 +71,31 @@ groups:
           description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
 
+      - alert: NodeNotMonitored
+        # A member of the cluster is no target of Prometheus. The node of a target that has never answered can be unknown, so there must
+        # also be fewer targets than nodes. The alert ends when the node has a target, or is removed.
+        expr: |
+          (
+            (quorate:node_up == 1 unless on (cluster, node) quorate:instance_node)
+            and on (cluster) (count by (cluster) (up{job="proxmox"}) < count by (cluster) (quorate:node_up))
+            and on (cluster) corosync_quorate
+          )
+          or on (cluster, node)
+          (
+            0 * max by (cluster, node) (ALERTS{alertname="NodeNotMonitored", alertstate="firing"})
+            unless on (cluster, node) quorate:instance_node
+            unless on (cluster, node) (ALERTS{alertname="NodeNotMonitored"} and on (cluster) quorate:node_up unless on (cluster, node) quorate:node_up)
+            unless on (cluster) quorate:cluster_removed
+          )
+        for: 30m # time to install the exporter on a node that has just joined
+        labels:
+          severity: warning
+          subject: exporter
+        annotations:
+          summary: 'Prometheus does not monitor node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: '{{ $labels.node }} is a member of the cluster, but no target of Prometheus. A failing disk or a crashed guest without HA is not reported there.'
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotMonitored.md
+
       - alert: QuorateSourceDown
         # If the source hangs, QuorateSourceStuck fires instead. The time for Ceph's manager begins when the monitors answer, like that
         # of CephNoActiveMgr.

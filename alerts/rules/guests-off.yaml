@@ -85,7 +85,8 @@ groups:
           * on (cluster, id) group_left (node, name)
           topk by (cluster, id) (1,
             group by (cluster, id, node, name) (
-              pve_guest_info{name!=""} or on (cluster, id) quorate:guest_not_running or on (cluster, id) quorate:guest_ran or on (cluster, id) pve_guest_info
+              pve_guest_info{name!=""} or on (cluster, id) quorate:guest_not_running or on (cluster, id) quorate:guest_ran
+              or on (cluster, id) pve_guest_info{name=""}
             )
           )
 

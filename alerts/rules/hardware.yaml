@@ -164,7 +164,8 @@ groups:
       - record: quorate:disk_wear:ratio
         expr: max by (cluster, node, model, serial) (last_over_time(quorate_disk_wear_ratio[1h]))
 
-      # The wear now, plus the wear of the last 2 weeks for each 2 weeks of the next 90 days. Some disks stop at 99%.
+      # The wear now, plus 90 days at the rate of the last 2 weeks. Prometheus can have fewer days; they count as at least 7, because
+      # the wear has steps of 1%. Some disks stop at 99%.
       - alert: DiskWearOut
         expr: |
           (
@@ -176,7 +177,8 @@ groups:
             quorate:disk_wear:ratio
             and
             quorate:disk_wear:ratio
-              + (quorate:disk_wear:ratio - min by (cluster, node, model, serial) (min_over_time(quorate_disk_wear_ratio[2w:6h]))) * 90 / 14
+              + (quorate:disk_wear:ratio - min by (cluster, node, model, serial) (min_over_time(quorate_disk_wear_ratio[2w:6h]))) * 90
+                / clamp_min(max by (cluster, node, model, serial) (count_over_time(quorate_disk_wear_ratio[2w:6h])) / 4, 7)
             >= 0.99
           )
           or on (cluster, node, serial)

@@ -88,7 +88,7 @@ groups:
             max by (cluster) (ALERTS{alertname="ClusterUnreachable", alertstate="firing"})
           )
           unless on (cluster) (last_over_time(quorate:cluster_quorate[10s]) == 1)
-          unless on (cluster) (up{job="proxmox"} == 1 unless on (cluster) (pve_cluster_quorum or pve_up))
+          unless on (cluster) (up{job="proxmox"} == 1 unless on (cluster) (pve_cluster_quorum or pve_up{id!~"(qemu|lxc)/.+"}))
           unless on (cluster) quorate:cluster_removed
           unless on (cluster)
           (
