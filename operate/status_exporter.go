@@ -20,6 +20,9 @@ const exporterFacts = "the disks, local pools and halted VMs"
 // curlTimedOut is the exit code of curl if the server does not answer in time.
 const curlTimedOut = 28
 
+// collectorOff is in the error of curl if the exporter does not have a collector.
+const collectorOff = "returned error: 400"
+
 // readExporter reads the disks, the local pools and the halted VMs of a node.
 func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node string) {
 	process, err := shell.Run(ctx, nodes.ExporterProcess())
@@ -31,10 +34,13 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 		n.skip(fmt.Sprintf("%s of %s: %v", exporterFacts, node, err))
 		return
 	}
+	exporter := nodes.FindExporter(ctx, shell, process.Stdout)
 	var refused []string
 	read := func(name, what string) collector.Facts {
-		out, err := shell.Run(ctx, nodes.ReadExporter(process.Stdout, name))
-		if failed, ok := errors.AsType[*nodes.CommandError](err); ok && failed.Code != curlTimedOut {
+		out, err := exporter.Read(ctx, name)
+		// After `setup --secure`, the login and the certificate must work.
+		failed, ok := errors.AsType[*nodes.CommandError](err)
+		if ok && failed.Code != curlTimedOut && (!exporter.Secure || strings.Contains(failed.Stderr, collectorOff)) {
 			refused = append(refused, what)
 			return nil
 		}

@@ -3,8 +3,12 @@ package provision
 import (
 	"context"
 	"errors"
+	"fmt"
+	"path/filepath"
 	"slices"
 
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -44,4 +48,72 @@ func Exporters(secret string, ceph bool) spec.Monitoring {
 		m.Cephx = spec.Cephx{Name: "client.quorate", Keyring: "/etc/ceph/ceph.client.quorate.keyring"}
 	}
 	return m
+}
+
+// TokenFile returns the file on this machine in which `quorate setup` saves the API token.
+func (s *Session) TokenFile() string {
+	return filepath.Join(s.StateDir, s.Spec.Metadata.Name, "exporter.token")
+}
+
+// PrepareSetup makes Apply do what `quorate setup` does: it installs the exporters and, if the cluster has a pager, upgrades the
+// pagers and fills them up to three. deb is the Debian package to install, or "" for the running program. All nodes must answer.
+func (s *Session) PrepareSetup(ctx context.Context, deb string) error {
+	ceph, err := s.FindCeph(ctx)
+	if err != nil {
+		return err
+	}
+	pagers, err := s.installedPagers(ctx)
+	if err != nil {
+		return err
+	}
+	s.Spec.Spec.Monitoring = Exporters(s.TokenFile(), ceph)
+	s.Spec.Spec.Monitoring.Exporter.Package = deb
+	s.Preflight = false
+	s.Options.Target = []string{"monitoring", "exporter"}
+	if len(pagers) > 0 {
+		s.Spec.Spec.Monitoring.Pager.Nodes = s.fillUp(pagers)
+		s.Options.Target = append(s.Options.Target, "pager")
+	}
+	return nil
+}
+
+// IsSecure reports whether the exporters require TLS and a login after Apply.
+func (s *Session) IsSecure(ctx context.Context) (bool, error) { return s.env(s.nodes()).IsSecure(ctx) }
+
+// PagerNodes returns the nodes that have a pager, and the first others until there are three. All nodes must answer.
+func (s *Session) PagerNodes(ctx context.Context) ([]string, error) {
+	pagers, err := s.installedPagers(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.fillUp(pagers), nil
+}
+
+// fillUp adds only nodes that the run changes: the other pagers would wait for a peer that does not exist.
+func (s *Session) fillUp(pagers []string) []string {
+	for _, name := range s.Spec.NodeNames() {
+		changed := len(s.Options.Nodes) == 0 || slices.Contains(s.Options.Nodes, name)
+		if len(pagers) < pager.Wanted && changed && !slices.Contains(pagers, name) {
+			pagers = append(pagers, name)
+		}
+	}
+	return pagers
+}
+
+func (s *Session) installedPagers(ctx context.Context) ([]string, error) {
+	names := s.Spec.NodeNames()
+	programs, err := parallel.Map(names, func(node string) (string, error) {
+		program, err := pager.ProgramOf(ctx, s.Nodes.Shell(node))
+		if err != nil {
+			return "", fmt.Errorf("find out whether %s has a pager: %w (all nodes must be online)", node, err)
+		}
+		return program, nil
+	})
+	var have []string
+	for i, program := range programs {
+		if program != "" {
+			have = append(have, names[i])
+		}
+	}
+	return have, err
 }

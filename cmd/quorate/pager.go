@@ -22,6 +22,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/textfile"
 	"github.com/quorate/quorate/operate"
@@ -32,18 +33,24 @@ import (
 
 func newPagerCommands(app *kingpin.Application) []subcommand {
 	c := app.Command("pager", "Send alerts from the nodes of the cluster, with Prometheus and Alertmanager.")
-	return []subcommand{newPagerInstall(c), newPagerTest(c), newPagerRelay(c)}
+	return []subcommand{newPagerInstall(c), newPagerTest(c), newPagerRelay(c), newPagerTargets(c)}
 }
 
 func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("install", "Install Prometheus and Alertmanager on three nodes. Run it again to change the addresses for alerts. Shows the changes first and asks. docs/pager.md describes the addresses.")
 	f := newSetupFlags(c, newLivingFlags(c, "text", "json", "jsonl"))
 	f.addApplyFlags(c)
-	on := c.Flag("on", "Install the pager on these nodes, separated by commas (default: the nodes with a pager or, if there are none, the first three by name).").PlaceHolder("NODE,…").String()
+	on := c.Flag("on", "Install the pager on these nodes, separated by commas (default: the nodes with a pager, and the first others by name until there are three).").PlaceHolder("NODE,…").String()
 	notify := c.Flag("notify", "Send alerts to this e-mail address, to ntfy://HOST/TOPIC, or to the addresses in a file, one in each line. Repeat the flag to add more. The new addresses replace all installed addresses, also the heartbeat. Without this flag, the installed addresses stay.").PlaceHolder("ADDRESS|FILE").Strings()
 	heartbeat := c.Flag("heartbeat", "Request this URL once a minute. A service outside the cluster, such as healthchecks.io, can alert you when the requests stop.").PlaceHolder("URL").String()
+	settings := pagerSettingFlags(c)
 	undo := c.Flag("undo", "Remove the pager and its data from every node that answers. The Debian packages stay installed.").Bool()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
+		flags := settings()
+		// The label can be for a URL that the cluster has stored.
+		if _, err := (pager.Settings{RemoteWrite: "stored"}).With(pager.SettingFlags(flags), provision.OSFiles{}.Read); err != nil {
+			return exitSyntax, err
+		}
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			if *undo {
 				s.Undo = steps.UndoPager
@@ -55,7 +62,7 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 			}
 			if len(p.Nodes) == 0 {
 				var err error
-				if p.Nodes, err = pagerNodes(ctx, s.Spec, s.Nodes); err != nil {
+				if p.Nodes, err = s.PagerNodes(ctx); err != nil {
 					return exitUnreachable, err
 				}
 			}
@@ -64,6 +71,7 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 			}
 			p.Heartbeat = cmp.Or(*heartbeat, p.Heartbeat)
 			s.Preflight, s.Options.Target = false, []string{"pager"}
+			s.Pager = flags
 			s.Next = "run `quorate pager test" + f.where() + "` and check that the messages arrive"
 			code, err := s.Apply(ctx, nil)
 			if err != nil || s.Confirm == nil || s.Format != provision.FormatText {
@@ -77,33 +85,22 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 	}}
 }
 
-// pagerNodes returns the nodes that have a pager or, if there are none, the first three.
-func pagerNodes(ctx context.Context, c *spec.Cluster, set nodes.Set) ([]string, error) {
-	have, err := installedPagers(ctx, c, set)
-	if err != nil || len(have) > 0 {
-		return have, err
-	}
-	names := c.NodeNames()
-	return names[:min(3, len(names))], nil
-}
-
-// installedPagers returns the nodes that have a pager. All nodes must answer.
-func installedPagers(ctx context.Context, c *spec.Cluster, set nodes.Set) ([]string, error) {
-	names := c.NodeNames()
-	programs, err := parallel.Map(names, func(node string) (string, error) {
-		program, err := pager.ProgramOf(ctx, set.Shell(node))
-		if err != nil {
-			return "", fmt.Errorf("find out whether %s has a pager: %w (all nodes must be online)", node, err)
+// pagerSettingFlags adds the flags that the cluster stores. The function returns their values.
+func pagerSettingFlags(c *kingpin.CmdClause) func() steps.PagerFlags {
+	var f steps.PagerFlags
+	c.Flag("retention", "Keep the data for this time, such as 90d (default: auto, which is 30d). Later runs keep this setting and the next five.").PlaceHolder("TIME|auto").StringVar(&f.Retention)
+	c.Flag("disk-limit", "Limit the data of Prometheus on each node, such as 20G (default: auto, which follows the size of the cluster and the free space).").PlaceHolder("SIZE|auto").StringVar(&f.DiskLimit)
+	c.Flag("memory-limit", "Limit the memory of Prometheus, such as 2G (default: auto, which follows the size of the cluster).").PlaceHolder("SIZE|auto").StringVar(&f.MemoryLimit)
+	var keepGiven bool
+	keep := c.Flag("keep-all-series", "In a large cluster, also store the metrics that no rule, dashboard or command reads.").IsSetByUser(&keepGiven).Bool()
+	c.Flag("remote-write", "Also send the data to a store such as VictoriaMetrics, Mimir or Thanos. Write a URL with a password into a file.").PlaceHolder("URL|FILE|none").StringVar(&f.RemoteWrite)
+	c.Flag("remote-write-replica-label", "Give the data of each pager this label, by which the store removes the copies, such as __replica__ for Mimir.").PlaceHolder("LABEL|none").StringVar(&f.ReplicaLabel)
+	return func() steps.PagerFlags {
+		if keepGiven {
+			f.KeepAllSeries = keep
 		}
-		return program, nil
-	})
-	var have []string
-	for i, program := range programs {
-		if program != "" {
-			have = append(have, names[i])
-		}
+		return f
 	}
-	return have, err
 }
 
 func newPagerTest(parent *kingpin.CmdClause) subcommand {
@@ -190,6 +187,19 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		r.Prometheus = fmt.Sprint("http://127.0.0.1:", pager.PrometheusPort)
 		err = r.Serve(ctx, l)
 		return 0, err
+	}}
+}
+
+// newPagerTargets is what quorate-targets.service runs.
+func newPagerTargets(parent *kingpin.CmdClause) subcommand {
+	c := parent.Command("targets", "Keep the list of exporters equal to the nodes of the cluster. The service quorate-targets runs this.").Hidden()
+	return subcommand{c, func(_, stderr io.Writer) (int, error) {
+		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, os.Interrupt)
+		defer stop()
+		go stopWhenReplaced(ctx, stop)
+		log := slog.New(slog.NewTextHandler(stderr, nil))
+		pager.Follower{File: pager.TargetsFile, Members: pve.FromFiles("/etc/pve", pve.ReadMembersFile), Log: log}.Run(ctx)
+		return 0, nil
 	}}
 }
 

@@ -73,9 +73,11 @@ func TestAnInstalledPagerIsKeptAndUpgraded(t *testing.T) {
 			c.expectFile(t, node, pager.NotifyFile, "\nme@example.com\n"+others)
 			c.expectFile(t, node, pager.Dir+"/rules/quorum.yaml", "alert: NodeDown")
 		}
-		if _, runs := c.Fake.Runs(2, "quorate-relay"); runs {
-			t.Error("pve2 has got a pager")
+		if _, runs := c.Fake.Runs(2, "quorate-relay"); !runs {
+			t.Error("pve2 has not got the third pager")
 		}
+		c.expectFile(t, 2, pager.NotifyFile, "\nme@example.com\n"+others)
+		c.expectFile(t, 1, pager.AlertmanagerUnitFile, "--cluster.peer="+c.Spec.Spec.Nodes[1].Management.String())
 	})
 
 	t.Run("a file with only a heartbeat keeps the addresses", func(t *testing.T) {
@@ -99,7 +101,7 @@ func TestAnInstalledPagerIsKeptAndUpgraded(t *testing.T) {
 
 	t.Run("different addresses are not overwritten", func(t *testing.T) {
 		code, out, errs := command("setup", "-y", "-f", c.file)
-		if code == 0 || !strings.Contains(out+errs, "the pagers on pve1 and pve3 have different addresses") {
+		if code == 0 || !strings.Contains(out+errs, "the pagers on pve1 and pve2 have different addresses") {
 			t.Errorf("exit %d\n%s%s", code, out, errs)
 		}
 		c.expectFile(t, 1, pager.NotifyFile, "you@example.com")

@@ -150,7 +150,7 @@ func TestRunning(t *testing.T) {
 		login.Listener.Addr().String(): OK,
 		testkit.Address(t):             Failed, // where nothing listens
 	} {
-		if s, items := Running(t.Context(), address, true); s != nil || items[0].State != want {
+		if s, items := (Exporters{}).Running(t.Context(), address, true); s != nil || items[0].State != want {
 			t.Errorf("%v, want %s", items, want)
 		}
 	}

@@ -2,11 +2,8 @@ package check
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"maps"
 	"net"
@@ -65,8 +62,16 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	if err != nil {
 		return r, fmt.Errorf("--web.listen-address: %w", err)
 	}
-	running, items := Running(ctx, address, node)
+	exporters := Exporters{}
+	if *p.Web.WebConfigFile != "" {
+		// Without root's rights there is no login, and the report says so.
+		exporters.Login, _ = exporter.ReadLogin(*p.Web.WebConfigFile, p.Sources.Probe.Authkey)
+	}
+	running, items := exporters.Running(ctx, address, node)
 	r.Items = append(items, Pager(pager.UndeliveredFile)...)
+	if exporter.Exists(pager.AlertmanagerUnitFile) {
+		r.Items = append(r.Items, PagerHealth(ctx, pager.LocalChain(&http.Client{Transport: &http.Transport{}}, nil))...)
+	}
 
 	web, root, err := privsep.Pair()
 	if err != nil {
@@ -83,7 +88,7 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 		Running: running, Root: os.Geteuid() == 0, Node: node,
 		Read: func(ctx context.Context, names []string) (Scrape, error) { return readOnce(ctx, p, client, names, log) },
 	}
-	r.Items = slices.Concat(r.Items, m.Collectors(ctx), checkAPI(ctx, p, client, log), checkPeers(ctx, client, port))
+	r.Items = slices.Concat(r.Items, m.Collectors(ctx), checkAPI(ctx, p, client, log), exporters.checkPeers(ctx, client, port))
 	return r, nil
 }
 
@@ -131,17 +136,17 @@ func expiry(name string, until time.Time, repair string) Item {
 }
 
 // checkPeers checks that the exporters of the other nodes can be reached. The Prometheus of each node scrapes all of them.
-func checkPeers(ctx context.Context, client *privsep.Client, port string) []Item {
+func (e Exporters) checkPeers(ctx context.Context, client *privsep.Client, port string) []Item {
 	known, err := exporter.Peers(ctx, client)
 	if err != nil {
 		return nil
 	}
-	items, _ := parallel.Map(known.Peers, func(p linkprobe.Peer) (Item, error) { return checkPeer(ctx, p, port), nil })
+	items, _ := parallel.Map(known.Peers, func(p linkprobe.Peer) (Item, error) { return e.checkPeer(ctx, p, port), nil })
 	return slices.DeleteFunc(items, func(i Item) bool { return i.Name == "" })
 }
 
 // checkPeer returns an empty item for a node without an address.
-func checkPeer(ctx context.Context, p linkprobe.Peer, port string) Item {
+func (e Exporters) checkPeer(ctx context.Context, p linkprobe.Peer, port string) Item {
 	links := slices.Sorted(maps.Keys(p.Links))
 	if len(links) == 0 {
 		return Item{}
@@ -149,7 +154,7 @@ func checkPeer(ctx context.Context, p linkprobe.Peer, port string) Item {
 	address := net.JoinHostPort(p.Links[links[0]].String(), port)
 	ctx, cancel := context.WithTimeout(ctx, peerLimit)
 	defer cancel()
-	_, _, err := fetch(ctx, address, "/-/healthy")
+	_, _, err := e.fetch(ctx, address, "/-/healthy")
 	name := "exporter of " + p.Name
 	switch {
 	case err == nil || errors.Is(err, errLogin):
@@ -160,52 +165,16 @@ func checkPeer(ctx context.Context, p linkprobe.Peer, port string) Item {
 	return Item{name, Failed, err.Error(), "quorate setup   # or allow TCP port " + port + " on " + p.Name}
 }
 
-var errLogin = errors.New("login required")
-
-// fetch reads a page of an exporter. It does not check the certificate, because it sends no secrets and only shows the result.
-func fetch(ctx context.Context, address, path string) (body string, cert *x509.Certificate, err error) {
-	ctx, cancel := context.WithTimeout(ctx, exporterLimit)
-	defer cancel()
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
-	get := func(scheme string) (resp *http.Response, text string, err error) {
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+address+path, nil)
-		if err != nil {
-			return nil, "", err
-		}
-		if resp, err = client.Do(req); err != nil {
-			return nil, "", err
-		}
-		defer resp.Body.Close()
-		b, err := io.ReadAll(io.LimitReader(resp.Body, 64<<20))
-		return resp, string(b), err
-	}
-	resp, text, err := get("http://")
-	if err == nil && resp.StatusCode == http.StatusBadRequest && strings.Contains(text, "HTTPS server") {
-		resp, text, err = get("https://")
-	}
-	if err != nil {
-		return "", nil, err
-	}
-	if resp.TLS != nil {
-		cert = resp.TLS.PeerCertificates[0]
-	}
-	switch resp.StatusCode {
-	case http.StatusOK:
-		return text, cert, nil
-	case http.StatusUnauthorized:
-		return "", cert, errLogin
-	}
-	return "", cert, errors.New(resp.Status)
-}
-
-// Running reads the scrape of the exporter on this machine. It is nil if there is none, or if it requires a login.
-func Running(ctx context.Context, address string, node bool) (*Scrape, []Item) {
-	text, cert, err := fetch(ctx, address, "/metrics")
+// Running reads the scrape of the exporter on this machine. It is nil if there is none, or if the login is unknown.
+func (e Exporters) Running(ctx context.Context, address string, node bool) (*Scrape, []Item) {
+	text, cert, err := e.fetch(ctx, address, "/metrics")
 	item := Item{"exporter", OK, "answers on " + address, ""}
 	switch {
 	case err == nil:
 	case errors.Is(err, errLogin):
 		item.Found += ", but requires a login; the other checks do not use it"
+	case isUntrusted(err):
+		return nil, []Item{{item.Name, Failed, err.Error(), "quorate setup"}}
 	case errors.Is(err, syscall.ECONNREFUSED) && !node:
 		return nil, []Item{{item.Name, Absent, "not running", ""}}
 	case errors.Is(err, syscall.ECONNREFUSED):
@@ -215,7 +184,7 @@ func Running(ctx context.Context, address string, node bool) (*Scrape, []Item) {
 	}
 	items := []Item{item}
 	if cert != nil {
-		items = append(items, expiry("certificate of the exporter", cert.NotAfter, "renew the certificate in the file that is set in --web.config.file"))
+		items = append(items, expiry("certificate of the exporter", cert.NotAfter, e.renewal()))
 	}
 	if err != nil {
 		return nil, items
@@ -232,12 +201,12 @@ func Running(ctx context.Context, address string, node bool) (*Scrape, []Item) {
 			s.Errors[collector] = errors.New("the running exporter cannot read it")
 		}
 	}
-	return s, append(items, checkScraped(ctx, address))
+	return s, append(items, e.checkScraped(ctx, address))
 }
 
-func checkScraped(ctx context.Context, address string) Item {
+func (e Exporters) checkScraped(ctx context.Context, address string) Item {
 	i := Item{Name: "Prometheus", State: Unknown}
-	text, _, err := fetch(ctx, address, "/-/scraped")
+	text, _, err := e.fetch(ctx, address, "/-/scraped")
 	if err != nil {
 		i.Found = err.Error()
 		return i

@@ -10,13 +10,13 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/activealerts"
-	"github.com/quorate/quorate/internal/corosync"
 	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/secure"
 )
 
 func TestOtherExportersAreAskedWithTLSAndTheLoginOfThePager(t *testing.T) {
 	other := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if user, password, _ := r.BasicAuth(); user != corosync.PagerUser || password != "secret" || r.URL.Path != activealerts.Path {
+		if user, password, _ := r.BasicAuth(); user != secure.PagerUser || password != "secret" || r.URL.Path != activealerts.Path {
 			t.Errorf("%s as %q with %q", r.URL, user, password)
 		}
 		http.Redirect(w, r, "/elsewhere", http.StatusFound)
@@ -30,14 +30,14 @@ func TestOtherExportersAreAskedWithTLSAndTheLoginOfThePager(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	login := privsep.Handler{Read: func(context.Context) (any, error) { return "secret", nil }}
+	login := privsep.Handler{Read: func(context.Context) (any, error) { return Login{Password: "secret"}, nil }}
 	go func() {
 		_ = privsep.Serve(t.Context(), rootEnd, map[privsep.Request]privsep.Handler{readPagerLogin: login})
 	}() // until Close
 	root := privsep.NewClient(web)
 	defer root.Close()
 	ip, port, _ := net.SplitHostPort(other.Listener.Addr().String())
-	answer, err := newPeers(port, config, root).get(t.Context(), ip)
+	answer, err := peers{port: port, webConfig: config, root: root}.get(t.Context(), ip)
 	if err != nil {
 		t.Fatal(err)
 	}

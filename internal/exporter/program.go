@@ -158,7 +158,13 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		return nil, nil, err
 	}
 	log.Info("starting", "version", version.Info(), "collectors", strings.Join(exporter.Names(), " "))
+	ofPager := ""
+	if p.PagerUnit != "" { // else the Prometheus is the user's, and can have the data of others
+		ofPager = p.Prometheus
+	}
 	srv, err := server.New(server.Config{
+		Prometheus:     ofPager,
+		HasLogin:       p.hasLogin,
 		Scraper:        exporter,
 		Self:           selfMetrics(),
 		PVE:            page,

@@ -2,7 +2,6 @@ package exporter
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -53,7 +52,7 @@ const (
 	readDisks                                     // []hardware.Disk
 	readPools                                     // hardware.Pools
 	readSchedules                                 // []watch.GuestSchedule
-	readPagerLogin                                // string, the password with which the pager reads the exporters
+	readPagerLogin                                // Login, with which the pager reads the exporters
 	readFailoverStamp                             // uint64
 	readFailoverConfig                            // pve.FailoverConfig
 	readLocalNeeds                                // map[string]bool
@@ -116,7 +115,7 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		readCA:         handler("the CA of Proxmox VE", f.PVE.trusted),
 		readDropin:     handler("the configuration of /pve", f.PVE.dropin),
 		readWeb:        handler("the web configuration", (&webConfig{path: web, authkey: f.Probe.Authkey, log: log}).read),
-		readPagerLogin: handler("the login of the pager", func() (string, error) { return pagerPassword(f.Probe.Authkey) }),
+		readPagerLogin: handler("the login of the pager", func() (Login, error) { return ReadLogin(web, f.Probe.Authkey) }),
 		readOperations: f.PVE.operationsHandler(m),
 		openICMP4:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(true) }},
 		openICMP6:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(false) }},
@@ -286,15 +285,6 @@ func (f *PVEConfig) dropin() (dropin, error) {
 
 func (f *PVEConfig) modules(d dropin) (server.Modules, error) {
 	return server.Load(f.DropinConfig, d.Text, os.LookupEnv)
-}
-
-// pagerPassword returns the password of corosync.PagerUser, "" on a node without an authkey.
-func pagerPassword(authkeyPath string) (string, error) {
-	authkey, err := readOptional(authkeyPath)
-	if err != nil || len(authkey) == 0 {
-		return "", err
-	}
-	return corosync.PagerPassword(fmt.Sprintf("%x", sha256.Sum256(authkey))), nil
 }
 
 // handlers adds the handlers for the files of a Proxmox VE node.

@@ -29,6 +29,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/qemu"
+	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/exposition"
 )
 
@@ -149,8 +150,8 @@ func TestTheWebConfigurationHasItsFilesInIt(t *testing.T) {
 	if err := yaml.Unmarshal(got, &config); err != nil {
 		t.Fatal(err)
 	}
-	password := corosync.PagerPassword(fmt.Sprintf("%x", sha256.Sum256([]byte("key of the cluster"))))
-	if err := bcrypt.CompareHashAndPassword([]byte(config.Users[corosync.PagerUser]), []byte(password)); err != nil || config.Users["a"] != hash {
+	password := secure.PagerPassword(fmt.Sprintf("%x", sha256.Sum256([]byte("key of the cluster"))))
+	if err := bcrypt.CompareHashAndPassword([]byte(config.Users[secure.PagerUser]), []byte(password)); err != nil || config.Users["a"] != hash {
 		t.Errorf("%v, users %v", err, config.Users)
 	}
 	if again, _ := w.read(); !bytes.Equal(again, got) {

@@ -11,8 +11,8 @@ import (
 	"github.com/prometheus/exporter-toolkit/web"
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/quorate/quorate/internal/corosync"
 	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/textfile"
 	"github.com/quorate/quorate/internal/wait"
@@ -61,7 +61,7 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 			return nil, err
 		}
 		if w.hash != nil {
-			more[corosync.PagerUser] = string(w.hash)
+			more[secure.PagerUser] = string(w.hash)
 		}
 	}
 	text, err := config.Inline(more)
@@ -72,9 +72,10 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	return text, nil
 }
 
-// hashPassword sets the hash of the pager's password. Without a cluster there is none.
+// hashPassword sets the hash of the pager's password. A node can have none.
 func (w *webConfig) hashPassword() error {
-	password, err := pagerPassword(w.authkey)
+	login, err := ReadLogin(w.path, w.authkey)
+	password := login.Password
 	if password == "" {
 		w.password = ""
 		w.hash = nil
@@ -160,4 +161,29 @@ func (a *activeWebConfig) replace(text []byte) error {
 	}
 	a.text = text
 	return nil
+}
+
+// An access says how an exporter must be asked.
+type access struct{ tls, login bool }
+
+// readAccess reads the copy of the web configuration in memory. path is "" if there is none.
+func readAccess(path string) (access, error) {
+	if path == "" {
+		return access{}, nil
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return access{}, err
+	}
+	config, err := webconfig.Parse(path, text)
+	if err != nil {
+		return access{}, err
+	}
+	return access{tls: config.HasTLS(), login: config.HasUsers()}, nil
+}
+
+// hasLogin reports whether the exporter is known to require a login.
+func (p *Program) hasLogin() bool {
+	a, err := readAccess(*p.Web.WebConfigFile)
+	return err == nil && a.login
 }

@@ -90,10 +90,7 @@ func startNode(t *testing.T, c Config, self Node, client *http.Client) *testNode
 	start := map[string][]string{}
 	for _, f := range files {
 		text := change.Replace(string(f.Data))
-		path := filepath.Join(root, filepath.Base(f.Path))
-		if strings.Contains(f.Path, "/rules/") {
-			path = filepath.Join(root, "rules", filepath.Base(f.Path))
-		}
+		path := filepath.Join(root, strings.TrimPrefix(f.Path, Dir))
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			t.Fatal(err)
 		}

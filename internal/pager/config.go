@@ -4,16 +4,17 @@ package pager
 
 import (
 	"bytes"
-	_ "embed"
-	"errors"
 	"io/fs"
+	"maps"
 	"net/netip"
+	"slices"
 	"strconv"
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/alertconfig"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -30,15 +31,26 @@ const (
 	NotifyFile = Dir + "/notify"      // mode 0600: addresses may hold passwords
 	// passwordFile has Config.Password.
 	passwordFile = Dir + "/exporters"
+	// caFile has Config.CA, and remotePasswordFile the password of the remote store.
+	caFile             = Dir + "/exporters-ca.pem"
+	remotePasswordFile = Dir + "/remote-write"
+	// OwnRulesFile has the rules that the user has added.
+	OwnRulesFile = Dir + "/rules/" + alertconfig.OwnFile
+	// DataDir has the data of Prometheus.
+	DataDir = "/var/lib/private/quorate-prometheus"
 	// UndeliveredFile has a line for each receiver that gets no messages.
 	UndeliveredFile = "/run/quorate-relay/undelivered"
 	unitDir         = "/etc/systemd/system/"
 	// AlertmanagerUnitFile exists on each node with a pager.
 	AlertmanagerUnitFile = unitDir + alertmanagerUnit
+	// PrometheusUnitFile has the limits of a pager.
+	PrometheusUnitFile = unitDir + prometheusUnit
+	// TargetsUnitFile is the service that updates TargetsFile. It starts and stops with Prometheus.
+	TargetsUnitFile = unitDir + targetsUnit
 )
 
 func Dirs() []string {
-	return []string{Dir, "/var/lib/quorate-prometheus", "/var/lib/quorate-alertmanager", "/var/lib/private/quorate-prometheus", "/var/lib/private/quorate-alertmanager"}
+	return []string{Dir, "/var/lib/quorate-prometheus", "/var/lib/quorate-alertmanager", DataDir, "/var/lib/private/quorate-alertmanager"}
 }
 
 const (
@@ -50,14 +62,15 @@ const (
 	offAlert         = "ClusterOff"
 )
 
-//go:embed rules.yaml
-var ownRules []byte
+// Wanted is the number of pagers in a cluster that has as many nodes. A message is then sent even if two nodes fail.
+const Wanted = 3
 
 type Node struct {
 	Name string
 	Addr netip.Addr // of its exporter and its Alertmanager
 	Port int        // of its exporter; 0: Config.Exporter
 	TLS  bool       // its exporter answers only HTTPS requests
+	Disk Disk       // of a node with a pager
 }
 
 type Config struct {
@@ -68,6 +81,12 @@ type Config struct {
 	Program  string // path of quorate on the nodes
 	Notify   []Address
 	Password string // with which Prometheus logs in to the exporters; "" if none requires a login
+	CA       string // that has signed the certificates of the exporters, as PEM; "" if they cannot be verified
+
+	Members  pve.Members // as the cluster lists them now; those that are not in Nodes are scraped too
+	Guests   int         // their number
+	Settings Settings
+	Alerts   alertconfig.Config
 }
 
 type File struct {
@@ -76,14 +95,27 @@ type File struct {
 	Unit       string // to restart after a change
 }
 
-// shipped returns files of this program, which become files in dir, below Dir.
-func shipped(from fs.FS, dir, unit string) (all []File, err error) {
+// readFiles returns files of this program by name.
+func readFiles(from fs.FS) (map[string][]byte, error) {
 	names, err := fs.Glob(from, "*")
-	for _, name := range names {
-		text, readErr := fs.ReadFile(from, name)
-		all, err = append(all, File{Dir + dir + name, "0644", text, unit}), errors.Join(err, readErr)
+	if err != nil {
+		return nil, err
 	}
-	return all, err
+	all := map[string][]byte{}
+	for _, name := range names {
+		if all[name], err = fs.ReadFile(from, name); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// inDir returns texts as files in dir, below Dir.
+func inDir(texts map[string][]byte, dir, unit string) (all []File) {
+	for _, name := range slices.Sorted(maps.Keys(texts)) {
+		all = append(all, File{Dir + dir + name, "0644", texts[name], unit})
+	}
+	return all
 }
 
 // The services, in the order in which they start.
@@ -91,6 +123,7 @@ const (
 	relayUnit        = "quorate-relay.service"
 	alertmanagerUnit = "quorate-alertmanager.service"
 	prometheusUnit   = "quorate-prometheus.service"
+	targetsUnit      = "quorate-targets.service"
 )
 
 // Units are the services of a pager, in the order in which they are started.
@@ -100,7 +133,12 @@ func Packages() []string { return []string{"prometheus", "prometheus-alertmanage
 
 // Files returns the files of one pager. The same configuration gives the same bytes.
 func (c Config) Files(self Node) ([]File, error) {
-	prometheus, err := c.prometheus(self)
+	limits := c.Limits(self.Disk)
+	rules, err := c.ruleFiles(limits)
+	if err != nil {
+		return nil, err
+	}
+	prometheus, err := c.prometheus(self, limits, rules)
 	if err != nil {
 		return nil, err
 	}
@@ -112,17 +150,26 @@ func (c Config) Files(self Node) ([]File, error) {
 		{NotifyFile, "0600", notifyText(c.Notify), relayUnit},
 		{Dir + "/alertmanager.yml", "0644", alertmanager, alertmanagerUnit},
 		{Dir + "/prometheus.yml", "0644", prometheus, prometheusUnit},
-		{Dir + "/rules/pager.yaml", "0644", ownRules, prometheusUnit},
+		{TargetsFile, "0644", c.targets(self), ""}, // Prometheus looks for changes itself
+		{TargetsUnitFile, "0644", c.targetsService(), prometheusUnit},
 		{unitDir + relayUnit, "0644", c.relayService(), relayUnit},
 		{unitDir + alertmanagerUnit, "0644", c.alertmanagerService(self), alertmanagerUnit},
-		{unitDir + prometheusUnit, "0644", c.prometheusService(), prometheusUnit},
+		{unitDir + prometheusUnit, "0644", c.prometheusService(limits), prometheusUnit},
 	}
 	if c.Password != "" {
 		out = append(out, File{passwordFile, "0600", []byte(c.Password), prometheusUnit})
 	}
-	rules, err := shipped(alerts.Rules(), "/rules/", prometheusUnit)
-	return append(out, rules...), err
+	if c.CA != "" {
+		out = append(out, File{caFile, "0644", []byte(c.CA), prometheusUnit})
+	}
+	if password, hasLogin := c.remotePassword(); hasLogin {
+		out = append(out, File{remotePasswordFile, "0600", []byte(password), prometheusUnit})
+	}
+	return append(out, inDir(rules, "/rules/", prometheusUnit)...), nil
 }
+
+// OptionalFiles are those that a pager has only with some settings. Without the setting, they must not stay.
+func OptionalFiles() []string { return []string{passwordFile, caFile, remotePasswordFile} }
 
 // example reads a configuration of the bundle, so that intervals, routes and inhibition rules are the same everywhere.
 func example(name string, into any) error {

@@ -55,6 +55,9 @@ func (c Config) alertmanager() ([]byte, error) {
 		"matchers": []string{"alertname = " + testAlert}, "receiver": pageReceiver, "group_by": []string{"alertname", "instance", "test"},
 		"group_wait": "0s", "group_interval": "1m", "repeat_interval": "1d",
 	}, object{
+		// The pagers can see different ones of these. In a common group, each would send its own list again and again.
+		"matchers": []string{"subject = pager"}, "group_by": []string{"cluster", "alertname"},
+	}, object{
 		// The message about a shutdown must leave before the router and the pager go off.
 		"matchers": []string{fmt.Sprintf(`alertname =~ "%s|%s"`, shutdownAlert, startedAlert), "severity = warning"},
 		"group_by": []string{"cluster", "alertname"}, "group_wait": "0s", "group_interval": "1m",

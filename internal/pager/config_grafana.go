@@ -35,6 +35,6 @@ func Grafana() ([]File, error) {
 		}
 		out = append(out, File{path, "0644", []byte(here.Replace(string(text))), GrafanaUnit})
 	}
-	pages, err := shipped(dashboards.Files(), "/dashboards/", "") // Grafana looks for changes itself
-	return append(out, pages...), err
+	pages, err := readFiles(dashboards.Files())
+	return append(out, inDir(pages, "/dashboards/", "")...), err // Grafana looks for changes itself
 }

@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 )
@@ -35,6 +34,8 @@ func TestDebiansToolsAcceptTheFiles(t *testing.T) {
 			c, root := config(t, notify), t.TempDir()
 			if name == "several" {
 				c.Nodes[1].TLS, c.Nodes[1].Port, c.Password = true, 9100, "1234567-exporters"
+				c.Guests = 5000
+				c.Settings = Settings{RemoteWrite: "https://me:1234567-store@store.example/api/v1/push", ReplicaLabel: "__replica__"}
 			}
 			files, err := c.Files(c.Pagers[0])
 			if err != nil {
@@ -78,27 +79,6 @@ func TestGrafanaKeepsItsOwnDataSources(t *testing.T) {
 				t.Errorf("%s in\n%s", wrong, text)
 			}
 		}
-	}
-}
-
-// With 20 nodes and 500 guests, copies from all exporters would be 450,000 series.
-func TestOnlyThreeExportersReportEachGuest(t *testing.T) {
-	c := config(t, "")
-	c.Pagers = c.Nodes[1:3]
-	c.Nodes = append(c.Nodes, Node{Name: "pve5"})
-	dropped := regexp.MustCompile("^(?:" + c.dropCopies()[0]["regex"].(string) + ")$") // as Prometheus does it
-	for labels, want := range map[string]bool{
-		"pve_guest_info;qemu/100;pve1:9921": false, "pve_guest_info;qemu/100;pve3:9921": false,
-		"pve_guest_info;qemu/100;pve4:9921": true, "pve_ha_state;lxc/200;pve5:9100": true, "ceph_osd_up;;pve5:9921": false,
-		"pve_ha_state;node/pve4;pve4:9921": false, "pve_up;storage/pve4/local;pve4:9921": false, "ceph_health_status;;pve4:9921": false,
-		"pve_onboot_status;qemu/100;pve4:9921": false, "pve_ha_quorate;;pve4:9921": false, // only of this node
-	} {
-		if got := dropped.MatchString(labels); got != want {
-			t.Errorf("%s: dropped %t, want %t", labels, got, want)
-		}
-	}
-	if c.Nodes = c.Nodes[:3]; c.dropCopies() != nil {
-		t.Error("series are dropped in a cluster of three nodes")
 	}
 }
 

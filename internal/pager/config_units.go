@@ -1,6 +1,8 @@
 package pager
 
 import (
+	"bytes"
+	"fmt"
 	"net/netip"
 	"strings"
 )
@@ -37,23 +39,58 @@ WantedBy=multi-user.target
 
 // A query that is too large must fail, and not end the Prometheus that evaluates the alerts. The default limits are 50 million
 // samples in each of 20 queries. The rules wait in the same queue as all other queries, so these must also end soon.
-const queryLimits = " --query.max-samples=2500000 --query.max-concurrency=8 --query.timeout=15s"
+const queryLimits = " --query.max-concurrency=8 --query.timeout=15s"
 
-func (c Config) prometheusService() []byte {
-	credentials := "StateDirectory=quorate-prometheus"
+func (c Config) prometheusService(limits Limits) []byte {
+	settings := []string{"StateDirectory=quorate-prometheus"}
 	if c.Password != "" {
-		credentials += "\nLoadCredential=exporters:" + passwordFile
+		settings = append(settings, "LoadCredential=exporters:"+passwordFile)
 	}
-	return service("Prometheus", "1G",
-		credentials,
+	if _, hasLogin := c.remotePassword(); hasLogin {
+		settings = append(settings, "LoadCredential=remote-write:"+remotePasswordFile)
+	}
+	memory := limits.Memory / mebibyte
+	settings = append(settings,
 		"# Collect garbage before the kernel ends the process.",
-		"Environment=GOMEMLIMIT=800MiB",
+		fmt.Sprintf("Environment=GOMEMLIMIT=%dMiB", memory*8/10),
 		"ExecStart=/usr/bin/prometheus --config.file="+Dir+"/prometheus.yml --web.listen-address="+local(PrometheusPort)+
-			" --storage.tsdb.path=/var/lib/quorate-prometheus --storage.tsdb.retention.time=30d --storage.tsdb.retention.size=1GB"+
+			" --storage.tsdb.path=/var/lib/quorate-prometheus"+
+			fmt.Sprintf(" --storage.tsdb.retention.time=%s --storage.tsdb.retention.size=%dMB", limits.Retention, limits.Disk/mebibyte)+
 			// By default, an alert with a "for" below 10 minutes begins again after a restart, and Alertmanager reports its end.
 			" --rules.alert.for-grace-period=0s"+
-			queryLimits,
+			// A remote store that is down must not delay a restart, in which no alert is evaluated.
+			" --storage.remote.flush-deadline=5s"+
+			fmt.Sprintf(" --query.max-samples=%d", memory*samplesPerGibibyte/1024)+queryLimits,
 		"ExecReload=/bin/kill -HUP $MAINPID")
+	unit := service("Prometheus", fmt.Sprint(memory, "M"), settings...)
+	return bytes.Replace(unit, []byte("\nWants="), []byte("\nWants="+targetsUnit+" "), 1)
+}
+
+// targetsService runs as root, because only root and the web server may read /etc/pve.
+func (c Config) targetsService() []byte {
+	return []byte(head + `[Unit]
+Description=Quorate pager: list of the nodes for Prometheus
+Documentation=https://github.com/quorate/quorate/blob/main/docs/pager.md
+PartOf=` + prometheusUnit + `
+StartLimitIntervalSec=0
+
+[Service]
+Type=exec
+Restart=always
+RestartSec=5
+TimeoutStopSec=5
+MemoryMax=128M
+CapabilityBoundingSet=
+NoNewPrivileges=yes
+ProtectSystem=strict
+ReadWritePaths=` + targetsDir + `
+ProtectHome=yes
+PrivateDevices=yes
+ProtectKernelTunables=yes
+ProtectControlGroups=yes
+RestrictAddressFamilies=none
+ExecStart=` + c.Program + ` pager targets
+`)
 }
 
 func (c Config) alertmanagerService(self Node) []byte {

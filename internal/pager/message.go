@@ -157,6 +157,8 @@ func (a Alert) solved() string {
 		"NodeCorosyncDown":        "corosync runs again on node $node",
 		"NodeDown":                "node $node is back",
 		"NodeNotBack":             "node $node is back",
+		"NodeNotMonitored":        "node $node is monitored, or was removed",
+		"PagersMissing":           "the cluster has enough pagers",
 		"QuorateDown":             "the exporter on node $node answers again",
 	}[a.Labels["alertname"]]
 	switch a.end {

@@ -41,7 +41,7 @@ func (c Chain) neighbors(ctx context.Context) {
 	}
 	unread, address := map[string][]string{}, map[string]string{} // by reason
 	for _, t := range targets.Data.Active {
-		if t.Health != "down" || t.Labels["job"] == relayJob {
+		if t.Health != "down" || slices.Contains([]string{relayJob, prometheusJob, alertmanagerJob}, t.Labels["job"]) {
 			continue
 		}
 		reason := strings.TrimSpace(t.LastError[strings.LastIndex(t.LastError, ":")+1:])
@@ -84,7 +84,7 @@ func (c Chain) neighbors(ctx context.Context) {
 // access returns what to do if a program of another node cannot be reached.
 func access(address, reason string) string {
 	if strings.Contains(reason, "status 40") || strings.Contains(reason, "HTTPS client") || strings.Contains(reason, "certificate") {
-		return "Run `quorate pager install` again after a change of the exporter's web configuration."
+		return "Run `quorate setup`: the pager and the exporter have different settings for TLS or the login."
 	}
 	to, err := netip.ParseAddrPort(address)
 	if err != nil {

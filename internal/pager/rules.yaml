@@ -90,3 +90,82 @@ groups:
           summary: The cluster runs again after its shutdown, but not completely
           description: "Missing: {{ $labels.missing }}."
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/shutdown.md#when-the-power-is-back
+
+  # Alerts about the pagers themselves. Each has the same labels on all pagers, like AlertsNotDelivered.
+  - name: quorate-pager-health
+    rules:
+      # The Alertmanagers that are connected to this one are the pagers that work. A pager on a node that is down is expected back,
+      # and NodeDown reports it. Without quorum, the nodes are unknown.
+      - alert: PagersMissing
+        expr: |
+          max by (cluster) (alertmanager_cluster_members or up{job="pager-alertmanager"} == 1)
+          < on (cluster)
+          (
+            clamp_max(count by (cluster) (quorate:node_up), 3)
+            - on (cluster)
+            sum by (cluster) ((quorate:node_up == bool 0) and on (cluster, node) quorate:pager_node or 0 * quorate:node_up)
+          )
+          or on (cluster)
+          (
+            0 * max by (cluster) (ALERTS{alertname="PagersMissing", alertstate="firing"})
+            unless on (cluster) (quorate:node_up and on (cluster) alertmanager_cluster_members unless on (cluster) (quorate:node_up == 0))
+          )
+        for: 30m # an upgrade stops each pager for a moment, and `quorate setup` follows the join of a node
+        labels:
+          severity: warning
+          subject: pager
+        annotations:
+          summary: 'The cluster has too few pagers{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: >-
+            {{ with $value }}Pagers that work together: {{ . }}. {{ end }}A cluster needs three, or one on each node, so that a
+            message is also sent if two nodes fail. `quorate setup` adds the missing ones.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/pager.md#if-the-pager-reports-itself
+
+      # Prometheus only logs a rule that fails or comes too late. Its alerts cannot fire then.
+      - alert: PagerRulesFail
+        expr: |
+          max by (cluster) (increase(prometheus_rule_evaluation_failures_total[5m])) > 0
+          or max by (cluster) (increase(prometheus_rule_group_iterations_missed_total[5m])) > 10
+        for: 15m
+        labels:
+          severity: warning
+          subject: pager
+        annotations:
+          summary: 'A pager cannot evaluate all alert rules{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: >-
+            Rules fail or take too long, so alerts can be missing.
+            `journalctl -u quorate-prometheus`{{ with query "up{job='pager'}" }} on {{ . | first | label "instance" }}{{ end }} shows which.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/pager.md#if-the-pager-reports-itself
+
+      # The heap can grow to this size before the next collection. GOMEMLIMIT keeps it below 80 % of the limit of the unit.
+      - alert: PagerMemoryLow
+        expr: |
+          max by (cluster) (min_over_time(go_memstats_next_gc_bytes{job="pager-prometheus"}[10m]))
+          / on (cluster) min by (cluster) (last_over_time(quorate:pager_memory_limit:bytes[1m])) > 0.65
+        for: 4h # Prometheus keeps the series of guests that have moved for up to 3 hours
+        labels:
+          severity: warning
+          subject: pager
+        annotations:
+          summary: 'A pager is near its memory limit{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: >-
+            The cluster has grown. At the limit, the pager stops and sends no alerts. `quorate setup` adapts the limit.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/pager.md#if-the-pager-reports-itself
+
+      # Prometheus repeats what the store did not get for about 2 hours. It drops samples that the store refuses.
+      - alert: RemoteWriteFails
+        expr: |
+          max by (cluster) (
+            time() - prometheus_remote_storage_queue_highest_sent_timestamp_seconds > 300
+            or on (cluster) increase(prometheus_remote_storage_samples_failed_total[5m]) > 0
+          )
+        for: 30m # time for an upgrade of the store
+        labels:
+          severity: warning
+          subject: pager
+        annotations:
+          summary: 'The remote store does not get the data of a pager{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: >-
+            Alerts are not affected.
+            `journalctl -u quorate-prometheus`{{ with query "up{job='pager'}" }} on {{ . | first | label "instance" }}{{ end }} shows the reason.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/pager.md#if-the-pager-reports-itself

@@ -1,5 +1,5 @@
-// Package server is the HTTP server of the exporter: /metrics, /ceph, /pve, /-/healthy, /-/ready and the status
-// page at /.
+// Package server is the HTTP server of the exporter: /metrics, /ceph, /pve, /prometheus, /-/healthy, /-/ready and the
+// status page at /.
 //
 // The way of a scrape: Server.New routes it to a sharedPage, which reads the time limit of the request and renders
 // the page once for all requests that want the same at the same time. metricsPage runs the collectors and writes
@@ -41,6 +41,9 @@ type Config struct {
 	Alerts  *activealerts.Finder // of the status page; nil leaves them out
 
 	Operations func(context.Context) ([]progress.Record, error) // of the status page; nil leaves them out
+
+	Prometheus string      // URL of the pager's Prometheus, for PrometheusPath; "" leaves that out
+	HasLogin   func() bool // whether requests need a login now; required with Prometheus
 
 	DefaultTimeout time.Duration // of a request without a timeout of its own
 	Offset         time.Duration // subtracted from the timeout, because sending the response takes time too
@@ -96,7 +99,16 @@ func New(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("the page at /: %w", err)
 	}
 	mux.Handle("GET /{$}", s.share(page))
-	s.http.Handler = s.logins.after(ignoreBody(mux))
+	all := http.NewServeMux()
+	all.Handle("/", ignoreBody(mux))
+	if cfg.Prometheus != "" {
+		proxy, err := newPrometheusProxy(cfg.Prometheus, cfg.HasLogin)
+		if err != nil {
+			return nil, fmt.Errorf("the URL of Prometheus: %w", err)
+		}
+		all.Handle(PrometheusPath+"/", proxy)
+	}
+	s.http.Handler = s.logins.after(all)
 	s.http.MaxHeaderBytes = maxHeader
 	s.http.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: maxStreams}
 	s.http.ReadHeaderTimeout = 10 * time.Second

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/packaging"
@@ -66,21 +65,22 @@ type exporterInstall struct {
 	files  []file
 	token  string // "" if it does not exist yet
 	rotate bool   // the step before creates the token again
+
+	security security
 }
 
 func (o *Op) readExporterInstall() (want exporterInstall, err error) {
 	if want.rotate, err = o.tokenToRotate(); err != nil {
 		return want, err
 	}
-	if want.files, err = o.exporterFiles(); err != nil {
+	if want.security, err = o.readSecurity(); err != nil {
 		return want, err
 	}
-	if want.token, err = o.localFile(o.want().Monitoring.Token.SecretOut); err != nil {
+	if want.files, err = o.exporterFiles(want.security.on); err != nil {
 		return want, err
 	}
-	_, secret, _ := strings.Cut(strings.TrimSpace(want.token), "=")
-	o.Redact.Add(secret)
-	return want, nil
+	want.token, err = o.knownToken()
+	return want, err
 }
 
 func (o *Op) planExporters() (changes []engine.Change, err error) {
@@ -88,6 +88,9 @@ func (o *Op) planExporters() (changes []engine.Change, err error) {
 	var want exporterInstall
 	if m.Exporter.Install {
 		if want, err = o.readExporterInstall(); err != nil {
+			return nil, err
+		}
+		if changes, err = o.planSecrets(want.security); err != nil {
 			return nil, err
 		}
 	}
@@ -115,7 +118,7 @@ func (o *Op) planExporters() (changes []engine.Change, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(changes, ofNodes, targets), nil
+	return slices.Concat(changes, ofNodes, o.planOpening(want.security, len(ofNodes) > 0), targets), nil
 }
 
 // replace plans the change of a file. have is its old content or sum, or "".
@@ -139,10 +142,16 @@ func (o *Op) planExporter(node string, want exporterInstall) ([]engine.Change, e
 	if active {
 		stop = []nodes.Command{nodes.Change("systemctl", "stop", exporterUnit)}
 	}
-	changes, err := o.planExporterFiles(node, want.files, stop)
+	// An exporter whose flags name the certificate does not start without it. The installation of the package starts it.
+	before, after, err := o.planCertificate(node, want.security, stop)
 	if err != nil {
 		return nil, err
 	}
+	files, err := o.planExporterFiles(node, want.files, stop)
+	if err != nil {
+		return nil, err
+	}
+	changes := slices.Concat(before, files, after)
 	have, err := o.readFile(node, exporterToken)
 	if err != nil {
 		return nil, err
@@ -165,12 +174,12 @@ func (o *Op) planExporter(node string, want exporterInstall) ([]engine.Change, e
 // writeToken copies the saved token to a node, after the commands that stop the exporter.
 func (o *Op) writeToken(node string, stop []nodes.Command) error {
 	path := o.want().Monitoring.Token.SecretOut
-	token, err := o.localFile(path)
+	token, err := o.knownToken()
 	if err != nil {
 		return err
 	}
 	if token == "" {
-		return advise(fmt.Errorf("%s does not contain the secret of the API token", path), node, "create a new secret with --rotate-token")
+		return advise(fmt.Errorf("neither %s nor a node has the secret of the API token", path), node, "create a new secret with --rotate-token")
 	}
 	if err := o.run(node, stop...); err != nil {
 		return err

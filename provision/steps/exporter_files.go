@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/packaging"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -25,7 +26,7 @@ func removed(kind, path string) file {
 }
 
 // exporterFiles returns the program or the Debian package, and the configuration of its service.
-func (e *Env) exporterFiles() ([]file, error) {
+func (e *Env) exporterFiles(secured bool) ([]file, error) {
 	name, deb, program, err := e.exporterProgram()
 	if err != nil {
 		return nil, err
@@ -33,7 +34,7 @@ func (e *Env) exporterFiles() ([]file, error) {
 	if deb == nil {
 		unit := []byte(header + packaging.Unit(programPath))
 		return []file{
-			e.exporterSettings(),
+			e.exporterSettings(secured),
 			{kind: "program", path: programPath, mode: "0755", to: "this quorate", data: program, text: "copy this quorate to " + programPath},
 			{kind: "unit", path: unitPath, mode: "0644", to: "as in this quorate", data: unit, text: "write the service file " + unitPath},
 		}, nil
@@ -42,7 +43,7 @@ func (e *Env) exporterFiles() ([]file, error) {
 	// link, because the pager can use its path. The unit is removed last, because systemd needs one to stop the service.
 	link := "link to " + packagedPath
 	return []file{
-		e.exporterSettings(),
+		e.exporterSettings(secured),
 		{kind: "package", path: packagePath, to: name, data: deb, text: "install " + name},
 		{kind: "program", path: programPath, link: packagedPath, to: link, text: "replace " + programPath + " by a " + link},
 		removed("unit", unitPath),
@@ -50,7 +51,7 @@ func (e *Env) exporterFiles() ([]file, error) {
 }
 
 // exporterSettings returns the file with the flags that differ from the default values.
-func (e *Env) exporterSettings() file {
+func (e *Env) exporterSettings(secured bool) file {
 	m := e.want().Monitoring
 	var flags []string
 	if m.Exporter.Port != servePort {
@@ -61,6 +62,9 @@ func (e *Env) exporterSettings() file {
 	}
 	if m.Cephx.Name != "" && m.Cephx.Keyring != serveKeyring {
 		flags = append(flags, "--ceph.keyring="+m.Cephx.Keyring)
+	}
+	if secured {
+		flags = append(flags, secure.Flag)
 	}
 	if flags == nil {
 		return removed("settings", dropInPath)

@@ -3,10 +3,12 @@ package steps
 import (
 	"net/url"
 	"slices"
+	"strings"
 
 	proxmox "github.com/luthermonson/go-proxmox"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -78,6 +80,11 @@ func (o *Op) planToken(acl []proxmox.ACL, old *pve.Token) ([]engine.Change, erro
 		}
 		rotate = pending != ""
 	}
+	if !rotate && saved == "" {
+		if saved, err = o.knownToken(); err != nil {
+			return nil, err
+		}
+	}
 	id := o.tokenID()
 	switch {
 	case rotate:
@@ -89,7 +96,7 @@ func (o *Op) planToken(acl []proxmox.ACL, old *pve.Token) ([]engine.Change, erro
 		}}, nil
 	case saved == "":
 		return []engine.Change{{
-			Text: "the API token " + id + " exists, but its secret is not in " + want.SecretOut, Path: "token/" + id,
+			Text: "the API token " + id + " exists, but its secret is not in " + want.SecretOut + " or on a node", Path: "token/" + id,
 			From: "exists", Action: engine.Noop, Note: "create a new secret with --rotate-token",
 		}}, nil
 	}
@@ -158,4 +165,60 @@ func (o *Op) createToken(p pve.Params, expiry int64) error {
 		return err
 	}
 	return o.Files.Remove(o.unsaved())
+}
+
+// knownToken returns the token with its secret, or "". It is in a file on this machine, or on the nodes that have an exporter. If
+// these differ, because a run on another machine has created the token again, it returns the one that Proxmox VE has.
+func (o *Op) knownToken() (string, error) {
+	local, err := o.localFile(o.want().Monitoring.Token.SecretOut)
+	if err != nil {
+		return "", err
+	}
+	var installed []string
+	if o.want().Monitoring.Exporter.Install {
+		installed, err = onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
+			text, err := o.readFile(node, exporterToken)
+			return []string{text}, err
+		})
+		if err != nil {
+			return "", err
+		}
+	}
+	var candidates []string
+	if local != "" {
+		candidates = append(candidates, local)
+	}
+	for _, text := range installed {
+		if strings.HasPrefix(text, o.tokenID()+"=") && !slices.Contains(candidates, text) {
+			candidates = append(candidates, text)
+		}
+	}
+	for _, text := range candidates {
+		o.Redact.Add(secretOf(text))
+	}
+	if len(candidates) == 0 {
+		return "", nil
+	}
+	if len(candidates) == 1 {
+		return candidates[0], nil
+	}
+	m, err := o.cluster()
+	if err != nil {
+		return "", err
+	}
+	for _, text := range candidates {
+		switch err := o.run(m.Node, nodes.HasToken(o.tokenID(), secretOf(text))); {
+		case err == nil:
+			return text, nil
+		case !exitedWith(err, 1) && !strings.Contains(stderrOf(err), noSuchFile):
+			return "", err
+		}
+	}
+	return candidates[0], nil
+}
+
+// secretOf returns the secret in the text of a token file.
+func secretOf(token string) string {
+	_, secret, _ := strings.Cut(strings.TrimSpace(token), "=")
+	return secret
 }

@@ -47,7 +47,11 @@ func (o *Op) planPager() ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	changes := o.pagerNotes(c)
+	settings, err := o.planPagerSettings(c.Settings)
+	if err != nil {
+		return nil, err
+	}
+	changes := append(o.pagerNotes(c), settings...)
 	ofNodes, err := onNodes(o, o.want().Monitoring.Pager.Nodes, func(o *Op, node string) ([]engine.Change, error) {
 		i := slices.IndexFunc(c.Pagers, func(n pager.Node) bool { return n.Name == node })
 		if i < 0 {
@@ -57,10 +61,17 @@ func (o *Op) planPager() ([]engine.Change, error) {
 		if err != nil {
 			return nil, err
 		}
-		return o.planPagerOn(node, files)
+		changes, err := o.planPagerOn(node, files, c.Alerts.HasOwnRules())
+		if err != nil || len(changes) == 0 {
+			return nil, err
+		}
+		return append(changes, limitNotes(c, c.Pagers[i])...), nil
 	})
 	if err != nil {
 		return nil, err
+	}
+	if len(ofNodes) > 0 {
+		changes = append(changes, contentNotes(c)...)
 	}
 	return append(changes, ofNodes...), nil
 }
@@ -82,6 +93,12 @@ func (o *Op) pagerNotes(c pager.Config) []engine.Change {
 			})
 		}
 	}
+	if wanted := min(pager.Wanted, len(c.Nodes)); len(c.Pagers) < wanted {
+		notes = append(notes, engine.Change{
+			Path: "pagers", Action: engine.Noop,
+			Text: fmt.Sprintf("only %d of %d pagers are installed, so the alert PagersMissing fires", len(c.Pagers), wanted), Note: "`quorate setup` adds the others",
+		})
+	}
 	for _, n := range c.Pagers {
 		if !slices.Contains(o.want().Monitoring.Pager.Nodes, n.Name) {
 			notes = append(notes, engine.Change{
@@ -94,7 +111,7 @@ func (o *Op) pagerNotes(c pager.Config) []engine.Change {
 }
 
 // planPagerOn plans the packages, files and services of one node.
-func (o *Op) planPagerOn(node string, files []pager.File) ([]engine.Change, error) {
+func (o *Op) planPagerOn(node string, files []pager.File, ownRules bool) ([]engine.Change, error) {
 	changes, err := o.planPagerPackages(node)
 	if err != nil {
 		return nil, err
@@ -112,7 +129,7 @@ func (o *Op) planPagerOn(node string, files []pager.File) ([]engine.Change, erro
 		files = append(files, more...)
 		units = append(units, pager.GrafanaUnit)
 	}
-	written, restart, err := o.planPagerFiles(node, files)
+	written, restart, err := o.planPagerFiles(node, files, ownRules)
 	if err != nil {
 		return nil, err
 	}
@@ -157,12 +174,13 @@ func (o *Op) planPagerPackages(node string) ([]engine.Change, error) {
 }
 
 // planPagerFiles plans one change for all files that differ. restart has the units that read these files.
-func (o *Op) planPagerFiles(node string, files []pager.File) (changes []engine.Change, restart map[string]bool, err error) {
+func (o *Op) planPagerFiles(node string, files []pager.File, ownRules bool) (changes []engine.Change, restart map[string]bool, err error) {
 	var paths []string
 	for _, f := range files {
 		paths = append(paths, f.Path)
 	}
-	sums, err := o.sums(node, paths...)
+	unwanted := slices.DeleteFunc(pager.OptionalFiles(), func(path string) bool { return slices.Contains(paths, path) })
+	sums, err := o.sums(node, slices.Concat(paths, unwanted)...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -172,6 +190,11 @@ func (o *Op) planPagerFiles(node string, files []pager.File) (changes []engine.C
 		if sums[f.Path] != Sum(f.Data) {
 			restart[f.Unit] = true
 			writes = append(writes, nodes.WriteFile(f.Path, f.Mode, f.Data))
+		}
+	}
+	for _, path := range unwanted {
+		if sums[path] != "" {
+			writes = append(writes, nodes.RemoveFile(path))
 		}
 	}
 	if len(writes) == 0 {
@@ -187,7 +210,14 @@ func (o *Op) planPagerFiles(node string, files []pager.File) (changes []engine.C
 	c := engine.Change{
 		Node: node, Text: fmt.Sprintf("write %d files of the pager, most of them in %s", len(writes), pager.Dir),
 		Path: "files" + pager.Dir, To: fmt.Sprintf("%d of %d files", len(writes), len(files)), Action: engine.Create,
-		Do: o.do(func(o *Op) error { return o.run(node, slices.Concat(stops, writes)...) }),
+		Do: o.do(func(o *Op) error {
+			if ownRules {
+				if err := o.checkOwnRules(node, files); err != nil {
+					return err
+				}
+			}
+			return o.run(node, slices.Concat(stops, writes)...)
+		}),
 	}
 	if len(sums) > 0 {
 		c.Action = engine.Update

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/quorate/quorate/internal/corosync"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/webconfig"
 	"github.com/quorate/quorate/packaging"
 )
@@ -27,6 +27,18 @@ func (o *Op) pagerConfig() (c pager.Config, err error) {
 	for _, a := range c.Notify {
 		o.Redact.Add(a.URL)
 	}
+	if err := o.readPagerInputs(&c); err != nil {
+		return c, err
+	}
+	security, err := o.readSecurity()
+	if err != nil {
+		return c, err
+	}
+	if security.on {
+		// The step before makes the secrets. Until then, the plan needs only the same number of files.
+		c.CA = cmp.Or(security.secrets.CA, "new")
+		c.Password = cmp.Or(security.secrets.Login, "new")
+	}
 	for _, n := range o.want().Nodes {
 		if !n.Management.IsValid() {
 			return c, advise(errors.New("its address is unknown"), n.Name, "start the node, or write its name and address into /etc/hosts")
@@ -36,12 +48,13 @@ func (o *Op) pagerConfig() (c pager.Config, err error) {
 		if err != nil {
 			return c, err
 		}
+		node.TLS = node.TLS || security.on
 		if login && c.Password == "" {
-			sums, err := o.sums(n.Name, corosync.AuthkeyPath)
+			sums, err := o.sums(n.Name, secure.AuthkeyPath)
 			if err != nil {
 				return c, err
 			}
-			c.Password = corosync.PagerPassword(sums[corosync.AuthkeyPath])
+			c.Password = secure.PagerPassword(sums[secure.AuthkeyPath])
 			o.Redact.Add(c.Password)
 		}
 		c.Nodes = append(c.Nodes, node)
@@ -51,6 +64,9 @@ func (o *Op) pagerConfig() (c pager.Config, err error) {
 			return c, err
 		}
 		if unit != "" || slices.Contains(m.Pager.Nodes, n.Name) {
+			if node.Disk, err = o.pagerDisk(n.Name); err != nil {
+				return c, err
+			}
 			c.Pagers = append(c.Pagers, node)
 		}
 	}

@@ -50,6 +50,16 @@ type Flags struct {
 	Prune       bool // remove list entries that are not in the file
 	RotateToken bool
 	RepairJoin  bool
+
+	Secure *bool      // turn TLS and the login of the exporters on or off; nil keeps what the cluster has
+	Pager  PagerFlags // the settings of the pager that change
+}
+
+// PagerFlags are the flags of `quorate pager install` that the cluster stores. An empty one keeps the stored setting.
+type PagerFlags struct {
+	Retention, DiskLimit, MemoryLimit string // "auto" removes the setting
+	RemoteWrite, ReplicaLabel         string // "none" removes the setting
+	KeepAllSeries                     *bool
 }
 
 // An Env is what the steps of one run share: the cluster file, the connections, and the machine that runs quorate.
@@ -62,6 +72,7 @@ type Env struct {
 	Files    Files
 	Program  ProgramSource // is copied to the nodes
 	Flags
+	SomeNodes bool // the run changes only some of the nodes
 
 	rotated atomic.Bool  // the token was created again
 	reader  atomic.Value // name of the last node with quorum

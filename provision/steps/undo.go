@@ -2,7 +2,9 @@ package steps
 
 import (
 	"context"
+	"errors"
 
+	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -37,5 +39,30 @@ func (e *Env) planRemoval(path string, f func(o *Op, node string) ([]engine.Chan
 			return later(node, path, "the "+path, err), nil
 		}
 		return changes, nil
+	})
+}
+
+// withClusterFiles adds the removal of files in /etc/pve to a plan for all nodes. With --nodes, the other nodes still need them.
+func (e *Env) withClusterFiles(ofNodes func(context.Context) ([]engine.Change, error), text string, paths ...string) func(context.Context) ([]engine.Change, error) {
+	return e.plan(func(o *Op) ([]engine.Change, error) {
+		changes, err := ofNodes(o.ctx)
+		if err != nil || e.SomeNodes {
+			return changes, err
+		}
+		path := "files" + paths[0]
+		m, err := o.cluster()
+		var found []string
+		if err == nil {
+			found, err = o.existing(m.Node, paths...)
+		}
+		switch {
+		case err != nil:
+			return append(changes, later("", path, text, err)...), nil
+		case len(found) == 0:
+			return changes, nil
+		case !m.Serves():
+			return append(changes, later("", path, text, errors.New("the cluster has no quorum"))...), nil
+		}
+		return append(changes, o.remove("", path, text, func(o *Op) error { return o.run(m.Node, nodes.RemoveFile(found...)) })), nil
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -16,13 +17,13 @@ func undoExporter(e *Env) engine.Step {
 		Needs:   []string{"pager"},
 		Spread:  -1,
 		CarryOn: true,
-		Plan:    e.planRemoval("exporter", (*Op).removeExporter),
+		Plan:    e.withClusterFiles(e.planRemoval("exporter", (*Op).removeExporter), "the CA and the password of the exporters", secure.SecretsFile, secure.PasswordFile),
 	}
 }
 
 func (o *Op) removeExporter(node string) ([]engine.Change, error) {
 	keyring := o.want().Monitoring.Cephx.Keyring
-	found, err := o.existing(node, unitPath, dropInPath, programPath, exporterToken, keyring, packagePath)
+	found, err := o.existing(node, append([]string{unitPath, dropInPath, programPath, exporterToken, keyring, packagePath}, secure.Paths()...)...)
 	if err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ func undoPager(e *Env) engine.Step {
 		Title:   "remove the pager",
 		Spread:  -1,
 		CarryOn: true,
-		Plan:    e.planRemoval("pager", (*Op).removePager),
+		Plan:    e.withClusterFiles(e.planRemoval("pager", (*Op).removePager), "the settings of the pager", pager.SettingsFile),
 	}
 }
 
@@ -36,7 +36,7 @@ func (o *Op) removePager(node string) ([]engine.Change, error) {
 	}
 	commands = append(commands,
 		nodes.RemoveTree(pager.Dirs()...),
-		nodes.RemoveFile(append(units, pager.GrafanaProvisioning()...)...),
+		nodes.RemoveFile(slices.Concat(units, []string{pager.TargetsUnitFile}, pager.GrafanaProvisioning())...),
 		nodes.Change("systemctl", "daemon-reload"),
 	)
 	return []engine.Change{o.remove(node, "pager", "the pager", func(o *Op) error { return o.run(node, commands...) })}, nil

@@ -1,8 +1,6 @@
 package nodes
 
 import (
-	"cmp"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -119,24 +117,6 @@ func LeaveStopped(services ...string) []Command {
 		{Argv: append([]string{"systemctl", "unmask", "--runtime"}, services...)},
 		{Argv: append([]string{"systemctl", "disable"}, services...)},
 	}
-}
-
-// ExporterProcess shows the command line of the exporter on the node. It exits with 1 if the exporter does not run. The
-// brackets keep the pattern from matching its own command line.
-func ExporterProcess() Command { return Query("pgrep", "--list-full", "--full", "quorate[ ]serve") }
-
-var listenFlag = regexp.MustCompile(`--web\.listen-address[= ](\S*):(\d+)`)
-
-// ReadExporter returns the metrics of one collector of the exporter on the node, which runs with this command line.
-func ReadExporter(process, collector string) Command {
-	scheme, host, port := "http", "localhost", "9921"
-	if found := listenFlag.FindStringSubmatch(process); found != nil {
-		host, port = cmp.Or(found[1], host), found[2]
-	}
-	if strings.Contains(process, "--web.config.file") {
-		scheme = "https"
-	}
-	return Query("curl", "--silent", "--fail", "--insecure", "--max-time", "5", scheme+"://"+host+":"+port+"/metrics?collect[]="+collector)
 }
 
 // Get returns the body at a URL, as the node gets it. It fails for a status that means an error.

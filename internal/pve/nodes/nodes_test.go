@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/secure"
 )
 
 // recorder is a Set that notes what reaches it.
@@ -207,14 +208,25 @@ func TestTheDeadManSwitchIsArmedBeforeAndReleasedAfter(t *testing.T) {
 	}
 }
 
+type shellFunc func(Command) (Output, error)
+
+func (f shellFunc) Run(_ context.Context, c Command) (Output, error) { return f(c) }
+
 func TestReadExporter(t *testing.T) {
 	for process, want := range map[string]string{
 		"/usr/bin/quorate serve": "http://localhost:9921/metrics?collect[]=disk",
 		"/usr/bin/quorate pager relay\n/usr/bin/quorate serve --web.listen-address=:9100 --no-collector.links": "http://localhost:9100/metrics?collect[]=disk",
 		"/usr/bin/quorate serve --web.listen-address=10.0.0.1:9921 --web.config.file=/etc/quorate/web.yml":     "https://10.0.0.1:9921/metrics?collect[]=disk",
+		"/usr/bin/quorate serve " + secure.Flag: "https://quorate-exporter/metrics?collect[]=disk",
 	} {
-		if words := ReadExporter(process, "disk").Argv; words[len(words)-1] != want {
-			t.Errorf("%s: %s, want %s", process, words, want)
+		var got Command
+		shell := shellFunc(func(c Command) (Output, error) { got = c; return Output{Stdout: "abc  authkey"}, nil })
+		if _, err := FindExporter(t.Context(), shell, process).Read(t.Context(), "disk"); err != nil || got.Argv[len(got.Argv)-1] != want {
+			t.Errorf("%s: %s, %v, want %s", process, got.Argv, err, want)
+		}
+		password := secure.PagerPassword("abc")
+		if hasLogin := strings.Contains(string(got.Stdin), password); hasLogin != strings.Contains(process, "quorate/web.yml") || strings.Contains(got.String(), password) {
+			t.Errorf("%s: runs %s with the input %q", process, got, got.Stdin)
 		}
 	}
 }

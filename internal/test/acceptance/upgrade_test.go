@@ -131,13 +131,14 @@ func bootCluster(t *testing.T) bootedCluster {
 	t.Helper()
 	c := bootedCluster{lab: newLab(t, lab.Options{Nodes: 3, PVE: true, PVEStill: true}), people: &people{}}
 	keys := t.TempDir()
+	private := t.TempDir() // each node of a lab has its own /etc/pve, but all must see these files
 	runIn(t, keys, `ssh-keygen -q -t ed25519 -N '' -f id_ed25519; cp id_ed25519.pub authorized_keys; touch "$0"`)
 	for _, n := range c.lab.Nodes() {
 		onNode := func(name string, args ...string) *exec.Cmd {
 			return c.lab.Command(t.Context(), n, append([]string{name}, args...)...)
 		}
 		b := bootMachine(t, lab.NodeName(n), onNode, "--capability=CAP_NET_ADMIN", "--resolv-conf=off", "--timezone=off",
-			"--bind=/etc/pve", "--bind=/etc/corosync", "--bind=/etc/hosts", "--bind=/var/log/pve/tasks", "--bind=/dev/shm", "--bind-ro="+keys+":/keys")
+			"--bind=/etc/pve", "--bind="+private+":/etc/pve/priv", "--bind=/etc/corosync", "--bind=/etc/hosts", "--bind=/var/log/pve/tasks", "--bind=/dev/shm", "--bind-ro="+keys+":/keys")
 		// Perl stands for the code of Proxmox VE that makes a ticket.
 		b.sh(t, `rm -rf /usr/sbin/policy-rc.d /root/.bashrc /root/.ssh /root/.local/state/quorate /etc/ceph/*
 rm -rf /var/lib/apt/lists/* /etc/apt/apt.conf.d/*packagekit* # they make apt slow

@@ -30,6 +30,7 @@ type bundle struct {
 	panels      []panel // of the dashboard Cluster
 	keepsLog    bool    // Alertmanager, when it restarts
 	notify      []pager.Address
+	jobs        [2][]scrapeJob // of a small and of a large cluster
 }
 
 type shippedGroup struct {
@@ -70,6 +71,12 @@ func loadBundle() (*bundle, error) {
 	if len(rules) == 0 || len(b.routing.Inhibitions) == 0 || b.resendDelay == 0 {
 		return nil, errors.New("the files of the pager lack the rules, alertmanager.yml or the unit of Prometheus")
 	}
+	for i, guests := range []int{0, 5000} {
+		config.Guests = guests
+		if b.jobs[i], err = loadJobs(config, self); err != nil {
+			return nil, err
+		}
+	}
 	if b.panels, err = loadPanels(); err != nil {
 		return nil, err
 	}
@@ -108,6 +115,9 @@ func (b *bundle) readRules(files fstest.MapFS) error {
 		for _, r := range g.Rules {
 			if r.Alert == "Heartbeat" {
 				continue // it goes to no person
+			}
+			if strings.HasPrefix(g.Name, "quorate-pager-") {
+				continue // the pagers and their Prometheus are not in the model
 			}
 			shipped := &shippedRule{Rule: r}
 			if shipped.hold, err = parseDuration(cmp.Or(r.For, "0s")); err != nil {

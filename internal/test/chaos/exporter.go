@@ -115,9 +115,10 @@ func (a exporterAPI) Resources(context.Context) ([]pve.Resource, error) {
 // A target is a node as Prometheus scrapes it, with the jobs proxmox and ceph.
 type target struct {
 	node     *node
+	jobs     []scrapeJob
 	phase    time.Duration
-	exporter *exporter // nil while none runs
-	series   map[string]*series
+	exporter *exporter          // nil while none runs
+	series   map[string]*series // nil for one that Prometheus drops
 	last     []*series
 	version  int  // of the world at the last scrape
 	settled  bool // the last scrape brought only expected samples
@@ -133,7 +134,7 @@ func (t *target) scrape(ctx context.Context, s *store, at int64, version int) er
 	last := t.last
 	t.last = make([]*series, 0, len(last))
 	// The job ceph is first, because the other one uses its result.
-	for _, job := range []string{"ceph", "proxmox"} {
+	for _, job := range slices.Backward(t.jobs) {
 		if err := t.scrapeJob(ctx, s, at, job); err != nil {
 			return err
 		}
@@ -148,7 +149,7 @@ func (t *target) scrape(ctx context.Context, s *store, at int64, version int) er
 	return nil
 }
 
-func (t *target) scrapeJob(ctx context.Context, s *store, at int64, job string) error {
+func (t *target) scrapeJob(ctx context.Context, s *store, at int64, job scrapeJob) error {
 	if !t.node.member {
 		return nil // the pager was installed again without this node
 	}
@@ -157,11 +158,11 @@ func (t *target) scrapeJob(ctx context.Context, s *store, at int64, job string) 
 		return nil
 	}
 	t.write(s, at, job, "up", nil, 1)
-	filter := collector.Filter{Exclude: []string{"ceph"}}
-	if job == "ceph" {
-		filter = collector.Filter{Collect: []string{"ceph"}}
+	filter, reduction, err := job.request(t.node.name + ":9921")
+	if err != nil {
+		return err
 	}
-	families, err := t.exporter.Scrape(ctx, filter).Gather()
+	families, err := t.exporter.Scrape(ctx, filter).Reduced(ctx, reduction).Gather()
 	for _, f := range families {
 		if f.GetType() == dto.MetricType_HISTOGRAM {
 			continue
@@ -173,21 +174,26 @@ func (t *target) scrapeJob(ctx context.Context, s *store, at int64, job string) 
 	return err
 }
 
-func (t *target) write(s *store, at int64, job, name string, pairs []*dto.LabelPair, v float64) {
-	t.key = append(append(t.key[:0], job...), name...)
+func (t *target) write(s *store, at int64, job scrapeJob, name string, pairs []*dto.LabelPair, v float64) {
+	t.key = append(append(t.key[:0], job.Name...), name...)
 	for _, p := range pairs {
 		t.key = append(append(t.key, 0), p.GetValue()...)
 	}
-	one := t.series[string(t.key)]
-	if one == nil {
-		all := []string{prommodel.MetricNameLabel, name, "cluster", clusterName, "instance", t.node.name + ":9921", "job", job}
+	one, known := t.series[string(t.key)]
+	if !known {
+		all := []string{prommodel.MetricNameLabel, name, "cluster", clusterName, "instance", t.node.name + ":9921", "job", job.Name}
 		for _, p := range pairs {
 			if p.GetValue() != "" {
 				all = append(all, p.GetName(), p.GetValue())
 			}
 		}
-		one = s.get(labels.FromStrings(all...), scrapeInterval.Milliseconds())
+		if l := labels.FromStrings(all...); name == "up" || job.keeps(l) {
+			one = s.get(l, scrapeInterval.Milliseconds())
+		}
 		t.series[string(t.key)] = one
+	}
+	if one == nil {
+		return
 	}
 	s.write(one, at, v)
 	t.last = append(t.last, one)

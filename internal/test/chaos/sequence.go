@@ -175,7 +175,8 @@ func (s *sequence) stepExporters() (err error) {
 	w := s.world
 	for _, n := range w.nodes[len(s.targets):] {
 		phase := time.Duration(newRandom(s.plan.seed, n.name).IntN(int(scrapeInterval/tick))) * tick
-		s.targets = append(s.targets, &target{node: n, phase: phase, series: map[string]*series{}})
+		jobs := s.prometheus.bundle.jobs[s.plan.seed%2] // each second cluster is scraped like a large one
+		s.targets = append(s.targets, &target{node: n, jobs: jobs, phase: phase, series: map[string]*series{}})
 	}
 	for _, t := range s.targets {
 		if !t.node.exporterRuns {

@@ -37,6 +37,15 @@ func (l *Lab) Dial(ctx context.Context, node int, network, addr string) (net.Con
 	return inNode(l, node, func() (net.Conn, error) { return dialer.DialContext(ctx, network, net.JoinHostPort(host, port)) })
 }
 
+// DialAsStranger connects to an IP address from a machine in the network of link 0 that is no node: from the switch.
+func (l *Lab) DialAsStranger(ctx context.Context, network, addr string) (net.Conn, error) {
+	const stranger = 199
+	if err := l.ip(ctx, 0, fmt.Sprintf("address replace %s/24 dev %s", l.Addr(stranger, Link0), bridgeName(Link0, 0))); err != nil {
+		return nil, err
+	}
+	return inNode(l, 0, func() (net.Conn, error) { return (&net.Dialer{}).DialContext(ctx, network, addr) })
+}
+
 // Listen opens a socket on a node. addr is an address such as "0.0.0.0:8006". Node 0 is the machine itself.
 func (l *Lab) Listen(ctx context.Context, node int, network, addr string) (net.Listener, error) {
 	var config net.ListenConfig

@@ -1,4 +1,4 @@
-package corosync
+package secure
 
 import (
 	"crypto/sha256"

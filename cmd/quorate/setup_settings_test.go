@@ -1,0 +1,132 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/internal/alertconfig"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/secure"
+)
+
+const exporterFlags = "/etc/systemd/system/quorate.service.d/cluster.conf"
+
+// sh runs a command of the simulator on a node.
+func (c pagedCluster) sh(t *testing.T, node int, command, stdin string) string {
+	t.Helper()
+	exit, out, errs := c.Fake.RunCommand(node, command, stdin)
+	if exit != 0 {
+		t.Fatalf("%s: %s", command, errs)
+	}
+	return out
+}
+
+func (c pagedCluster) expectNoChange(t *testing.T) {
+	t.Helper()
+	if out := c.run(t, 0, "setup"); !strings.Contains(out, "0 changes") {
+		t.Errorf("a further setup prints\n%s", out)
+	}
+}
+
+func (c pagedCluster) expectGone(t *testing.T, paths ...string) {
+	t.Helper()
+	for _, path := range paths {
+		if exit, _, _ := c.Fake.RunCommand(1, "cat "+path, ""); exit == 0 {
+			t.Errorf("%s is still there", path)
+		}
+	}
+}
+
+func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
+	c := newPagedCluster(t)
+
+	t.Run("on another machine, with the token of the nodes", func(t *testing.T) {
+		const tokenFile = "/etc/quorate/pve-token"
+		first := c.sh(t, 1, "cat "+tokenFile, "")
+		c.sh(t, 2, "rm -f "+tokenFile, "")
+		elsewhere := "--state-dir=" + t.TempDir()
+		if out := c.run(t, 0, "setup", elsewhere); !strings.Contains(out, "the status page and the metrics are open") {
+			t.Errorf("setup prints\n%s", out)
+		}
+		c.expectFile(t, 2, tokenFile, first)
+
+		// The first machine then has a secret that no longer works.
+		c.run(t, 0, "setup", elsewhere, "--rotate-token")
+		second := c.sh(t, 1, "cat "+tokenFile, "")
+		c.expectNoChange(t)
+		if first == second || c.sh(t, 3, "cat "+tokenFile, "") != second {
+			t.Error("the nodes do not have the new token")
+		}
+	})
+
+	t.Run("TLS and the login", func(t *testing.T) {
+		out := c.run(t, 0, "setup", "--secure")
+		password := strings.TrimSpace(c.sh(t, 1, "cat "+secure.PasswordFile, ""))
+		login := c.sh(t, 3, "cat "+secure.LoginFile, "")
+		if strings.Contains(out, password) || strings.Contains(out, login) || !strings.Contains(out, secure.PasswordFile) || strings.Contains(out, "are open") {
+			t.Errorf("setup prints\n%s", out)
+		}
+		for node := 1; node <= 3; node++ {
+			c.expectFile(t, node, exporterFlags, secure.Flag)
+			c.expectFile(t, node, pager.Dir+"/exporters", login)
+			c.expectFile(t, node, pager.Dir+"/prometheus.yml", "server_name: "+secure.ServerName)
+			c.expectFile(t, node, pager.TargetsFile, `"__scheme__": "https"`)
+		}
+		c.expectNoChange(t)
+
+		// A new password does not touch the pagers, and lost secrets do not open the exporters.
+		c.sh(t, 1, "tee "+secure.PasswordFile, "my own long password\n")
+		if out := c.run(t, 0, "setup"); !strings.Contains(out, "write the certificate and the login") || strings.Contains(out, "files of the pager") {
+			t.Errorf("after a new password, setup prints\n%s", out)
+		}
+		c.sh(t, 1, "rm -f "+secure.SecretsFile, "")
+		c.run(t, 0, "setup")
+		c.expectFile(t, 2, exporterFlags, secure.Flag)
+		c.expectFile(t, 1, pager.Dir+"/exporters", c.sh(t, 2, "cat "+secure.LoginFile, ""))
+
+		c.run(t, 0, "setup", "--no-secure")
+		c.expectGone(t, exporterFlags, secure.WebConfig, secure.SecretsFile, secure.PasswordFile, pager.Dir+"/exporters")
+		c.expectNoChange(t)
+	})
+
+	t.Run("limits and a remote store", func(t *testing.T) {
+		file := filepath.Join(t.TempDir(), "store")
+		if err := os.WriteFile(file, []byte("https://me:secret99@store.example/api/v1/write\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		out := c.run(t, 0, "pager", "install", "--retention=7d", "--memory-limit=2G", "--remote-write="+file)
+		if strings.Contains(out, "secret99") || !strings.Contains(out, "too short for the alerts DiskWearOut, TemperatureUnusual") {
+			t.Errorf("pager install prints\n%s", out)
+		}
+		c.expectNoChange(t)
+		c.expectFile(t, 2, pager.PrometheusUnitFile, "MemoryMax=2048M")
+		c.expectFile(t, 2, pager.Dir+"/prometheus.yml", "url: https://store.example/api/v1/write")
+		c.run(t, 0, "pager", "install", "--remote-write=none")
+		c.expectGone(t, pager.Dir+"/remote-write")
+		c.expectFile(t, 2, pager.PrometheusUnitFile, "retention.time=1w")
+	})
+
+	t.Run("changes of the alerts", func(t *testing.T) {
+		const rule = "alerts: {StorageNearFull: {threshold: 95}}\ngroups: [{name: own, rules: [{record: mine, expr: 'sum(up%s'}]}]\n"
+		c.sh(t, 1, "tee "+alertconfig.Path, strings.Replace(rule, "%s", ")", 1))
+		if out := c.run(t, 0, "pager", "install"); !strings.Contains(out, "changes StorageNearFull; adds rules") {
+			t.Errorf("pager install prints\n%s", out)
+		}
+		c.expectNoChange(t)
+		c.sh(t, 1, "tee "+alertconfig.Path, strings.Replace(rule, "%s", "", 1))
+		if code, out, errs := command("setup", "-y", "-f", c.file); code == 0 || !strings.Contains(out+errs, "correct the rule in "+alertconfig.Path) {
+			t.Errorf("with a wrong rule, setup exits with %d\n%s%s", code, out, errs)
+		}
+		if _, runs := c.Fake.Runs(1, "quorate-prometheus"); !runs {
+			t.Error("a wrong rule has stopped the pager")
+		}
+		c.expectFile(t, 1, pager.OwnRulesFile, "sum(up)")
+		c.expectFile(t, 3, pager.Dir+"/rules/backups.yaml", "quorate:storage_used:ratio > 0.95")
+	})
+
+	c.run(t, 0, "setup", "--undo")
+	c.expectGone(t, pager.SettingsFile, pager.TargetsUnitFile)
+	c.sh(t, 1, "cat "+alertconfig.Path, "") // it is the user's
+}

@@ -1,0 +1,81 @@
+package nodes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/quorate/quorate/internal/secure"
+)
+
+// ExporterProcess shows the command line of the exporter on the node. It exits with 1 if the exporter does not run. The
+// brackets keep the pattern from matching its own command line.
+func ExporterProcess() Command { return Query("pgrep", "--list-full", "--full", "quorate[ ]serve") }
+
+var listenFlag = regexp.MustCompile(`--web\.listen-address[= ](\S*):(\d+)`)
+
+// An Exporter is the exporter of a node, as root reads it there.
+type Exporter struct {
+	Secure bool // it has the certificate and the login of `quorate setup --secure`
+
+	shell     Shell
+	address   string
+	ownConfig bool   // it has a web configuration of the user
+	password  string // for that one
+}
+
+// FindExporter returns the exporter that runs with a command line.
+func FindExporter(ctx context.Context, shell Shell, process string) Exporter {
+	e := Exporter{shell: shell, address: "localhost:9921", Secure: strings.Contains(process, secure.Flag)}
+	if found := listenFlag.FindStringSubmatch(process); found != nil {
+		e.address = cmp.Or(found[1], "localhost") + ":" + found[2]
+	}
+	e.ownConfig = !e.Secure && strings.Contains(process, "--web.config.file")
+	if e.ownConfig {
+		// A single node has no authkey. If the exporter then requires a login, Read fails.
+		if out, err := shell.Run(ctx, Query("sha256sum", secure.AuthkeyPath)); err == nil {
+			sum, _, _ := strings.Cut(out.Stdout, " ")
+			e.password = secure.PagerPassword(sum)
+		}
+	}
+	return e
+}
+
+// curlNoTLS is the exit code of curl if the server does not use TLS.
+const curlNoTLS = 35
+
+// Read returns the metrics of one collector.
+func (e Exporter) Read(ctx context.Context, collector string) (Output, error) {
+	path := "/metrics?collect[]=" + collector
+	if e.Secure {
+		return e.shell.Run(ctx, Query("curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--max-time", "5",
+			"--config", secure.CurlConfig, "--connect-to", "::"+e.address, "https://"+secure.ServerName+path))
+	}
+	get := func(scheme string) (Output, error) {
+		c := Query("curl", "--silent", "--fail", "--insecure", "--max-time", "5")
+		if e.password != "" {
+			c.Argv = append(c.Argv, "--noproxy", "*", "--config", "-")
+			c.Stdin = fmt.Appendf(nil, "user = \"%s:%s\"\n", secure.PagerUser, e.password)
+		}
+		c.Argv = append(c.Argv, scheme+e.address+path)
+		return e.shell.Run(ctx, c)
+	}
+	if !e.ownConfig {
+		return get("http://")
+	}
+	out, err := get("https://")
+	if failed, ok := errors.AsType[*CommandError](err); ok && failed.Code == curlNoTLS {
+		return get("http://")
+	}
+	return out, err
+}
+
+// HasToken exits with 0 if an API token has a secret, and with 1 if not. Proxmox VE keeps the line "ID SECRET" for each token.
+func HasToken(id, secret string) Command {
+	c := Query("grep", "--quiet", "--line-regexp", "--fixed-strings", "--file=-", "/etc/pve/priv/token.cfg")
+	c.Stdin = []byte(id + " " + secret + "\n")
+	return c
+}

@@ -1,0 +1,109 @@
+package secure
+
+import (
+	"crypto"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"net"
+	"time"
+)
+
+const (
+	year = 365 * 24 * time.Hour
+	// A certificate that expires would stop the monitoring, and nothing renews it without a person.
+	certificateLife = 10 * year
+	authorityLife   = 50 * year
+	// backdated allows for nodes whose clock is behind.
+	backdated = 7 * 24 * time.Hour
+)
+
+func newCA(cluster string, now time.Time) (cert, key []byte, err error) {
+	return sign(&x509.Certificate{
+		Subject:               pkix.Name{Organization: []string{"Quorate"}, CommonName: "Quorate CA of " + cluster},
+		NotBefore:             now.Add(-backdated),
+		NotAfter:              now.Add(authorityLife),
+		KeyUsage:              x509.KeyUsageCertSign,
+		IsCA:                  true,
+		BasicConstraintsValid: true,
+		MaxPathLenZero:        true,
+	}, nil, nil)
+}
+
+// issue returns a new certificate of a node, followed by its key.
+func (s Secrets) issue(n Node, now time.Time) ([]byte, error) {
+	ca, caKey, err := s.authority()
+	if err != nil {
+		return nil, err
+	}
+	template := &x509.Certificate{
+		Subject:     pkix.Name{Organization: []string{"Quorate"}, CommonName: n.Name},
+		NotBefore:   now.Add(-backdated),
+		NotAfter:    now.Add(certificateLife),
+		KeyUsage:    x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		DNSNames:    []string{n.Name, ServerName},
+	}
+	if n.Addr.IsValid() {
+		template.IPAddresses = []net.IP{n.Addr.AsSlice()}
+	}
+	cert, key, err := sign(template, ca, caKey)
+	return append(cert, key...), err
+}
+
+// sign makes a key and its certificate, as PEM. Without a CA, the key signs its own certificate.
+func sign(template, ca *x509.Certificate, caKey crypto.PrivateKey) (cert, key []byte, err error) {
+	own, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, nil, err
+	}
+	if ca == nil {
+		ca = template
+		caKey = own
+	}
+	certDER, err := x509.CreateCertificate(rand.Reader, template, ca, own.Public(), caKey)
+	if err != nil {
+		return nil, nil, err
+	}
+	keyDER, err := x509.MarshalPKCS8PrivateKey(own)
+	if err != nil {
+		return nil, nil, err
+	}
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certDER}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}), nil
+}
+
+func (s Secrets) authority() (*x509.Certificate, crypto.PrivateKey, error) {
+	pair, err := tls.X509KeyPair([]byte(s.CA), []byte(s.CAKey))
+	return pair.Leaf, pair.PrivateKey, err
+}
+
+// isValidFor reports whether a certificate with its key is from this CA, has the names of a node, and has a third of its life left.
+func (s Secrets) isValidFor(keyPair []byte, n Node, now time.Time) bool {
+	pair, err := tls.X509KeyPair(keyPair, keyPair)
+	if err != nil {
+		return false
+	}
+	client, err := ClientTLS([]byte(s.CA))
+	if err != nil {
+		return false
+	}
+	later := x509.VerifyOptions{Roots: client.RootCAs, DNSName: ServerName, CurrentTime: now.Add(certificateLife / 3)}
+	if _, err := pair.Leaf.Verify(later); err != nil {
+		return false
+	}
+	return pair.Leaf.Subject.CommonName == n.Name && (!n.Addr.IsValid() || pair.Leaf.VerifyHostname(n.Addr.WithZone("").String()) == nil)
+}
+
+// ClientTLS returns the settings that accept only the exporters of the cluster with a CA.
+func ClientTLS(ca []byte) (*tls.Config, error) {
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(ca) {
+		return nil, errors.New(CAFile + " has no certificate: run `quorate setup`")
+	}
+	return &tls.Config{RootCAs: roots, ServerName: ServerName}, nil
+}

@@ -1,0 +1,91 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"regexp"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// PrometheusPath is where an exporter that requires a login passes queries to the Prometheus of its node.
+const PrometheusPath = "/prometheus"
+
+const (
+	// maxQueries is half of the queries that the pager's Prometheus runs at a time. The rules wait in the same queue.
+	maxQueries   = 4
+	maxQuerySize = 1 << 20 // bytes
+	queryLimit   = 30 * time.Second
+)
+
+// readingPaths are the parts of the API of Prometheus that Grafana needs. None of them changes anything, or shows the configuration.
+var readingPaths = regexp.MustCompile(`^/api/v1/(query|query_range|query_exemplars|series|labels|label/\w+/values|metadata|rules|alerts|status/buildinfo)$`)
+
+// A prometheusProxy lets a Grafana on another machine read the Prometheus of the pager, which listens only on the loopback address.
+type prometheusProxy struct {
+	hasLogin func() bool
+	proxy    *httputil.ReverseProxy
+	running  chan struct{} // has an element for each query
+}
+
+func newPrometheusProxy(address string, hasLogin func() bool) (*prometheusProxy, error) {
+	target, err := url.Parse(address)
+	if err != nil {
+		return nil, err
+	}
+	proxy := &httputil.ReverseProxy{
+		Transport: &http.Transport{IdleConnTimeout: time.Minute},
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.Out.URL.Path = strings.TrimPrefix(r.In.URL.Path, PrometheusPath)
+			r.Out.URL.RawPath = ""
+			r.SetURL(target)
+			r.Out.Header.Del("Authorization")
+			r.Out.Header.Del("Origin") // else Prometheus allows every web site to read the answer
+		},
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
+			text := "Prometheus does not answer: " + err.Error()
+			if errors.Is(err, syscall.ECONNREFUSED) {
+				text = "no Prometheus runs on this node: use a node with a pager"
+			}
+			http.Error(w, text, http.StatusBadGateway)
+		},
+	}
+	return &prometheusProxy{hasLogin: hasLogin, proxy: proxy, running: make(chan struct{}, maxQueries)}, nil
+}
+
+func (p *prometheusProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	switch {
+	case !p.hasLogin():
+		http.Error(w, "the data of the pager is only served with a login: run `quorate setup --secure`", http.StatusForbidden)
+		return
+	case !readingPaths.MatchString(strings.TrimPrefix(r.URL.Path, PrometheusPath)):
+		http.Error(w, "only queries are passed to Prometheus", http.StatusNotFound)
+		return
+	case r.Method != http.MethodGet && r.Method != http.MethodPost:
+		http.Error(w, "use GET or POST", http.StatusMethodNotAllowed)
+		return
+	}
+	// The body is read before the query waits, because the time limit of the server for that is shorter.
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxQuerySize))
+	if err != nil {
+		http.Error(w, "cannot read the query: "+err.Error(), http.StatusBadRequest)
+		return
+	}
+	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // not every ResponseWriter has deadlines; the server's has
+	ctx, cancel := context.WithTimeout(r.Context(), queryLimit)
+	defer cancel()
+	release, err := acquire(ctx, p.running)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	defer release()
+	r = r.WithContext(ctx)
+	r.Body = io.NopCloser(strings.NewReader(string(body)))
+	p.proxy.ServeHTTP(w, r)
+}

@@ -1,0 +1,80 @@
+package chaos
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/model/relabel"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/pager"
+)
+
+// A scrapeJob is a job of the pager's Prometheus that scrapes the exporters.
+type scrapeJob struct {
+	Name    string            `yaml:"job_name"`
+	Path    string            `yaml:"metrics_path"`
+	Params  url.Values        `yaml:"params"`
+	Targets []*relabel.Config `yaml:"relabel_configs"`
+	Metrics []*relabel.Config `yaml:"metric_relabel_configs"`
+}
+
+// loadJobs returns the jobs proxmox and ceph of a pager.
+func loadJobs(config pager.Config, self pager.Node) ([]scrapeJob, error) {
+	files, err := config.Files(self)
+	if err != nil {
+		return nil, err
+	}
+	var doc struct {
+		Jobs []scrapeJob `yaml:"scrape_configs"`
+	}
+	for _, f := range files {
+		if path.Base(f.Path) == "prometheus.yml" {
+			if err := yaml.Unmarshal(f.Data, &doc); err != nil {
+				return nil, fmt.Errorf("%s: %w", f.Path, err)
+			}
+		}
+	}
+	if len(doc.Jobs) < 2 || doc.Jobs[0].Name != "proxmox" || doc.Jobs[1].Name != "ceph" {
+		return nil, errors.New("the configuration of the pager does not begin with the jobs proxmox and ceph")
+	}
+	for _, job := range doc.Jobs {
+		for _, rule := range slices.Concat(job.Targets, job.Metrics) {
+			if err := rule.Validate(model.LegacyValidation); err != nil {
+				return nil, fmt.Errorf("job %s: %w", job.Name, err)
+			}
+		}
+	}
+	return doc.Jobs[:2], nil
+}
+
+// request returns what the job asks of an exporter.
+func (j scrapeJob) request(instance string) (collector.Filter, collector.Reduction, error) {
+	query := maps.Clone(j.Params)
+	target := labels.NewBuilder(labels.FromStrings("instance", instance))
+	relabel.ProcessBuilder(target, j.Targets...)
+	target.Range(func(l labels.Label) {
+		if name, is := strings.CutPrefix(l.Name, model.ParamLabelPrefix); is {
+			query.Set(name, l.Value)
+		}
+	})
+	filter := collector.Filter{Exclude: query["exclude[]"]}
+	if j.Path == "/ceph" {
+		filter = collector.Filter{Collect: []string{"ceph"}}
+	}
+	reduction, err := collector.ParseReduction(query.Get)
+	return filter, reduction, err
+}
+
+// keeps reports whether Prometheus stores a series of the job.
+func (j scrapeJob) keeps(series labels.Labels) bool {
+	return relabel.ProcessBuilder(labels.NewBuilder(series), j.Metrics...)
+}
