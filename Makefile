@@ -122,11 +122,11 @@ soak-repeat:
 	@.ci/deps build lab
 	QUORATE_LAB=required $(TIED) $(GO) test -count=10 -timeout 4h ./internal/test/acceptance/...
 
-bench: ## run the benchmarks: costs of the exporter beside its peers, 100 live migrations, 10,000 connections to QEMU
+bench: ## run the benchmarks: costs of the exporter and the pager, 100 live migrations, 10,000 connections to QEMU
 	@.ci/deps build lab
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -run '^TestLab(Contention|AbortedQueries)' -v ./internal/qemu/
-	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -timeout 40m -run '^TestLab(Cost|Migrations)' -v ./internal/test/acceptance/
+	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -timeout 90m -run '^TestLab(Cost|Migrations)' -v ./internal/test/acceptance/
 
 demo: ## start a cluster on this machine, with exporters, Prometheus and Alertmanager
 	@.ci/deps build lab

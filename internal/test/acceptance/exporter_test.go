@@ -36,7 +36,11 @@ type exporter struct {
 // startExporters runs the program on every node of l with args besides those it needs in a lab.
 func startExporters(t *testing.T, l *lab.Lab, args ...string) []*exporter {
 	t.Helper()
-	binary := program(t)
+	return startExportersOf(t, l, program(t), args...)
+}
+
+func startExportersOf(t *testing.T, l *lab.Lab, binary string, args ...string) []*exporter {
+	t.Helper()
 	var all []*exporter
 	for _, node := range l.Nodes() {
 		address := testkit.Address(t)

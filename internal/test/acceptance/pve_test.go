@@ -13,6 +13,11 @@ import (
 // newProxmox starts a fake cluster and an exporter that asks its API from outside.
 func newProxmox(t *testing.T, binary string, nodes, guests int) (*pvesim.Cluster, *exporter) {
 	t.Helper()
+	return newProxmoxWithHA(t, binary, nodes, guests, func(guest int) bool { return guest < 10 })
+}
+
+func newProxmoxWithHA(t *testing.T, binary string, nodes, guests int, underHA func(guest int) bool) (*pvesim.Cluster, *exporter) {
+	t.Helper()
 	c, err := pvesim.New(pvesim.Options{Nodes: nodes, Start: time.Now()})
 	if err != nil {
 		t.Fatal(err)
@@ -23,7 +28,7 @@ func newProxmox(t *testing.T, binary string, nodes, guests int) (*pvesim.Cluster
 		if err := c.AddVM(g); err != nil {
 			t.Fatal(err)
 		}
-		if i < 10 && i%4 != 3 {
+		if underHA(i) && i%4 != 3 {
 			if err := c.AddHAResource(pvesim.HAResource{SID: fmt.Sprintf("vm:%d", g.VMID)}); err != nil {
 				t.Fatal(err)
 			}

@@ -1,0 +1,134 @@
+package acceptance
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/dashboards"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+// TestLabTwoClustersWriteIntoOneStore has Debian's VictoriaMetrics with a login, and two clusters whose nodes and guests have the
+// same names. All three pagers of one cluster write.
+func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
+	lab.Soak(t)
+	lab.Need(t, false)
+	address := testkit.Address(t)
+	store := startProgram(t, nil, "victoria-metrics", "-httpListenAddr="+address, "-storageDataPath="+t.TempDir(),
+		"-dedup.minScrapeInterval=15s", "-httpAuth.username=me", "-httpAuth.password=a/b")
+	storeURL := "http://me:a%2Fb@" + address
+	settings := pager.Settings{RemoteWrite: storeURL + "/api/v1/write"}
+
+	got := &people{}
+	phone := httptest.NewServer(got.hook("pve1"))
+	defer phone.Close()
+	notify, err := pager.ParseNotify("generic+" + phone.URL + "/page?template=json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	east, west := newMadeUpCluster(t, "east", 5, 10), newMadeUpCluster(t, "west", 3, 7)
+	own := map[string]installedPager{}
+	for c, pagers := range map[*madeUpCluster]int{east: 3, west: 1} {
+		nodes := c.start(t)
+		config := pager.Config{Cluster: c.name, Nodes: nodes, Pagers: nodes[:pagers], Notify: notify, Settings: settings}
+		for _, self := range config.Pagers {
+			files, err := config.Files(self)
+			if err != nil {
+				t.Fatal(err)
+			}
+			own[c.name] = installPager(t, files)
+			own[c.name].start(t, "quorate-prometheus", false)
+		}
+	}
+	own["west"].start(t, "quorate-alertmanager", false)
+	own["west"].startRelay(t, notify)
+
+	// Rates need some minutes of data, and the store shows a sample 30 s late.
+	awaitResult(t, storeURL, `count(count_over_time(quorate:node_up{node="pve1"}[5m]) >= 7) == 2`)
+	for name, p := range own {
+		compareDashboards(t, name, p.prometheus(), storeURL)
+	}
+
+	store.stop(syscall.SIGKILL)
+	west.noQuorum.Store(true)
+	lost := time.Now()
+	reported := func(m message) bool { return strings.HasPrefix(m.title, "CRITICAL The cluster has no quorum (west)") }
+	for !slices.ContainsFunc(got.since(0), reported) {
+		if time.Since(lost) > patience {
+			t.Fatalf("while the store is down, the messages are %v", got.since(0))
+		}
+		time.Sleep(time.Second)
+	}
+	t.Logf("without the store, the loss of quorum was reported after %s", time.Since(lost).Round(time.Second))
+	awaitResult(t, own["west"].prometheus(), "time() - prometheus_remote_storage_queue_highest_sent_timestamp_seconds > 15") // for RemoteWriteFails
+}
+
+func (p installedPager) startRelay(t *testing.T, notify []pager.Address) {
+	t.Helper()
+	at, err := net.Listen("tcp", p.ports[pager.RelayPort])
+	if err != nil {
+		t.Fatal(err)
+	}
+	relay := &pager.Relay{Notify: notify, Now: time.Now, Log: slog.New(slog.DiscardHandler), Client: http.DefaultClient, Prometheus: p.prometheus()}
+	ctx, stop := context.WithCancel(context.Background())
+	var served sync.WaitGroup
+	served.Go(func() { _ = relay.Serve(ctx, at) }) // the test waits for its messages
+	t.Cleanup(func() {
+		stop()
+		served.Wait()
+	})
+}
+
+// compareDashboards checks that each panel shows the same rows in the store as in the pager of the cluster, and each tile that
+// counts something the same number.
+func compareDashboards(t *testing.T, cluster, ofPager, ofStore string) {
+	t.Helper()
+	variables := strings.NewReplacer("$__rate_interval", "1m", "$__range", "3h", "$cluster", cluster, "$node", ".*", "$guest", ".*", "$pool", ".*", "$vmid", ".*")
+	queries, withData := 0, 0
+	for _, s := range allShown(t) {
+		rows := func(url string) []string {
+			result, err := ask(t, url, variables.Replace(s.expr))
+			if err != nil {
+				t.Errorf("%s, %s: %v", s.page, s.panel, err)
+			}
+			var all []string
+			for _, r := range result {
+				delete(r.Metric, "__name__")
+				row := r.Metric.String()
+				if strings.Contains(s.expr, "topk(") { // it chooses among equal values by chance
+					row = string(r.Metric["cluster"])
+				}
+				if s.kind == dashboards.Tile && r.Value == model.SampleValue(int(r.Value)) && r.Value < 100 {
+					row += fmt.Sprint(" ", r.Value)
+				}
+				all = append(all, row)
+			}
+			slices.Sort(all)
+			return all
+		}
+		want, got := rows(ofPager), rows(ofStore)
+		if !slices.Equal(got, want) {
+			t.Errorf("%s, %s, %s: the store has %.300s, the pager %.300s", cluster, s.page, s.panel, fmt.Sprint(got), fmt.Sprint(want))
+		}
+		queries++
+		withData += min(len(want), 1)
+	}
+	t.Logf("%s: %d queries, %d with data", cluster, queries, withData)
+	if withData < queries/3 {
+		t.Error("most panels are empty")
+	}
+}

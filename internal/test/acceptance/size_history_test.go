@@ -1,0 +1,175 @@
+package acceptance
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/storage"
+	"github.com/prometheus/prometheus/tsdb/chunkenc"
+	"github.com/prometheus/prometheus/tsdb/chunks"
+	"github.com/prometheus/prometheus/tsdb/index"
+
+	"github.com/quorate/quorate/internal/pager"
+)
+
+// historyMetrics selects the series that `quorate history` of both releases reads in a healthy cluster.
+const historyMetrics = `{__name__=~"up|pve_up|pve_guest_info|pve_ha_state|quorate_source_up|pve_(task|vm_migrate)_failed_total|` +
+	`quorate:(node_up|instance_node|cluster_quorate|link_down:share)|ceph_daemon:ceph_(osd_up|mon_quorum_status):max|` +
+	`cluster:ceph_pg_(inactive|degraded):sum|cluster_(id|node)_state:pve_ha_state:max"}`
+
+const (
+	historyDays   = 7
+	chunkLength   = 30 * time.Minute // 120 samples
+	historyChunks = historyDays * 48
+	// The guests move in a rolling update of 5 hours, three days ago.
+	firstMove, movingChunks = 4 * 48, 10
+)
+
+// A storedSeries has one value in some chunks of the week.
+type storedSeries struct {
+	labels   labels.Labels
+	value    float64
+	from, to int // chunks
+	every    time.Duration
+}
+
+// weekOf returns a week of the samples, in which each guest has moved to the next node.
+func weekOf(samples model.Vector) (all []storedSeries) {
+	for _, s := range samples {
+		add := func(from, to int) {
+			names := map[string]string{}
+			for name, value := range s.Metric {
+				names[string(name)] = string(value)
+			}
+			all = append(all, storedSeries{labels.FromMap(names), float64(s.Value), from, to, 15 * time.Second})
+		}
+		if s.Metric[model.MetricNameLabel] != "pve_guest_info" {
+			add(0, historyChunks)
+			continue
+		}
+		node, _ := strconv.Atoi(strings.TrimPrefix(string(s.Metric["node"]), "pve"))
+		moved := firstMove + node%movingChunks
+		add(0, moved)
+		s.Metric["node"] = model.LabelValue(nodeName(node % fullSize))
+		add(moved, historyChunks)
+	}
+	// As the rules record them.
+	mark := func(part string, from, to int) {
+		l := labels.FromStrings(model.MetricNameLabel, "quorate:history_steady:"+part, "cluster", "large")
+		all = append(all, storedSeries{l, 1, from, to, 4 * time.Minute})
+	}
+	mark("nodes", 1, historyChunks)
+	mark("guests", 1, firstMove)
+	mark("guests", firstMove+movingChunks, historyChunks)
+	slices.SortStableFunc(all, func(a, b storedSeries) int { return labels.Compare(a.labels, b.labels) })
+	return all
+}
+
+// chunk returns the samples of a series in the half hour that begins at start.
+func (s storedSeries) chunk(start time.Time) (chunks.Meta, error) {
+	c := chunks.Meta{Chunk: chunkenc.NewXORChunk(), MinTime: start.UnixMilli()}
+	to, err := c.Chunk.Appender()
+	for at := start; err == nil && at.Before(start.Add(chunkLength)); at = at.Add(s.every) {
+		c.MaxTime = at.UnixMilli()
+		to.Append(0, c.MaxTime, s.value)
+	}
+	return c, err
+}
+
+// writeDay writes a block of Prometheus. Its library for that needs minutes, because it appends each sample.
+func writeDay(t *testing.T, data string, all []storedSeries, day int, week time.Time) error {
+	id := fmt.Sprintf("01J00000000000000000000%03d", day)
+	dir := filepath.Join(data, id)
+	samples, err := chunks.NewWriter(filepath.Join(dir, "chunks"))
+	if err != nil {
+		return err
+	}
+	list, err := index.NewWriter(t.Context(), filepath.Join(dir, "index"))
+	if err != nil {
+		return err
+	}
+	symbols := map[string]bool{}
+	for _, s := range all {
+		s.labels.Range(func(l labels.Label) { symbols[l.Name], symbols[l.Value] = true, true })
+	}
+	for _, symbol := range slices.Sorted(maps.Keys(symbols)) {
+		if err := list.AddSymbol(symbol); err != nil {
+			return err
+		}
+	}
+	type content struct {
+		chunk int
+		value float64
+		every time.Duration
+	}
+	made := map[content]chunks.Meta{}
+	for i, s := range all {
+		var own []chunks.Meta
+		for n := max(s.from, day*48); n < min(s.to, (day+1)*48); n++ {
+			key := content{n, s.value, s.every}
+			if _, known := made[key]; !known {
+				if made[key], err = s.chunk(week.Add(time.Duration(n) * chunkLength)); err != nil {
+					return err
+				}
+			}
+			own = append(own, made[key])
+		}
+		if len(own) == 0 {
+			continue
+		}
+		if err := errors.Join(samples.WriteChunks(own...), list.AddSeries(storage.SeriesRef(i), s.labels, own...)); err != nil {
+			return err
+		}
+	}
+	begin := week.Add(time.Duration(day) * 24 * time.Hour)
+	meta := fmt.Sprintf(`{"version":1,"ulid":%q,"minTime":%d,"maxTime":%d,"compaction":{"level":1}}`, id, begin.UnixMilli(), begin.Add(24*time.Hour).UnixMilli())
+	return errors.Join(samples.Close(), list.Close(), os.WriteFile(filepath.Join(dir, "meta.json"), []byte(meta), 0o644))
+}
+
+// measureHistory returns what `quorate history --since 7d` costs in a Prometheus that has only this week, and scrapes nothing.
+func measureHistory(t *testing.T, r release, samples model.Vector) string {
+	if len(samples) == 0 {
+		t.Skip("needs the series of the measurement with 500 guests")
+	}
+	self := []pager.Node{{Name: "pve1"}}
+	p := installPager(t, r.files(pager.Config{Cluster: "large", Nodes: self, Pagers: self}))
+	if err := os.WriteFile(p.root+pager.Dir+"/prometheus.yml", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	all, week := weekOf(samples), time.Now().Add(-historyDays*24*time.Hour)
+	for day := range historyDays {
+		if err := writeDay(t, p.root+"/quorate-prometheus", all, day, week); err != nil {
+			t.Fatal(err)
+		}
+	}
+	prometheus := p.start(t, "quorate-prometheus", true, "--storage.tsdb.max-block-duration=2h") // no compaction
+	awaitResult(t, p.prometheus(), "count(up)")
+	memoryBefore, cpuBefore, _ := prometheus.usage()
+	begun := time.Now()
+	cmd := exec.CommandContext(t.Context(), r.program, "history", "--since=7d", "--output=json", "--prometheus="+p.prometheus())
+	out, err := cmd.CombinedOutput()
+	took := time.Since(begun)
+	memory, cpu, runs := prometheus.usage()
+	switch {
+	case !runs:
+		return fmt.Sprintf("over the limit after %s", took.Round(time.Second))
+	case err != nil:
+		return fmt.Sprintf("fails after %s, %.0f MiB more: %.100s", took.Round(time.Second), memory-memoryBefore, out)
+	case !json.Valid(out) || !strings.Contains(string(out), "guest-"):
+		t.Errorf("no guest has moved in\n%.2000s", out)
+	}
+	cpu += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	return fmt.Sprintf("%.0f MiB more, %.1f s, %.1f s of CPU", memory-memoryBefore, took.Seconds(), (cpu - cpuBefore).Seconds())
+}
