@@ -58,7 +58,7 @@ groups:
             * on (cluster, instance) group_left (node) quorate:instance_node
           )
           unless on (cluster, node) (quorate:node_up == 0)
-          unless on (cluster) (max by (cluster) (up{job="proxmox"}) == 0 or quorate:outage)
+          unless on (cluster) (max by (cluster) (up{job="proxmox"}) == 0 or (quorate:outage unless on (cluster) (quorate:cluster_quorate == 1)))
           or on (cluster, node) last_over_time(quorate:exporter:stays{alertname="QuorateDown"}[10s])
         # 20 scrapes. When a node boots, its exporter starts later than corosync, and an upgrade stops the exporter for some
         # seconds. Both take less time.
@@ -105,7 +105,7 @@ groups:
             * on (cluster, instance) group_left (node)
             quorate:instance_node
           )
-          unless on (cluster) quorate:outage
+          unless on (cluster) (quorate:outage unless on (cluster) (quorate:cluster_quorate == 1))
           unless on (cluster, source) (quorate:ceph_unread{source="ceph_mgr"} and on (cluster) ALERTS{alertname="CephMonitorsUnreachable"})
           unless on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceStuck"}[10s])
           or on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceDown"}[10s])
@@ -129,7 +129,7 @@ groups:
             * on (cluster, instance) group_left (node)
             quorate:instance_node
           )
-          unless on (cluster) quorate:outage
+          unless on (cluster) (quorate:outage unless on (cluster) (quorate:cluster_quorate == 1))
           unless on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceDown"}[10s])
           or on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceStuck"}[10s])
         # As long as for QuorateSourceDown: the alert about the effect on the cluster (NodeCorosyncDown, CephNoActiveMgr) must

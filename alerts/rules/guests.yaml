@@ -223,7 +223,7 @@ groups:
               quorate:guest_boot_timestamp_seconds
               unless quorate:guest_boot_timestamp_seconds - 90 < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
             )
-            unless on (cluster) quorate:outage
+            unless on (cluster) (quorate:outage unless on (cluster) (quorate:cluster_quorate == 1))
           )
         for: 3m # a guest that restarts, or that moves without HA, is off for less
         labels:

@@ -106,7 +106,8 @@ groups:
           description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
 
-      # Exists while one of the two alerts fires. If one ends during a restart of Prometheus, its series stays for 5 minutes.
+      # Exists while one of the two alerts fires. If one ends during a restart of Prometheus, its series stays for 5 minutes, and so
+      # does this one. Alerts that wait for the end of an outage therefore also read the quorum.
       - record: quorate:outage
         expr: |
           group by (cluster) (ALERTS{alertname=~"ClusterQuorumLost|ClusterUnreachable", alertstate="firing"})
@@ -626,7 +627,7 @@ groups:
             (up{job="proxmox"} == 0 and on (cluster, instance) quorate:standalone)
             * on (cluster, instance) group_left (node) quorate:instance_node
           )
-          unless on (cluster) (max by (cluster) (up{job="proxmox"}) == 0 or quorate:outage)
+          unless on (cluster) (max by (cluster) (up{job="proxmox"}) == 0 or (quorate:outage unless on (cluster) (quorate:cluster_quorate == 1)))
         # No other node can tell whether it was shut down. A big server needs up to 10 minutes for a reboot.
         for: 10m
         labels:
