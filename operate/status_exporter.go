@@ -44,6 +44,11 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 			refused = append(refused, what)
 			return nil
 		}
+		if ok && failed.Code != curlTimedOut {
+			reason, _, _ := strings.Cut(failed.Stderr, "\n")
+			n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: "the " + what, Why: "the exporter cannot be read (" + reason + ")"})
+			return nil
+		}
 		facts, err := parseCollector(out.Stdout, err)
 		if err != nil {
 			n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: "the " + what, Why: "the collector " + name + " " + err.Error()})

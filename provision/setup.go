@@ -89,11 +89,14 @@ func (s *Session) PagerNodes(ctx context.Context) ([]string, error) {
 	return s.fillUp(pagers), nil
 }
 
-// fillUp adds only nodes that the run changes: the other pagers would wait for a peer that does not exist.
+// fillUp adds only nodes that the run changes, and only if it changes all pagers: each one must know the others.
 func (s *Session) fillUp(pagers []string) []string {
+	stays := func(name string) bool { return len(s.Options.Nodes) > 0 && !slices.Contains(s.Options.Nodes, name) }
+	if slices.ContainsFunc(pagers, stays) {
+		return pagers
+	}
 	for _, name := range s.Spec.NodeNames() {
-		changed := len(s.Options.Nodes) == 0 || slices.Contains(s.Options.Nodes, name)
-		if len(pagers) < pager.Wanted && changed && !slices.Contains(pagers, name) {
+		if len(pagers) < pager.Wanted && !stays(name) && !slices.Contains(pagers, name) {
 			pagers = append(pagers, name)
 		}
 	}

@@ -30,6 +30,13 @@ func (c pagedCluster) expectNoChange(t *testing.T) {
 	}
 }
 
+func (c pagedCluster) expectRefusal(t *testing.T, reason string, args ...string) {
+	t.Helper()
+	if code, out, errs := command(append(args, "-y", "-f", c.file)...); code == 0 || !strings.Contains(out+errs, reason) {
+		t.Errorf("%v exits with %d, and does not say %q\n%s%s", args, code, reason, out, errs)
+	}
+}
+
 func (c pagedCluster) expectGone(t *testing.T, paths ...string) {
 	t.Helper()
 	for _, path := range paths {
@@ -41,6 +48,13 @@ func (c pagedCluster) expectGone(t *testing.T, paths ...string) {
 
 func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
 	c := newPagedCluster(t)
+
+	t.Run("a run for one node adds no pager that the others do not know", func(t *testing.T) {
+		c.run(t, 0, "setup", "--nodes=pve2")
+		if _, runs := c.Fake.Runs(2, "quorate-relay"); runs {
+			t.Error("pve2 has got a pager")
+		}
+	})
 
 	t.Run("on another machine, with the token of the nodes", func(t *testing.T) {
 		const tokenFile = "/etc/quorate/pve-token"
@@ -82,6 +96,9 @@ func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
 			t.Errorf("after a new password, setup prints\n%s", out)
 		}
 		c.sh(t, 1, "rm -f "+secure.SecretsFile, "")
+		c.expectRefusal(t, "run `quorate setup`, which makes new secrets", "pager", "install")
+		c.expectRefusal(t, "run `quorate setup` without --nodes", "setup", "--nodes=pve1")
+		c.expectFile(t, 1, pager.Dir+"/exporters", login)
 		c.run(t, 0, "setup")
 		c.expectFile(t, 2, exporterFlags, secure.Flag)
 		c.expectFile(t, 1, pager.Dir+"/exporters", c.sh(t, 2, "cat "+secure.LoginFile, ""))
@@ -116,9 +133,10 @@ func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
 		}
 		c.expectNoChange(t)
 		c.sh(t, 1, "tee "+alertconfig.Path, strings.Replace(rule, "%s", "", 1))
-		if code, out, errs := command("setup", "-y", "-f", c.file); code == 0 || !strings.Contains(out+errs, "correct the rule in "+alertconfig.Path) {
-			t.Errorf("with a wrong rule, setup exits with %d\n%s%s", code, out, errs)
-		}
+		c.expectRefusal(t, "correct the rule in "+alertconfig.Path, "setup", "--secure")
+		c.sh(t, 1, "tee "+alertconfig.Path, "alerts: {Unknown: {for: 1m}}\n")
+		c.expectRefusal(t, "line 1: there is no alert", "setup", "--secure")
+		c.expectGone(t, exporterFlags) // the pagers could not read the exporters
 		if _, runs := c.Fake.Runs(1, "quorate-prometheus"); !runs {
 			t.Error("a wrong rule has stopped the pager")
 		}

@@ -22,7 +22,7 @@ type ruleFile struct {
 
 // Apply returns the rule files by name, with the changes and with OwnFile. Files without a change keep their comments.
 //
-// An alert that is switched off is removed, so it no longer suppresses the alerts about its effects.
+// An alert that is switched off is removed, so Alertmanager no longer suppresses other alerts for it.
 func (c Config) Apply(shipped map[string][]byte) (map[string][]byte, error) {
 	own, err := c.ownFile()
 	if err != nil {
@@ -59,6 +59,9 @@ func (c Config) Apply(shipped map[string][]byte) (map[string][]byte, error) {
 	return out, nil
 }
 
+// causes are the alerts whose faults the other rules leave out, whether or not the alert exists.
+func causes() []string { return []string{"ClusterQuorumLost", "ClusterUnreachable", "NodeDown"} }
+
 // checkNames refuses alerts that do not exist. Those without the label subject make the pager work, and cannot be changed.
 func (c Config) checkNames(files map[string]ruleFile) error {
 	canChange := map[string]bool{}
@@ -75,6 +78,10 @@ func (c Config) checkNames(files map[string]ruleFile) error {
 		can, exists := canChange[one.alert]
 		if exists && !can {
 			return errorAt(one.line, "the pager needs the alert %s as it is: remove it from the file", one.alert)
+		}
+		if one.off && slices.Contains(causes(), one.alert) {
+			return errorAt(one.line, "%s cannot be switched off, because other alerts do not fire for the fault that it reports: "+
+				"use `quorate silence add`", one.alert)
 		}
 		if exists {
 			continue

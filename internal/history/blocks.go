@@ -48,9 +48,8 @@ type blockSpan struct {
 }
 
 // readBlocks returns the states of each guest in whole blocks.
-func (r reader) readBlocks(ctx context.Context, q guestStates, steady []period) (map[string][]blockSpan, error) {
+func (r reader) readBlocks(ctx context.Context, q guestStates) (map[string][]blockSpan, error) {
 	coarse := r
-	coarse.steady = steady
 	coarse.step = blockSteps * r.step
 	coarse.from = r.blockEnd(r.blockOf(r.from))
 	coarse.part = blocksPerQuery

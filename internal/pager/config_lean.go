@@ -18,8 +18,8 @@ func readByCommands() []string {
 }
 
 // finerBuckets are the limits of the round-trip times that a large cluster does without. It has 760 such histograms with 20 nodes.
-// The limits 0.5, 5, 20 and 300 ms stay.
-const finerBuckets = `5e-05|0\.0001|0\.0002|0\.001|0\.002|0\.01|0\.05|0\.1|1|1\.0`
+// Those from 0.5 to 50 ms stay, because Prometheus estimates the time in an alert from them.
+const finerBuckets = `5e-05|0\.0001|0\.0002|0\.1|1|1\.0`
 
 var word = regexp.MustCompile(`[A-Za-z_:][A-Za-z0-9_:]*`)
 

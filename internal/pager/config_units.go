@@ -7,13 +7,15 @@ import (
 	"strings"
 )
 
-// service returns a unit that can write only to its own directory, and that systemd always restarts.
-func service(about string, memory string, more ...string) []byte {
+// service returns a unit that can write only to its own directory, and that systemd always restarts. It does not start without the
+// program: a pager that cannot send must not count as one.
+func (c Config) service(about string, memory string, more ...string) []byte {
 	return []byte(head + `[Unit]
 Description=Quorate pager: ` + about + `
 Documentation=https://github.com/quorate/quorate/blob/main/docs/pager.md
 After=network-online.target pve-cluster.service
 Wants=network-online.target
+ConditionFileIsExecutable=` + c.Program + `
 StartLimitIntervalSec=0
 
 [Service]
@@ -62,7 +64,7 @@ func (c Config) prometheusService(limits Limits) []byte {
 			" --storage.remote.flush-deadline=5s"+
 			fmt.Sprintf(" --query.max-samples=%d", memory*samplesPerGibibyte/1024)+queryLimits,
 		"ExecReload=/bin/kill -HUP $MAINPID")
-	unit := service("Prometheus", fmt.Sprint(memory, "M"), settings...)
+	unit := c.service("Prometheus", fmt.Sprint(memory, "M"), settings...)
 	return bytes.Replace(unit, []byte("\nWants="), []byte("\nWants="+targetsUnit+" "), 1)
 }
 
@@ -112,7 +114,7 @@ func (c Config) alertmanagerService(self Node) []byte {
 	for _, p := range c.Pagers {
 		allowed = append(allowed, p.Addr.WithZone("").String())
 	}
-	return service("Alertmanager", "256M",
+	return c.service("Alertmanager", "256M",
 		"StateDirectory=quorate-alertmanager",
 		"# The port for the other pagers has no login, and each peer can silence alerts.",
 		"IPAddressDeny=any",
@@ -125,7 +127,7 @@ func (c Config) alertmanagerService(self Node) []byte {
 }
 
 func (c Config) relayService() []byte {
-	return service("relay that sends the messages of Alertmanager", "128M",
+	return c.service("relay that sends the messages of Alertmanager", "128M",
 		"LoadCredential=notify:"+NotifyFile,
 		"# The sender of mail is in this file. The second line is for nodes without it.",
 		"LoadCredential=datacenter:"+DatacenterConfig,

@@ -17,7 +17,7 @@ import (
 type seriesPer struct{ node, link, guest int }
 
 func allSeries() seriesPer  { return seriesPer{node: 1900, link: 32, guest: 105} }
-func leanSeries() seriesPer { return seriesPer{node: 550, link: 15, guest: 50} }
+func leanSeries() seriesPer { return seriesPer{node: 550, link: 18, guest: 50} }
 
 func (per seriesPer) of(nodes, guests int) int {
 	const linksPerPeer = 2

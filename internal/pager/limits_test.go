@@ -24,10 +24,10 @@ func TestLimitsFollowTheSizeAndTheDisk(t *testing.T) {
 		want          string // lean, days, disk and memory in MiB
 	}{
 		{"at home", 3, 11, Disk{Free: 80 * gibibyte}, Settings{}, "false 30 2048 1024"},
-		{"full size", 20, 500, Disk{Free: 80 * gibibyte}, Settings{}, "true 30 8192 1024"},
+		{"full size", 20, 500, Disk{Free: 80 * gibibyte}, Settings{}, "true 30 16384 1024"},
 		{"with all series", 20, 500, Disk{Free: 80 * gibibyte}, Settings{KeepAllSeries: true}, "false 25 16384 2048"},
 		{"ten times the guests", 20, 5000, Disk{Free: 80 * gibibyte}, Settings{}, "true 10 16384 3072"},
-		{"a small disk", 20, 500, Disk{Free: 10 * gibibyte}, Settings{}, "true 7 2048 1024"},
+		{"a small disk", 20, 500, Disk{Free: 10 * gibibyte}, Settings{}, "true 6 2048 1024"},
 		{"an upgrade deletes no data", 3, 11, Disk{Free: gibibyte, Used: 900 * mebibyte, Limit: gibibyte}, Settings{}, "false 25 1024 1024"},
 		{"unless the limit would fill the disk", 3, 11, Disk{Free: gibibyte, Used: gibibyte, Limit: 8 * gibibyte}, Settings{}, "false 12 512 1024"},
 		{"flags", 3, 11, Disk{Free: gibibyte}, Settings{Retention: 2 * defaultRetention, DiskLimit: 5 * gibibyte, MemoryLimit: 512 * mebibyte}, "false 60 5120 512"},

@@ -108,7 +108,7 @@ groups:
           or on (cluster)
           (
             0 * max by (cluster) (ALERTS{alertname="PagersMissing", alertstate="firing"})
-            unless on (cluster) (quorate:node_up and on (cluster) alertmanager_cluster_members unless on (cluster) (quorate:node_up == 0))
+            unless on (cluster) (quorate:node_up and on (cluster) up{job="pager-alertmanager"} == 1 unless on (cluster) (quorate:node_up == 0))
           )
         for: 30m # an upgrade stops each pager for a moment, and `quorate setup` follows the join of a node
         labels:

@@ -90,6 +90,10 @@ func (o *Op) planSecrets(s security) (changes []engine.Change, err error) {
 		return []engine.Change{forbidden(c, "the exporter has your own web configuration: remove --web.config.file from "+
 			packaging.FlagsFile+" on "+strings.Join(s.ownTLS, ", ")+", or use --no-secure")}, nil
 	}
+	if o.SomeNodes && (s.secrets.CA == "" || s.password == "") {
+		c := engine.Change{Path: "secure", To: "on", Text: "create a new CA and password"}
+		return []engine.Change{forbidden(c, "all nodes need them: run `quorate setup` without --nodes")}, nil
+	}
 	create := func(path, text string, content func(*Op) ([]byte, error)) engine.Change {
 		return engine.Change{Text: text + " in " + path, Path: "files" + path, To: "exists", Action: engine.Create, Do: o.do(func(o *Op) error {
 			data, err := content(o)

@@ -61,7 +61,14 @@ func (o *Op) planPager() ([]engine.Change, error) {
 		if err != nil {
 			return nil, err
 		}
-		changes, err := o.planPagerOn(node, files, c.Alerts.HasOwnRules())
+		check := func(o *Op) error { return o.checkPagerFiles(node, c, files) }
+		if c.Alerts.HasOwnRules() {
+			// In the plan, so that the exporters get no new certificate that the pagers then lack. A new pager has no promtool yet.
+			if err := o.checkOwnRules(node, files); err != nil && !exitedWith(err, noSuchCommand) {
+				return nil, err
+			}
+		}
+		changes, err := o.planPagerOn(node, files, check)
 		if err != nil || len(changes) == 0 {
 			return nil, err
 		}
@@ -110,8 +117,8 @@ func (o *Op) pagerNotes(c pager.Config) []engine.Change {
 	return notes
 }
 
-// planPagerOn plans the packages, files and services of one node.
-func (o *Op) planPagerOn(node string, files []pager.File, ownRules bool) ([]engine.Change, error) {
+// planPagerOn plans the packages, files and services of one node. check runs right before the files are written.
+func (o *Op) planPagerOn(node string, files []pager.File, check func(*Op) error) ([]engine.Change, error) {
 	changes, err := o.planPagerPackages(node)
 	if err != nil {
 		return nil, err
@@ -129,7 +136,7 @@ func (o *Op) planPagerOn(node string, files []pager.File, ownRules bool) ([]engi
 		files = append(files, more...)
 		units = append(units, pager.GrafanaUnit)
 	}
-	written, restart, err := o.planPagerFiles(node, files, ownRules)
+	written, restart, err := o.planPagerFiles(node, files, check)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +181,7 @@ func (o *Op) planPagerPackages(node string) ([]engine.Change, error) {
 }
 
 // planPagerFiles plans one change for all files that differ. restart has the units that read these files.
-func (o *Op) planPagerFiles(node string, files []pager.File, ownRules bool) (changes []engine.Change, restart map[string]bool, err error) {
+func (o *Op) planPagerFiles(node string, files []pager.File, check func(*Op) error) (changes []engine.Change, restart map[string]bool, err error) {
 	var paths []string
 	for _, f := range files {
 		paths = append(paths, f.Path)
@@ -211,10 +218,8 @@ func (o *Op) planPagerFiles(node string, files []pager.File, ownRules bool) (cha
 		Node: node, Text: fmt.Sprintf("write %d files of the pager, most of them in %s", len(writes), pager.Dir),
 		Path: "files" + pager.Dir, To: fmt.Sprintf("%d of %d files", len(writes), len(files)), Action: engine.Create,
 		Do: o.do(func(o *Op) error {
-			if ownRules {
-				if err := o.checkOwnRules(node, files); err != nil {
-					return err
-				}
+			if err := check(o); err != nil {
+				return err
 			}
 			return o.run(node, slices.Concat(stops, writes)...)
 		}),

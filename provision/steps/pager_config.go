@@ -14,6 +14,9 @@ import (
 	"github.com/quorate/quorate/packaging"
 )
 
+// notMadeYet stands for a secret in a plan.
+const notMadeYet = "not made yet"
+
 // pagerConfig returns the configuration of the pager, from the file and from what is installed on the nodes.
 func (o *Op) pagerConfig() (c pager.Config, err error) {
 	m := o.want().Monitoring
@@ -36,8 +39,8 @@ func (o *Op) pagerConfig() (c pager.Config, err error) {
 	}
 	if security.on {
 		// The step before makes the secrets. Until then, the plan needs only the same number of files.
-		c.CA = cmp.Or(security.secrets.CA, "new")
-		c.Password = cmp.Or(security.secrets.Login, "new")
+		c.CA = cmp.Or(security.secrets.CA, notMadeYet)
+		c.Password = cmp.Or(security.secrets.Login, notMadeYet)
 	}
 	for _, n := range o.want().Nodes {
 		if !n.Management.IsValid() {

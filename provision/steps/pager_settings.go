@@ -121,23 +121,3 @@ func contentNotes(c pager.Config) (notes []engine.Change) {
 	}
 	return notes
 }
-
-// checkOwnRules lets the Prometheus of a node check the user's rules. With a wrong one, it would not start.
-func (o *Op) checkOwnRules(node string, files []pager.File) error {
-	for _, f := range files {
-		if f.Path != pager.OwnRulesFile {
-			continue
-		}
-		check := nodes.Query("promtool", "check", "rules", "/dev/stdin")
-		check.Stdin = f.Data
-		err := o.run(node, check)
-		if exitedWith(err, 127) {
-			return advise(err, node, "install promtool with `apt install promtool`; the pager of this node was not changed")
-		}
-		if commandFailed(err) {
-			return advise(err, node, "correct the rule in %s; the pager of this node was not changed", alertconfig.Path)
-		}
-		return err
-	}
-	return nil
-}

@@ -31,6 +31,17 @@ tests:
     promql_expr_test:
       - {eval_time: 35m, expr: 'group by (cluster) (ALERTS{alertname="PagersMissing", alertstate="firing"})', exp_samples: [{labels: '{cluster="a"}', value: 1}]}
 
+  - name: one pager in a cluster of two, until the other node is removed
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="pager-alertmanager",instance="pve1"}', values: '1x50'}
+      - {series: 'quorate:node_up{cluster="a",node="pve1"}', values: '1x50'}
+      - {series: 'quorate:node_up{cluster="a",node="pve2"}', values: '1x40 stale'}
+      - {series: 'quorate:pager_node{cluster="a",node="pve1"}', values: '1x50'}
+    promql_expr_test:
+      - {eval_time: 35m, expr: 'group by (cluster) (ALERTS{alertname="PagersMissing", alertstate="firing"})', exp_samples: [{labels: '{cluster="a"}', value: 1}]}
+      - {eval_time: 45m, expr: 'group by (cluster) (ALERTS{alertname="PagersMissing", alertstate="firing"})', exp_samples: []}
+
   - name: two pagers in a cluster of two
     interval: 1m
     input_series:

@@ -175,7 +175,7 @@ func (c bootedCluster) checkWrongRuleChangesNothing(t *testing.T) {
 	first.do(t, nodes.WriteClusterFile(alertconfig.Path, []byte("groups: [{name: own, rules: [{record: mine, expr: 'sum(up'}]}]\n")))
 	out, err := first.Run(t.Context(), nodes.Change("quorate", "pager", "install", "--auto-approve"))
 	t.Log(out.Stdout, out.Stderr)
-	if err == nil || !strings.Contains(out.Stderr, "could not parse expression") || first.sh(t, started) != before {
+	if err == nil || !strings.Contains(out.Stdout+out.Stderr, "could not parse expression") || first.sh(t, started) != before {
 		t.Errorf("a wrong rule: %v", err)
 	}
 	first.do(t, nodes.WriteClusterFile(alertconfig.Path, []byte("alerts: {GuestNotBackedUp: {enabled: false}, StorageFull: {threshold: 99}}\n"+
