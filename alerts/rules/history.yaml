@@ -4,14 +4,15 @@ groups:
   - name: quorate-history
     interval: 4m
     rules:
-      # Exists if no guest has started, stopped, moved or got another name in the last 10 minutes.
+      # Exists if no guest has started, stopped, moved or got another name in the last 10 minutes, and the same exporters knew that.
       - record: quorate:history_steady:guests
         expr: |
           group by (cluster) (up{job="proxmox"})
           unless on (cluster)
           (
-            changes(pve_up{id=~"(qemu|lxc)/.+"}[11m]) > 0
-            or count_over_time(pve_up{id=~"(qemu|lxc)/.+"}[10m:15s]) < 40
+            changes(pve_up{id=~"(qemu|lxc|cluster)/.+"}[11m]) > 0 or count_over_time(pve_up{id=~"(qemu|lxc|cluster)/.+"}[10m:15s]) < 40
+            or changes(up{job="proxmox"}[11m]) > 0 or count_over_time(up{job="proxmox"}[10m:15s]) < 40
+            or changes(quorate_source_up{source="pve"}[11m]) > 0 or count_over_time(quorate_source_up{source="pve"}[10m:15s]) < 40
             or count_over_time(pve_guest_info[10m:15s]) < 40
             or count_over_time(present_over_time(up{job="proxmox"}[30s])[10m:15s]) < 40
           )
@@ -29,6 +30,8 @@ groups:
             or changes(quorate:node_up[11m]) > 0 or count_over_time(quorate:node_up[10m:15s]) < 40
             or changes(quorate:link_down:share[11m]) > 0 or count_over_time(quorate:link_down:share[10m:15s]) < 40
             or changes(ceph_daemon:ceph_osd_up:max[11m]) > 0 or count_over_time(ceph_daemon:ceph_osd_up:max[10m:15s]) < 40
+            or changes(ceph_daemon:ceph_mon_quorum_status:max[11m]) > 0 or count_over_time(ceph_daemon:ceph_mon_quorum_status:max[10m:15s]) < 40
+            or changes(qemu_migration_active[11m]) > 0 or count_over_time(qemu_migration_active[10m:15s]) < 40
             or changes(pve_task_failed_total[11m]) > 0 or count_over_time(pve_task_failed_total[10m:15s]) < 40
             or changes(pve_vm_migrate_failed_total[11m]) > 0 or count_over_time(pve_vm_migrate_failed_total[10m:15s]) < 40
             or count_over_time(present_over_time(up{job="proxmox"}[30s])[10m:15s]) < 40

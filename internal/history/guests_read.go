@@ -44,15 +44,17 @@ func (r reader) readGuests(ctx context.Context, outages []span) (guestFacts, err
 		atStep:  `max by (cluster, id, node, name) (pve_guest_info{GUESTS})`,
 	}
 	var f guestFacts
-	steady, err := r.readSteady(ctx, "guests")
+	steady, err := r.readSteady(ctx, "guests", leastOfGuests)
 	if err != nil {
 		return f, err
 	}
-	runningBlocks, err := r.readBlocks(ctx, running, steady)
+	ofStates := r // reads only the metrics of that rule
+	ofStates.steady = steady
+	runningBlocks, err := ofStates.readBlocks(ctx, running)
 	if err != nil {
 		return f, err
 	}
-	placedBlocks, err := r.readBlocks(ctx, placed, steady)
+	placedBlocks, err := ofStates.readBlocks(ctx, placed)
 	if err != nil {
 		return f, err
 	}
@@ -80,16 +82,16 @@ func (r reader) readGuests(ctx context.Context, outages []span) (guestFacts, err
 	slices.Sort(ids)
 	ids = slices.Compact(ids)
 
-	places, err := r.refine(ctx, placed, placedBlocks, ids)
+	places, err := ofStates.refine(ctx, placed, placedBlocks, ids)
 	if err != nil {
 		return f, err
 	}
 	f.setPlaces(places)
-	states, err := r.refine(ctx, running, runningBlocks, ids)
+	runs, err := ofStates.refine(ctx, running, runningBlocks, ids)
 	if err != nil {
 		return f, err
 	}
-	for _, s := range states {
+	for _, s := range runs {
 		if s.label("state") == "off" {
 			f.off = append(f.off, s)
 		} else {

@@ -49,7 +49,7 @@ func Read(ctx context.Context, url string, client *http.Client, from, to time.Ti
 	}
 	from = skipEmpty(ctx, v1.NewAPI(c), from, to)
 	b := builder{reader: newReader(c, from, to), ctx: ctx}
-	b.steadyNodes, b.err = b.readSteady(ctx, "nodes")
+	b.steadyNodes, b.err = b.readSteady(ctx, "nodes", leastOfNodes)
 	b.gaps()
 	b.quorum()
 	b.shutdowns()
@@ -225,7 +225,7 @@ func (b *builder) quorum() {
 	for _, s := range b.readNodes(`max by (cluster) (up{job="proxmox"}) == 0`) {
 		b.add("quorum", s, "no node answered")
 	}
-	b.withoutQuorum = b.read("quorate:cluster_quorate == 0")
+	b.withoutQuorum = b.readNodes("quorate:cluster_quorate == 0")
 	for _, s := range b.withoutQuorum {
 		b.add("quorum", s, "no node had quorum")
 	}
@@ -264,7 +264,7 @@ func (b *builder) ceph() {
 			b.add("ceph", s, "Ceph did not answer")
 		}
 	}
-	for _, group := range groups(b.read("ceph_daemon:ceph_mon_quorum_status:max == 0"), "cluster") {
+	for _, group := range groups(b.readNodes("ceph_daemon:ceph_mon_quorum_status:max == 0"), "cluster") {
 		b.add("ceph", whole(group), "Ceph: %s not in quorum", names(group, "ceph_daemon"))
 		// Proxmox VE names a monitor after its node.
 		b.events[len(b.events)-1].node = strings.TrimPrefix(names(group, "ceph_daemon"), "mon.")
@@ -293,7 +293,7 @@ func (b *builder) ceph() {
 func (b *builder) tasks() {
 	failed := rises(b.queryNodes(`max by (cluster, node, type) (pve_task_failed_total * on (cluster, instance) group_left (node) quorate:instance_node)
 		or label_replace(max by (cluster, node) (pve_vm_migrate_failed_total), "type", "migrate", "", "")`))
-	running := b.read("max by (cluster, node, vmid) (qemu_migration_active * on (cluster, instance) group_left (node) quorate:instance_node) == 1")
+	running := b.readNodes("max by (cluster, node, vmid) (qemu_migration_active * on (cluster, instance) group_left (node) quorate:instance_node) == 1")
 	for _, r := range failed {
 		node, kind := string(r.labels["node"]), string(r.labels["type"])
 		text := fmt.Sprintf("the task %s failed on %s", kind, node)

@@ -15,15 +15,19 @@ type period struct{ from, to time.Time }
 const (
 	steadyFrom = 9*time.Minute + 30*time.Second
 	steadyTo   = 5*time.Minute + 30*time.Second
-	steadyStep = 2 * time.Minute
-	// leastSkipped is the shortest period that is worth a further query.
-	leastSkipped = time.Hour
+	steadyStep = steadyFrom - steadyTo
+)
+
+// The shortest periods that are worth a further query. Guests have many more series.
+const (
+	leastOfNodes  = time.Hour
+	leastOfGuests = 10 * time.Minute
 )
 
 // readSteady returns the periods in which a part (guests or nodes) did not change in any cluster. Where the rule has no data,
 // there is no such period.
-func (r reader) readSteady(ctx context.Context, part string) ([]period, error) {
-	if r.to.Sub(r.from) < leastSkipped || r.to.Sub(r.from) > maxSteps*steadyStep {
+func (r reader) readSteady(ctx context.Context, part string, least time.Duration) ([]period, error) {
+	if r.to.Sub(r.from) < least || r.to.Sub(r.from) > maxSteps*steadyStep {
 		return nil, nil
 	}
 	r.step = steadyStep
@@ -31,7 +35,9 @@ func (r reader) readSteady(ctx context.Context, part string) ([]period, error) {
 		unless on () (group by (cluster) (present_over_time(up{job="proxmox"}[15m])) unless on (cluster) %[1]s)`, "quorate:history_steady:"+part))
 	var all []period
 	for _, m := range marks {
-		all = append(all, period{from: m.from.Add(-steadyFrom), to: m.to.Add(-steadyStep - steadyTo)})
+		if m.to.Sub(m.from) >= least {
+			all = append(all, period{from: m.from.Add(-steadyFrom), to: m.to.Add(-steadyStep - steadyTo)})
+		}
 	}
 	return all, err
 }
@@ -41,11 +47,17 @@ func (r reader) sameSteps() (all []period) {
 	stepAtOrBefore := func(t time.Time) time.Time { return r.from.Add(t.Sub(r.from) / r.step * r.step) }
 	next := r.from // the first step that is in no run yet
 	for _, p := range r.steady {
+		if p.to.Before(r.from) {
+			continue
+		}
 		same := period{from: stepAtOrBefore(p.from).Add(3 * r.step), to: stepAtOrBefore(p.to)}
 		if same.from.Before(next) {
 			same.from = next
 		}
-		if same.to.Sub(same.from) >= leastSkipped {
+		if same.to.After(r.to) {
+			same.to = r.to
+		}
+		if same.to.After(same.from) {
 			all = append(all, same)
 			next = same.to.Add(r.step)
 		}

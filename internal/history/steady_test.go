@@ -63,6 +63,8 @@ func TestSteadyPeriodsHideNoEvent(t *testing.T) {
 	add(`quorate:node_up{cluster="a",node="pve2"}`, 1, 0, some(), 1)
 	add(`quorate:link_down:share{cluster="a",node="pve1",link="1"}`, 0, 1, some(), 1)
 	add(`ceph_daemon:ceph_osd_up:max{cluster="a",ceph_daemon="osd.1",node="pve1"}`, 1, 0, some(), 1)
+	add(`ceph_daemon:ceph_mon_quorum_status:max{cluster="a",ceph_daemon="mon.pve1"}`, 1, 0, some(), 1)
+	add(`quorate:cluster_quorate{cluster="a"}`, 1, 0, some(), 1)
 	add(`quorate_source_up{cluster="a",source="ceph"}`, 1, 0, some(), 3)
 	add(`pve_task_failed_total{cluster="a",instance="pve1:9921",type="vzdump"}`, 0, 1, some(), steps)
 	add(`pve_vm_migrate_failed_total{cluster="a",node="pve1"}`, 0, 1, some(), steps)
@@ -83,7 +85,7 @@ func TestSteadyPeriodsHideNoEvent(t *testing.T) {
 	want, allSteps := read(plain)
 	n.record(t, plain, "quorate-history", length)
 	got, fewerSteps := read(n.serve(t))
-	if d := cmp.Diff(want, got, cmp.AllowUnexported(Event{})); d != "" || len(want) < 9 || fewerSteps > allSteps/4 {
+	if d := cmp.Diff(want, got, cmp.AllowUnexported(Event{})); d != "" || len(want) < 11 || fewerSteps > allSteps/3 {
 		t.Errorf("%d events in %d instead of %d steps\n%s", len(want), fewerSteps, allSteps, d)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -66,6 +67,11 @@ func measurePager(t *testing.T, r release, guests int, length time.Duration) (co
 	for name, v := range own {
 		if v > 0 && (strings.HasPrefix(name, "prometheus_rule_evaluation_failures") || strings.HasPrefix(name, "prometheus_rule_group_iterations_missed")) {
 			t.Logf("%s: %g", name, v)
+		}
+	}
+	if log, err := os.ReadFile(prometheus.log); err == nil {
+		for _, found := range regexp.MustCompile(`Evaluating rule failed.* (err=.*)`).FindAllSubmatch(log, 5) {
+			t.Logf("%.300s", found[1])
 		}
 	}
 	if down, err := ask(t, p.prometheus(), `up{job=~"proxmox|ceph"} == 0 or ALERTS{severity!="info", alertstate="firing"}`); len(down) > 0 || err != nil {
@@ -145,12 +151,12 @@ func measureScrape(t *testing.T, r release) string {
 		return sum
 	}
 	// Without the time that the exporter needs by itself. Other load on the machine only adds, so the lowest round counts.
-	cpu := func(path string) float64 {
+	cpu := func() float64 {
 		const scrapes, pause = 20, 150 * time.Millisecond // the exporter reuses results for 100 ms
 		before, begun := used(), time.Now()
 		for range scrapes {
 			time.Sleep(pause)
-			if _, err := x.scrape(t.Context(), path); err != nil {
+			if _, err := x.scrape(t.Context(), "/metrics"); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -158,12 +164,8 @@ func measureScrape(t *testing.T, r release) string {
 		time.Sleep(time.Since(begun))
 		return ms(busy-before-(used()-busy)) / scrapes
 	}
-	var all, reduced []float64
-	for range 4 {
-		all = append(all, cpu("/metrics"))
-		reduced = append(reduced, cpu("/metrics?states=seen&usage=no"))
-	}
-	return fmt.Sprintf("/metrics %.0f ms, for a pager on another node %.0f ms", slices.Min(all), slices.Min(reduced))
+	cpu() // in this time, HA starts its guests
+	return fmt.Sprintf("%.0f ms", min(cpu(), cpu(), cpu(), cpu(), cpu()))
 }
 
 // measureSmallExporter returns the memory of the exporter's processes on a node of a real cluster of three.
