@@ -80,13 +80,13 @@ func (s *Session) PrepareSetup(ctx context.Context, deb string) error {
 // IsSecure reports whether the exporters require TLS and a login after Apply.
 func (s *Session) IsSecure(ctx context.Context) (bool, error) { return s.env(s.nodes()).IsSecure(ctx) }
 
-// PagerNodes returns the nodes that have a pager, and the first others until there are three. All nodes must answer.
+// PagerNodes returns the nodes that have a pager or, if there are none, the first three. All nodes must answer.
 func (s *Session) PagerNodes(ctx context.Context) ([]string, error) {
 	pagers, err := s.installedPagers(ctx)
-	if err != nil {
-		return nil, err
+	if err != nil || len(pagers) > 0 {
+		return pagers, err
 	}
-	return s.fillUp(pagers), nil
+	return s.fillUp(nil), nil
 }
 
 // fillUp adds only nodes that the run changes, and only if it changes all pagers: each one must know the others.

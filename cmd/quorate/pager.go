@@ -40,7 +40,7 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("install", "Install Prometheus and Alertmanager on three nodes. Run it again to change the addresses for alerts. Shows the changes first and asks. docs/pager.md describes the addresses.")
 	f := newSetupFlags(c, newLivingFlags(c, "text", "json", "jsonl"))
 	f.addApplyFlags(c)
-	on := c.Flag("on", "Install the pager on these nodes, separated by commas (default: the nodes with a pager, and the first others by name until there are three).").PlaceHolder("NODE,…").String()
+	on := c.Flag("on", "Install the pager on these nodes, separated by commas (default: the nodes with a pager or, if there are none, the first three by name).").PlaceHolder("NODE,…").String()
 	notify := c.Flag("notify", "Send alerts to this e-mail address, to ntfy://HOST/TOPIC, or to the addresses in a file, one in each line. Repeat the flag to add more. The new addresses replace all installed addresses, also the heartbeat. Without this flag, the installed addresses stay.").PlaceHolder("ADDRESS|FILE").Strings()
 	heartbeat := c.Flag("heartbeat", "Request this URL once a minute. A service outside the cluster, such as healthchecks.io, can alert you when the requests stop.").PlaceHolder("URL").String()
 	settings := pagerSettingFlags(c)
