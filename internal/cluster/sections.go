@@ -159,7 +159,7 @@ func (s State) cephSection() Section {
 	}
 	for _, check := range k.Checks {
 		_, severity := checkAlert(check)
-		l := Line{severity, check.Code, cmp.Or(check.Message, "health check")}
+		l := Line{severity, check.Code, cmp.Or(check.Message, "see `ceph health detail`")}
 		if check.Muted {
 			l.Severity, l.Text = Info, l.Text+" (muted)"
 		}
@@ -169,9 +169,8 @@ func (s State) cephSection() Section {
 		Line{full(len(k.Quorum), k.Monitors), "monitors", fmt.Sprintf("%d of %d in quorum", len(k.Quorum), k.Monitors)},
 		Line{full(k.Up, k.Num), "OSDs", fmt.Sprintf("%d up and %d in of %d", k.Up, k.In, k.Num)},
 		k.pgLine())
-	if k.Up < k.Num {
-		c.Severity = Worst(c.Severity, Warning) // Ceph is HEALTH_OK when the OSD is out
-	}
+	// Ceph is HEALTH_OK when an OSD that is down is out, and in the first seconds without a monitor.
+	c.Severity = Worst(c.Severity, full(k.Up, k.Num), full(len(k.Quorum), k.Monitors))
 	if blocked := k.BlockedPGs(); blocked > 0 {
 		c.Severity = Critical
 		c.Lines = append(c.Lines, Line{Critical, "inactive", count(blocked, "placement group") + ": guests cannot read or write"})

@@ -154,8 +154,14 @@ const runbookURL = "https://github.com/quorate/quorate/blob/main/docs/runbooks/"
 
 func addRunbooks(all []Problem) {
 	for i, p := range all {
-		if runbooks.Meaning(string(p.Code)) != "" {
-			all[i].Runbook = runbookURL + string(p.Code) + ".md"
-		}
+		all[i].Runbook = p.Code.Runbook()
 	}
+}
+
+// Runbook returns the URL of the runbook, or "" if the code has none.
+func (c Code) Runbook() string {
+	if runbooks.Meaning(string(c)) == "" {
+		return ""
+	}
+	return runbookURL + string(c) + ".md"
 }
