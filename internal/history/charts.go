@@ -3,7 +3,8 @@ package history
 import (
 	"context"
 	"fmt"
-	"strings"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/prometheus/common/model"
@@ -14,51 +15,97 @@ import (
 // A Chart is a line of values over the last 24 hours.
 type Chart struct {
 	Title  string
-	Now    string // the last value
-	Points string // of an SVG polyline, 240 wide and 40 high
+	Now    string   // the last value, "" if it is not current
+	Lines  []string // points of SVG polylines, 240 wide and 40 high; a time without data is between two of them
+	Values []Tick   // of the vertical axis, from the top
+	Times  []Tick   // of the horizontal axis, from the left
+}
+
+// A Tick is a label of an axis.
+type Tick struct {
+	Text    string
+	Percent int // distance from the start of the axis
 }
 
 const (
 	chartWidth, chartHeight = 240, 40
 	chartStep               = 15 * time.Minute
+	hoursPerTick            = 6
 )
+
+// A chartQuery says what a chart shows.
+type chartQuery struct {
+	title, expr string
+	text        func(float64) string
+	top         float64 // least upper end of the axis; it is doubled until all values fit
+}
+
+func percent(v float64) string { return fmt.Sprintf("%.0f %%", 100*v) }
+
+func byteRate(v float64) string { return pve.Size(v) + "/s" }
 
 // charts reads the charts of the status page. A chart without data is left out.
 func (r reader) charts(ctx context.Context) ([]Chart, error) {
 	r.step = chartStep
-	percent := func(v float64) string { return fmt.Sprintf("%.0f %%", 100*v) }
-	rate := func(v float64) string { return pve.Size(v) + "/s" }
 	var all []Chart
-	for _, c := range []struct {
-		title, expr string
-		text        func(float64) string
-		top         float64 // upper end of the axis; 0: the highest value
-	}{
+	for _, q := range []chartQuery{
 		{"CPU of the busiest node", `max(pve_cpu_usage_ratio{id=~"node/.+"})`, percent, 1},
 		{"Memory of the fullest node", `max(pve_memory_usage_bytes{id=~"node/.+"} / pve_memory_size_bytes)`, percent, 1},
 		{"Fullest OSD", `max(cluster:ceph_osd_use:max)`, percent, 1},
-		{"Data that guests read and write in Ceph", `sum(clamp_min(max by (cluster, pool_id) (deriv(ceph_pool_rd_bytes[15m]) + deriv(ceph_pool_wr_bytes[15m])), 0))`, rate, 0},
+		{"Data that guests read and write in Ceph", `sum(clamp_min(max by (cluster, pool_id) (deriv(ceph_pool_rd_bytes[15m]) + deriv(ceph_pool_wr_bytes[15m])), 0))`, byteRate, 1024},
 	} {
 		var values []model.SamplePair // of the only series
-		err := r.each(ctx, c.expr, func(s *model.SampleStream) { values = append(values, s.Values...) })
+		err := r.each(ctx, q.expr, func(s *model.SampleStream) { values = append(values, s.Values...) })
 		if err != nil {
 			return all, err
 		}
-		if len(values) < 2 {
-			continue
+		values = slices.DeleteFunc(values, func(v model.SamplePair) bool {
+			return math.IsNaN(float64(v.Value)) || math.IsInf(float64(v.Value), 0)
+		})
+		if len(values) >= 2 {
+			all = append(all, q.draw(values, r.from, r.to))
 		}
-		top := c.top
-		for _, v := range values {
-			top = max(top, float64(v.Value))
-		}
-		var points strings.Builder
-		last := 0.0
-		for _, v := range values {
-			last = float64(v.Value)
-			x := chartWidth * v.Timestamp.Time().Sub(r.from).Seconds() / r.to.Sub(r.from).Seconds()
-			fmt.Fprintf(&points, "%.1f,%.1f ", x, chartHeight*(1-last/max(top, 1e-9)))
-		}
-		all = append(all, Chart{c.title, c.text(last), strings.TrimSpace(points.String())})
 	}
 	return all, nil
+}
+
+// draw makes the chart of values that are oldest first.
+func (q chartQuery) draw(values []model.SamplePair, from, to time.Time) Chart {
+	top := q.top
+	for _, v := range values {
+		for top < float64(v.Value) {
+			top *= 2
+		}
+	}
+	c := Chart{
+		Title:  q.title,
+		Values: []Tick{{q.text(top), 0}, {q.text(top / 2), 50}, {q.text(0), 100}},
+		Times:  timeTicks(from, to),
+	}
+	for i, v := range values {
+		x := chartWidth * v.Timestamp.Time().Sub(from).Seconds() / to.Sub(from).Seconds()
+		point := fmt.Sprintf("%.1f,%.1f", x, chartHeight*(1-float64(v.Value)/top))
+		if i == 0 || v.Timestamp.Sub(values[i-1].Timestamp) > chartStep {
+			c.Lines = append(c.Lines, point) // twice, because a line of one point is not drawn
+		}
+		c.Lines[len(c.Lines)-1] += " " + point
+	}
+	if last := values[len(values)-1]; to.Sub(last.Timestamp.Time()) < chartStep {
+		c.Now = q.text(float64(last.Value))
+	}
+	return c
+}
+
+// timeTicks returns 00:00, 06:00, 12:00 and 18:00 in the time zone of from.
+func timeTicks(from, to time.Time) (ticks []Tick) {
+	year, month, day := from.Date()
+	for hour := 0; ; hour += hoursPerTick {
+		at := time.Date(year, month, day, hour, 0, 0, 0, from.Location())
+		if at.After(to) {
+			return ticks
+		}
+		if !at.Before(from) {
+			ticks = append(ticks, Tick{at.Format("15:04"), int(math.Round(100 * at.Sub(from).Seconds() / to.Sub(from).Seconds()))})
+		}
+	}
 }

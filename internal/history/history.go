@@ -31,6 +31,8 @@ type Event struct {
 	Text    string     `json:"text"`
 	Effect  bool       `json:"effect,omitempty"` // of the event before it
 
+	Severity string `json:"-"` // of an alert: critical or warning
+
 	node  string // that it is about, "" for the whole cluster
 	alone bool   // the loss of a node does not explain it
 }
@@ -364,8 +366,17 @@ func (b *builder) alerts() {
 			text += ", sent by " + strings.Join(slices.Compact(services), ", ")
 		}
 		b.add("alert", s, "%s", text)
+		b.events[len(b.events)-1].Severity = severityOf(group)
 		b.events[len(b.events)-1].alone = slices.Contains([]string{"backups", "hardware", "migration"}, s.label("subject"))
 	}
+}
+
+// severityOf returns the highest severity of some alerts.
+func severityOf(alerts []span) string {
+	if slices.ContainsFunc(alerts, func(s span) bool { return s.label("severity") == "critical" }) {
+		return "critical"
+	}
+	return "warning"
 }
 
 // firing returns the times in which alerts fired. After a restart of Prometheus an alert is pending again, which is no end.

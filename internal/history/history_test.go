@@ -149,6 +149,11 @@ func TestEventsOfANight(t *testing.T) {
 02:45  3m 0s        corosync link 0 of pve2 was down
 02:50  4m 30s       no data: Prometheus did not run, or had no targets
 `
+	for _, e := range events {
+		if (e.Kind == "alert") != (e.Severity == "critical") {
+			t.Errorf("%q has the severity %q", e.Text, e.Severity)
+		}
+	}
 	if d := cmp.Diff(want, got.String()); d != "" {
 		t.Error(d)
 	}

@@ -9,7 +9,6 @@ import (
 	"html/template"
 	"net/http"
 	"net/url"
-	"strings"
 	"sync"
 	"time"
 
@@ -21,6 +20,12 @@ import (
 //go:embed home.html
 var homeText string
 
+//go:embed home.css
+var homeStyle string
+
+//go:embed home.js
+var homeScript string
+
 // home is the status page at /.
 type home struct {
 	cfg    Config
@@ -29,18 +34,14 @@ type home struct {
 }
 
 func newHome(cfg Config) (home, error) {
-	page, err := template.New("home").Parse(homeText)
+	page, err := template.New("home").Funcs(template.FuncMap{
+		"style":  func() template.CSS { return template.CSS(homeStyle) },
+		"script": func() template.JS { return template.JS(homeScript) },
+	}).Parse(homeText)
 	if err != nil {
 		return home{}, err
 	}
-	// The policy has the checksum of the script as the template writes it.
-	var empty strings.Builder
-	if err := page.Execute(&empty, view{}); err != nil {
-		return home{}, err
-	}
-	_, script, _ := strings.Cut(empty.String(), "<script>")
-	script, _, _ = strings.Cut(script, "</script>")
-	sum := sha256.Sum256([]byte(script))
+	sum := sha256.Sum256([]byte(homeScript))
 	policy := "default-src 'none'; connect-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'self'; script-src 'sha256-" +
 		base64.StdEncoding.EncodeToString(sum[:]) + "'"
 	return home{cfg, page, policy}, nil
@@ -69,17 +70,21 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 			v.Version = h.cfg.Version
 			v.Operations = running
 			v.addHistory(day, err)
-			var b bytes.Buffer
-			if err := h.page.Execute(&b, v); err != nil {
-				http.Error(w, err.Error(), http.StatusInternalServerError)
-				return
-			}
-			w.Header().Set("Content-Type", "text/html; charset=utf-8")
-			w.Header().Set("Content-Security-Policy", h.policy)
-			w.Header().Set("Cache-Control", "no-store")
-			_, _ = w.Write(b.Bytes()) // to memory
+			h.write(w, v)
 		})
 	}, nil
+}
+
+func (h home) write(w http.ResponseWriter, v view) {
+	var b bytes.Buffer
+	if err := h.page.Execute(&b, v); err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Content-Security-Policy", h.policy)
+	w.Header().Set("Cache-Control", "no-store")
+	_, _ = w.Write(b.Bytes()) // to memory
 }
 
 // alertsPage has the alerts of this node's pager, for the status pages of nodes without one.

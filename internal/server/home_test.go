@@ -248,23 +248,14 @@ func TestTablesOfThePage(t *testing.T) {
 	}})
 	var got []string
 	for _, l := range v.Lists {
-		got = append(got, l.Title+"|"+strings.Join(l.Columns, "|"))
-		for _, row := range l.Rows {
-			line := l.Title
-			for _, c := range row {
-				if c.Bar {
-					c.Text = fmt.Sprintf("%d%%", c.Percent)
-				}
-				line += "|" + c.Text
-			}
-			got = append(got, line)
-		}
+		got = append(got, linesOf(l)...)
 	}
 	want := []string{
-		"Nodes|Node|State|Temperature|Updates", "Nodes|pve3|offline||", "Nodes|pve1|online|61 °C|0", "Nodes|pve2|online||12",
-		"Guests|Guest|Node|State|CPU|Memory|HA|Last backup task",
-		"Guests|100 db|pve3|node is offline|||started|", "Guests|101 dns|pve1|running|25%|25%||5h 0m ago",
-		"Storages|Storage|Node|State|Full in", "Storages|nas|all|not available|9d 0h",
+		"Node|State|Running guests|Temperature|Updates", "pve3|offline|||", "pve1|online|1|61 °C|0", "pve2|online|0||12",
+		"Guest|Type|Node|State|CPU|Memory|HA|Last backup task",
+		"100 db|VM|pve3|node is offline|||started|", "101 dns|CT|pve1|running|25 %|953.7 MiB 25 % of 3.7 GiB||5h 0m ago",
+		"Storage|Node|State|Full in", "nas|all|not available|9d 0h",
+		"", // no alerts
 	}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Error(d)

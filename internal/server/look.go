@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,8 +22,7 @@ type view struct {
 	Problems      []cluster.Problem
 	Risks         []cluster.Problem // without those that follow from how the cluster was built
 	Sections      []section
-	Events        []history.Event // of the last 24 hours
-	NoEvents      string          // the reason why there are none
+	Diagram       diagram
 	Charts        []history.Chart
 	Lists         []table
 }
@@ -72,7 +70,7 @@ func newView(f collector.Facts, now time.Time, known remembered) view {
 		}
 	}
 	for _, c := range append(s.Sections(), failovers(f), backups(f, s.Guests), disks(s.Disks), sensors(f), unread(f)) {
-		if c.Title == "Nodes" { // the table below has the nodes that are online
+		if c.Title == "Nodes" { // the diagram has the nodes that are online
 			c.Lines = slices.DeleteFunc(c.Lines, func(l cluster.Line) bool { return l.Severity == cluster.OK })
 		}
 		if c.Text != "" {
@@ -82,21 +80,17 @@ func newView(f collector.Facts, now time.Time, known remembered) view {
 	if m := migrations(f); m.Migrations != nil {
 		v.Sections = append(v.Sections, m)
 	}
-	v.Lists = lists(f, s, v.Problems, known.latest)
+	guests := s.GuestConditions(v.Problems)
+	load := newLoads(f)
+	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
+	v.Lists = lists(f, s, verdict, guests, load, known.latest)
 	return v
 }
 
 // addHistory adds the events and charts of the last 24 hours, or the reason why they are missing.
 func (v *view) addHistory(day history.Day, err error) {
-	v.Events, v.Charts = day.Events, day.Charts
-	switch {
-	case errors.Is(err, history.ErrNoPrometheus):
-		v.NoEvents = "Events and charts need the pager on this node. Open this page on a node with the pager, or run `quorate pager install`."
-	case err != nil:
-		v.NoEvents = err.Error()
-	case len(day.Events) == 0:
-		v.NoEvents = "Nothing has happened."
-	}
+	v.Charts = day.Charts
+	v.Lists = append(v.Lists, historyTable(day.Events, err, v.At))
 }
 
 func migrations(f collector.Facts) section {

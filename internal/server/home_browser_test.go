@@ -1,0 +1,171 @@
+package server
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+const guestNames = "#guests td:first-child"
+
+func desk() screen  { return screen{1280, 720, "light"} }
+func phone() screen { return screen{390, 844, "light"} }
+
+// A servedPage is a status page whose content a test can change. Without a view, it answers with an error.
+type servedPage struct {
+	url  string
+	view atomic.Pointer[view]
+}
+
+func servePage(t *testing.T, v view) *servedPage {
+	t.Helper()
+	h, err := newHome(Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := &servedPage{}
+	p.view.Store(&v)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if v := p.view.Load(); v != nil {
+			h.write(w, *v)
+			return
+		}
+		http.Error(w, "timeout", http.StatusServiceUnavailable)
+	}))
+	t.Cleanup(server.Close)
+	p.url = server.URL
+	return p
+}
+
+func TestBrowserSortsByValue(t *testing.T) {
+	b := newBrowser(t)
+	b.open(servePage(t, sample{nodes: 3, guests: 5, faults: true}.view(t, time.Now())).url, desk())
+	b.click("nav a", "Guests")
+	b.expect(texts(guestNames), "102 db1,100 gateway1,103 mail1,101 web1,104 dns1")
+	// 256.0 MiB is less than 1.2 GiB. 102 has no value, and is last in both directions.
+	b.click("th button", "Memory")
+	b.expect(texts(guestNames), "100 gateway1,104 dns1,101 web1,103 mail1,102 db1")
+	b.click("th button", "Memory")
+	b.expect(texts(guestNames), "103 mail1,101 web1,104 dns1,100 gateway1,102 db1")
+	b.expect(texts("th[aria-sort=descending]"), "Memory")
+	b.click("th button", "Guest")
+	b.expect(texts(guestNames), "100 gateway1,101 web1,102 db1,103 mail1,104 dns1")
+}
+
+func TestBrowserSearchesAndFilters(t *testing.T) {
+	b := newBrowser(t)
+	page := servePage(t, sample{nodes: 12, guests: 24}.view(t, time.Now()))
+	b.open(page.url, desk())
+	b.search("WEB1")
+	b.expect(texts(".list h2"), "Guests,History")
+	b.expect(texts(guestNames), "101 web1")
+	b.expect(texts("details div")+".length", "2") // the match is in a fold
+	b.expect(texts(`nav a[href="#guests"]`), "Guests 1 of 24")
+	b.search("ct  pve10")
+	b.expect(texts(guestNames), "109 db2")
+	b.search("<no such guest>")
+	b.expect(texts(".tab, #nothing"), "No row matches the search.")
+	b.search("")
+
+	b.click("h3 a", "pve1") // and not pve10
+	b.expect(texts(guestNames), "100 gateway1,112 wiki2")
+	b.choose("#guests select[name=Node]", "")
+	b.choose("#guests select[name=State]", "stopped")
+	b.expect(texts(guestNames), "121 gateway4,110 mail2")
+	b.click("nav a", "Overview")
+	b.expect(texts(".list"), "")
+	b.click(".marks a", "103 ")
+	b.expect(texts(guestNames), "103 mail1")
+	b.expect(`document.querySelector("#nodes a").href`, strings.Replace(page.url, "127.0.0.1", "pve1", 1)+"/")
+}
+
+func TestBrowserFoldsTheHistory(t *testing.T) {
+	b := newBrowser(t)
+	now := time.Now()
+	v := sample{nodes: 3}.view(t, now)
+	events := sampleEvents(now)
+	events[3].Lasts = true
+	v.Lists[len(v.Lists)-1] = historyTable(events, nil, now)
+	b.open(servePage(t, v).url+"/#history", desk())
+	rows := texts("#history td:last-child")
+	b.expect(rows+`.map(text => text.slice(0, 3))`, "119,118,117,116,115,114,113,112,111,110,109,108,107,106,105,100")
+	b.click("button", "Show 5 more")
+	b.expect(rows+".length", "21")
+	b.expect(texts("details div")+".length", "0")
+	b.click("summary", "pve2 lost contact")
+	b.expect(texts("details div")+".length", "2")
+	b.choose("#history select[name=Alert]", "critical")
+	b.expect(rows+".length", "1")
+}
+
+func TestBrowserRefreshKeepsWhatTheReaderChose(t *testing.T) {
+	b := newBrowser(t)
+	now := time.Date(2026, 3, 4, 12, 0, 0, 0, time.UTC)
+	page := servePage(t, sample{nodes: 20, guests: 500}.view(t, now))
+	b.open(page.url+"/#guests", phone())
+	b.click("th button", "Guest")
+	b.click("th button", "Guest")
+	b.choose("#guests select[name=Type]", "VM")
+	b.search("web")
+	b.eval(`(scrollTo(0, 700), document.querySelector("#guests .scroll").scrollLeft = 200)`)
+	const chosen = `[scrollY, document.querySelector("#guests .scroll").scrollLeft, document.activeElement.id, document.activeElement.value,
+		document.querySelector("#guests select").value]`
+	b.expect(chosen, "700,200,search,web,VM")
+	b.expect(texts(guestNames)+".slice(0, 2)", "598 web72,591 web71")
+
+	page.view.Store(new(sample{nodes: 20, guests: 506}.view(t, now.Add(time.Minute))))
+	b.expect(texts("h1 + p"), "seen from pve1, 2026-03-04 12:01:00 UTC")
+	b.expect(texts(guestNames)+".slice(0, 2)", "605 web73,598 web72")
+	b.expect(chosen, "700,200,search,web,VM")
+
+	const outdated = `[document.title, document.getElementById("old").checkVisibility()]`
+	page.view.Store(nil)
+	b.expect(outdated, "OUTDATED: lab,true")
+	page.view.Store(new(sample{nodes: 20, guests: 506, faults: true}.view(t, now.Add(2*time.Minute))))
+	b.expect(outdated, "NOT HEALTHY: lab,false")
+	b.expect(texts("h1"), "lab: NOT HEALTHY")
+}
+
+func TestBrowserWithoutJavaScriptShowsAllTables(t *testing.T) {
+	b := newBrowser(t)
+	b.call("Emulation.setScriptExecutionDisabled", `{"value":true}`)
+	b.open(servePage(t, sample{nodes: 3, guests: 5}.view(t, time.Now())).url, desk())
+	b.expect(texts(".list h2, #search"), "Nodes,Guests,Storages,OSDs,Alerts,History")
+	b.expect(texts(".box, #history tbody tr")+".length", "24")
+}
+
+// TestBrowserLayout also writes a picture of each screen, if QUORATE_PICTURES names a directory.
+func TestBrowserLayout(t *testing.T) {
+	b := newBrowser(t)
+	for name, c := range map[string]sample{
+		"3-healthy":  {nodes: 3, guests: 12},
+		"3-faults":   {nodes: 3, guests: 12, faults: true},
+		"20-healthy": {nodes: 20, guests: 500},
+		"20-faults":  {nodes: 20, guests: 500, faults: true},
+	} {
+		url := servePage(t, c.view(t, time.Now())).url
+		for _, s := range []screen{desk(), {1280, 720, "dark"}, phone(), {390, 844, "dark"}} {
+			b.open(url, s)
+			if c.nodes == 3 && s.width == desk().width {
+				b.expect(`[...document.querySelectorAll(".box")].filter(box => box.getBoundingClientRect().bottom < innerHeight).length`, "3")
+			}
+			for _, tab := range []string{"Overview", "Nodes", "Guests", "Alerts", "History"} {
+				b.click("nav a", tab)
+				b.expect(`document.querySelector("[aria-current]").hash`, "#"+strings.ToLower(tab))
+				b.expect(`document.documentElement.scrollWidth <= innerWidth`, "true")
+				if dir := os.Getenv("QUORATE_PICTURES"); dir != "" {
+					height := b.eval(`Math.min(document.documentElement.scrollHeight, 1900)`)
+					clip := fmt.Sprintf(`{"captureBeyondViewport":true,"clip":{"x":0,"y":0,"width":%d,"height":%s,"scale":1}}`, s.width, height)
+					file := filepath.Join(dir, fmt.Sprintf("%s-%d-%s-%s.png", name, s.width, s.scheme, tab))
+					b.must(os.WriteFile(file, b.call("Page.captureScreenshot", clip).Data, 0o644))
+				}
+			}
+		}
+	}
+}
