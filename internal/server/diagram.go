@@ -42,6 +42,15 @@ type box struct {
 	Ceph        marks
 }
 
+// urgency is that of the worst fault in the box.
+func (b *box) urgency() int {
+	worst := urgency(b.Severity)
+	for _, m := range slices.Concat(b.Guests, b.Ceph) {
+		worst = min(worst, urgency(m.Severity))
+	}
+	return worst
+}
+
 // A link is the end of a corosync link at a node.
 type link struct {
 	Number string
@@ -120,6 +129,9 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 	d := diagram{Dense: len(guests) > namedGuests || len(boxes) > namedNodes, CephUnknown: cephIsUnknown(s), GuestsUnknown: s.Guests == nil}
 	for _, name := range slices.SortedFunc(maps.Keys(boxes), compareNames) {
 		d.Boxes = append(d.Boxes, boxes[name])
+	}
+	if d.Dense { // not all boxes fit on a screen
+		slices.SortStableFunc(d.Boxes, func(a, b *box) int { return a.urgency() - b.urgency() })
 	}
 	d.addLinks(f, s)
 	return d

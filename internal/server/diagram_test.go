@@ -97,13 +97,17 @@ func TestTheDiagramSaysThatGuestsWereNotRead(t *testing.T) {
 	}
 }
 
-func TestALargeDiagramNamesOnlyFaults(t *testing.T) {
+func TestALargeDiagramBeginsWithTheFaultsAndNamesThem(t *testing.T) {
 	d := sample{nodes: 20, guests: 500, faults: true}.view(t, time.Now()).Diagram
-	if !d.Dense || d.Boxes[1].Name != "pve2" || d.Boxes[1].Guests.Faults() != nil {
-		t.Errorf("dense: %t, second box: %+v", d.Dense, d.Boxes[1])
+	var first []string
+	for _, b := range d.Boxes[:4] {
+		first = append(first, b.Name)
+	}
+	if !d.Dense || strings.Join(first, " ") != "pve20 pve2 pve1 pve3" {
+		t.Errorf("dense: %t, first boxes: %s", d.Dense, first)
 	}
 	want := []cluster.Line{{Severity: cluster.Critical, Name: "119 wiki3, 139 dns6, 159 mail9 and 20 more", Text: "node is offline"}}
-	if diff := cmp.Diff(want, d.Boxes[19].Guests.Faults()); diff != "" {
+	if diff := cmp.Diff(want, d.Boxes[0].Guests.Faults()); diff != "" {
 		t.Error(diff)
 	}
 }

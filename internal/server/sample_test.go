@@ -46,7 +46,7 @@ ceph_health_status %d
 ceph_pg_total{pool_id="1"} 128
 ceph_pg_active{pool_id="1"} 128
 ceph_pg_clean{pool_id="1"} %d
-ceph_pg_degraded{pool_id="1"} %d`, c.nodes, c.nodes/2+1, bit(c.faults), 128-40*bit(c.faults), 40*bit(c.faults))
+ceph_pg_undersized{pool_id="1"} %d`, c.nodes, c.nodes/2+1, bit(c.faults), 128-40*bit(c.faults), 40*bit(c.faults))
 	for n := 1; n <= c.nodes; n++ {
 		up := bit(!c.isOff(n))
 		add(`corosync_member_up{node="pve%[1]d"} %[2]d
