@@ -41,12 +41,13 @@ func TestLabPictures(t *testing.T) {
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, PVEStill: true})
 	page := startExporters(t, l, l.ExporterArgs()...)[0]
 	for _, s := range []struct {
-		fault, says string // what the page has to say before it is drawn
-		pictures    []picture
+		fault    string
+		says     []string // what the page has to say before it is drawn; Ceph notices a lost node later than corosync
+		pictures []picture
 	}{
-		{"", ": healthy", []picture{{"healthy", 1200, 450, false}}},
-		{"node-down 3", "pve3 is offline", []picture{{"node-down", 1200, 680, false}, {"node-down-phone", 400, 1100, true}}},
-		{"node-down 2", "has no quorum", []picture{{"no-quorum", 1200, 540, false}}},
+		{"", []string{": healthy"}, []picture{{"healthy", 1200, 640, false}}},
+		{"node-down 3", []string{"pve3 is offline", "HEALTH_WARN", "on pve3 are down", "too few copies"}, []picture{{"node-down", 1200, 800, false}, {"node-down-phone", 400, 1100, true}}},
+		{"node-down 2", []string{"has no quorum", "Ceph does not answer"}, []picture{{"no-quorum", 1200, 640, false}}},
 	} {
 		if s.fault != "" {
 			words := strings.Fields(s.fault)
@@ -61,8 +62,10 @@ func TestLabPictures(t *testing.T) {
 			}
 			defer resp.Body.Close()
 			text, err := io.ReadAll(resp.Body)
-			if err == nil && !strings.Contains(string(text), s.says) {
-				err = fmt.Errorf("the page does not say %q: %s", s.says, text)
+			for _, want := range s.says {
+				if err == nil && !strings.Contains(string(text), want) {
+					err = fmt.Errorf("the page does not say %q: %s", want, text)
+				}
 			}
 			return err
 		})
