@@ -77,7 +77,8 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 		Columns: []string{"Node", "State", "CPU", "Memory", "Root disk", "Running guests", "Temperature", "Updates", "Up for"},
 		Filters: []string{"State"},
 	}
-	for _, n := range s.Nodes {
+	byName := func(a, b cluster.Node) int { return compareNames(a.Name, b.Name) }
+	for _, n := range slices.SortedFunc(slices.Values(s.Nodes), byName) {
 		state := s.NodeCondition(n)
 		cpu, memory := load.ofNode(n.Name, state)
 		var root, running, uptime cell

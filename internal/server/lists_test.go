@@ -75,6 +75,13 @@ func TestTablesHaveAbsoluteValuesAndFaultsFirst(t *testing.T) {
 	}
 }
 
+func TestNodesAreInTheOrderOfTheirNumbers(t *testing.T) {
+	rows := listOf(t, sample{nodes: 10}.view(t, time.Now()), "Nodes").Rows
+	if second, last := rows[1][0].Text, rows[9][0].Text; second != "pve2" || last != "pve10" {
+		t.Errorf("the second node is %s, and the last one is %s", second, last)
+	}
+}
+
 func TestTheBarOfAFullRootDiskHasTheColourOfItsProblem(t *testing.T) {
 	metrics := with(sample{nodes: 3}.metrics(), `pve_disk_usage_bytes{id="node/pve2"} 0.92e11`, `pve_disk_usage_bytes{id="node/pve3"} 0.99e11`)
 	nodes := listOf(t, newView(told(t, metrics), time.Now(), remembered{}), "Nodes")
