@@ -1,0 +1,170 @@
+// Package bootreason says why a node booted, from the end of the journal of its previous boot and from what the firmware has
+// kept. It does no I/O, and it does not guess: without a line that shows the reason, the reason is Unknown.
+package bootreason
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/journal"
+)
+
+// A Code is a reason for a boot.
+type Code string
+
+// The reasons.
+const (
+	Orderly       Code = "orderly"
+	Watchdog      Code = "ha_watchdog"
+	Panic         Code = "panic"
+	HardwareError Code = "hardware_error"
+	Unknown       Code = "unknown"
+)
+
+// Sentence returns the reason for people.
+func (c Code) Sentence() string {
+	switch c {
+	case Orderly:
+		return "orderly shutdown or reboot"
+	case Watchdog:
+		return "reset by the HA watchdog"
+	case Panic:
+		return "kernel panic"
+	case HardwareError:
+		return "hardware error"
+	}
+	return "unknown: the journal shows no reason (power loss, reset or freeze)"
+}
+
+// A Reason is why a boot ended. Its entries are as the journal has them, and can contain secrets.
+type Reason struct {
+	Code     Code
+	Evidence journal.Entry // shows the reason; zero for Unknown
+	Before   []Sign        // oldest first; none for Orderly
+}
+
+// EndEntries is how many entries of the previous boot Explain should get.
+const EndEntries = 3000
+
+// resetWithin is how long a journal can continue after the line that announces a reset. watchdog-mux warns 10 s before it
+// stops its updates, and the watchdog resets the node 10 s after that.
+const resetWithin = 30 * time.Second
+
+var (
+	fatalHardware = regexp.MustCompile(`(?i)Kernel panic - not syncing: .*(machine check|hardware error|\bMCE\b).*`)
+	kernelPanic   = regexp.MustCompile(`Kernel panic - not syncing.*`)
+	fatalRecord   = regexp.MustCompile(`\[Hardware Error\]: event severity: fatal`)
+)
+
+// Explain returns why a boot ended. end has its last entries, and start the entries of journal.StartOfBoot for the boot after it.
+// Both are oldest first.
+func Explain(end, start []journal.Entry) Reason {
+	code, evidence := decide(end, start)
+	if code == Orderly {
+		return Reason{Code: code, Evidence: evidence}
+	}
+	return Reason{Code: code, Evidence: evidence, Before: signs(end)}
+}
+
+func decide(end, start []journal.Entry) (Code, journal.Entry) {
+	last := within(end, resetWithin)
+	if e, ok := findCrash(fatalHardware, last, start); ok {
+		return HardwareError, e
+	}
+	if e, ok := findFirmwareError(start); ok {
+		return HardwareError, e
+	}
+	if e, ok := findCrash(kernelPanic, last, start); ok {
+		return Panic, e
+	}
+	// The watchdog can also end a shutdown that hangs.
+	if i := slices.IndexFunc(last, stopsWatchdogUpdates); i >= 0 {
+		return Watchdog, last[i]
+	}
+	if i := slices.IndexFunc(end, endsShutdown); i >= 0 {
+		return Orderly, end[i]
+	}
+	if e, ok := findOpenWarning(last); ok {
+		return Watchdog, e
+	}
+	return Unknown, journal.Entry{}
+}
+
+// within returns the entries of the last time of a boot.
+func within(end []journal.Entry, d time.Duration) []journal.Entry {
+	i := len(end)
+	for i > 0 && end[len(end)-1].Uptime-end[i-1].Uptime <= d {
+		i--
+	}
+	return end[i:]
+}
+
+// findCrash finds a line of the kernel. A panic seldom reaches the journal, but pstore keeps it until the next boot.
+func findCrash(line *regexp.Regexp, last, start []journal.Entry) (journal.Entry, bool) {
+	for _, e := range last {
+		if e.Kernel && line.MatchString(e.Message) {
+			return e, true
+		}
+	}
+	for _, e := range start {
+		if found := line.FindString(e.File); found != "" && e.Root && e.Program == "systemd-pstore" {
+			e.Message += ": " + found
+			return e, true
+		}
+	}
+	return journal.Entry{}, false
+}
+
+// findFirmwareError finds a fatal error in the Boot Error Record Table of ACPI, which the kernel prints when it starts.
+func findFirmwareError(start []journal.Entry) (journal.Entry, bool) {
+	previous := false
+	for _, e := range start {
+		previous = previous || e.Kernel && strings.Contains(e.Message, "Error records from previous boot")
+		if previous && e.Kernel && fatalRecord.MatchString(e.Message) {
+			return e, true
+		}
+	}
+	return journal.Entry{}, false
+}
+
+func fromWatchdog(e journal.Entry, texts ...string) bool {
+	return e.Root && e.Program == "watchdog-mux" && slices.ContainsFunc(texts, func(t string) bool { return strings.Contains(e.Message, t) })
+}
+
+func stopsWatchdogUpdates(e journal.Entry) bool {
+	return fromWatchdog(e, "watchdog expired", "did not stop watchdog")
+}
+
+// endsShutdown reports whether systemd has stopped all services. The systemd of a user has a shutdown.target too.
+func endsShutdown(e journal.Entry) bool {
+	if !e.Root || e.PID != 1 {
+		return false
+	}
+	targets := []string{"shutdown.target", "final.target", "reboot.target", "poweroff.target", "halt.target", "kexec.target"}
+	return e.Message == "Shutting down." || slices.Contains(targets, e.Unit) && strings.HasPrefix(e.Message, "Reached target")
+}
+
+// findOpenWarning finds an announcement of a reset that was not withdrawn. watchdog-mux writes the journal to disk after it,
+// because later lines are often lost. Each HA daemon has its own warning.
+func findOpenWarning(last []journal.Entry) (journal.Entry, bool) {
+	var open []journal.Entry
+	for _, e := range last {
+		switch {
+		case fromWatchdog(e, "about to expire", "with active connections"):
+			open = append(open, e)
+		case fromWatchdog(e, "updated before expiring"):
+			client, _, _ := strings.Cut(e.Message, "watchdog")
+			if i := slices.IndexFunc(open, func(w journal.Entry) bool { return strings.HasPrefix(w.Message, client) }); i >= 0 {
+				open = slices.Delete(open, i, i+1)
+			}
+		case fromWatchdog(e, "clean exit"):
+			open = nil
+		}
+	}
+	if len(open) == 0 {
+		return journal.Entry{}, false
+	}
+	return open[0], true
+}

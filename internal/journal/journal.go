@@ -1,0 +1,157 @@
+// Package journal has the arguments of journalctl and the parsers of its output. It runs no program: the caller chooses where
+// journalctl runs, and limits its time and output.
+//
+// The texts are as the journal has them. They can contain secrets and control characters.
+package journal
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// An Entry is one message of the journal.
+type Entry struct {
+	Time    time.Time     // by the clock of the node
+	Uptime  time.Duration // does not jump when the clock is set
+	Boot    string        // ID of the boot
+	Program string        // the name that the sender gave
+	PID     int           // 0 if unknown
+	Kernel  bool          // journald read it from the kernel; a program cannot claim this
+	Root    bool          // the sender ran as root; a program cannot claim this
+	Unit    string        // that a message of systemd is about
+	Message string
+	File    string // the record that systemd-pstore has saved
+}
+
+// command returns journalctl with the output that Parse reads. Without --all, a field of more than 4096 bytes is null.
+func command(args ...string) []string {
+	return append([]string{"journalctl", "--quiet", "--no-pager", "--all", "--output=json",
+		"--output-fields=MESSAGE,SYSLOG_IDENTIFIER,_COMM,_PID,_UID,_TRANSPORT,UNIT,FILE"}, args...)
+}
+
+// A Priority is the least important level of syslog that is read.
+type Priority string
+
+// The priorities.
+const (
+	Warning Priority = "warning"
+	Debug   Priority = "debug"
+)
+
+// Period returns the command for the entries of a period, newest first. The period is widened to whole seconds.
+func Period(from, to time.Time, least Priority) []string {
+	args := []string{"--reverse", "--since=@" + strconv.FormatInt(max(from.Unix(), 0), 10), "--until=@" + strconv.FormatInt(to.Unix()+1, 10)}
+	if least != Debug { // a filter also drops the entries without a priority
+		args = append(args, "--priority="+string(least))
+	}
+	return command(args...)
+}
+
+// EndOfBoot returns the command for the last entries of a boot, newest first.
+func EndOfBoot(id string, entries int) []string {
+	return command("--reverse", "--lines="+strconv.Itoa(entries), "_BOOT_ID="+id)
+}
+
+// StartOfBoot returns the command for the entries of the kernel and of systemd-pstore in a boot, oldest first. They show what
+// the firmware has kept of the boot before.
+func StartOfBoot(id string) []string {
+	return command("_BOOT_ID="+id, "_TRANSPORT=kernel", "+", "_BOOT_ID="+id, "SYSLOG_IDENTIFIER=systemd-pstore")
+}
+
+// A field is a value in the JSON of journalctl: a string, an array of bytes if it is not printable, an array of these if the entry
+// has the field several times, or null.
+type field string
+
+func (f *field) UnmarshalJSON(data []byte) error {
+	if data[0] != '[' {
+		return json.Unmarshal(data, (*string)(f))
+	}
+	if first := bytes.TrimSpace(data[1:])[0]; first >= '0' && first <= '9' {
+		var raw []byte
+		err := json.Unmarshal(data, &raw)
+		*f = field(raw)
+		return err
+	}
+	var several []field
+	if err := json.Unmarshal(data, &several); err != nil {
+		return err
+	}
+	texts := make([]string, len(several))
+	for i, text := range several {
+		texts[i] = string(text)
+	}
+	*f = field(strings.Join(texts, "\n"))
+	return nil
+}
+
+type record struct {
+	Realtime   int64 `json:"__REALTIME_TIMESTAMP,string"`
+	Monotonic  int64 `json:"__MONOTONIC_TIMESTAMP,string"`
+	Boot       field `json:"_BOOT_ID"`
+	Identifier field `json:"SYSLOG_IDENTIFIER"`
+	Comm       field `json:"_COMM"`
+	PID        field `json:"_PID"`
+	UID        field `json:"_UID"`
+	Transport  field `json:"_TRANSPORT"`
+	Unit       field `json:"UNIT"`
+	Message    field `json:"MESSAGE"`
+	File       field `json:"FILE"`
+}
+
+// Parse reads the entries in the order of the output, and counts the lines that are no entry.
+func Parse(output string) (entries []Entry, damaged int) {
+	for line := range strings.Lines(output) {
+		var r record
+		if err := json.Unmarshal([]byte(line), &r); err != nil || r.Realtime <= 0 {
+			damaged++
+			continue
+		}
+		pid, _ := strconv.Atoi(string(r.PID)) // the kernel has none
+		entries = append(entries, Entry{
+			Time:    time.UnixMicro(r.Realtime).UTC(),
+			Uptime:  time.Duration(r.Monotonic) * time.Microsecond,
+			Boot:    string(r.Boot),
+			Program: string(cmp.Or(r.Identifier, r.Comm)),
+			PID:     pid,
+			Kernel:  r.Transport == "kernel",
+			Root:    r.UID == "0",
+			Unit:    string(r.Unit),
+			Message: string(r.Message),
+			File:    string(r.File),
+		})
+	}
+	return entries, damaged
+}
+
+// A Boot is the part of the journal between two starts of a machine.
+type Boot struct {
+	ID          string
+	First, Last time.Time // of its entries
+}
+
+// ListBoots returns the command whose output ParseBoots reads. It needs systemd 251.
+func ListBoots() []string {
+	return []string{"journalctl", "--quiet", "--no-pager", "--list-boots", "--output=json"}
+}
+
+// ParseBoots returns the boots, oldest first. There is at least one.
+func ParseBoots(output string) ([]Boot, error) {
+	var rows []struct {
+		ID    string `json:"boot_id"`
+		First int64  `json:"first_entry"`
+		Last  int64  `json:"last_entry"`
+	}
+	if err := json.Unmarshal([]byte(output), &rows); err != nil || len(rows) == 0 {
+		return nil, errors.New("`journalctl --list-boots` lists no boot: check `systemctl status systemd-journald`")
+	}
+	boots := make([]Boot, len(rows))
+	for i, r := range rows {
+		boots[i] = Boot{ID: r.ID, First: time.UnixMicro(r.First).UTC(), Last: time.UnixMicro(r.Last).UTC()}
+	}
+	return boots, nil
+}
