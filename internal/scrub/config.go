@@ -1,0 +1,89 @@
+package scrub
+
+import (
+	"net/netip"
+	"regexp"
+	"strings"
+)
+
+// A Syntax is the format of a configuration file.
+type Syntax int
+
+// The formats.
+const (
+	Settings Syntax = iota // "name: value" or "name value": guests, datacenter.cfg, corosync.conf, interfaces, hosts
+	Sections               // "type: id", and indented settings: storage.cfg and most other files of /etc/pve
+	INI                    // "name = value": ceph.conf
+)
+
+// harmlessName matches the settings whose values are shown. Names have "-" instead of "_" and spaces.
+var harmlessName = regexp.MustCompile(`^(?:` + strings.Join([]string{
+	// Guests.
+	`(?:scsi|sata|ide|virtio|efidisk|tpmstate|unused|mp|net|hostpci|usb|serial|numa|ipconfig|dev|virtiofs|rng|audio)\d+`,
+	`name|hostname|rootfs|agent|arch|bios|boot|bootdisk|cpu|affinity|features|hotplug|hugepages|lock|machine|memory|meta|ostype|parent`,
+	`scsihw|snapstate|startup|tags|vga|vmstate|watchdog|nameserver|searchdomain`,
+	// Storages, jobs, notifications, HA and datacenter.cfg.
+	`path|content|nodes?|pool|data-pool|namespace|monhost|server|portal|target|export|share|datastore|vgname|thinpool|base|mountpoint`,
+	`fs-name|format|prune-backups|preallocation|blocksize|smbversion|schedule|storage|mode|compress|vmid|exclude|source|notification-mode`,
+	`match-severity|match-field|match-calendar|method|state|group|resources|type|ha|crs|migration|replication|bwlimit|fencing|keyboard|next-id`,
+	// corosync.conf.
+	`ring\d-addr|cluster-name|ip-version|link-mode|transport|knet-transport|crypto-cipher|crypto-hash|provider|model|host|algorithm|tie-breaker`,
+	// ceph.conf.
+	`mon-host|(?:public|cluster)-(?:network|addr)|auth-(?:cluster|service|client)-required|keyring|mds-standby-for-name`,
+	// interfaces.
+	`auto|iface|allow-[a-z0-9]+|address|netmask|gateway|(?:bridge|bond|vlan|vxlan)-[a-z-]+|ovs-(?:type|bridge|ports|bonds|options)|hwaddress`,
+	`watchdog-module`,
+}, "|") + `)$`)
+
+var (
+	harmlessValue = regexp.MustCompile(`^(?i:-?[\d.]+[KMGT]?|yes|no|on|off|true|false)$`)
+	structure     = regexp.MustCompile(`^\s*(?:\[[\w.:$ -]+\]|\w+\s*\{|\})\s*$`)
+	sectionHead   = regexp.MustCompile(`^[a-z-]+:\s*[\w.:-]+\s*$`)
+	plainSetting  = regexp.MustCompile(`^(\s*)([a-z][\w.-]*|[A-Z_]+)(:\s*|=|\s+)(\S.*)$`)
+	iniSetting    = regexp.MustCompile(`^(\s*)([a-z][\w. /-]*?)(\s*=\s*)(\S.*)$`)
+	loneFlag      = regexp.MustCompile(`^\s+(?:disable|shared|krbd|sparse|enabled|strict|restricted|nofailback)\s*$`)
+	comment       = regexp.MustCompile(`(?:^|\s)[#;].*`)
+)
+
+// Config returns a configuration file without comments, and without the values that are not known to be harmless. The notes of a
+// guest are comments, and people keep passwords there.
+func (s *Scrubber) Config(text string, syntax Syntax) string {
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		line = strings.TrimRight(line, "\r\n")
+		code := comment.ReplaceAllString(line, "")
+		switch {
+		case strings.TrimSpace(line) == "":
+			b.WriteString("\n")
+		case strings.TrimSpace(code) != "":
+			b.WriteString(s.configLine(code, syntax) + "\n")
+		}
+	}
+	return b.String()
+}
+
+func (s *Scrubber) configLine(line string, syntax Syntax) string {
+	_, notAddress := netip.ParseAddr(strings.Fields(line)[0])
+	if notAddress == nil || structure.MatchString(line) || loneFlag.MatchString(line) || syntax == Sections && sectionHead.MatchString(line) {
+		return s.Text(line)
+	}
+	pattern := plainSetting
+	if syntax == INI {
+		pattern = iniSetting
+	}
+	m := pattern.FindStringSubmatch(line)
+	if m == nil {
+		return Mark
+	}
+	name, value := strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(m[2])), strings.TrimSpace(m[4])
+	start := m[1] + s.Text(m[2]) + m[3]
+	switch {
+	case name == "token" && harmless.MatchString(value): // a timeout of corosync
+		return start + value
+	case isSecretName.MatchString(name), name == "comment", name == "description":
+		return start + Mark
+	case harmlessName.MatchString(name), harmlessValue.MatchString(value):
+		return start + s.Text(value)
+	}
+	return start + Mark
+}

@@ -1,0 +1,182 @@
+package scrub
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A form describes a secret, which is the first group of the pattern. The pattern is tried only if the text in lower case
+// contains one of the hints, because a journal has many lines.
+type form struct {
+	hints   []string
+	pattern *regexp.Regexp
+}
+
+func newForm(hints, pattern string) form {
+	return form{strings.Fields(hints), regexp.MustCompile(pattern)}
+}
+
+// word is an argument of a command.
+const word = `(?:"(?:[^"\\]|\\.)*"|'[^']*'|\S)+`
+
+var forms = []form{
+	newForm("private", `(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY[A-Z ]*-----(.*?)(?:-----END|$)`),
+	newForm("age-secret", `(?i)AGE-SECRET-KEY-(\S+)`),
+	// Tickets of Proxmox VE and of its Backup Server, also in URLs; their CSRF tokens; their API tokens.
+	newForm(":: %3a%3a", `(?i)(?:PVE|PBS|PMG)[A-Z]*(?::|%3A)\S*?[0-9A-F]{8}(?:::|%3A%3A)([^\s"']+)`),
+	newForm(":", `\b[0-9A-F]{8}:([A-Za-z0-9+/]{27,}=*)`),
+	newForm("! %21", `(?i)(?:@|%40)[\w.-]+(?:!|%21)[\w.-]+(?:=|%3D)(\S+)`),
+	newForm("== %3d", `(AQ[A-Za-z0-9+/%]{36,}(?:==|%3[Dd]))`),          // a key of Ceph
+	newForm("$", `(\$(?:[1567y]|2[aby]|gy|apr1|argon2\w*)\$[^\s"']+)`), // the hash of a password
+	newForm("eyj", `(eyJ[\w-]{8,}\.[\w-]+\.[\w-]*)`),
+	newForm(":aa", `(\d{6,}:AA[\w-]{20,})`), // a bot of Telegram
+	newForm("tk_ ghp_ github_pat_ glpat- xox akia", `\b((?:tk_|ghp_|github_pat_|glpat-|xox[a-z]-|AKIA)[\w-]{12,})`),
+	newForm("authorization cookie", `(?i)(?:authorization|cookie)\\?["']?\s*[:=]\s*(.+)`),
+	newForm("bearer", `(?i)\bbearer\s+(\S+)`),
+	newForm("basic", `\bBasic ([A-Za-z0-9+/]{8,}=*)`),
+	// Programs that take a password as an argument without naming it.
+	newForm("sshpass mysql mariadb ipmi redis-cli racadm mosquitto useradd usermod login",
+		`\b(?:sshpass|mysql\w*|mariadb[\w-]*|ipmi[\w-]+|racadm|mosquitto_\w+|useradd|usermod|login)\b.*?\s-[pP]\s*(`+word+`(?:.*\s-P\s*`+word+`)?)`),
+	newForm("redis-cli snmp", `\b(?:redis-cli|snmp\w+)\b.*?\s-[acAX]\s*(.+)`),
+	newForm("fence_ upscmd upsrw", `\b(?:fence_\w+|upscmd|upsrw)\b.*\s-p\s*(`+word+`)`),
+	newForm("ldap iscsiadm htpasswd", `\b(?:ldap\w+\b.*\s-w|iscsiadm\b.*password\S*\s+(?:-v|--value)|htpasswd\s+-\w*b\w*)[\s=]*(.+)`),
+	newForm("-u", `\s(?:-[uU]|--user|--proxy-user)[\s=]*("[^"]*[:%][^"]*"|'[^']*[:%][^']*'|[^\s:%]+[:%]\S+)`),
+	newForm("passwd cryptsetup sudo", `\b(?:echo|printf)\s+(.+?)\|\s*(?:chpasswd|passwd|smbpasswd|cryptsetup|sudo)`),
+	newForm("config-key", `config-key["', ]+(?:set|put)\b(.+)`),
+	// Notes and arguments of a guest are free text. People type a password at the prompt for the user.
+	newForm("-description -args -comment -notes -sshkeys -env", `(?s)\s--?(?:description|args|comment|notes|sshkeys|env)[\s=]+(.+)`),
+	newForm("invalid", `(?i)invalid user (.+?)(?: from |\s\S+ port |$)`),
+	newForm("such", `no such user \('(.*)'\)`),
+	// The arguments of any program that sudo or cron has run.
+	newForm("command=", `\bCOMMAND=\S+ (.+)`),
+	newForm("cmd", `\) CMD \(\s*[\w/.-]*(.*)\)`),
+}
+
+var (
+	mailAddress = regexp.MustCompile(`[\w.+-]+@(?:[A-Za-z0-9-]+\.)+[A-Za-z]{2,}\b`)
+	unitName    = regexp.MustCompile(`\.(service|socket|timer|target|mount|slice|scope|path)$`)
+)
+
+func containsAny(text string, parts []string) bool {
+	return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(text, p) })
+}
+
+func findForms(text string) (found []span) {
+	lower := strings.ToLower(text)
+	for _, f := range forms {
+		if !containsAny(lower, f.hints) {
+			continue
+		}
+		for _, m := range f.pattern.FindAllStringSubmatchIndex(text, -1) {
+			found = append(found, span{m[2], m[3]})
+		}
+	}
+	if strings.Contains(text, "@") {
+		for _, m := range mailAddress.FindAllStringIndex(text, -1) {
+			if !unitName.MatchString(text[m[0]:m[1]]) {
+				found = append(found, span{m[0], m[1]})
+			}
+		}
+	}
+	return found
+}
+
+var (
+	anyURL  = regexp.MustCompile(`(?i)([a-z][a-z0-9+.-]*)(?::\\?/\\?/|%3A%2F%2F)(\S+)`)
+	ownPath = regexp.MustCompile(`^/(api2/|metrics|debian|api/v[12]/(alerts|write|query))[\w/.:@-]*`)
+	urlHost = regexp.MustCompile(`^[\w.\[\]:-]*`)
+)
+
+// findURLs finds all of a URL but its host, because the path of a webhook is its password. In the addresses of notification
+// services, the host can be a token too.
+func findURLs(text string) (found []span) {
+	if !strings.Contains(text, "/") && !strings.Contains(text, "%") {
+		return nil
+	}
+	for _, m := range anyURL.FindAllStringSubmatchIndex(text, -1) {
+		scheme, from := strings.ToLower(text[m[2]:m[3]]), m[4]
+		to := from + len(strings.TrimRight(text[from:m[5]], `"'):,.`))
+		if !slices.Contains([]string{"http", "https", "tcp", "nbd", "iscsi", "nfs", "ldap", "ldaps"}, scheme) {
+			found = append(found, span{from, to})
+			continue
+		}
+		if at := strings.LastIndex(text[from:to], "@"); at >= 0 {
+			found = append(found, span{from, from + at})
+			from += at + 1
+		}
+		from += len(urlHost.FindString(text[from:to]))
+		from += len(ownPath.FindString(text[from:to]))
+		if strings.HasPrefix(text[from:to], "/") || strings.HasPrefix(text[from:to], "?") {
+			from++
+		}
+		found = append(found, span{from, to})
+	}
+	return found
+}
+
+// findRandom finds words that look generated: long words with digits, UUIDs and base64.
+func findRandom(text string) (found []span) {
+	from := 0
+	for i := 0; i <= len(text); i++ {
+		if i < len(text) && (classOf(text[i]) != other || strings.IndexByte("+/_-", text[i]) >= 0) {
+			continue
+		}
+		if looksRandom(text[from:i]) {
+			found = append(found, span{from, i})
+		} else if i-from >= 24 {
+			for _, m := range longID.FindAllStringIndex(text[from:i], -1) {
+				if strings.ContainsAny(text[from+m[0]:from+m[1]], "0123456789") {
+					found = append(found, span{from + m[0], from + m[1]})
+				}
+			}
+		}
+		from = i + 1
+	}
+	return found
+}
+
+// longID also matches each UUID, because the secret of an API token is one.
+var longID = regexp.MustCompile(`[0-9A-Za-z]{24,}|(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})`)
+
+type class int
+
+const (
+	other class = iota
+	lowerCase
+	upperCase
+	digit
+)
+
+func classOf(c byte) class {
+	switch {
+	case c >= 'a' && c <= 'z':
+		return lowerCase
+	case c >= 'A' && c <= 'Z':
+		return upperCase
+	case c >= '0' && c <= '9':
+		return digit
+	}
+	return other
+}
+
+// looksRandom counts how often the class of the characters changes. In base64 this happens at 6 of 10 places, in names and paths
+// much less often.
+func looksRandom(word string) bool {
+	if len(word) < 20 {
+		return false
+	}
+	var count [digit + 1]int
+	changes := 0
+	for i := range len(word) {
+		c := classOf(word[i])
+		count[c]++
+		if i > 0 && c != other && classOf(word[i-1]) != other && c != classOf(word[i-1]) {
+			changes++
+		}
+	}
+	if count[lowerCase] < 3 || count[upperCase] < 3 || count[digit] == 0 && len(word) < 40 {
+		return false
+	}
+	return changes*100 >= len(word)*33
+}

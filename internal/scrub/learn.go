@@ -1,0 +1,74 @@
+package scrub
+
+import (
+	"encoding/base64"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// LearnFile adds a file that has one secret in each line, such as the password of a storage.
+func (s *Scrubber) LearnFile(text string) {
+	for line := range strings.Lines(text) {
+		s.Add(line)
+	}
+	s.Learn(text)
+}
+
+var (
+	commentLine = regexp.MustCompile(`(?m)^\s*#.*`)
+	setting     = regexp.MustCompile(`(?m)^[ \t]*"?([\w.@!-]+)"?[ \t]*[:= \t][ \t]*(.+?),?[ \t\r]*$`)
+	// encoded matches the secrets of webhooks and the data of DNS plugins, which Proxmox VE stores as base64.
+	encoded = regexp.MustCompile(`(?m)(?:,value=|^\s*data )([A-Za-z0-9+/=]+)`)
+)
+
+// Learn adds the secrets of a file with settings: the values whose names say so, API tokens, and the secret parts of URLs.
+func (s *Scrubber) Learn(text string) {
+	text = commentLine.ReplaceAllString(text, "") // the words in the URL of a manual are no secrets
+	for _, m := range setting.FindAllStringSubmatch(text, -1) {
+		name, value := m[1], strings.Trim(m[2], `"'`)
+		if name == "token" && harmless.MatchString(value) {
+			continue
+		}
+		if isSecretName.MatchString(name) || strings.Contains(name, "!") || name == "login" {
+			s.Add(value)
+		}
+	}
+	for _, m := range encoded.FindAllStringSubmatch(text, -1) {
+		if plain, err := base64.StdEncoding.DecodeString(m[1]); err == nil && len(plain) >= 8 {
+			s.LearnFile(string(plain))
+		}
+	}
+	for _, address := range anyURL.FindAllString(text, -1) {
+		s.learnURL(strings.TrimRight(address, `",`))
+	}
+}
+
+// commonParts are parts of the addresses of notification services that are the same for all users.
+var commonParts = []string{"services", "webhook", "webhooks", "message", "messages", "telegram", "prometheus", "metrics", "notify", "alerts"}
+
+// learnURL adds the parts that a service's error message could quote without the rest of the URL.
+func (s *Scrubber) learnURL(address string) {
+	u, err := url.Parse(address)
+	if err != nil {
+		return // findURLs removes it as a whole
+	}
+	password, _ := u.User.Password()
+	s.Add(password)
+	parts := strings.Split(u.Path, "/")
+	for _, values := range u.Query() {
+		parts = append(parts, values...)
+	}
+	if password == "" {
+		parts = append(parts, u.User.Username())
+	}
+	if !strings.HasPrefix(u.Scheme, "http") && !strings.Contains(u.Host, ".") && len(u.Host) >= 12 {
+		parts = append(parts, u.Host)
+	}
+	for _, part := range parts {
+		if len(part) >= 6 && !slices.Contains(commonParts, part) {
+			s.Add(part)
+		}
+	}
+}

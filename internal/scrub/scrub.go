@@ -1,0 +1,114 @@
+// Package scrub removes secrets from text that leaves the cluster: journals, the output of commands, and configuration files.
+//
+// It has three means. A Scrubber learns the values of the cluster's secrets, and removes them wherever they are. It removes what
+// has the form of a secret, or follows the name of one. And of a configuration file it keeps only values that are known to be
+// harmless. A password that the cluster does not store, in a sentence that does not name it as one, is not found.
+package scrub
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Mark stands for a removed text.
+const Mark = "***"
+
+// minSecret is the minimum length of a value that is searched for. A shorter one would hide too much other text.
+const minSecret = 4
+
+// A Scrubber removes secrets. The zero value has learned none. Add and Learn must not run beside other methods.
+type Scrubber struct{ values []string }
+
+// Add adds the value of a secret, also in the forms that it has in JSON, in a URL, in a shell's quotes and in base64.
+func (s *Scrubber) Add(secret string) {
+	secret = strings.TrimSpace(secret)
+	if len(secret) < minSecret {
+		return
+	}
+	inJSON, _ := json.Marshal(secret) // every string has a JSON form
+	for _, form := range []string{
+		secret, url.QueryEscape(secret), url.PathEscape(secret), string(inJSON[1 : len(inJSON)-1]),
+		strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(secret), strings.ReplaceAll(secret, "'", `'\''`),
+		base64.RawStdEncoding.EncodeToString([]byte(secret)),
+	} {
+		if !slices.Contains(s.values, form) {
+			s.values = append(s.values, form)
+		}
+	}
+}
+
+// A span is a part of a text, from its first byte to the one after its last.
+type span struct{ from, to int }
+
+var colour = regexp.MustCompile("\x1b\\[[0-9;]*m")
+
+// Text returns a text without secrets, and without the colours that could separate a secret from its name.
+func (s *Scrubber) Text(text string) string {
+	if strings.Contains(text, "\x1b") {
+		text = colour.ReplaceAllString(text, "")
+	}
+	// All means search the original text, so that none destroys what another would recognise.
+	found := slices.Concat(s.findValues(text), findForms(text), findNamed(text), findURLs(text), findRandom(text))
+	slices.SortFunc(found, func(a, b span) int { return cmp.Compare(a.from, b.from) })
+	var b strings.Builder
+	done := 0
+	for _, f := range found {
+		if f.to <= f.from {
+			continue
+		}
+		if f.from > done || b.Len() == 0 {
+			b.WriteString(text[done:f.from] + Mark)
+		}
+		done = max(done, f.to)
+	}
+	return b.String() + text[done:]
+}
+
+func (s *Scrubber) findValues(text string) (found []span) {
+	for _, value := range s.values {
+		for at := 0; ; at++ {
+			i := strings.Index(text[at:], value)
+			if i < 0 {
+				break
+			}
+			at += i
+			found = append(found, span{at, at + len(value)})
+		}
+	}
+	return found
+}
+
+var (
+	keyLine  = regexp.MustCompile(`^\s*[A-Za-z0-9+/=]*\s*$`)
+	openName = regexp.MustCompile(`(?i)(password|passphrase|secret|token|key)["']?\s*[:=]\s*$`)
+)
+
+// Lines is Text for the successive lines of one program. journald makes an entry of each line, so a private key is many entries,
+// and a value can be in the entry after its name.
+func (s *Scrubber) Lines(lines []string) []string {
+	clean := make([]string, len(lines))
+	for i, line := range lines {
+		clean[i] = s.Text(line)
+	}
+	for i, line := range lines {
+		if i+1 < len(lines) && openName.MatchString(line[max(0, len(line)-32):]) {
+			clean[i+1] = Mark
+		}
+		if !strings.Contains(line, "PRIVATE KEY") {
+			continue
+		}
+		step := 1
+		if strings.Contains(line, "END ") { // its beginning can be before the period
+			step = -1
+		}
+		for j := i + step; j >= 0 && j < len(lines) && keyLine.MatchString(lines[j]); j += step {
+			clean[j] = Mark
+		}
+	}
+	return clean
+}
