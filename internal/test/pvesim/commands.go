@@ -17,7 +17,7 @@ import (
 
 // commands are all that a node knows. The first pattern that matches the whole command counts.
 func commands() []command {
-	all := append(shutdownCommands(), monitoringCommands()...)
+	all := slices.Concat(reportCommands(), shutdownCommands(), monitoringCommands())
 	line := func(text func(*shell) string) func(*shell) string {
 		return func(s *shell) string { return text(s) + "\n" }
 	}
@@ -92,7 +92,7 @@ func commands() []command {
 		}},
 		{`systemctl poweroff`, do(func(s *shell) {
 			s.stopping = true
-			s.c.later(5*time.Second, func() { s.goDown(false) })
+			s.c.later(5*time.Second, func() { s.endShutdown(false) })
 		})},
 		{`which quorate`, func(s *shell) string {
 			_, packaged := s.readFile("/usr/bin/quorate")
@@ -100,7 +100,7 @@ func commands() []command {
 			return s.end("", bit(!packaged && !copied), "")
 		}},
 		{`(?:qm|pct) stop (\d+) --skiplock 1`, do(func(s *shell) { delete(s.c.running, numberOr(s.args[1], 0)) })},
-		{`systemctl reboot`, do(func(s *shell) { s.c.later(3*time.Second, func() { s.goDown(true) }) })},
+		{`systemctl reboot`, do(func(s *shell) { s.c.later(3*time.Second, func() { s.endShutdown(true) }) })},
 		{`systemctl poweroff --force --force`, do(func(s *shell) { s.goDown(false) })},
 		{`bash -c echo b > /proc/sysrq-trigger`, do(func(s *shell) { s.goDown(true) })},
 		{`true|systemctl (?:daemon-reload|mask .+|unmask .+|disable .+)|pmxcfs -l|killall pmxcfs|dpkg --force-confold --configure -a`, do(func(*shell) {})},

@@ -83,6 +83,9 @@ func packFiles(s *shell) string {
 			files[name] = text
 		}
 	}
+	if text, there := s.readFile("/etc/pve/ceph.conf"); there && !strings.Contains(s.args[1], "--one-file-system") {
+		files["/etc/pve/ceph.conf"] = text
+	}
 	var b bytes.Buffer
 	zipped := gzip.NewWriter(&b)
 	out := tar.NewWriter(zipped)

@@ -67,6 +67,7 @@ type node struct {
 	ssh     *sshServer
 
 	localHTTP func(url string) (string, error) // see ServeLocal
+	journal   []logged                         // see Log
 }
 
 func (c *Cluster) newNode(i int, m Machine) *node {
@@ -156,6 +157,7 @@ func (c *Cluster) StayDown(i int, stay bool) { c.update(func() { c.node(i).stuck
 const guestsDropIn = "/etc/systemd/system/pve-guests.service.d/quorate.conf"
 
 func (n *node) powerOff() {
+	n.logBoot()
 	n.c.ceph.storeReport(n.c.now)
 	n.up, n.members, n.pending, n.quorate, n.frozen = false, map[int]bool{}, time.Time{}, false, nil
 	maps.DeleteFunc(n.c.running, func(_ int, p *process) bool { return p.node == n })
