@@ -33,6 +33,10 @@ var forms = []form{
 	newForm(":aa", `(\d{6,}:AA[\w-]{20,})`), // a bot of Telegram
 	newForm("tk_ ghp_ github_pat_ glpat- xox akia", `\b((?:tk_|ghp_|github_pat_|glpat-|xox[a-z]-|AKIA)[\w-]{12,})`),
 	newForm("authorization cookie", `(?i)(?:authorization|cookie)\\?["']?\s*[:=]\s*(.+)`),
+	// Addresses without a scheme. The ID of a task ends in ":USER@REALM:".
+	newForm("@", `(?:^|[\s='"(])[\w.-]+:([^\s:@]+)@(?:tcp\(|\[|[\w-]+[./]|[\w-]+:\d)`),
+	newForm("hooks. /webhooks/ /bot ntfy. hc-ping", `(?:hooks\.[\w.]+/|/webhooks/|telegram\.org/bot|ntfy\.[\w.]+/|hc-ping\.com/)([^\s"']+)`),
+	newForm("identified", `(?i)identified (?:with \S+ )?by (`+word+`)`),
 	newForm("bearer", `(?i)\bbearer\s+(\S+)`),
 	newForm("basic", `\bBasic ([A-Za-z0-9+/]{8,}=*)`),
 	// Programs that take a password as an argument without naming it.
@@ -62,15 +66,27 @@ func containsAny(text string, parts []string) bool {
 	return slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(text, p) })
 }
 
+// maxMatches keeps the time for a text linear, because each match can read to its end.
+const maxMatches = 50
+
+// findEach returns the secret of each match. After too many matches, the rest of the text counts as one.
+func findEach(pattern *regexp.Regexp, text string, secret func(match []int) span) (found []span) {
+	for i, m := range pattern.FindAllStringSubmatchIndex(text, maxMatches+1) {
+		if i == maxMatches {
+			return append(found, span{m[0], len(text)})
+		}
+		found = append(found, secret(m))
+	}
+	return found
+}
+
 func findForms(text string) (found []span) {
 	lower := strings.ToLower(text)
 	for _, f := range forms {
 		if !containsAny(lower, f.hints) {
 			continue
 		}
-		for _, m := range f.pattern.FindAllStringSubmatchIndex(text, -1) {
-			found = append(found, span{m[2], m[3]})
-		}
+		found = append(found, findEach(f.pattern, text, func(m []int) span { return span{m[2], m[3]} })...)
 	}
 	if strings.Contains(text, "@") {
 		for _, m := range mailAddress.FindAllStringIndex(text, -1) {
@@ -91,7 +107,7 @@ var (
 // findURLs finds all of a URL but its host, because the path of a webhook is its password. In the addresses of notification
 // services, the host can be a token too.
 func findURLs(text string) (found []span) {
-	if !strings.Contains(text, "/") && !strings.Contains(text, "%") {
+	if !containsAny(text, []string{":/", `:\/`, "%2F", "%2f"}) {
 		return nil
 	}
 	for _, m := range anyURL.FindAllStringSubmatchIndex(text, -1) {

@@ -99,16 +99,34 @@ func (s *Scrubber) Lines(lines []string) []string {
 		if i+1 < len(lines) && openName.MatchString(line[max(0, len(line)-32):]) {
 			clean[i+1] = Mark
 		}
-		if !strings.Contains(line, "PRIVATE KEY") {
-			continue
-		}
-		step := 1
-		if strings.Contains(line, "END ") { // its beginning can be before the period
-			step = -1
-		}
-		for j := i + step; j >= 0 && j < len(lines) && keyLine.MatchString(lines[j]); j += step {
-			clean[j] = Mark
+		if strings.Contains(line, "PRIVATE KEY") {
+			from, to := keyAround(lines, i)
+			for j := from; j < to; j++ {
+				clean[j] = Mark
+			}
 		}
 	}
 	return clean
+}
+
+// maxKeyLines is more than an RSA key of 8192 bits has.
+const maxKeyLines = 128
+
+// keyAround returns the lines of the private key that begins or ends in line i. Its other end can be outside of the period.
+func keyAround(lines []string, i int) (from, to int) {
+	isEnd := func(line string) bool { return strings.Contains(line, "END ") && strings.Contains(line, "PRIVATE KEY") }
+	if isEnd(lines[i]) {
+		for from = i; from > 0 && keyLine.MatchString(lines[from-1]); {
+			from--
+		}
+		return from, i
+	}
+	from = i + 1
+	if n := slices.IndexFunc(lines[from:min(from+maxKeyLines, len(lines))], isEnd); n >= 0 {
+		return from, from + n
+	}
+	for to = from; to < len(lines) && keyLine.MatchString(lines[to]); {
+		to++
+	}
+	return from, to
 }

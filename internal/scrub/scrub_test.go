@@ -27,6 +27,8 @@ func TestSecretsAreRemovedByFormOrName(t *testing.T) {
 		"echo root:canary | chpasswd", "iscsiadm -n node.session.auth.password -v canary", `cmd=[{"prefix": "config-key set", "val": "canary"}]`,
 		"bob : PWD=/root ; COMMAND=/usr/bin/x canary", "(root) CMD (/root/job.sh canary)", "(root) CMD (X=canary job)", "Invalid user canary from 10.0.0.1",
 		"update VM 100: -description root has canary", "update VM 100: -args -vnc canary",
+		"db_pass canary", "rootpw canary", "bob:canary@10.0.0.1/db", "password=a -bc canary", "secret_id=canary", "sessionid=canary", "ticket canary",
+		"IDENTIFIED BY 'canary'", "password for user root is canary", "hooks.slack.com/services/canary", "PWD=canary", strings.Repeat("token=canary ", 500),
 		"mon@pve!grafana=canary", "token value is canary", "got 0b1c2d3e-1111-4222-8333-444455556666", "got canary3j4h5g6f7d8s9a0q1w2e",
 	} {
 		if got := new(Scrubber).Text("at " + line); strings.Contains(got, "canary") || strings.Contains(got, "4444") || !strings.HasPrefix(got, "at ") {
@@ -49,6 +51,8 @@ func TestMessagesOfAnOutageStay(t *testing.T) {
 		"Device: /dev/disk/by-id/ata-Samsung_SSD_860_EVO_500GB, SMART Usage Attribute: 194",
 		"e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:",
 		"alert CephNextHostLossInactive",
+		"auth: unable to find a keyring on /etc/ceph/keyring: (2) No such file or directory",
+		"POST /access/ticket: dial tcp 10.0.0.2:8006: connect: connection refused",
 		"GET https://10.0.0.2:8006/api2/json/cluster/status: 595",
 		"Started systemd-ask-password-console.path - Dispatch Password Requests to Console Directory Watch.",
 	} {
@@ -71,9 +75,10 @@ func TestLearnedSecretsAreRemovedWithoutTheirNames(t *testing.T) {
 }
 
 func TestASecretCanHaveSeveralEntries(t *testing.T) {
-	got := new(Scrubber).Lines([]string{"tail==", "-----END PRIVATE KEY-----", "key not valid", "-----BEGIN EC PRIVATE KEY-----", "abc", "de==",
-		"it failed", "Password:", "canary", "done"})
-	want := []string{Mark, "-----END PRIVATE KEY-----", "key not valid", "-----BEGIN EC PRIVATE KEY-----", Mark, Mark, "it failed", "Password:", Mark, "done"}
+	got := new(Scrubber).Lines([]string{"tail==", "-----END PRIVATE KEY-----", "key not valid", "-----BEGIN EC PRIVATE KEY-----", "debug: abc", "debug: de==",
+		"-----END EC PRIVATE KEY-----", "-----BEGIN EC PRIVATE KEY-----", "abc", "it failed", "Password:", "canary", "done"})
+	want := []string{Mark, "-----END PRIVATE KEY-----", "key not valid", "-----BEGIN EC PRIVATE KEY-----", Mark, Mark,
+		"-----END EC PRIVATE KEY-----", "-----BEGIN EC PRIVATE KEY-----", Mark, "it failed", "Password:", Mark, "done"}
 	if !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
