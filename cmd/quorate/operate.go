@@ -25,7 +25,7 @@ func newOperateCommands(app *kingpin.Application) []subcommand {
 	return slices.Concat(
 		[]subcommand{newStatusCommand(app)},
 		newForecastCommands(app),
-		[]subcommand{newHistoryCommand(app), newMigrateCommand(app)},
+		[]subcommand{newHistoryCommand(app), newReportCommand(app), newMigrateCommand(app)},
 		newMaintenanceCommands(app),
 		[]subcommand{newRollingUpdateCommand(app), newShutdownCommand(app)},
 		newOperationCommands(app),

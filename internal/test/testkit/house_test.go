@@ -82,7 +82,7 @@ type rule struct {
 }
 
 // operations are the packages below internal/ that are behind the API of operate.
-const operations = `operation|runner|migrate|drill|shutdown|backup`
+const operations = `operation|runner|migrate|drill|shutdown|backup|postmortem`
 
 var rules = []rule{
 	{"operations do not import their exported API", `^internal/(` + operations + `)$`, `quorate/operate$`},
