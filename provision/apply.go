@@ -41,7 +41,10 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 		code, err = s.fail(err, res.Touched)
 		return code, s.unfinished(res, err, code == engine.ExitInterrupted, dir.Path)
 	}
-	if s.Undo != nil || len(s.Options.Target) > 0 || len(s.Options.Nodes) > 0 {
+	if s.job != nil {
+		s.Next = s.job.Next()
+	}
+	if s.Undo != nil || s.job != nil || len(s.Options.Target) > 0 || len(s.Options.Nodes) > 0 {
 		err = s.writeResult(res, nil)
 	} else {
 		r := Verify(ctx, s.env(s.nodes()), nil)
@@ -129,10 +132,15 @@ func (s *Session) run(ctx context.Context, p *engine.Plan, dir *engine.RunDir) (
 		dir.Record(e)
 		show(e)
 	}
-	lock, err := nodes.TakeLock(ctx, s.nodes(), s.Spec.NodeNames(), nodes.LockRequest{
+	request := nodes.LockRequest{
 		For: "provision apply", Wait: s.Wait, Report: engine.WaitEvents(opt.OnEvent),
 		WithoutQuorum: true, // an interrupted join can have taken the quorum
-	})
+	}
+	if s.job != nil {
+		request.For = s.job.command
+		request.WithoutQuorum = false
+	}
+	lock, err := nodes.TakeLock(ctx, s.nodes(), s.Spec.NodeNames(), request)
 	if err != nil {
 		return &engine.Result{}, fmt.Errorf("%w (nothing was changed)", err)
 	}
@@ -168,6 +176,11 @@ func (s *Session) unfinished(res *engine.Result, err error, interrupted bool, re
 func (s *Session) writeResult(res *engine.Result, r *Report) error {
 	if r != nil {
 		r = new(r.redacted(s.Redact))
+	}
+	if s.job != nil && s.Format != FormatText && s.Next != "" { // it names the disk to pull
+		if _, err := fmt.Fprintf(s.Redact.Writer(s.Err), "Next: %s\n", s.Next); err != nil {
+			return err
+		}
 	}
 	switch s.Format {
 	case FormatJSON:

@@ -15,7 +15,7 @@ import (
 // nodes that restore their old network.
 func (s *Session) plan(ctx context.Context, apply bool) (*engine.Plan, error) {
 	set := nodes.ReadOnly(s.nodes())
-	if s.Undo == nil {
+	if s.Undo == nil && s.job == nil {
 		e := s.env(set)
 		if err := e.Connect(ctx, true); err != nil {
 			return nil, fmt.Errorf("connect to the nodes: %w", err)

@@ -48,6 +48,7 @@ type Session struct {
 	Options engine.Options // Target, Nodes, Parallel and Stop
 
 	cached nodes.Set
+	job    *job // runs instead of steps.All; nodes need not answer
 }
 
 // The formats of the output.
@@ -81,13 +82,16 @@ func (s *Session) nodes() nodes.Set {
 func (s *Session) env(nodes nodes.Set) *steps.Env {
 	return &steps.Env{
 		Spec: s.Spec, Nodes: nodes, Clock: s.Clock, Resolver: s.Resolver, Redact: s.Redact,
-		Files: s.Files, Program: s.Program, Flags: s.Flags, SomeNodes: len(s.Options.Nodes) > 0,
+		Files: s.Files, Program: s.Program, Flags: s.Flags, SomeNodes: len(s.Options.Nodes) > 0, Stop: s.Options.Stop,
 	}
 }
 
 func (s *Session) steps(nodes nodes.Set) []engine.Step {
 	if s.Undo != nil {
 		return s.Undo(s.env(nodes))
+	}
+	if s.job != nil {
+		return s.job.Steps(s.env(nodes))
 	}
 	return steps.All(s.env(nodes))
 }

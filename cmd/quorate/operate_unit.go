@@ -28,7 +28,7 @@ import (
 )
 
 func newOperationCommands(app *kingpin.Application) []subcommand {
-	parent := app.Command("operation", "Follow or stop a rolling update, a maintenance or a shutdown that runs on a node.")
+	parent := app.Command("operation", "Follow or stop an operation that runs on a node. This is a rolling update, a maintenance or a shutdown.")
 	return []subcommand{newFollowCommand(parent), newStopCommand(parent), newUnitCommand(parent), newUnitCheckCommand(parent)}
 }
 

@@ -320,3 +320,12 @@ func hostWithTwoCopies(l *crush.Layout, pool crush.Pool) string {
 	}
 	return ""
 }
+
+// FillWithout returns the used share of the fullest OSD that gets copies when some OSDs leave. It is 0 if no copy moves.
+func FillWithout(l *crush.Layout, leaving []int) float64 {
+	fill := 0.0
+	for _, r := range newRebuilder(l).rebuild(func(o crush.OSD) bool { return slices.Contains(leaving, o.ID) }) {
+		fill = max(fill, r.Fill)
+	}
+	return fill
+}

@@ -97,7 +97,10 @@ func (e *BlockedError) Unwrap() []error { return e.Unknown }
 
 func (e *BlockedError) Error() string {
 	text := "the plan cannot be applied, nothing was changed:"
-	for _, u := range e.Unknown {
+	for i, u := range e.Unknown {
+		if i > 0 && i < len(e.Causes) && errors.Is(e.Causes[i], e.Causes[i-1]) {
+			continue // the steps share one read
+		}
 		text += "\n  the state of step " + u.Error()
 	}
 	for _, c := range e.Forbidden {

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -14,8 +15,13 @@ func (p *Plan) WriteText(w io.Writer, color bool) error {
 	colors := map[Action]string{Create: "\x1b[32m", Update: "\x1b[33m", Noop: "\x1b[2m", Forbidden: "\x1b[31m"}
 	var b strings.Builder
 	fmt.Fprintf(&b, "Plan for cluster %s\n", plaintext.Line(p.Cluster))
+	var failed error
 	for _, s := range p.Steps {
+		if s.err != nil && errors.Is(s.err, failed) {
+			continue // the steps share one read
+		}
 		if s.Unknown != "" {
+			failed = s.err
 			fmt.Fprintf(&b, "\n%s (%s)\n  ? the current state cannot be read: %s\n", s.ID, s.Title, plaintext.Line(s.Unknown))
 			continue
 		}

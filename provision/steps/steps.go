@@ -70,7 +70,8 @@ type Env struct {
 	Resolver spec.Resolver
 	Redact   *engine.Redactor // gets all secrets, so that they are not shown
 	Files    Files
-	Program  ProgramSource // is copied to the nodes
+	Program  ProgramSource   // is copied to the nodes
+	Stop     <-chan struct{} // ends a wait for data that moves; can be nil
 	Flags
 	SomeNodes bool // the run changes only some of the nodes
 

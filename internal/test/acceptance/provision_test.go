@@ -178,8 +178,14 @@ func provisioned(t *testing.T, l *lab.Lab, v pvesim.Version) (*provisionproof.Wo
 	if err != nil {
 		t.Fatal(err)
 	}
+	return coupled(t, l, cluster, v, func(*pvesim.Options) {})
+}
+
+// coupled are the machines of a file, on a fake that is coupled to the lab.
+func coupled(t *testing.T, l *lab.Lab, cluster *spec.Cluster, v pvesim.Version, more func(*pvesim.Options)) (*provisionproof.World, *coupling) {
+	t.Helper()
 	c := newCoupling(t, l)
-	w, err := provisionproof.NewWorld(cluster, v, c.options)
+	w, err := provisionproof.NewWorld(cluster, v, c.options, more)
 	if err != nil {
 		t.Fatal(err)
 	}

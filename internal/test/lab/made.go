@@ -183,6 +183,23 @@ func (l *Lab) MakeOSD(ctx context.Context, node int) (id int, err error) {
 	return id, err
 }
 
+// StartOSD starts an OSD again that has stopped.
+func (l *Lab) StartOSD(ctx context.Context, node, id int) error {
+	return l.startCeph(ctx, cephDaemon{"osd", strconv.Itoa(id), node}, nil)
+}
+
+// EraseOSD kills an OSD and removes its data, as the loss of its disk does. It stays in the OSD map.
+func (l *Lab) EraseOSD(ctx context.Context, node, id int) error {
+	return l.change(ctx, node, func(m made) error {
+		osd := cephDaemon{"osd", strconv.Itoa(id), node}
+		if err := l.StopDaemon(ctx, node, osd.name(), syscall.SIGKILL); err != nil {
+			return err
+		}
+		m.Daemons = slices.DeleteFunc(m.Daemons, func(d cephDaemon) bool { return d == osd })
+		return errors.Join(os.RemoveAll(l.cephData(osd)), l.saveMade(m), l.configureCeph(m))
+	})
+}
+
 // addCeph adds a daemon of Ceph to the lab and calls start. If that fails, it removes the daemon, and its data unless
 // there was a directory before.
 func (l *Lab) addCeph(m made, d cephDaemon, start func(made) error) error {

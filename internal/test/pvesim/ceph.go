@@ -20,6 +20,7 @@ type cephState struct {
 	osds        []*cephOSD
 	pools       []*cephPool
 	nextPool    int
+	created     int // OSDs, so far
 	rules       []string
 	fs          []string                     // file systems; NAME_data and NAME_metadata are their pools
 	db          map[string]map[string]string // ceph config set WHO KEY VALUE
@@ -27,7 +28,10 @@ type cephState struct {
 	clients     map[string]cephClient        // by name
 	health      string                       // of SetCephHealth; "": as it is
 	checks      map[string]string
-	fill        float64 // used share of each OSD
+	fill        float64           // used share of each OSD
+	fillTime    time.Duration     // of a new OSD, if there is data
+	racks       map[string]string // by host
+	emptyHosts  map[string]bool   // they stay in the CRUSH map without OSDs
 }
 
 type cephDaemon struct {
@@ -48,11 +52,20 @@ type cephOSD struct {
 	since   time.Time // it is up from then on
 	stopped bool      // its service, until the next boot of the node
 
+	uuid      string
+	adopted   bool // uuid is that of a real OSD
+	metadata  obj
+	encrypted bool
+	noout     bool
+	broken    bool // it cannot start
+	destroyed bool
+	moved     time.Time // until then, data moves to it or away from it
+
 	heldUp    bool      // by the flag nodown
 	heldUntil time.Time // it counts as up until then, after that flag was removed
 }
 
-func (o *cephOSD) up() bool { return o.n.up && !o.stopped && !o.since.After(o.n.c.now) }
+func (o *cephOSD) up() bool { return o.n.up && !o.stopped && !o.broken && !o.since.After(o.n.c.now) }
 
 type cephPool struct {
 	id, size, minSize, pgs int
@@ -87,6 +100,7 @@ func (c *Cluster) newCeph() *cephState {
 	return &cephState{
 		fsid: c.newUUID(), conf: map[string]string{}, daemons: map[string][]cephDaemon{}, nextPool: 1, rules: []string{"replicated_rule"},
 		db: map[string]map[string]string{}, flags: map[string]bool{}, clients: map[string]cephClient{},
+		fillTime: moveTime, racks: map[string]string{}, emptyHosts: map[string]bool{},
 	}
 }
 
@@ -104,7 +118,9 @@ func (c *Cluster) SpreadCeph(osds int) error {
 				}
 			}
 			for k := range osds {
-				s.osds = append(s.osds, &cephOSD{id: i*osds + k, n: n, bytes: 2 << 30, class: "ssd", in: true, since: c.opt.Start})
+				o := &cephOSD{id: i*osds + k, n: n, bytes: 2 << 30, class: "ssd", in: true, since: c.opt.Start}
+				o.uuid = fmt.Sprintf("00000000-0000-4000-8000-%012x", 1+o.id)
+				s.osds = append(s.osds, o)
 			}
 		}
 		s.add(&cephPool{name: "vm-storage", size: 3, minSize: 2, pgs: 128, app: "rbd"}, c.opt.Start)
@@ -206,7 +222,7 @@ func (s *cephState) pgState(p *cephPool, now time.Time) string {
 	case now.Before(p.healed):
 		return "active+recovering+degraded"
 	}
-	return "active+clean"
+	return cmp.Or(s.fillState(now), "active+clean")
 }
 
 // currentHealth returns the health and its checks (code to message).

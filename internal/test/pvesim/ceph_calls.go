@@ -122,6 +122,10 @@ func cephSetFlag(q *call) any {
 func cephCreateOSD(q *call) any {
 	s, n, d := q.needCeph(), q.n, q.n.findDisk(q.str("dev"))
 	refuseIf(d == nil || d.used() != "", 500, "device '%s' does not exist, or is already in use", q.str("dev"))
+	db := n.findDisk(q.str("db_dev"))
+	refuseIf(q.has("db_dev") && db == nil, 500, "unable to get device info for '%s' for type db_dev", q.str("db_dev"))
+	invalidIf(db == d, "db_dev", "cannot choose a device for more than one type")
+	refuseIf(db != nil && db.used() != "" && len(db.volumes) == 0, 500, "device '%s' is already in use and has no LVM on it", q.str("db_dev"))
 	return q.perform("cephcreateosd", strings.TrimPrefix(d.Dev, "/dev/"), 10*time.Second, func(t *task) {
 		t.logf("create OSD on %s (bluestore)", d.Dev)
 		refuseIf(d.used() != "", 500, "device '%s' is already in use", d.Dev)
@@ -129,8 +133,23 @@ func cephCreateOSD(q *call) any {
 		for d.osd = 0; s.osd(d.osd) != nil; {
 			d.osd++
 		}
-		class, since := cmp.Or(q.str("crush-device-class"), d.Type), q.c.now.Add(2*time.Second)
-		s.osds = append(s.osds, &cephOSD{id: d.osd, n: n, bytes: d.Bytes, class: class, in: true, since: since})
+		o := &cephOSD{id: d.osd, n: n, bytes: d.Bytes, class: cmp.Or(q.str("crush-device-class"), d.Type), in: true, since: q.c.now.Add(2 * time.Second)}
+		s.created++
+		o.uuid, o.encrypted = fmt.Sprintf("00000001-0000-4000-8000-%012x", s.created), q.flag("encrypted")
+		o.metadata = metadataOf(n, d, db, cmp.Or(sizeBytes(cmp.Or(q.str("db_dev_size"), "0")+"G"), d.Bytes/10))
+		if slices.ContainsFunc(s.pools, func(p *cephPool) bool { return p.name != ".mgr" }) {
+			o.moved = o.since.Add(s.fillTime)
+		}
+		d.volumes = []volume{{o.id, o.uuid, "block"}}
+		if db != nil {
+			db.volumes = append(db.volumes, volume{o.id, o.uuid, "db"})
+		}
+		n.files[osdDir(o.id)] = nodeFile{"0600", fmt.Sprintln(o.id)}
+		s.osds = append(s.osds, o)
+		if u := n.units[fmt.Sprint("ceph-osd@", o.id)]; u != nil && u.failed { // the start limit of the old OSD with this ID
+			o.stopped = true
+			refuse(500, "command 'ceph-volume lvm create --data %s' failed: exit code 1", d.Dev)
+		}
 		slices.SortFunc(s.osds, func(a, b *cephOSD) int { return a.id - b.id })
 		if s.pool(".mgr") == nil {
 			s.add(&cephPool{name: ".mgr", pgs: 1, app: "mgr"}, q.c.now)
@@ -298,8 +317,8 @@ func cephStatus(q *call) any {
 }
 
 func cephOSDs(q *call, s *cephState) any {
-	hosts := bag{}
-	for i, n := range q.c.members() {
+	hosts, racks := bag{}, map[string]bag{}
+	for i, n := range q.c.nodes {
 		osds := list{}
 		for _, o := range s.osds {
 			if o.n == n {
@@ -309,9 +328,15 @@ func cephOSDs(q *call, s *cephState) any {
 				}))
 			}
 		}
-		if len(osds) > 0 {
-			hosts = append(hosts, obj{"id": fmt.Sprint(-2 - i), "name": n.name, "type": "host", "leaf": 0, "children": osds})
+		host := obj{"id": fmt.Sprint(-2 - i), "name": n.name, "type": "host", "leaf": 0, "children": osds}
+		if rack := s.racks[n.name]; len(osds) > 0 && rack != "" {
+			racks[rack] = append(racks[rack], host)
+		} else if len(osds) > 0 {
+			hosts = append(hosts, host)
 		}
+	}
+	for i, rack := range sortedKeys(racks) {
+		hosts = append(hosts, obj{"id": fmt.Sprint(-100 - i), "name": rack, "type": "rack", "leaf": 0, "children": racks[rack]})
 	}
 	root := obj{"id": "-1", "name": "default", "type": "root", "leaf": 0, "children": hosts}
 	return obj{"flags": strings.Join(sortedKeys(s.flags), ","), "root": obj{"leaf": 0, "children": list{root}}}

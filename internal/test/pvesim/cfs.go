@@ -193,3 +193,8 @@ func (n *node) taskFiles() map[string]string {
 	files["index"], files["active"] = index.String(), active.String()
 	return files
 }
+
+// EtcPVE returns the files below /etc/pve as node i sees them.
+func (c *Cluster) EtcPVE(i int) map[string]string {
+	return read(c, func() map[string]string { return c.node(i).etcPVE() })
+}

@@ -17,7 +17,7 @@ import (
 
 // commands are all that a node knows. The first pattern that matches the whole command counts.
 func commands() []command {
-	all := slices.Concat(reportCommands(), shutdownCommands(), monitoringCommands())
+	all := slices.Concat(reportCommands(), shutdownCommands(), monitoringCommands(), osdCommands())
 	line := func(text func(*shell) string) func(*shell) string {
 		return func(s *shell) string { return text(s) + "\n" }
 	}
@@ -355,9 +355,10 @@ func viaCeph(run func(*shell) string) func(*shell) string {
 			return run(s)
 		}
 		s.end(reply.Stdout, reply.Exit, strings.TrimSuffix(reply.Stderr, "\n"))
+		s.real = true
 		run(s) // the simulator follows
-		if client, known := c.ceph.clients[s.args[1]]; known {
-			if key := regexp.MustCompile(`key = (\S+)`).FindStringSubmatch(reply.Stdout); key != nil {
+		if key := regexp.MustCompile(`key = (\S+)`).FindStringSubmatch(reply.Stdout); key != nil {
+			if client, known := c.ceph.clients[s.args[1]]; known {
 				c.ceph.clients[s.args[1]] = cephClient{key[1], client.caps}
 			}
 		}

@@ -335,6 +335,9 @@ func (n *node) osdOf(unit string) *cephOSD {
 func startUnits(s *shell) {
 	for _, name := range s.needUnits() {
 		if o := s.osdOf(name); o != nil {
+			if o.stopped && !o.broken {
+				s.performOSD(o.id, "start")
+			}
 			o.since, o.stopped = s.c.now.Add(2*time.Second), false
 			continue
 		}
@@ -378,7 +381,9 @@ func (c *Cluster) Runs(i int, unit string) (program string, ok bool) {
 func stopUnits(s *shell) {
 	for _, name := range s.needUnits() {
 		if o := s.osdOf(name); o != nil {
+			s.performOSD(o.id, "stop")
 			o.stopped = true
+			continue // a unit that has failed stays so
 		}
 		delete(s.units, name)
 		if slices.Contains(baseUnits, name) {
@@ -536,9 +541,15 @@ func installCeph(s *shell) string {
 	refuseIf(!slices.Contains(s.c.cephReleases(), release), 255, "version: unknown release '%s'", release)
 	refuseIf(!strings.HasPrefix(s.stdin, "y"), 1, "Do you want to continue? [Y/n] Abort.")
 	refuseIf(repository == "enterprise", 1, "E: Failed to fetch https://enterprise.proxmox.com/debian/ceph-%s: 401 Unauthorized", release)
+	if repository == "manual" {
+		refuseIf(s.c.opt.Version == V84, 255, "repository: value 'manual' does not have a value in the enumeration")
+		offered := s.repos["ceph-"+release+"-no-subscription"] || s.repos["ceph-"+release+"-test"]
+		refuseIf(!offered, 255, "Selected Ceph version does not match the available version in the repository")
+	} else {
+		maps.DeleteFunc(s.repos, func(handle string, _ bool) bool { return strings.HasPrefix(handle, "ceph-") })
+		s.repos["ceph-"+release+"-"+repository] = true
+	}
 	s.cephRelease = release
-	maps.DeleteFunc(s.repos, func(handle string, _ bool) bool { return strings.HasPrefix(handle, "ceph-") })
-	s.repos["ceph-"+release+"-"+repository] = true
 	s.restartAPI()
 	if s.c.real(RealHiccups) && s.id == len(s.c.nodes) && !s.slowReload {
 		s.slowReload = true

@@ -129,9 +129,8 @@ func cephLayout(s *shell) string {
 	case "osd dump":
 		answer = obj{
 			"backfillfull_ratio": 0.9,
-			"osds": rows(ceph.osds, func(o *cephOSD) obj {
-				return obj{"osd": o.id, "up": bit(o.listedUp()), "in": bit(o.in), "weight": bit(o.in)}
-			}),
+			"flags_set":          sortedKeys(ceph.flags),
+			"osds":               rows(ceph.osds, (*cephOSD).dump),
 			"pools": rows(ceph.pools, func(p *cephPool) obj {
 				return obj{"pool": p.id, "pool_name": p.name, "size": p.size, "min_size": p.minSize, "crush_rule": max(slices.Index(ceph.rules, p.rule), 0)}
 			}),
@@ -165,7 +164,7 @@ func (c *Cluster) crushTree() list {
 				})
 			}
 		}
-		if len(osds) > 0 {
+		if len(osds) > 0 || c.ceph.emptyHosts[n.name] {
 			hosts = append(hosts, -2-i)
 			tree = append(tree, obj{"id": -2 - i, "name": n.name, "type": "host", "children": osds})
 		}

@@ -39,10 +39,15 @@ type nodeFile struct{ mode, content string }
 
 type disk struct {
 	Disk
-	osd int // -1: none
+	osd     int // -1: none
+	volumes []volume
 }
 
-func (d *disk) used() string { return choose(d.osd >= 0, "LVM", d.Used) }
+func newDiskOf(d Disk) *disk {
+	return &disk{Disk: d.filled(Disk{Bytes: 1000204886016, Type: "ssd", Model: "FAKE SSD", Wearout: 100, Health: "PASSED"}), osd: -1}
+}
+
+func (d *disk) used() string { return choose(len(d.volumes) > 0, "LVM", d.Used) }
 
 func (d *disk) byID() string {
 	return "/dev/disk/by-id/" + choose(d.Type == "nvme", "nvme", "ata") + "-" + strings.ReplaceAll(d.Model, " ", "_") + "_" + d.Serial
@@ -67,7 +72,7 @@ func (n *node) newMachine() machine {
 	}
 	for k, d := range n.spec.Disks {
 		d.Serial = cmp.Or(d.Serial, fmt.Sprintf("S%03d%02d", n.id, k))
-		m.disks = append(m.disks, &disk{d.filled(Disk{Bytes: 1000204886016, Type: "ssd", Model: "FAKE SSD", Wearout: 100, Health: "PASSED"}), -1})
+		m.disks = append(m.disks, newDiskOf(d))
 	}
 	return m
 }
@@ -293,7 +298,7 @@ func listDisks(q *call) any {
 
 func wipeDisk(q *call) any {
 	d := q.n.findDisk(q.str("disk"))
-	refuseIf(d == nil || d.osd >= 0 || d.Used == "BIOS boot" || d.Used == "mounted", 500, "'%s' is no device, or in use", q.str("disk"))
+	refuseIf(d == nil || len(d.volumes) > 0 || d.Used == "BIOS boot" || d.Used == "mounted", 500, "'%s' is no device, or in use", q.str("disk"))
 	return q.start("wipedisk", strings.TrimPrefix(d.Dev, "/dev/"), 2*time.Second, func(*task) {
 		d.Used = ""
 	})

@@ -25,6 +25,7 @@ type shell struct {
 	*node
 	args  []string // what the groups of the pattern matched, from args[1]
 	words []string // of the command
+	real  bool     // a real Ceph has carried out the command
 	stdin string
 	out   string // stdout of a command that fails
 }

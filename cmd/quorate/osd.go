@@ -1,0 +1,47 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/quorate/quorate/provision/steps"
+)
+
+func newOSDCommands(app *kingpin.Application) []subcommand {
+	parent := app.Command("osd", "Replace the disks of Ceph.")
+	c := parent.Command("replace", "Replace the failing or dead disk of an OSD. Moves its data to other OSDs first if it fits there, and else requires enough complete copies on other OSDs. Shows the changes first and asks. Run it again with --disk when the new disk is there, or after an interruption. docs/replace.md describes it.")
+	osd := c.Arg("id", "The OSD: 3 or osd.3.").Required().String()
+	disk := c.Flag("disk", "Create the new OSD on the empty disk with this serial number or path.").PlaceHolder("SERIAL").String()
+	db := c.Flag("db-disk", "Put the DB on this disk, if the disk with the old DB was replaced too.").PlaceHolder("SERIAL").String()
+	f := newJobFlags(c)
+	return []subcommand{{c, func(stdout, stderr io.Writer) (int, error) {
+		id, err := strconv.ParseUint(strings.TrimPrefix(*osd, "osd."), 10, 31)
+		if err != nil {
+			return exitSyntax, fmt.Errorf("%q is not the ID of an OSD: write it as 3 or osd.3", *osd)
+		}
+		if *db != "" && *disk == "" {
+			return exitSyntax, errors.New("--db-disk needs --disk")
+		}
+		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
+			again := fmt.Sprintf("quorate osd replace %d%s", id, f.where())
+			return s.ReplaceOSD(ctx, &steps.OSDReplacement{ID: int(id), Disk: *disk, DBDisk: *db, Again: again})
+		})
+	}}}
+}
+
+// newJobFlags adds the flags of commands that replace a disk or a node. They cannot run in part, and data can move for days.
+func newJobFlags(c *kingpin.CmdClause) *provisionFlags {
+	f := &provisionFlags{
+		connectionFlags: newLivingFlags(c, "text", "json", "jsonl"),
+		target:          new(string), nodes: new(string), ignore: new(string), parallel: new(4),
+	}
+	f.addApplyFlags(c)
+	c.GetFlag("timeout").Default("72h")
+	return f
+}

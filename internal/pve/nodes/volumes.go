@@ -1,0 +1,106 @@
+package nodes
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// An OSDVolume is a logical volume that ceph-volume has made for an OSD, of any Ceph cluster.
+type OSDVolume struct {
+	OSD     int
+	UUID    string   // of the OSD
+	Kind    string   // block, db or wal
+	Devices []string // disks or partitions
+	Open    bool     // a program or an encrypted mapping uses it
+}
+
+// ReadOSDVolumes lists the volumes of OSDs on a node. It reads the tags of LVM, so it also works before Ceph is installed.
+func ReadOSDVolumes(ctx context.Context, s Shell) ([]OSDVolume, error) {
+	found := answer(ctx, s, parseOSDVolumes, Query("lvs", "--reportformat", "json", "--options", "lv_uuid,lv_attr,lv_tags,devices"))
+	return found.Or(nil), found.Err()
+}
+
+func parseOSDVolumes(out string) ([]OSDVolume, error) {
+	var answer struct {
+		Report []struct {
+			Segments []struct {
+				UUID       string `json:"lv_uuid"`
+				Attributes string `json:"lv_attr"`
+				Tags       string `json:"lv_tags"`
+				Devices    string `json:"devices"` // /dev/sdb(0),/dev/sdc(0)
+			} `json:"lv"`
+		} `json:"report"`
+	}
+	if err := json.Unmarshal([]byte(out), &answer); err != nil {
+		return nil, err
+	}
+	if len(answer.Report) != 1 {
+		return nil, errors.New("the output has no report")
+	}
+	var all []OSDVolume
+	index := map[string]int{} // a volume has a row for each of its segments
+	for _, s := range answer.Report[0].Segments {
+		tags := map[string]string{}
+		for tag := range strings.SplitSeq(s.Tags, ",") {
+			name, value, _ := strings.Cut(tag, "=")
+			tags[name] = value
+		}
+		if id := tags["ceph.osd_id"]; id == "" || id == "null" { // null: ceph-volume has not finished
+			continue
+		}
+		id, err := strconv.Atoi(tags["ceph.osd_id"])
+		if err != nil {
+			return nil, fmt.Errorf("the tag ceph.osd_id of a volume on %s: %w", s.Devices, err)
+		}
+		if _, seen := index[s.UUID]; !seen {
+			index[s.UUID] = len(all)
+			open := len(s.Attributes) > 5 && s.Attributes[5] == 'o'
+			all = append(all, OSDVolume{OSD: id, UUID: tags["ceph.osd_fsid"], Kind: tags["ceph.type"], Open: open})
+		}
+		v := &all[index[s.UUID]]
+		for extent := range strings.SplitSeq(s.Devices, ",") {
+			if device, _, _ := strings.Cut(extent, "("); !slices.Contains(v.Devices, device) {
+				v.Devices = append(v.Devices, device)
+			}
+		}
+	}
+	return all, nil
+}
+
+// On returns whether the volume is on a disk. partition is what its device has behind the name of the disk: "", "3" or "p3".
+func (v OSDVolume) On(disk string) (partition string, on bool) {
+	for _, device := range v.Devices {
+		rest, ok := strings.CutPrefix(device, disk)
+		if !ok || disk == "" {
+			continue
+		}
+		number := rest
+		if last := disk[len(disk)-1]; last >= '0' && last <= '9' { // /dev/nvme0n10 is no partition of /dev/nvme0n1
+			number, ok = strings.CutPrefix(rest, "p")
+		}
+		if _, err := strconv.Atoi(number); rest == "" || ok && err == nil {
+			return rest, true
+		}
+	}
+	return "", false
+}
+
+// EraseOSD erases and removes all volumes of the OSD with a UUID. Volumes of other OSDs on the same disks stay.
+func EraseOSD(uuid string) Command {
+	return Change("ceph-volume", "lvm", "zap", "--destroy", "--osd-fsid", uuid)
+}
+
+// EraseDisk erases a disk with its volumes. The API of Proxmox VE refuses a disk with active volumes.
+func EraseDisk(device string) Command {
+	return Change("ceph-volume", "lvm", "zap", "--destroy", device)
+}
+
+// ActivateOSD creates the directory and the services of an OSD from its volumes, and starts it.
+func ActivateOSD(id int, uuid string) Command {
+	return Change("ceph-volume", "lvm", "activate", strconv.Itoa(id), uuid)
+}

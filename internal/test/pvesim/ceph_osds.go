@@ -1,0 +1,442 @@
+package pvesim
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// The life of OSDs: their volumes, their placement groups, and the commands that take them out and destroy them.
+
+// moveTime is how long Ceph needs to fill or empty an OSD.
+const moveTime = time.Minute
+
+// volume is a logical volume of an OSD. It stays on its disk when Ceph forgets the OSD.
+type volume struct {
+	osd        int
+	uuid, kind string
+}
+
+// OSDWork is what a node does with the process or the data of an OSD: start, stop or erase.
+type OSDWork struct {
+	Node, OSD int
+	Verb      string
+}
+
+// performOSD lets Options.PerformOSD do something with a real OSD.
+func (n *node) performOSD(id int, verb string) {
+	if perform := n.c.opt.PerformOSD; perform != nil {
+		err := perform(OSDWork{Node: n.id, OSD: id, Verb: verb})
+		refuseIf(err != nil, 1, "%v", err)
+	}
+}
+
+func osdCommands() (all []command) {
+	do := func(work func(*shell)) func(*shell) string {
+		return func(s *shell) string {
+			work(s)
+			return ""
+		}
+	}
+	for _, c := range []struct {
+		pattern string
+		run     func(*shell) string
+	}{
+		{`lvs --reportformat json --options lv_uuid,lv_attr,lv_tags,devices`, listVolumes},
+		{`ceph-volume lvm zap --destroy --osd-fsid (\S+)`, do(zapOSD)},
+		{`ceph-volume lvm zap --destroy (/dev/\S+)`, do(zapDisk)},
+		{`ceph-volume lvm activate (\d+) (\S+)`, do(activateOSD)},
+		{`systemctl reset-failed ceph-osd@(\d+)`, do(resetOSDUnit)},
+		{`ceph pg dump pgs_brief --format json`, askRealCeph(cephPGs)},
+		{`ceph osd metadata (\d+) --format json`, askRealCeph(cephOSDMetadata)},
+		{`ceph config-key exists dm-crypt/osd/(\S+)/luks`, askRealCeph(do(cephHasKey))},
+		{`ceph osd safe-to-destroy ([\d ]+)`, askRealCeph(do(cephSafeToDestroy))},
+		{`ceph tell osd\.\* version --format json`, askRealCeph(cephTellOSDs)},
+		{`ceph osd out ([\d ]+)`, viaCeph(do(cephOut))},
+		{`ceph osd add-noout osd\.(\d+)`, viaCeph(do(func(s *shell) { s.needOSD(s.args[1]).noout = true }))},
+		{`ceph osd (destroy|purge) (\d+) --yes-i-really-mean-it`, viaCeph(do(cephDestroy))},
+		{`ceph osd crush move (\S+) root=default rack=(\S+)`, viaCeph(do(cephMoveHost))},
+	} {
+		all = append(all, command{regexp.MustCompile(`(?s)^(?:` + c.pattern + `)$`), c.run})
+	}
+	return all
+}
+
+// askRealCeph is viaCeph for a command that only reads. The simulator has no opinion if a real Ceph answers.
+func askRealCeph(run func(*shell) string) func(*shell) string {
+	return viaCeph(func(s *shell) string {
+		if s.real {
+			return ""
+		}
+		return run(s)
+	})
+}
+
+func (s *shell) needOSD(id string) *cephOSD {
+	o := s.c.ceph.osd(numberOr(id, -1))
+	refuseIf(o == nil, 2, "Error ENOENT: osd.%s does not exist", id)
+	return o
+}
+
+// adoptUUIDs gives new OSDs of a node the UUIDs that a real Ceph has for them.
+func (n *node) adoptUUIDs() {
+	s := n.c.ceph
+	if n.c.opt.PerformCommand == nil || s == nil || !slices.ContainsFunc(s.osds, func(o *cephOSD) bool { return o.n == n && !o.adopted }) {
+		return
+	}
+	reply, ok := n.c.opt.PerformCommand(CephCommand{Node: n.id, Argv: strings.Fields("ceph osd dump --format json")})
+	if !ok {
+		return
+	}
+	var real struct {
+		OSDs []struct {
+			OSD  int
+			UUID string
+		}
+	}
+	refuseIf(json.Unmarshal([]byte(reply.Stdout), &real) != nil, 5, "the real Ceph does not answer: %s", reply.Stderr)
+	for _, r := range real.OSDs {
+		o := s.osd(r.OSD)
+		if o == nil || o.adopted {
+			continue
+		}
+		for _, d := range o.n.disks {
+			for i := range d.volumes {
+				if d.volumes[i].uuid == o.uuid {
+					d.volumes[i].uuid = r.UUID
+				}
+			}
+		}
+		o.uuid, o.adopted = r.UUID, true
+	}
+}
+
+func listVolumes(s *shell) string {
+	s.adoptUUIDs()
+	rows := list{}
+	for _, d := range s.disks {
+		for _, v := range d.volumes {
+			rows = append(rows, obj{
+				"lv_uuid": v.uuid + v.kind, "lv_attr": choose(s.runsOSD(v.uuid), "-wi-ao----", "-wi-a-----"), "devices": d.Dev + "(0)",
+				"lv_tags": fmt.Sprintf("ceph.osd_fsid=%s,ceph.osd_id=%d,ceph.type=%s", v.uuid, v.osd, v.kind),
+			})
+		}
+	}
+	return string(encode(obj{"report": list{obj{"lv": rows}}})) + "\n"
+}
+
+func (n *node) runsOSD(uuid string) bool {
+	return n.c.ceph != nil && slices.ContainsFunc(n.c.ceph.osds, func(o *cephOSD) bool { return o.uuid == uuid && o.n == n && o.up() })
+}
+
+func (s *shell) needCephVolume() {
+	refuseIf(s.cephRelease == "", 127, "bash: line 1: ceph-volume: command not found")
+}
+
+func zapOSD(s *shell) {
+	s.needCephVolume()
+	found := false
+	for _, d := range s.disks {
+		found = s.zap(d, func(v volume) bool { return v.uuid == s.args[1] }) || found
+	}
+	refuseIf(!found, 1, "RuntimeError: Unable to find any LV for zapping OSD")
+}
+
+func zapDisk(s *shell) {
+	s.needCephVolume()
+	d := s.findDisk(s.args[1])
+	refuseIf(d == nil, 2, "Error: device not found: %s", s.args[1])
+	s.zap(d, func(volume) bool { return true })
+	d.Used = ""
+}
+
+// zap removes volumes from a disk, and reports whether there were any.
+func (n *node) zap(d *disk, selects func(volume) bool) (found bool) {
+	for _, v := range slices.Clone(d.volumes) {
+		if !selects(v) {
+			continue
+		}
+		refuseIf(n.runsOSD(v.uuid), 1, "wipefs: error: probing initialization failed: Device or resource busy")
+		refuseIf(d.Fails, 1, "wipefs: error: Input/output error")
+		if v.kind == "block" {
+			n.performOSD(v.osd, "erase")
+			d.osd = -1
+		}
+		d.volumes = slices.DeleteFunc(d.volumes, func(other volume) bool { return other == v })
+		found = true
+	}
+	return found
+}
+
+// osdDir exists for an OSD that was activated since the installation of its node.
+func osdDir(id int) string { return fmt.Sprintf("/var/lib/ceph/osd/ceph-%d/whoami", id) }
+
+func activateOSD(s *shell) {
+	s.needCephVolume()
+	_, configured := s.readFile("/etc/ceph/ceph.conf")
+	refuseIf(!configured, 1, "Unable to load expected Ceph config at: /etc/ceph/ceph.conf")
+	o := s.c.ceph.osd(numberOr(s.args[1], -1))
+	refuseIf(o == nil || o.uuid != s.args[2] || s.diskWith(o.uuid, "block") == nil, 1, "RuntimeError: could not find osd.%s with osd_fsid %s", s.args[1], s.args[2])
+	s.files[osdDir(o.id)] = nodeFile{"0600", s.args[1] + "\n"}
+	s.performOSD(o.id, "start")
+	o.since, o.stopped, o.broken = s.c.now.Add(2*time.Second), false, false
+}
+
+func (n *node) diskWith(uuid, kind string) *disk {
+	return first(n.disks, func(d *disk) bool {
+		return slices.ContainsFunc(d.volumes, func(v volume) bool { return v.uuid == uuid && v.kind == kind })
+	})
+}
+
+// resetOSDUnit fails for a unit that is neither active nor failed, because systemd has unloaded it.
+func resetOSDUnit(s *shell) {
+	name := "ceph-osd@" + s.args[1]
+	refuseIf(s.units[name] == nil, 1, "Failed to reset failed state of unit %s.service: Unit %[1]s.service not loaded.", name)
+	delete(s.units, name)
+}
+
+// CrashOSD ends the process of an OSD so often that systemd gives up. With dead, its disk is gone too.
+func (c *Cluster) CrashOSD(id int, dead bool) error {
+	return c.attempt(func() {
+		o := c.ceph.osd(id)
+		refuseIf(o == nil, 500, "no osd.%d", id)
+		o.n.adoptUUIDs()
+		o.stopped, o.broken = true, dead
+		o.n.units[fmt.Sprint("ceph-osd@", id)] = &unit{failed: true, transient: true}
+		if gone := o.n.diskWith(o.uuid, "block"); dead {
+			o.n.disks = slices.DeleteFunc(o.n.disks, func(d *disk) bool { return d == gone })
+		}
+	})
+}
+
+// AddDisk puts a disk into node i.
+func (c *Cluster) AddDisk(i int, d Disk) {
+	c.update(func() { c.node(i).disks = append(c.node(i).disks, newDiskOf(d)) })
+}
+
+// PullDisk takes the disk with a serial number out of node i. OSDs that use it die.
+func (c *Cluster) PullDisk(i int, serial string) error {
+	return c.attempt(func() {
+		n := c.node(i)
+		gone := first(n.disks, func(d *disk) bool { return d.Serial == serial })
+		refuseIf(gone == nil, 500, "no disk %s on node %d", serial, i)
+		for _, v := range gone.volumes {
+			if o := c.ceph.osd(v.osd); o != nil && o.uuid == v.uuid {
+				o.stopped, o.broken = true, true
+			}
+		}
+		n.disks = slices.DeleteFunc(n.disks, func(d *disk) bool { return d == gone })
+	})
+}
+
+// SwapDiskNames exchanges the device names of two disks of node i, as a boot can.
+func (c *Cluster) SwapDiskNames(i int, a, b string) {
+	c.update(func() {
+		x, y := c.node(i).findDisk(a), c.node(i).findDisk(b)
+		x.Dev, y.Dev = y.Dev, x.Dev
+	})
+}
+
+// SetForeignOSD gives a disk of node i the volume of an OSD of another Ceph cluster.
+func (c *Cluster) SetForeignOSD(i int, dev string, id int) {
+	c.update(func() {
+		d := c.node(i).findDisk(dev)
+		d.osd, d.volumes = id, []volume{{id, c.newUUID(), "block"}}
+	})
+}
+
+// OSD describes an OSD for tests.
+type OSD struct {
+	ID                       int
+	Node, Class              string
+	Serial, DBSerial         string // of the disks with its volumes
+	Up, In, Noout, Encrypted bool
+	Destroyed                bool
+}
+
+// OSDs lists the OSDs of the cluster.
+func (c *Cluster) OSDs() (all []OSD) {
+	c.update(func() {
+		for _, o := range c.ceph.osds {
+			osd := OSD{ID: o.id, Node: o.n.name, Class: o.class, Up: o.up(), In: o.in, Noout: o.noout, Encrypted: o.encrypted, Destroyed: o.destroyed}
+			if d := o.n.diskWith(o.uuid, "block"); d != nil {
+				osd.Serial = d.Serial
+			}
+			if d := o.n.diskWith(o.uuid, "db"); d != nil {
+				osd.DBSerial = d.Serial
+			}
+			all = append(all, osd)
+		}
+	})
+	return all
+}
+
+func (o *cephOSD) dump() obj {
+	state := list{"exists"}
+	for flag, set := range map[string]bool{"up": o.listedUp(), "destroyed": o.destroyed, "noout": o.noout} {
+		if set {
+			state = append(state, flag)
+		}
+	}
+	uuid := choose(o.destroyed, "00000000-0000-0000-0000-000000000000", o.uuid)
+	return obj{"osd": o.id, "uuid": uuid, "up": bit(o.listedUp()), "in": bit(o.in), "weight": bit(o.in), "state": state}
+}
+
+// deviceID is the name of a disk in Ceph.
+func (d *disk) deviceID() string {
+	return strings.TrimPrefix(d.Dev, "/dev/") + "=" + strings.ReplaceAll(d.Model, " ", "_") + "_" + d.Serial
+}
+
+// metadataOf is what an OSD reports at its start. db can be nil.
+func metadataOf(n *node, data, db *disk, dbBytes int64) obj {
+	meta := obj{
+		"hostname": n.name, "device_ids": data.deviceID(), "bluestore_bdev_devices": strings.TrimPrefix(data.Dev, "/dev/"),
+		"bluestore_bdev_size": fmt.Sprint(data.Bytes), "bluefs_dedicated_db": "0", "bluefs_dedicated_wal": "0",
+	}
+	if db == nil {
+		return meta
+	}
+	return with(meta, obj{
+		"device_ids": data.deviceID() + "," + db.deviceID(), "bluefs_dedicated_db": "1",
+		"bluefs_db_devices": strings.TrimPrefix(db.Dev, "/dev/"), "bluefs_db_size": fmt.Sprint(dbBytes),
+	})
+}
+
+func cephOSDMetadata(s *shell) string {
+	return string(encode(with(obj{"id": numberOr(s.args[1], 0)}, s.needOSD(s.args[1]).metadata))) + "\n"
+}
+
+func cephHasKey(s *shell) {
+	has := slices.ContainsFunc(s.c.ceph.osds, func(o *cephOSD) bool { return o.uuid == s.args[1] && o.encrypted && !o.destroyed })
+	refuseIf(!has, 2, "Error ENOENT: key doesn't exist")
+}
+
+func cephTellOSDs(s *shell) string {
+	text, failed := "", ""
+	for _, o := range s.c.ceph.osds {
+		if o.up() {
+			text += fmt.Sprintf("osd.%d: {\"version\":%q}\n", o.id, cephVersions[s.cephRelease])
+		} else {
+			failed += fmt.Sprintf("Error ENXIO: problem getting command descriptions from osd.%d\n", o.id)
+		}
+	}
+	return s.end(text, choose(failed == "", 0, 6), failed)
+}
+
+func cephOut(s *shell) {
+	for _, id := range strings.Fields(s.args[1]) {
+		if o := s.needOSD(id); o.in {
+			o.in, o.moved = false, s.c.now.Add(moveTime)
+		}
+	}
+}
+
+// cephDestroy takes no care of the data, like the real command with this flag.
+func cephDestroy(s *shell) {
+	ceph := s.c.ceph
+	o := ceph.osd(numberOr(s.args[2], -1))
+	if o == nil {
+		return
+	}
+	refuseIf(o.listedUp() && !s.real, 16, "Error EBUSY: osd.%d is not `down`.", o.id)
+	o.destroyed, o.stopped, o.broken = true, true, true
+	if s.args[1] == "purge" {
+		ceph.osds = slices.DeleteFunc(ceph.osds, func(other *cephOSD) bool { return other == o })
+		ceph.emptyHosts[o.n.name] = true
+	}
+}
+
+func cephMoveHost(s *shell) {
+	known := slices.ContainsFunc(s.c.ceph.osds, func(o *cephOSD) bool { return o.n.name == s.args[1] })
+	refuseIf(!known, 2, "Error ENOENT: item %s does not exist", s.args[1])
+	s.c.ceph.racks[s.args[1]] = s.args[2]
+}
+
+// shownPGs is the number of placement groups of each pool in `ceph pg dump`.
+const shownPGs = 12
+
+// place returns the OSDs for the copies of a placement group, each on another host.
+func (s *cephState) place(p *cephPool, pg int, counts func(*cephOSD) bool) (all []*cephOSD) {
+	byHost := map[string][]*cephOSD{}
+	for _, o := range s.osds {
+		if counts(o) {
+			byHost[o.n.name] = append(byHost[o.n.name], o)
+		}
+	}
+	hosts := sortedKeys(byHost)
+	for i := range min(p.size, len(hosts)) {
+		osds := byHost[hosts[(pg+i)%len(hosts)]]
+		all = append(all, osds[(pg/(i+1))%len(osds)])
+	}
+	return all
+}
+
+// pg returns the state of a placement group, and the OSDs with a complete copy of it.
+func (s *cephState) pg(p *cephPool, pg int, now time.Time) (state string, acting []int) {
+	wanted := s.place(p, pg, func(o *cephOSD) bool { return o.in })
+	moves := slices.ContainsFunc(s.osds, func(o *cephOSD) bool { return now.Before(o.moved) })
+	has := wanted
+	if moves {
+		has = s.place(p, pg, func(o *cephOSD) bool { return o.in != now.Before(o.moved) }) // as before the change
+	} else if len(wanted) < p.size {
+		has = s.place(p, pg, func(*cephOSD) bool { return true }) // an OSD that is out keeps a copy that has no other place
+	}
+	acting = []int{}
+	for _, o := range has {
+		if o.listedUp() {
+			acting = append(acting, o.id)
+		}
+	}
+	switch {
+	case len(acting) < p.minSize:
+		return "undersized+degraded+peered", acting
+	case len(acting) < p.size:
+		return "active+undersized+degraded" + choose(moves, "+remapped+backfilling", ""), acting
+	case moves:
+		return "active+remapped+backfilling", acting
+	}
+	return "active+clean", acting
+}
+
+func cephPGs(s *shell) string {
+	rows := list{}
+	for _, p := range s.c.ceph.pools {
+		for i := range min(p.pgs, shownPGs) {
+			state, acting := s.c.ceph.pg(p, i, s.c.now)
+			rows = append(rows, obj{"pgid": fmt.Sprintf("%d.%x", p.id, i), "state": state, "acting": acting})
+		}
+	}
+	return string(encode(obj{"pg_ready": true, "pg_stats": rows})) + "\n"
+}
+
+func cephSafeToDestroy(s *shell) {
+	for _, id := range strings.Fields(s.args[1]) {
+		o := s.needOSD(id)
+		for _, p := range s.c.ceph.pools {
+			for i := range min(p.pgs, shownPGs) {
+				state, acting := s.c.ceph.pg(p, i, s.c.now)
+				refuseIf(slices.Contains(acting, o.id), 16, "Error EBUSY: OSD(s) %d have pgs currently mapped to them.", o.id)
+				refuseIf(!o.up() && state != "active+clean", 11, "Error EAGAIN: OSD(s) %d have no reported stats, and not all PGs are active+clean", o.id)
+			}
+		}
+	}
+}
+
+// SlowBackfill makes each OSD that is created from now on take this time to be filled.
+func (c *Cluster) SlowBackfill(d time.Duration) { c.update(func() { c.ceph.fillTime = d }) }
+
+// fillState is the state of placement groups while a new OSD gets its data, or "".
+func (s *cephState) fillState(now time.Time) string {
+	state := ""
+	for _, o := range s.osds {
+		if o.in && now.Before(o.moved) && now.Before(o.since.Add(2*peeringTime)) {
+			return "peering"
+		} else if o.in && now.Before(o.moved) {
+			state = "active+remapped+backfilling"
+		}
+	}
+	return state
+}

@@ -1,0 +1,124 @@
+package steps
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
+)
+
+// nodeDisks are the disks of a node, and the volumes of OSDs on them.
+type nodeDisks struct {
+	node    string
+	disks   []pve.Disk
+	volumes []nodes.OSDVolume
+}
+
+// readDisks never gets a cached answer. It leaves out SMART, for which a failing disk can need minutes.
+func (o *Op) readDisks(node string) (d nodeDisks, err error) {
+	d.node = node
+	if d.disks, err = read[[]pve.Disk](o, node, "/nodes/"+node+"/disks/list?skipsmart=1"); err != nil {
+		return d, err
+	}
+	d.volumes, err = nodes.ReadOSDVolumes(o.ctx, o.Nodes.Shell(node))
+	if commandFailed(err) {
+		err = advise(err, node, "if a dead disk makes LVM fail, pull it and run the command again")
+	}
+	return d, err
+}
+
+// serialOf returns the serial number of a disk, or "" if it has none.
+func serialOf(d pve.Disk) string {
+	if d.Serial == "unknown" {
+		return ""
+	}
+	return strings.TrimSpace(string(d.Serial))
+}
+
+// named returns the disk with a serial number or a path. why says why there is none.
+func (d nodeDisks) named(name string) (disk pve.Disk, why string) {
+	var found []pve.Disk
+	for _, disk := range d.disks {
+		if name != "" && (strings.EqualFold(serialOf(disk), name) || disk.Dev == name || disk.ByID == name) {
+			found = append(found, disk)
+		}
+	}
+	switch len(found) {
+	case 0:
+		return pve.Disk{}, d.node + " has no disk " + name + "; " + d.emptyDisks()
+	case 1:
+		return found[0], ""
+	}
+	return pve.Disk{}, fmt.Sprintf("%d disks of %s have the serial number %s; name one by its path", len(found), d.node, name)
+}
+
+// stableName returns the name by which a disk is found again: its serial number, if no other disk has it.
+func (d nodeDisks) stableName(disk pve.Disk) string {
+	if _, why := d.named(serialOf(disk)); why == "" {
+		return serialOf(disk)
+	}
+	if disk.ByID != "" {
+		return disk.ByID
+	}
+	return disk.Dev
+}
+
+// emptyDisks lists the disks that can get an OSD.
+func (d nodeDisks) emptyDisks() string {
+	var texts []string
+	for _, disk := range d.disks {
+		if disk.Empty() {
+			texts = append(texts, diskText(disk))
+		}
+	}
+	if len(texts) == 0 {
+		return "it has no empty disk"
+	}
+	return "its empty disks: " + strings.Join(texts, "; ")
+}
+
+// volumesOn returns the volumes of OSDs on a disk.
+func (d nodeDisks) volumesOn(disk pve.Disk) []nodes.OSDVolume {
+	return slices.DeleteFunc(slices.Clone(d.volumes), func(v nodes.OSDVolume) bool {
+		_, on := v.On(disk.Dev)
+		return !on
+	})
+}
+
+// volumesOf returns the volumes of the OSD with a UUID.
+func (d nodeDisks) volumesOf(uuid string) []nodes.OSDVolume {
+	return slices.DeleteFunc(slices.Clone(d.volumes), func(v nodes.OSDVolume) bool { return v.UUID != uuid })
+}
+
+// under returns the disk of a volume, and what the name of its partition has behind that of the disk.
+func (d nodeDisks) under(v nodes.OSDVolume) (disk pve.Disk, partition string, found bool) {
+	for _, disk := range d.disks {
+		if partition, on := v.On(disk.Dev); on {
+			return disk, partition, true
+		}
+	}
+	return pve.Disk{}, "", false
+}
+
+// withDeviceID returns the disk that Ceph calls VENDOR_MODEL_SERIAL.
+func (d nodeDisks) withDeviceID(id string) (pve.Disk, bool) {
+	found := slices.DeleteFunc(slices.Clone(d.disks), func(disk pve.Disk) bool {
+		serial := strings.Join(strings.Fields(serialOf(disk)), "_")
+		return serial == "" || !strings.HasSuffix(id, "_"+serial)
+	})
+	if len(found) != 1 {
+		return pve.Disk{}, false
+	}
+	return found[0], true
+}
+
+// diskText describes a disk that is there.
+func diskText(d pve.Disk) string {
+	serial := "no serial number"
+	if serialOf(d) != "" {
+		serial = "serial number " + serialOf(d)
+	}
+	return fmt.Sprintf("%s, %d GB, model %s, %s", d.Dev, d.Size.V/1e9, d.Model, serial)
+}
