@@ -47,7 +47,12 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 	if s.Undo != nil || s.job != nil || len(s.Options.Target) > 0 || len(s.Options.Nodes) > 0 {
 		err = s.writeResult(res, nil)
 	} else {
-		r := Verify(ctx, s.env(s.nodes()), nil)
+		var r Report
+		if res.Changed > 0 {
+			r = verifyChanged(ctx, s.env(s.nodes()))
+		} else {
+			r = Verify(ctx, s.env(s.nodes()), nil)
+		}
 		if err = s.writeResult(res, &r); err == nil && !r.OK() {
 			return engine.ExitVerify, errors.New("all changes were made, but some checks failed (see above); " +
 				"check again with `quorate provision verify`")

@@ -18,6 +18,12 @@ import (
 // Verify checks whether the cluster is healthy and matches the file. It only reads. accept lists health checks of Ceph to ignore, such as
 // POOL_NO_REDUNDANCY.
 func Verify(ctx context.Context, e *steps.Env, accept []string) Report {
+	r, _ := verify(ctx, e, accept, false)
+	return r
+}
+
+// verify also returns the state of Ceph that it has judged. changed says that apply has just changed the cluster.
+func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (Report, *cluster.Ceph) {
 	r := Report{Cluster: e.Spec.Metadata.Name, At: e.Clock.Now().UTC()}
 	// check adds a check. read returns what was found, and whether this is correct.
 	check := func(name, want string, read func() (ok bool, found string, err error)) {
@@ -83,6 +89,10 @@ func Verify(ctx context.Context, e *steps.Env, accept []string) Report {
 		health += ", or only " + strings.Join(accept, ", ")
 	}
 	ceph("ceph-health", health, func(v *cluster.Ceph) (bool, string) {
+		accept := accept
+		if changed && onlyMoves(v, changed) {
+			accept = append(slices.Clone(accept), "PG_DEGRADED")
+		}
 		return len(s.Accept(accept).Ceph.Codes()) == 0, strings.TrimSpace(v.Health + " " + strings.Join(v.Codes(), ", "))
 	})
 	ceph("ceph-monitors", "all in quorum", func(v *cluster.Ceph) (bool, string) {
@@ -97,6 +107,9 @@ func Verify(ctx context.Context, e *steps.Env, accept []string) Report {
 		return v.Up == v.Num && v.In == v.Num && v.Num >= osds, fmt.Sprintf("%d OSDs, %d up, %d in", v.Num, v.Up, v.In)
 	})
 	ceph("ceph-placement-groups", "all active and clean", func(v *cluster.Ceph) (bool, string) {
+		if onlyMoves(v, changed) {
+			return true, fmt.Sprintf("all %d are active, and data still moves: %s", v.PGs, strings.Join(v.States, ", "))
+		}
 		if v.Unclean > 0 {
 			return false, fmt.Sprintf("%d of %d are not active and clean: %s", v.Unclean, v.PGs, strings.Join(v.States, ", "))
 		}
@@ -117,7 +130,7 @@ func Verify(ctx context.Context, e *steps.Env, accept []string) Report {
 	}
 	none(len(file.Backup.Jobs) > 0, "backup-jobs", "enabled, with a next run time", "", e.Problems(steps.JobsOff))
 	none(file.Monitoring.Exporter.Install, "exporters", "running on all nodes", "not running on ", e.Problems(steps.ExportersDown))
-	return r
+	return r, s.Ceph
 }
 
 // Verify checks whether the cluster is healthy and matches the file, and returns the exit code. accept lists health checks of Ceph to

@@ -116,6 +116,22 @@ func (s CephStatus) Dirty() (n int, states []string) {
 	return n, states
 }
 
+// DataMoves returns whether each of the states of Dirty is that of active placement groups that Ceph recovers or backfills.
+func DataMoves(states []string) bool {
+	moves := []string{"backfilling", "backfill_wait", "recovering", "recovery_wait"}
+	beside := []string{"active", "remapped", "degraded", "undersized", "forced_backfill", "forced_recovery"}
+	for _, counted := range states {
+		_, state, _ := strings.Cut(counted, " ")
+		words := strings.Split(state, "+")
+		rest := slices.DeleteFunc(slices.Clone(words), func(w string) bool { return slices.Contains(beside, w) })
+		other := slices.ContainsFunc(rest, func(w string) bool { return !slices.Contains(moves, w) })
+		if !slices.Contains(words, "active") || len(rest) == 0 || other {
+			return false
+		}
+	}
+	return true
+}
+
 // Codes returns the active health checks that are not muted, sorted.
 func (s CephStatus) Codes() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Health.Checks)), func(code string) bool { return s.Health.Checks[code].Muted.V })
@@ -158,6 +174,7 @@ type OSD struct {
 
 type crushNode struct {
 	ID       Int         `json:"id"`
+	Name     string      `json:"name"`
 	Type     string      `json:"type"`
 	Host     string      `json:"host"`
 	Status   string      `json:"status"`
@@ -175,17 +192,44 @@ func (n crushNode) osds(all []OSD) []OSD {
 	return all
 }
 
-// ReadOSDs lists the OSDs, ordered by ID.
-func ReadOSDs(ctx context.Context, api API, node string) ([]OSD, error) {
+// addRacks adds the hosts below n that are in a rack.
+func (n crushNode) addRacks(rack string, byHost map[string]string) {
+	if n.Type == "rack" {
+		rack = n.Name
+	} else if n.Type == "host" && rack != "" {
+		byHost[n.Name] = rack
+	}
+	for _, child := range n.Children {
+		child.addRacks(rack, byHost)
+	}
+}
+
+func readCrushTree(ctx context.Context, api API, node string) (root crushNode, err error) {
 	tree, err := ReadCeph[struct {
 		Root json.RawMessage `json:"root"`
 	}](ctx, api, node, "osd")
 	if err != nil || len(tree.Root) == 0 || tree.Root[0] != '{' { // no OSDs yet
-		return nil, err
+		return root, err
 	}
-	var root crushNode
 	if err := json.Unmarshal(tree.Root, &root); err != nil {
-		return nil, fmt.Errorf("%s: OSD tree: %w", node, err)
+		return root, fmt.Errorf("%s: OSD tree: %w", node, err)
+	}
+	return root, nil
+}
+
+// ReadRacks returns the racks of the CRUSH map, by host.
+func ReadRacks(ctx context.Context, api API, node string) (map[string]string, error) {
+	root, err := readCrushTree(ctx, api, node)
+	byHost := map[string]string{}
+	root.addRacks("", byHost)
+	return byHost, err
+}
+
+// ReadOSDs lists the OSDs, ordered by ID.
+func ReadOSDs(ctx context.Context, api API, node string) ([]OSD, error) {
+	root, err := readCrushTree(ctx, api, node)
+	if err != nil {
+		return nil, err
 	}
 	all := root.osds(nil)
 	slices.SortFunc(all, func(a, b OSD) int { return a.ID - b.ID })

@@ -1,6 +1,7 @@
 package pve
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -124,6 +125,14 @@ func (d Disk) OSDs() []int64 {
 		}
 	}
 	return out
+}
+
+// WithForeignOSD returns the disk as one that is only used, because its OSD belongs to another Ceph cluster.
+func (d Disk) WithForeignOSD() Disk {
+	d.Used = Text(fmt.Sprintf("osd.%d of another Ceph cluster", d.OSDs()[0]))
+	d.OSD = Int{}
+	d.OSDList = nil
+	return d
 }
 
 func (d Disk) OfSystem() bool {

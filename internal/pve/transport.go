@@ -92,6 +92,9 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		if e.Kind == Unauthorized {
 			// Only reads are sent again. The next write gets a new ticket.
 			t.auth.forget(r.credential)
+			if !IsRead(r.Method) { // after a join, an open connection keeps a worker with the old keys alive
+				t.http.CloseIdleConnections()
+			}
 			if r.repeatable && r.credential.ticket != "" && !again {
 				continue
 			}

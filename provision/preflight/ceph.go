@@ -116,6 +116,30 @@ func ecFits(r *run) {
 	}
 }
 
+func racksFit(r *run) {
+	racks := len(r.Spec.Racks())
+	for i, p := range r.spec.Ceph.Pools {
+		if p.FailureDomain != "rack" || racks == 0 && r.poolExists(p) { // its racks were made by hand; the plan checks them
+			continue
+		}
+		at := fmt.Sprintf("spec.ceph.pools[%d].failureDomain", i)
+		if racks < p.Places() {
+			r.add(Error, at, "add rack: to the nodes, or write failureDomain: host",
+				"pool %s needs %d racks with OSDs, but the nodes are in %d: it would never become active+clean", p.Name, p.Places(), racks)
+			continue
+		}
+		for _, n := range r.spec.Nodes {
+			if n.Rack == "" && len(n.OSDs) > 0 {
+				r.add(Error, at, "add rack: to this node", "%s is in no rack, so its OSDs would get no data of pool %s", n.Name, p.Name)
+			}
+		}
+	}
+}
+
+func (r *run) poolExists(p spec.Pool) bool {
+	return r.Facts != nil && slices.ContainsFunc(r.Facts.Ceph.Pools.Or(nil), func(is pve.Pool) bool { return is.Name == p.Name || is.Name == p.Name+"-data" })
+}
+
 // Placement groups per OSD. Ceph refuses a pool above mon_max_pg_per_osd.
 const (
 	minPGs    = 50
@@ -207,6 +231,7 @@ func (r *run) osds() []osd {
 		if !ok {
 			continue
 		}
+		all = r.withForeignOSDs(all)
 		taken := map[string]bool{}
 		for i, o := range n.OSDs {
 			found, missing := o.Choose(all, taken)
@@ -214,6 +239,21 @@ func (r *run) osds() []osd {
 		}
 	}
 	return out
+}
+
+// withForeignOSDs marks the OSDs on disks as those of another cluster, if this one has no Ceph yet. Otherwise the plan compares them
+// with the OSD map.
+func (r *run) withForeignOSDs(disks []pve.Disk) []pve.Disk {
+	if monitors, known := r.Facts.Ceph.Mons.Get(); !known || len(monitors) > 0 {
+		return disks
+	}
+	disks = slices.Clone(disks)
+	for i, d := range disks {
+		if len(d.OSDs()) > 0 {
+			disks[i] = d.WithForeignOSD()
+		}
+	}
+	return disks
 }
 
 func disksExist(r *run) {

@@ -20,6 +20,7 @@ func Checks() []Check {
 		{Name: "PoolSize", Level: Error, Help: "A pool has three copies, and enough nodes have OSDs.", run: poolSize},
 		{Name: "PoolMinSize", Level: Error, Help: "`min_size` of a pool is at least 2, and smaller than `size`.", run: poolMinSize},
 		{Name: "ECFits", Level: Error, Help: "An erasure-coded pool has enough nodes with OSDs.", run: ecFits},
+		{Name: "RacksFit", Level: Error, Help: "A pool with `failureDomain: rack` has enough racks with OSDs.", run: racksFit},
 		{Name: "PGTarget", Level: Error, Help: "The number of placement groups per OSD is between 50 and 250.", run: pgTarget},
 		{Name: "PGPowerOfTwo", Level: Warning, Help: "`pg_num` of a pool is a power of two.", run: pgPowerOfTwo},
 		{Name: "Autoscaler", Level: Info, Help: "Reports pools whose `pg_num` Ceph can change.", run: autoscaler},

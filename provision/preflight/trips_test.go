@@ -69,6 +69,11 @@ func specTrips() []trip {
 		on("PoolMinSize", "one", Error, "min_size 1", pool(func(p *spec.Pool) { p.MinSize = 1 })),
 		on("PoolMinSize", "above size", Error, "min_size 4, but only 3 copies", pool(func(p *spec.Pool) { p.MinSize = 4 })),
 		on("PoolMinSize", "equal", Warning, "when a node reboots", pool(func(p *spec.Pool) { p.MinSize = 3 })),
+		on("RacksFit", "no racks", Error, "needs 3 racks with OSDs, but the nodes are in 0", pool(func(p *spec.Pool) { p.FailureDomain = "rack" })),
+		on("RacksFit", "a node without one", Error, "pve3 is in no rack", func(s *spec.Spec) {
+			s.Ceph.Pools[0].FailureDomain, s.Ceph.Pools[0].Size = "rack", 2
+			s.Nodes[0].Rack, s.Nodes[1].Rack = "left", "right"
+		}),
 		on("ECFits", "too wide", Error, "needs 4 + 2 = 6 nodes", pool(func(p *spec.Pool) { p.Erasure = &spec.Erasure{K: 4, M: 2} })),
 		on("ECFits", "one fault", Warning, "tolerates only one failure", pool(func(p *spec.Pool) { p.Erasure = &spec.Erasure{K: 2, M: 1} })),
 		on("PGTarget", "refused", Error, "creates no pool above 250", pool(func(p *spec.Pool) { p.PGNum = 1024 })),

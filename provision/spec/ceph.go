@@ -38,12 +38,20 @@ type Pool struct {
 	Autoscale string `yaml:"autoscale" default:"off" enum:"on,warn,off"`
 	// Application that uses the pool. Default: rbd.
 	Application string `yaml:"application" default:"rbd" enum:"rbd,cephfs,rgw"`
-	// Ceph stores each copy on another OSD, host or rack. Default: host.
+	// Ceph stores each copy on another OSD, host or rack. For rack, the nodes need the field rack. Default: host.
 	FailureDomain string `yaml:"failureDomain" default:"host" enum:"osd,host,rack"`
 	// Use only disks of this device class: hdd, ssd or nvme.
 	DeviceClass string `yaml:"deviceClass" form:"word"`
 	// Create an erasure-coded pool. Proxmox VE then creates the pools NAME-data and NAME-metadata.
 	Erasure *Erasure `yaml:"erasure"`
+}
+
+// Places returns the number of failure domains that the pool needs for its copies or chunks.
+func (p Pool) Places() int {
+	if p.Erasure != nil {
+		return p.Erasure.K + p.Erasure.M
+	}
+	return p.Size
 }
 
 // Erasure is an erasure code.

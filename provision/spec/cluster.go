@@ -164,6 +164,8 @@ type Node struct {
 	NICs map[string]NIC `yaml:"nics"`
 	// Disks for Ceph OSDs.
 	OSDs []OSD `yaml:"osds"`
+	// Rack of the node in the CRUSH map, for pools with failureDomain: rack.
+	Rack string `yaml:"rack" form:"word"`
 	// Fingerprint of the SSH host key, SHA256:…. With it, Quorate does not ask at the first connection.
 	HostKey string `yaml:"hostKey" form:"hostkey"`
 	// SHA-256 fingerprint of the API certificate, AA:BB:…, for pin: fingerprint.

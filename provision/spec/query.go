@@ -58,6 +58,17 @@ func (c *Cluster) CephNodes() []string {
 	})
 }
 
+// Racks returns the racks of the nodes with OSDs.
+func (c *Cluster) Racks() []string {
+	var racks []string
+	for _, n := range c.Spec.Nodes {
+		if n.Rack != "" && len(n.OSDs) > 0 && !slices.Contains(racks, n.Rack) {
+			racks = append(racks, n.Rack)
+		}
+	}
+	return racks
+}
+
 func (c *Cluster) HasQDevice() bool {
 	return c.Spec.Corosync.QDevice != "" && c.Spec.Corosync.QDevice != "none"
 }

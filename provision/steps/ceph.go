@@ -79,7 +79,7 @@ func (o *Op) runOnCeph(c nodes.Command) (string, error) {
 	return o.output(node, c)
 }
 
-// waitForPGs waits until all placement groups are active and clean.
+// waitForPGs waits until all placement groups are active and clean, or move their data. That can take hours, and guests work meanwhile.
 func (o *Op) waitForPGs() error {
 	err := o.wait("all placement groups to be active and clean", taskLimit, func(o *Op) (bool, string, error) {
 		node, _, err := o.cephNode()
@@ -92,7 +92,7 @@ func (o *Op) waitForPGs() error {
 		}
 		n, states := status.Dirty()
 		state := fmt.Sprintf("%d of %d placement groups are not active and clean: %s", n, status.PGMap.Num, strings.Join(states, ", "))
-		return n == 0, state, nil
+		return n == 0 || status.OSDMap.Up == status.OSDMap.Num && pve.DataMoves(states), state, nil
 	})
 	return advise(err, "", "check `ceph health detail`")
 }

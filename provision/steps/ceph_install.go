@@ -3,6 +3,7 @@ package steps
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/nodes"
@@ -51,7 +52,7 @@ func (o *Op) planCephPackages() ([]engine.Change, error) {
 			return nil, err
 		}
 		if installed == "" {
-			return []engine.Change{o.planNewCeph(node, choice)}, nil
+			return o.planNewCeph(node, choice)
 		}
 		member, _ := m.Has(node)
 		return o.checkInstalledCeph(node, installed, member, choice), nil
@@ -59,14 +60,40 @@ func (o *Op) planCephPackages() ([]engine.Change, error) {
 }
 
 // planNewCeph plans the packages of a node that has none.
-func (e *Env) planNewCeph(node string, choice cephChoice) engine.Change {
+func (o *Op) planNewCeph(node string, choice cephChoice) ([]engine.Change, error) {
 	c := engine.Change{Node: node, Text: "install Ceph", Path: "packages/ceph", To: choice.release, Action: engine.Create, Risk: engine.Low}
 	if choice.conflict != "" {
-		return forbidden(c, choice.conflict)
+		return []engine.Change{forbidden(c, choice.conflict)}, nil
 	}
 	c.Text += " " + choice.release
-	c.Do = e.do(func(o *Op) error { return o.installCeph(node, choice.release) })
-	return c
+	repo, err := o.cephRepository(node, choice.release)
+	if err != nil {
+		return nil, err
+	}
+	if repo == "" {
+		return []engine.Change{forbidden(c, "the file has repository: leave, and no repository of this release is enabled; "+
+			"enable one, or install the packages of Ceph by hand")}, nil
+	}
+	c.Do = o.do(func(o *Op) error { return o.installCeph(node, repo, choice.release) })
+	return []engine.Change{c}, nil
+}
+
+// cephRepository returns the value for `pveceph install --repository`, which writes this repository. With "leave", Proxmox VE 9 has
+// the value manual. Proxmox VE 8 gets the one that is enabled, and "" means that there is none.
+func (o *Op) cephRepository(node, release string) (string, error) {
+	if repo := o.want().PVE.Repository; repo != "leave" {
+		return cmp.Or(repo, "no-subscription"), nil
+	}
+	if major, _, err := o.pveRelease(node); err != nil || major >= 9 {
+		return "manual", err
+	}
+	found, err := read[nodes.Repositories](o, node, "/nodes/"+node+"/apt/repositories")
+	for _, r := range found.Standard {
+		if repo, ofCeph := strings.CutPrefix(r.Handle, "ceph-"+release+"-"); ofCeph && r.Status.V {
+			return repo, err
+		}
+	}
+	return "", err
 }
 
 // checkInstalledCeph reports packages of another release than the file names or the cluster runs. It changes nothing.
@@ -97,11 +124,7 @@ func (e *Env) checkInstalledCeph(node, installed string, member bool, choice cep
 
 // installCeph tries several times. Many failures are temporary: a mirror does not answer, another apt has the lock, or pveproxy
 // needs more than 90 s to reload on a busy node (seen on 8.4). Packages that are installed already take no time in the next attempt.
-func (o *Op) installCeph(node, release string) error {
-	repo := o.want().PVE.Repository
-	if repo == "" || repo == "leave" {
-		repo = "no-subscription"
-	}
+func (o *Op) installCeph(node, repo, release string) error {
 	o.report.Progress(node, "installing Ceph")
 	policy := wait.Policy{
 		Clock:  o.Clock,

@@ -44,24 +44,32 @@ func (o *Op) planOSDs(node string) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	var changes []engine.Change
+	have, err := o.findOSDs(node, disks)
+	if err != nil {
+		return nil, err
+	}
+	changes, err := o.planActivation(have)
+	if err != nil {
+		return nil, err
+	}
 	taken := map[string]bool{}
 	n, _ := o.Spec.Node(node)
 	for _, want := range n.OSDs {
-		found, missing := want.Choose(disks, taken)
+		found, missing := want.Choose(have.disks, taken)
 		if missing != "" {
 			c := engine.Change{Node: node, Text: "create an OSD on " + want.String(), Path: "osd/" + want.String(), To: "an OSD"}
 			changes = append(changes, forbidden(c, missing))
 		}
 		for _, d := range found {
-			changes = append(changes, o.osd(node, d, want)...)
+			changes = append(changes, o.osd(have.nodeDisks, d, want)...)
 		}
 	}
 	return changes, nil
 }
 
 // osd plans an OSD on a disk that has none.
-func (e *Env) osd(node string, d pve.Disk, want spec.OSD) []engine.Change {
+func (e *Env) osd(disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change {
+	node := disks.node
 	c := engine.Change{Node: node, Path: "osd" + d.Dev, From: "empty", To: "an OSD", Action: engine.Create, Risk: engine.Medium}
 	name := d.Dev
 	if d.Model != "" {
@@ -87,16 +95,19 @@ func (e *Env) osd(node string, d pve.Disk, want spec.OSD) []engine.Change {
 	default:
 		c = forbidden(c, "the disk is not empty ("+string(d.Used)+"); to erase it, set wipe: true in the file and use --allow-wipe")
 	}
-	c.Do = e.do(func(o *Op) error { return o.createOSD(node, d.Dev, want, wipe) })
+	c.Do = e.do(func(o *Op) (err error) {
+		dev := d.Dev
+		if wipe {
+			if dev, err = o.eraseDisk(node, disks.stableName(d)); err != nil {
+				return err
+			}
+		}
+		return o.createOSD(node, dev, want)
+	})
 	return []engine.Change{c}
 }
 
-func (o *Op) createOSD(node, dev string, want spec.OSD, wipe bool) error {
-	if wipe {
-		if err := o.start(node, "PUT", "/nodes/"+node+"/disks/wipedisk", pve.Params{"disk": dev}); err != nil {
-			return err
-		}
-	}
+func (o *Op) createOSD(node, dev string, want spec.OSD) error {
 	p := pve.Params{"dev": dev}
 	addOptional(p, "db_dev", want.DB)
 	addOptional(p, "db_dev_size", float64(want.DBSize)/(1<<30)) // GiB
@@ -123,8 +134,12 @@ func (o *Op) osdsDown() ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
+		have, err := o.findOSDs(node, disks)
+		if err != nil {
+			return nil, err
+		}
 		var ids []int64
-		for _, d := range disks {
+		for _, d := range have.disks {
 			ids = append(ids, d.OSDs()...)
 		}
 		if len(ids) == 0 {

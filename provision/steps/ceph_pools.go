@@ -19,7 +19,7 @@ func pools(e *Env) engine.Step {
 	return engine.Step{
 		Name:   "ceph-pools",
 		Title:  "Ceph pools",
-		Needs:  []string{"ceph-osds", "ceph-config"},
+		Needs:  []string{"ceph-osds", "ceph-racks", "ceph-config"},
 		Unused: len(e.want().Ceph.Pools) == 0,
 		Resume: e.resume("cephcreatepool", "cephsetpool"),
 		Plan:   e.plan((*Op).planPools),
@@ -45,6 +45,7 @@ func (o *Op) planPools() ([]engine.Change, error) {
 	}
 	var changes []engine.Change
 	for i, p := range want {
+		first := len(changes)
 		if rule := crushRule(p); rule != "" && !slices.Contains(rules, rule) {
 			rules = append(rules, rule)
 			changes = append(changes, o.planNewRule(p))
@@ -57,6 +58,16 @@ func (o *Op) planPools() ([]engine.Change, error) {
 			changes = append(changes, o.poolChanges(p, existing[j], fmt.Sprintf("spec.ceph.pools[%d]", i))...)
 		} else {
 			changes = append(changes, o.planNewPool(p))
+		}
+		if len(changes) == first {
+			continue
+		}
+		why, err := o.tooFewRacks(p)
+		if err != nil {
+			return nil, err
+		}
+		if why != "" {
+			changes = append(changes[:first], forbidden(engine.Change{Path: "pool/" + p.Name, Text: "put the copies of pool " + p.Name + " in racks"}, why))
 		}
 	}
 	return changes, nil

@@ -2,6 +2,7 @@ package steps
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"net/netip"
 	"os"
@@ -62,7 +63,7 @@ func FuzzHosts(f *testing.F) {
 
 func none() pve.Int { return pve.Int{V: -1, Known: true} }
 
-// sentRequests remembers the first request and refuses it.
+// sentRequests is a node with the disk /dev/sdb and no volumes. It remembers the first write and refuses it.
 type sentRequests struct {
 	nodes.Set
 	first string
@@ -70,7 +71,16 @@ type sentRequests struct {
 
 func (s *sentRequests) API(string) pve.API { return s }
 
-func (s *sentRequests) Do(_ context.Context, method, path string, _ pve.Params, _ any) error {
+func (s *sentRequests) Shell(string) nodes.Shell { return s }
+
+func (s *sentRequests) Run(context.Context, nodes.Command) (nodes.Output, error) {
+	return nodes.Output{Stdout: `{"report": [{"lv": []}]}`}, nil
+}
+
+func (s *sentRequests) Do(_ context.Context, method, path string, _ pve.Params, out any) error {
+	if strings.Contains(path, "/disks/list") {
+		return json.Unmarshal([]byte(`[{"devpath": "/dev/sdb"}]`), out)
+	}
 	s.first = method + " " + path
 	return errors.New("refused")
 }
@@ -93,9 +103,10 @@ func TestWipeNeedsFileAndFlag(t *testing.T) {
 		{"mounted, both", pve.Disk{OSD: none(), Mounted: pve.Bool{V: true, Known: true}}, true, true, engine.Forbidden, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
+			tt.d.Dev = "/dev/sdb"
 			sent := &sentRequests{}
 			e := &Env{Flags: Flags{AllowWipe: tt.flag}, Nodes: sent}
-			changes := e.osd("pve1", tt.d, spec.OSD{Wipe: tt.wipe})
+			changes := e.osd(nodeDisks{node: "pve1"}, tt.d, spec.OSD{Wipe: tt.wipe})
 			if tt.want == "" {
 				if len(changes) > 0 {
 					t.Errorf("%v, want no change", changes)

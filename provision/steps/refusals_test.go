@@ -27,7 +27,7 @@ const (
 
 var errNoReply = errors.New("no reply")
 
-// replies are the JSON replies of an API, by path. Other requests fail with errNoReply.
+// replies are the JSON replies of an API, by path, and those of commands, by program. Other requests fail with errNoReply.
 type replies map[string]string
 
 func (r replies) Do(_ context.Context, method, path string, _ pve.Params, out any) error {
@@ -38,6 +38,14 @@ func (r replies) Do(_ context.Context, method, path string, _ pve.Params, out an
 	return json.Unmarshal([]byte(text), out)
 }
 
+func (r replies) Run(_ context.Context, c nodes.Command) (nodes.Output, error) {
+	text, ok := r[strings.Fields(c.String())[0]]
+	if !ok || !c.Reads() {
+		return nodes.Output{}, fmt.Errorf("%s: %w", c, errNoReply)
+	}
+	return nodes.Output{Stdout: text}, nil
+}
+
 // fixedNodes are nodes whose replies never change.
 type fixedNodes struct {
 	nodes.Set
@@ -45,6 +53,8 @@ type fixedNodes struct {
 }
 
 func (f fixedNodes) API(node string) pve.API { return f.of[node] }
+
+func (f fixedNodes) Shell(node string) nodes.Shell { return f.of[node] }
 
 // instantClock moves the time instead of waiting.
 type instantClock struct{ now time.Time }
@@ -136,6 +146,9 @@ func TestAnOSDIsReadyOnlyIfItIsUpAndIn(t *testing.T) {
 			"/nodes/pve1/ceph/mon":   `[{"name":"pve1","quorum":1}]`,
 			"/nodes/pve1/ceph/osd":   `{"root":{"children":[{"type":"osd","id":0,"host":"pve1",` + tt.state + `}]}}`,
 			"/nodes/pve1/disks/list": `[{"devpath":"/dev/sdb","used":"LVM","osdid":0}]`,
+
+			"lvs":  `{"report":[{"lv":[{"lv_attr":"-wi-ao----","lv_tags":"ceph.osd_fsid=u0,ceph.osd_id=0,ceph.type=block","devices":"/dev/sdb(0)"}]}]}`,
+			"ceph": `{"osds":[{"osd":0,"uuid":"u0"}],"pools":[]}`,
 		}
 		if got, err := opOn(t, pve1, nil).osdsDown(); err != nil || !slices.Equal(got, tt.want) {
 			t.Errorf("%s: got %q, %v; want %q", tt.state, got, err, tt.want)

@@ -44,6 +44,8 @@ func Passing(err error) bool {
 		return false
 	case slices.Contains([]pve.Kind{pve.Refused, pve.Dial, pve.Timeout, pve.Truncated, pve.NodeUnreachable, pve.NoQuorum}, e.Kind):
 		return true
+	case e.Kind == pve.Unauthorized: // for some seconds after a join, old workers of the API refuse the writes of a valid login
+		return strings.Contains(e.Text, "invalid csrf token")
 	case e.Kind == pve.Server:
 		return e.Method == http.MethodGet || e.Status == 502 || e.Status == 503 || e.Status == 504 ||
 			slices.ContainsFunc(temporary, func(text string) bool { return strings.Contains(e.Text, text) })

@@ -30,6 +30,7 @@ spec:
         - {dev: /dev/sdb, db: /dev/nvme0n1, dbSize: 40G, deviceClass: hdd, encrypted: true, wipe: true}
         - byId: nvme-Micron_7450_1234
         - match: {type: ssd, model: micron, minSize: 900GB, maxSize: 2T, count: 2}
+      rack: left
       hostKey: SHA256:0123456789012345678901234567890123456789012
       fingerprint: AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA:AA
       endpoint: {api: "127.0.0.1:8006", ssh: "127.0.0.1:22"}

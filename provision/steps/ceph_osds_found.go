@@ -1,0 +1,145 @@
+package steps
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+
+	"github.com/quorate/quorate/internal/ceph/cephconf"
+	"github.com/quorate/quorate/internal/ceph/copies"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// OSDs that are on the disks of a node before quorate has created any: those of a former cluster, and those of this cluster after a
+// new installation of the node.
+
+// currentOSDs reads the OSD map of this cluster. It is empty before Ceph has monitors.
+func (o *Op) currentOSDs() (copies.Map, error) {
+	node, monitors, err := o.cephNode()
+	if err != nil {
+		return copies.Map{}, err
+	}
+	if len(monitors) > 0 {
+		return cephShell{o, node}.osdMap()
+	}
+	m, err := o.cluster()
+	if err != nil {
+		return copies.Map{}, err
+	}
+	text, err := o.readClusterFile(m.Node, cephConfPath)
+	if err != nil {
+		return copies.Map{}, err
+	}
+	conf, err := cephconf.Parse([]byte(text))
+	if err != nil || conf["global"]["mon_host"] != "" {
+		return copies.Map{}, errors.Join(err, errors.New("ceph.conf names monitors, but no node reports one, so it is not known "+
+			"whether the OSDs on the disks belong to this cluster; check `ceph status`"))
+	}
+	return copies.Map{}, nil
+}
+
+const cephConfPath = pve.DefaultFilesRoot + "/ceph.conf"
+
+// foundOSDs are the disks of a node, with the OSDs that this Ceph has on them.
+type foundOSDs struct {
+	nodeDisks
+	osds copies.Map
+}
+
+// findOSDs completes the disks of the API. That takes the ID of an OSD from the tags of a volume, whatever cluster it belongs to. A
+// disk with the OSD of another cluster is returned as one that is only used.
+func (o *Op) findOSDs(node string, disks []pve.Disk) (f foundOSDs, err error) {
+	f.nodeDisks = nodeDisks{node: node, disks: slices.Clone(disks)}
+	if !slices.ContainsFunc(disks, func(d pve.Disk) bool { return len(d.OSDs()) > 0 }) {
+		return f, nil
+	}
+	// The volumes first: an OSD that is being created is in the map before it has volumes.
+	if f.volumes, err = nodes.ReadOSDVolumes(o.ctx, o.Nodes.Shell(node)); err != nil {
+		return f, err
+	}
+	if f.osds, err = o.currentOSDs(); err != nil {
+		return f, err
+	}
+	for i, d := range f.disks {
+		if len(d.OSDs()) > 0 && !f.hasOwnOSD(d) {
+			f.disks[i] = d.WithForeignOSD()
+		}
+	}
+	return f, nil
+}
+
+// hasOwnOSD returns whether this Ceph has data on a disk, also if it is only a DB.
+func (f foundOSDs) hasOwnOSD(d pve.Disk) bool {
+	volumes := f.volumesOn(d)
+	if len(volumes) == 0 { // an OSD from before ceph-volume, which has a mounted partition
+		return slices.ContainsFunc(d.OSDs(), func(id int64) bool { _, exists := f.osds.OSD(int(id)); return exists })
+	}
+	return slices.ContainsFunc(volumes, func(v nodes.OSDVolume) bool { _, ours := f.osds.WithUUID(v.UUID); return ours })
+}
+
+// eraseDisk erases a disk that has no data of this Ceph. It returns the name that the disk has now.
+func (o *Op) eraseDisk(node, name string) (dev string, err error) {
+	var f foundOSDs
+	if f.nodeDisks, err = o.readDisks(node); err != nil {
+		return "", err
+	}
+	d, why := f.named(name)
+	if why != "" {
+		return "", errors.New(why)
+	}
+	volumes := f.volumesOn(d)
+	if len(volumes) == 0 {
+		return d.Dev, o.start(node, "PUT", "/nodes/"+node+"/disks/wipedisk", pve.Params{"disk": d.Dev})
+	}
+	if f.osds, err = o.currentOSDs(); err != nil {
+		return "", err
+	}
+	if f.hasOwnOSD(d) || slices.ContainsFunc(volumes, func(v nodes.OSDVolume) bool { return v.Open }) {
+		return "", advise(errors.New("an OSD uses the disk "+diskText(d)), node, "use another disk")
+	}
+	return d.Dev, o.run(node, nodes.EraseDisk(d.Dev))
+}
+
+// planActivation starts the OSDs of this Ceph that a node has not run since its installation. An OSD that was only stopped stays so.
+func (o *Op) planActivation(f foundOSDs) ([]engine.Change, error) {
+	var down []nodes.OSDVolume
+	var paths []string
+	for _, v := range f.volumes {
+		if osd, ours := f.osds.WithUUID(v.UUID); ours && v.Kind == "block" && !osd.Up() && !slices.Contains(osd.State, "new") {
+			down = append(down, v)
+			paths = append(paths, "/var/lib/ceph/osd/ceph-"+strconv.Itoa(v.OSD)+"/whoami")
+		}
+	}
+	activated, err := nodes.PathsExist(o.ctx, o.Nodes.Shell(f.node), paths...)
+	if err != nil {
+		return nil, err
+	}
+	var changes []engine.Change
+	for i, v := range down {
+		if activated[i] {
+			continue
+		}
+		changes = append(changes, engine.Change{
+			Node: f.node, Text: "start " + osdName(v.OSD) + " with the data on its disk", Path: osdName(v.OSD), From: v.UUID, To: "up",
+			Action: engine.Update, Risk: engine.Low,
+			Do: o.do(func(o *Op) error {
+				if err := o.linkCephConf(f.node); err != nil {
+					return err
+				}
+				return o.run(f.node, nodes.ActivateOSD(v.OSD, v.UUID))
+			}),
+		})
+	}
+	return changes, nil
+}
+
+// linkCephConf makes the link that Proxmox VE makes only with the first daemon that it creates on a node.
+func (o *Op) linkCephConf(node string) error {
+	found, err := o.existing(node, nodes.CephConfigFile)
+	if err != nil || len(found) > 0 {
+		return err
+	}
+	return o.run(node, nodes.Change("ln", "-sf", cephConfPath, nodes.CephConfigFile))
+}

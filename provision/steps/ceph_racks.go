@@ -1,0 +1,75 @@
+package steps
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// racks puts the hosts of the CRUSH map into racks. A host is there when it has its first OSD.
+func racks(e *Env) engine.Step {
+	return engine.Step{
+		Name:   "ceph-racks",
+		Title:  "racks in the CRUSH map",
+		Needs:  []string{"ceph-osds"},
+		Unused: len(e.Spec.Racks()) == 0,
+		Plan:   e.plan((*Op).planRacks),
+	}
+}
+
+// currentRacks returns the racks of the CRUSH map, by host.
+func (o *Op) currentRacks() (map[string]string, error) {
+	node, monitors, err := o.cephNode()
+	if err != nil || len(monitors) == 0 {
+		return nil, err
+	}
+	return ofNode(o, node, pve.ReadRacks)
+}
+
+func (o *Op) planRacks() ([]engine.Change, error) {
+	have, err := o.currentRacks()
+	if err != nil {
+		return nil, err
+	}
+	var changes []engine.Change
+	for _, n := range o.want().Nodes {
+		if n.Rack == "" || len(n.OSDs) == 0 || have[n.Name] == n.Rack {
+			continue
+		}
+		changes = append(changes, engine.Change{
+			Node: n.Name, Text: "change the rack " + fromTo(have[n.Name], n.Rack), Path: "crush/" + n.Name, From: have[n.Name], To: n.Rack,
+			Action: engine.Update, Risk: engine.Medium,
+			Do: o.do(func(o *Op) error {
+				_, err := o.runOnCeph(nodes.Change("ceph", "osd", "crush", "move", n.Name, "root=default", "rack="+n.Rack)) // creates the rack
+				return err
+			}),
+		})
+	}
+	return changes, nil
+}
+
+// tooFewRacks returns why a pool could not place its copies in different racks, or "".
+func (o *Op) tooFewRacks(p spec.Pool) (string, error) {
+	if p.FailureDomain != "rack" {
+		return "", nil
+	}
+	have, err := o.currentRacks()
+	if err != nil {
+		return "", err
+	}
+	var all []string
+	for _, n := range o.want().Nodes {
+		if rack := cmp.Or(n.Rack, have[n.Name]); rack != "" && len(n.OSDs) > 0 && !slices.Contains(all, rack) {
+			all = append(all, rack)
+		}
+	}
+	if len(all) >= p.Places() {
+		return "", nil
+	}
+	return fmt.Sprintf("it needs %d racks with OSDs, but there are %d; add rack: to the nodes, or write failureDomain: host", p.Places(), len(all)), nil
+}

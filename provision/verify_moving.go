@@ -1,0 +1,52 @@
+package provision
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/steps"
+)
+
+// peeringLimit is how long a change of OSDs or pools may leave placement groups inactive.
+const peeringLimit = 2 * time.Minute
+
+// verifyChanged is Verify after apply has changed something. New OSDs make placement groups peer for seconds, and then move data for
+// hours. Neither is a fault.
+func verifyChanged(ctx context.Context, e *steps.Env) (r Report) {
+	p := wait.Poll{Clock: e.Clock, What: "peering", Limit: peeringLimit}
+	_ = p.Until(ctx, func(ctx context.Context) (bool, string, error) { // after the limit, the report shows the fault
+		var ceph *cluster.Ceph
+		r, ceph = verify(ctx, e, nil, true)
+		return r.OK() || !peers(ceph), "", nil
+	})
+	return r
+}
+
+// peers returns whether placement groups look for their OSDs, or did so a moment ago: the health follows seconds later.
+func peers(c *cluster.Ceph) bool {
+	if !c.Runs() || c.Up < c.Num {
+		return false
+	}
+	for _, state := range c.States {
+		for _, word := range []string{"peering", "activating", "creating", "unknown"} {
+			if strings.Contains(state, word) {
+				return true
+			}
+		}
+	}
+	return slices.Contains(c.Codes(), "PG_AVAILABILITY") || c.Unclean == 0 && slices.Contains(c.Codes(), "PG_DEGRADED")
+}
+
+// onlyMoves returns whether all OSDs run, and the placement groups that are not clean are on their way to other OSDs. Only after a
+// change may copies be missing meanwhile.
+func onlyMoves(c *cluster.Ceph, changed bool) bool {
+	if !c.Runs() || c.Unclean == 0 || c.Up < c.Num || !pve.DataMoves(c.States) {
+		return false
+	}
+	return changed || !slices.ContainsFunc(c.States, func(s string) bool { return strings.Contains(s, "degraded") || strings.Contains(s, "undersized") })
+}
