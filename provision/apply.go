@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -42,7 +43,7 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 		return code, s.unfinished(res, err, code == engine.ExitInterrupted, dir.Path)
 	}
 	if s.job != nil {
-		s.Next = s.job.Next()
+		s.Next = s.job.next(ctx)
 	}
 	if s.Undo != nil || s.job != nil || len(s.Options.Target) > 0 || len(s.Options.Nodes) > 0 {
 		err = s.writeResult(res, nil)
@@ -60,6 +61,9 @@ func (s *Session) Apply(ctx context.Context, want *engine.Plan) (code int, err e
 	}
 	if err != nil {
 		return engine.ExitError, err
+	}
+	if s.job != nil && len(s.job.Faults()) > 0 {
+		return engine.ExitVerify, errors.New("all changes were made, but " + strings.Join(s.job.Faults(), "; and "))
 	}
 	if s.Undo != nil {
 		if err := s.checkRemoved(ctx, res.Plan); err != nil {

@@ -2,6 +2,7 @@ package provision
 
 import (
 	"context"
+	"strings"
 
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -9,17 +10,27 @@ import (
 // A job is what a session runs instead of the steps for a cluster file.
 type job struct {
 	steps.Job
-	command string // for the lock
+	command string                         // for the lock
+	after   func(context.Context) []string // adds to Next; can be nil
+}
+
+// next returns what the user has to do after a successful run.
+func (j *job) next(ctx context.Context) string {
+	all := j.Next()
+	if j.after != nil {
+		all = append(all, j.after(ctx)...)
+	}
+	return strings.Join(all, "\nThen: ")
 }
 
 // ReplaceOSD replaces the disk of an OSD, and returns the exit code. Only the node of the OSD and a quorum must answer.
 func (s *Session) ReplaceOSD(ctx context.Context, r *steps.OSDReplacement) (int, error) {
-	return s.runJob(ctx, "osd replace", r)
+	return s.runJob(ctx, &job{Job: r, command: "osd replace"})
 }
 
 // runJob shows the plan of a job, asks, and makes the changes.
-func (s *Session) runJob(ctx context.Context, command string, j steps.Job) (int, error) {
-	s.job = &job{Job: j, command: command}
+func (s *Session) runJob(ctx context.Context, j *job) (int, error) {
+	s.job = j
 	defer func() { s.job = nil }()
 	return s.Apply(ctx, nil)
 }

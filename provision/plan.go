@@ -21,14 +21,7 @@ func (s *Session) plan(ctx context.Context, apply bool) (*engine.Plan, error) {
 			return nil, fmt.Errorf("connect to the nodes: %w", err)
 		}
 		if apply {
-			last := ""
-			err := e.WaitForOldNetwork(ctx, func(text string) {
-				if text != last {
-					_, _ = fmt.Fprintln(s.Redact.Writer(s.Err), plaintext.Lines(text))
-				}
-				last = text
-			})
-			if err != nil {
+			if err := e.WaitForOldNetwork(ctx, s.reportChanges()); err != nil {
 				return nil, err
 			}
 		}
@@ -39,6 +32,17 @@ func (s *Session) plan(ctx context.Context, apply bool) (*engine.Plan, error) {
 		}
 	}
 	return engine.MakePlan(ctx, s.steps(set), s.options())
+}
+
+// reportChanges returns a function that shows a text, unless it is the same as the one before.
+func (s *Session) reportChanges() func(text string) {
+	last := ""
+	return func(text string) {
+		if text != last {
+			_, _ = fmt.Fprintln(s.Redact.Writer(s.Err), plaintext.Lines(text))
+		}
+		last = text
+	}
 }
 
 // save writes a plan to a file, for `apply --plan`.

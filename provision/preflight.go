@@ -25,9 +25,15 @@ func (s *Session) Check(ctx context.Context) (preflight.Report, error) {
 // preflight runs all preflight checks, and shows errors and warnings.
 func (s *Session) preflight(ctx context.Context) error {
 	report, err := s.Check(ctx)
-	if err == nil {
-		err = report.WriteText(s.Redact.Writer(s.Err), "preflight", preflight.Warning)
+	if err != nil {
+		return err
 	}
+	return s.judge(report)
+}
+
+// judge shows the errors and warnings of a report. It returns a *PreflightError if there are errors.
+func (s *Session) judge(report preflight.Report) error {
+	err := report.WriteText(s.Redact.Writer(s.Err), "preflight", preflight.Warning)
 	var failed []string
 	for _, f := range report.Findings {
 		if f.Level == preflight.Error && !slices.Contains(failed, f.Check) {

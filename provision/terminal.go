@@ -45,6 +45,16 @@ func (t *Terminal) Confirm(question string) (bool, error) {
 	return strings.TrimSpace(line) == "yes", err
 }
 
+// Ask asks a question, and returns the line that the user types.
+func (t *Terminal) Ask(question string) (string, error) {
+	if !IsTerminal(t.In) {
+		return "", errors.New("no terminal to ask for confirmation: use --auto-approve")
+	}
+	fmt.Fprintf(t.Out, "%s: ", question)
+	line, err := bufio.NewReader(t.In).ReadString('\n')
+	return strings.TrimSpace(line), err
+}
+
 // HostKeys returns a function that asks the user about unknown host keys. With accept, it accepts all of them.
 func (t *Terminal) HostKeys(accept bool) func([]nodes.HostKey) error {
 	return func(keys []nodes.HostKey) error {

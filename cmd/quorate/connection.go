@@ -81,6 +81,7 @@ type connection struct {
 	redact   *engine.Redactor
 	dir      string          // of records
 	stop     context.Context // ends at the first interrupt; the second ends the context of the command
+	how      provision.Connection
 }
 
 // where returns the flags with which another command finds this cluster, or "" if it needs none.
@@ -129,7 +130,7 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 		return exitUnreachable, err
 	}
 	defer fleet.Close()
-	return do(ctx, connection{c, fleet, terminal, redact, dir, stop})
+	return do(ctx, connection{c, fleet, terminal, redact, dir, stop, how})
 }
 
 // cluster reads the cluster file. Without one, it reads the list of nodes from the cluster, over SSH as root.

@@ -78,7 +78,7 @@ func summaries(commands []*kingpin.CmdModel) (rows [][2]string) {
 // overview returns the summaries of all commands. The commands of some groups share one line.
 func overview(commands []*kingpin.CmdModel) (rows [][2]string) {
 	for _, c := range commands {
-		if len(c.Commands) == 0 || slices.Contains([]string{"silence", "maintenance", "operation"}, c.Name) {
+		if len(c.Commands) == 0 || slices.Contains([]string{"silence", "node", "maintenance", "operation"}, c.Name) {
 			rows = append(rows, summaries([]*kingpin.CmdModel{c})...)
 		} else {
 			rows = append(rows, summaries(c.FlattenedCommands())...)

@@ -48,7 +48,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	app.GetFlag(promslogflag.LevelFlagName).Help("Lowest level to log: debug, info, warn or error.")
 	// In this order, --help lists the commands. Those for a running cluster are first.
 	clusters := slices.Concat([]subcommand{newSetupCommand(app), newCheckCommand(app)}, newPagerCommands(app), newSilenceCommands(app),
-		newOperateCommands(app), newOSDCommands(app), newProvisionCommand(app))
+		newOperateCommands(app), newOSDCommands(app), newNodeCommands(app), newProvisionCommand(app))
 	serve, _ := newServeCommand(app, log)
 	all := append(clusters, serve, newBundleCommand(app))
 

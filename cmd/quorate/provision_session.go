@@ -54,24 +54,28 @@ func pruneFlag(c *kingpin.CmdClause) *bool {
 // the second one immediately.
 func (f *provisionFlags) withSession(stdout, stderr io.Writer, do func(context.Context, *provisionSession) (int, error)) (int, error) {
 	return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
-		if *f.format == provision.FormatText {
-			stdout = provision.Screen(stdout)
-		}
-		s := &provisionSession{
-			Spec: l.spec, Nodes: l.fleet, Clock: wait.WallClock{}, Resolver: l.terminal, Files: provision.OSFiles{}, Program: steps.RunningProgram(), Redact: l.redact, StateDir: l.dir,
-			Preflight: true, Ignore: list(*f.ignore),
-			Out: stdout, Err: stderr, Terminal: isTerminal(stderr), Colour: f.colour(stdout), Verbose: *f.verbose, Format: *f.format,
-			Flags:   steps.Flags{BySSH: *f.via == nodes.ViaSSH},
-			Options: engine.Options{Target: list(*f.target), Nodes: list(*f.nodes), Parallel: *f.parallel, Stop: l.stop.Done()},
-		}
-		if f.yes != nil {
-			s.Wait = *f.wait
-			if !*f.yes {
-				s.Confirm = l.terminal.Confirm
-			}
-		}
-		return do(ctx, s)
+		return do(ctx, f.session(stdout, stderr, l))
 	})
+}
+
+func (f *provisionFlags) session(stdout, stderr io.Writer, l connection) *provisionSession {
+	if *f.format == provision.FormatText {
+		stdout = provision.Screen(stdout)
+	}
+	s := &provisionSession{
+		Spec: l.spec, Nodes: l.fleet, Clock: wait.WallClock{}, Resolver: l.terminal, Files: provision.OSFiles{}, Program: steps.RunningProgram(), Redact: l.redact, StateDir: l.dir,
+		Preflight: true, Ignore: list(*f.ignore),
+		Out: stdout, Err: stderr, Terminal: isTerminal(stderr), Colour: f.colour(stdout), Verbose: *f.verbose, Format: *f.format,
+		Flags:   steps.Flags{BySSH: *f.via == nodes.ViaSSH},
+		Options: engine.Options{Target: list(*f.target), Nodes: list(*f.nodes), Parallel: *f.parallel, Stop: l.stop.Done()},
+	}
+	if f.yes != nil {
+		s.Wait = *f.wait
+		if !*f.yes {
+			s.Confirm = l.terminal.Confirm
+		}
+	}
+	return s
 }
 
 func list(s string) []string {

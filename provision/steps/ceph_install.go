@@ -12,15 +12,17 @@ import (
 )
 
 // installCeph installs the packages of Ceph. The API cannot do this. pvedaemon and pveproxy restart at the end.
-func installCeph(e *Env) engine.Step {
+func installCeph(e *Env, names []string) engine.Step {
 	return engine.Step{
 		Name:   "ceph-install",
 		Title:  "Ceph packages",
 		Needs:  []string{"join", "repositories"},
 		Spread: 2,
 		Unused: len(e.Spec.CephNodes()) == 0,
-		Plan:   e.plan((*Op).planCephPackages),
-		Wait:   e.waitUntilNone("the Ceph packages on all nodes", answerLimit, "missing on ", (*Op).withoutCephPackages),
+		Plan:   e.plan(func(o *Op) ([]engine.Change, error) { return o.planCephPackages(names) }),
+		Wait: e.waitUntilNone("the Ceph packages", answerLimit, "missing on ", func(o *Op) ([]string, error) {
+			return o.withoutCephPackages(names)
+		}),
 	}
 }
 
@@ -28,8 +30,8 @@ func installCeph(e *Env) engine.Step {
 func (o *Op) cephPackage(node string) (string, error) { return ofNode(o, node, pve.ReadCephPackage) }
 
 // withoutCephPackages lists the nodes that need Ceph and do not have its packages.
-func (o *Op) withoutCephPackages() ([]string, error) {
-	return onNodes(o, o.Spec.CephNodes(), func(o *Op, node string) ([]string, error) {
+func (o *Op) withoutCephPackages(names []string) ([]string, error) {
+	return onNodes(o, names, func(o *Op, node string) ([]string, error) {
 		if installed, err := o.cephPackage(node); err != nil || installed != "" {
 			return nil, err
 		}
@@ -37,7 +39,7 @@ func (o *Op) withoutCephPackages() ([]string, error) {
 	})
 }
 
-func (o *Op) planCephPackages() ([]engine.Change, error) {
+func (o *Op) planCephPackages(names []string) ([]engine.Change, error) {
 	choice, err := o.chooseCeph()
 	if err != nil {
 		return nil, err
@@ -46,7 +48,7 @@ func (o *Op) planCephPackages() ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	return onNodes(o, o.Spec.CephNodes(), func(o *Op, node string) ([]engine.Change, error) {
+	return onNodes(o, names, func(o *Op, node string) ([]engine.Change, error) {
 		installed, err := o.cephPackage(node)
 		if err != nil {
 			return nil, err

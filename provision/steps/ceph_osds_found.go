@@ -28,7 +28,7 @@ func (o *Op) currentOSDs() (copies.Map, error) {
 	if err != nil {
 		return copies.Map{}, err
 	}
-	text, err := o.readClusterFile(m.Node, cephConfPath)
+	text, err := o.sharedFile(m.Node, cephConfPath)
 	if err != nil {
 		return copies.Map{}, err
 	}

@@ -135,7 +135,7 @@ func (r retirement) waitForData(o *Op, what string, done func(copies.Cluster) (b
 			moved = o.Clock.Now()
 		}
 		if o.Clock.Now().Sub(moved) > stallLimit {
-			return false, "", advise(fmt.Errorf("Ceph has moved no data for %s: %s", stallLimit, progress), "", "check `ceph health detail`")
+			return false, "", advise(fmt.Errorf("no data has moved for %s: %s", stallLimit, progress), "", "check `ceph health detail`")
 		}
 		return false, progress.String(), nil
 	})

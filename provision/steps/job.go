@@ -18,12 +18,14 @@ import (
 type Job interface {
 	// Steps returns the steps in their order.
 	Steps(*Env) []engine.Step
-	// Next says what the user has to do after a successful run, or "".
-	Next() string
+	// Next lists what the user has to do after a successful run.
+	Next() []string
+	// Faults lists what does not work after the run, although all changes were made.
+	Faults() []string
 }
 
 // A job destroys facts that its later steps need, such as the serial number of a disk. So it first writes a record into /etc/pve,
-// and removes it last. The record has no progress: a second run reads the cluster to find what is left.
+// and removes it last. A second run reads the cluster to find what is left to do.
 
 func recordPath(name string) string { return pve.DefaultFilesRoot + "/priv/quorate-" + name + ".json" }
 
@@ -41,9 +43,9 @@ func (o *Op) quorateMember() (pve.Members, error) {
 	return m, nil
 }
 
-// readClusterFile returns a file below /etc/pve, or "" if it does not exist. While pmxcfs restarts, no file exists there, so the list
+// sharedFile returns a file below /etc/pve, or "" if it does not exist. While pmxcfs restarts, no file exists there, so the list
 // of members is read with it.
-func (o *Op) readClusterFile(member, path string) (string, error) {
+func (o *Op) sharedFile(member, path string) (string, error) {
 	text, err := o.readFile(member, path)
 	if err != nil || text != "" {
 		return text, err
@@ -51,15 +53,15 @@ func (o *Op) readClusterFile(member, path string) (string, error) {
 	return "", o.run(member, nodes.ReadFile(pve.DefaultFilesRoot+"/.members"))
 }
 
-// writeClusterFile replaces a file below /etc/pve in one step.
-func (o *Op) writeClusterFile(member, path, text string) error {
+// replaceSharedFile replaces a file below /etc/pve in one step.
+func (o *Op) replaceSharedFile(member, path, text string) error {
 	temporary := path + ".quorate"
 	return o.run(member, nodes.WriteClusterFile(temporary, []byte(text)), nodes.Change("mv", "-f", temporary, path))
 }
 
 // readRecord returns the record of a job, or nil if there is none.
 func readRecord[T any](o *Op, member, name string) (*T, error) {
-	text, err := o.readClusterFile(member, recordPath(name))
+	text, err := o.sharedFile(member, recordPath(name))
 	if err != nil || text == "" {
 		return nil, err
 	}
@@ -79,7 +81,7 @@ func writeRecord[T any](o *Op, name string, record T) error {
 	if err != nil {
 		return err
 	}
-	return o.writeClusterFile(m.Node, recordPath(name), string(text)+"\n")
+	return o.replaceSharedFile(m.Node, recordPath(name), string(text)+"\n")
 }
 
 func (o *Op) removeRecord(name string) error {

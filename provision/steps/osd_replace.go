@@ -172,7 +172,7 @@ func (r *OSDReplacement) findFinished(o *Op, m pve.Members, v *osdView) error {
 			}
 		}
 	}
-	return fmt.Errorf("Ceph has no %s; `ceph osd tree` lists the OSDs", osdName(r.ID))
+	return fmt.Errorf("there is no %s; `ceph osd tree` lists the OSDs", osdName(r.ID))
 }
 
 // decide chooses the way at the first read.

@@ -250,15 +250,15 @@ func missingOSDs(m copies.Map) []int {
 }
 
 // Next implements Job.
-func (r *OSDReplacement) Next() string {
+func (r *OSDReplacement) Next() []string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	v := r.last
 	if v.UUID == "" {
-		return ""
+		return nil
 	}
 	if r.replacedByHand(v) {
-		return "`" + r.Again + "` replaces the OSD that is " + osdName(r.ID) + " now"
+		return []string{"`" + r.Again + "` replaces the OSD that is " + osdName(r.ID) + " now"}
 	}
 	var next []string
 	_, gone := v.disks.named(v.Data.Name)
@@ -275,8 +275,11 @@ func (r *OSDReplacement) Next() string {
 	if down := slices.DeleteFunc(missingOSDs(v.data.Map), func(id int) bool { return id == r.ID }); len(down) > 0 {
 		next = append(next, osdNames(down)+" is still down, so some data has too few copies: repair or replace that too")
 	}
-	return strings.Join(next, "\nThen: ")
+	return next
 }
+
+// Faults implements Job. Each fault ends a replacement.
+func (*OSDReplacement) Faults() []string { return nil }
 
 // fileEditForDisk returns the change that a cluster file needs for the new disk, or "".
 func fileEditForDisk(file *spec.Cluster, v osdView) string {

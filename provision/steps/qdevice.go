@@ -46,6 +46,13 @@ func (o *Op) planQDevice() ([]engine.Change, error) {
 	return []engine.Change{c}, nil
 }
 
+// qdeviceHost returns the address of the quorum device, or "". corosync-qdevice reports HOST:PORT, without brackets around IPv6.
+func (o *Op) qdeviceHost(member string) (string, error) {
+	device, err := from(o, member, pve.ReadQDevice)
+	host := device["QNetd host"]
+	return host[:max(strings.LastIndex(host, ":"), 0)], err
+}
+
 func (o *Op) addQDevice(member, host string) error {
 	for _, n := range o.names() {
 		o.report.Progress(n, "installing corosync-qdevice")

@@ -22,7 +22,7 @@ import (
 func All(e *Env) []engine.Step {
 	return []engine.Step{
 		repositories(e), upgrade(e), hosts(e), network(e), watchdog(e), create(e), join(e), qdevice(e), options(e),
-		installCeph(e), cephInit(e), monitors(e), managers(e), osds(e), racks(e), cephConfig(e), pools(e), metadataServers(e),
+		installCeph(e, e.Spec.CephNodes()), cephInit(e), monitors(e), managers(e), osds(e), racks(e), cephConfig(e), pools(e), metadataServers(e),
 		filesystems(e), storages(e), access(e), guests(e), ha(e), backup(e), exporter(e), installPager(e),
 	}
 }

@@ -77,3 +77,12 @@ func (h Hosts) Addresses(name string) []netip.Addr {
 	}
 	return out
 }
+
+// OpenPorts returns those of some TCP ports of an address that accept a connection from a node.
+func OpenPorts(ctx context.Context, s Shell, address netip.Addr, ports ...int) ([]int, error) {
+	shut := closed(ctx, s, Probe{Addr: address, Ports: ports})
+	if err := shut.Err(); err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(ports), func(port int) bool { return slices.Contains(shut.Or(nil), port) }), nil
+}

@@ -39,7 +39,7 @@ func parseOSDVolumes(out string) ([]OSDVolume, error) {
 	if err := json.Unmarshal([]byte(out), &answer); err != nil {
 		return nil, err
 	}
-	if len(answer.Report) != 1 {
+	if len(answer.Report) != 1 || answer.Report[0].Segments == nil {
 		return nil, errors.New("the output has no report")
 	}
 	var all []OSDVolume

@@ -19,8 +19,10 @@ func TestVolumesOfOSDsAreReadFromTheirTags(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, %v; want %+v", got, err, want)
 	}
-	if _, err := parseOSDVolumes("{}"); err == nil {
-		t.Error("an answer without a report counts as a node without volumes")
+	for _, answer := range []string{`{}`, `{"report": [{}]}`} {
+		if _, err := parseOSDVolumes(answer); err == nil {
+			t.Errorf("%s counts as a node without volumes", answer)
+		}
 	}
 }
 

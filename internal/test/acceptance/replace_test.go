@@ -2,6 +2,7 @@ package acceptance
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -25,7 +26,7 @@ import (
 func TestLabReplaceOSDs(t *testing.T) {
 	lab.Soak(t)
 	t.Run("one OSD on each node", func(t *testing.T) {
-		r := newRepairLab(t, 1)
+		r := newRepairLab(t, 1, "pve1")
 		r.stage("living, in place", func() {
 			old := r.on("S00101")
 			r.replace(old, "", engine.ExitOK, "has no other place for a copy")
@@ -46,7 +47,7 @@ func TestLabReplaceOSDs(t *testing.T) {
 		})
 	})
 	t.Run("two OSDs on each node", func(t *testing.T) {
-		r := newRepairLab(t, 2)
+		r := newRepairLab(t, 2, "pve1")
 		r.stage("living", func() { r.replace(r.on("S00101"), "S00103", engine.ExitOK, "wait until all its data has new copies") })
 		r.stage("dead", func() {
 			dead := r.on("S00201")
@@ -66,6 +67,45 @@ func TestLabReplaceOSDs(t *testing.T) {
 	})
 }
 
+// TestLabRemoveADeadNode removes a node with a monitor, a manager and an OSD from a real Ceph, while a client writes.
+func TestLabRemoveADeadNode(t *testing.T) {
+	lab.Soak(t)
+	r := newRepairLab(t, 1, "pve1, pve2, pve3")
+	r.osds, r.degraded = 2, true
+	remove := func() (int, string) {
+		code, said, err := start(t, r.w, func(s nodes.Set) nodes.Set { return s }, func(s *provision.Session) (int, error) {
+			return s.RemoveNode(t.Context(), provision.NodeChange{Node: "pve3", StaysOff: "pve3"}, nil)
+		})
+		return code, fmt.Sprint(said, err)
+	}
+	r.stage("dead node", func() {
+		osd := r.on("S00301")
+		if err := r.w.Fake.SetNodeDown(3, true); err != nil {
+			t.Fatal(err)
+		}
+		r.w.Fake.Advance(time.Minute)
+		if code, said := remove(); code != engine.ExitError || !strings.Contains(said, "is up, its Ceph monitor is in quorum") {
+			t.Fatalf("while its daemons run: exit code %d\n%s", code, said)
+		}
+		for _, name := range []string{fmt.Sprint("osd.", osd.ID), "mgr.pve3", "mon.pve3"} {
+			if err := r.l.StopDaemon(t.Context(), 3, name, syscall.SIGKILL); err != nil {
+				t.Fatal(err)
+			}
+		}
+		eventually(t, func() error {
+			if code, said := remove(); code != engine.ExitOK { // it refuses until Ceph has noticed
+				return fmt.Errorf("exit code %d\n%s", code, said)
+			}
+			return nil
+		})
+	})
+	for _, question := range []string{"mon dump", "osd tree", "auth ls", "node ls osd"} {
+		if answer := askCeph[json.RawMessage](t, r.l, strings.Fields(question)...); strings.Contains(string(answer), "pve3") {
+			t.Errorf("ceph %s still has pve3", question)
+		}
+	}
+}
+
 // A repairLab is a real Ceph behind a simulated Proxmox VE, and a client.
 type repairLab struct {
 	t       *testing.T
@@ -75,9 +115,11 @@ type repairLab struct {
 	written int // objects, in earlier stages
 	hookAt  string
 	hook    func()
+
+	degraded bool // no host is left for the third copy
 }
 
-func newRepairLab(t *testing.T, osds int) *repairLab {
+func newRepairLab(t *testing.T, osds int, monitors string) *repairLab {
 	text := `apiVersion: quorate/v1
 kind: Cluster
 metadata: {name: repair}
@@ -86,7 +128,7 @@ spec:
   networks:
     mgmt: {cidr: 10.77.0.0/24, bridge: vmbr0, corosyncLink: 0}
     storage: {cidr: 10.77.1.0/24, corosyncLink: 1, ceph: public+cluster}
-  ceph: {monitors: [pve1], pools: [{name: data, pgNum: 16}]}
+  ceph: {monitors: [` + monitors + `], pools: [{name: data, pgNum: 16}]}
   nodes:
 `
 	for i := 1; i <= 3; i++ {
@@ -222,7 +264,7 @@ func (r *repairLab) stage(name string, do func()) {
 	}
 	do()
 	eventually(t, func() error {
-		if s := askCeph[cephStatus](t, r.l, "status"); !s.well() || s.OSDs.All != r.osds {
+		if s := askCeph[cephStatus](t, r.l, "status"); !s.well() && !r.degraded || s.OSDs.All != r.osds {
 			return fmt.Errorf("%s: Ceph is %+v, want it healthy with %d OSDs", name, s, r.osds)
 		}
 		return nil

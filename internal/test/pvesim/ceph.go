@@ -31,7 +31,9 @@ type cephState struct {
 	fill        float64           // used share of each OSD
 	fillTime    time.Duration     // of a new OSD, if there is data
 	racks       map[string]string // by host
-	emptyHosts  map[string]bool   // they stay in the CRUSH map without OSDs
+	hostFlags   map[string][]string
+	confMons    []cephDaemon    // in ceph.conf
+	emptyHosts  map[string]bool // they stay in the CRUSH map without OSDs
 }
 
 type cephDaemon struct {
@@ -39,9 +41,10 @@ type cephDaemon struct {
 	n     *node
 	addr  string    // a monitor can have several, with blanks between them
 	since time.Time // it serves from then on
+	lost  bool      // its node was installed again
 }
 
-func (d cephDaemon) runs() bool { return d.n.up && !d.since.After(d.n.c.now) }
+func (d cephDaemon) runs() bool { return d.n.up && !d.lost && !d.since.After(d.n.c.now) }
 
 type cephOSD struct {
 	id      int
@@ -100,7 +103,7 @@ func (c *Cluster) newCeph() *cephState {
 	return &cephState{
 		fsid: c.newUUID(), conf: map[string]string{}, daemons: map[string][]cephDaemon{}, nextPool: 1, rules: []string{"replicated_rule"},
 		db: map[string]map[string]string{}, flags: map[string]bool{}, clients: map[string]cephClient{},
-		fillTime: moveTime, racks: map[string]string{}, emptyHosts: map[string]bool{},
+		fillTime: moveTime, racks: map[string]string{}, emptyHosts: map[string]bool{}, hostFlags: map[string][]string{},
 	}
 }
 
@@ -114,7 +117,7 @@ func (c *Cluster) SpreadCeph(osds int) error {
 			n.cephRelease, n.repos = cmp.Or(n.cephRelease, "squid"), map[string]bool{"no-subscription": true}
 			for _, kind := range []string{"mon", "mgr"} {
 				if i < 3 {
-					s.daemons[kind] = append(s.daemons[kind], cephDaemon{n.name, n, n.ip.String(), c.opt.Start})
+					s.daemons[kind] = append(s.daemons[kind], cephDaemon{name: n.name, n: n, addr: n.ip.String(), since: c.opt.Start})
 				}
 			}
 			for k := range osds {
@@ -123,6 +126,7 @@ func (c *Cluster) SpreadCeph(osds int) error {
 				s.osds = append(s.osds, o)
 			}
 		}
+		s.confMons = slices.Clone(s.daemons["mon"])
 		s.add(&cephPool{name: "vm-storage", size: 3, minSize: 2, pgs: 128, app: "rbd"}, c.opt.Start)
 		c.ceph = s
 	})
@@ -261,11 +265,13 @@ func (s *cephState) confText() string {
 	conf := maps.Clone(s.conf)
 	conf["fsid"] = s.fsid
 	var hosts []string
-	for _, m := range s.daemons["mon"] {
+	sections := ""
+	for _, m := range s.confMons {
 		hosts = append(hosts, m.addr)
+		sections += "\n[mon." + m.name + "]\n\tpublic_addr = " + strings.Fields(m.addr)[0] + "\n"
 	}
 	setIf(conf, "mon_host", strings.Join(hosts, " "))
-	return "[global]\n" + settingLines("\t%s = %s\n", conf) + "\n[client]\n\tkeyring = /etc/pve/priv/$cluster.$name.keyring\n"
+	return "[global]\n" + settingLines("\t%s = %s\n", conf) + "\n[client]\n\tkeyring = /etc/pve/priv/$cluster.$name.keyring\n" + sections
 }
 
 // askCeph decodes the answer of Options.AskCeph, if there is one. The cluster is not locked meanwhile, because monitors without

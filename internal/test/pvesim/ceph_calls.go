@@ -77,19 +77,25 @@ func cephCreate(kind, param string) handler {
 		q.n.needCephConf()
 		s, n, name := q.c.ceph, q.n, cmp.Or(q.str(param), q.n.name)
 		refuseIf(kind == "mon" && s.daemon(kind, name), 500, "mon '%s' already exists", name)
+		inConf := slices.ContainsFunc(s.confMons, func(m cephDaemon) bool { return m.name == name })
+		refuseIf(kind == "mon" && inConf, 500, "monitor '%s' already exists", name)
 		address := append(n.addressesIn(s.conf["public_network"]), n.ip.String())[0]
 		if kind == "mon" {
 			address = strings.Join(q.monitorAddresses(), " ")
 		}
 		return q.perform("cephcreate"+kind, kind+"."+name, 3*time.Second, func(t *task) {
 			refuseIf(s.daemon(kind, name), 500, "%s '%s' already exists", kind, name)
-			made := cephDaemon{name, n, address, q.c.now}
+			made := cephDaemon{name: name, n: n, addr: address, since: q.c.now}
 			if kind == "mon" && len(s.daemons["mon"]) == 0 {
 				s.daemons["mgr"] = append(s.daemons["mgr"], made)
 			} else if kind == "mon" && q.c.real(RealHiccups) {
 				s.electsUntil = q.c.now.Add(8 * time.Second)
 			}
 			s.daemons[kind] = append(s.daemons[kind], made)
+			if kind == "mon" {
+				s.confMons = append(s.confMons, made)
+				n.reinstalled = false
+			}
 			t.logf("creating keys for '%s.%s'", kind, name)
 		}).upid()
 	}
@@ -352,7 +358,7 @@ func cephDaemons(kind string) func(*call, *cephState) any {
 		}
 		rows := list{}
 		for i, d := range s.daemons[kind] {
-			row := with(d.n.cephVersion(), obj{"name": d.name, "host": d.n.name, "addr": d.addr, "state": choose(d.runs(), "running", "stopped")})
+			row := with(choose(d.lost, q.n, d.n).cephVersion(), obj{"name": d.name, "host": d.n.name, "addr": d.addr, "state": choose(d.runs(), "running", "stopped")})
 			switch {
 			case kind == "mon":
 				address, _, _ := strings.Cut(d.addr, " ")

@@ -11,7 +11,8 @@ func clusterCalls() map[string]handler {
 	return map[string]handler{
 		"GET /version": version, "GET /cluster/status": clusterStatus, "GET /cluster/resources": clusterResources,
 		"GET /cluster/options": clusterOptions, "PUT /cluster/options": setClusterOptions,
-		"GET /cluster/replication":            func(*call) any { return list{} },
+		"GET /cluster/replication":            replicationJobs,
+		"DELETE /cluster/replication/{id}":    removeReplicationJob,
 		"POST /cluster/config":                configCreate,
 		"GET /cluster/config/join":            joinInfo,
 		"POST /cluster/config/join":           joinCluster,

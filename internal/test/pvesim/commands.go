@@ -17,7 +17,7 @@ import (
 
 // commands are all that a node knows. The first pattern that matches the whole command counts.
 func commands() []command {
-	all := slices.Concat(reportCommands(), shutdownCommands(), monitoringCommands(), osdCommands())
+	all := slices.Concat(reportCommands(), shutdownCommands(), monitoringCommands(), osdCommands(), removalCommands())
 	line := func(text func(*shell) string) func(*shell) string {
 		return func(s *shell) string { return text(s) + "\n" }
 	}
@@ -130,7 +130,7 @@ func commands() []command {
 		{`ceph config set (\S+) (\S+) (.+)`, viaCeph(do(cephConfigSet))},
 		{`ceph auth get-or-create (\S+)(.*)`, viaCeph(cephAuth)},
 		{`ceph auth get (\S+)`, viaCeph(cephAuth)},
-		{`ceph auth rm (\S+)`, viaCeph(do(func(s *shell) { delete(s.c.ceph.clients, s.args[1]) }))},
+		{`ceph auth rm (\S+)`, viaCeph(do(cephAuthRemove))},
 		{`ceph osd ok-to-stop (.+)`, viaCeph(cephOKToStop)},
 		{`ceph osd crush rule create-replicated (\S+) \S+ \S+ ?(\S*)`, viaCeph(do(cephCreateRule))},
 		{`ceph osd pool set (\S+) (\S+) (\S+)`, viaCeph(do(cephPoolSet))},
@@ -173,7 +173,7 @@ func (n *node) readFile(name string) (text string, there bool) {
 	case name == "/etc/corosync/corosync.conf":
 		return n.c.corosyncText(), hasCorosync
 	case below == "ceph.conf" || name == "/etc/ceph/ceph.conf":
-		if there = n.c.ceph != nil && n.inCluster(); there {
+		if there = n.c.ceph != nil && n.inCluster() && (inCFS || !n.reinstalled); there {
 			text = n.c.ceph.confText()
 		}
 	case inCFS:
@@ -193,6 +193,10 @@ func (n *node) needFile(name string) string {
 func (n *node) writeFile(name, mode, content string) {
 	if below, inCFS := cfsPath(name); inCFS {
 		n.needCFS()
+		if below == "ceph.conf" && n.c.ceph != nil {
+			n.c.ceph.editConf(content)
+			return
+		}
 		n.own().private[below] = content
 	} else {
 		n.files[name] = nodeFile{mode, content}
@@ -306,6 +310,7 @@ func joinBySSH(s *shell) string {
 func setUpQDevice(s *shell) {
 	refuseIf(net.ParseIP(s.args[1]) == nil, 255, "400 not enough arguments")
 	refuseIf(!s.inCluster() || !s.quorate, 255, "cluster not ready - no quorum?")
+	s.needAllOnline()
 	refuseIf(s.c.qdevice != "", 255, "QDevice already set up, remove the old one first or use '--force'")
 	for _, m := range s.mates() {
 		refuseIf(m.packages()["corosync-qdevice"] == "", 255, "%s does not have corosync-qdevice installed", m.name)
@@ -386,6 +391,9 @@ func cephConfigSet(s *shell) {
 // cephAuth makes a client, or shows the one that exists.
 func cephAuth(s *shell) string {
 	name, caps := s.args[1], s.words[4:]
+	if kind, id, _ := strings.Cut(name, "."); kind != "mon" && s.c.ceph.daemon(kind, id) {
+		return "[" + name + "]\n"
+	}
 	client, known := s.c.ceph.clients[name]
 	if !known {
 		refuseIf(len(caps) == 0, 2, "Error ENOENT: failed to find %s in keyring", name)

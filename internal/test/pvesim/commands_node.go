@@ -42,6 +42,9 @@ func teeFile(s *shell) string {
 
 func moveFile(s *shell) {
 	text := s.needFile(s.args[1])
+	if s.moveGuestFile(s.args[1], s.args[2]) {
+		return
+	}
 	if below, inCFS := cfsPath(s.args[1]); inCFS {
 		s.writeFile(s.args[2], "", text)
 		delete(s.own().private, below)
@@ -57,6 +60,7 @@ func removeFiles(s *shell) {
 		if below, inCFS := cfsPath(name); inCFS && s.quorate {
 			delete(s.own().private, below)
 		}
+		s.keyless = s.keyless || name == "/etc/corosync/authkey" && s.inCluster()
 		s.stale = s.stale && name != "/etc/corosync/authkey"
 	}
 }
@@ -215,10 +219,13 @@ func (n *node) mtuTo(address string) int {
 	return 1500
 }
 
-// reachPort reports whether a TCP port of an address is open. Other machines than nodes have all ports open.
+// reachPort reports whether a TCP port of an address is open. Other machines than nodes have all ports open but those of SSH and the API.
 func reachPort(s *shell) string {
 	target := s.c.nodeByAddress(s.args[1])
-	open := target == nil || target.up && target.group == s.group && (s.args[2] != apiPort || target.running())
+	if target == nil {
+		return choose(s.args[2] != "22" && s.args[2] != apiPort, "yes\n", "no\n")
+	}
+	open := target.up && target.group == s.group && (s.args[2] != apiPort || target.running())
 	return choose(open, "yes\n", "no\n")
 }
 

@@ -29,7 +29,7 @@ func (n *node) reachable() map[int]bool {
 	out := map[int]bool{}
 	for _, m := range n.mates() {
 		for link := range n.rings() {
-			if n.up && !m.joining() && n.hearsOn(link, m) {
+			if n.up && !m.joining() && (n == m || !m.replaced) && n.hearsOn(link, m) {
 				out[m.id] = true
 			}
 		}
@@ -299,6 +299,7 @@ func (c *Cluster) changeNodelist() {
 
 // enter lets a listed node into the cluster. What it had in its own pmxcfs is gone.
 func (c *Cluster) enter(n *node) {
+	c.admitFilesOf(n)
 	n.alone, n.members, n.quorate, n.lostAt = nil, map[int]bool{n.id: true}, false, c.now
 	n.frozen, n.pending, n.viewSince, n.seen = c.live.clone(), c.now, c.now, map[int]*sample{}
 }
@@ -314,8 +315,13 @@ func configDeleteNode(q *call) any {
 	q.needQuorum()
 	n := q.n.mate(q.str("node"))
 	refuseIf(n == nil || n == q.n, 500, "'%s' is not another node of the cluster", q.str("node"))
-	n.stale = n.up
-	q.c.makeAlone(n)
+	q.c.leaveFilesOf(n)
+	if n.replaced { // the new installation is not affected
+		n.listed, n.replaced, n.links = false, false, nil
+	} else {
+		n.stale = n.up
+		q.c.makeAlone(n)
+	}
 	q.c.changeNodelist()
 	delete(q.own().ha.nodes, n.name)
 	delete(q.own().ha.lrm, n.name)
@@ -351,7 +357,7 @@ func (q *call) findMember(links map[int]string) *node {
 	refuseIf(m == nil || !m.running(), 500, "500 Can't connect to %s:8006 (Connection refused)", host)
 	refuseIf(!strings.EqualFold(q.str("fingerprint"), m.cert.fingerprint), 500, "fingerprint '%s' not verified, abort!", m.cert.fingerprint)
 	refuseIf(m.own().find(users, rootUser).set["password"] != q.str("password"), 500, "401 authentication failure")
-	refuseIf(!m.inCluster() || !m.quorate, 500, "Cluster join aborted!")
+	refuseIf(!m.inCluster() || !m.quorate || n.replaced, 500, "Cluster join aborted!")
 	return m
 }
 

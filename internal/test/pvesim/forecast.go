@@ -19,7 +19,7 @@ func (c *Cluster) SetFile(i int, name, content string) {
 func (c *Cluster) AddReplication(vmid, target int, lastSync int64) {
 	c.update(func() {
 		id := fmt.Sprintf("%d-%d", vmid, len(c.live.objects[replications]))
-		c.live.add(replications, "local", id, map[string]string{"target": c.node(target).name, "last_sync": fmt.Sprint(lastSync)})
+		c.live.add(replications, "local", id, map[string]string{"source": c.guest(vmid).node.name, "target": c.node(target).name, "last_sync": fmt.Sprint(lastSync)})
 	})
 }
 
@@ -62,6 +62,9 @@ func (q *call) storageFiles(s *object, content string) list {
 // exists reports whether a node has a file, a directory or a network interface in /sys.
 func (n *node) exists(name string) bool {
 	if iface, is := strings.CutPrefix(name, "/sys/class/net/"); is && n.active[iface] != nil {
+		return true
+	}
+	if below, inCFS := cfsPath(name); inCFS && n.hasDirectory(below) {
 		return true
 	}
 	_, there := n.readFile(name)
@@ -129,6 +132,7 @@ func cephLayout(s *shell) string {
 	case "osd dump":
 		answer = obj{
 			"backfillfull_ratio": 0.9,
+			"crush_node_flags":   ceph.hostFlags,
 			"flags_set":          sortedKeys(ceph.flags),
 			"osds":               rows(ceph.osds, (*cephOSD).dump),
 			"pools": rows(ceph.pools, func(p *cephPool) obj {

@@ -19,16 +19,19 @@ type node struct {
 	ip   net.IP // in the cluster
 	machine
 
-	alone    *cfs // its own pmxcfs while it is in no cluster
-	listed   bool // in corosync.conf
-	listedAt time.Time
-	nodeID   int            // in corosync.conf
-	votes    int            // there
-	links    map[int]string // there: address by link number
-	locked   bool           // it is joining: nobody can log in
-	silent   bool           // SilenceJoiner
-	stale    bool           // a failed join has left corosync.conf and authkey
-	expected int            // votes by `pvecm expected`; 0: those of corosync.conf
+	alone       *cfs // its own pmxcfs while it is in no cluster
+	listed      bool // in corosync.conf
+	listedAt    time.Time
+	nodeID      int            // in corosync.conf
+	votes       int            // there
+	links       map[int]string // there: address by link number
+	locked      bool           // it is joining: nobody can log in
+	silent      bool           // SilenceJoiner
+	replaced    bool           // corosync.conf lists its former installation
+	keyless     bool           // the key of corosync was removed
+	reinstalled bool           // so it has no link to ceph.conf until it gets a daemon
+	stale       bool           // a failed join has left corosync.conf and authkey
+	expected    int            // votes by `pvecm expected`; 0: those of corosync.conf
 
 	up        bool            // powered
 	wakes     bool            // WakeOnLAN
@@ -228,7 +231,7 @@ func (n *node) hasAddressOf(m *node) bool { return !m.joining() && (n.met == nil
 func (n *node) inCluster() bool { return n.alone == nil }
 
 // joining reports whether corosync.conf lists the node while its corosync does not run yet.
-func (n *node) joining() bool { return n.alone != nil && n.listed }
+func (n *node) joining() bool { return n.alone != nil && n.listed && !n.replaced }
 
 // members are the nodes in corosync.conf.
 func (c *Cluster) members() []*node {

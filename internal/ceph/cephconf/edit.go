@@ -1,0 +1,53 @@
+package cephconf
+
+import (
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// monHostLine matches the option mon_host up to its value, the value, and a comment.
+var monHostLine = regexp.MustCompile(`^(\s*mon[ _-]host\s*=\s*)([^#\n]*?)(\s*(?:#.*)?\n?)$`)
+
+// monHostEntry matches one monitor: a list such as [v2:10.0.0.1:3300,v1:10.0.0.1:6789], or one address.
+var monHostEntry = regexp.MustCompile(`\[(?:v[12]|any):(?:[^\[\]]|\[[^\]]*\])*\]|[^\s,;]+`)
+
+// Without returns a ceph.conf without some sections, and without the monitors at some addresses. All other lines stay as they are.
+func Without(text string, sections []string, addresses []netip.Addr) string {
+	var out strings.Builder
+	skips := false
+	for line := range strings.Lines(text) {
+		if name, isSection := strings.CutPrefix(strings.TrimSpace(line), "["); isSection {
+			name, _, _ = strings.Cut(name, "]")
+			skips = slices.Contains(sections, strings.TrimSpace(name))
+		}
+		if skips {
+			continue
+		}
+		if m := monHostLine.FindStringSubmatch(line); m != nil {
+			all := monHostEntry.FindAllString(m[2], -1)
+			left := slices.DeleteFunc(slices.Clone(all), func(entry string) bool { return slices.Contains(addresses, Address(entry)) })
+			if len(left) < len(all) {
+				line = m[1] + strings.Join(left, " ") + m[3]
+			}
+		}
+		out.WriteString(line)
+	}
+	return out.String()
+}
+
+// Address returns the first IP address in a text with which Ceph names a daemon: 10.0.0.1, 10.0.0.1:6789/0 or
+// [v2:10.0.0.1:3300/0,v1:10.0.0.1:6789/0]. It is invalid for a host name.
+func Address(text string) netip.Addr {
+	for _, prefix := range []string{"v1:", "v2:", "any:"} {
+		text = strings.TrimPrefix(strings.TrimPrefix(text, "["+prefix), prefix)
+	}
+	text, _, _ = strings.Cut(text, ",")
+	text, _, _ = strings.Cut(text, "/")
+	if withPort, err := netip.ParseAddrPort(strings.TrimSuffix(text, "]")); err == nil {
+		return withPort.Addr()
+	}
+	address, _ := netip.ParseAddr(strings.Trim(text, "[]")) // invalid after an error
+	return address
+}

@@ -1,0 +1,128 @@
+package provision
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/spec"
+	"github.com/quorate/quorate/provision/steps"
+)
+
+// A NodeChange is what `quorate node remove` and `quorate node add` have in common.
+type NodeChange struct {
+	Node string
+	// StaysOff is the name of the node if the user has confirmed that its dead system never starts again. Otherwise Ask gets this
+	// question, if the session has Confirm.
+	StaysOff string
+	Ask      func(question string) (string, error)
+	Package  string // for the exporters, as in `quorate setup`
+}
+
+// asks returns whether the user can be asked for the name of a dead node.
+func (s *Session) asks(c NodeChange) bool { return s.Confirm != nil && c.Ask != nil }
+
+// runNodeJob is runJob with the question about a dead node before the usual one.
+func (s *Session) runNodeJob(ctx context.Context, c NodeChange, j *job, confirmDead func(func(string) (string, error)) error) (int, error) {
+	if c.StaysOff != "" && c.StaysOff != c.Node {
+		return s.fail(&engine.UsageError{Text: fmt.Sprintf("--stays-off names %s, but the node is %s", c.StaysOff, c.Node)}, false)
+	}
+	if confirm := s.Confirm; s.asks(c) {
+		defer func() { s.Confirm = confirm }()
+		s.Confirm = func(question string) (bool, error) {
+			if err := confirmDead(c.Ask); err != nil {
+				return false, err
+			}
+			return confirm(question)
+		}
+	}
+	return s.runJob(ctx, j)
+}
+
+// members returns the cluster as a node with quorum sees it. It does not ask the node in except.
+func (s *Session) members(ctx context.Context, except string) (pve.Members, error) {
+	c := operation.Cluster{Name: s.Spec.Metadata.Name, Names: s.Spec.NodeNames(), Nodes: s.nodes()}
+	return c.Members(ctx, except)
+}
+
+// offlineMembers returns the members that are offline, beside the node in except.
+func offlineMembers(m pve.Members, except string) []string {
+	var names []string
+	for _, n := range m.Nodes {
+		if n.Name != except && !n.Online.V {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+// prepareMonitoring puts the monitoring into the file of the session: that of the user's cluster file, or else that of `quorate setup`
+// if a node has its exporter. A cluster without monitoring gets none.
+func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitoring, c NodeChange) error {
+	s.Spec.Spec.Monitoring = spec.Monitoring{}
+	if declared.Exporter.Install {
+		if _, err := s.FindCeph(ctx); err != nil {
+			return err
+		}
+		var err error
+		if slices.ContainsFunc(declared.Pager.Nodes, func(n string) bool { return !slices.Contains(s.Spec.NodeNames(), n) }) {
+			declared.Pager.Nodes, err = s.PagerNodes(ctx)
+		}
+		declared.Exporter.Package = cmp.Or(c.Package, declared.Exporter.Package)
+		s.Spec.Spec.Monitoring = declared
+		return err
+	}
+	monitored, err := parallel.Map(s.Spec.NodeNames(), func(node string) (bool, error) {
+		units, err := nodes.ReadUnits(ctx, s.nodes().Shell(node), "quorate")
+		return units["quorate"].Enabled || units["quorate"].Active, err
+	})
+	if err != nil || !slices.Contains(monitored, true) {
+		return err
+	}
+	if this, err := s.Program(); err != nil || !this.Cgo && c.Package == "" {
+		return cmp.Or(err, errors.New("this program was built without cgo, so it could not read corosync and Ceph on the nodes: "+
+			"run the command on a node, or download the Debian package of quorate and add --package=FILE"))
+	}
+	err = s.PrepareSetup(ctx, c.Package)
+	s.Options.Target = nil // the job selects its steps
+	return err
+}
+
+// RemoveNode removes a living or a dead node from the cluster, and returns the exit code. accept lists risks of migrations.
+func (s *Session) RemoveNode(ctx context.Context, c NodeChange, accept []string) (int, error) {
+	if !spec.IsNodeName(c.Node) { // it becomes a part of paths
+		return s.fail(&engine.UsageError{Text: fmt.Sprintf("%q is not the name of a node; `quorate status` lists the nodes", c.Node)}, false)
+	}
+	m, err := s.members(ctx, c.Node)
+	if err != nil {
+		return s.fail(err, false)
+	}
+	file := s.Spec
+	defer func() { s.Spec = file }()
+	s.Spec = &spec.Cluster{Metadata: file.Metadata}
+	s.Spec.Spec.Access = file.Spec.Access
+	for _, n := range file.Spec.Nodes {
+		if listed, _ := m.Has(n.Name); listed && n.Name != c.Node {
+			s.Spec.Spec.Nodes = append(s.Spec.Spec.Nodes, n)
+		}
+	}
+	r := steps.NewNodeRemoval(c.Node, c.StaysOff, s.asks(c))
+	r.Accept = accept
+	j := &job{Job: r, command: "node remove"}
+	var later []string
+	if offline := offlineMembers(m, c.Node); len(offline) > 0 {
+		later = append(later, "run `quorate setup` when "+strings.Join(offline, ", ")+" is online or removed: the monitoring was not changed")
+	} else if err := s.prepareMonitoring(ctx, file.Spec.Monitoring, c); err != nil {
+		return s.fail(err, false)
+	}
+	j.after = func(ctx context.Context) []string { return append(later, s.editsAfterRemoval(ctx, file, c.Node)...) }
+	return s.runNodeJob(ctx, c, j, r.ConfirmDead)
+}

@@ -1,0 +1,140 @@
+package provision
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/provision/preflight"
+	"github.com/quorate/quorate/provision/spec"
+	"github.com/quorate/quorate/provision/steps"
+)
+
+// AddNode lets a new machine, or the new installation of a dead member, join the cluster, and returns the exit code. The connections
+// of the session must include the machine, see FindMachine. nics are addresses and ports that the user has chosen.
+func (s *Session) AddNode(ctx context.Context, c NodeChange, machine spec.Node, nics []spec.NIC) (int, error) {
+	file := s.Spec
+	defer func() { s.Spec = file }()
+	notes, err := s.describeWith(ctx, machine, nics)
+	if err == nil {
+		err = s.prepareMonitoring(ctx, file.Spec.Monitoring, c)
+	}
+	if err != nil {
+		return s.fail(err, false)
+	}
+	n, _ := s.Spec.Node(machine.Name)
+	a := steps.NewNodeAddition(n, c.StaysOff, s.asks(c))
+	j := &job{Job: a, command: "node add"}
+	j.after = func(ctx context.Context) []string { return append(notes, s.editsAfterAddition(ctx, file, n)...) }
+	return s.runNodeJob(ctx, c, j, a.ConfirmDead)
+}
+
+// describeWith replaces the file of the session by one that describes the cluster with the machine as its last node. It returns what
+// the machine does not get.
+func (s *Session) describeWith(ctx context.Context, machine spec.Node, nics []spec.NIC) (notes []string, err error) {
+	file := s.Spec
+	m, err := s.members(ctx, machine.Name)
+	if err != nil {
+		return nil, err
+	}
+	if offline := offlineMembers(m, machine.Name); len(offline) > 0 {
+		return nil, fmt.Errorf("%s is offline, but a node can only join while all members are online: start it, or run `quorate node remove %s`",
+			strings.Join(offline, ", "), offline[0])
+	}
+	s.Spec = &spec.Cluster{Metadata: file.Metadata}
+	for _, member := range m.Nodes {
+		n, known := file.Node(member.Name)
+		if member.Name != machine.Name && !known {
+			return nil, fmt.Errorf("%s is in the cluster, but not in the cluster file: add it, or run the command without the file", member.Name)
+		} else if member.Name != machine.Name {
+			s.Spec.Spec.Nodes = append(s.Spec.Spec.Nodes, n)
+		}
+	}
+	s.Spec.Spec.Nodes = append(s.Spec.Spec.Nodes, machine)
+	set := nodes.ReadOnly(s.nodes())
+	if err := s.env(set).Connect(ctx, true); err != nil {
+		return nil, fmt.Errorf("connect to the nodes: %w", err)
+	}
+	if err := s.waitForOldNetwork(ctx, set, machine); err != nil {
+		return nil, err
+	}
+	found := nodes.TakeInventory(ctx, nodes.Targets(s.Spec.NodeNames(), set), nodes.Want{Parallel: s.Options.Parallel, Now: s.Clock.Now})
+	if old, listed := file.Node(machine.Name); listed && file.File() != "" {
+		for _, name := range slices.Sorted(maps.Keys(old.NICs)) {
+			nics = append(nics, old.NICs[name])
+		}
+	}
+	grown, err := spec.WithMachine(found, machine, nics)
+	if err != nil {
+		return nil, err
+	}
+	grown.Spec.Access = file.Spec.Access
+	if file.File() != "" {
+		grown.Spec.PVE.Repository = file.Spec.PVE.Repository
+		grown.Spec.PVE.Hosts = file.Spec.PVE.Hosts
+	}
+	s.Spec = grown
+	if err := s.checkMachine(found); err != nil {
+		return nil, err
+	}
+	for _, bridge := range spec.MissingBridges(found, grown) {
+		notes = append(notes, "create the bridge "+bridge+" on "+machine.Name+": all other nodes have it, and their guests may need it")
+	}
+	return notes, s.checkAddressesFree(ctx, set, found, m.Node)
+}
+
+// waitForOldNetwork waits for the timer of an interrupted run. The addresses that the machine has until then would be taken for good.
+func (s *Session) waitForOldNetwork(ctx context.Context, set nodes.Set, machine spec.Node) error {
+	e := s.env(set)
+	machine.NICs = map[string]spec.NIC{"any": {}}
+	e.Spec = &spec.Cluster{Spec: spec.Spec{Nodes: []spec.Node{machine}}}
+	return e.WaitForOldNetwork(ctx, s.reportChanges())
+}
+
+// checkMachine runs the preflight checks that concern a join.
+func (s *Session) checkMachine(found nodes.Inventory) error {
+	checks := []string{"SameVersion", "UniqueMachineID", "UniqueSystemUUID", "UniqueSSHHostKey", "NotClustered", "NoGuestsOnJoiner", "TimeSync"}
+	report, err := preflight.Run(preflight.Input{Spec: s.Spec, Facts: &found, Program: s.Program, Files: s.Files, Now: s.Clock.Now()}, s.Ignore)
+	if err != nil {
+		return err
+	}
+	other := func(check string) bool { return !slices.Contains(checks, check) }
+	report.Findings = slices.DeleteFunc(report.Findings, func(f preflight.Finding) bool { return other(f.Check) })
+	report.Passed = slices.DeleteFunc(report.Passed, other)
+	return s.judge(report)
+}
+
+// checkAddressesFree returns an error if something answers at an address that the machine is going to get.
+func (s *Session) checkAddressesFree(ctx context.Context, set nodes.Set, found nodes.Inventory, member string) error {
+	n := s.Spec.Spec.Nodes[len(s.Spec.Spec.Nodes)-1]
+	machine, _ := found.Node(n.Name)
+	for _, nic := range n.NICs {
+		if machine.Has(nic.Address) {
+			continue
+		}
+		answer, err := s.env(set).AnswerAt(ctx, member, nic.Address)
+		if err != nil {
+			return err
+		}
+		if answer != "" {
+			return fmt.Errorf("%s is to get the address %s, but another machine answers %s there: switch it off, or choose an address with --nic",
+				n.Name, nic.Address, answer)
+		}
+	}
+	return nil
+}
+
+// ParseNIC reads the value of the flag --nic: ADDRESS or ADDRESS=PORT.
+func ParseNIC(text string) (nic spec.NIC, err error) {
+	address, port, _ := strings.Cut(text, "=")
+	if nic.Address, err = netip.ParseAddr(address); err != nil || port != "" && !spec.IsInterfaceName(port) {
+		return nic, errors.New("--nic " + text + ": write an address such as 10.0.20.14, or 10.0.20.14=eno2 with its port")
+	}
+	nic.Port = port
+	return nic, nil
+}

@@ -1,0 +1,74 @@
+package provision
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// FindMachine logs in to the machine at ADDRESS or ADDRESS:SSHPORT, and returns its name and how to reach it. The user confirms its SSH
+// host key, because a key that is known for its address is that of a former installation. Only an online member must have its known key.
+func (s *Session) FindMachine(ctx context.Context, address string, how Connection) (spec.Node, error) {
+	probe, err := FileForMachines(spec.Secret{}, []string{address})
+	if err != nil {
+		return spec.Node{}, err
+	}
+	machine := probe.Spec.Nodes[0]
+	m, err := s.members(ctx, "")
+	if err != nil {
+		return machine, err
+	}
+	for _, n := range s.Spec.Spec.Nodes {
+		if _, online := m.Has(n.Name); online && n.Management == machine.Management {
+			return n, nil
+		}
+	}
+	dir, err := os.MkdirTemp("", "quorate-")
+	if err != nil {
+		return machine, err
+	}
+	defer os.RemoveAll(dir)
+	probe.Spec.Access = s.Spec.Spec.Access
+	probe.Spec.Access.SSH.KnownHosts = filepath.Join(dir, "known_hosts")
+	confirm := how.Confirm
+	how.Confirm = func(keys []nodes.HostKey) error {
+		machine.HostKey = keys[0].Fingerprint
+		return confirm(keys)
+	}
+	fleet, err := Connect(ctx, probe, s.Resolver, s.Redact, how)
+	if err != nil {
+		return machine, err
+	}
+	out, err := fleet.Shell(machine.Name).Run(ctx, nodes.ReadFile(pve.DefaultFilesRoot+"/.members"))
+	if err := errors.Join(err, fleet.Close()); err != nil {
+		return machine, err
+	}
+	own, err := pve.ParseMembers([]byte(out.Stdout))
+	if err != nil || !spec.IsNodeName(own.Node) {
+		return machine, fmt.Errorf("%s does not report its name in /etc/pve/.members: check `systemctl status pve-cluster` there", address)
+	}
+	if _, online := m.Has(own.Node); online && own.Name != m.Name {
+		return machine, fmt.Errorf("the machine at %s has the name %s, like a member that is online: install it with another name", address, own.Node)
+	}
+	machine.Name = own.Node
+	machine.Endpoint.API = net.JoinHostPort(machine.Host(), pve.DefaultPort) // its address in the cluster can be another
+	machine.Endpoint.SSH = cmp.Or(machine.Endpoint.SSH, hosts(probe)[0].SSH)
+	return machine, nil
+}
+
+// WithNode returns a copy of a file for Connect, in which a node replaces the one with its name.
+func WithNode(c *spec.Cluster, n spec.Node) *spec.Cluster {
+	out := *c
+	others := slices.DeleteFunc(slices.Clone(c.Spec.Nodes), func(other spec.Node) bool { return other.Name == n.Name })
+	out.Spec.Nodes = append(others, n)
+	return &out
+}

@@ -1,0 +1,231 @@
+package spec
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
+)
+
+// WithMachine describes a cluster and, as its last node, a machine that gets the networks, the repository and the Ceph release of the
+// members. The inventory has the members and the machine. The addresses of the members are unmanaged, so no step changes them.
+//
+// In each network, the machine gets the first of these addresses: one of chosen, one that it has, the one that its name had on the
+// corosync link, the one that continues the numbering of the members.
+func WithMachine(found nodes.Inventory, machine Node, chosen []NIC) (*Cluster, error) {
+	own, _ := found.Node(machine.Name)
+	members := withoutMachine(found, machine.Name)
+	if err := unreadForJoin(members, own); err != nil {
+		return nil, fmt.Errorf("read the cluster and the machine: %w", err)
+	}
+	if !own.Has(machine.Management) { // there is a router or a tunnel
+		machine.Management = ownAddress(own)
+	}
+	if !machine.Management.IsValid() {
+		return nil, fmt.Errorf("%s does not report its address", machine.Name)
+	}
+	imported := FromInventory(members)
+	c := &Cluster{APIVersion: APIVersion, Kind: Kind, Metadata: imported.Metadata}
+	c.Spec = Spec{PVE: imported.Spec.PVE, Networks: imported.Spec.Networks, Nodes: imported.Spec.Nodes}
+	c.Spec.Ceph = Ceph{Release: imported.Spec.Ceph.Release, Monitors: imported.Spec.Ceph.Monitors}
+	if listsAllNodes(members.Nodes[0], c.Spec.Nodes) {
+		c.Spec.PVE.Hosts = "all"
+	}
+	g := grower{c: c, members: members, own: own, machine: machine, chosen: chosen, rings: found.Ring.Or(nil)[machine.Name].Rings}
+	machine.NICs = map[string]NIC{}
+	for _, name := range c.NetworkNames() {
+		nic, err := g.nic(name)
+		if err != nil {
+			return nil, err
+		}
+		machine.NICs[name] = nic
+	}
+	for _, n := range c.Spec.Nodes {
+		for name, nic := range n.NICs {
+			n.NICs[name] = NIC{Address: nic.Address, Unmanaged: true}
+		}
+	}
+	c.Spec.Nodes = append(c.Spec.Nodes, machine)
+	return c, nil
+}
+
+func withoutMachine(found nodes.Inventory, name string) nodes.Inventory {
+	found.Nodes = slices.DeleteFunc(slices.Clone(found.Nodes), func(m nodes.Machine) bool { return m.Name == name })
+	if m, known := found.Members.Get(); known {
+		m.Nodes = slices.DeleteFunc(slices.Clone(m.Nodes), func(n pve.Member) bool { return n.Name == name })
+		found.Members = nodes.Is(m)
+	}
+	return found
+}
+
+// unreadForJoin returns the errors of the facts without which a network or Ceph could be left out.
+func unreadForJoin(members nodes.Inventory, own nodes.Machine) error {
+	errs := []error{members.Members.Err(), members.Ring.Err(), members.Totem.Err(), members.Options.Err(),
+		members.Ceph.Global.Err(), members.Ceph.Mons.Err(), members.Ceph.Config.Err()}
+	for _, m := range append(slices.Clone(members.Nodes), own) {
+		errs = append(errs, m.Version.Err(), m.Members.Err(), m.Network.Err(), m.Hosts.Err(), m.Repositories.Err(), m.Host.Addresses.Err())
+	}
+	if len(members.Nodes) == 0 {
+		errs = append(errs, errors.New("the cluster has no other node"))
+	}
+	return cmp.Or(errs...)
+}
+
+// ownAddress returns the address of the name of a machine.
+func ownAddress(m nodes.Machine) (address netip.Addr) {
+	for _, n := range m.Members.Or(pve.Members{}).Nodes {
+		if n.Name == m.Name {
+			address, _ = netip.ParseAddr(n.IP) // invalid after an error
+		}
+	}
+	return address
+}
+
+// listsAllNodes returns whether /etc/hosts of a member has the names of the others too.
+func listsAllNodes(m nodes.Machine, all []Node) bool {
+	hosts := m.Hosts.Or(nodes.Hosts{})
+	return len(all) > 1 && !slices.ContainsFunc(all, func(n Node) bool { return !slices.Contains(hosts.Addresses(n.Name), n.Management) })
+}
+
+// A grower connects a machine to the networks of a cluster.
+type grower struct {
+	c       *Cluster
+	members nodes.Inventory
+	own     nodes.Machine
+	machine Node
+	chosen  []NIC
+	rings   map[int]string // of a member with the name of the machine
+}
+
+func (g grower) nic(name string) (NIC, error) {
+	net := g.c.Spec.Networks[name]
+	nic, _ := find(g.chosen, func(n NIC) bool { return net.CIDR.Contains(n.Address) })
+	if name == "mgmt" {
+		nic.Address = g.machine.Management
+	}
+	nic.Address = cmp.Or(nic.Address, g.present(name), g.former(net), g.next(name))
+	if !nic.Address.IsValid() {
+		return nic, fmt.Errorf("the members have the network %s, in which %s has no address: choose one with --nic ADDRESS", net.CIDR, g.machine.Name)
+	}
+	for _, m := range g.members.Nodes {
+		if m.Has(nic.Address) {
+			return nic, fmt.Errorf("%s is to get the address %s, but %s has it: choose another with --nic ADDRESS", g.machine.Name, nic.Address, m.Name)
+		}
+	}
+	if g.own.Has(nic.Address) {
+		return g.kept(net, nic.Address), nil
+	}
+	return g.withPort(name, nic)
+}
+
+// present returns an address that the machine has in a network.
+func (g grower) present(name string) netip.Addr {
+	var own []netip.Addr
+	for _, p := range g.own.Addresses() {
+		own = append(own, p.Addr())
+	}
+	if next := g.next(name); slices.Contains(own, next) { // one of several in this subnet
+		return next
+	}
+	return firstIn([]netip.Prefix{g.c.Spec.Networks[name].CIDR}, own...)
+}
+
+// former returns the address that a member with the name of the machine has on the corosync link of a network.
+func (g grower) former(net Network) (address netip.Addr) {
+	if net.CorosyncLink != nil {
+		address, _ = netip.ParseAddr(g.rings[*net.CorosyncLink]) // invalid for a host name
+	}
+	return address
+}
+
+// next returns the address with the last byte of the management address, if the addresses of all members are made like that.
+func (g grower) next(name string) (next netip.Addr) {
+	withLastByte := func(a, of netip.Addr) netip.Addr {
+		bytes := a.AsSlice()
+		bytes[len(bytes)-1] = of.As16()[15]
+		out, _ := netip.AddrFromSlice(bytes) // it has the length of an address
+		return out
+	}
+	for _, n := range g.c.Spec.Nodes {
+		a := n.NICs[name].Address
+		if !a.IsValid() {
+			continue
+		}
+		proposed := withLastByte(a, g.machine.Management)
+		if withLastByte(a, n.Management) != a || next.IsValid() && next != proposed || !g.c.Spec.Networks[name].CIDR.Contains(proposed) {
+			return netip.Addr{}
+		}
+		next = proposed
+	}
+	return next
+}
+
+// kept describes an address that the machine has. It gets the MTU of the others if its interface is like theirs.
+func (g grower) kept(net Network, address netip.Addr) NIC {
+	i := importer{f: nodes.Inventory{Nodes: []nodes.Machine{g.own}}}
+	nic, here := i.nic(Node{Name: g.own.Name}, netip.PrefixFrom(address, net.CIDR.Bits()), net.CIDR)
+	if nic.Unmanaged || here.Bridge != net.Bridge {
+		return NIC{Address: address, Unmanaged: true}
+	}
+	return nic
+}
+
+// withPort gives an address the port that the members use for it, unless the user has chosen one.
+func (g grower) withPort(name string, nic NIC) (NIC, error) {
+	net := g.c.Spec.Networks[name]
+	var ports []string
+	for _, n := range g.c.Spec.Nodes {
+		theirs, has := n.NICs[name]
+		if !has {
+			continue
+		}
+		if theirs.Unmanaged && nic.Port == "" || nic.Unmanaged {
+			return nic, fmt.Errorf("the network %s is configured by hand, as in a mesh: give %s its address there, and run the command again",
+				net.CIDR, g.machine.Name)
+		}
+		m, _ := g.members.Node(n.Name)
+		if i := m.Network.Or(nil)[theirs.Port]; i.Kind == "vlan" && i.VLAN > 0 {
+			net.VLAN = i.VLAN
+			theirs.Port = i.Below
+		}
+		ports = append(ports, theirs.Port)
+	}
+	g.c.Spec.Networks[name] = net
+	if ports = slices.Compact(ports); nic.Port == "" && len(ports) == 1 {
+		nic.Port = ports[0]
+	}
+	if nic.Port == "" || g.own.Network.Or(nil).Missing(nic.Port) {
+		return nic, fmt.Errorf("the port of %s for the network %s is not known: name one of %v with --nic %s=PORT; create a bond first",
+			g.machine.Name, net.CIDR, g.own.Network.Or(nil).Names(), nic.Address)
+	}
+	return nic, nil
+}
+
+// MissingBridges returns the bridges that all members have, and that the last node of c neither has nor gets. Without an address,
+// they are no network of the cluster.
+func MissingBridges(found nodes.Inventory, c *Cluster) []string {
+	machine := c.Spec.Nodes[len(c.Spec.Nodes)-1].Name
+	own, _ := found.Node(machine)
+	members := withoutMachine(found, machine).Nodes
+	var missing []string
+	first := members[0].Network.Or(nil)
+	for _, name := range first.Names() {
+		_, has := own.Network.Or(nil)[name]
+		gets := slices.ContainsFunc(c.NetworkNames(), func(net string) bool { return c.Spec.Networks[net].Bridge == name })
+		some := slices.ContainsFunc(members, func(m nodes.Machine) bool { _, has := m.Network.Or(nil)[name]; return !has })
+		if kind := first[name].Kind; (kind == "bridge" || kind == "OVSBridge") && !has && !gets && !some {
+			missing = append(missing, name)
+		}
+	}
+	return missing
+}
+
+// IsNodeName returns whether a text can be the name of a node.
+func IsNodeName(text string) bool { return forms["host"].text().MatchString(text) }
+
+// IsInterfaceName returns whether a text can be the name of a network interface.
+func IsInterfaceName(text string) bool { return forms["interface"].text().MatchString(text) }

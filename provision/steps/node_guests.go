@@ -1,0 +1,302 @@
+package steps
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/migrate"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// The guests of a node that leaves.
+
+// failoverLimit is longer than HA needs to fence a node, also if it was the master.
+const failoverLimit = 10 * time.Minute
+
+func (r *NodeRemoval) planGuests(o *Op, v nodeView) ([]engine.Change, error) {
+	var changes []engine.Change
+	for _, g := range v.guests(r.Node) {
+		plan := r.planRescue
+		if v.online {
+			plan = r.planMigration
+		}
+		c, err := plan(o, v, g)
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, c)
+	}
+	return changes, nil
+}
+
+func guestChange(g pve.Guest) engine.Change {
+	return engine.Change{Path: "guest/" + g.SID(), From: g.Node, To: "another node", Action: engine.Update, Risk: engine.Medium}
+}
+
+// isMoving returns whether a migration of an interrupted run, or of the HA manager, has begun.
+func isMoving(s cluster.State, g pve.Guest) bool {
+	service, _ := s.HA.Service(g.SID())
+	return g.Lock == "migrate" || service.Target != ""
+}
+
+func (r *NodeRemoval) planMigration(o *Op, v nodeView, g pve.Guest) (engine.Change, error) {
+	c := guestChange(g)
+	c.Text = "migrate " + g.String() + " to another node"
+	c.Do = o.do(func(o *Op) error { return r.migrate(o, g) })
+	if g.Kind == "lxc" && g.Status == "running" {
+		c.Note = "the container restarts"
+	}
+	rules, err := migrate.ReadHARules(o.ctx, o.operation(), v.state.Reader)
+	if err != nil {
+		return c, err
+	}
+	held := slices.ContainsFunc(rules, func(rule pve.HARule) bool {
+		_, names := rule.Nodes[r.Node]
+		return names && slices.Contains(rule.Resources, g.SID())
+	})
+	if held || isMoving(v.state, g) { // the step before changes the rule, and this step is planned again then
+		return c, nil
+	}
+	_, why, err := migrate.FindTarget(o.ctx, o.operation(), v.state, g, r.Accept)
+	if why != "" {
+		c = forbidden(c, why)
+	}
+	return c, err
+}
+
+func (r *NodeRemoval) migrate(o *Op, g pve.Guest) error {
+	c := o.operation()
+	p := wait.Poll{Clock: o.Clock, What: g.SID() + " to leave " + r.Node, Limit: dataLimit, Again: operation.Passing}
+	tries := 0
+	return p.Until(o.ctx, func(ctx context.Context) (bool, string, error) {
+		s, err := c.ReadState(ctx, r.Node)
+		if err != nil {
+			return false, "", err
+		}
+		now, exists := s.Guest(g.VMID)
+		switch {
+		case !exists || now.Node != r.Node:
+			return true, "", nil
+		case isMoving(s, now):
+			return false, "it migrates", o.interrupted()
+		case tries == 2:
+			return false, "", fmt.Errorf("%s is still on %s after two migrations; see its tasks", g, r.Node)
+		}
+		target, why, err := migrate.FindTarget(ctx, c, s, now, r.Accept)
+		if err != nil || why != "" {
+			return false, "", cmp.Or(err, errors.New(why))
+		}
+		tries++
+		_, err = migrate.Run(ctx, c, migrate.Move{VMID: g.VMID, Target: target, Accept: r.Accept})
+		return false, "it has migrated", err
+	})
+}
+
+func guestFile(node string, g pve.Guest) string {
+	return fmt.Sprintf("%s/%s/%d.conf", pve.DefaultFilesRoot, pve.GuestDir(node, g.Kind), g.VMID)
+}
+
+// A strandedGuest is the configuration of a guest on a dead node.
+type strandedGuest struct {
+	onBoot   bool
+	storages []pve.Storage // with its disks
+	local    []string      // those that only the dead node has
+}
+
+func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err error) {
+	text, err := o.output(member, nodes.ReadFile(guestFile(g.Node, g)))
+	if err != nil {
+		return s, err
+	}
+	storages, err := from(o, member, pve.Storages().ByName)
+	if err != nil {
+		return s, err
+	}
+	config := pve.ParseGuestFile(text)
+	s.onBoot = pve.On(config["onboot"]) && !g.Template
+	for _, need := range pve.NeedsOf(g.Kind, g.Node, config).Needs {
+		if need.Kind != pve.NeedVolume {
+			continue
+		}
+		if storage := storages[need.Storage()]; storage.IsShared() {
+			s.storages = append(s.storages, storage)
+		} else if !slices.Contains(s.local, need.Storage()) {
+			s.local = append(s.local, need.Storage())
+		}
+	}
+	return s, nil
+}
+
+// planRescue gives a guest of a dead node to another node. Only its configuration moves.
+func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change, error) {
+	if v.state.UnderHA(g) { // if its file were moved too, the guest could run twice
+		return remark("", "guest/"+g.SID(), "HA moves "+g.String()+" to another node; the command waits for that"), nil
+	}
+	c := guestChange(g)
+	s, err := o.readStranded(v.state.Reader, g)
+	if err != nil {
+		return c, err
+	}
+	target, replica, err := r.rescuer(o, v, g, s)
+	c.Text = "move the configuration of " + g.String() + " to " + cmp.Or(target, "another node")
+	start := s.onBoot && len(s.local) == 0
+	switch {
+	case err != nil:
+		return c, err
+	case target == "":
+		return forbidden(c, "no online node has all its storages; enable them on another node"), nil
+	case replica:
+		c.Note = "it stays off: its replica there lacks the writes since the last replication"
+		r.remark("start " + g.String() + " on " + target + " if its replica is recent enough")
+	case len(s.local) > 0:
+		c.Note = "it stays off: its disks on " + strings.Join(s.local, ", ") + " are on the dead node"
+		r.remark("restore " + g.String() + " from a backup, or remove it")
+	case start:
+		c.Text += ", and start it"
+	default:
+		c.Note = "it stays off, because it does not start at boot"
+		r.remark("start " + g.String() + " if it ran before")
+	}
+	c.Do = o.do(func(o *Op) error { return r.rescue(o, g, s, start) })
+	return c, nil
+}
+
+// rescuer returns the node with a replica of the guest, or else the one with its storages and the most free memory.
+func (r *NodeRemoval) rescuer(o *Op, v nodeView, g pve.Guest, s strandedGuest) (target string, replica bool, err error) {
+	jobs, err := o.replicationJobs(v)
+	if err != nil {
+		return "", false, err
+	}
+	for _, job := range jobs {
+		if job.Guest.V == int64(g.VMID) && len(s.local) > 0 && slices.Contains(v.others, job.Target) {
+			return job.Target, true, nil
+		}
+	}
+	room := map[string]int64{}
+	for _, n := range v.state.Nodes {
+		if slices.Contains(v.others, n.Name) && !slices.ContainsFunc(s.storages, func(s pve.Storage) bool { return !s.EnabledOn(n.Name) }) {
+			room[n.Name] = v.state.Room(n)
+		}
+	}
+	for _, other := range v.state.Guests {
+		if _, fits := room[other.Node]; fits && slices.Contains(v.Start, other.VMID) {
+			room[other.Node] -= other.Memory // it was moved, and starts later
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(room)) {
+		if target == "" || room[name] > room[target] {
+			target = name
+		}
+	}
+	return target, false, nil
+}
+
+func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, start bool) error {
+	v, err := r.checkGone(o)
+	if err != nil {
+		return err
+	}
+	target, _, err := r.rescuer(o, v, g, s)
+	if err != nil || target == "" {
+		return cmp.Or(err, errors.New("no online node has the storages of "+g.String()))
+	}
+	if start && !slices.Contains(v.Start, g.VMID) {
+		if err := r.editRecord(o, func(record *nodeRecord) { record.Start = append(record.Start, g.VMID) }); err != nil {
+			return err
+		}
+	}
+	return o.run(v.state.Reader, nodes.Change("mv", "-f", guestFile(r.Node, g), guestFile(target, g)))
+}
+
+// waitForFailover returns when HA has no guest on a dead node.
+func (r *NodeRemoval) waitForFailover(o *Op) error {
+	err := o.wait("HA to move its guests", failoverLimit, func(o *Op) (bool, string, error) {
+		s, err := o.operation().ReadState(o.ctx, r.Node)
+		var left []string
+		for _, g := range s.Guests {
+			if service, _ := s.HA.Service(g.SID()); g.Node == r.Node {
+				left = append(left, fmt.Sprintf("%s is on %s in the HA state %q", g.SID(), r.Node, service.State))
+			}
+		}
+		return len(left) == 0, strings.Join(left, ", "), cmp.Or(err, o.interrupted())
+	})
+	if errors.Is(err, wait.ErrTimeout) {
+		return advise(err, "", "see `ha-manager status`; after `ha-manager remove SID`, this command moves the guest")
+	}
+	return err
+}
+
+// planStarts starts the guests in the record, once.
+func (d *departure) planStarts(o *Op, v nodeView) ([]engine.Change, error) {
+	var changes []engine.Change
+	for _, vmid := range v.Start {
+		g, exists := v.state.Guest(vmid)
+		changes = append(changes, engine.Change{
+			Text: "start guest " + strconv.Itoa(vmid), Path: "guest/" + strconv.Itoa(vmid), To: "running", Action: engine.Update, Risk: engine.Low,
+			Do: o.do(func(o *Op) error {
+				if exists {
+					if err := d.startGuest(o, g); err != nil {
+						return err
+					}
+				}
+				return d.editRecord(o, func(r *nodeRecord) { r.Start = slices.DeleteFunc(r.Start, func(id int) bool { return id == vmid }) })
+			}),
+		})
+	}
+	return changes, nil
+}
+
+// startGuest reports a guest that does not start as a fault. The repair of the cluster goes on.
+func (d *departure) startGuest(o *Op, g pve.Guest) error {
+	if err := o.start(g.Node, "POST", "/nodes/"+g.Node+"/startall", pve.Params{"vms": strconv.Itoa(g.VMID)}); err != nil {
+		return err
+	}
+	status, err := o.operation().GuestStatus(o.ctx, g)
+	if err == nil && status.Status != "running" {
+		d.fault(fmt.Sprintf("%s did not start on %s; see its tasks", g, g.Node))
+	}
+	return err
+}
+
+func (o *Op) replicationJobs(v nodeView) ([]pve.ReplicationJob, error) {
+	jobs, err := read[[]pve.ReplicationJob](o, v.state.Reader, "/cluster/replication")
+	slices.SortFunc(jobs, func(a, b pve.ReplicationJob) int { return strings.Compare(a.ID, b.ID) })
+	return jobs, err
+}
+
+// planReplication removes the jobs that copy to the node. Proxmox VE turns a job around when its guest moves to its target.
+func (r *NodeRemoval) planReplication(o *Op, v nodeView) ([]engine.Change, error) {
+	jobs, err := o.replicationJobs(v)
+	if err != nil {
+		return nil, err
+	}
+	var changes []engine.Change
+	for _, job := range jobs {
+		g, _ := v.state.Guest(int(job.Guest.V))
+		turns := g.Node == r.Node || g.Node == job.Target && cmp.Or(job.Source, r.Node) == r.Node
+		if job.Target != r.Node && !turns {
+			continue
+		}
+		r.remark("create a new replication job for guest " + strconv.FormatInt(job.Guest.V, 10) + " if it needs one")
+		changes = append(changes, engine.Change{
+			Text: "remove the replication job " + job.ID, Path: "replication/" + job.ID, From: "there", To: "removed", Action: engine.Update,
+			Risk: engine.Low, Note: "its replica stays",
+			Do: o.do(func(o *Op) error {
+				return o.send("", "DELETE", "/cluster/replication/"+job.ID+"?force=1", nil)
+			}),
+		})
+	}
+	return changes, nil
+}

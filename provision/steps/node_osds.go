@@ -1,0 +1,119 @@
+package steps
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// The OSDs of a node that leaves for good.
+
+// osdsOf returns the way for the OSDs of the node, which is chosen once.
+func (d *departure) osdsOf(o *Op, v nodeView) (way osdDecision, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.retiring == nil {
+		way.retirement = newRetirement(v.ceph.via, v.ceph.osds, v.ceph.data.Map)
+		if len(v.ceph.osds) > 0 {
+			if way.noRoom, err = way.whyNoRoom(o, v.ceph.data); err != nil {
+				return way, err
+			}
+		}
+		d.retiring = new(way)
+	}
+	way = *d.retiring
+	way.ids = v.ceph.osds // those that are left
+	return way, nil
+}
+
+// whyOSDsStay returns why the OSDs cannot be removed, or "". Working copies are not given up for lack of room.
+func (d *departure) whyOSDsStay(o *Op, v nodeView) (string, error) {
+	way, err := d.osdsOf(o, v)
+	switch {
+	case err != nil || len(way.ids) == 0:
+		return "", err
+	case v.online && !way.moves():
+		return "the data of its OSDs cannot move: " + way.noRoom + "; first add a node with OSDs", nil
+	}
+	return way.refusal(v.ceph.data, way.moves()), nil
+}
+
+func (d *departure) planOSDDrain(o *Op, v nodeView) ([]engine.Change, error) {
+	way, err := d.osdsOf(o, v)
+	if err != nil || len(way.ids) == 0 {
+		return nil, err
+	}
+	if !way.moves() {
+		d.remark("the data of Ceph has one copy less until you add OSDs")
+		return []engine.Change{remark("", "osds", "Ceph cannot make new copies of the data of "+osdNames(way.ids)+": "+way.noRoom)}, nil
+	}
+	if len(way.stillIn(v.ceph.data.Map)) == 0 {
+		return []engine.Change{remark("", "osds", "the OSDs are out; they are removed when all their data has new copies")}, nil
+	}
+	return []engine.Change{{
+		Text: "mark " + osdNames(way.ids) + " out, and wait until all their data has new copies", Path: "osds", From: "in", To: "out",
+		Action: engine.Update, Risk: engine.Medium, Note: "this can take hours", Do: o.do(way.markOut),
+	}}, nil
+}
+
+func (d *departure) waitForOSDDrain(o *Op, v nodeView) error {
+	way, err := d.osdsOf(o, v)
+	if err != nil || len(way.ids) == 0 || !way.moves() {
+		return err
+	}
+	return way.waitUntilEmpty(o)
+}
+
+func (d *departure) planOSDRemoval(o *Op, v nodeView) ([]engine.Change, error) {
+	var changes []engine.Change
+	for _, id := range v.ceph.osds {
+		osd, _ := v.ceph.data.OSD(id)
+		c := engine.Change{
+			Text: "remove " + osdName(id) + " from Ceph", Path: osdName(id), From: osd.UUID, To: "removed", Action: engine.Update, Risk: engine.High,
+			Note: "only if all data has enough complete copies on other nodes then; its disk is not erased",
+			Do:   o.do(func(o *Op) error { return d.removeOSD(o, id, osd.UUID) }),
+		}
+		changes = append(changes, c)
+	}
+	if !v.online && len(changes) > 0 {
+		changes = append(changes, remark("", "osds/intact", "if the disks of these OSDs are intact, `quorate node add` keeps them instead"))
+	}
+	if v.ceph.bucket {
+		changes = append(changes, engine.Change{
+			Text: "remove the host " + d.node + " from the CRUSH map", Path: "crush/" + d.node, From: "there", To: "removed", Action: engine.Update,
+			Do: o.do(func(o *Op) error { return cephShell{o, v.ceph.via}.change("osd", "crush", "rm", d.node) }), // refused unless it is empty
+		})
+	}
+	return changes, nil
+}
+
+func (d *departure) removeOSD(o *Op, id int, uuid string) error {
+	v, err := d.read(o)
+	if err == nil && !v.online {
+		v, err = d.checkGone(o)
+	}
+	if err != nil {
+		return err
+	}
+	if osd, _ := v.ceph.data.OSD(id); osd.UUID != uuid || !slices.Contains(v.ceph.osds, id) {
+		return errors.New(osdName(id) + " is not the OSD of the plan any more")
+	}
+	way, err := d.osdsOf(o, v)
+	if err != nil {
+		return err
+	}
+	if err := o.removeRecord(osdRecordName(id)); err != nil { // of a replacement that waits for its disk
+		return err
+	}
+	if v.online {
+		err = way.stopAndCheck(o, d.node)
+	} else {
+		err = way.checkCopies(o)
+	}
+	if err != nil {
+		return err
+	}
+	return cephShell{o, v.ceph.via}.change("osd", "purge", strconv.Itoa(id), "--yes-i-really-mean-it")
+}
