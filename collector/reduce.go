@@ -46,7 +46,7 @@ func ParseReduction(parameter func(name string) string) (r Reduction, err error)
 }
 
 var copiesOmitted = NewGauge("quorate_scrape_copies_omitted",
-	"1 if the scrape has the parameter copies, and other nodes export the metrics of the whole cluster. Else absent.")
+	"1 if other nodes export the metrics of the whole cluster, 0 if this one does. Only in a scrape with the parameter copies.")
 
 // Reduced returns the metrics of the scrape without those that r leaves out.
 func (s *Scrape) Reduced(ctx context.Context, r Reduction) prometheus.Gatherer {
@@ -56,9 +56,9 @@ func (s *Scrape) Reduced(ctx context.Context, r Reduction) prometheus.Gatherer {
 			return families, err
 		}
 		facts := NewFacts(families)
-		if r.Copies > 0 && s.omitCopies(ctx, facts, r.Copies) {
+		if r.Copies > 0 {
 			var mark Metrics
-			mark.Add(copiesOmitted, 1)
+			mark.Add(copiesOmitted, boolean(s.omitCopies(ctx, facts, r.Copies)))
 			more, _ := mark.Gather() // one sample without labels is valid
 			families = append(families, more...)
 		}

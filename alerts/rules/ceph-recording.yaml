@@ -1,6 +1,7 @@
 # Recording rules for the Ceph alerts and dashboards. Each exporter exports every Ceph series. The rules merge
 # these copies with "max by (cluster, ...)", so the restart of one exporter does not restart an alert.
-# If an exporter ends while Prometheus restarts, its last values stay for 5 minutes. They must not hide a fault.
+# If an exporter ends or begins to omit its copies while Prometheus restarts, its last values stay for 5 minutes. They must not
+# hide a fault.
 # The label node is the host of a daemon, with the name that it has in Proxmox VE.
 groups:
   - name: ceph-recording
@@ -10,7 +11,7 @@ groups:
       - record: quorate:ceph_unread
         expr: |
           max by (cluster, source) (
-            quorate_source_up{source=~"ceph|ceph_mgr"} unless on (cluster, job, instance) quorate_scrape_copies_omitted
+            quorate_source_up{source=~"ceph|ceph_mgr"} unless on (cluster, job, instance) (quorate_scrape_copies_omitted == 1)
             or 0 * quorate_source_up{source=~"ceph|ceph_mgr"}
           ) == 0
       # A muted health check is a known problem, so no warnings about it are sent. Ceph's own module does not export
@@ -30,10 +31,10 @@ groups:
       # An OSD that has never started has no metadata, and so no label node.
       - record: ceph_daemon:ceph_osd_up:max
         expr: |
-          max by (cluster, ceph_daemon) (ceph_osd_up unless on (cluster, job, instance) (up == 0))
+          max by (cluster, ceph_daemon) (ceph_osd_up unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
             * on (cluster, ceph_daemon) group_left (node) ceph_daemon:ceph_osd_metadata:info
           or on (cluster, ceph_daemon)
-          max by (cluster, ceph_daemon) (ceph_osd_up unless on (cluster, job, instance) (up == 0))
+          max by (cluster, ceph_daemon) (ceph_osd_up unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
       # Nodes without which fewer than three hosts have OSDs that are up, if a pool keeps three copies or more on different
       # hosts. For the text of NodeDown. The pool .mgr has no data of guests, and keeps three copies also if all others keep two.
       - record: quorate:ceph_third_copy_needs
@@ -88,7 +89,7 @@ groups:
       # Proxmox VE gives a monitor the name of its node. That name is used if the metadata has no host name.
       - record: ceph_daemon:ceph_mon_quorum_status:max
         expr: |
-          max by (cluster, ceph_daemon) (ceph_mon_quorum_status unless on (cluster, job, instance) (up == 0))
+          max by (cluster, ceph_daemon) (ceph_mon_quorum_status unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
             * on (cluster, ceph_daemon) group_left (node) topk by (cluster, ceph_daemon) (1,
                 max by (cluster, ceph_daemon, node) (
                   label_replace(
@@ -120,10 +121,10 @@ groups:
         expr: |
           (
             max by (cluster, pool_id) (ceph_pg_total)
-              - max by (cluster, pool_id) (ceph_pg_active unless on (cluster, job, instance) (up == 0))
+              - max by (cluster, pool_id) (ceph_pg_active unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
               - max by (cluster, pool_id) (ceph_pg_creating)
           ) >= max by (cluster, pool_id) (ceph_pg_stale)
-          or max by (cluster, pool_id) (ceph_pg_stale unless on (cluster, job, instance) (up == 0))
+          or max by (cluster, pool_id) (ceph_pg_stale unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
       - record: cluster:ceph_pg_inactive:sum
         expr: sum by (cluster) (pool:ceph_pg_inactive:max)
       - record: cluster:quorate_ceph_recovery_bytes_per_second:max

@@ -6,7 +6,7 @@ groups:
     rules:
       # The HA states of nodes (id="node/NAME") and guests.
       - record: cluster_id_state:pve_ha_state:max
-        expr: max by (cluster, id, state) ((pve_ha_state == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0)))
+        expr: max by (cluster, id, state) ((pve_ha_state == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)))
 
       # The HA states of nodes, with the label node. A state that ends during a restart of Prometheus stays for 5 minutes. So the
       # rules of this group take only the states of this evaluation.
@@ -23,7 +23,7 @@ groups:
         expr: |
           topk by (cluster, id) (1,
             max by (cluster, id, node) (
-              pve_ha_service_node_info and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0))
+              pve_ha_service_node_info and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1))
               unless (
                 pve_ha_service_node_info and on (cluster, job, instance, id) (count without (node) (pve_ha_service_node_info) > 1)
                 unless present_over_time(pve_ha_service_node_info[20s])
@@ -35,7 +35,7 @@ groups:
       - record: cluster:pve_ha_requested_state_started:count
         expr: |
           count by (cluster) (
-            max by (cluster, id) ((pve_ha_requested_state{state="started"} == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0)))
+            max by (cluster, id) ((pve_ha_requested_state{state="started"} == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)))
           )
 
       # The last time at which the HA master wrote its status.
@@ -51,7 +51,7 @@ groups:
       # Exists only while HA is disarmed. pve_ha_armed == 0 is not enough: a node with a wrong clock also reports 0,
       # because it takes the master for dead.
       - record: cluster:pve_ha_disarmed:group
-        expr: group by (cluster) ((pve_ha_disarmed == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0)))
+        expr: group by (cluster) ((pve_ha_disarmed == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)))
 
       # 1 for a minute after a node has joined or left. The time until a lock of HA expires can begin again then.
       - record: quorate:members_changed
@@ -62,7 +62,7 @@ groups:
         expr: |
           0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", subject="ha"})
           unless on (cluster)
-          (group by (cluster) (pve_ha_quorate == 1 unless (up == 0)) and on (cluster) (pve_ha_quorate offset 1m == 1))
+          (group by (cluster) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)) and on (cluster) (pve_ha_quorate offset 1m == 1))
           unless on (cluster) quorate:cluster_removed
 
       - alert: HAServiceError
@@ -193,7 +193,7 @@ groups:
       - alert: HANoMaster
         expr: |
           cluster:pve_ha_requested_state_started:count > 0 unless on (cluster) pve_ha_manager_info
-          and on (cluster) (pve_ha_quorate == 1 unless (up == 0)) # after a restart, Prometheus still has the count from before
+          and on (cluster) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)) # after a restart, Prometheus still has the count from before
           or on (cluster) last_over_time(quorate:ha:stays{alertname="HANoMaster"}[10s])
         for: 2m # the first master needs a round of 10 s, or 120 s if the lock of a former master must expire first
         labels:
@@ -239,7 +239,7 @@ groups:
       # For the guests of a node that is not fenced in time, HAFenceNotConfirmed fires instead.
       - alert: HAFailoverSlow
         expr: |
-          max by (cluster, id) (pve_ha_failover_in_progress_seconds and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0))) > 240
+          max by (cluster, id) (pve_ha_failover_in_progress_seconds and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1))) > 240
           unless on (cluster) max_over_time(quorate:outage[10m])
           unless on (cluster, id)
           (
