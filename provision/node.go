@@ -75,6 +75,7 @@ func (s *Session) prepareMonitoring(ctx context.Context, declared spec.Monitorin
 		var err error
 		if slices.ContainsFunc(declared.Pager.Nodes, func(n string) bool { return !slices.Contains(s.Spec.NodeNames(), n) }) {
 			declared.Pager.Nodes, err = s.PagerNodes(ctx)
+			declared.Pager.Nodes = s.fillUp(declared.Pager.Nodes)
 		}
 		declared.Exporter.Package = cmp.Or(c.Package, declared.Exporter.Package)
 		s.Spec.Spec.Monitoring = declared

@@ -80,11 +80,6 @@ func (o *Op) planToken(acl []proxmox.ACL, old *pve.Token) ([]engine.Change, erro
 		}
 		rotate = pending != ""
 	}
-	if !rotate && saved == "" {
-		if saved, err = o.knownToken(); err != nil {
-			return nil, err
-		}
-	}
 	id := o.tokenID()
 	switch {
 	case rotate:
@@ -95,10 +90,18 @@ func (o *Op) planToken(acl []proxmox.ACL, old *pve.Token) ([]engine.Change, erro
 			Do: o.do(func(o *Op) error { return o.rotateToken(acl, *old, expiry) }),
 		}}, nil
 	case saved == "":
-		return []engine.Change{{
-			Text: "the API token " + id + " exists, but its secret is not in " + want.SecretOut + " or on a node", Path: "token/" + id,
+		installed, err := o.knownToken()
+		if err != nil {
+			return nil, err
+		}
+		c := engine.Change{
+			Text: "the API token " + id + " exists, but its secret is not in " + want.SecretOut, Path: "token/" + id,
 			From: "exists", Action: engine.Noop, Note: "create a new secret with --rotate-token",
-		}}, nil
+		}
+		if installed != "" {
+			c.Note = "the exporters get it from a node; if you need it in this file, create a new one with --rotate-token"
+		}
+		return []engine.Change{c}, nil
 	}
 	return nil, nil
 }

@@ -233,7 +233,9 @@ func TestThePagerIsPutOnNodesOnceAndChangedWithItsFile(t *testing.T) {
 	}
 	applied(t, w, "an exporter with TLS and a login", -1)
 	prometheus, _, _ := w.Fake.FileOf(1, "/etc/quorate-pager/prometheus.yml")
-	for _, want := range []string{":9100\n", "__scheme__: https", "username: quorate-pager"} {
+	targets, _, _ := w.Fake.FileOf(1, pager.TargetsFile)
+	prometheus += targets
+	for _, want := range []string{`:9100"`, `"__scheme__": "https"`, "username: quorate-pager"} {
 		if !strings.Contains(prometheus, want) {
 			t.Errorf("%q is missing:\n%s", want, prometheus)
 		}
