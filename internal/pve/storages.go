@@ -127,9 +127,12 @@ func (d Disk) OSDs() []int64 {
 	return out
 }
 
-// WithForeignOSD returns the disk as one that is only used, because its OSD belongs to another Ceph cluster.
+// WithForeignOSD returns the disk as one that is only used, because its OSD belongs to another Ceph cluster. A disk of the system
+// stays one.
 func (d Disk) WithForeignOSD() Disk {
-	d.Used = Text(fmt.Sprintf("osd.%d of another Ceph cluster", d.OSDs()[0]))
+	if !d.OfSystem() {
+		d.Used = Text(fmt.Sprintf("osd.%d of another Ceph cluster", d.OSDs()[0]))
+	}
 	d.OSD = Int{}
 	d.OSDList = nil
 	return d

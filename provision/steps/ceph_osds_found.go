@@ -99,7 +99,28 @@ func (o *Op) eraseDisk(node, name string) (dev string, err error) {
 	if f.hasOwnOSD(d) || slices.ContainsFunc(volumes, func(v nodes.OSDVolume) bool { return v.Open }) {
 		return "", advise(errors.New("an OSD uses the disk "+diskText(d)), node, "use another disk")
 	}
+	if why := f.whyNotErased(d); why != "" {
+		return "", advise(errors.New("the disk "+diskText(d)+" "+why), node,
+			"use another disk, or erase it by hand: `vgchange -an` for its volume group, then Wipe Disk in Proxmox VE")
+	}
 	return d.Dev, o.run(node, nodes.EraseDisk(d.Dev))
+}
+
+// whyNotErased returns why ceph-volume could damage more than the OSDs of another cluster on a disk, or "".
+func (f foundOSDs) whyNotErased(d pve.Disk) string {
+	if d.OfSystem() {
+		return "is used by the operating system"
+	}
+	for _, v := range f.volumesOn(d) {
+		if partition, _ := v.On(d.Dev); partition != "" {
+			return "has an OSD on a partition, so its other partitions can have other data"
+		}
+		// ceph-volume unmounts the directory of the OSD with this ID, whatever cluster that belongs to.
+		if slices.ContainsFunc(f.volumes, func(other nodes.OSDVolume) bool { return other.OSD == v.OSD && other.Open }) {
+			return "has " + osdName(v.OSD) + " of another cluster, and an OSD with this ID runs on the node"
+		}
+	}
+	return ""
 }
 
 // planActivation starts the OSDs of this Ceph that a node has not run since its installation. An OSD that was only stopped stays so.
