@@ -80,13 +80,13 @@ func (o *Op) planNewCeph(node string, choice cephChoice) ([]engine.Change, error
 	return []engine.Change{c}, nil
 }
 
-// cephRepository returns the value for `pveceph install --repository`, which writes this repository. With "leave", Proxmox VE 9 has
-// the value manual. Proxmox VE 8 gets the one that is enabled, and "" means that there is none.
+// cephRepository returns the value for `pveceph install --repository`, which writes this repository. With "leave", Proxmox VE has the
+// value manual since 9.0.11. Before 9.1 it gets the one that is enabled, and "" means that there is none.
 func (o *Op) cephRepository(node, release string) (string, error) {
 	if repo := o.want().PVE.Repository; repo != "leave" {
 		return cmp.Or(repo, "no-subscription"), nil
 	}
-	if major, _, err := o.pveRelease(node); err != nil || major >= 9 {
+	if major, minor, err := o.pveRelease(node); err != nil || major > 9 || major == 9 && minor > 0 {
 		return "manual", err
 	}
 	found, err := read[nodes.Repositories](o, node, "/nodes/"+node+"/apt/repositories")
