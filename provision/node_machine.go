@@ -59,6 +59,10 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 	if _, online := m.Has(own.Node); online && own.Name != m.Name {
 		return machine, fmt.Errorf("the machine at %s has the name %s, like a member that is online: install it with another name", address, own.Node)
 	}
+	if _, online := m.Has(own.Node); !online && own.Name != "" {
+		return machine, fmt.Errorf("the machine at %s is no new installation, but an offline member of the cluster %s: "+
+			"check corosync there, and run this again when it is online; or install it again", address, own.Name)
+	}
 	machine.Name = own.Node
 	machine.Endpoint.API = net.JoinHostPort(machine.Host(), pve.DefaultPort) // its address in the cluster can be another
 	machine.Endpoint.SSH = cmp.Or(machine.Endpoint.SSH, hosts(probe)[0].SSH)

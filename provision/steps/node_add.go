@@ -111,6 +111,8 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 			return nil, err
 		case len(s.local) > 0:
 			a.remark("check that the disks of " + g.String() + " on " + strings.Join(s.local, ", ") + " still exist, or restore it from a backup")
+		case len(s.devices) > 0:
+			a.remark("check that " + strings.Join(s.devices, ", ") + " is still what " + g.String() + " needs, then start it")
 		case s.onBoot && !v.state.UnderHA(g):
 			v.Start = append(v.Start, g.VMID)
 		}

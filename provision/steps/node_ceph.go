@@ -210,7 +210,7 @@ func (o *Op) planSharedFile(member, path, text string, edit func(string) string)
 
 func (d *departure) removeDaemon(o *Op, kind, name string) error {
 	v, err := d.read(o)
-	if err == nil && !v.online {
+	if err == nil && (!v.online || !d.shown().online) { // also if a dead node has come back
 		v, err = d.checkGone(o)
 	}
 	if err != nil {

@@ -113,6 +113,7 @@ type strandedGuest struct {
 	onBoot   bool
 	storages []pve.Storage // with its disks
 	local    []string      // those that only the dead node has
+	devices  []string      // paths and devices of the dead node; another node can have something else under their names
 }
 
 func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err error) {
@@ -127,6 +128,9 @@ func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err erro
 	config := pve.ParseGuestFile(text)
 	s.onBoot = pve.On(config["onboot"]) && !g.Template
 	for _, need := range pve.NeedsOf(g.Kind, g.Node, config).Needs {
+		if need.Kind == pve.NeedPath && !need.Shared || need.Kind == pve.NeedPCI || need.Kind == pve.NeedUSB {
+			s.devices = append(s.devices, need.Name)
+		}
 		if need.Kind != pve.NeedVolume {
 			continue
 		}
@@ -151,7 +155,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	}
 	target, replica, err := r.rescuer(o, v, g, s)
 	c.Text = "move the configuration of " + g.String() + " to " + cmp.Or(target, "another node")
-	start := s.onBoot && len(s.local) == 0
+	start := s.onBoot && len(s.local) == 0 && len(s.devices) == 0
 	switch {
 	case err != nil:
 		return c, err
@@ -163,6 +167,9 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	case len(s.local) > 0:
 		c.Note = "it stays off: its disks on " + strings.Join(s.local, ", ") + " are on the dead node"
 		r.remark("restore " + g.String() + " from a backup, or remove it")
+	case len(s.devices) > 0:
+		c.Note = "it stays off: it uses " + strings.Join(s.devices, ", ") + " of the dead node"
+		r.remark("correct the paths and devices of " + g.String() + ", then start it")
 	case start:
 		c.Text += ", and start it"
 	default:

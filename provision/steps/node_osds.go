@@ -91,7 +91,7 @@ func (d *departure) planOSDRemoval(o *Op, v nodeView) ([]engine.Change, error) {
 
 func (d *departure) removeOSD(o *Op, id int, uuid string) error {
 	v, err := d.read(o)
-	if err == nil && !v.online {
+	if err == nil && (!v.online || !d.shown().online) { // also if a dead node has come back
 		v, err = d.checkGone(o)
 	}
 	if err != nil {
