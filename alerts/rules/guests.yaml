@@ -14,7 +14,7 @@ groups:
               or 0 * pve_guest_info{template!="1"} and on (cluster, instance, id) (pve_up{id=~"(qemu|lxc)/.+"} == 0)
             )
             unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0 or quorate_source_up{source="pve"} == 0)
-            unless on (cluster, instance) (quorate_scrape_copies_omitted{job="proxmox"} == 1)
+            unless on (cluster, job, instance) (quorate_scrape_copies_omitted == 1)
           )
           unless on (cluster, node) (quorate:node_up == 0)
 
