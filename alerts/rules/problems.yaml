@@ -7,7 +7,8 @@ groups:
       # a node is lost, during an election or while a guest moves, so they are here only after 30 s.
       #
       # A series that ends during a restart of Prometheus stays for 5 minutes. It is left out as soon as Prometheus has run
-      # for long enough to write its alerts again.
+      # for long enough to write its alerts again. If the alert ended just before the restart, the series of this rule stays. It is
+      # written once more, because Prometheus only ends a series that it has written since its start.
       - record: quorate:alert:since
         expr: |
           ALERTS_FOR_STATE{subject=~".+"}
@@ -23,6 +24,7 @@ groups:
             ALERTS_FOR_STATE{subject=~".+"} unless present_over_time(ALERTS_FOR_STATE{subject=~".+"}[75s])
             and on (cluster) present_over_time(up{job="proxmox"}[20s] offset 50s)
           )
+          or (quorate:alert:since unless present_over_time(quorate:alert:since[75s]))
 
       # The same without alerts that are only effects of another one.
       - record: quorate:problem:cause
