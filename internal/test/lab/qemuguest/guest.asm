@@ -8,6 +8,9 @@
 ; it halts; an idle guest costs the machine next to nothing. A byte that comes on COM1 is the number
 ; of pages from then on.
 ;
+; It never reads its stack. Without KVM, a migration in QEMU 7.2 can miss the last writes to a page that
+; is written all the time, and a wrong return address would stop the guest.
+;
 ; The words at PARAMS are replaced by whoever writes the image (qemuimage.go).
 
 PARAMS	equ 0x7c00 + 480
@@ -16,6 +19,11 @@ IDT	equ 0x6000
 COM1	equ 0x3f8
 PMTIMER	equ 0x608			; ACPI's timer of QEMU's "pc", 3.579545 MHz, 24 bits
 PIT	equ 1193182 / 1000		; wakes the processor each millisecond
+
+%macro SEND 0
+	mov dx, COM1
+	out dx, al
+%endmacro
 
 	bits 16
 	org 0x7c00
@@ -60,7 +68,7 @@ gate:	mov eax, 8 << 16 | (woken - $$ + 0x7c00)
 	out 0x40, al
 
 	mov al, 'B'			; booted
-	call send
+	SEND
 	mov edi, [first]
 	mov eax, 0x2545f491
 fill:	cmp edi, [beyond]
@@ -70,15 +78,19 @@ fill:	cmp edi, [beyond]
 	stosd
 	jmp fill
 filled:	mov al, 'R'			; ready
-	call send
+	SEND
 
 	mov esi, [first]
 	mov ebp, [beat]
 	mov dx, PMTIMER
 	in eax, dx
 	mov ebx, eax			; when the current tick began
-	sti
-sleep:	hlt
+	xor edi, edi			; number of the last beat
+sleep:	sti
+	hlt
+woken:	mov esp, STACK			; the interrupt does not return
+	mov al, 0x20			; end of interrupt
+	out 0x20, al
 late:	mov dx, PMTIMER
 	in eax, dx
 	sub eax, ebx
@@ -97,10 +109,10 @@ inside:	loop touch
 clean:	dec ebp
 	jnz late
 	mov ebp, [beat]
-	inc byte [number]
-	mov al, [number]
+	inc edi
+	mov eax, edi
 	or al, 0x80
-	call send
+	SEND
 	mov dx, COM1 + 5		; has a byte come?
 	in al, dx
 	test al, 1
@@ -111,17 +123,6 @@ clean:	dec ebp
 	mov [batch], eax
 	jmp late
 
-send:	mov dx, COM1
-	out dx, al
-	ret
-
-woken:	push eax
-	mov al, 0x20			; end of interrupt
-	out 0x20, al
-	pop eax
-	iretd
-
-number:	db 0
 	align 8
 gdt:	dq 0
 	dq 0x00cf9a000000ffff
