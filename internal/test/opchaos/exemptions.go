@@ -89,7 +89,7 @@ func exemptions() []exemption {
 		},
 		{
 			name: "nothing switches the UPS", checks: []string{"off with mains on"},
-			reason:  "The node with the cable of the UPS has crashed, so nothing tells the UPS to switch its output off and on.",
+			reason:  "The node with the cable of the UPS has crashed, or has rebooted on battery. So nothing tells the UPS to switch off and on.",
 			applies: func(w *world, _ violation) bool { return w.upsNodeLost },
 		},
 		{

@@ -40,7 +40,7 @@ type history struct {
 	offDeadline  time.Duration // the earliest of the requests that count; 0 for none
 	offReserve   time.Duration // the part of that time which the nodes need
 	crashes      int           // of nodes
-	upsNodeLost  bool          // in a crash
+	upsNodeLost  bool          // in a crash, or in a reboot on battery
 	requestLost  bool          // the only command that has asked to go off was killed in its first seconds
 	cephFaults   int
 	dead         *node  // never boots again

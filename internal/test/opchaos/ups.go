@@ -73,6 +73,9 @@ func (u *ups) switchOn() {
 
 // hostHalts is the last step of a node. After FSD, the primary tells the UPS to switch its output off and on again.
 func (u *ups) hostHalts(n *node, reboot bool) {
+	if n == u.primary && reboot && !u.mains() {
+		u.w.upsNodeLost = true
+	}
 	if n != u.primary || !u.killPower || reboot {
 		return
 	}
