@@ -8,6 +8,9 @@ import (
 	"time"
 )
 
+// fastestFailover is the least time from the loss of a node, as Prometheus sees it, until HA gives its guests another node.
+const fastestFailover = 45 * time.Second
+
 // A place is the node of a guest during a span.
 type place struct {
 	span
@@ -26,6 +29,17 @@ func (s stay) at(t time.Time) string {
 		}
 	}
 	return node
+}
+
+// movedAway reports whether the guest was on another node before HA could have moved it in an outage.
+func (s stay) movedAway(outage span) bool {
+	var last place
+	for _, p := range s {
+		if p.from.After(last.from) && p.from.Before(outage.from.Add(fastestFailover)) {
+			last = p
+		}
+	}
+	return last.node != "" && last.node != outage.label("node")
 }
 
 // An absence is a time in which a guest did not run.
@@ -49,6 +63,9 @@ func (b *builder) guests() error {
 		var lost []absence
 		for _, g := range facts.lost[i] {
 			id := g.id
+			if b.unseenBetween(node.from.Add(-b.step), node.from) && stays[id].movedAway(node) {
+				continue // Prometheus has not seen how it moved
+			}
 			a := absence{span: node, id: id, name: names[id], before: node.label("node"), after: node.label("node"), ha: g.ha}
 			for _, p := range stays[id] {
 				if p.node != a.before && p.from.After(a.from) && p.from.Before(a.to) {

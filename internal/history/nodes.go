@@ -16,11 +16,16 @@ func sameNode(a, b span) bool {
 	return a.label("cluster") == b.label("cluster") && a.label("node") == b.label("node")
 }
 
+// current returns a query for a recorded series, without the 5 minutes for which it stays if it ends during a restart of Prometheus.
+func current(series string) string {
+	return fmt.Sprintf("%s and present_over_time(%[1]s[20s])", series)
+}
+
 func (b *builder) nodes() {
 	online := b.readNodes("quorate:node_up == 1")
-	maintenance := b.read("quorate:node_maintenance")
-	corosyncDown := b.read("quorate:node_corosync_down")
-	left := b.read("quorate:node_left == 1")
+	maintenance := b.read(current("quorate:node_maintenance"))
+	corosyncDown := b.read(current("quorate:node_corosync_down"))
+	left := b.read(current("quorate:node_left"))
 	for _, s := range b.readNodes(outagesQuery) {
 		// The rules need a moment to find the reason, and to drop a wrong one.
 		settled := s
