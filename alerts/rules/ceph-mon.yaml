@@ -98,7 +98,11 @@ groups:
           ceph_daemon:ceph_mon_quorum_status:max == 0
           unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN"}
           unless on (cluster, node) (ALERTS{alertname="NodeDown", alertstate="pending"} unless on (cluster, node) ALERTS{alertname="CephMonDown", alertstate="firing"})
-          or on (cluster, ceph_daemon, node) last_over_time(quorate:ceph_mon:stays{alertname="CephMonDown"}[10s])
+          or on (cluster, ceph_daemon, node)
+          (
+            last_over_time(quorate:ceph_mon:stays{alertname="CephMonDown"}[10s])
+            unless on (cluster, ceph_daemon) (ceph_daemon:ceph_mon_quorum_status:max == 1)
+          )
         for: 5m # a monitor that was away for long first copies the database of another one
         labels: {severity: warning, subject: ceph}
         annotations:

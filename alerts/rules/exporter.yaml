@@ -97,8 +97,8 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotMonitored.md
 
       - alert: QuorateSourceDown
-        # If the source hangs, QuorateSourceStuck fires instead. The time for Ceph's manager begins when the monitors answer, like that
-        # of CephNoActiveMgr.
+        # If the source hangs, QuorateSourceStuck fires instead. The time for Ceph begins when monitors and manager answer
+        # other exporters. Otherwise this alert would be sent at the end of their outage, for the node that is scraped last.
         expr: |
           max by (cluster, node, source) (
             ((quorate_source_up == 0) unless (quorate_source_stuck_seconds > 30))
@@ -106,7 +106,8 @@ groups:
             quorate:instance_node
           )
           unless on (cluster) (quorate:outage unless on (cluster) (quorate:cluster_quorate == 1))
-          unless on (cluster, source) (quorate:ceph_unread{source="ceph_mgr"} and on (cluster) ALERTS{alertname="CephMonitorsUnreachable"})
+          unless on (cluster, source) (quorate_source_up{source=~"ceph|ceph_mgr"} and on (cluster) ALERTS{alertname="CephMonitorsUnreachable"})
+          unless on (cluster, source) (quorate_source_up{source="ceph_mgr"} and on (cluster) ALERTS{alertname="CephNoActiveMgr"})
           unless on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceStuck"}[10s])
           or on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceDown"}[10s])
         # An upgrade restarts the services of a node over some minutes. In addition, this alert must fire later than the one

@@ -113,7 +113,7 @@ groups:
             or
             (
               quorate:guest_stopped and on (cluster, id) quorate:guest_listed
-              unless on (cluster, id) (quorate:guest_runs or quorate:guest_boot_timestamp_seconds)
+              unless on (cluster, id) (quorate:guest_runs or quorate:guest_boot_timestamp_seconds > quorate:guest_stopped)
             )
           )
           unless on (cluster, id)

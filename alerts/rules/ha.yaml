@@ -57,6 +57,14 @@ groups:
       - record: quorate:members_changed
         expr: max by (cluster) (changes(quorate:node_up[1m])) > bool 0
 
+      # For how long a failover runs. One that has ended during a restart of Prometheus would stay for 5 minutes.
+      - record: cluster_id:pve_ha_failover_in_progress_seconds:max
+        expr: |
+          max by (cluster, id) (
+            pve_ha_failover_in_progress_seconds and present_over_time(pve_ha_failover_in_progress_seconds[30s])
+            unless on (cluster, job, instance) (pve_ha_quorate == 0 or up == 0 or quorate_scrape_copies_omitted == 1)
+          )
+
       # If no node has quorum while an alert fires, the alert continues to fire, with the value 0.
       - record: quorate:ha:stays
         expr: |
@@ -127,7 +135,7 @@ groups:
       # shows the guests of a lost node as running for 5 more minutes.
       - alert: HAFailoverDisarmed
         expr: |
-          max by (cluster, id) (pve_ha_failover_in_progress_seconds)
+          last_over_time(cluster_id:pve_ha_failover_in_progress_seconds:max[10s])
           and on (cluster) last_over_time(cluster:pve_ha_disarmed:group[10s])
           unless on (cluster, id)
           (pve_up == 1 and on (cluster, id) (pve_guest_info and on (cluster, node) (quorate:node_up == 1)))
@@ -145,11 +153,11 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverDisarmed.md
 
       # pve_ha_failover_in_progress_seconds has no series for guests that are frozen because their node reboots or
-      # shuts down normally.
+      # shuts down normally. If another node fails, it can be the HA master, and the next one begins the fencing again.
       - alert: HAServiceFrozenOnDeadNode
         expr: |
           (
-              max by (cluster, id) (pve_ha_failover_in_progress_seconds)
+              last_over_time(cluster_id:pve_ha_failover_in_progress_seconds:max[10s])
             unless on (cluster)
               last_over_time(cluster:pve_ha_disarmed:group[10s])
             unless on (cluster, id)
@@ -158,6 +166,11 @@ groups:
             * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
           and on (cluster, node)
             last_over_time(cluster_node_state:pve_ha_state:max{state=~"unknown|gone"}[10s])
+          unless on (cluster, id)
+          (
+            pve_ha_failover_in_progress_seconds and on (cluster) (quorate:members_changed == 1)
+            unless on (cluster, id) ALERTS{alertname="HAServiceFrozenOnDeadNode", alertstate="firing"}
+          )
           or on (cluster, id) last_over_time(quorate:ha:stays{alertname="HAServiceFrozenOnDeadNode"}[10s])
         for: 3m # the HA manager marks a lost node "fence" after 60 s; this is three times as long
         labels:
@@ -239,7 +252,7 @@ groups:
       # For the guests of a node that is not fenced in time, HAFenceNotConfirmed fires instead.
       - alert: HAFailoverSlow
         expr: |
-          max by (cluster, id) (pve_ha_failover_in_progress_seconds and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1))) > 240
+          last_over_time(cluster_id:pve_ha_failover_in_progress_seconds:max[10s]) > 240
           unless on (cluster) max_over_time(quorate:outage[10m])
           unless on (cluster, id)
           (

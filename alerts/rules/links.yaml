@@ -42,11 +42,12 @@ groups:
           and on (cluster, instance) (max_over_time(corosync_quorate[10m]) == 1)
           unless on (cluster, instance) (quorate:instance_node and on (cluster, node) (min_over_time(quorate:node_up[10m]) == 0))
 
-      # The same for the best link of the node itself.
+      # The same for the best link of the node itself. A link to a node that has been away is not stable: it could not go down.
       - record: quorate:link_down:increase10m:own
         expr: |
           min by (cluster, node, link) (
-            min by (cluster, instance, link) (quorate:link_down:increase10m) * on (cluster, instance) group_left (node) quorate:instance_node
+            min by (cluster, instance, link) (quorate:link_down:increase10m unless on (cluster, node) (min_over_time(quorate:node_up[10m]) == 0))
+            * on (cluster, instance) group_left (node) quorate:instance_node
           )
 
       # Share of observers for which the link went down more than twice. A restart of corosync on the observer or on the other node
