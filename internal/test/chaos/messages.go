@@ -112,8 +112,11 @@ func (r *reader) troubles(labels map[string]string) []*trouble {
 func (r *reader) announce(a pager.Alert) (first bool) {
 	for _, t := range r.troubles(a.Labels) {
 		if t.announcedBy == "" {
-			t.announcedBy = a.Labels["alertname"]
 			first = true
+			// A node that goes off while this message is on its way needs a further one.
+			if a.Labels["alertname"] != "NodeCorosyncDown" || t.how != "off" {
+				t.announcedBy = a.Labels["alertname"]
+			}
 		}
 		if a.Labels["guests"] == "off" && !t.guestsNamed {
 			t.guestsNamed = true

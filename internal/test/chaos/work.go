@@ -73,7 +73,8 @@ func (w *world) maintain(e event) {
 	}
 	w.after(2*time.Minute, func() {
 		others := where(w.members(), func(o *node) bool { return o != n })
-		if !n.on || slices.ContainsFunc(w.guestsOn(n), func(g *guest) bool { return g.running }) || len(where(others, w.writes)) < len(others) {
+		isActive := func(g *guest) bool { return g.running || g.ha && g.haRequested != "stopped" && g.haState != "error" }
+		if !n.on || slices.ContainsFunc(w.guestsOn(n), isActive) || len(where(others, w.writes)) < len(others) {
 			end()
 			return
 		}

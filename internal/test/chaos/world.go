@@ -401,6 +401,10 @@ func (w *world) switchOff(n *node) {
 	n.exporterRuns = false
 	for _, g := range w.guestsOn(n) {
 		g.waits = g.onBoot
+		if g.busy { // its task ends with the node
+			g.busy = false
+			g.lock = ""
+		}
 	}
 }
 
