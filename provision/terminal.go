@@ -38,7 +38,7 @@ type Terminal struct {
 // Confirm asks a question. Only "yes" counts as yes.
 func (t *Terminal) Confirm(question string) (bool, error) {
 	if !IsTerminal(t.In) {
-		return false, errors.New("no terminal to ask for confirmation: use --auto-approve")
+		return false, errors.New("no terminal to ask for confirmation: use --yes")
 	}
 	fmt.Fprintf(t.Out, "%s Type yes to continue: ", question)
 	line, err := bufio.NewReader(t.In).ReadString('\n')
@@ -48,7 +48,7 @@ func (t *Terminal) Confirm(question string) (bool, error) {
 // Ask asks a question, and returns the line that the user types.
 func (t *Terminal) Ask(question string) (string, error) {
 	if !IsTerminal(t.In) {
-		return "", errors.New("no terminal to ask for confirmation: use --auto-approve")
+		return "", errors.New("no terminal to ask for confirmation: use --yes")
 	}
 	fmt.Fprintf(t.Out, "%s: ", question)
 	line, err := bufio.NewReader(t.In).ReadString('\n')

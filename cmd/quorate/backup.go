@@ -13,7 +13,7 @@ import (
 )
 
 func newBackupCommands(app *kingpin.Application) []subcommand {
-	c := app.Command("backup", "Back up the configuration of the cluster, NOT the guests: /etc/pve, /etc of every node and the configuration of Ceph, in an encrypted archive. For the disks of guests, use the backup jobs of Proxmox VE.")
+	c := app.Command("backup", "Back up the configuration of the cluster, NOT the guests. Saves /etc/pve, /etc of every node and the configuration of Ceph in an encrypted archive. For the disks of guests, use the backup jobs of Proxmox VE.")
 	return []subcommand{newBackupKey(c), newBackupCreate(c), newBackupTimer(c), newBackupShow(c), newBackupExtract(c)}
 }
 

@@ -35,8 +35,10 @@ Run "{{$.App.Name}} --help" for the flags that all commands have.
 usage: {{.App.Name}} [<flags>] <command> [<args> ...]
 
 {{.App.Help|Wrap 0}}
-Commands:
-{{.App.Commands|Overview|FormatTwoColumns}}
+{{range .App.Commands|Overview -}}
+{{.Title}}:
+{{.Rows|FormatTwoColumns}}
+{{end -}}
 Flags:
 {{.App.Flags|FlagsToTwoColumns|FormatTwoColumns}}
 {{- end}}`
@@ -75,14 +77,48 @@ func summaries(commands []*kingpin.CmdModel) (rows [][2]string) {
 	return rows
 }
 
-// overview returns the summaries of all commands. The commands of some groups share one line.
-func overview(commands []*kingpin.CmdModel) (rows [][2]string) {
-	for _, c := range commands {
-		if len(c.Commands) == 0 || slices.Contains([]string{"silence", "node", "maintenance", "operation"}, c.Name) {
-			rows = append(rows, summaries([]*kingpin.CmdModel{c})...)
-		} else {
-			rows = append(rows, summaries(c.FlattenedCommands())...)
+// A helpGroup is a heading of --help with the rows of its commands.
+type helpGroup struct {
+	Title    string
+	commands []string
+	Rows     [][2]string
+}
+
+// overview returns the summaries of all commands, grouped by what a user wants to do.
+func overview(commands []*kingpin.CmdModel) []helpGroup {
+	groups := []helpGroup{
+		{Title: "Set up monitoring", commands: []string{"setup", "pager", "check", "silence", "bundle", "serve"}},
+		{Title: "Find problems and risks", commands: []string{"status", "history", "report", "what-if", "audit", "accept"}},
+		{Title: "Operate a cluster", commands: []string{"migrate", "maintenance", "rolling-update", "shutdown", "operation", "osd", "node", "backup", "drill"}},
+		{Title: "Build a cluster from one file", commands: []string{"provision"}},
+	}
+	width := 0
+	for i := range groups {
+		g := &groups[i]
+		for _, name := range g.commands {
+			for _, c := range commands {
+				if c.Name == name {
+					g.Rows = append(g.Rows, overviewRows(c)...)
+				}
+			}
+		}
+		for _, row := range g.Rows {
+			width = max(width, len(row[0]))
 		}
 	}
-	return rows
+	// The library aligns each table by itself.
+	for _, g := range groups {
+		for i, row := range g.Rows {
+			g.Rows[i][0] = fmt.Sprintf("%-*s", width, row[0])
+		}
+	}
+	return groups
+}
+
+// overviewRows returns a row for each subcommand. Those of some commands share one row, so that the help fits on a screen.
+func overviewRows(c *kingpin.CmdModel) [][2]string {
+	if len(c.Commands) == 0 || slices.Contains([]string{"silence", "node", "maintenance", "operation", "backup", "drill"}, c.Name) {
+		return summaries([]*kingpin.CmdModel{c})
+	}
+	return summaries(c.FlattenedCommands())
 }

@@ -46,11 +46,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	log := &promslog.Config{}
 	promslogflag.AddFlags(app, log)
 	app.GetFlag(promslogflag.LevelFlagName).Help("Lowest level to log: debug, info, warn or error.")
-	// In this order, --help lists the commands. Those for a running cluster are first.
-	clusters := slices.Concat([]subcommand{newSetupCommand(app), newCheckCommand(app)}, newPagerCommands(app), newSilenceCommands(app),
-		newOperateCommands(app), newOSDCommands(app), newNodeCommands(app), newProvisionCommand(app))
-	serve, _ := newServeCommand(app, log)
-	all := append(clusters, serve, newBundleCommand(app))
+	all, clusters := addCommands(app, log)
 
 	command, err := app.Parse(args)
 	switch {
@@ -75,6 +71,14 @@ func run(args []string, stdout, stderr io.Writer) int {
 		code = cmp.Or(code, exitFailed)
 	}
 	return code
+}
+
+// addCommands adds all commands to app. clusters are those that work on a cluster, and share its exit codes.
+func addCommands(app *kingpin.Application, log *promslog.Config) (all, clusters []subcommand) {
+	clusters = slices.Concat([]subcommand{newSetupCommand(app), newCheckCommand(app)}, newPagerCommands(app), newSilenceCommands(app),
+		newOperateCommands(app), newOSDCommands(app), newNodeCommands(app), newProvisionCommand(app))
+	serve, _ := newServeCommand(app, log)
+	return append(clusters, serve, newBundleCommand(app)), clusters
 }
 
 // versionText is the output of --version. A program that was built by `go install` has only the version of its module.

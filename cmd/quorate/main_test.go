@@ -3,8 +3,12 @@ package main
 import (
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/alecthomas/kingpin/v2"
+	"github.com/prometheus/common/promslog"
 )
 
 func TestHelpAndVersionAreOnStandardOutput(t *testing.T) {
@@ -29,12 +33,53 @@ func TestHelpFitsOnOneScreen(t *testing.T) {
 	if len(lines) > 51 {
 		t.Errorf("%d lines", len(lines))
 	}
-	_, list, _ := strings.Cut(out.String(), "\nCommands:\n")
-	list, _, _ = strings.Cut(list, "\n\n")
-	command := regexp.MustCompile(`^  [a-z-]+( [a-z-]+)?  +[A-Z]`)
+	_, list, _ := strings.Cut(out.String(), "\nSet up monitoring:\n")
+	list, _, found := strings.Cut(list, "\nFlags:\n")
+	if !found {
+		t.Fatalf("no groups of commands:\n%s", out.String())
+	}
+	commandOrHeading := regexp.MustCompile(`^(  [a-z -]{21}[A-Z].*|[A-Z][a-z ]+:|)\n$`)
 	for line := range strings.Lines(list) {
-		if !command.MatchString(line) || len(line) > 80 {
-			t.Errorf("not a command in one line of 80 characters: %q", line)
+		if !commandOrHeading.MatchString(line) || len(line) > 81 {
+			t.Errorf("not a heading, or an aligned command in one line of 80 characters: %q", line)
+		}
+	}
+}
+
+// allCommands returns the commands that are not hidden.
+func allCommands(t *testing.T) []*kingpin.CmdModel {
+	t.Helper()
+	app := kingpin.New("quorate", "")
+	addCommands(app, &promslog.Config{})
+	return slices.DeleteFunc(app.Model().FlattenedCommands(), func(c *kingpin.CmdModel) bool { return c.Hidden })
+}
+
+func TestHelpHasEachCommandInAGroup(t *testing.T) {
+	_, help, _ := command("--help")
+	for _, c := range allCommands(t) {
+		parent, _, _ := strings.Cut(c.FullCommand, " ")
+		if !strings.Contains(help, "\n  "+c.FullCommand+"  ") && !strings.Contains(help, "\n  "+parent+"  ") {
+			t.Errorf("--help lacks %s: add it to a group in overview", c.FullCommand)
+		}
+	}
+}
+
+func TestCommandsThatAskHaveYesAndItsEarlierName(t *testing.T) {
+	var asking []string
+	for _, c := range allCommands(t) {
+		if slices.ContainsFunc(c.Flags, func(f *kingpin.FlagModel) bool { return f.Name == "yes" && f.Short == 'y' && !f.Hidden }) {
+			asking = append(asking, c.FullCommand)
+		}
+	}
+	want := []string{"setup", "pager install", "rolling-update", "shutdown", "osd replace", "node add", "node remove", "provision apply"}
+	if !slices.Equal(asking, want) {
+		t.Errorf("--yes is a flag of %q, want %q", asking, want)
+	}
+	for flag, want := range map[string]bool{"--yes": true, "-y": true, "--auto-approve": true, "--no-auto-approve": false, "--": false} {
+		app := kingpin.New("quorate", "")
+		yes := yesFlag(app.Command("apply", ""))
+		if _, err := app.Parse([]string{"apply", flag}); err != nil || *yes != want {
+			t.Errorf("%s: %v, %v; want %v", flag, *yes, err, want)
 		}
 	}
 }

@@ -16,7 +16,7 @@ import (
 )
 
 func newDrillCommands(app *kingpin.Application) []subcommand {
-	c := app.Command("drill", "Cause a real failure in the running cluster, measure the recovery, and end the failure. Checks first that the cluster keeps quorum and access to its data.")
+	c := app.Command("drill", "Cause a real failure and measure the recovery. Ends the failure afterwards. Checks first that the cluster keeps quorum and access to its data.")
 	return []subcommand{
 		nodeDown(c.Command("golden-path", "Test live migration, failover and alerts in one run. Creates a test VM, moves it live to a node, and takes that node down. Checks that HA restarts the VM, that its data is unchanged, and that an alert fires. Removes the VM at the end."), operate.NodeDown{Golden: true}),
 		nodeDown(c.Command("node-down", "Take a node down and measure the recovery."), operate.NodeDown{}),

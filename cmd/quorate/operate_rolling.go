@@ -22,7 +22,7 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 	leave := c.Flag("leave", "Guests that stay on their node, because they are not under HA or because HA rules allow them nowhere else. They stop when the node reboots.").PlaceHolder("VMID,…").String()
 	accept := acceptFlag(c)
 	plan := c.Flag("plan", "Only show the plan, from the current package lists. Changes nothing. The exit code is 6 if the update cannot start now.").Bool()
-	yes := c.Flag("yes", "Do not ask for confirmation.").Short('y').Bool()
+	yes := yesFlag(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		ids, err := numbers("--leave", *leave, "VMIDs, separated by commas")
 		if err != nil {

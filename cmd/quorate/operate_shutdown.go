@@ -24,7 +24,7 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 	undo := c.Flag("undo", "End a running shutdown, and start everything that it has stopped. Waits for quorum.").Bool()
 	skip := c.Flag("skip-missing", "With --undo: do not wait for nodes and storages that are missing. Their guests start when they are back.").Bool()
 	resume := c.Flag("resume", "Continue the shutdown or the start, without a new request. The unit of each node runs this.").Hidden().Bool()
-	yes := c.Flag("yes", "Do not ask for confirmation.").Short('y').Bool()
+	yes := yesFlag(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		if (*undo || *resume) && (*plan || *stay || *limit != 0) || *limit < 0 {
 			return exitSyntax, errors.New("--undo cannot be used with --within, --stay-on or --plan, and --within must be positive")

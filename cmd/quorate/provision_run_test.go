@@ -81,7 +81,7 @@ func TestVerifyOfEmptyMachinesEndsWith6(t *testing.T) {
 func TestApplyDoesNotGoOnUnasked(t *testing.T) {
 	file, w := labFile(t)
 	code, _, errs := quorateProvision("apply", "-f", file, "--ignore-preflight=all")
-	if code != exitFailed || !strings.Contains(errs, "--auto-approve") {
+	if code != exitFailed || !strings.Contains(errs, "--yes") {
 		t.Errorf("exit %d\n%s", code, errs)
 	}
 	for _, c := range w.Fake.Calls() {

@@ -43,7 +43,16 @@ func newSetupFlags(c *kingpin.CmdClause, connection *connectionFlags) *provision
 
 // addApplyFlags adds the flags of commands that change the cluster.
 func (f *provisionFlags) addApplyFlags(c *kingpin.CmdClause) {
-	f.yes, f.wait = c.Flag("auto-approve", "Do not ask for confirmation.").Short('y').Bool(), waitFlag(c)
+	f.yes = yesFlag(c)
+	f.wait = waitFlag(c)
+}
+
+// yesFlag adds --yes to a command that asks before its changes. It does not confirm SSH host keys, or that a dead node stays off:
+// those are facts that only the user can check, and have their own flags.
+func yesFlag(c *kingpin.CmdClause) *bool {
+	yes := c.Flag("yes", "Do not ask for confirmation.").Short('y').Bool()
+	c.Flag("auto-approve", "The earlier name of --yes.").Hidden().BoolVar(yes)
+	return yes
 }
 
 func pruneFlag(c *kingpin.CmdClause) *bool {
