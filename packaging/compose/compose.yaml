@@ -13,6 +13,7 @@ services:
       - --config.file=/etc/prometheus/quorate/prometheus.yml
       - --storage.tsdb.path=/prometheus
       - --storage.tsdb.retention.time=90d
+      - --rules.alert.for-grace-period=0s # alerts do not begin again after a restart
       - --web.listen-address=127.0.0.1:9090
     volumes:
       - .:/etc/prometheus/quorate:ro
