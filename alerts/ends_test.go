@@ -43,7 +43,11 @@ var endsByItself = map[string]string{
 	"DiskHot":                 "stays while the exporter of its own node does not answer, see hardware-ends_test.yaml",
 	"TemperatureCritical":     "stays while the exporter of its own node does not answer, see hardware-ends_test.yaml",
 	"TemperatureUnusual":      "stays while the exporter of its own node does not answer, see hardware-ends_test.yaml",
-	"DisksNotRead":            "without an exporter it is QuorateDown or NodeDown",
+
+	"NodeRebootedUnexpectedly": "tells of the past hour",
+	"WatchdogNearlyExpired":    "tells of the past hour",
+
+	"DisksNotRead": "without an exporter it is QuorateDown or NodeDown",
 }
 
 // recordedAlert matches the expression of an alert whose state is a recorded series.

@@ -19,7 +19,7 @@ import (
 
 var (
 	severities = []string{"critical", "warning", "info"}
-	subjects   = []string{"quorum", "links", "exporter", "ceph", "ha", "guests", "migration", "backups", "hardware"}
+	subjects   = []string{"quorum", "boot", "links", "exporter", "ceph", "ha", "guests", "migration", "backups", "hardware"}
 )
 
 // Names that published rule sets and tutorials use.
@@ -457,6 +457,7 @@ var subjectTitles = map[string]string{
 	"quorum": "Quorum and nodes", "links": "Corosync links", "exporter": "Exporter", "ceph": "Ceph", "ha": "HA",
 	"guests": "Guests", "migration": "VMs and migrations", "backups": "Storages, backups and replication",
 	"hardware": "Disks and temperatures",
+	"boot":     "Resets",
 }
 
 func TestAlertsDocIsCurrent(t *testing.T) {

@@ -18,6 +18,8 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	r := f.readLossState(at)
 	r.readStoppedGuests()
 	r.readStorages()
+	r.Boots = f.ClusterBoots()
+	r.GuestFailures = f.ClusterGuestFailures()
 	r.Disks = f.ClusterDisks()
 	r.LocalPools = f.ClusterPools()
 	return r.State

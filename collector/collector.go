@@ -12,6 +12,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/quorate/quorate/internal/bootwatch"
 	"github.com/quorate/quorate/internal/ceph"
 	"github.com/quorate/quorate/internal/corosync"
 	"github.com/quorate/quorate/internal/hardware"
@@ -67,6 +68,7 @@ type Sources struct {
 	Migrations func(context.Context) (Migrations, error)
 	Disks      func(context.Context) ([]hardware.Disk, error)
 	Pools      func(context.Context) (hardware.Pools, error)
+	Boot       func(context.Context) (bootwatch.View, error)
 	Sensors    func(context.Context) ([]hardware.Sensor, error)
 	Updates    func(context.Context) (n int, known bool, err error) // packages with an update
 }
@@ -76,5 +78,6 @@ func Specs() []Spec {
 	return []Spec{
 		CorosyncSpec(), LinksSpec(), CephSpec(), HASpec(), PVESpec(), PVENodeSpec(), ForecastSpec(), TasksSpec(), SchedulesSpec(), BackupSpec(),
 		PagerSpec(), MigrationSpec(), DiskSpec(), PoolsSpec(), SensorsSpec(), UpdatesSpec(),
+		BootSpec(),
 	}
 }

@@ -17,6 +17,9 @@ var (
 		"Failed tasks of this node since the exporter started. Tasks with warnings are not included.", "type")
 	guestStarted = NewGauge("quorate_guest_start_timestamp_seconds",
 		"Time of the last task of this node that started the guest, successful or not. A backup in mode stop counts as a start.", "id")
+	guestStartFailed = NewGauge("quorate_guest_start_failed_timestamp_seconds",
+		"End of the last task of this node that started the guest, if it has failed. cause is the class of its error: "+
+			"storage, network, device, memory, cpu, lock, quorum, hookscript, timeout or other.", "node", "id", "cause")
 	guestBackup = NewGauge("quorate_guest_backup_timestamp_seconds",
 		"End of the last backup task of this node that saved the guest. The backup can have been deleted or damaged since. "+
 			"Absent if the task log no longer exists.", "id")
@@ -48,7 +51,7 @@ func TasksSpec() Spec {
 		Families: []*Family{
 			taskMigrations, taskMigrationsFailed, taskMigrationDuration, taskMigrationDowntime, taskTotal, taskFailed,
 			guestStarted, guestStopped, guestBackup, guestBackupInterval, guestBackupStorage, guestReplaced, guestNotMoved,
-			guestRestarted, guestInterrupted, tasksRunning,
+			guestRestarted, guestInterrupted, tasksRunning, guestStartFailed,
 		},
 		Has:   func(s Sources) bool { return s.Tasks != nil },
 		Lacks: "no Proxmox VE on this machine: run the exporter on a node",
@@ -63,6 +66,9 @@ func TasksSpec() Spec {
 			}
 			for id, at := range t.Stopped {
 				m.Add(guestStopped, float64(at.Unix()), id)
+			}
+			for id, f := range t.FailedStarts {
+				m.Add(guestStartFailed, float64(f.End.Unix()), t.Node, id, f.Class)
 			}
 			for id, b := range t.Backups {
 				m.Add(guestBackup, float64(b.Last.Unix()), id)

@@ -22,6 +22,7 @@ label_replace(min by (cluster) (pve_cluster_quorum{CLUSTER}), "node", "all nodes
 				graph("Lost tokens", "How often the token was lost in the last 15 minutes, on the node with the most losses. A lost token can mean a slow network or an overloaded node.", "none",
 					coloured(orange, `quorate:token_lost:increase15m{CLUSTER}`, "tokens lost {{cluster}}")).runbooks("CorosyncTokenLosses"),
 			}},
+			bootRow(),
 			{Title: "Links", Panels: []Panel{
 				timeline("Links that were down", "Nodes that most of the other nodes did not reach on a link, with the number of the link.",
 					`1 - (max by (cluster, node, link) (quorate:link_down:share{CLUSTER, node=~"$node"}) > bool 0.5)

@@ -62,6 +62,7 @@ func readStatus(ctx context.Context, c *operation.Cluster, accept ...string) (*S
 	r.state.Answers = r.Answers
 	readOperations(ctx, c, r)
 	readFromNodes(ctx, c, r)
+	r.read(ctx, "why guests did not start", func(ctx context.Context) error { return readFailedStarts(ctx, c, &r.state) })
 	var unread []string
 	if r.Reader != "" && r.state.HA != nil && r.state.Guests != nil && r.state.Ceph != nil {
 		unread = readRisks(ctx, c, &r.state)

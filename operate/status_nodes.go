@@ -19,6 +19,8 @@ type nodeReport struct {
 	halted      []cluster.HaltedVM
 	disks       []cluster.Disk
 	pools       []cluster.LocalPool
+	boots       []cluster.Boot
+	failures    []cluster.GuestFailure
 	undelivered []cluster.Undelivered
 	pager       *cluster.Pager
 	pagerErr    error // the node has a pager or may have one, which cannot be read
@@ -56,6 +58,8 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Status) {
 		s.Halted = append(s.Halted, report.halted...)
 		s.Disks = append(s.Disks, report.disks...)
 		s.LocalPools = append(s.LocalPools, report.pools...)
+		s.Boots = append(s.Boots, report.boots...)
+		s.GuestFailures = append(s.GuestFailures, report.failures...)
 		s.Undelivered = append(s.Undelivered, report.undelivered...)
 		s.Unchecked = append(s.Unchecked, report.unchecked...)
 		r.NotRead = append(r.NotRead, report.notRead...)

@@ -236,8 +236,11 @@ groups:
             {{ if printf "quorate_shutdown_timestamp_seconds{cluster=%q, state='off'}" (or $labels.cluster "") | query -}}
             `quorate shutdown` has stopped it, and the start of the cluster is not complete. `quorate status` shows what is missing.
             {{- else -}}
-            It should run on {{ $labels.node }}, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or
-            was shut down from inside.
+            It should run on {{ $labels.node }}, and no task has stopped it.
+            {{- with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }}
+            {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory.
+            {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}
+            {{- else }} It crashed, was killed for lack of memory, did not start, or was shut down from inside.{{ end }}
             {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
@@ -257,7 +260,11 @@ groups:
           subject: guests
         annotations:
           summary: 'Guest {{ $labels.id }}{{ with $labels.name }} {{ . }}{{ end }} is still off after the failure of {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'It ran when the node failed. The node is back, but the guest does not start at boot.'
+          description: >-
+            It ran when the node failed. The node is back, but the guest does not start at boot.
+            {{- with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }}
+            {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory.
+            {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStillDown.md
 
       - alert: GuestRestartLoop
@@ -275,5 +282,8 @@ groups:
             HA guest {{ $labels.id }}
             {{- with printf "pve_guest_info{cluster=%q, id=%q, name!=''}" (or $labels.cluster "") $labels.id | query }}
             {{ . | first | label "name" }}{{ end }} ends again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: 'It has ended at least {{ $value }} times in 30 minutes, although no task has stopped it. HA started it again each time.'
+          description: >-
+            It has ended at least {{ $value }} times in 30 minutes, although no task has stopped it. HA started it again each time.
+            {{- with printf "quorate_guest_oom_kill_timestamp_seconds{cluster=%q, id=%q} > time() - 1800" (or $labels.cluster "") $labels.id | query }}
+            The kernel of {{ . | first | label "node" }} killed it for lack of memory.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md

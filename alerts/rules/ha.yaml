@@ -89,6 +89,9 @@ groups:
           description: >-
             The HA manager could not start, stop or move {{ $labels.id }}, and has given up. It ignores this guest until
             you disable it and start it again.
+            {{- with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }}
+            {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory.
+            {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
 
       - alert: HARecoveryStuck

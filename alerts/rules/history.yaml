@@ -32,6 +32,9 @@ groups:
             or changes(ceph_daemon:ceph_osd_up:max[11m]) > 0 or count_over_time(ceph_daemon:ceph_osd_up:max[10m:15s]) < 40
             or changes(ceph_daemon:ceph_mon_quorum_status:max[11m]) > 0 or count_over_time(ceph_daemon:ceph_mon_quorum_status:max[10m:15s]) < 40
             or changes(qemu_migration_active[11m]) > 0 or count_over_time(qemu_migration_active[10m:15s]) < 40
+            or changes(quorate_boot_id[11m]) > 0 or count_over_time(quorate_boot_id[10m:15s]) < 40
+            or changes(quorate_watchdog_near_miss_timestamp_seconds[11m]) > 0 or count_over_time(quorate_watchdog_near_miss_timestamp_seconds[10m:15s]) < 40
+            or changes(quorate_guest_oom_kill_timestamp_seconds[11m]) > 0 or count_over_time(quorate_guest_oom_kill_timestamp_seconds[10m:15s]) < 40
             or changes(pve_task_failed_total[11m]) > 0 or count_over_time(pve_task_failed_total[10m:15s]) < 40
             or changes(pve_vm_migrate_failed_total[11m]) > 0 or count_over_time(pve_vm_migrate_failed_total[10m:15s]) < 40
             or count_over_time(present_over_time(up{job="proxmox"}[30s])[10m:15s]) < 40

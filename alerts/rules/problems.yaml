@@ -34,10 +34,10 @@ groups:
               quorate:alert:since{severity=~"critical|warning"}
               unless (
               # generated from the inhibition rules in packaging/alertmanager/alertmanager.yml by "make docs"
-              quorate:alert:since{subject=~".+", alertname!~"ClusterUnreachable|VMStoppedByError"}
+              quorate:alert:since{subject=~".+", subject!="boot", alertname!~"ClusterUnreachable|VMStoppedByError"}
               and on (cluster) quorate:alert:since{alertname="ClusterUnreachable"}
               or
-              quorate:alert:since{subject=~".+", subject!="hardware", quorum!="lost", alertname!~"ClusterUnreachable|ClusterQuorumLost|ClusterSplitView|VMStoppedByError|StorageFull", alertname!~"CephMonitorsUnreachable|CephPGsInactive"}
+              quorate:alert:since{subject=~".+", subject!="hardware", subject!="boot", quorum!="lost", alertname!~"ClusterUnreachable|ClusterQuorumLost|ClusterSplitView|VMStoppedByError|StorageFull", alertname!~"CephMonitorsUnreachable|CephPGsInactive"}
               and on (cluster) quorate:alert:since{alertname="ClusterQuorumLost"}
               or
               quorate:alert:since{subject=~"quorum|links|exporter", alertname!="ClusterSplitView"}

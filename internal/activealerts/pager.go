@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/docs/runbooks"
+	"github.com/quorate/quorate/internal/bootreason"
 	"github.com/quorate/quorate/internal/cluster"
 )
 
@@ -93,6 +94,12 @@ func (p Pager) Read(ctx context.Context, clusterName string) (*cluster.Pager, er
 			if n, err := strconv.Atoi(vmid); err == nil {
 				out.Lost = append(out.Lost, cluster.LastSeen{VMID: n, Name: string(row.Metric["name"]), Ran: true})
 			}
+		case "boot":
+			why := bootreason.SummaryOf(string(row.Metric["reason"]), string(row.Metric["before"]), string(row.Metric["journal"]))
+			out.Boots = append(out.Boots, cluster.Boot{Node: string(row.Metric["node"]), At: time.Unix(int64(row.Value), 0), Why: why})
+		case "failure":
+			id, node, cause := string(row.Metric["id"]), string(row.Metric["node"]), string(row.Metric["cause"])
+			out.Failures = append(out.Failures, cluster.NewGuestFailure(id, node, cause, time.Unix(int64(row.Value), 0)))
 		case "shutdown":
 			out.Shutdown = time.Unix(int64(row.Value), 0)
 		}
@@ -110,6 +117,8 @@ func (p Pager) query(ctx context.Context, clusterName string) (model.Vector, err
 	expr := `label_replace(quorate:problem, "part", "problem", "", "")
 		or label_replace(ALERTS{alertstate="firing", severity=~"critical|warning"}, "part", "firing", "", "")
 		or label_replace(quorate:guest_off, "part", "guest", "", "")
+		or label_replace(quorate_boot_timestamp_seconds, "part", "boot", "", "")
+		or label_replace(quorate:guest_failure:timestamp_seconds, "part", "failure", "", "")
 		or label_replace(quorate_shutdown_timestamp_seconds{state="off"}, "part", "shutdown", "", "")`
 	if clusterName != "" {
 		id := strconv.Quote("cluster/" + clusterName)

@@ -52,6 +52,8 @@ const EndEntries = 3000
 // stops its updates, and the watchdog resets the node 10 s after that.
 const resetWithin = 30 * time.Second
 
+const firmwareRecords = "Error records from previous boot"
+
 var (
 	fatalHardware = regexp.MustCompile(`(?i)Kernel panic - not syncing: .*(machine check|hardware error|\bMCE\b).*`)
 	kernelPanic   = regexp.MustCompile(`Kernel panic - not syncing.*`)
@@ -68,8 +70,20 @@ func Explain(end, start []journal.Entry) Reason {
 	return Reason{Code: code, Evidence: evidence, Before: signs(end)}
 }
 
+// Matters reports whether Explain needs an entry. Of the others, it needs only the Uptime of the last one before the end.
+func Matters(e journal.Entry) bool {
+	return fromWatchdog(e, "") || endsShutdown(e) || isSysinit(e, "Reached target") ||
+		e.Root && e.Program == "systemd-pstore" && kernelPanic.MatchString(e.File) ||
+		e.Kernel && (kernelPanic.MatchString(e.Message) || strings.Contains(e.Message, firmwareRecords)) ||
+		slices.ContainsFunc(knownSigns, func(s knownSign) bool { return s.isIn(e) })
+}
+
 func decide(end, start []journal.Entry) (Code, journal.Entry) {
 	last := within(end, resetWithin)
+	shutdown, wasShutDown := findShutdown(end)
+	if wasShutDown {
+		start = nil // some firmware reports the same old error at each boot
+	}
 	if e, ok := findCrash(fatalHardware, last, start); ok {
 		return HardwareError, e
 	}
@@ -83,8 +97,8 @@ func decide(end, start []journal.Entry) (Code, journal.Entry) {
 	if i := slices.IndexFunc(last, stopsWatchdogUpdates); i >= 0 {
 		return Watchdog, last[i]
 	}
-	if i := slices.IndexFunc(end, endsShutdown); i >= 0 {
-		return Orderly, end[i]
+	if wasShutDown {
+		return Orderly, shutdown
 	}
 	if e, ok := findOpenWarning(last); ok {
 		return Watchdog, e
@@ -121,7 +135,7 @@ func findCrash(line *regexp.Regexp, last, start []journal.Entry) (journal.Entry,
 func findFirmwareError(start []journal.Entry) (journal.Entry, bool) {
 	previous := false
 	for _, e := range start {
-		previous = previous || e.Kernel && strings.Contains(e.Message, "Error records from previous boot")
+		previous = previous || e.Kernel && strings.Contains(e.Message, firmwareRecords)
 		if previous && e.Kernel && fatalRecord.MatchString(e.Message) {
 			return e, true
 		}
@@ -137,13 +151,35 @@ func stopsWatchdogUpdates(e journal.Entry) bool {
 	return fromWatchdog(e, "watchdog expired", "did not stop watchdog")
 }
 
-// endsShutdown reports whether systemd has stopped all services. The systemd of a user has a shutdown.target too.
+// fromSystemd reports whether an entry is from the first process. The systemd of a user has targets too.
+func fromSystemd(e journal.Entry) bool { return e.Root && e.PID == 1 }
+
+// findShutdown finds the end of a shutdown. After a soft reboot, the same boot goes on.
+func findShutdown(end []journal.Entry) (shutdown journal.Entry, found bool) {
+	for _, e := range end {
+		switch {
+		case isSysinit(e, "Reached target"):
+			shutdown, found = journal.Entry{}, false
+		case endsShutdown(e) && !found:
+			shutdown, found = e, true
+		}
+	}
+	return shutdown, found
+}
+
+func isSysinit(e journal.Entry, change string) bool {
+	return fromSystemd(e) && e.Unit == "sysinit.target" && strings.HasPrefix(e.Message, change)
+}
+
+// endsShutdown reports whether systemd has stopped all services. If /var/log is a file system of its own, the journal ends before
+// the shutdown target. sysinit.target stops after all normal services.
 func endsShutdown(e journal.Entry) bool {
-	if !e.Root || e.PID != 1 {
+	if !fromSystemd(e) {
 		return false
 	}
 	targets := []string{"shutdown.target", "final.target", "reboot.target", "poweroff.target", "halt.target", "kexec.target"}
-	return e.Message == "Shutting down." || slices.Contains(targets, e.Unit) && strings.HasPrefix(e.Message, "Reached target")
+	return e.Message == "Shutting down." || isSysinit(e, "Stopped target") ||
+		slices.Contains(targets, e.Unit) && strings.HasPrefix(e.Message, "Reached target")
 }
 
 // findOpenWarning finds an announcement of a reset that was not withdrawn. watchdog-mux writes the journal to disk after it,

@@ -10,10 +10,12 @@ import (
 
 // A Pager is what the pager of a cluster reports. Its rules judge time, which a State does not have.
 type Pager struct {
-	Node     string     `json:"node,omitempty"` // on which it runs; "" for the reader
-	Alerts   []Alert    `json:"alerts"`
-	Lost     []LastSeen `json:"lostGuests,omitempty"` // guests that went down with their node
-	Shutdown time.Time  `json:"shutdown,omitzero"`    // see State
+	Node     string         `json:"node,omitempty"` // on which it runs; "" for the reader
+	Alerts   []Alert        `json:"alerts"`
+	Lost     []LastSeen     `json:"lostGuests,omitempty"` // guests that went down with their node
+	Shutdown time.Time      `json:"shutdown,omitzero"`    // see State
+	Boots    []Boot         `json:"boots,omitempty"`
+	Failures []GuestFailure `json:"guestFailures,omitempty"`
 	// Broken says why Alertmanager cannot be read. Then silences are unknown, and this pager may send nothing.
 	Broken string `json:"broken,omitempty"`
 }
@@ -89,6 +91,10 @@ func (s State) withAlerts(v Verdict) Verdict {
 	for _, a := range s.Pager.Alerts {
 		if a.Code == HAFailoverImpossible || a.Code == CephRebuildImpossible {
 			v.Risks = s.addForecastAlert(v.Risks, a)
+			continue
+		}
+		if p, is := s.eventRisk(a); is {
+			v.Risks = append(v.Risks, p)
 			continue
 		}
 		reported := func(p Problem) bool { return p.reports(a) }

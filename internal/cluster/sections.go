@@ -109,6 +109,9 @@ func (s State) nodeSection() Section {
 			l.Severity = Critical
 		}
 		l.Text = strings.Join(words, ", ")
+		if b, known := s.LastBoot(n); known {
+			l.Text += "; last boot: " + b.Why.Sentence()
+		}
 		c.Severity, c.Lines = Worst(c.Severity, l.Severity), append(c.Lines, l)
 	}
 	c.Text = fmt.Sprintf("%d of %d online", online, len(s.Nodes))

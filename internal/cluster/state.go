@@ -44,6 +44,9 @@ type State struct {
 	Shutdown   time.Time                   // of a `quorate shutdown` after which the guests have not been started; else zero
 	Unread     map[Part]error              // why parts could not be read
 
+	Boots         []Boot // the exporter only knows that of Reader, as of GuestFailures
+	GuestFailures []GuestFailure
+
 	// Only `quorate status` reads these.
 	Undelivered []Undelivered
 	Growth      Growth

@@ -12,7 +12,7 @@ type Verdict struct {
 	// Problems are broken now, or unknown. The worst are first, and each cause is followed by its effects.
 	Problems []Problem
 	// Risks break at the next failure. One that is an effect of a problem, or whose alert fires, is among the problems instead.
-	// The alerts of the forecast are an exception.
+	// The alerts of the forecast and those about past events are exceptions.
 	Risks []Problem
 }
 
@@ -45,6 +45,7 @@ func (s State) Verdict() Verdict {
 	s.markAccepted(risks)
 	v.Risks = append(v.Risks, risks...)
 	v = s.withAlerts(v)
+	s.addGuestReasons(v.Problems)
 	v.Problems = ordered(v.Problems)
 	slices.SortStableFunc(v.Risks, func(a, b Problem) int { return cmp.Compare(rank(a), rank(b)) })
 	addRunbooks(v.Problems)

@@ -57,12 +57,14 @@ const (
 	readFailoverConfig                            // pve.FailoverConfig
 	readLocalNeeds                                // map[string]bool
 	readOperations                                // []progress.Record
+	readBoot                                      // bootwatch.View
 )
 
 type machine struct {
 	Name  string // its name in Proxmox VE
 	Node  bool   // it is a node of Proxmox VE
 	VMs   bool   // it has VMs, or may get VMs
+	Boot  bool   // it is a node, and has journalctl
 	SMART bool   // it has smartctl
 }
 
@@ -132,6 +134,10 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		}
 		s.Loop(func(ctx context.Context) error { disks.Run(ctx); return nil })
 		all[readDisks] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return disks.Disks(ctx) }, Status: disks.Status}
+	}
+	if _, err := exec.LookPath("journalctl"); err == nil && m.Node && on("boot") {
+		m.Boot = true
+		all[readBoot] = f.bootHandler(s, name, log.With("component", "boot"))
 	}
 	if m.Node && on("pools") {
 		pools := hardware.NewPoolReader(name)

@@ -23,6 +23,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/bootwatch"
 	"github.com/quorate/quorate/internal/ceph"
 	"github.com/quorate/quorate/internal/corosync"
 	"github.com/quorate/quorate/internal/hardware"
@@ -78,6 +79,7 @@ func TestResponsesAreCompleteAfterTheTransfer(t *testing.T) {
 	for _, v := range []any{
 		&machine{}, &topology{}, &qemu.View{}, &dropin{}, &corosync.Snapshot{}, &watch.HAView{}, &watch.TaskCounts{},
 		&pve.Members{}, &map[pve.GuestRef]bool{}, &pve.Trusted{}, &ceph.Access{}, &[]hardware.Disk{}, &hardware.Pools{}, &[]watch.GuestSchedule{},
+		&bootwatch.View{},
 	} {
 		n := 0
 		fill(reflect.ValueOf(v).Elem(), &n)

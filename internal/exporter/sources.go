@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/bootwatch"
 	"github.com/quorate/quorate/internal/ceph"
 	"github.com/quorate/quorate/internal/corosync"
 	"github.com/quorate/quorate/internal/hardware"
@@ -34,7 +35,7 @@ type Config struct {
 		DirGiven bool
 	}
 	PVE      PVEConfig
-	StateDir string // for the list of disks; without it, the list is only in memory
+	StateDir string // for the list of disks and the reason for the boot; without it, they are only in memory
 }
 
 // Sources has the open sources of one of the two processes.
@@ -98,6 +99,9 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 	}
 	if m.SMART {
 		s.Disks = privsep.NewRemote[[]hardware.Disk](root, "smartctl", readDisks).Read
+	}
+	if m.Boot {
+		s.Boot = privsep.NewRemote[bootwatch.View](root, "journal", readBoot).Read
 	}
 	if m.Node && on("pools") {
 		s.Pools = privsep.NewRemote[hardware.Pools](root, "pools", readPools).Read

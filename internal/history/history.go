@@ -26,7 +26,7 @@ type Event struct {
 	End     *time.Time `json:"end,omitempty"` // missing if it lasts, or if it has no duration
 	Lasts   bool       `json:"lasts"`
 	Before  bool       `json:"startedBefore,omitempty"` // it started before the period
-	Kind    string     `json:"kind"`                    // data, quorum, shutdown, node, maintenance, guest, link, ceph, ha, migration, task, alert
+	Kind    string     `json:"kind"`                    // data, quorum, shutdown, node, boot, maintenance, guest, link, ceph, ha, migration, task, alert
 	Cluster string     `json:"cluster,omitempty"`
 	Text    string     `json:"text"`
 	Effect  bool       `json:"effect,omitempty"` // of the event before it
@@ -56,6 +56,8 @@ func Read(ctx context.Context, url string, client *http.Client, from, to time.Ti
 	b.quorum()
 	b.shutdowns()
 	b.nodes()
+	b.boots()
+	b.incidents()
 	b.maintenance()
 	if b.err == nil {
 		b.err = b.guests()
@@ -367,7 +369,7 @@ func (b *builder) alerts() {
 		}
 		b.add("alert", s, "%s", text)
 		b.events[len(b.events)-1].Severity = severityOf(group)
-		b.events[len(b.events)-1].alone = slices.Contains([]string{"backups", "hardware", "migration"}, s.label("subject"))
+		b.events[len(b.events)-1].alone = slices.Contains([]string{"backups", "boot", "hardware", "migration"}, s.label("subject"))
 	}
 }
 

@@ -19,6 +19,7 @@ type Entry struct {
 	Time    time.Time     // by the clock of the node
 	Uptime  time.Duration // does not jump when the clock is set
 	Boot    string        // ID of the boot
+	Cursor  string        // its place in the journal
 	Program string        // the name that the sender gave
 	PID     int           // 0 if unknown
 	Kernel  bool          // journald read it from the kernel; a program cannot claim this
@@ -93,6 +94,7 @@ type record struct {
 	Realtime   int64 `json:"__REALTIME_TIMESTAMP,string"`
 	Monotonic  int64 `json:"__MONOTONIC_TIMESTAMP,string"`
 	Boot       field `json:"_BOOT_ID"`
+	Cursor     field `json:"__CURSOR"`
 	Identifier field `json:"SYSLOG_IDENTIFIER"`
 	Comm       field `json:"_COMM"`
 	PID        field `json:"_PID"`
@@ -106,26 +108,35 @@ type record struct {
 // Parse reads the entries in the order of the output, and counts the lines that are no entry.
 func Parse(output string) (entries []Entry, damaged int) {
 	for line := range strings.Lines(output) {
-		var r record
-		if err := json.Unmarshal([]byte(line), &r); err != nil || r.Realtime <= 0 {
+		if e, ok := ParseLine([]byte(line)); ok {
+			entries = append(entries, e)
+		} else {
 			damaged++
-			continue
 		}
-		pid, _ := strconv.Atoi(string(r.PID)) // the kernel has none
-		entries = append(entries, Entry{
-			Time:    time.UnixMicro(r.Realtime).UTC(),
-			Uptime:  time.Duration(r.Monotonic) * time.Microsecond,
-			Boot:    string(r.Boot),
-			Program: string(cmp.Or(r.Identifier, r.Comm)),
-			PID:     pid,
-			Kernel:  r.Transport == "kernel",
-			Root:    r.UID == "0",
-			Unit:    string(r.Unit),
-			Message: string(r.Message),
-			File:    string(r.File),
-		})
 	}
 	return entries, damaged
+}
+
+// ParseLine reads one line of the output, and reports whether it is an entry.
+func ParseLine(line []byte) (Entry, bool) {
+	var r record
+	if err := json.Unmarshal(line, &r); err != nil || r.Realtime <= 0 {
+		return Entry{}, false
+	}
+	pid, _ := strconv.Atoi(string(r.PID)) // the kernel has none
+	return Entry{
+		Time:    time.UnixMicro(r.Realtime).UTC(),
+		Uptime:  time.Duration(r.Monotonic) * time.Microsecond,
+		Boot:    string(r.Boot),
+		Cursor:  string(r.Cursor),
+		Program: string(cmp.Or(r.Identifier, r.Comm)),
+		PID:     pid,
+		Kernel:  r.Transport == "kernel",
+		Root:    r.UID == "0",
+		Unit:    string(r.Unit),
+		Message: string(r.Message),
+		File:    string(r.File),
+	}, true
 }
 
 // A Boot is the part of the journal between two starts of a machine.

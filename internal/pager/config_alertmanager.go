@@ -64,7 +64,7 @@ func (c Config) alertmanager() ([]byte, error) {
 	}}, routes...)
 	doc.Inhibit = append(doc.Inhibit, object{
 		"source_matchers": []string{"alertname = " + offAlert},
-		"target_matchers": []string{`subject =~ ".+"`, "subject != hardware"},
+		"target_matchers": []string{`subject =~ ".+"`, "subject != hardware", "subject != " + eventSubject},
 		"equal":           []string{"cluster"},
 	})
 	return marshal(doc)

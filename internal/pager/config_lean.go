@@ -12,9 +12,9 @@ import (
 	"github.com/quorate/quorate/internal/alertconfig"
 )
 
-// readByCommands are the metrics that `quorate history` and the status page read, but no rule and no dashboard.
+// readByCommands are the metrics that `quorate history`, the relay and the status page read, but no rule and no dashboard.
 func readByCommands() []string {
-	return []string{"quorate_pager_sent_timestamp_seconds", "quorate_updates_pending"}
+	return []string{"quorate_pager_sent_timestamp_seconds", "quorate_pager_boot_sent_timestamp_seconds", "quorate_updates_pending"}
 }
 
 // finerBuckets are the limits of the round-trip times that a large cluster does without. It has 760 such histograms with 20 nodes.

@@ -75,6 +75,8 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 	for _, a := range r.withoutKnownEnds(t, m).Alerts {
 		sentAs := r.open.id(t.path, a)
 		switch {
+		case e.isOldEvent(ctx, t, a):
+			continue
 		case a.Status == "firing" && sentAs == "" && e.isOver(ctx, a) && e.othersHaveSent(ctx, a):
 			// A pager waits for the pagers before it with the alerts that it had then.
 			r.noteEnd(t, a)

@@ -44,6 +44,7 @@ type Relay struct {
 	ended    map[string]time.Time // ends of alerts that a receiver knows
 	tokens   map[string]string    // of Matrix, by address
 	sent     map[message]time.Time
+	boots    map[bootMessage]time.Time
 	repeats  repeats
 	open     openAlerts
 }
@@ -59,6 +60,7 @@ func (r *Relay) writeSent(w io.Writer) {
 	for m, at := range r.sent {
 		all = append(all, collector.PagerMessage{Alert: m.alert, Kind: m.kind, At: at})
 	}
+	all = append(all, r.sentBoots()...)
 	_ = json.NewEncoder(w).Encode(all) // the client may have closed the connection
 }
 
@@ -229,6 +231,7 @@ func (r *Relay) sendOnce(ctx context.Context, t receiver, m Message) error {
 			r.ended[t.path+a.id()] = r.Now()
 		} else {
 			r.sent[message{a.Labels["alertname"], t.to.Kind()}] = r.Now()
+			r.noteBoot(t, a)
 		}
 	}
 	return nil

@@ -87,6 +87,9 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 			root.Severity = verdict.RootSeverity(n.Name)
 			uptime = lasted(float64(n.Uptime))
 		}
+		if b, known := s.LastBoot(n); known {
+			uptime.Note = "last boot: " + b.Why.Sentence()
+		}
 		if n.Online && !n.Silent && s.HasQuorum() && s.Guests != nil {
 			running = number(strconv.Itoa(n.Running), float64(n.Running))
 		}

@@ -47,7 +47,7 @@ inhibit_rules:
   # First the cluster must answer and have quorum. Before that, the other alerts are wrong or do not help.
   - source_matchers: [alertname = ClusterUnreachable]
     # It fires until a node has quorum, so it does not explain a VM that a node reports as halted before that.
-    target_matchers: ['subject =~ ".+"', 'alertname !~ "ClusterUnreachable|VMStoppedByError"']
+    target_matchers: ['subject =~ ".+"', subject != boot, 'alertname !~ "ClusterUnreachable|VMStoppedByError"']
     equal: [cluster]
   - source_matchers: [alertname = ClusterQuorumLost]
     # Guests continue to run without quorum, so it does not explain what happens to their disks, or to their node later. The two
@@ -55,6 +55,7 @@ inhibit_rules:
     target_matchers:
       - 'subject =~ ".+"'
       - subject != hardware
+      - subject != boot
       - quorum != lost
       - 'alertname !~ "ClusterUnreachable|ClusterQuorumLost|ClusterSplitView|VMStoppedByError|StorageFull"'
       - 'alertname !~ "CephMonitorsUnreachable|CephPGsInactive"'

@@ -39,6 +39,9 @@ type TaskCounts struct {
 	// NotMoved has the ends of the failed migrations of the last 10 minutes, by guest.
 	NotMoved map[string]time.Time
 
+	// FailedStarts has the guests whose last start on this node has failed, unless a task has stopped them since.
+	FailedStarts map[string]FailedStart
+
 	Running pve.LockingTasks
 	// Restarted has the end of the last start of a guest that followed another start, without any task between them.
 	Restarted map[string]time.Time
@@ -128,6 +131,7 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	}
 	boot := w.files.boot(now)
 	w.addGuests(&c, tasks, boot)
+	w.addFailedStarts(&c, tasks)
 	c.addUnstopped(tasks, boot, now)
 	err = errors.Join(w.addBackups(&c, tasks), w.countReplications(&c))
 	w.last.Store(&c)

@@ -1,0 +1,114 @@
+rule_files: [../rules/boot.yaml, ../rules/guests.yaml, ../rules/ha.yaml]
+evaluation_interval: 1m
+tests:
+  - name: the kernel has killed a guest
+    interval: 1m
+    input_series:
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",type="qemu",template="0"}', values: '1x40'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0x40'}
+      - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",type="qemu"}', values: '1x40'}
+      - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '-900x40'}
+      - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '10x40'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: GuestDown
+        exp_alerts:
+          - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
+            exp_annotations:
+              summary: 'Guest qemu/100 web does not run (a)'
+              description: 'It should run on pve1, and no task has stopped it. The kernel of pve1 killed it for lack of memory.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+
+  - name: the start after the kill has failed
+    interval: 1m
+    input_series:
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",type="qemu",template="0"}', values: '1x40'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0x40'}
+      - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",type="qemu"}', values: '1x40'}
+      - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '50x40'}
+      - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '10x40'}
+      - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",cause="memory"}', values: '50x40'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: GuestDown
+        exp_alerts:
+          - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
+            exp_annotations:
+              summary: 'Guest qemu/100 web does not run (a)'
+              description: 'It should run on pve1, and no task has stopped it. Its start on pve1 failed, class of the error: memory. `quorate status` shows the error.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+
+  - name: a kill before the last start is not the reason
+    interval: 1m
+    input_series:
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",type="qemu",template="0"}', values: '1x40'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0x40'}
+      - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",type="qemu"}', values: '1x40'}
+      - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '50x40'}
+      - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '10x40'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: GuestDown
+        exp_alerts:
+          - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
+            exp_annotations:
+              summary: 'Guest qemu/100 web does not run (a)'
+              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+
+  - name: the failed start of a migration on another node is not the reason
+    interval: 1m
+    input_series:
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",type="qemu",template="0"}', values: '1x40'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0x40'}
+      - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",type="qemu"}', values: '1x40'}
+      - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '-900x40'}
+      - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/100"}', values: '50x40'}
+      - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",id="qemu/100",cause="storage"}', values: '50x40'}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: GuestDown
+        exp_alerts:
+          - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
+            exp_annotations:
+              summary: 'Guest qemu/100 web does not run (a)'
+              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+
+  - name: HA has moved a guest away from its disk, and has given up
+    interval: 1m
+    input_series:
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2",name="web",type="qemu",template="0"}', values: '1x40'}
+      - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '20x40'}
+      - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",cause="lock"}', values: '20x40'}
+      - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/100"}', values: '50x40'}
+      - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",id="qemu/100",cause="storage"}', values: '50x40'}
+      - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
+      - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",state="error"}', values: '0 1x40'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: HAServiceError
+        exp_alerts:
+          - exp_labels: {cluster: a, id: qemu/100, severity: critical, subject: ha}
+            exp_annotations:
+              summary: 'HA guest qemu/100 web on pve2 is in state error (a)'
+              description: 'The HA manager could not start, stop or move qemu/100, and has given up. It ignores this guest until you disable it and start it again. Its start on pve2 failed, class of the error: storage. `quorate status` shows the error.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
+
+  - name: the kernel kills an HA guest again and again
+    interval: 1m
+    input_series:
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",type="qemu",template="0"}', values: '1x40'}
+      - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",state="started"}', values: '1x40'}
+      - {series: 'quorate_guest_restart_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0 50 110 170x9'}
+      - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0 50 110 170x9'}
+      - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '_ 40 100 160x9'}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: GuestRestartLoop
+        exp_alerts:
+          - exp_labels: {cluster: a, id: qemu/100, severity: warning, subject: guests}
+            exp_annotations:
+              summary: 'HA guest qemu/100 web ends again and again (a)'
+              description: 'It has ended at least 3 times in 30 minutes, although no task has stopped it. HA started it again each time. The kernel of pve1 killed it for lack of memory.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md

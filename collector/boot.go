@@ -1,0 +1,76 @@
+package collector
+
+import (
+	"context"
+	"time"
+
+	"github.com/quorate/quorate/internal/bootreason"
+	"github.com/quorate/quorate/internal/cluster"
+)
+
+// Both series of a boot have its reason as labels. So old series from before a restart of Prometheus never mix with new ones.
+var (
+	bootTime = NewGauge("quorate_boot_timestamp_seconds",
+		"Time of the last boot of the node. reason is orderly, ha_watchdog, panic, hardware_error or unknown. "+
+			"before is a fault of the last 3 minutes before an unexpected end, or empty. "+
+			"journal is read, missing or unreadable; the reason is unknown unless it is read.", "node", "reason", "before", "journal")
+	bootNumber = NewGauge("quorate_boot_id",
+		"A number that is different for each boot of the node: the first 32 bits of the kernel's boot ID.", "node", "reason", "before", "journal")
+	watchdogNearMiss = NewGauge("quorate_watchdog_near_miss_timestamp_seconds",
+		"Last time in this boot at which an HA daemon updated the watchdog less than 10 s before it expired.", "node")
+	guestKilled = NewGauge("quorate_guest_oom_kill_timestamp_seconds",
+		"Last time in this boot at which the kernel killed the guest for lack of memory. Present for a day.", "node", "id")
+)
+
+// BootSpec returns the collector of what the node's journal shows.
+func BootSpec() Spec {
+	return Spec{
+		Name: "boot", Scope: Node, On: true,
+		Help:     "From the journal of this node: the reason for its boot, near resets by the watchdog, and guests killed for lack of memory.",
+		Families: []*Family{bootTime, bootNumber, watchdogNearMiss, guestKilled},
+		Has:      func(s Sources) bool { return s.Boot != nil },
+		Lacks:    "no Proxmox VE or no journalctl on this machine: run the exporter on a node",
+		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
+			v, err := s.Boot(ctx)
+			if v.Booted.IsZero() {
+				return err
+			}
+			labels := []string{v.Node, string(v.Why.Reason), string(v.Why.Before), string(v.Why.Journal)}
+			m.Add(bootTime, float64(v.Booted.Unix()), labels...)
+			m.Add(bootNumber, float64(v.Number), labels...)
+			if !v.NearMiss.IsZero() {
+				m.Add(watchdogNearMiss, float64(v.NearMiss.Unix()), v.Node)
+			}
+			for id, at := range v.Killed {
+				m.Add(guestKilled, float64(at.Unix()), v.Node, id)
+			}
+			return err
+		},
+	}
+}
+
+// ClusterBoots returns the boot of the exporter's node, if it is known.
+func (f Facts) ClusterBoots() (all []cluster.Boot) {
+	for b, at := range f.Each(bootTime.Name) {
+		why := bootreason.SummaryOf(b.Label("reason"), b.Label("before"), b.Label("journal"))
+		all = append(all, cluster.Boot{Node: b.Label("node"), At: time.Unix(int64(at), 0), Why: why})
+	}
+	return all
+}
+
+// ClusterGuestFailures returns the failed starts and the kills of guests on the exporter's node, unless a start has followed.
+func (f Facts) ClusterGuestFailures() (all []cluster.GuestFailure) {
+	started := f.By(guestStarted.Name, "id")
+	add := func(s Series, at float64, cause string) {
+		if at >= started[s.Label("id")] {
+			all = append(all, cluster.NewGuestFailure(s.Label("id"), s.Label("node"), cause, time.Unix(int64(at), 0)))
+		}
+	}
+	for s, at := range f.Each(guestStartFailed.Name) {
+		add(s, at, s.Label("cause"))
+	}
+	for s, at := range f.Each(guestKilled.Name) {
+		add(s, at, cluster.OutOfMemory)
+	}
+	return all
+}

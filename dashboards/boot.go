@@ -1,0 +1,42 @@
+package dashboards
+
+import "github.com/quorate/quorate/internal/bootreason"
+
+const lastBoots = `max by (cluster, node, reason, before, journal) (quorate_boot_timestamp_seconds{CLUSTER, node=~"$node"})`
+
+// bootRow shows why the nodes have booted, and when their watchdog nearly expired.
+func bootRow() Row {
+	return Row{Title: "Resets", Panels: []Panel{
+		table("Last boot", "Why each node has booted, from its journal. The fault is from the last 3 minutes before, and need not be the cause.",
+			[]Key{
+				{Label: "node", Title: "Node", Width: 90},
+				{Label: "reason", Title: "Reason", Texts: reasonTexts},
+				{Label: "before", Title: "Fault before", Texts: faultTexts},
+				{Label: "journal", Title: "Journal", Width: 100},
+			},
+			Column{Title: "Booted", Unit: "dateTimeFromNow", Expr: lastBoots + ` * 1000`},
+			Column{
+				Title: "Watchdog nearly expired", Unit: "dateTimeFromNow",
+				Expr: `group by (cluster, node, reason, before, journal) (quorate_boot_id{CLUSTER, node=~"$node"})
+* on (cluster, node) group_left () max by (cluster, node) (quorate_watchdog_near_miss_timestamp_seconds{CLUSTER}) * 1000`,
+			},
+		).size(24, 6).runbooks("NodeRebootedUnexpectedly", "WatchdogNearlyExpired"),
+	}}
+}
+
+func reasonTexts() map[string]string {
+	texts := map[string]string{}
+	for _, c := range bootreason.Codes() {
+		texts[string(c)] = c.Sentence()
+	}
+	texts[string(bootreason.Unknown)] = "unknown" // also if the journal was not read
+	return texts
+}
+
+func faultTexts() map[string]string {
+	texts := map[string]string{}
+	for _, f := range bootreason.Faults() {
+		texts[string(f)] = f.Sentence()
+	}
+	return texts
+}

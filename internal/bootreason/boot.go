@@ -1,0 +1,64 @@
+package bootreason
+
+import "slices"
+
+// Codes returns all reasons.
+func Codes() []Code { return []Code{Orderly, Watchdog, Panic, HardwareError, Unknown} }
+
+// A JournalState says whether the journal of the previous boot was read.
+type JournalState string
+
+// The states.
+const (
+	JournalRead       JournalState = "read"
+	JournalMissing    JournalState = "missing" // it is not persistent, or this is the first boot
+	JournalUnreadable JournalState = "unreadable"
+)
+
+// A Summary is why a node booted. It has only values of fixed sets, so metrics and pages may show it.
+type Summary struct {
+	Reason  Code         `json:"reason"`
+	Before  Fault        `json:"before,omitempty"` // "" if the journal shows none
+	Journal JournalState `json:"journal"`
+}
+
+// Summary returns the reason without its log lines. Of the faults before it, it has the one that can cause most others.
+func (r Reason) Summary() Summary {
+	s := Summary{Reason: r.Code, Journal: JournalRead}
+	for _, f := range Faults() {
+		if slices.ContainsFunc(r.Before, func(sign Sign) bool { return sign.Fault == f }) {
+			s.Before = f
+			break
+		}
+	}
+	return s
+}
+
+// Valid reports whether all values are known to this version.
+func (s Summary) Valid() bool {
+	if s.Journal == JournalRead {
+		return slices.Contains(Codes(), s.Reason) && (s.Before == "" || slices.Contains(Faults(), s.Before))
+	}
+	return s.Reason == Unknown && s.Before == "" && (s.Journal == JournalMissing || s.Journal == JournalUnreadable)
+}
+
+// Unexpected reports whether the journal shows that the node was not shut down.
+func (s Summary) Unexpected() bool { return s.Journal == JournalRead && s.Reason != Orderly }
+
+// Sentence returns the reason for people.
+func (s Summary) Sentence() string {
+	switch {
+	case s.Journal == JournalMissing:
+		return "unknown: there is no journal of the boot before"
+	case s.Journal != JournalRead:
+		return "unknown: the journal cannot be read"
+	case s.Before.Sentence() != "":
+		return s.Reason.Sentence() + "; before that, " + s.Before.Sentence()
+	}
+	return s.Reason.Sentence()
+}
+
+// SummaryOf returns the Summary with the labels of a metric.
+func SummaryOf(reason, before, journal string) Summary {
+	return Summary{Reason: Code(reason), Before: Fault(before), Journal: JournalState(journal)}
+}

@@ -1,0 +1,99 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/bootreason"
+)
+
+// Codes of the alerts about events. They are risks: nothing is broken now.
+const (
+	NodeRebootedUnexpectedly Code = "NodeRebootedUnexpectedly"
+	WatchdogNearlyExpired    Code = "WatchdogNearlyExpired"
+)
+
+// A Boot is when and why a node has booted.
+type Boot struct {
+	Node string             `json:"node"`
+	At   time.Time          `json:"at"`
+	Why  bootreason.Summary `json:"why"`
+}
+
+// LastBoot returns the current boot of a node that is online.
+func (s State) LastBoot(n Node) (last Boot, known bool) {
+	all := s.Boots
+	if s.Pager != nil {
+		all = slices.Concat(all, s.Pager.Boots)
+	}
+	for _, b := range all {
+		if b.Node == n.Name && b.At.After(last.At) {
+			last = b
+		}
+	}
+	// Prometheus can still have an earlier boot. The uptime from Proxmox VE is some seconds old, and clocks differ.
+	const tolerance = 2 * time.Minute
+	booted := s.At.Add(-time.Duration(n.Uptime) * time.Second)
+	return last, n.Online && n.Uptime > 0 && last.Why.Valid() && last.At.After(booted.Add(-tolerance))
+}
+
+// OutOfMemory is the Cause of a GuestFailure if the kernel has killed the guest.
+const OutOfMemory = "oom_kill"
+
+// A GuestFailure is why a guest does not run: the kernel has killed it, or its start has failed.
+type GuestFailure struct {
+	Guest string    `json:"guest"` // vm:100
+	Node  string    `json:"node"`
+	Cause string    `json:"cause"` // OutOfMemory, or the class of the error
+	At    time.Time `json:"at"`
+	Error string    `json:"-"` // of the task; only `quorate status` reads it
+}
+
+// NewGuestFailure returns the failure of a guest with the ID that it has in metrics, such as qemu/100.
+func NewGuestFailure(id, node, cause string, at time.Time) GuestFailure {
+	return GuestFailure{Guest: strings.NewReplacer("qemu/", "vm:", "lxc/", "ct:").Replace(id), Node: node, Cause: cause, At: at}
+}
+
+func (f GuestFailure) sentence() string {
+	switch {
+	case f.Cause == OutOfMemory:
+		return "the kernel of " + f.Node + " killed it for lack of memory"
+	case f.Error != "":
+		return "its start on " + f.Node + " failed: " + f.Error
+	}
+	return "its start on " + f.Node + " failed, class of the error: " + f.Cause
+}
+
+// addGuestReasons adds the reason to each problem about one guest that does not run.
+func (s State) addGuestReasons(problems []Problem) {
+	all := s.GuestFailures
+	if s.Pager != nil {
+		all = slices.Concat(all, s.Pager.Failures)
+	}
+	for i, p := range problems {
+		if !slices.Contains([]Code{GuestDown, GuestStillDown, HAServiceError, HAGuestNotAsRequested}, p.Code) {
+			continue
+		}
+		g, _ := s.guestByID(p.Subject)
+		var last GuestFailure
+		for _, f := range all {
+			if f.Guest == p.Subject && f.Node == g.Node && g.Status != "running" && f.At.After(last.At) {
+				last = f
+			}
+		}
+		if last.Guest != "" {
+			problems[i].Text += " (" + last.sentence() + ")"
+		}
+	}
+}
+
+// eventRisk returns the risk that an alert about an event reports.
+func (s State) eventRisk(a Alert) (p Problem, is bool) {
+	if a.Code != NodeRebootedUnexpectedly && a.Code != WatchdogNearlyExpired {
+		return p, false
+	}
+	p = Problem{Code: a.Code, Severity: a.Severity, Subject: a.Node, Text: a.Summary}
+	p.add(a)
+	return p, true
+}

@@ -1,0 +1,23 @@
+package exporter
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/quorate/quorate/internal/bootwatch"
+	"github.com/quorate/quorate/internal/privsep"
+)
+
+// bootHandler reads the journal in the background. A request only gets the result, and never starts journalctl.
+func (f *Config) bootHandler(s *Sources, node string, log *slog.Logger) privsep.Handler {
+	config := bootwatch.Config{Node: node, Root: os.DirFS("/"), Journalctl: bootwatch.Journalctl, Now: time.Now, Log: log}
+	if f.StateDir != "" {
+		config.StateFile = filepath.Join(f.StateDir, "boot")
+	}
+	watch := bootwatch.New(config)
+	s.Loop(func(ctx context.Context) error { watch.Run(ctx); return nil })
+	return handler("the journal", func() (bootwatch.View, error) { return watch.View(context.Background()) })
+}

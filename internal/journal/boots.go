@@ -1,0 +1,26 @@
+package journal
+
+import "strconv"
+
+// In returns a command that reads only the journal files of one directory.
+func In(directory string, command []string) []string {
+	return append([]string{command[0], "--directory=" + directory}, command[1:]...)
+}
+
+// Incidents returns the command for the entries of a boot that can show a near reset or a kill for lack of memory, oldest first:
+// those of the kernel, of watchdog-mux, and the message of systemd about such a kill. It continues after a cursor. Without one,
+// it reads the last entries.
+func Incidents(id, cursor string, entries int) []string {
+	from := "--after-cursor=" + cursor
+	if cursor == "" {
+		from = "--lines=" + strconv.Itoa(entries)
+	}
+	boot := "_BOOT_ID=" + id
+	return command(from,
+		boot, "_TRANSPORT=kernel", "+",
+		boot, "_UID=0", "SYSLOG_IDENTIFIER=watchdog-mux", "+",
+		boot, "_PID=1", "MESSAGE_ID="+unitOutOfMemory)
+}
+
+// unitOutOfMemory is SD_MESSAGE_UNIT_OUT_OF_MEMORY of systemd.
+const unitOutOfMemory = "fe6faa94e7774663a0da52717891d8ef"

@@ -1,0 +1,62 @@
+package pve
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// OtherStartError is the class of an error that fits no other one.
+const OtherStartError = "other"
+
+// startErrors has the texts of qemu-server, pve-container, pve-storage and QEMU. The first class that fits counts.
+var startErrors = []struct {
+	class string
+	text  *regexp.Regexp
+}{
+	{"hookscript", regexp.MustCompile(`hookscript error`)},
+	{"quorum", regexp.MustCompile(`no quorum`)},
+	{"lock", regexp.MustCompile(`is locked \(|can't lock file`)},
+	{"network", regexp.MustCompile(`bridge '.*' does not exist|network script .* failed|Failed to create network device`)},
+	{"device", regexp.MustCompile(`(?i)PCI device|(PCI|USB).* mapping|IOMMU|vfio`)},
+	{"memory", regexp.MustCompile(`(?i)cannot allocate memory|hugepage allocation failed`)},
+	{"cpu", regexp.MustCompile(`vcpus allowed|KVM virtualisation configured|[Hh]ost doesn't support requested features`)},
+	{"storage", regexp.MustCompile(`(?i)\bstorage\b|\bvolume\b|activate LV|\b(rbd|zfs|zvol|iscsi)\b|could not open '`)},
+	{"timeout", regexp.MustCompile(`got timeout|timeout waiting`)},
+}
+
+// qemuCommand is in the error if QEMU fails. Its arguments name each part of the guest.
+var qemuCommand = regexp.MustCompile(`command '/usr/bin/kvm .*' failed`)
+
+// ClassOfStartError returns a word from a fixed set for the error of a task that did not start its guest, or for its log.
+func ClassOfStartError(text string) string {
+	for line := range strings.Lines(text) {
+		if strings.HasPrefix(line, "WARN") || strings.Contains(line, "warning:") {
+			continue
+		}
+		line = qemuCommand.ReplaceAllString(line, "")
+		for _, e := range startErrors {
+			if e.text.MatchString(line) {
+				return e.class
+			}
+		}
+	}
+	return OtherStartError
+}
+
+// IsFailedStart reports whether a task with this type and status has tried to start a guest that did not run, and has failed.
+func IsFailedStart(taskType, status string) bool {
+	return (taskType == "qmstart" || taskType == "vzstart") && status != "" && !DidWork(status) && !strings.Contains(status, "already running")
+}
+
+// ReadFailedStart returns the last task that started or stopped a guest on its node, if that is a start that has failed.
+func ReadFailedStart(ctx context.Context, api API, g Guest) (task Task, failed bool, err error) {
+	rows, err := Read[[]Task](ctx, api, NodePath(g.Node, fmt.Sprintf("tasks?vmid=%d", g.VMID)))
+	for _, t := range rows { // the API lists the newest first
+		if !t.Runs() && (StartsGuest(t.Type) || StopsGuest(t.Type) && !t.Failed()) {
+			return t, IsFailedStart(t.Type, string(t.Status)), err
+		}
+	}
+	return Task{}, false, err
+}
