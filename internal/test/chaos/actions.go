@@ -46,6 +46,7 @@ func actions() []action {
 		{"paused-after-migration", false, 1, inCluster, (*world).pausedAfterMigration},
 		{"exporter-down", false, 1, always, (*world).exporterDown},
 		{"api-down", false, 1, always, (*world).apiDown},
+		{"near-miss", false, 0, withHA, (*world).nearMiss},
 
 		{"reboot", true, 4, always, (*world).reboot},
 		{"maintenance", true, 3, withHA, (*world).maintain},

@@ -24,6 +24,7 @@ type exporter struct {
 	start   int // of the node's exporter
 	tracker *watch.HATracker
 	tasks   *watch.TaskWatch
+	journal *journalReader
 	raised  map[string]bool // health checks of Ceph since the start
 }
 
@@ -32,7 +33,9 @@ func newExporter(v viewpoint) (*exporter, error) {
 	e := &exporter{viewpoint: v, start: v.self.exporterStart, tracker: watch.NewHATracker(), raised: map[string]bool{}}
 	now := func() time.Time { return v.clock(v.now) }
 	e.tasks = watch.NewTaskWatch(v.self.name, watch.TaskFiles{Root: v}, now, source.NewStats("tasks", nil), log)
+	e.journal = newJournalReader(v)
 	sources := collector.Sources{
+		Boot:     e.journal.View,
 		Corosync: v.corosync,
 		Ceph:     e.readCeph,
 		HA:       e.readHA,

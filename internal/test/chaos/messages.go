@@ -54,6 +54,10 @@ func (r *reader) read(hook pager.Message, text string) {
 	title, _, _ := strings.Cut(text, "\n")
 	r.world.note("MESSAGE %s", title)
 	r.messages = append(r.messages, entry{r.world.now, text})
+	if hook.Alerts[0].Labels["subject"] == "boot" {
+		r.readEvents(hook, text)
+		return
+	}
 	news, wasSuppressed := false, false
 	listedAt := r.world.now - 5*time.Minute
 	for _, a := range hook.Alerts {
@@ -80,6 +84,7 @@ func (r *reader) read(hook pager.Message, text string) {
 			news = true
 			r.standing[id] = &notice{labels: a.Labels, text: text, sentAt: r.world.now, trueAt: r.world.now, listedAt: r.world.now}
 			r.readStart(a)
+			r.checkGuestReason(a)
 		}
 	}
 	switch name := hook.Alerts[0].Labels["alertname"]; {

@@ -90,7 +90,7 @@ func newPlan(seed uint64) plan {
 		// Most faults of the alerts need a second event during the first one, often on the same node.
 		at += between(r, 0, oneOf(r, time.Minute, 5*time.Minute, 20*time.Minute, 40*time.Minute))
 		if at > warmUp+eventsLast {
-			return p
+			return withNearMisses(p)
 		}
 		if r.IntN(3) > 0 {
 			pick = r.IntN(420)

@@ -119,6 +119,7 @@ func (s *sequence) play(ctx context.Context, stepProduct func(context.Context) e
 			events = events[1:]
 		}
 		w.step()
+		w.stepJournals(s.plan.seed)
 		s.truth.observe()
 		if err := stepProduct(ctx); err != nil {
 			return err
@@ -149,6 +150,8 @@ func (s *sequence) stepMonitoring(ctx context.Context) error {
 	if err := s.stepExporters(); err != nil {
 		return err
 	}
+	s.stepJournalReaders(ctx)
+	s.stepIncidents()
 	if w.monitor.prometheusOff {
 		s.stopPrometheus()
 	} else if err := s.stepPrometheus(ctx); err != nil {
@@ -285,6 +288,10 @@ func (s *sequence) scrapeRelay() error {
 	var sent []collector.PagerMessage
 	err := json.NewDecoder(answer.Body).Decode(&sent)
 	for _, m := range sent {
+		if m.Boot != nil {
+			s.writeSentBoot(m)
+			continue
+		}
 		l := labels.FromStrings(prommodel.MetricNameLabel, "quorate_pager_sent_timestamp_seconds", "alertname", m.Alert, "cluster", clusterName, "kind", m.Kind)
 		s.store.write(s.store.get(l, scrapeInterval.Milliseconds()), time.Now().UnixMilli(), float64(m.At.Unix()))
 	}

@@ -145,6 +145,7 @@ func (s *sequence) checkPage(ctx context.Context) error {
 	s.checkVerdict("page", !strings.Contains(head, "NOT HEALTHY"), head)
 	for _, row := range pageRow.FindAllString(body, -1) {
 		s.checkRow(textOf(row))
+		s.checkBootOnPage(textOf(row))
 	}
 	return nil
 }

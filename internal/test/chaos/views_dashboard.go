@@ -96,7 +96,7 @@ func (s *sequence) checkDashboard(ctx context.Context) error {
 		}
 	}
 	_, problems, err := s.queryPanel(ctx, "What is wrong")
-	s.checkProblems(problems)
+	s.checkProblems(s.withoutEvents(problems))
 	return err
 }
 

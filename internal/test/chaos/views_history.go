@@ -27,6 +27,7 @@ func (s *sequence) checkHistory(ctx context.Context) error {
 			s.report(views, "history: lacks "+t.code(), "no event for: %s", t)
 		}
 	}
+	s.checkBootsInHistory(events)
 	for _, e := range events {
 		s.checkEvent(e)
 	}

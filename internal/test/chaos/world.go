@@ -62,6 +62,8 @@ type node struct {
 	name  string
 	tasks []task
 
+	journal *nodeJournal
+
 	inRingAt, reachableAt, quorateAt time.Duration // the last times
 	lrmWroteAt, lockRenewedAt        time.Duration
 	joinedAt, exporterStartedAt      time.Duration
@@ -108,6 +110,7 @@ const maxNodes = 9
 
 type guest struct {
 	guestState
+	guestJournal
 	vmid     int
 	kind     string // qemu or lxc
 	name     string

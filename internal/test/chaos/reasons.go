@@ -1,0 +1,229 @@
+package chaos
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	prommodel "github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/promql"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/bootreason"
+	"github.com/quorate/quorate/internal/bootwatch"
+	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/pager"
+)
+
+const (
+	rebootAlert   = "NodeRebootedUnexpectedly"
+	nearMissAlert = "WatchdogNearlyExpired"
+
+	// eventLasts is the time for which these alerts fire, and a little more.
+	eventLasts = 62 * time.Minute
+	// eventLimit is the time within which they must be sent. A warning can wait 5 minutes for the next message of its group.
+	eventLimit = 7 * time.Minute
+)
+
+// A journalReader is the real watch of an exporter.
+type journalReader struct {
+	*bootwatch.Watch
+	readAt  time.Duration
+	changes int // of the journal at that time
+}
+
+func newJournalReader(v viewpoint) *journalReader {
+	j := v.self.journal
+	now := func() time.Time { return v.clock(v.now) }
+	config := bootwatch.Config{Node: v.self.name, Root: j, Journalctl: j.Run, Now: now, Log: slog.New(slog.DiscardHandler)}
+	return &journalReader{Watch: bootwatch.New(config), readAt: v.now, changes: -1}
+}
+
+// stepJournalReaders lets the exporters read their journals as often as the real ones do, if there is something new.
+func (s *sequence) stepJournalReaders(ctx context.Context) {
+	for _, t := range s.targets {
+		if t.exporter == nil {
+			continue
+		}
+		if r := t.exporter.journal; (s.world.now-r.readAt)%bootwatch.Every == 0 && r.changes != t.node.journal.changes {
+			r.Update(ctx)
+			r.readAt = s.world.now
+			r.changes = t.node.journal.changes
+			t.settled = false
+		}
+	}
+}
+
+// writeSentBoot writes the record of a message about a boot.
+func (s *sequence) writeSentBoot(m collector.PagerMessage) {
+	l := labels.FromStrings(prommodel.MetricNameLabel, "quorate_pager_boot_sent_timestamp_seconds",
+		"boot", m.Boot.Number, "cluster", clusterName, "node", m.Boot.Node, "to", m.Boot.To)
+	s.store.write(s.store.get(l, scrapeInterval.Milliseconds()), time.Now().UnixMilli(), float64(m.At.Unix()))
+}
+
+// stepIncidents checks that each unexpected boot and each near miss that Prometheus has seen gets a message in time.
+func (s *sequence) stepIncidents() {
+	w := s.world
+	for _, n := range w.members() {
+		step := func(i *incident, alert string) {
+			const seenAfter = bootwatch.Every + 2*scrapeInterval
+			if i.seenFor += tick; !n.exporterRuns || n.bootedAt > i.at || w.monitor.prometheusOff {
+				i.seenFor = 0
+			}
+			i.seen = i.seen || i.seenFor > seenAfter && w.now-i.at < eventLasts-2*eventLimit
+			if i.waited += tick; !i.seen || s.restarts() || w.monitor.pagerOff {
+				i.waited = 0
+			}
+			if i.waited == eventLimit && !i.told {
+				s.report(silence, alert+" is not sent", "no message about %s at %s", n.name, i.at)
+			}
+		}
+		for _, b := range where(n.journal.history, (*bootTruth).unexpected) {
+			step(&b.incident, rebootAlert)
+		}
+		for i, miss := range n.journal.nearMisses {
+			if i > 0 && miss.at-n.journal.nearMisses[i-1].at < eventLasts+eventLimit { // the alert goes on
+				miss.told = miss.told || n.journal.nearMisses[i-1].told
+			}
+			step(miss, nearMissAlert)
+		}
+	}
+}
+
+// readEvents checks a message about boots and near misses. The relay leaves out some alerts of the webhook.
+func (r *reader) readEvents(hook pager.Message, text string) {
+	title, _, _ := strings.Cut(text, "\n")
+	if strings.Contains(strings.ToLower(text), "solved") || strings.HasPrefix(title, "Ended") {
+		r.report(ends, "an event is solved", "%q", text)
+	}
+	news := false
+	newBoots := map[string]int{} // by summary
+	for _, a := range where(hook.Alerts, func(a pager.Alert) bool { return a.Status == "firing" }) {
+		j, summary := r.world.nodeNamed(a.Labels["node"]).journal, a.Annotations["summary"]
+		listed := strings.Contains(text, summary) || strings.Contains(text, "… and ")
+		if a.Labels["alertname"] == nearMissAlert {
+			recent := where(j.nearMisses, func(i *incident) bool { return r.world.now-i.at < eventLasts+eventLimit })
+			if recent == nil {
+				r.report(noise, nearMissAlert+" without its fault", "%q", summary)
+			}
+			for _, miss := range recent {
+				news = news || listed && !miss.told
+				miss.told = miss.told || listed
+			}
+			continue
+		}
+		i := slices.IndexFunc(j.history, func(b *bootTruth) bool { return b.number == a.Labels["boot"] })
+		switch {
+		case i < 0 || !j.history[i].unexpected():
+			r.report(noise, rebootAlert+" without its fault", "%q", summary)
+		case j.history[i].reason != a.Labels["reason"]:
+			r.report(noise, rebootAlert+" with a wrong reason", "%q, and the reason is %s", summary, j.history[i].reason)
+		case listed && !j.history[i].told:
+			j.history[i].told = true
+			newBoots[summary]++
+			news = true
+		}
+	}
+	for _, a := range hook.Alerts {
+		if summary := a.Annotations["summary"]; a.Labels["alertname"] == rebootAlert && strings.Count(text, summary) > newBoots[summary] {
+			r.report(noise, rebootAlert+" is sent twice", "%q", summary)
+		}
+	}
+	if !news && strings.Contains(title, "nearly") {
+		r.report(noise, nearMissAlert+" is repeated"+r.afterRestart(r.world.now-eventLasts), "nothing is new in %q", title)
+	}
+}
+
+// checkGuestReason checks that a new alert about a guest has the reason, and no wrong one.
+func (r *reader) checkGuestReason(a pager.Alert) {
+	name, text := a.Labels["alertname"], a.Annotations["description"]
+	i := slices.IndexFunc(r.world.guests, func(g *guest) bool { return g.id() == a.Labels["id"] })
+	if i < 0 || r.targets == nil || name != "GuestDown" && name != "HAServiceError" { // a lab has no journal of the model
+		return
+	}
+	g, now := r.world.guests[i], r.world.now
+	var failedAt time.Duration
+	for _, t := range g.node.tasks {
+		if t.vmid == g.vmid && strings.HasSuffix(t.kind, "start") && t.status != "OK" {
+			failedAt = t.end
+		}
+	}
+	// The text of an alert can be some minutes old.
+	ranAfter := func(at time.Duration) bool {
+		return slices.ContainsFunc(g.runs, func(run time.Duration) bool { return run > at && now-run > eventLimit })
+	}
+	saysKill, saysStart := strings.Contains(text, "killed it for lack of memory"), strings.Contains(text, "class of the error")
+	if saysKill && (g.killedAt == 0 || ranAfter(g.killedAt)) || saysStart && !g.ha && (failedAt == 0 || ranAfter(failedAt)) {
+		r.report(noise, name+" with a wrong reason", "%q", text)
+	}
+	const lag = 2 * time.Minute // the journal, a scrape, the rules, and the next update of the alert in Alertmanager
+	known := func(at time.Duration) bool {
+		n := g.node
+		return at > max(g.startedAt, n.bootedAt, n.exporterStartedAt, n.joinedAt, r.prometheusOffAt) && now-at > lag && n.exporterRuns && r.world.writes(n) && !n.apiOff
+	}
+	if !saysKill && !saysStart && !g.busy && (known(g.killedAt) && g.killedOn == g.node || known(failedAt) && g.broken) {
+		r.report(silence, name+" lacks the reason", "%q", text)
+	}
+}
+
+// withoutEvents returns the rows of the dashboard's problems, without those about boots and near misses of the last hour.
+func (s *sequence) withoutEvents(rows promql.Vector) promql.Vector {
+	return where(rows, func(row promql.Sample) bool {
+		recent := func(i *incident) bool { return s.world.now-i.at < eventLasts }
+		switch row.Metric.Get("alertname") {
+		case rebootAlert:
+			return !slices.ContainsFunc(s.world.nodeNamed(row.Metric.Get("node")).journal.history, func(b *bootTruth) bool {
+				return b.unexpected() && recent(&b.incident)
+			})
+		case nearMissAlert:
+			return !slices.ContainsFunc(s.world.nodeNamed(row.Metric.Get("node")).journal.nearMisses, recent)
+		}
+		return true
+	})
+}
+
+// sentence returns the start of what the views must say about a boot.
+func (b *bootTruth) sentence() string {
+	if b.reason == "" {
+		return bootreason.Summary{Journal: bootreason.JournalMissing}.Sentence()
+	}
+	return bootreason.Code(b.reason).Sentence()
+}
+
+// checkBootOnPage checks the row of a node in the table of nodes.
+func (s *sequence) checkBootOnPage(row string) {
+	for _, n := range s.world.members() {
+		all := n.journal.history
+		if s.targets == nil || all == nil || !strings.HasPrefix(row, "|"+n.name+"|online|") || !s.steady(n) {
+			continue
+		}
+		last := all[len(all)-1]
+		mustShow := n.exporterRuns && s.world.now-max(n.exporterStartedAt, s.prometheusOffAt) > settleTime && !s.pageNode().apiOff
+		if (mustShow || strings.Contains(row, "last boot: ")) && !strings.Contains(row, "last boot: "+last.sentence()) {
+			s.report(views, "page: lacks the reason for a boot", "%q is not in %q", last.sentence(), row)
+		}
+	}
+}
+
+// checkBootsInHistory checks that the events have each unexpected boot that Prometheus has seen, and no wrong one.
+func (s *sequence) checkBootsInHistory(events []history.Event) {
+	for _, n := range where(s.world.nodes, func(*node) bool { return s.targets != nil }) {
+		shown := where(events, func(e history.Event) bool { return strings.HasPrefix(e.Text, n.name+" booted: ") })
+		for _, b := range n.journal.history {
+			i := slices.IndexFunc(shown, func(e history.Event) bool {
+				return e.Start.Equal(s.world.clock(b.at)) && strings.Contains(e.Text, b.sentence())
+			})
+			if i >= 0 {
+				shown = slices.Delete(shown, i, i+1)
+			} else if b.seen {
+				s.report(views, "history: lacks a boot", "%s at %s: %s", n.name, b.at, b.sentence())
+			}
+		}
+		if len(shown) > 0 {
+			s.report(views, "history: a wrong boot", "%q at %s", shown[0].Text, shown[0].Start.Sub(s.start))
+		}
+	}
+}
