@@ -58,9 +58,7 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 	n.halted = read("migration", "halted VMs").HaltedVMs()
 	n.disks = read("disk", "disks").ClusterDisks()
 	n.pools = read("pools", "local pools").ClusterPools()
-	if n.blind == nil { // else it would only wait once more
-		n.readReasons(ctx, exporter)
-	}
+	n.readReasons(ctx, exporter)
 	if refused != nil {
 		n.skip(fmt.Sprintf("the %s of %s: the collector is off or needs a login; run `quorate check` there", strings.Join(refused, ", "), node))
 	}
