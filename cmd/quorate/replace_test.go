@@ -89,3 +89,19 @@ func hurry(t *testing.T, w *provisionproof.World) {
 		}
 	})
 }
+
+// A join would replace the files of a member whose corosync has only lost the others.
+func TestAnOfflineMemberIsNoNewMachine(t *testing.T) {
+	file, w := labFile(t)
+	w.Spec.Spec.Monitoring = spec.Monitoring{}
+	withoutMonitoring(t, file)
+	if _, err := w.Apply(t.Context(), nil); err != nil {
+		t.Fatal(err)
+	}
+	w.Fake.Partition([]int{1, 2}, []int{3})
+	w.Fake.Advance(30 * time.Second)
+	code, out, errs := command("node", "add", w.Fake.Node(3).SSHAddr(), "--accept-new-host-keys", "--stays-off", "pve3", "-y", "-f", file)
+	if code != exitUnreachable || !strings.Contains(errs, "is no new installation, but an offline member") {
+		t.Errorf("exit %d\n%s\n%s", code, out, errs)
+	}
+}
