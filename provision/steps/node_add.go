@@ -81,6 +81,7 @@ func (a *NodeAddition) Steps(e *Env) []engine.Step {
 		view.step(e, activate, a.planOSDs),
 		step("ceph-noout", "flag noout", a.planNoout),
 		view.step(e, daemons, a.planDaemons),
+		step("ha-resume", "guests that HA ignores since an interrupted removal", a.planHAResume),
 		step("guests-start", "guests of "+a.node, a.planStarts),
 	}, monitoringSteps(e), []engine.Step{step("finish", "end of the addition", a.planEnd)})...)
 }
@@ -104,6 +105,13 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 		c.From = "dead"
 		c.Text = "save the configuration below " + backupDir + ", because " + a.node + " was installed again"
 	}
+	removal, err := readRecord[nodeRecord](o, v.state.Reader, "remove-"+a.node)
+	if err != nil {
+		return nil, err
+	}
+	if removal != nil {
+		v.Suspended = removal.Suspended
+	}
 	for _, g := range v.guests(a.node) {
 		s, err := o.readStranded(v.state.Reader, g)
 		switch {
@@ -113,7 +121,7 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 			a.remark("check that the disks of " + g.String() + " on " + strings.Join(s.local, ", ") + " still exist, or restore it from a backup")
 		case len(s.devices) > 0:
 			a.remark("check that " + strings.Join(s.devices, ", ") + " is still what " + g.String() + " needs, then start it")
-		case s.onBoot && !v.state.UnderHA(g):
+		case s.onBoot && !v.state.UnderHA(g) && v.Suspended[g.SID()] == "":
 			v.Start = append(v.Start, g.VMID)
 		}
 	}

@@ -22,7 +22,8 @@ type nodeCeph struct {
 	bucket    bool                // the CRUSH map has a host with its name
 	own       map[string][]string // its daemons that Ceph still knows, by kind
 	elsewhere map[string][]string // the other nodes with a daemon, by kind
-	addresses []netip.Addr        // of its monitors
+	addresses []netip.Addr        // of its monitors and OSDs
+	osdHosts  []string            // all nodes with OSDs
 	monitors  []string
 	quorum    []string
 }
@@ -76,7 +77,9 @@ func (c *nodeCeph) readOSDs(ceph cephShell, node string) error {
 		return err
 	}
 	for host, ids := range byHost {
-		if short, _, _ := strings.Cut(host, "."); short == node {
+		short, _, _ := strings.Cut(host, ".")
+		c.osdHosts = append(c.osdHosts, short)
+		if short == node {
 			c.osds = append(c.osds, ids...)
 		}
 	}
@@ -89,6 +92,14 @@ func (c *nodeCeph) readOSDs(ceph cephShell, node string) error {
 	c.osds = slices.DeleteFunc(c.osds, func(id int) bool { _, exists := c.data.OSD(id); return !exists })
 	slices.Sort(c.osds)
 	c.osds = slices.Compact(c.osds)
+	for _, id := range c.osds {
+		osd, _ := c.data.OSD(id)
+		for _, text := range []string{osd.PublicAddr, osd.ClusterAddr} {
+			if a := cephconf.Address(text); a.IsValid() && !a.IsUnspecified() { // an OSD that has never run has none
+				c.addresses = append(c.addresses, a)
+			}
+		}
+	}
 	return nil
 }
 

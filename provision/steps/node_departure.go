@@ -39,8 +39,9 @@ type nodeRecord struct {
 	Daemons   map[string][]string `json:"daemons,omitempty"` // names on the node, by kind: mon, mgr, mds
 	Counts    map[string]int      `json:"counts,omitempty"`  // daemons in the cluster, by kind
 	QDevice   string              `json:"qdevice,omitempty"`
-	Backup    string              `json:"backup,omitempty"` // NODE:DIRECTORY
-	Start     []int               `json:"start,omitempty"`  // guests that are still to be started
+	Backup    string              `json:"backup,omitempty"`    // NODE:DIRECTORY
+	Start     []int               `json:"start,omitempty"`     // guests that are still to be started
+	Suspended map[string]string   `json:"suspended,omitempty"` // the HA states to request again, by SID
 
 	SwitchedOff bool `json:"switchedOff,omitempty"` // by this command, after it has removed the key of corosync
 	OldSystem   bool `json:"oldSystem,omitempty"`   // the name still belongs to the old installation
@@ -176,13 +177,30 @@ func (d *departure) signsOfLife(o *Op, v nodeView) ([]string, error) {
 		}
 	}
 	answers, err := onNodes(o, addresses, func(o *Op, address string) ([]string, error) {
-		answer, err := o.answerAt(v.state.Reader, netip.MustParseAddr(address))
-		if answer == "" {
-			return nil, err
+		for _, witness := range v.witnesses() {
+			answer, err := o.answerAt(witness, netip.MustParseAddr(address))
+			if err != nil {
+				return nil, err
+			}
+			if answer != "" {
+				return []string{address + " answers " + answer}, nil
+			}
 		}
-		return []string{address + " answers " + answer}, err
+		return nil, nil
 	})
 	return append(signs, answers...), err
+}
+
+// witnesses returns the nodes that try the addresses of a dead one. Only a node with OSDs is sure to be in both networks of Ceph.
+func (v nodeView) witnesses() []string {
+	if !slices.Contains(v.ceph.osdHosts, v.state.Reader) {
+		for _, node := range v.others {
+			if slices.Contains(v.ceph.osdHosts, node) {
+				return []string{v.state.Reader, node}
+			}
+		}
+	}
+	return []string{v.state.Reader}
 }
 
 // AnswerAt returns how a machine at an address answers a node, such as "a ping", or "" if there is none.
@@ -267,9 +285,32 @@ func (d *departure) planMembership(o *Op, v nodeView) ([]engine.Change, error) {
 			if err != nil {
 				return err
 			}
-			return o.send(v.state.Reader, "DELETE", "/cluster/config/nodes/"+d.node, nil)
+			ring, err := from(o, v.state.Reader, pve.ReadRing)
+			if err != nil {
+				return err
+			}
+			if ring[d.node].Name != "" { // else an interrupted run has sent this, and a second request would fail
+				if err := o.send(v.state.Reader, "DELETE", "/cluster/config/nodes/"+d.node, nil); err != nil {
+					return err
+				}
+			}
+			return d.waitUntilUnlisted(o, v.others)
 		}),
 	}}, nil
+}
+
+// waitUntilUnlisted is needed because the API only writes corosync.conf. Each member reloads it later.
+func (d *departure) waitUntilUnlisted(o *Op, members []string) error {
+	return o.wait("corosync to drop "+d.node, quorumLimit, func(o *Op) (bool, string, error) {
+		behind, err := onNodes(o, members, func(o *Op, member string) ([]string, error) {
+			m, err := o.clusterAt(member)
+			if listed, _ := m.Has(d.node); listed {
+				return []string{member}, err
+			}
+			return nil, err
+		})
+		return len(behind) == 0, "it is still listed on " + strings.Join(behind, ", "), err
+	})
 }
 
 // planQDeviceRemoval removes the quorum device. Proxmox VE refuses that while a member is offline, so it comes after the membership.

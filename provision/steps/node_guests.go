@@ -58,6 +58,9 @@ func (r *NodeRemoval) planMigration(o *Op, v nodeView, g pve.Guest) (engine.Chan
 	if g.Kind == "lxc" && g.Status == "running" {
 		c.Note = "the container restarts"
 	}
+	if service, _ := v.state.HA.Service(g.SID()); service.State == pve.HAServiceError { // it may still run, so the user decides
+		return forbidden(c, "its HA state is \"error\"; run `ha-manager set "+g.SID()+" --state disabled`, which also stops it"), nil
+	}
 	rules, err := migrate.ReadHARules(o.ctx, o.operation(), v.state.Reader)
 	if err != nil {
 		return c, err
@@ -145,7 +148,8 @@ func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err erro
 
 // planRescue gives a guest of a dead node to another node. Only its configuration moves.
 func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change, error) {
-	if v.state.UnderHA(g) { // if its file were moved too, the guest could run twice
+	haState, left := v.Suspended[g.SID()], haLeaves(v.state, g)
+	if v.state.UnderHA(g) && haState == "" && left == "" { // if its file were moved too, the guest could run twice
 		return remark("", "guest/"+g.SID(), "HA moves "+g.String()+" to another node; the command waits for that"), nil
 	}
 	c := guestChange(g)
@@ -155,7 +159,12 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	}
 	target, replica, err := r.rescuer(o, v, g, s)
 	c.Text = "move the configuration of " + g.String() + " to " + cmp.Or(target, "another node")
-	start := s.onBoot && len(s.local) == 0 && len(s.devices) == 0
+	complete := len(s.local) == 0 && len(s.devices) == 0
+	if service, _ := v.state.HA.Service(g.SID()); haState == "" && left != "" {
+		haState = haStateAfterMove(service, complete)
+		c.Text += fmt.Sprintf(" (HA does not move it in the state %q)", left)
+	}
+	start := s.onBoot && complete && haState == ""
 	switch {
 	case err != nil:
 		return c, err
@@ -170,13 +179,28 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	case len(s.devices) > 0:
 		c.Note = "it stays off: it uses " + strings.Join(s.devices, ", ") + " of the dead node"
 		r.remark("correct the paths and devices of " + g.String() + ", then start it")
+	case haState == "started":
+		c.Note = "HA starts it there"
+	case haState != "":
+		c.Note = "it stays off, in the HA state " + strconv.Quote(haState)
+		r.remark("run `ha-manager set " + g.SID() + " --state started` if " + g.String() + " should run")
 	case start:
 		c.Text += ", and start it"
 	default:
 		c.Note = "it stays off, because it does not start at boot"
 		r.remark("start " + g.String() + " if it ran before")
 	}
-	c.Do = o.do(func(o *Op) error { return r.rescue(o, g, s, start) })
+	c.Do = o.do(func(o *Op) error {
+		if haState != "" {
+			if _, err := r.checkGone(o); err != nil {
+				return err
+			}
+			if err := r.suspendHA(o, g, haState); err != nil {
+				return err
+			}
+		}
+		return r.rescue(o, g, s, start)
+	})
 	return c, nil
 }
 
@@ -214,6 +238,9 @@ func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, start bool) er
 	v, err := r.checkGone(o)
 	if err != nil {
 		return err
+	}
+	if now, _ := v.state.Guest(g.VMID); now.Node != r.Node { // HA was faster
+		return nil
 	}
 	target, _, err := r.rescuer(o, v, g, s)
 	if err != nil || target == "" {

@@ -61,6 +61,7 @@ func (r *NodeRemoval) Steps(e *Env) []engine.Step {
 	work := []engine.Step{
 		step("ha-rules", "HA rules without "+r.Node, r.planRules),
 		view.step(e, engine.Step{Name: "guests", Title: "guests of " + r.Node, Wait: e.do(r.waitForFailover)}, r.planGuests),
+		step("ha-resume", "guests that HA ignored during their move", r.planHAResume),
 		step("guests-start", "guests that were moved", r.planStarts),
 		step("replication", "replication jobs", r.planReplication),
 		successors("ceph-before", true), // a living node helps to keep the quorum until its successor is there

@@ -219,6 +219,12 @@ func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
 	if why == "" && (v.old != nil || len(v.disks.volumesOf(v.UUID)) > 0) {
 		why = v.refusal(v.data, v.old != nil && v.moves())
 	}
+	if why == "" {
+		var err error
+		if why, err = r.whyNoDB(o, v); err != nil {
+			return nil, err
+		}
+	}
 	if why != "" {
 		c.Text = "replace " + name
 		return append(changes, forbidden(c, why)), nil

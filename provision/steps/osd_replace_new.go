@@ -79,10 +79,7 @@ func (r *OSDReplacement) createParams(record osdRecord, disks nodeDisks, data pv
 		if part.device == nil {
 			continue
 		}
-		name, partition := part.device.Name, part.device.Partition
-		if r.DBDisk != "" && part.device.Dev == record.DB.Dev {
-			name, partition = r.DBDisk, ""
-		}
+		name, partition := r.placeOf(part.device, record)
 		disk, why := disks.named(name)
 		if why != "" {
 			return nil, fmt.Sprintf("the disk for the DB or WAL (%s) is not there; name a disk for the DB with --db-disk: %s", part.device, why)

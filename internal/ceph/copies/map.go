@@ -24,6 +24,10 @@ type OSD struct {
 	UUID  string   `json:"uuid"` // all zeros after `ceph osd destroy`
 	State []string `json:"state"`
 	In    int      `json:"in"`
+
+	// Where it listens, or did before it went down: 10.0.0.1:6801/1234.
+	PublicAddr  string `json:"public_addr"`
+	ClusterAddr string `json:"cluster_addr"`
 }
 
 // Up reports whether the monitors count the OSD as running.

@@ -300,6 +300,9 @@ func nodeScenarios() []scenario {
 	return []scenario{
 		{"remove a dead node", dead, removeNode("pve3", "pve3"), removed},
 		{"remove a living node", four, removeNode("pve3", ""), removed},
+		{"remove a node with frozen guests", neverBack, removeNode("pve3", "pve3"), func(t *testing.T, w *World) string {
+			return removed(t, w) + haStates(w, 100, 104, 105, 106)
+		}},
 		{"add a node", func(t *testing.T) *World { return busyCluster(t, pvesim.V92, 3, 4, "") }, addNode(4, 3, ""), nodeEnd},
 		{"add a reinstalled node", func(t *testing.T) *World { return reinstalled(t, 3, "") }, addNode(3, 3, "pve3"), nodeEnd},
 	}

@@ -66,6 +66,8 @@ type cephOSD struct {
 
 	heldUp    bool      // by the flag nodown
 	heldUntil time.Time // it counts as up until then, after that flag was removed
+
+	publicAddr, clusterAddr string // the map keeps them while the OSD is down
 }
 
 func (o *cephOSD) up() bool { return o.n.up && !o.stopped && !o.broken && !o.since.After(o.n.c.now) }

@@ -136,19 +136,25 @@ func cephCreateOSD(q *call) any {
 		t.logf("create OSD on %s (bluestore)", d.Dev)
 		refuseIf(d.used() != "", 500, "device '%s' is already in use", d.Dev)
 		refuseIf(d.Fails, 500, "command 'ceph-volume lvm create --data %s' failed: exit code 1", d.Dev)
+		dbBytes := cmp.Or(sizeBytes(cmp.Or(q.str("db_dev_size"), "0")+"G"), d.Bytes/10)
+		if db != nil {
+			refuseIf(!strings.HasPrefix(db.groupName(), "ceph-"), 500, "no ceph vg found on '%s'", db.Dev)
+			refuseIf(db.free() < dbBytes, 500, "vg '%s' has not enough free space", db.groupName())
+		}
 		for d.osd = 0; s.osd(d.osd) != nil; {
 			d.osd++
 		}
 		o := &cephOSD{id: d.osd, n: n, bytes: d.Bytes, class: cmp.Or(q.str("crush-device-class"), d.Type), in: true, since: q.c.now.Add(2 * time.Second)}
+		o.publicAddr, o.clusterAddr = n.osdAddress("public_network"), n.osdAddress("cluster_network", "public_network")
 		s.created++
 		o.uuid, o.encrypted = fmt.Sprintf("00000001-0000-4000-8000-%012x", s.created), q.flag("encrypted")
-		o.metadata = metadataOf(n, d, db, cmp.Or(sizeBytes(cmp.Or(q.str("db_dev_size"), "0")+"G"), d.Bytes/10))
+		o.metadata = metadataOf(n, d, db, dbBytes)
 		if slices.ContainsFunc(s.pools, func(p *cephPool) bool { return p.name != ".mgr" }) {
 			o.moved = o.since.Add(s.fillTime)
 		}
-		d.volumes = []volume{{o.id, o.uuid, "block"}}
+		d.volumes = []volume{{osd: o.id, uuid: o.uuid, kind: "block"}}
 		if db != nil {
-			db.volumes = append(db.volumes, volume{o.id, o.uuid, "db"})
+			db.volumes = append(db.volumes, volume{osd: o.id, uuid: o.uuid, kind: "db", bytes: dbBytes})
 		}
 		n.files[osdDir(o.id)] = nodeFile{"0600", fmt.Sprintln(o.id)}
 		s.osds = append(s.osds, o)

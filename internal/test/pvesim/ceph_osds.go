@@ -1,8 +1,10 @@
 package pvesim
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
+	"net"
 	"regexp"
 	"slices"
 	"strings"
@@ -18,6 +20,7 @@ const moveTime = time.Minute
 type volume struct {
 	osd        int
 	uuid, kind string
+	bytes      int64 // 0: the whole disk
 }
 
 // OSDWork is what a node does with the process or the data of an OSD: start, stop or erase.
@@ -46,6 +49,7 @@ func osdCommands() (all []command) {
 		run     func(*shell) string
 	}{
 		{`lvs --reportformat json --options lv_uuid,lv_attr,lv_tags,devices`, listVolumes},
+		{`pvs --reportformat json --units b --nosuffix --options pv_name,vg_name,lv_count,vg_free`, listPhysicalVolumes},
 		{`ceph-volume lvm zap --destroy --osd-fsid (\S+)`, do(zapOSD)},
 		{`ceph-volume lvm zap --destroy (/dev/\S+)`, do(zapDisk)},
 		{`ceph-volume lvm activate (\d+) (\S+)`, do(activateOSD)},
@@ -128,6 +132,32 @@ func listVolumes(s *shell) string {
 	return string(encode(obj{"report": list{obj{"lv": rows}}})) + "\n"
 }
 
+func listPhysicalVolumes(s *shell) string {
+	rows := list{}
+	for _, d := range s.disks {
+		if len(d.volumes) > 0 {
+			rows = append(rows, obj{"pv_name": d.Dev, "vg_name": d.groupName(), "lv_count": fmt.Sprint(len(d.volumes)), "vg_free": fmt.Sprint(d.free())})
+		}
+	}
+	return string(encode(obj{"report": list{obj{"pv": rows}}})) + "\n"
+}
+
+func (d *disk) groupName() string { return cmp.Or(d.group, "ceph-"+d.Serial) }
+
+// free is the room for more volumes.
+func (d *disk) free() int64 {
+	free := d.Bytes
+	for _, v := range d.volumes {
+		free -= cmp.Or(v.bytes, d.Bytes)
+	}
+	return free
+}
+
+// RenameVolumeGroup gives the volume group on a disk of node i a name, as an admin who has made it by hand.
+func (c *Cluster) RenameVolumeGroup(i int, dev, name string) {
+	c.update(func() { c.node(i).findDisk(dev).group = name })
+}
+
 func (n *node) runsOSD(uuid string) bool {
 	return n.c.ceph != nil && slices.ContainsFunc(n.c.ceph.osds, func(o *cephOSD) bool { return o.uuid == uuid && o.n == n && o.up() })
 }
@@ -167,6 +197,9 @@ func (n *node) zap(d *disk, selects func(volume) bool) (found bool) {
 		}
 		d.volumes = slices.DeleteFunc(d.volumes, func(other volume) bool { return other == v })
 		found = true
+	}
+	if len(d.volumes) == 0 {
+		d.group = ""
 	}
 	return found
 }
@@ -244,7 +277,7 @@ func (c *Cluster) SwapDiskNames(i int, a, b string) {
 func (c *Cluster) SetForeignOSD(i int, dev string, id int) {
 	c.update(func() {
 		d := c.node(i).findDisk(dev)
-		d.osd, d.volumes = id, []volume{{id, c.newUUID(), "block"}}
+		d.osd, d.volumes = id, []volume{{osd: id, uuid: c.newUUID(), kind: "block"}}
 	})
 }
 
@@ -282,7 +315,22 @@ func (o *cephOSD) dump() obj {
 		}
 	}
 	uuid := choose(o.destroyed, "00000000-0000-0000-0000-000000000000", o.uuid)
-	return obj{"osd": o.id, "uuid": uuid, "up": bit(o.listedUp()), "in": bit(o.in), "weight": bit(o.in), "state": state}
+	return obj{
+		"osd": o.id, "uuid": uuid, "up": bit(o.listedUp()), "in": bit(o.in), "weight": bit(o.in), "state": state,
+		"public_addr": o.publicAddr, "cluster_addr": o.clusterAddr,
+	}
+}
+
+// osdAddress returns where an OSD of the node listens, in the first of these networks of ceph.conf that is set.
+func (n *node) osdAddress(networks ...string) string {
+	for _, option := range networks {
+		for _, network := range listFields(n.c.ceph.conf[option]) {
+			if found := n.addressesIn(network); len(found) > 0 {
+				return net.JoinHostPort(found[0], "6801") + "/1234"
+			}
+		}
+	}
+	return ""
 }
 
 // deviceID is the name of a disk in Ceph.

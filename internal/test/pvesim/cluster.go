@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"sync"
 	"time"
 )
@@ -52,6 +53,9 @@ type Cluster struct {
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
+
+	stray      netip.Prefix  // see AnswerPings
+	reloadTime time.Duration // see SlowCorosyncReload
 }
 
 // New makes a cluster whose nodes listen already. Close ends it.

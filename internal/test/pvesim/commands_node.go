@@ -200,6 +200,9 @@ func ping(s *shell) string {
 	if target == nil || !target.up || target.group != s.group || size > min(s.mtuTo(to), target.mtuTo(to)) {
 		received = 0
 	}
+	if stray := s.c.stray; stray.Addr().String() == to && len(s.addressesIn(stray.Masked().String())) > 0 {
+		received = count
+	}
 	text := ""
 	for i := range received {
 		text += fmt.Sprintf("64 bytes from %s: icmp_seq=%d ttl=64 time=0.2%02d ms\n", to, i+1, i%10)
@@ -207,6 +210,9 @@ func ping(s *shell) string {
 	text += fmt.Sprintf("%d packets transmitted, %d received, %d%% packet loss, time 0ms\n", count, received, 100-100*received/count)
 	return s.end(text, bit(received == 0), "")
 }
+
+// AnswerPings makes one address answer the nodes in its network, whatever the state of its node. The zero value ends that.
+func (c *Cluster) AnswerPings(address netip.Prefix) { c.update(func() { c.stray = address }) }
 
 // mtuTo is that of the interface in the network of an address.
 func (n *node) mtuTo(address string) int {

@@ -315,17 +315,29 @@ func configDeleteNode(q *call) any {
 	q.needQuorum()
 	n := q.n.mate(q.str("node"))
 	refuseIf(n == nil || n == q.n, 500, "'%s' is not another node of the cluster", q.str("node"))
-	q.c.leaveFilesOf(n)
+	if delay := q.c.reloadTime; delay > 0 {
+		q.c.later(delay, func() { q.c.dropMember(n) })
+	} else {
+		q.c.dropMember(n)
+	}
+	return nil
+}
+
+// SlowCorosyncReload keeps a deleted member listed for some time. The API answers when it has written corosync.conf, and pmxcfs
+// lets corosync reload it afterwards.
+func (c *Cluster) SlowCorosyncReload(d time.Duration) { c.update(func() { c.reloadTime = d }) }
+
+func (c *Cluster) dropMember(n *node) {
+	c.leaveFilesOf(n)
 	if n.replaced { // the new installation is not affected
 		n.listed, n.replaced, n.links = false, false, nil
 	} else {
 		n.stale = n.up
-		q.c.makeAlone(n)
+		c.makeAlone(n)
 	}
-	q.c.changeNodelist()
-	delete(q.own().ha.nodes, n.name)
-	delete(q.own().ha.lrm, n.name)
-	return nil
+	c.changeNodelist()
+	delete(c.live.ha.nodes, n.name)
+	delete(c.live.ha.lrm, n.name)
 }
 
 // joinCluster is called on the new node. What is wrong is seen by the task.

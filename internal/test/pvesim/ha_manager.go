@@ -109,7 +109,7 @@ func (c *Cluster) runCommands() {
 		s := h.services[cmd.sid]
 		switch cmd.verb {
 		case "migrate":
-			if s != nil && s.state == "started" && h.nodes[cmd.node] == "online" { // else it is ignored
+			if s != nil && (s.state == "started" || s.state == "stopped") && h.nodes[cmd.node] == "online" { // else it is ignored
 				c.moveService(s, cmd.node)
 			}
 		case "enable", "disable":
@@ -188,7 +188,7 @@ func (c *Cluster) manageService(s *service) bool {
 	case "error":
 		if r.set["state"] == "disabled" {
 			s.failedNodes = nil
-			return c.change(s, "request_stop")
+			return c.change(s, "stopped")
 		}
 	case "recovery":
 		to := c.selectNode(s, r, nil) // the lost node too, once it is back
@@ -199,6 +199,9 @@ func (c *Cluster) manageService(s *service) bool {
 		s.node = to
 		return c.change(s, startState(r))
 	case "freeze":
+		if l := h.lrm[s.node]; l != nil && l.mode == "restart" {
+			return false
+		}
 		return c.change(s, startState(r))
 	case "stopped":
 		return wantsRunning(r) && c.change(s, "started")
@@ -213,7 +216,7 @@ func (c *Cluster) manageService(s *service) bool {
 		} else {
 			s.maintenanceNode = ""
 		}
-		return c.change(s, "started")
+		return c.change(s, startState(r))
 	case "started":
 		return c.manageStarted(s, r, reported, result.exit != 0)
 	}
@@ -224,7 +227,7 @@ func (c *Cluster) manageService(s *service) bool {
 func (c *Cluster) condemnNode(s *service) bool {
 	nodes, n := c.live.ha.nodes, c.nodeByName(s.node)
 	switch state := nodes[s.node]; {
-	case state == "maintenance" && s.state == "stopped":
+	case s.state == "stopped" && (state == "maintenance" || c.resource(s.sid).set["state"] == "disabled"):
 		return false
 	case (state == "unknown" || state == "maintenance") && c.since(n.lastOnline) >= c.paced(fenceDelay), state == "fence":
 		nodes[s.node] = "fence"

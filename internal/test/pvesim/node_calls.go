@@ -41,6 +41,7 @@ type disk struct {
 	Disk
 	osd     int // -1: none
 	volumes []volume
+	group   string // of its volumes, if Proxmox VE has not named it
 }
 
 func newDiskOf(d Disk) *disk {
@@ -274,7 +275,7 @@ func listDisks(q *call) any {
 	rows := list{}
 	for _, d := range q.n.disks {
 		row := obj{
-			"devpath": d.Dev, "size": d.Bytes, "type": d.Type, "model": d.Model, "serial": d.Serial, "vendor": "FAKE", "wwn": "unknown", "gpt": bit(d.Used != ""),
+			"devpath": d.Dev, "size": d.Bytes, "type": d.Type, "model": d.Model, "serial": d.Serial, "vendor": "FAKE", "wwn": "unknown", "gpt": bit(d.Used != "" && d.Used != "ext4"),
 			"health": d.Health, "wearout": d.Wearout, "by_id_link": d.byID(), "osdid": d.osd, "osdid-list": nil, "mounted": 0,
 		}
 		if u := d.used(); u != "" {

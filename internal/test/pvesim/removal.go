@@ -167,6 +167,21 @@ func (s *cephState) editConf(text string) {
 	})
 }
 
+// FreezeAndPowerOff begins a reboot of node i from which it does not return. With the default shutdown policy, HA freezes its
+// services until its LRM is active again.
+func (c *Cluster) FreezeAndPowerOff(i int) {
+	c.update(func() {
+		n := c.node(i)
+		c.live.ha.lrm[n.name].mode = "restart"
+		for _, s := range c.live.ha.services {
+			if s.node == n.name && slices.Contains([]string{"started", "stopped", "request_stop"}, s.state) {
+				c.change(s, "freeze")
+			}
+		}
+		n.powerOff()
+	})
+}
+
 // HasCorosyncKey reports whether corosync of node i would start at its next boot.
 func (c *Cluster) HasCorosyncKey(i int) bool {
 	return read(c, func() bool { return !c.node(i).keyless })
