@@ -9,5 +9,7 @@
 // Loss is only counted with a protocol that was chosen before the probe, and that the peer has answered before. So a
 // firewall does not look like packet loss.
 //
+// A ReachProber watches the networks of Ceph, with small and full-size packets.
+//
 // Run owns all goroutines and waits for them.
 package linkprobe

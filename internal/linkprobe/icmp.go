@@ -1,6 +1,7 @@
 package linkprobe
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"io/fs"
@@ -15,8 +16,17 @@ import (
 
 var errNoICMP = errors.New("no permission to send ICMP echo requests: give the service CAP_NET_RAW, or add its group to the sysctl net.ipv4.ping_group_range")
 
-// openICMP returns the transport to the peer's kernel, with a raw socket or, if that is not allowed, with a ping socket.
+// openICMP returns the transport to the peer's kernel.
 func openICMP(t target, rawICMP func(is4 bool) (*os.File, error)) (transport, error) {
+	s, err := openICMPSock(t, rawICMP)
+	if err != nil {
+		return nil, err
+	}
+	return &pinger{sock: s, codec: newICMPCodec(t.local.Is4())}, nil
+}
+
+// openICMPSock opens a raw socket or, if that is not allowed, a ping socket.
+func openICMPSock(t target, rawICMP func(is4 bool) (*os.File, error)) (*sock, error) {
 	local, remote := netip.AddrPortFrom(t.local, 0), netip.AddrPortFrom(t.remote, 0)
 	var s *sock
 	file, err := rawICMP(t.local.Is4())
@@ -28,10 +38,7 @@ func openICMP(t target, rawICMP func(is4 bool) (*os.File, error)) (transport, er
 	if errors.Is(err, fs.ErrPermission) {
 		return nil, errNoICMP
 	}
-	if err != nil {
-		return nil, err
-	}
-	return &pinger{sock: s, codec: newICMPCodec(t.local.Is4())}, nil
+	return s, err
 }
 
 // icmpCodec is the codec of ICMP echo. It recognizes replies by a nonce in their data: raw sockets get the replies to all
@@ -61,7 +68,7 @@ func (c icmpCodec) reply(seq uint64, b []byte) (time.Duration, bool) {
 		return 0, false
 	}
 	e, ok := m.Body.(*icmp.Echo)
-	return 0, ok && string(e.Data) == string(c.data(seq))
+	return 0, ok && bytes.HasPrefix(e.Data, c.data(seq)) // a full-size reply is longer
 }
 
 // data has the size of a UDP probe, so that the packets of both protocols have about the same size.

@@ -1,10 +1,12 @@
 package linkprobe
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
 	"os"
+	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -95,4 +97,22 @@ func sockaddr(a netip.AddrPort) unix.Sockaddr {
 		return &unix.SockaddrInet4{Port: int(a.Port()), Addr: a.Addr().As4()}
 	}
 	return &unix.SockaddrInet6{Port: int(a.Port()), Addr: a.Addr().As16()}
+}
+
+// unfragmentedMTU forbids the fragmentation of packets, and returns the MTU of the route of a connected socket.
+func (s *sock) unfragmentedMTU(is4 bool) (mtu int, err error) {
+	level, discover, option := unix.IPPROTO_IPV6, unix.IPV6_MTU_DISCOVER, unix.IPV6_MTU
+	if is4 {
+		level, discover, option = unix.IPPROTO_IP, unix.IP_MTU_DISCOVER, unix.IP_MTU
+	}
+	raw, err := s.Conn.(syscall.Conn).SyscallConn()
+	if err != nil {
+		return 0, err
+	}
+	controlErr := raw.Control(func(fd uintptr) {
+		if err = unix.SetsockoptInt(int(fd), level, discover, unix.IP_PMTUDISC_DO); err == nil { // the same number for IPv6
+			mtu, err = unix.GetsockoptInt(int(fd), level, option)
+		}
+	})
+	return mtu, cmp.Or(controlErr, err)
 }

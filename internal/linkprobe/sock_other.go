@@ -16,3 +16,5 @@ func newSocket(sockKind, bool) (*os.File, error) { return nil, errors.ErrUnsuppo
 func setUp(*os.File, sockKind, netip.AddrPort, netip.AddrPort) error { return errors.ErrUnsupported }
 
 func receiveTime([]byte) time.Time { return time.Time{} }
+
+func (*sock) unfragmentedMTU(bool) (int, error) { return 0, errors.ErrUnsupported }

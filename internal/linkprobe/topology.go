@@ -37,7 +37,7 @@ func BuildTopology(ctx context.Context, nodes []corosync.ConfNode, local []netip
 		p := Peer{ID: n.ID, Name: n.Name, Links: map[int]netip.Addr{}}
 		isSelf := false
 		for _, link := range slices.Sorted(maps.Keys(n.Rings)) {
-			addr, err := resolve(ctx, n.Rings[link], lookup)
+			addr, err := Resolve(ctx, n.Rings[link], lookup)
 			if err != nil {
 				t.Unresolved = append(t.Unresolved, fmt.Sprintf("%s ring%d_addr: %v", n.Name, link, err))
 				continue
@@ -76,8 +76,8 @@ func LocalAddrs() ([]netip.Addr, error) {
 	return out, nil
 }
 
-// resolve returns the address of a ring address, which can be a host name. It prefers IPv4, like corosync on Proxmox VE.
-func resolve(ctx context.Context, ring string, lookup func(ctx context.Context, host string) ([]netip.Addr, error)) (netip.Addr, error) {
+// Resolve returns the address of a ring address, which can be a host name. It prefers IPv4, like corosync on Proxmox VE.
+func Resolve(ctx context.Context, ring string, lookup func(ctx context.Context, host string) ([]netip.Addr, error)) (netip.Addr, error) {
 	if a, err := netip.ParseAddr(ring); err == nil {
 		return a.Unmap(), nil
 	}

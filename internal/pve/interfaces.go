@@ -181,3 +181,19 @@ func (n Network) Refused() map[string]string {
 	}
 	return out
 }
+
+// MigrationNetworks returns the network for migrations in the text of datacenter.cfg, or nil.
+func MigrationNetworks(datacenterCfg string) []netip.Prefix {
+	for line := range strings.Lines(datacenterCfg) {
+		key, value, _ := strings.Cut(line, ":")
+		if strings.TrimSpace(key) != "migration" {
+			continue
+		}
+		for property := range strings.SplitSeq(strings.TrimSpace(value), ",") {
+			if network, is := strings.CutPrefix(property, "network="); is {
+				return ParseNetworks(network)
+			}
+		}
+	}
+	return nil
+}

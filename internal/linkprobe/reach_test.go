@@ -1,0 +1,101 @@
+package linkprobe
+
+import (
+	"context"
+	"net"
+	"net/netip"
+	"os"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestAPeerChangesItsStateOnlyAfterSeveralRounds(t *testing.T) {
+	const letters = "-FTs" // by Reach
+	for _, tt := range []struct {
+		name, rounds, states string
+		losses               Losses
+	}{
+		{"single packets are lost", "FsFssF-F", "FFFFFFFF", Losses{Sent: 8, Lost: 4}},
+		{"a node reboots", "F-----F", "FFF---F", Losses{Sent: 2}},
+		{"a firewall is switched on and off", "FTTTTF", "FFFTTF", Losses{Sent: 2}},
+		{"a node comes back behind a firewall", "---TTT", "??-??T", Losses{}},
+		{"full-size packets are lost", "FssssssF", "FFFFFssF", Losses{Sent: 2}},
+		{"this node cannot send", "F??F", "F??F", Losses{Sent: 2}},
+	} {
+		var s reachState
+		var states strings.Builder
+		var sum Losses
+		for _, round := range tt.rounds {
+			counted := s.update(Reach(strings.IndexRune(letters, round)), round != '?')
+			sum.Sent += counted.Sent
+			sum.Lost += counted.Lost
+			if s.known {
+				states.WriteByte(letters[s.reach])
+			} else {
+				states.WriteByte('?')
+			}
+		}
+		if states.String() != tt.states || sum != tt.losses {
+			t.Errorf("%s: states %s with %+v, want %s with %+v", tt.name, &states, sum, tt.states, tt.losses)
+		}
+	}
+}
+
+func TestAFullSizePacketIsAnsweredOnLoopback(t *testing.T) {
+	file, err := RawICMP(true)
+	if err != nil || runtime.GOOS != "linux" {
+		t.Skipf("needs a raw socket: %v", err)
+	}
+	file.Close()
+	for _, text := range []string{"127.0.0.1", "::1"} {
+		addr := netip.MustParseAddr(text)
+		if l, err := net.Listen("tcp", netip.AddrPortFrom(addr, 0).String()); err != nil {
+			continue // this machine has no IPv6
+		} else {
+			l.Close()
+		}
+		codec := &paddedCodec{icmpCodec: newICMPCodec(addr.Is4()), full: true}
+		icmp, err := openPadded(target{local: addr, remote: addr}, codec, RawICMP)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r := icmp.probe(t.Context(), time.Minute); r.outcome != answered || len(codec.request(1)) < 16000 {
+			t.Errorf("%s: %+v for %d bytes", addr, r, len(codec.request(1)))
+		}
+		icmp.close()
+	}
+}
+
+func TestWithoutICMPThePortOfADaemonShowsThatAPeerWorks(t *testing.T) {
+	daemon, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	addr := netip.MustParseAddrPort(daemon.Addr().String())
+	p := &ReachProber{Interval: time.Minute}
+	noICMP := &connection{open: func() (transport, error) { return nil, os.ErrPermission }}
+	for _, state := range []string{"runs", "is down"} {
+		if reach, known := p.round(t.Context(), Path{Local: addr.Addr(), Daemon: addr}, noICMP, &paddedCodec{}); reach != OnlyTCP || !known {
+			t.Errorf("the daemon %s: state %d, known %t", state, reach, known)
+		}
+		daemon.Close()
+	}
+}
+
+func TestAPathThatIsRemovedHasNoResult(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	p := &ReachProber{Interval: time.Hour}
+	defer p.Wait()
+	defer cancel()
+	loopback := netip.MustParseAddrPort("127.0.0.1:9")
+	p.Measure(ctx, []Path{{Network: "a", Peer: "pve2", Local: loopback.Addr(), Daemon: loopback}})
+	if reached, losses := p.Results(); reached != nil || len(losses) != 1 {
+		t.Errorf("before the first probe: %v, %v", reached, losses)
+	}
+	p.Measure(ctx, nil)
+	if reached, losses := p.Results(); reached != nil || len(losses) != 0 {
+		t.Errorf("after the removal: %v, %v", reached, losses)
+	}
+}

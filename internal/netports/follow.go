@@ -1,0 +1,228 @@
+package netports
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// From linux/if.h and linux/if_arp.h.
+const (
+	flagUp       = 0x1
+	flagNoARP    = 0x80
+	typeLoopback = 772
+)
+
+// maxDepth is the kernel's limit for interfaces on top of each other (MAX_NEST_DEV).
+const maxDepth = 8
+
+// guestPort matches the names that Proxmox VE gives to the ports of guests and their firewalls.
+var guestPort = regexp.MustCompile(`^(tap|veth|fwpr|fwln)\d+[ip]\d+$`)
+
+// A path is what is below an interface.
+type path struct {
+	ports   []string
+	works   bool // at least one port
+	unknown Unknown
+	faults  []string
+}
+
+func (p *path) join(other path) {
+	for _, name := range other.ports {
+		if !slices.Contains(p.ports, name) {
+			p.ports = append(p.ports, name)
+		}
+	}
+	p.works = p.works || other.works
+	p.faults = append(p.faults, other.faults...)
+	if other.unknown != "" {
+		p.unknown = other.unknown
+	}
+}
+
+// attributes are the values of /sys/class/net/NAME that were asked for. Those that cannot be read are nil.
+type attributes struct {
+	Flags, Type, Index, Link, MTU, Carrier, CarrierChanges, Speed *int64
+}
+
+// follow returns the ports at and below an interface. bond is the bond that it is a port of, or "".
+func (w *walk) follow(device, bond string, depth int) path {
+	a := w.attributes(device, "flags", "type", "ifindex", "iflink")
+	if a.Flags == nil || depth > maxDepth {
+		return path{unknown: Unreadable}
+	}
+	var p path
+	lower := w.lower(device)
+	isBridge := w.has(device, "bridge")
+	isBond := w.has(device, "bonding")
+	switch {
+	case isBridge:
+		p = w.followBridge(device, lower, depth)
+	case isBond:
+		p = w.followBond(device, lower, depth)
+	case lower != nil: // a VLAN
+		p = w.follow(lower[0], "", depth+1)
+	case w.has(device, "device"):
+		return w.addPort(device, bond, a)
+	case *a.Flags&flagNoARP != 0 || a.Type != nil && *a.Type == typeLoopback:
+		p.unknown = Routed
+	case w.has("ovs-system", "") && a.Index != nil && a.Link != nil && *a.Index == *a.Link:
+		p.unknown = OpenVSwitch
+	default: // the end of a veth pair, in a container
+		return w.addPort(device, bond, a)
+	}
+	if *a.Flags&flagUp == 0 {
+		return path{ports: p.ports, faults: []string{device + " is switched off"}}
+	}
+	return p
+}
+
+func (w *walk) followBridge(bridge string, lower []string, depth int) (p path) {
+	hasVirtual := false
+	for _, name := range lower {
+		switch {
+		case guestPort.MatchString(name):
+		case w.has(name, "device") || w.has(name, "bonding") || w.lower(name) != nil:
+			p.join(w.follow(name, "", depth+1))
+		default:
+			hasVirtual = true
+		}
+	}
+	p.faults = append(p.faults, w.addMissing(bridge)...)
+	switch {
+	case p.works || p.faults != nil || p.unknown != "":
+	case hasVirtual:
+		p.unknown = Virtual
+	default:
+		p.faults = []string{bridge + " has no port"}
+	}
+	return p
+}
+
+func (w *walk) followBond(bond string, lower []string, depth int) (p path) {
+	b := Bond{Name: bond, Ports: len(lower)}
+	for _, name := range lower {
+		port := w.follow(name, bond, depth+1)
+		if port.works {
+			b.Active++
+		}
+		p.join(port)
+	}
+	p.faults = append(p.faults, w.addMissing(bond)...)
+	if lower == nil && p.faults == nil {
+		p.faults = []string{bond + " has no port"}
+	}
+	if !slices.ContainsFunc(w.Bonds, func(known Bond) bool { return known.Name == bond }) {
+		w.Bonds = append(w.Bonds, b)
+	}
+	return p
+}
+
+func (w *walk) addPort(name, bond string, a attributes) path {
+	i := slices.IndexFunc(w.Ports, func(p Port) bool { return p.Name == name })
+	if i < 0 {
+		i = len(w.Ports)
+		w.Ports = append(w.Ports, w.readPort(name, bond, *a.Flags&flagUp != 0))
+	}
+	switch port := w.Ports[i]; {
+	case port.Fault != "":
+		return path{ports: []string{name}, faults: []string{port.Fault}}
+	case port.Carrier == nil:
+		return path{ports: []string{name}, unknown: Unreadable}
+	}
+	return path{ports: []string{name}, works: true}
+}
+
+func (w *walk) readPort(name, bond string, isOn bool) Port {
+	a := w.attributes(name, "carrier", "carrier_changes", "mtu")
+	p := Port{
+		Name:           name,
+		Bond:           bond,
+		Carrier:        a.Carrier,
+		CarrierChanges: a.CarrierChanges,
+		MTU:            a.MTU,
+		ReceiveErrors:  w.number(name, "statistics/rx_errors"),
+		TransmitErrors: w.number(name, "statistics/tx_errors"),
+		CRCErrors:      w.number(name, "statistics/rx_crc_errors"),
+	}
+	switch {
+	case !isOn: // the kernel refuses to read the carrier then
+		p.Fault = name + " is switched off"
+		return p
+	case p.Carrier != nil && *p.Carrier == 0:
+		p.Fault = name + " has no carrier"
+		return p
+	case bond != "":
+		p.Fault = w.bondFault(name, bond)
+	}
+	if speed := w.attributes(name, "speed").Speed; speed != nil && *speed > 0 { // -1 is unknown
+		p.Speed = speed
+	}
+	return p
+}
+
+// bondFault returns why a bond cannot use a port that has a carrier, or "".
+func (w *walk) bondFault(name, bond string) string {
+	if status := w.text(name, "bonding_slave/mii_status"); status != "" && status != "up" {
+		return name + " does not work in " + bond
+	}
+	// With LACP, a bond uses only the ports of one aggregator. Other modes have no such numbers.
+	own, active := w.number(name, "bonding_slave/ad_aggregator_id"), w.number(bond, "bonding/ad_aggregator")
+	if own != nil && active != nil && *own != *active && !w.hasLACPPartner(name) {
+		return name + " gets no LACP answer from the switch"
+	}
+	return ""
+}
+
+// hasLACPPartner reports whether a switch answers LACP on a port. If that is a second switch, the port is a standby on purpose.
+func (w *walk) hasLACPPartner(name string) bool {
+	const defaulted = 0x40 // LACP_STATE_DEFAULTED: the port has received nothing
+	state := w.number(name, "bonding_slave/ad_actor_oper_port_state")
+	return state == nil || *state&defaulted == 0
+}
+
+func (w *walk) file(device, name string) string {
+	return filepath.Join(w.Sys, "class/net", device, name)
+}
+
+// has reports whether an interface has a file or folder. With "", it reports whether the interface exists.
+func (w *walk) has(device, name string) bool {
+	_, err := os.Lstat(w.file(device, name))
+	return err == nil
+}
+
+// lower returns the interfaces right below one: the ports of a bridge or bond, or the interface of a VLAN.
+func (w *walk) lower(device string) (names []string) {
+	entries, err := os.ReadDir(w.file(device, ""))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // it can be removed at any time
+		w.fail(err)
+	}
+	for _, e := range entries {
+		if name, is := strings.CutPrefix(e.Name(), "lower_"); is {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// text returns a value that package procfs does not read, or "" if the driver does not have it.
+func (w *walk) text(device, name string) string {
+	text, err := os.ReadFile(w.file(device, name))
+	if err != nil {
+		return ""
+	}
+	return strings.TrimSpace(string(text))
+}
+
+func (w *walk) number(device, name string) *int64 {
+	n, err := strconv.ParseInt(w.text(device, name), 10, 64)
+	if err != nil {
+		return nil
+	}
+	return &n
+}

@@ -1,0 +1,208 @@
+package netports
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+// A Use is a network that the node uses.
+type Use struct {
+	Name string
+	// Prefixes contain the address of the node, if it has one.
+	Prefixes []netip.Prefix
+	// Address is the one that the node must have if it has none in Prefixes. It can be zero.
+	Address netip.Addr
+}
+
+// An Address is an address that an interface has.
+type Address struct {
+	Device string
+	Addr   netip.Addr
+}
+
+// A Snapshot is the state of the networks and ports of a node.
+type Snapshot struct {
+	Networks []Network
+	Ports    []Port
+	Bonds    []Bond
+	Missing  []Missing
+}
+
+// Unknown is the reason why the ports of a network are not known.
+type Unknown string
+
+// The reasons.
+const (
+	OpenVSwitch Unknown = "openvswitch" // sysfs does not show its ports
+	Routed      Unknown = "routed"      // the address is on a loopback, dummy or tunnel interface
+	Virtual     Unknown = "virtual"     // a bridge has only virtual ports, as a VNet has
+	Unreadable  Unknown = "unreadable"  // sysfs does not have the interface
+)
+
+// A Network is the connection of the node to one network.
+type Network struct {
+	Name    string
+	Device  string // that has the address; "" if none has it
+	MTU     int    // of Device; 0 if it is unknown, or is not that of the ports
+	Ports   []string
+	Unknown Unknown // "" if Ports are known
+	Fault   string  // why no port works, such as "eno2 has no carrier"; "" if one works, or if that is unknown
+}
+
+// A Port is a physical port. Values that its driver does not report are nil.
+type Port struct {
+	Name  string
+	Bond  string // "" if it is in none
+	Fault string // why it carries no traffic; "" if it does
+
+	Carrier, CarrierChanges *int64
+	Speed                   *int64 // in Mbit/s
+	MTU                     *int64
+	ReceiveErrors           *int64
+	TransmitErrors          *int64
+	CRCErrors               *int64
+}
+
+// A Bond has the numbers of its ports.
+type Bond struct {
+	Name          string
+	Ports, Active int
+}
+
+// A Missing is a port that /etc/network/interfaces names, and that does not exist.
+type Missing struct {
+	Name string
+	Of   string // the bridge, bond or VLAN that names it; "" if it has an address itself
+}
+
+// A Reader reads the ports of a machine.
+type Reader struct {
+	Sys        string // mount point of sysfs
+	Interfaces string // path of /etc/network/interfaces
+	Addresses  func() ([]Address, error)
+	// HasAltName reports whether an interface has this alternative name. sysfs does not show these names.
+	HasAltName func(name string) bool
+}
+
+// NewReader returns the Reader of this machine.
+func NewReader() Reader {
+	return Reader{Sys: "/sys", Interfaces: "/etc/network/interfaces", Addresses: kernelAddresses, HasAltName: kernelHasName}
+}
+
+// Read returns the state of the networks in which the node has an address, or should have one. With an error, the Snapshot has what
+// could be read.
+func (r Reader) Read(uses []Use) (Snapshot, error) {
+	addresses, err := r.Addresses()
+	if err != nil {
+		return Snapshot{}, fmt.Errorf("list the addresses of this machine: %w", err)
+	}
+	config, err := readConfig(r.Interfaces)
+	w := &walk{Reader: r, config: config, err: err}
+	for _, u := range uses {
+		w.addNetwork(u, addresses)
+	}
+	for _, name := range config.startedAtBoot() {
+		if len(config.below(name)) > 0 {
+			w.addMissing(name)
+		}
+	}
+	slices.SortFunc(w.Missing, func(a, b Missing) int { return cmp.Compare(a.Name, b.Name) })
+	return w.Snapshot, w.err
+}
+
+// Find returns the address of the node in a network, and the interfaces that have it. In a routed mesh there are several.
+func (u Use) Find(all []Address) (addr netip.Addr, devices []string) {
+	i := slices.IndexFunc(all, func(a Address) bool { return a.Addr == u.Address })
+	if i < 0 {
+		i = slices.IndexFunc(all, func(a Address) bool { return u.contains(a.Addr) })
+	}
+	if i < 0 {
+		return netip.Addr{}, nil
+	}
+	for _, a := range all {
+		if a.Addr == all[i].Addr {
+			devices = append(devices, a.Device)
+		}
+	}
+	slices.Sort(devices)
+	return all[i].Addr, slices.Compact(devices)
+}
+
+func (u Use) contains(a netip.Addr) bool {
+	return a == u.Address || slices.ContainsFunc(u.Prefixes, func(p netip.Prefix) bool { return p.Contains(a) })
+}
+
+// A walk collects a Snapshot.
+type walk struct {
+	Reader
+	Snapshot
+	config config
+	err    error
+}
+
+func (w *walk) fail(err error) { w.err = errors.Join(w.err, err) }
+
+func (w *walk) addNetwork(u Use, addresses []Address) {
+	_, devices := u.Find(addresses)
+	if devices == nil {
+		w.addNetworkWithoutAddress(u)
+		return
+	}
+	var all path
+	for _, device := range devices {
+		all.join(w.follow(device, "", 0))
+	}
+	n := Network{Name: u.Name, Device: devices[0], Ports: all.ports}
+	switch {
+	case all.works:
+	case all.unknown != "":
+		n.Unknown = all.unknown
+	default:
+		n.Fault = sentence(all.faults)
+	}
+	if mtu := w.attributes(n.Device, "mtu").MTU; mtu != nil && all.unknown != Routed {
+		n.MTU = int(*mtu)
+	}
+	w.Networks = append(w.Networks, n)
+}
+
+// addNetworkWithoutAddress adds a network in which the node should have an address. An interface gets none if its port is missing.
+func (w *walk) addNetworkWithoutAddress(u Use) {
+	device, addr := w.config.holder(u)
+	var faults []string
+	switch {
+	case device != "":
+		faults = w.addMissing(device)
+	case u.Address.IsValid():
+		addr = u.Address
+	default:
+		return // the node is not in this network
+	}
+	if faults == nil {
+		faults = []string{"no interface has the address " + addr.String()}
+	}
+	w.Networks = append(w.Networks, Network{Name: u.Name, Fault: sentence(faults)})
+}
+
+// addMissing adds the configured ports at and below an interface that do not exist, and returns a text for each.
+func (w *walk) addMissing(device string) (faults []string) {
+	for _, port := range w.config.ports(device) {
+		if w.has(port.Name, "") || w.HasAltName(port.Name) {
+			continue
+		}
+		faults = append(faults, port.Name+" does not exist")
+		if !slices.ContainsFunc(w.Missing, func(m Missing) bool { return m.Name == port.Name }) {
+			w.Missing = append(w.Missing, port)
+		}
+	}
+	return faults
+}
+
+func sentence(faults []string) string {
+	slices.Sort(faults)
+	return strings.Join(slices.Compact(faults), ", ")
+}
