@@ -231,6 +231,26 @@ var faults = []fault{
 		told: []string{"CephNodeCutOff", "CephOSDDown"},
 	},
 	{
+		name: "a cable of Ceph's network and of a corosync link is pulled, and others fail elsewhere",
+		fires: []string{`CephNetworkDown{node="pve3",network="ceph-public"}`, `CephNodeCutOff{node="pve3"}`, `CephOSDHostDown{node="pve3"}`,
+			`CephMonDown{node="pve3",ceph_daemon="mon.pve3"}`, `QuorateSourceDown{node="pve3",source="ceph"}`, `CephPGsInactive`,
+			`CorosyncLinkSharesFault{node="pve3",link="1"}`, `CorosyncLinkDown{node="pve3",link="1"}`, `CorosyncLinkDown{node="pve3",link="0"}`,
+			`CephOSDHostDown{node="pve2"}`},
+		told: []string{"CephNetworkDown", "CephPGsInactive", `CorosyncLinkDown{node="pve3",link="0"}`, `CephOSDHostDown{node="pve2"}`},
+	},
+	{
+		name: "the switch of Ceph is dead",
+		fires: []string{`CephNetworkOutage{network="ceph-public"}`, `CephMonitorsUnreachable`, `CephPGsInactive`,
+			`QuorateSourceDown{node="pve3",source="ceph"}`, `GuestStorageLost{storage="nas"}`},
+		told: []string{"CephNetworkOutage", "GuestStorageLost"},
+	},
+	{
+		name: "the cluster network of Ceph does not explain a monitor",
+		fires: []string{`CephNetworkOutage{network="ceph-cluster"}`, `CephNetworkDown{node="pve3",network="ceph-cluster"}`, `CephPGsInactive`,
+			`CephOSDHostDown{node="pve3"}`, `CephMonDown{node="pve3",ceph_daemon="mon.pve3"}`},
+		told: []string{"CephNetworkOutage", "CephNetworkDown", "CephMonDown"},
+	},
+	{
 		name:  "a storage with disks of guests and one for backups are gone",
 		fires: []string{`GuestStorageLost{storage="nas"}`, `StorageUnavailable{storage="nas"}`, `StorageUnavailable{storage="pbs"}`},
 		told:  []string{"GuestStorageLost", `StorageUnavailable{storage="pbs"}`},

@@ -28,6 +28,7 @@ var endsByItself = map[string]string{
 	"VMStoppedByError":        "a VM without a node is not stopped but off, and NodeDown says so",
 	"StandaloneNodeDown":      "up is there as long as the target is",
 	"CephHealthMuted":         "nobody is told",
+	"CorosyncLinkSharesFault": "sends no message",
 	"CephDaemonsAway":         "sends no message",
 	"NodeAway":                "nobody is told",
 	"QuorateNoTargets":        "is about the absence itself",

@@ -19,7 +19,7 @@ import (
 
 var (
 	severities = []string{"critical", "warning", "info"}
-	subjects   = []string{"quorum", "boot", "links", "exporter", "ceph", "ha", "guests", "migration", "backups", "hardware"}
+	subjects   = []string{"quorum", "boot", "links", "network", "exporter", "ceph", "ha", "guests", "migration", "backups", "hardware"}
 )
 
 // Names that published rule sets and tutorials use.
@@ -139,7 +139,7 @@ func TestRulesUseWhatExists(t *testing.T) {
 					t.Errorf("%s: %s%s: nothing exports %s", g.File, r.Alert, r.Record, s.Name)
 				}
 				for _, m := range s.Matchers {
-					ofRule := s.Name == "ALERTS" && slices.Contains([]string{"guests", "node", "pool_id"}, m.Label)
+					ofRule := s.Name == "ALERTS" && slices.Contains([]string{"guests", "network", "node", "pool_id"}, m.Label)
 					if ok && !ofRule && !slices.Contains(labels, m.Label) && !slices.Contains(targetLabels, m.Label) {
 						t.Errorf("%s: %s%s: %s has no label %s", g.File, r.Alert, r.Record, s.Name, m.Label)
 					}
@@ -458,6 +458,7 @@ var subjectTitles = map[string]string{
 	"guests": "Guests", "migration": "VMs and migrations", "backups": "Storages, backups and replication",
 	"hardware": "Disks and temperatures",
 	"boot":     "Resets",
+	"network":  "Ports and the networks of Ceph",
 }
 
 func TestAlertsDocIsCurrent(t *testing.T) {

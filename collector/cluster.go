@@ -22,6 +22,8 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 	r.GuestFailures = f.ClusterGuestFailures()
 	r.Disks = f.ClusterDisks()
 	r.LocalPools = f.ClusterPools()
+	r.Networks = f.ClusterNetworks()
+	r.BadPorts = f.ClusterBadPorts()
 	return r.State
 }
 

@@ -56,6 +56,7 @@ func (s Spec) New(src Sources) (Collector, error) {
 type Sources struct {
 	Corosync   func(context.Context) (corosync.Snapshot, error)
 	Links      *LinkMeter
+	Network    func(context.Context) (NetworkState, error)
 	Ceph       func(context.Context) (ceph.Snapshot, error)
 	HA         func(context.Context) (watch.HAView, error)
 	PVE        *PVESource
@@ -76,7 +77,7 @@ type Sources struct {
 // Specs returns all collectors, in the order of docs/metrics.md.
 func Specs() []Spec {
 	return []Spec{
-		CorosyncSpec(), LinksSpec(), CephSpec(), HASpec(), PVESpec(), PVENodeSpec(), ForecastSpec(), TasksSpec(), SchedulesSpec(), BackupSpec(),
+		CorosyncSpec(), LinksSpec(), NetworkSpec(), CephSpec(), HASpec(), PVESpec(), PVENodeSpec(), ForecastSpec(), TasksSpec(), SchedulesSpec(), BackupSpec(),
 		PagerSpec(), MigrationSpec(), DiskSpec(), PoolsSpec(), SensorsSpec(), UpdatesSpec(),
 		BootSpec(),
 	}

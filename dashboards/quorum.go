@@ -40,6 +40,7 @@ label_replace(1 - (max by (cluster) (quorate:link_down:share{CLUSTER}) > bool 0.
 ))`, "{{node}} link {{link}}")).
 					steps(from(0.01, orange, "CorosyncLinkLossy")).runbooks("QuorateLinksNotMeasured"),
 			}},
+			networkRow(),
 		},
 	}
 }

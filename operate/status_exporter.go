@@ -15,7 +15,7 @@ import (
 )
 
 // exporterFacts is what only the exporter of a node knows.
-const exporterFacts = "the disks, local pools and halted VMs"
+const exporterFacts = "the disks, local pools, ports and halted VMs"
 
 // curlTimedOut is the exit code of curl if the server does not answer in time.
 const curlTimedOut = 28
@@ -23,7 +23,7 @@ const curlTimedOut = 28
 // collectorOff is in the error of curl if the exporter does not have a collector.
 const collectorOff = "returned error: 400"
 
-// readExporter reads the disks, the local pools and the halted VMs of a node.
+// readExporter reads the disks, the local pools, the ports and the halted VMs of a node.
 func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node string) {
 	process, err := shell.Run(ctx, nodes.ExporterProcess())
 	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && failed.Code == 1 && strings.TrimSpace(failed.Stderr) == "" {
@@ -59,6 +59,9 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 	n.disks = read("disk", "disks").ClusterDisks()
 	n.pools = read("pools", "local pools").ClusterPools()
 	n.readReasons(ctx, exporter)
+	network := read("network", "ports")
+	n.networks = network.ClusterNetworks()
+	n.badPorts = network.ClusterBadPorts()
 	if refused != nil {
 		n.skip(fmt.Sprintf("the %s of %s: the collector is off or needs a login; run `quorate check` there", strings.Join(refused, ", "), node))
 	}

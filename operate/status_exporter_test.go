@@ -22,7 +22,12 @@ func TestStatusSaysWhatItCouldNotReadFromAnExporter(t *testing.T) {
 		{name: "it hangs", rule: pvesim.Rule{Command: "=disk", Status: curlTimedOut}, want: "? unknown: the disks of pve2: the collector disk does not answer"},
 		{name: "a collector fails", answer: failing, want: "? unknown: the local pools of pve2: the collector pools fails"},
 		{name: "it sends something else", answer: "<html>\n", want: "? unknown: the halted VMs of pve2: the collector migration sends no valid metrics"},
-		{name: "it needs a login", rule: pvesim.Rule{Command: "collect[]", Status: 22}, healthy: true, want: "the halted VMs, disks, local pools of pve2: "},
+		{name: "it needs a login", rule: pvesim.Rule{Command: "collect[]", Status: 22}, healthy: true, want: "the halted VMs, disks, local pools, ports of pve2: "},
+		{
+			name:   "it reports a port",
+			answer: `quorate_network_port_up{node="pve2",device="eno2",bond="bond0"} 0` + "\n",
+			want:   "bond0 of pve2 has lost its port eno2",
+		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			l := newLab(t, pvesim.V92)

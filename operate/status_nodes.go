@@ -21,6 +21,8 @@ type nodeReport struct {
 	pools       []cluster.LocalPool
 	boots       []cluster.Boot
 	failures    []cluster.GuestFailure
+	networks    []cluster.Network
+	badPorts    []cluster.BadPort
 	undelivered []cluster.Undelivered
 	pager       *cluster.Pager
 	pagerErr    error // the node has a pager or may have one, which cannot be read
@@ -60,6 +62,8 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Status) {
 		s.LocalPools = append(s.LocalPools, report.pools...)
 		s.Boots = append(s.Boots, report.boots...)
 		s.GuestFailures = append(s.GuestFailures, report.failures...)
+		s.Networks = append(s.Networks, report.networks...)
+		s.BadPorts = append(s.BadPorts, report.badPorts...)
 		s.Undelivered = append(s.Undelivered, report.undelivered...)
 		s.Unchecked = append(s.Unchecked, report.unchecked...)
 		r.NotRead = append(r.NotRead, report.notRead...)

@@ -98,6 +98,7 @@ groups:
           ceph_daemon:ceph_mon_quorum_status:max == 0
           unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN"}
           unless on (cluster, node) (ALERTS{alertname="NodeDown", alertstate="pending"} unless on (cluster, node) ALERTS{alertname="CephMonDown", alertstate="firing"})
+          unless on (cluster, node) (quorate:ceph_network_unsettled unless on (cluster, node) ALERTS{alertname="CephMonDown", alertstate="firing"})
           or on (cluster, ceph_daemon, node)
           (
             last_over_time(quorate:ceph_mon:stays{alertname="CephMonDown"}[10s])
@@ -241,7 +242,10 @@ groups:
         expr: |
           group by (cluster, daemon) (quorate:ceph_daemon_missing)
           unless on (cluster, daemon)
-          (quorate:ceph_daemon_missing unless on (cluster, node) ALERTS{alertname=~"NodeDown|NodeNotBack|NodeAway"})
+          (
+            quorate:ceph_daemon_missing unless on (cluster, node) ALERTS{alertname=~"NodeDown|NodeNotBack|NodeAway"}
+            unless on (cluster, node, daemon) quorate:ceph_daemons_cut_off
+          )
           or on (cluster, daemon)
           (quorate:ceph_daemons_away unless on (cluster) (quorate:ceph_daemons_known or quorate:cluster_removed))
           or on (cluster, daemon) (quorate:ceph_daemons_away and on (cluster) (quorate:outage or resets(up{job="proxmox"}[30s]) > 0))

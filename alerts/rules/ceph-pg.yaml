@@ -214,6 +214,7 @@ groups:
           unless on (cluster) quorate_ceph_health_muted{name="SLOW_OPS"}
           unless on (cluster) (changes(ceph_daemon:ceph_osd_up:max[10m]) > 0 unless on (cluster) ALERTS{alertname="CephSlowOps", alertstate="firing"})
           unless on (cluster) (quorate:outage:ceph unless on (cluster) ALERTS{alertname="CephSlowOps", alertstate="firing"})
+          unless on (cluster) (quorate:ceph_network_unsettled unless on (cluster) ALERTS{alertname="CephSlowOps", alertstate="firing"})
           or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephSlowOps"}[10s])
         for: 2m # the restart of an OSD causes some slow requests
         labels: {severity: warning, subject: ceph}

@@ -159,7 +159,7 @@ groups:
           subject: links
         annotations:
           summary: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} is down{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: '{{ with $value }}{{ . | humanizePercentage }} of the other{{ else }}Other{{ end }} nodes do not reach {{ $labels.node }} on this link. Guests are not affected while another link works. If the last link fails, the cluster loses {{ $labels.node }}.'
+          description: '{{ with $value }}{{ . | humanizePercentage }} of the other{{ else }}Other{{ end }} nodes do not reach {{ $labels.node }} on this link. Guests are not affected while another link works. If the last link fails, the cluster loses {{ $labels.node }}.{{ range printf "topk(1, timestamp(quorate_network_fault_info{cluster=%q, node=%q, network=`corosync%s`}))" (or $labels.cluster "") $labels.node $labels.link | query }} Cause: {{ .Labels.text }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md
 
       - alert: CorosyncLinkFlapping

@@ -16,7 +16,7 @@ groups:
           (ALERTS{alertstate="firing"} or ALERTS{alertname=~".+Down|.+Unreachable|ClusterQuorumLost|CephPGsInactive|MigrationNotConverging", subject!="exporter"})
           unless
           (
-            ALERTS_FOR_STATE{alertname=~"CephMonitorsUnreachable|CephPGsInactive|CorosyncLinkDown|GuestDown"} > time() - 30
+            ALERTS_FOR_STATE{alertname=~"CephMonitorsUnreachable|CephNetworkDown|CephPGsInactive|CorosyncLinkDown|GuestDown|NetworkPortDown"} > time() - 30
             unless ignoring (alertstate) ALERTS{alertstate="firing"}
           )
           unless
@@ -60,6 +60,27 @@ groups:
               or
               quorate:alert:since{subject="exporter", source=~"ceph|ceph_mgr"}
               and on (cluster, node) quorate:alert:since{alertname="CephOSDHostDown"}
+              or
+              quorate:alert:since{alertname=~"CephMonitorsUnreachable|CephNodeCutOff|CephMonDown|CephMonQuorumAtRisk|CephNoActiveMgr|CephMgrStandbyLost"}
+              and on (cluster) quorate:alert:since{alertname="CephNetworkOutage", network="ceph-public"}
+              or
+              quorate:alert:since{alertname=~"CephOSDHostDown|CephOSDFlapping|CephPGsInactive|CephNextHostLossInactive|CephClientsBlocked|CephSlowOps"}
+              and on (cluster) quorate:alert:since{alertname="CephNetworkOutage"}
+              or
+              quorate:alert:since{alertname=~"CephNodeCutOff|CephMonDown"}
+              and on (cluster, node) quorate:alert:since{alertname="CephNetworkDown", network="ceph-public"}
+              or
+              quorate:alert:since{subject="exporter", source=~"ceph|ceph_mgr"}
+              and on (cluster, node) quorate:alert:since{alertname="CephNetworkDown", network="ceph-public"}
+              or
+              quorate:alert:since{alertname=~"CephOSDHostDown|CephOSDFlapping"}
+              and on (cluster, node) quorate:alert:since{alertname="CephNetworkDown"}
+              or
+              quorate:alert:since{alertname="CephHealthWarning", name=~"OSD_SLOW_PING_TIME_.+"}
+              and on (cluster) quorate:alert:since{alertname=~"CephNetworkOutage|CephNetworkDown|CephNetworkPartial|CephNetworkLossy"}
+              or
+              quorate:alert:since{alertname="CorosyncLinkDown"}
+              and on (cluster, node, link) quorate:alert:since{alertname="CorosyncLinkSharesFault"}
               or
               quorate:alert:since{subject=~"links|exporter|ceph"}
               and on (cluster, node) quorate:alert:since{alertname=~"NodeDown|NodeNotBack|NodeAway"}

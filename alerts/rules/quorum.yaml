@@ -70,6 +70,9 @@ groups:
             {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.
             {{ end }}Guests on other nodes run while they can use their disks{{ else }}Guests continue to run{{ end }}, but you cannot
             start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.
+            {{- $faults := printf "group by (node, text) (quorate_network_fault_info{cluster=%q, network=~'corosync.+'})" (or $labels.cluster "") }}
+            {{- range query $faults | sortByLabel "node" }} On {{ .Labels.node }}, {{ .Labels.text }}.{{ end }}
+            {{- if printf "count(group by (node) (%s)) > 1" $faults | query }} A switch has probably failed.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
       - alert: ClusterUnreachable

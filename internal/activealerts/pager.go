@@ -196,6 +196,9 @@ func merge(problems []*model.Sample, firing map[identity]bool, managed []managed
 		if summary := strings.TrimSuffix(m.Annotations.Summary, " ("+string(m.Labels["cluster"])+")"); summary != "" {
 			a.Summary = summary
 		}
+		if a.Code == cluster.CephNetworkDown {
+			_, a.Reason, _ = strings.Cut(a.Summary, " is down: ")
+		}
 		sent[id] = true
 		all = append(all, a)
 	}
@@ -225,6 +228,7 @@ func isNoProblem(a cluster.Alert) bool {
 func newAlert(labels model.Metric) cluster.Alert {
 	id := identify(labels)
 	a := cluster.Alert{Code: cluster.Code(id.name), Severity: cluster.Severity(labels["severity"]), Node: id.node, Daemon: id.daemon}
+	a.Network = string(labels["network"])
 	a.Detail = string(cmp.Or(labels["storage"], labels["pool"]))
 	if a.Code == cluster.CephHealthWarning || a.Code == cluster.CephHealthError {
 		a.Detail = string(labels["name"])

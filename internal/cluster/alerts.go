@@ -25,8 +25,10 @@ type Alert struct {
 	Code     Code      `json:"name"`
 	Severity Severity  `json:"severity"`
 	Node     string    `json:"node,omitempty"`
-	Daemon   string    `json:"daemon,omitempty"` // of Ceph
-	Detail   string    `json:"detail,omitempty"` // the storage, local pool or health check that it is about
+	Daemon   string    `json:"daemon,omitempty"`  // of Ceph
+	Detail   string    `json:"detail,omitempty"`  // the storage, local pool or health check that it is about
+	Network  string    `json:"network,omitempty"` // that it is about
+	Reason   string    `json:"reason,omitempty"`  // why that network is down, if it is known
 	Guest    Guest     `json:"guest,omitzero"`
 	Summary  string    `json:"summary"`
 	Since    time.Time `json:"since"`

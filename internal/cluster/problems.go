@@ -47,9 +47,10 @@ type Problem struct {
 	Fix    string `json:"-"` // of an obstacle: what to do before the next operation
 	Accept string `json:"-"` // of an obstacle: the name under which an operation can accept it
 
-	also   []Code   // other alerts that report it
-	parts  []string // other subjects that these alerts can have: daemons, nodes
-	detail string   // as in Alert
+	also    []Code   // other alerts that report it
+	parts   []string // other subjects that these alerts can have: daemons, nodes
+	detail  string   // as in Alert
+	network string   // of Ceph that is down
 }
 
 // A Cause identifies the problem from which another one follows.

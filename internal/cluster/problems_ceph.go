@@ -45,6 +45,11 @@ func (s State) silentCephProblem() Problem {
 		p.Cause = quorumLost()
 		return p
 	}
+	// A command asks all nodes, so the network of one of them does not explain it.
+	if cause := s.networkCauseOn(s.Reader, true); cause.Code == CephNetworkOutage || cause.Code != "" && s.Answers == nil {
+		p.Cause = cause
+		return p
+	}
 	// The loss of a minority of the nodes does not explain it for longer than an election.
 	for _, n := range s.Nodes {
 		if !n.Online && s.At.Sub(s.lostAt(n.Name)) < electionTime {
@@ -65,7 +70,8 @@ func (s State) monitorProblems() (all []Problem) {
 	for _, m := range s.Ceph.MonsDown {
 		name := "mon." + m.Name
 		text := "Ceph monitor " + name + " is not in quorum"
-		all = append(all, Problem{Code: CephMonDown, Severity: Warning, Subject: name, Cause: s.causeOn(m.Node), Text: text})
+		cause := cmp.Or(s.causeOn(m.Node), s.networkCauseOn(m.Node, true))
+		all = append(all, Problem{Code: CephMonDown, Severity: Warning, Subject: name, Cause: cause, Text: text})
 	}
 	return all
 }
@@ -85,6 +91,7 @@ func (s State) osdProblems() (all []Problem) {
 		osds := down[node]
 		slices.SortFunc(osds, func(a, b pve.OSD) int { return a.ID - b.ID })
 		p := Problem{Code: CephOSDDown, Severity: Warning, Subject: cmp.Or(node, "Ceph"), Cause: s.causeOn(node), also: []Code{CephOSDHostDown}}
+		p.Cause = cmp.Or(p.Cause, s.networkCauseOn(node, false))
 		for _, o := range osds {
 			p.parts = append(p.parts, fmt.Sprintf("osd.%d", o.ID))
 		}
@@ -160,6 +167,7 @@ func (s State) pgProblems(daemons []Problem) (all []Problem) {
 		if c.Up < c.Num {
 			p.Next = "guests hang until enough OSDs are back"
 		}
+		p.Cause = s.networkCauseOn("", false) // only that of all nodes
 		all = append(all, p)
 	case c.NoPGs:
 		text := "the placement groups of Ceph: its manager does not answer"

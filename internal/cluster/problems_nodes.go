@@ -218,7 +218,7 @@ func (s State) linkProblems() (all []Problem) {
 	for _, l := range s.Links {
 		if peer, _ := s.Node(l.Peer); peer.Online {
 			text := fmt.Sprintf("corosync link %s to %s is down", l.Number, l.Peer)
-			all = append(all, Problem{Code: CorosyncLinkDown, Severity: Warning, Subject: l.Peer, Text: text})
+			all = append(all, s.withLinkFault(Problem{Code: CorosyncLinkDown, Severity: Warning, Subject: l.Peer, Text: text}, l))
 		}
 	}
 	return all

@@ -39,6 +39,8 @@ type State struct {
 	Crashed    []pve.Guest // see AddCrashed
 	LocalPools []LocalPool
 	Disks      []Disk
+	Networks   []Network
+	BadPorts   []BadPort
 	LastSeen   []LastSeen                  // of guests whose node reports nothing
 	Locking    map[string]pve.LockingTasks // by node, as far as they are known
 	Shutdown   time.Time                   // of a `quorate shutdown` after which the guests have not been started; else zero

@@ -55,7 +55,7 @@ func (s State) Verdict() Verdict {
 
 // ownProblems are those that the state shows without the pager.
 func (s State) ownProblems() []Problem {
-	all := slices.Concat(s.serviceProblems(), s.quorumProblems(), s.shutdownProblems(), s.haltProblems(), s.hardwareProblems())
+	all := slices.Concat(s.serviceProblems(), s.quorumProblems(), s.shutdownProblems(), s.haltProblems(), s.hardwareProblems(), s.networkProblems())
 	if !s.HasQuorum() {
 		return slices.Concat(all, s.unreachedProblems(), s.answerProblems(), s.cephProblems())
 	}
@@ -67,7 +67,7 @@ func (s State) ownProblems() []Problem {
 func (s State) lossCauses(all []Problem) (causes []Cause) {
 	reducing := []Code{
 		NodeDown, NodeAway, CorosyncQdeviceLost, HADisarmed, HAManagerDead, HANoMaster,
-		CephMonitorsUnreachable, CephMonDown, CephOSDDown,
+		CephMonitorsUnreachable, CephMonDown, CephOSDDown, CephNetworkDown, CephNetworkOutage,
 	}
 	for _, p := range all {
 		if !p.IsEffect() && slices.Contains(reducing, p.Code) {

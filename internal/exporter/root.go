@@ -50,6 +50,7 @@ const (
 	openICMP4                                     // *os.File, a socket
 	openICMP6                                     // *os.File, a socket
 	readDisks                                     // []hardware.Disk
+	readNetworks                                  // networkFiles
 	readPools                                     // hardware.Pools
 	readSchedules                                 // []watch.GuestSchedule
 	readPagerLogin                                // Login, with which the pager reads the exporters
@@ -112,6 +113,7 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 	all := map[privsep.Request]privsep.Handler{
 		readMachine:    {Read: func(context.Context) (any, error) { return m, nil }},
 		readTopology:   handler("corosync.conf", f.topology(log.With("component", "links"))),
+		readNetworks:   handler("the configuration of the networks", f.networkFiles(m)),
 		readCeph:       handler("ceph.conf", f.cephAccess),
 		readToken:      handler("the API token", f.PVE.token),
 		readCA:         handler("the CA of Proxmox VE", f.PVE.trusted),

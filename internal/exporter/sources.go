@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
-	"os"
 	"sync"
 	"time"
 
@@ -94,6 +93,9 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 		}
 		s.Loop(c.Run)
 	}
+	if on("network") && Exists(netClass) {
+		f.openNetwork(s, root, m, log.With("component", "network"))
+	}
 	if on("migration") && m.VMs {
 		s.Migrations = remote[collector.Migrations](s, root, "migration", "qmp", readMigrations)
 	}
@@ -121,12 +123,7 @@ func (f *Config) openLinks(s *Sources, root *privsep.Client, log *slog.Logger) {
 		Interval: f.Probe.Interval,
 		Port:     f.Probe.Port,
 		Peers:    func(ctx context.Context) (linkprobe.Topology, error) { return Peers(ctx, root) },
-		RawICMP: func(is4 bool) (*os.File, error) {
-			if is4 {
-				return call[*os.File](context.Background(), root, openICMP4)
-			}
-			return call[*os.File](context.Background(), root, openICMP6)
-		},
+		RawICMP:  rawICMP(root),
 		Observer: s.Links,
 		Log:      log,
 	})

@@ -26,7 +26,7 @@ type Event struct {
 	End     *time.Time `json:"end,omitempty"` // missing if it lasts, or if it has no duration
 	Lasts   bool       `json:"lasts"`
 	Before  bool       `json:"startedBefore,omitempty"` // it started before the period
-	Kind    string     `json:"kind"`                    // data, quorum, shutdown, node, boot, maintenance, guest, link, ceph, ha, migration, task, alert
+	Kind    string     `json:"kind"`                    // data, quorum, shutdown, node, boot, maintenance, guest, link, network, ceph, ha, migration, task, alert
 	Cluster string     `json:"cluster,omitempty"`
 	Text    string     `json:"text"`
 	Effect  bool       `json:"effect,omitempty"` // of the event before it
@@ -64,6 +64,7 @@ func Read(ctx context.Context, url string, client *http.Client, from, to time.Ti
 	}
 	b.halted()
 	b.links()
+	b.networks()
 	b.ceph()
 	b.tasks()
 	b.alerts()

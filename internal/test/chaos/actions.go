@@ -67,7 +67,7 @@ func actions() []action {
 }
 
 func (w *world) do(e event) {
-	all := actions()
+	all := append(actions(), networkActions()...)
 	all[slices.IndexFunc(all, func(a action) bool { return a.name == e.action })].do(w, e)
 }
 

@@ -71,7 +71,7 @@ func claimOf(alert string) claim {
 	case "CephNextHostLossInactive", "CephPGsUndersized":
 		return of("", copyMissing)
 	}
-	return claim{}
+	return networkClaim(alert)
 }
 
 // about returns whether an alert with these labels is about a trouble.

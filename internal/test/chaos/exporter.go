@@ -46,6 +46,9 @@ func newExporter(v viewpoint) (*exporter, error) {
 			return collector.Migrations{View: v.qemuView()}, nil
 		},
 	}
+	if v.shape.watchesPorts {
+		sources.Network = v.networkState
+	}
 	var specs []collector.Spec
 	for _, s := range collector.Specs() {
 		if s.Has != nil && s.Has(sources) {
@@ -69,14 +72,17 @@ func (e *exporter) statuses() map[string][]func() source.Status {
 	}
 	add("corosync", "corosync", !e.standalone(), func() bool { return !e.self.corosyncOff })
 	add("pve", "pve", true, func() bool { return !e.self.apiOff })
-	add("ceph", "ceph", e.world.ceph != nil, func() bool { return e.world.ceph.answers })
-	add("ceph", "ceph_mgr", e.world.ceph != nil, func() bool { return e.world.ceph.answers && e.world.ceph.mgrRuns })
+	add("ceph", "ceph", e.world.ceph != nil, func() bool { return e.world.ceph.answers && e.onCephNetwork(e.self) })
+	add("ceph", "ceph_mgr", e.world.ceph != nil, func() bool { return e.world.ceph.answers && e.world.ceph.mgrRuns && e.onCephNetwork(e.self) })
 	return all
 }
 
 func (e *exporter) readCeph(context.Context) (ceph.Snapshot, error) {
 	if e.world.ceph == nil {
 		return ceph.Snapshot{}, ceph.ErrNotConfigured
+	}
+	if !e.onCephNetwork(e.self) {
+		return ceph.Snapshot{}, &ceph.Error{Kind: ceph.ErrTimeout, Msg: "no monitor answers"}
 	}
 	s, err := e.world.ceph.snapshot()
 	for name := range s.Mon.Status.Health.Checks {

@@ -249,9 +249,9 @@ func isCause(labels map[string]string, t *trouble) bool {
 	case linkFlaps:
 		return name == "CorosyncLinkDown" && labels["node"] == t.node.name
 	case monDown:
-		return name == "CephMonQuorumAtRisk"
+		return name == "CephMonQuorumAtRisk" || isNetworkCause(labels, t)
 	}
-	return false
+	return isNetworkCause(labels, t)
 }
 
 // step checks that each trouble has its message in time, and each message its end.

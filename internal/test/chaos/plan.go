@@ -26,6 +26,7 @@ type shape struct {
 	master                            int           // index of the node that is the first HA master
 	bootTime                          time.Duration // from a reset until the services start
 	clockAhead                        time.Duration // of Prometheus, compared with the nodes
+	watchesPorts                      bool          // the exporters have the collector network
 	littleData                        bool          // in Ceph, as in a lab: a backfill takes seconds
 }
 
@@ -89,8 +90,11 @@ func newPlan(seed uint64) plan {
 	for {
 		// Most faults of the alerts need a second event during the first one, often on the same node.
 		at += between(r, 0, oneOf(r, time.Minute, 5*time.Minute, 20*time.Minute, 40*time.Minute))
-		if at > warmUp+eventsLast {
+		if at > warmUp+eventsLast && onlyWork {
 			return withNearMisses(p)
+		}
+		if at > warmUp+eventsLast {
+			return withNearMisses(p).withNetworkFaults()
 		}
 		if r.IntN(3) > 0 {
 			pick = r.IntN(420)

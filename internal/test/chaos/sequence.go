@@ -82,7 +82,7 @@ type sequence struct {
 }
 
 func newSequence(b *bundle, p plan, o options) *sequence {
-	s := &sequence{options: o, plan: p, world: newWorld(p.shape, p.seed), store: newStore(o.plain), exemptions: exemptions()}
+	s := &sequence{options: o, plan: p, world: newWorld(p.shape, p.seed), store: newStore(o.plain), exemptions: append(exemptions(), networkExemptions()...)}
 	if o.prepare != nil {
 		o.prepare(s.world)
 	}

@@ -157,7 +157,7 @@ func (v viewpoint) storage(n *node, name, kind string) pve.Resource {
 		ID: "storage/" + n.name + "/" + name, Type: "storage", Node: n.name, Storage: pve.Text(name), PluginType: kind,
 		Content: "images,rootdir", Shared: pve.Bool{V: kind == "rbd", Known: true}, Status: "unknown",
 	}
-	if v.hasStatus(n) && (kind != "rbd" || v.ceph.hasMajority()) {
+	if v.hasStatus(n) && (kind != "rbd" || v.ceph.hasMajority() && v.onCephNetwork(n)) {
 		row.Status = "available"
 		row.MaxDisk = known(1 << 40)
 		row.Disk = known(1 << 38)

@@ -57,7 +57,7 @@ func (k kind) limit() time.Duration {
 	case nodeOverdue:
 		return 22 * time.Minute
 	}
-	return 0
+	return networkLimit(k)
 }
 
 func (k kind) in(all ...kind) bool { return slices.Contains(all, k) }
@@ -142,6 +142,7 @@ type truth struct {
 func (t *truth) observe() {
 	w := t.world
 	t.observeCluster()
+	t.observeNetwork()
 	for _, n := range w.members() {
 		t.observeNode(n)
 	}

@@ -55,7 +55,7 @@ func (s *sequence) look(ctx context.Context) error {
 // settled returns the troubles that each view must show now.
 func (s *sequence) settled() []*trouble {
 	return where(s.truth.open, func(t *trouble) bool {
-		return s.world.now-max(t.changedAt, t.seenSince) >= settleTime && !t.kind.in(votesAtRisk, monsAtRisk, copyMissing, linkFlaps)
+		return s.world.now-max(t.changedAt, t.seenSince) >= settleTime && !t.kind.in(votesAtRisk, monsAtRisk, copyMissing, linkFlaps, noCephNetwork)
 	})
 }
 
@@ -122,7 +122,7 @@ func textOf(markup string) string { return html.UnescapeString(pageTags.ReplaceA
 func (s *sequence) pageNode() *node {
 	w := s.world
 	e := event{pick: int(w.now / tick)}
-	if n := picked(e, w.nodes, func(n *node) bool { return n.exporterRuns && w.writes(n) && !n.apiOff }); n != nil {
+	if n := picked(e, w.nodes, func(n *node) bool { return n.exporterRuns && w.writes(n) && !n.apiOff && w.onCephNetwork(n) }); n != nil {
 		return n
 	}
 	return picked(e, w.nodes, func(n *node) bool { return n.exporterRuns })
@@ -161,7 +161,7 @@ func (s *sequence) checkRow(row string) {
 			s.report(allClear, "page: storage available with "+t.code(), "%q in spite of: %s", row, t)
 		}
 	}
-	if isStorage && strings.Contains(row, "|not available|") && s.world.quorate && !s.truth.has(5*time.Minute, dataBlocked, monsLost, quorumLost, allOff) {
+	if isStorage && strings.Contains(row, "|not available|") && s.world.quorate && !s.truth.has(5*time.Minute, dataBlocked, monsLost, quorumLost, allOff, cephNetworkDown) {
 		s.report(views, "page: a storage that works is not available", "%q", row)
 	}
 }

@@ -112,7 +112,7 @@ func (s *sequence) checkProblems(rows promql.Vector) {
 		i := slices.IndexFunc(rows, func(row promql.Sample) bool {
 			labels := row.Metric.Map()
 			labels["vmid"] = strings.TrimPrefix(labels["id"], "qemu/")
-			return about(labels, t)
+			return about(labels, t) || isNetworkCause(labels, t)
 		})
 		if i < 0 {
 			s.report(views, name+" lacks "+t.code(), "%s is not in %s", t, rows)

@@ -20,7 +20,7 @@ func (s *sequence) checkHistory(ctx context.Context) error {
 	}
 	for _, t := range s.truth.all {
 		visible := t.seenSince == t.since && t.until-t.since >= settleTime
-		if !visible || !t.kind.in(quorumLost, nodeLost, guestLost, guestOff, guestHalted, dataBlocked, osdDown, monDown, linkDown) {
+		if !visible || !t.kind.in(quorumLost, nodeLost, guestLost, guestOff, guestHalted, dataBlocked, osdDown, monDown, linkDown, cephNetworkDown, cephSwitchDown, bondDegraded) {
 			continue
 		}
 		if !slices.ContainsFunc(events, func(e history.Event) bool { return s.lasted(e, t) && tells(e, t) }) {
@@ -44,6 +44,8 @@ func tells(e history.Event, t *trouble) bool {
 	switch t.kind {
 	case quorumLost:
 		return e.Kind == "quorum"
+	case cephNetworkDown, cephSwitchDown, bondDegraded:
+		return e.Kind == "network" && strings.Contains(e.Text, t.name())
 	case dataBlocked:
 		return e.Kind == "ceph" && strings.Contains(e.Text, "could not")
 	}

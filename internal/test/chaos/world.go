@@ -44,6 +44,7 @@ type world struct {
 type clusterState struct {
 	quorate       bool
 	qdeviceOff    bool
+	cephSwitchOff bool
 	ringSequence  uint64
 	configVersion uint64
 	master        *node // of HA
@@ -73,6 +74,7 @@ type node struct {
 }
 
 type nodeState struct {
+	portState
 	member        bool // in the configuration of the cluster
 	on            bool
 	boots         int

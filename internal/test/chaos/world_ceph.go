@@ -134,7 +134,7 @@ func (c *cephCluster) clean() bool {
 func (c *cephCluster) step() {
 	now := c.world.now
 	for _, d := range c.daemons() {
-		d.runs = d.node.on && now-d.node.bootedAt >= cephStart && !d.failed && !d.restarts && !d.destroyed
+		d.runs = d.node.on && now-d.node.bootedAt >= cephStart && !d.failed && !d.restarts && !d.destroyed && c.world.onCephNetwork(d.node)
 		if d.runs {
 			d.ranAt = now
 		}
@@ -149,7 +149,7 @@ func (c *cephCluster) step() {
 		case o.runs:
 			o.up = true
 			o.in = true
-		case o.node.on || o.node.leaving || now-o.ranAt > osdGrace:
+		case o.node.on && c.world.onCephNetwork(o.node) || o.node.leaving || now-o.ranAt > osdGrace:
 			o.up = false
 			o.in = o.in && (now-o.ranAt < osdOutAfter || !c.canMarkOut())
 		}

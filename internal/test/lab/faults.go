@@ -21,6 +21,7 @@ const (
 	faultPartition      = "partition"
 	faultPartitionLinks = "partition-links"
 	faultLinkDown       = "link-down"
+	faultSwitchDown     = "switch-down"
 	faultLinkDelay      = "link-delay"
 	faultLinkLoss       = "link-loss"
 	faultWaitForAll     = "wait-for-all"
@@ -88,6 +89,14 @@ func Faults() []Fault {
 				Help: "Delay a node's frames by MS each way, and up to JITTER_MS more."},
 			{Name: faultLinkLoss, Args: "NODE LINK PERCENT",
 				Help: "Lose a share of a node's frames, each way."},
+			{Name: faultSwitchDown, Args: "LINK",
+				Help: "Turn off the switch of a network: the ports of all nodes lose their carrier."},
+			{Name: "mtu", Args: "NODE LINK BYTES", begin: setNodeMTU, end: resetNodeMTU,
+				Help: "Give a node's interface a smaller MTU than the 1500 of the others."},
+			{Name: "switch-mtu", Args: "NODE LINK BYTES", begin: setSwitchMTU, end: resetSwitchMTU,
+				Help: "Give a node's switch port a smaller MTU: full-size packets are lost, and TCP does not adapt."},
+			{Name: "probes-blocked", Args: "NODE", begin: blockProbes, end: allowProbes,
+				Help: "Let a firewall on a node drop ICMP on the storage network. Ceph is not affected."},
 			{Name: "corosync-stop", Args: "NODE", stops: daemon(corosyncName), signal: term,
 				Help: "Stop corosync cleanly: the node leaves."},
 			{Name: "corosync-kill", Args: "NODE", stops: daemon(corosyncName), signal: kill,
@@ -428,7 +437,7 @@ func (l *Lab) checkArg(name, arg string) error {
 	}
 	limits := map[string][2]int{
 		"NODE": {1, l.o.Nodes}, "LINK": {Link0, Storage}, "VOTES": {1, 1000}, "OSD": {0, len(l.cephDaemons("osd")) - 1}, "PGS": {1, 128},
-		"VMID": {100, 999_999_999}, "MS": {0, 60_000}, "JITTER_MS": {0, 60_000}, "PERCENT": {0, 100},
+		"VMID": {100, 999_999_999}, "MS": {0, 60_000}, "JITTER_MS": {0, 60_000}, "PERCENT": {0, 100}, "BYTES": {1280, normalMTU - 1},
 	}[name]
 	v, err := strconv.ParseFloat(arg, 64)
 	fits, kind := err == nil && v >= float64(limits[0]) && v <= float64(limits[1]), "number" // NaN does not fit

@@ -113,7 +113,8 @@ func cabling(nodes []int, faults []ActiveFault) map[port]cable {
 				args := numbers(f.Args)
 				here := len(args) > 1 && args[0] == node && args[1] == network
 				switch {
-				case f.Name == faultNodeDown && slices.Contains(args, node), f.Name == faultLinkDown && here:
+				case f.Name == faultNodeDown && slices.Contains(args, node), f.Name == faultLinkDown && here,
+					f.Name == faultSwitchDown && slices.Contains(args, network):
 					c.down = true
 				case f.Name == faultPartition && network <= Storage, f.Name == faultPartitionLinks && network <= Link1:
 					// Nodes that the fault does not name are together on one more side: -1.

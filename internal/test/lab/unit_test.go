@@ -217,7 +217,7 @@ func TestWrongArgumentsAreAnErrorOfUsage(t *testing.T) {
 }
 
 func TestEveryFaultHasAnEffectAndAHelp(t *testing.T) {
-	followed := []string{faultPartition, faultPartitionLinks, faultLinkDown, faultLinkDelay, faultLinkLoss, faultHAMaintenance, faultMigrationFail, faultBackup, faultBackupFail}
+	followed := []string{faultPartition, faultPartitionLinks, faultLinkDown, faultSwitchDown, faultLinkDelay, faultLinkLoss, faultHAMaintenance, faultMigrationFail, faultBackup, faultBackupFail}
 	seen := map[string]bool{}
 	for _, f := range Faults() {
 		if f.begin == nil && f.stops == nil && !slices.Contains(followed, f.Name) || (f.stops == nil) != (f.signal == 0) {

@@ -1,0 +1,41 @@
+rule_files: [../rules/quorum.yaml, ../rules/network.yaml, ../rules/ceph-pg.yaml]
+evaluation_interval: 15s
+tests:
+  - name: "a new wrong MTU explains slow requests for 15 minutes"
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x80'}
+      - {series: 'quorate_network_read{cluster="a",job="proxmox",instance="pve2:9921",node="pve2"}', values: '1x80'}
+      - {series: 'pve_cluster_quorum{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
+      - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x80'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",node_id="2"}', values: '1x80'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve3",node_id="3"}', values: '1x80'}
+      - {series: 'quorate_network_info{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="ceph-public",device="eno2"}', values: '1x80'}
+      - {series: 'quorate_network_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="ceph-public"}', values: '1x80'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
+      - {series: 'quorate_network_read{cluster="a",job="proxmox",instance="pve1:9921",node="pve1"}', values: '1x80'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve3:9921"}', values: '1x80'}
+      - {series: 'quorate_network_read{cluster="a",job="proxmox",instance="pve3:9921",node="pve3"}', values: '1x80'}
+      - {series: 'quorate_network_mtu_bytes{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",network="ceph-public"}', values: '9000x80'}
+      - {series: 'quorate_network_mtu_bytes{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="ceph-public"}', values: '9000x3 1500x76'}
+      - {series: 'quorate_network_mtu_bytes{cluster="a",job="proxmox",instance="pve3:9921",node="pve3",network="ceph-public"}', values: '9000x80'}
+      - {series: 'ceph_healthcheck_slow_ops{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x7 154x72'}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: CephNetworkMTUWrong
+        exp_alerts:
+          - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: warning, subject: network}
+            exp_annotations:
+              summary: "The MTU of pve2 on the Ceph network is wrong: 1500 differs from other nodes (a)"
+              description: "pve1 has 9000. pve2 has 1500. pve3 has 9000. All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works. Requests to Ceph hang now."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
+      - {eval_time: 15m, alertname: CephSlowOps}
+      - eval_time: 20m
+        alertname: CephSlowOps
+        exp_alerts:
+          - exp_labels: {cluster: a, severity: warning, subject: ceph}
+            exp_annotations:
+              summary: "Some requests to Ceph are slow (a)"
+              description: "Requests have waited for more than 30 s in OSDs or monitors (number: 154)."
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephSlowOps.md

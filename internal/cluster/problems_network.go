@@ -1,0 +1,352 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// The names of the networks. That of a corosync link is followed by its number.
+const (
+	CorosyncNetwork    = "corosync"
+	CephPublicNetwork  = "ceph-public"
+	CephClusterNetwork = "ceph-cluster"
+	MigrationNetwork   = "migration"
+)
+
+// Codes of the problems of ports and networks. Each is the name of an alert and of its runbook.
+const (
+	CephNetworkDown     Code = "CephNetworkDown"
+	CephNetworkMTUWrong Code = "CephNetworkMTUWrong"
+	CephNetworkOutage   Code = "CephNetworkOutage"
+	CephNetworkPartial  Code = "CephNetworkPartial"
+	NetworkPortDown     Code = "NetworkPortDown"
+	NetworkPortMissing  Code = "NetworkPortMissing"
+)
+
+// A Network is what a node reports about its connection to one network. The exporter knows only those of its own node.
+type Network struct {
+	Node, Name string
+	Ports      []string
+	Unknown    string // why the ports are not known, as in the metric quorate_network_info
+	Fault      string // why no port works: "eno2 has no carrier"
+	MTU        int    // 0 if it is unknown
+	Peers      []NetworkPeer
+}
+
+// A NetworkPeer is the result of the probes to another node.
+type NetworkPeer struct {
+	Node        string
+	Unreachable bool
+	OnlySmall   bool // full-size packets are lost
+}
+
+// A BadPort is a physical port that does not work, or that is configured and does not exist.
+type BadPort struct {
+	Node, Name string
+	Of         string // its bond; of a missing port also its bridge or VLAN
+	Missing    bool
+}
+
+func cephNetworkName(network string) string {
+	if network == CephClusterNetwork {
+		return "the Ceph cluster network"
+	}
+	return "the Ceph network"
+}
+
+// network returns what a node reports about a network.
+func (s State) network(node, name string) (Network, bool) {
+	return find(s.Networks, func(n Network) bool { return n.Node == node && n.Name == name })
+}
+
+// networkProblems are those of ports and of Ceph's networks.
+func (s State) networkProblems() []Problem {
+	ceph := s.cephNetworkProblems()
+	return slices.Concat(ceph, s.mtuProblems(ceph), s.portProblems())
+}
+
+// cephNetworkProblems are the networks that Ceph cannot use. If both fail in the same way, only the public one is named.
+func (s State) cephNetworkProblems() (all []Problem) {
+	if len(s.Nodes) < 2 || !s.HasQuorum() {
+		return nil
+	}
+	for _, name := range []string{CephPublicNetwork, CephClusterNetwork} {
+		for _, p := range s.problemsOfCephNetwork(name) {
+			if !slices.ContainsFunc(all, func(known Problem) bool { return known.asCause() == p.asCause() }) {
+				p.Severity = Critical
+				p.network = name
+				all = append(all, p)
+			}
+		}
+	}
+	return all
+}
+
+func (s State) problemsOfCephNetwork(name string) (all []Problem) {
+	var reports, down []Network
+	online := 0
+	for _, node := range s.Nodes {
+		if !node.Online {
+			continue
+		}
+		online++
+		if n, reported := s.network(node.Name, name); reported {
+			reports = append(reports, n)
+			if n.Fault = s.whyCutOff(n); n.Fault != "" {
+				down = append(down, n)
+			}
+		}
+	}
+	if len(down) > 1 && len(down) == len(reports) && 2*len(down) > online || s.networkAlerts(CephNetworkOutage, name) != nil {
+		return []Problem{outageProblem(name, down)}
+	}
+	for _, a := range s.networkAlerts(CephNetworkDown, name) {
+		if !slices.ContainsFunc(down, func(n Network) bool { return n.Node == a.Node }) && !s.isOffline(a.Node) {
+			down = append(down, Network{Node: a.Node, Name: name, Fault: a.Reason})
+		}
+	}
+	for _, n := range down {
+		p := Problem{Code: CephNetworkDown, Subject: n.Node, Text: cephNetworkName(name) + " of " + n.Node + " is down"}
+		if n.Fault != "" {
+			p.Text += ": " + n.Fault
+		}
+		if name == CephPublicNetwork {
+			p.Next = "its guests with disks in Ceph hang, and HA does not move them"
+			p.also = []Code{CephNodeCutOff}
+		}
+		all = append(all, p)
+	}
+	return append(all, s.partialProblems(name, reports, down)...)
+}
+
+// networkAlerts returns the alerts about a network that the pager reports. It knows all nodes, and an exporter only its own.
+func (s State) networkAlerts(code Code, network string) (all []Alert) {
+	if s.Pager == nil {
+		return nil
+	}
+	for _, a := range s.Pager.Alerts {
+		if a.Code == code && a.Network == network {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+// whyCutOff returns why a node cannot use a network of Ceph, or "".
+func (s State) whyCutOff(n Network) string {
+	if n.Fault != "" {
+		return n.Fault
+	}
+	why := ""
+	for _, p := range n.Peers {
+		switch {
+		case !p.Unreachable && !s.losesLarge(n, p):
+			return ""
+		case !s.isBadPath(n, p):
+		case p.Unreachable:
+			why = cmp.Or(why, "no other node answers")
+		default:
+			why = "it loses full-size packets, so an MTU is wrong"
+		}
+	}
+	return why
+}
+
+// losesLarge reports whether full-size packets are lost although the peer has no smaller MTU. TCP adapts to that of the peer.
+func (s State) losesLarge(n Network, p NetworkPeer) bool {
+	peer, _ := s.network(p.Node, n.Name)
+	return p.OnlySmall && (peer.MTU == 0 || peer.MTU >= n.MTU)
+}
+
+// isBadPath reports whether Ceph cannot use the path to a peer whose ports are not known to be down. A peer that has just failed
+// does not answer either, but corosync shows that at once.
+func (s State) isBadPath(n Network, p NetworkPeer) bool {
+	node, _ := s.Node(p.Node)
+	peer, _ := s.network(p.Node, n.Name)
+	if !node.Online || peer.Fault != "" || s.hasNoLinkTo(p.Node) {
+		return false
+	}
+	return p.Unreachable || s.losesLarge(n, p) && s.cephFailsOn(n.Node)
+}
+
+// hasNoLinkTo reports whether all corosync links of the reader to a node are down.
+func (s State) hasNoLinkTo(node string) bool {
+	links := 0
+	for _, n := range s.Networks {
+		if n.Node == s.Reader && strings.HasPrefix(n.Name, CorosyncNetwork) {
+			links++
+		}
+	}
+	down := 0
+	for _, l := range s.Links {
+		if l.Peer == node {
+			down++
+		}
+	}
+	return down > 0 && down >= links
+}
+
+// cephFailsOn reports whether Ceph does not answer, or all OSDs of a node are down.
+func (s State) cephFailsOn(node string) bool {
+	if !s.Ceph.Runs() {
+		return s.Ceph != nil && s.Ceph.Silent
+	}
+	for _, o := range s.Ceph.OSDs {
+		if o.Node == node {
+			return s.Ceph.UpOSDs(node) == nil
+		}
+	}
+	return false
+}
+
+func outageProblem(name string, down []Network) Problem {
+	p := Problem{Code: CephNetworkOutage, Subject: "Ceph", Next: "guests with disks in Ceph hang until it is back"}
+	why := "probably its switch has failed"
+	var faults []string
+	for _, n := range down {
+		faults = append(faults, n.Node+": "+n.Fault)
+		switch {
+		case slices.ContainsFunc(n.Peers, func(p NetworkPeer) bool { return p.OnlySmall }):
+			why = "it loses full-size packets"
+		case n.Unknown == "routed":
+			why = "probably its routing has failed"
+		}
+	}
+	p.Text = cephNetworkName(name) + " is down on all nodes: " + why
+	if faults != nil {
+		p.Text += " (" + strings.Join(faults, "; ") + ")"
+	}
+	return p
+}
+
+// partialProblems are bad paths between nodes that are not cut off. If the peer does not report, only its OSDs show that it matters.
+func (s State) partialProblems(name string, reports, down []Network) []Problem {
+	isDown := func(node string) bool {
+		return slices.ContainsFunc(down, func(n Network) bool { return n.Node == node })
+	}
+	var paths []string
+	for _, n := range reports {
+		for _, p := range n.Peers {
+			_, reported := s.network(p.Node, name)
+			if s.isBadPath(n, p) && !isDown(n.Node) && !isDown(p.Node) && (reported || s.cephFailsOn(p.Node)) {
+				paths = append(paths, n.Node+" does not reach "+p.Node)
+			}
+		}
+	}
+	if paths == nil {
+		return nil
+	}
+	return []Problem{{Code: CephNetworkPartial, Subject: "Ceph", Text: "on " + cephNetworkName(name) + ", " + strings.Join(paths, ", ")}}
+}
+
+// networkCauseOn returns the network whose failure explains that a daemon on a node is down, or zero. Monitors and clients use only
+// the public network.
+func (s State) networkCauseOn(node string, needsOnlyPublic bool) Cause {
+	for _, p := range s.cephNetworkProblems() {
+		explains := p.Code == CephNetworkOutage || p.Code == CephNetworkDown && p.Subject == node
+		if explains && (p.network == CephPublicNetwork || !needsOnlyPublic) {
+			return p.asCause()
+		}
+	}
+	return Cause{}
+}
+
+// mtuProblems are nodes with another MTU than most, and nodes that lose full-size packets while Ceph still works.
+func (s State) mtuProblems(worse []Problem) (all []Problem) {
+	for _, n := range s.Networks {
+		if n.Name != CephPublicNetwork && n.Name != CephClusterNetwork || s.isOffline(n.Node) {
+			continue
+		}
+		p := Problem{Code: CephNetworkMTUWrong, Severity: Warning, Subject: n.Node}
+		p.Text = fmt.Sprintf("the MTU of %s on %s is wrong: ", n.Node, cephNetworkName(n.Name))
+		switch others := s.otherMTUs(n); {
+		case others != "":
+			p.Text += fmt.Sprintf("it has %d, but %s", n.MTU, others)
+		case worse == nil && s.losesLargeToAll(n):
+			p.Text += "full-size packets are lost"
+		default:
+			continue
+		}
+		all = append(all, p)
+	}
+	return all
+}
+
+// otherMTUs names the nodes with another MTU. It is "" if most nodes have the same one as n.
+func (s State) otherMTUs(n Network) string {
+	var others []string
+	same := 0
+	for _, o := range s.Networks {
+		switch {
+		case o.Name != n.Name || o.MTU == 0 || n.MTU == 0:
+		case o.MTU == n.MTU:
+			same++
+		default:
+			others = append(others, fmt.Sprintf("%s has %d", o.Node, o.MTU))
+		}
+	}
+	if same > len(others) {
+		return ""
+	}
+	return strings.Join(others, ", ")
+}
+
+// losesLargeToAll needs two peers. With one, nothing shows which end is wrong.
+func (s State) losesLargeToAll(n Network) bool {
+	losing := 0
+	for _, p := range n.Peers {
+		if s.losesLarge(n, p) {
+			losing++
+		} else if !p.Unreachable {
+			return false
+		}
+	}
+	return losing > 1
+}
+
+// portProblems leaves out the ports that the problem of a corosync link or of Ceph's network names.
+func (s State) portProblems() (all []Problem) {
+	for _, port := range s.BadPorts {
+		var down []string // networks of the port
+		for _, n := range s.Networks {
+			if n.Node == port.Node && n.Fault != "" && (slices.Contains(n.Ports, port.Name) || slices.Contains(strings.Fields(n.Fault), port.Name)) {
+				down = append(down, n.Name)
+			}
+		}
+		isNamed := s.HasQuorum() && len(s.Nodes) > 1 && slices.ContainsFunc(down, func(name string) bool { return name != MigrationNetwork })
+		p := Problem{Code: NetworkPortDown, Severity: Warning, Subject: port.Node, Text: "port " + port.Name + " of " + port.Node}
+		switch {
+		case isNamed:
+			continue
+		case port.Missing:
+			p.Code = NetworkPortMissing
+			p.Text += " is in /etc/network/interfaces, but does not exist"
+		case down != nil:
+			p.Text += " is down, and with it " + plural(len(down), "the network ", "the networks ") + strings.Join(down, ", ")
+		case port.Of != "":
+			p.Text = port.Of + " of " + port.Node + " has lost its port " + port.Name
+		default: // a bridge can have a port without a cable on purpose
+			continue
+		}
+		all = append(all, p)
+	}
+	return all
+}
+
+// withLinkFault adds the port that explains a corosync link that is down, at either end.
+func (s State) withLinkFault(p Problem, l Link) Problem {
+	for _, node := range []string{l.Peer, s.Reader} {
+		n, _ := s.network(node, CorosyncNetwork+l.Number)
+		if n.Fault == "" {
+			continue
+		}
+		p.Text += ": on " + node + ", " + n.Fault
+		if ceph, _ := s.network(node, CephPublicNetwork); ceph.Fault == n.Fault {
+			p.Cause = s.networkCauseOn(node, true)
+		}
+		break
+	}
+	return p
+}

@@ -1,0 +1,136 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// networkState has three nodes with one OSD each, which reach each other on Ceph's network.
+func networkState() *State {
+	s := &State{Reader: "pve1", Quorate: new(true), Ceph: &Ceph{Health: "HEALTH_OK"}}
+	names := []string{"pve1", "pve2", "pve3"}
+	for i, name := range names {
+		s.Nodes = append(s.Nodes, Node{Name: name, Online: true})
+		s.Ceph.OSDs = append(s.Ceph.OSDs, pve.OSD{ID: i, Node: name, Up: true, In: true})
+		n := Network{Node: name, Name: CephPublicNetwork, Ports: []string{"eno2"}, MTU: 9000}
+		for _, peer := range names {
+			if peer != name {
+				n.Peers = append(n.Peers, NetworkPeer{Node: peer})
+			}
+		}
+		s.Networks = append(s.Networks, n)
+	}
+	return s
+}
+
+// setPaths changes the probes from and to a node.
+func (s *State) setPaths(node string, unreachable, onlySmall bool) {
+	for _, n := range s.Networks {
+		for i, p := range n.Peers {
+			if n.Node == node || p.Node == node {
+				n.Peers[i] = NetworkPeer{Node: p.Node, Unreachable: unreachable, OnlySmall: onlySmall}
+			}
+		}
+	}
+}
+
+func TestANetworkProblemIsTheCauseOfItsOSDs(t *testing.T) {
+	const hang = "; its guests with disks in Ceph hang, and HA does not move them"
+	cutOff := func(s *State) {
+		s.setPaths("pve2", true, false)
+		s.Ceph.OSDs[1].Up = false
+	}
+	pulled := []string{"the Ceph network of pve2 is down: eno2 has no carrier" + hang, "  osd.1 on pve2 is down"}
+	for _, tt := range []struct {
+		name   string
+		change func(*State)
+		want   []string
+	}{
+		{"all works", func(*State) {}, nil},
+		{"a cable is pulled", func(s *State) {
+			cutOff(s)
+			s.Networks[1].Fault = "eno2 has no carrier"
+			s.BadPorts = []BadPort{{Node: "pve2", Name: "eno2"}}
+		}, pulled},
+		{"the page of another node has the cause from the pager", func(s *State) {
+			cutOff(s)
+			s.Networks = s.Networks[:1]
+			s.Pager = &Pager{Alerts: []Alert{{Code: CephNetworkDown, Node: "pve2", Network: CephPublicNetwork, Reason: "eno2 has no carrier", Firing: true}}}
+		}, pulled},
+		{"a driver hangs, and a disk fails elsewhere", func(s *State) {
+			cutOff(s)
+			s.Ceph.OSDs[2].Up = false
+		}, []string{"the Ceph network of pve2 is down: no other node answers" + hang, "  osd.1 on pve2 is down", "osd.2 on pve3 is down"}},
+		{"a node is dead", func(s *State) {
+			cutOff(s)
+			s.Nodes[1].Online = false
+		}, []string{"  osd.1 on pve2 is down"}},
+		{"a node without the collector is not blamed", func(s *State) {
+			s.setPaths("pve2", true, false)
+			s.Networks = slices.Delete(s.Networks, 1, 2)
+		}, nil},
+		{"the switch is dead", func(s *State) {
+			for i := range s.Networks {
+				s.Networks[i].Fault = "eno2 has no carrier"
+			}
+			s.Ceph = &Ceph{Silent: true}
+		}, []string{
+			"the Ceph network is down on all nodes: probably its switch has failed (pve1: eno2 has no carrier; pve2: eno2 has no carrier; " +
+				"pve3: eno2 has no carrier); guests with disks in Ceph hang until it is back",
+			"  Ceph does not answer: too few of its monitors run, or they cannot be reached",
+		}},
+		{"two cables are pulled, and the third node is not blamed", func(s *State) {
+			s.setPaths("pve1", true, false)
+			s.Networks[1].Fault = "eno2 has no carrier"
+			s.Networks[2].Fault = "eno2 has no carrier"
+		}, []string{pulled[0], strings.ReplaceAll(pulled[0], "pve2", "pve3")}},
+		{"a route of a mesh is missing", func(s *State) { s.Networks[0].Peers[0].Unreachable = true },
+			[]string{"on the Ceph network, pve1 does not reach pve2"}},
+		{"a node has a smaller MTU", func(s *State) {
+			s.Networks[1].MTU = 1500
+			s.Networks[0].Peers[0].OnlySmall = true
+		}, []string{"the MTU of pve2 on the Ceph network is wrong: it has 1500, but pve1 has 9000, pve3 has 9000"}},
+		{"full-size packets are lost, and Ceph works", func(s *State) { s.setPaths("pve2", false, true) },
+			[]string{"the MTU of pve2 on the Ceph network is wrong: full-size packets are lost"}},
+		{"full-size packets are lost, and the OSDs are down", func(s *State) {
+			s.setPaths("pve2", false, true)
+			s.Ceph.OSDs[1].Up = false
+		}, []string{"the Ceph network of pve2 is down: it loses full-size packets, so an MTU is wrong" + hang, "  osd.1 on pve2 is down"}},
+		{"a bond has lost a port, and a bridge has an unused one", func(s *State) {
+			s.BadPorts = []BadPort{{Node: "pve2", Name: "eno2", Of: "bond0"}, {Node: "pve2", Name: "eno3"}}
+		}, []string{"bond0 of pve2 has lost its port eno2"}},
+		{"a renamed port has taken the quorum", func(s *State) {
+			s.Quorate = new(false)
+			s.Networks = []Network{{Node: "pve1", Name: "corosync0", Fault: "enp3s0 does not exist"}}
+			s.BadPorts = []BadPort{{Node: "pve1", Name: "enp3s0", Of: "vmbr0", Missing: true}}
+		}, []string{"port enp3s0 of pve1 is in /etc/network/interfaces, but does not exist"}},
+		{"a corosync link names its port", func(s *State) {
+			s.Links = []Link{{Peer: "pve2", Number: "1"}}
+			s.Networks = append(s.Networks, Network{Node: "pve2", Name: "corosync1", Fault: "eno1 has no carrier"})
+		}, []string{"corosync link 1 to pve2 is down: on pve2, eno1 has no carrier"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s := networkState()
+			tt.change(s)
+			var got []string
+			for _, p := range s.Problems() {
+				if p.Code != CephOSDDown && p.Code != CephMonitorsUnreachable && p.Code != CorosyncLinkDown && !strings.Contains(string(p.Code), "Network") {
+					continue
+				}
+				if p.IsEffect() {
+					got = append(got, "  "+p.Sentence())
+				} else {
+					got = append(got, p.Sentence())
+				}
+			}
+			if diff := cmp.Diff(tt.want, got); diff != "" {
+				t.Error(diff)
+			}
+		})
+	}
+}

@@ -1,0 +1,282 @@
+package exporter
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/ceph"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/corosync"
+	"github.com/quorate/quorate/internal/linkprobe"
+	"github.com/quorate/quorate/internal/netports"
+	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// netClass has a folder for each network interface.
+const netClass = "/sys/class/net"
+
+const (
+	// networksInterval is the time between two reads of the configuration of the networks.
+	networksInterval = 15 * time.Second
+	// maxHostsAge is the time after which Ceph is asked for the addresses of its hosts, if no scrape has brought them.
+	maxHostsAge = 5 * time.Minute
+)
+
+// networkFiles is what the files of the cluster file system say about the networks.
+type networkFiles struct {
+	Ceph      ceph.Networks
+	Migration netports.Use
+}
+
+// networkFiles reads ceph.conf, datacenter.cfg and .members.
+func (f *Config) networkFiles(m machine) func() (networkFiles, error) {
+	migration := pve.FromFiles(f.PVE.Etc, readMigrationNetwork)
+	return func() (files networkFiles, err error) {
+		if m.Node { // first, because ceph.conf seems to be absent while the cluster file system is not mounted
+			if files.Migration, err = migration(); err != nil {
+				return files, err
+			}
+		}
+		text, err := readOptional(f.Ceph.ConfFile)
+		if err != nil {
+			return files, err
+		}
+		if files.Ceph, err = ceph.ParseNetworks(text); err != nil {
+			return files, fmt.Errorf("%s:%w", f.Ceph.ConfFile, err)
+		}
+		return files, nil
+	}
+}
+
+// readMigrationNetwork returns the network in datacenter.cfg. Without one, migrations use the address of the node's name.
+func readMigrationNetwork(etcPVE fs.FS) (netports.Use, error) {
+	use := netports.Use{Name: cluster.MigrationNetwork}
+	members, err := pve.ReadMembersFile(etcPVE)
+	if err != nil {
+		return use, err
+	}
+	text, err := pve.ReadFileIfExists(etcPVE, "datacenter.cfg")
+	if use.Prefixes = pve.MigrationNetworks(string(text)); use.Prefixes != nil {
+		return use, err
+	}
+	for _, n := range members.Nodes {
+		if addr, parseErr := netip.ParseAddr(n.IP); n.Name == members.Node && parseErr == nil {
+			use.Prefixes = []netip.Prefix{netip.PrefixFrom(addr, addr.BitLen())}
+		}
+	}
+	return use, err
+}
+
+// A networkWatch knows which networks the node uses, and probes those of Ceph. If a configuration cannot be read, it keeps the last
+// one: the cluster file system and Ceph fail together with their networks.
+type networkWatch struct {
+	node   string
+	reader netports.Reader
+	prober *linkprobe.ReachProber
+	ports  *source.Flight[netports.Snapshot]
+	log    *source.ChangeLog
+
+	readNodes func(context.Context) ([]corosync.ConfNode, error)
+	readFiles func(context.Context) (networkFiles, error)
+	readCeph  func(context.Context) (ceph.Snapshot, error) // nil if its collector is off
+	lookup    func(ctx context.Context, host string) ([]netip.Addr, error)
+
+	started chan struct{} // closed after the first read of the configuration
+
+	mu                 sync.Mutex
+	nodes              []corosync.ConfNode
+	rings              []netports.Use
+	files              networkFiles
+	hasRings, hasFiles bool
+	hosts              map[string]ceph.HostAddrs // from Ceph's maps
+	hostsAt            time.Time
+}
+
+func (f *Config) openNetwork(s *Sources, root *privsep.Client, m machine, log *slog.Logger) {
+	w := &networkWatch{
+		node:   m.Name,
+		reader: netports.NewReader(),
+		prober: &linkprobe.ReachProber{Interval: time.Second, RawICMP: rawICMP(root)},
+		ports:  source.NewFlight[netports.Snapshot](source.NewStats("ports", nil), 0),
+		log: source.NewChangeLog(log, "cannot read which networks this node uses; those that are known are still watched",
+			"can read again which networks this node uses"),
+		readNodes: func(ctx context.Context) ([]corosync.ConfNode, error) {
+			t, err := call[topology](ctx, root, readTopology)
+			return t.Nodes, err
+		},
+		readFiles: func(ctx context.Context) (networkFiles, error) { return call[networkFiles](ctx, root, readNetworks) },
+		lookup: func(ctx context.Context, host string) ([]netip.Addr, error) {
+			return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+		},
+		started: make(chan struct{}),
+	}
+	if read := s.Ceph; read != nil {
+		w.readCeph = func(ctx context.Context) (ceph.Snapshot, error) {
+			snapshot, err := read(ctx)
+			w.noteHosts(snapshot.Hosts())
+			return snapshot, err
+		}
+		s.Ceph = w.readCeph
+	}
+	s.Network = w.state
+	s.Loop(w.run)
+}
+
+// rawICMP returns the function that gets an ICMP socket from the root process.
+func rawICMP(root *privsep.Client) func(is4 bool) (*os.File, error) {
+	return func(is4 bool) (*os.File, error) {
+		if is4 {
+			return call[*os.File](context.Background(), root, openICMP4)
+		}
+		return call[*os.File](context.Background(), root, openICMP6)
+	}
+}
+
+func (w *networkWatch) noteHosts(hosts map[string]ceph.HostAddrs) {
+	if hosts == nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.hosts = hosts
+	w.hostsAt = time.Now()
+}
+
+func (w *networkWatch) run(ctx context.Context) error {
+	defer w.prober.Wait()
+	start := sync.OnceFunc(func() { close(w.started) })
+	for ctx.Err() == nil {
+		err := errors.Join(w.updateRings(ctx), w.updateFiles(ctx))
+		start()
+		addresses, addressErr := w.reader.Addresses()
+		if addressErr == nil {
+			w.prober.Measure(ctx, w.paths(addresses))
+		}
+		if ctx.Err() == nil {
+			w.log.Report(errors.Join(err, addressErr))
+		}
+		_ = wait.Sleep(ctx, networksInterval)
+		w.updateHosts(ctx)
+	}
+	return nil
+}
+
+// updateRings reads the addresses of this node in corosync.conf.
+func (w *networkWatch) updateRings(ctx context.Context) error {
+	nodes, err := w.readNodes(ctx)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTime)
+	defer cancel()
+	var rings []netports.Use
+	for _, n := range nodes {
+		if n.Name != w.node {
+			continue
+		}
+		for _, link := range slices.Sorted(maps.Keys(n.Rings)) {
+			addr, err := linkprobe.Resolve(ctx, n.Rings[link], w.lookup)
+			if err != nil {
+				return fmt.Errorf("ring%d_addr of %s: %w", link, n.Name, err)
+			}
+			rings = append(rings, netports.Use{Name: cluster.CorosyncNetwork + strconv.Itoa(link), Address: addr})
+		}
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.nodes = nodes
+	w.rings = rings
+	w.hasRings = true
+	return nil
+}
+
+func (w *networkWatch) updateFiles(ctx context.Context) error {
+	files, err := w.readFiles(ctx)
+	if err != nil {
+		return err
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.files = files
+	w.hasFiles = true
+	return nil
+}
+
+// updateHosts asks Ceph if nothing scrapes this exporter. `quorate status` needs the probes then too.
+func (w *networkWatch) updateHosts(ctx context.Context) {
+	w.mu.Lock()
+	isNeeded := w.readCeph != nil && len(w.rings) > 0 && time.Since(w.hostsAt) > maxHostsAge
+	w.mu.Unlock()
+	if isNeeded && ctx.Err() == nil {
+		ctx, cancel := context.WithTimeout(ctx, callTime)
+		defer cancel()
+		_, _ = w.readCeph(ctx) // the collector ceph reports its errors
+	}
+}
+
+// cephUses returns the public network, and the cluster network if that is another one. w.mu must be locked.
+func (w *networkWatch) cephUses() []netports.Use {
+	conf := w.files.Ceph
+	own := conf.Hosts(w.hosts)[w.node]
+	uses := []netports.Use{{Name: cluster.CephPublicNetwork, Prefixes: conf.Public, Address: own.Public.Addr()}}
+	if own.Cluster.IsValid() || w.hosts == nil && conf.Cluster != nil && !slices.Equal(conf.Cluster, conf.Public) {
+		uses = append(uses, netports.Use{Name: cluster.CephClusterNetwork, Prefixes: conf.Cluster, Address: own.Cluster.Addr()})
+	}
+	return uses
+}
+
+// paths returns the paths to the other nodes of the cluster that have daemons of Ceph.
+func (w *networkWatch) paths(addresses []netports.Address) (all []linkprobe.Path) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.rings) == 0 { // this machine is not in the cluster
+		return nil
+	}
+	hosts := w.files.Ceph.Hosts(w.hosts)
+	for _, use := range w.cephUses() {
+		local, _ := use.Find(addresses)
+		for _, n := range w.nodes {
+			daemon := hosts[n.Name].Public
+			if use.Name == cluster.CephClusterNetwork {
+				daemon = hosts[n.Name].Cluster
+			}
+			if n.Name != w.node && local.IsValid() && daemon.IsValid() && local.Is4() == daemon.Addr().Is4() {
+				all = append(all, linkprobe.Path{Network: use.Name, Peer: n.Name, Local: local, Daemon: daemon})
+			}
+		}
+	}
+	return all
+}
+
+// state reads the ports, and adds the results of the probes.
+func (w *networkWatch) state(ctx context.Context) (collector.NetworkState, error) {
+	const maxWait = time.Second // the cluster file system can hang
+	select {
+	case <-w.started:
+	case <-time.After(maxWait):
+	case <-ctx.Done():
+	}
+	w.mu.Lock()
+	s := collector.NetworkState{Node: w.node, Complete: w.hasRings && w.hasFiles}
+	uses := slices.Concat(w.rings, w.cephUses(), []netports.Use{w.files.Migration})
+	w.mu.Unlock()
+	var err error
+	s.Ports, err = w.ports.Do(ctx, func() (netports.Snapshot, error) { return w.reader.Read(uses) })
+	s.Peers, s.Losses = w.prober.Results()
+	return s, err
+}

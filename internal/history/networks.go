@@ -1,0 +1,31 @@
+package history
+
+import "strings"
+
+// networks reports networks without a working port, nodes that were cut off from a network of Ceph in another way, and the ports
+// that bonds lost. Only a node that runs reports these, so the loss of a node explains none of them.
+func (b *builder) networks() {
+	add := func(s span, format string, args ...any) {
+		b.add("network", s, format, args...)
+		b.events[len(b.events)-1].alone = true
+	}
+	const runs = ` unless on (cluster, job, instance) (up == 0)`
+	for _, group := range groups(b.read("group by (cluster, node, network, text) (quorate_network_fault_info"+runs+")"), "network") {
+		s := whole(group)
+		nodes := names(group, "node")
+		why := names(group, "text")
+		if strings.Contains(nodes, ",") {
+			why += "; probably a switch had failed"
+		}
+		add(s, "the network %s of %s was down: %s", s.label("network"), nodes, why)
+	}
+	const silent = "quorate:ceph_network_down unless on (cluster, node, network) (quorate:network_up == 0)"
+	for _, group := range groups(b.read(silent), "network") {
+		if s := whole(group); s.to.Sub(s.from) > 2*b.step { // the probes notice a lost node before its scrape fails
+			add(s, "%s was cut off from the network %s, although no port was known to be down", names(group, "node"), s.label("network"))
+		}
+	}
+	for _, s := range b.read(`group by (cluster, node, device, bond) (quorate_network_port_up{bond!=""} == 0` + runs + ")") {
+		add(s, "%s of %s had lost its port %s", s.label("bond"), s.label("node"), s.label("device"))
+	}
+}
