@@ -25,7 +25,7 @@ func (w *Watch) readReason(ctx context.Context, b boot) (bootreason.Summary, err
 		why = bootreason.Summary{Reason: bootreason.Unknown, Journal: bootreason.JournalUnreadable}
 		return why, fmt.Errorf("read the journal of the previous boot: %w", err)
 	}
-	if err := w.saveState(state{Boot: b.id, At: b.at, Why: why}); err != nil {
+	if err := w.saveState(state{Boot: b.id, At: w.config.Now(), Why: why}); err != nil {
 		w.config.Log.Warn("cannot save the reason for this boot; the next start reads it again", "err", err)
 	}
 	return why, nil

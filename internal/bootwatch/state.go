@@ -12,7 +12,7 @@ import (
 // A state is the last boot in which the exporter has run. journald removes old entries, so the reason must be kept.
 type state struct {
 	Boot string             `json:"boot"`
-	At   time.Time          `json:"at"`
+	At   time.Time          `json:"at"` // a moment in it
 	Why  bootreason.Summary `json:"why"`
 }
 
