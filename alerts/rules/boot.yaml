@@ -15,7 +15,15 @@ groups:
 
       - alert: NodeRebootedUnexpectedly
         # It goes on if the exporter restarts, or if the node fails again. In the hour, a pager that has failed with the node comes back.
-        expr: last_over_time(quorate:boot_unexpected:timestamp_seconds[1h]) > time() - 3600
+        # If the node did not answer for most of that hour, as with a broken port, the hour begins with its first answer.
+        expr: |
+          last_over_time(quorate:boot_unexpected:timestamp_seconds[1h]) > time() - 3600
+          or
+          (
+            last_over_time(quorate:boot_unexpected:timestamp_seconds[1h]) > time() - 86400
+            unless present_over_time(quorate:boot_unexpected:timestamp_seconds[1d] offset 1h)
+            and on (cluster, node) (quorate_boot_id and on (cluster, job, instance) (avg_over_time(up{job="proxmox"}[2h]) < 0.6))
+          )
         for: 0s # the journal has the reason already
         labels:
           severity: warning
@@ -36,6 +44,7 @@ groups:
             {{- else if eq . "out_of_memory" }}the kernel killed a process for lack of memory
             {{- else if eq . "disk_errors" }}a disk had I/O errors
             {{- else if eq . "hung_task" }}a CPU or a task hung
+            {{- else if eq . "shutdown_begun" }}a shutdown had begun
             {{- else if eq . "corosync_stalled" }}corosync got no CPU time
             {{- else if eq . "port_down" }}a network port lost its link
             {{- else if eq . "ha_daemon_died" }}an HA daemon ended without closing its watchdog
@@ -57,6 +66,17 @@ groups:
           description: 'HA did not update the watchdog of {{ $labels.node }} for more than 50 s. After 60 s, the node and its guests are reset. The usual cause is a loss of quorum, or a node that hangs.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/WatchdogNearlyExpired.md
 
+      # The time of a failure after which the guest has run, such as a start that was refused because it ran already.
+      - record: quorate:guest_failure_outdated:timestamp_seconds
+        expr: |
+          max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds) < time() - 120
+          and on (cluster, id) quorate:guest_runs
+          or
+          (
+            quorate:guest_failure_outdated:timestamp_seconds
+            and on (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds)
+          )
+
   - name: quorate-guest-failures
     interval: 5s # HAServiceError has it in its first message
     rules:
@@ -75,4 +95,7 @@ groups:
           (
             max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds)
             < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
+            or
+            max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds)
+            <= quorate:guest_failure_outdated:timestamp_seconds
           )

@@ -112,3 +112,14 @@ tests:
               summary: 'HA guest qemu/100 web ends again and again (a)'
               description: 'It has ended at least 3 times in 30 minutes, although no task has stopped it. HA started it again each time. The kernel of pve1 killed it for lack of memory.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md
+
+  - name: a start that was refused while the guest ran is not the reason for its later crash
+    interval: 1m
+    input_series:
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="web",type="qemu",template="0"}', values: '1x20'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x7 0x12'}
+      - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '50x20'}
+      - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",cause="lock"}', values: '50x20'}
+    promql_expr_test:
+      - {eval_time: 1m, expr: 'count(quorate:guest_failure:timestamp_seconds)', exp_samples: [{labels: '{}', value: 1}]}
+      - {eval_time: 15m, expr: 'quorate:guest_failure:timestamp_seconds'}

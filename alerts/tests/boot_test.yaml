@@ -144,3 +144,14 @@ tests:
       - {series: 'quorate_watchdog_near_miss_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1"}', values: '-4000x5'}
     alert_rule_test:
       - {eval_time: 2m, alertname: WatchdogNearlyExpired}
+
+  - name: a node that answers only 100 minutes after its fence is reported then, for an hour
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x104 1x80'}
+      - {series: 'quorate_boot_id{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",reason="ha_watchdog",before="",journal="read"}', values: '_x105 9x80'}
+      - {series: 'quorate_boot_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",reason="ha_watchdog",before="",journal="read"}', values: '_x105 300x80'}
+    promql_expr_test:
+      - {eval_time: 106m, expr: 'count(ALERTS{alertstate="firing", reason="ha_watchdog"})', exp_samples: [{labels: '{}', value: 1}]}
+      - {eval_time: 160m, expr: 'count(ALERTS{alertstate="firing", reason="ha_watchdog"})', exp_samples: [{labels: '{}', value: 1}]}
+      - {eval_time: 167m, expr: ALERTS}

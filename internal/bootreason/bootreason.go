@@ -57,6 +57,7 @@ const firmwareRecords = "Error records from previous boot"
 var (
 	fatalHardware = regexp.MustCompile(`(?i)Kernel panic - not syncing: .*(machine check|hardware error|\bMCE\b).*`)
 	kernelPanic   = regexp.MustCompile(`Kernel panic - not syncing.*`)
+	softdogPanic  = regexp.MustCompile(`Kernel panic - not syncing: Software Watchdog Timer expired`)
 	fatalRecord   = regexp.MustCompile(`\[Hardware Error\]: event severity: fatal`)
 )
 
@@ -87,8 +88,8 @@ func decide(end, start []journal.Entry) (Code, journal.Entry) {
 	if e, ok := findCrash(fatalHardware, last, start); ok {
 		return HardwareError, e
 	}
-	if e, ok := findFirmwareError(start); ok {
-		return HardwareError, e
+	if e, ok := findCrash(softdogPanic, last, start); ok && slices.ContainsFunc(last, announcesReset) {
+		return Watchdog, e
 	}
 	if e, ok := findCrash(kernelPanic, last, start); ok {
 		return Panic, e
@@ -102,6 +103,10 @@ func decide(end, start []journal.Entry) (Code, journal.Entry) {
 	}
 	if e, ok := findOpenWarning(last); ok {
 		return Watchdog, e
+	}
+	// This record can be old, so all other evidence comes first.
+	if e, ok := findFirmwareError(start); ok {
+		return HardwareError, e
 	}
 	return Unknown, journal.Entry{}
 }
@@ -118,7 +123,7 @@ func within(end []journal.Entry, d time.Duration) []journal.Entry {
 // findCrash finds a line of the kernel. A panic seldom reaches the journal, but pstore keeps it until the next boot.
 func findCrash(line *regexp.Regexp, last, start []journal.Entry) (journal.Entry, bool) {
 	for _, e := range last {
-		if e.Kernel && line.MatchString(e.Message) {
+		if e.Kernel && strings.HasPrefix(e.Message, "Kernel panic") && line.MatchString(e.Message) { // other lines quote names of files
 			return e, true
 		}
 	}
@@ -149,6 +154,10 @@ func fromWatchdog(e journal.Entry, texts ...string) bool {
 
 func stopsWatchdogUpdates(e journal.Entry) bool {
 	return fromWatchdog(e, "watchdog expired", "did not stop watchdog")
+}
+
+func announcesReset(e journal.Entry) bool {
+	return stopsWatchdogUpdates(e) || fromWatchdog(e, "about to expire")
 }
 
 // fromSystemd reports whether an entry is from the first process. The systemd of a user has targets too.

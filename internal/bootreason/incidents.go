@@ -20,7 +20,7 @@ var (
 
 // KilledGuest returns the guest that the kernel has killed for lack of memory, such as qemu/100, or "".
 func KilledGuest(e journal.Entry) string {
-	if e.Kernel {
+	if e.Kernel && strings.Count(e.Message, ",task_memcg=") == 1 { // a container chooses the names of its cgroups
 		if found := killedVM.FindStringSubmatch(e.Message); found != nil {
 			return "qemu/" + found[1]
 		}

@@ -33,9 +33,10 @@ type knownSign struct {
 var knownSigns = []knownSign{
 	{"hardware_error", "the kernel logged a hardware error", "kernel", regexp.MustCompile(`\[Hardware Error\]`), nil},
 	{"network_driver", "a network driver hung", "kernel", regexp.MustCompile(`Detected Hardware Unit Hang|NETDEV WATCHDOG`), nil},
-	{"out_of_memory", "the kernel killed a process for lack of memory", "kernel", regexp.MustCompile(`(?i)out of memory: Kill`), nil},
+	{"out_of_memory", "the kernel killed a process for lack of memory", "kernel", regexp.MustCompile(`(?i)out of memory: Kill`), regexp.MustCompile(`^Memory cgroup`)},
 	{"disk_errors", "a disk had I/O errors", "kernel", regexp.MustCompile(`I/O error`), nil},
 	{"hung_task", "a CPU or a task hung", "kernel", regexp.MustCompile(`soft lockup|hard LOCKUP|blocked for more than|detected stall`), nil},
+	{"shutdown_begun", "a shutdown had begun", "systemd", regexp.MustCompile(`^Stopped target (multi-user\.target|Multi-User System)`), nil},
 	{"corosync_stalled", "corosync got no CPU time", "corosync", regexp.MustCompile(`not scheduled`), nil},
 	{"port_down", "a network port lost its link", "kernel", regexp.MustCompile(`(?i)link is down|link down|link status definitely down`), regexp.MustCompile(`^ata\d`)},
 	{"ha_daemon_died", "an HA daemon ended without closing its watchdog", "watchdog-mux", regexp.MustCompile(`did not stop watchdog`), nil},

@@ -51,12 +51,37 @@ func (w *Watch) explain(ctx context.Context, b boot, known state) (why bootreaso
 		return why, errors.New("journalctl lists the boot, but no entry of it: check `journalctl --verify`")
 	}
 	slices.Reverse(end.entries)
+	// A flood of other entries can push those of the watchdog out of the limits.
+	older, err := w.readEntries(ctx, journal.In(dir, journal.WatchdogOfBoot(previous)), func(e journal.Entry) bool {
+		return e.Uptime <= end.latest && !slices.ContainsFunc(end.entries, func(o journal.Entry) bool { return o.Cursor == e.Cursor })
+	})
+	if err != nil {
+		return why, err
+	}
 	start, err := w.readEntries(ctx, journal.In(dir, journal.StartOfBoot(b.id)), bootreason.Matters)
 	if err != nil {
 		return why, err
 	}
 	// The last entry has the time of the end, whatever it says.
-	return bootreason.Explain(append(end.entries, journal.Entry{Uptime: end.latest}), start.entries).Summary(), nil
+	why = bootreason.Explain(slices.Concat(older.entries, end.entries, []journal.Entry{{Uptime: end.latest}}), start.entries).Summary()
+	if why.Reason == bootreason.Unknown {
+		err = w.checkLevel(ctx, dir, previous, b.id)
+	}
+	return why, err
+}
+
+// checkLevel returns errNoJournal if journald drops the priority info, as with MaxLevelStore=warning. A shutdown then leaves no line.
+func (w *Watch) checkLevel(ctx context.Context, dir string, boots ...string) error {
+	for _, id := range boots {
+		out, err := w.readEntries(ctx, journal.In(dir, journal.InfoOfBoot(id)), func(journal.Entry) bool { return false })
+		if err != nil {
+			return err
+		}
+		if out.cursor == "" {
+			return errNoJournal
+		}
+	}
+	return nil
 }
 
 // journalDir returns the directory with the persistent journal of this machine.
@@ -66,7 +91,8 @@ func (w *Watch) journalDir() (string, error) {
 		return "", errNoJournal // journald does not run without this ID
 	}
 	dir := "var/log/journal/" + machine
-	if _, err = fs.Stat(w.config.Root, dir); errors.Is(err, fs.ErrNotExist) {
+	files, err := fs.ReadDir(w.config.Root, dir)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(files) == 0 { // journalctl 257 fails for an empty directory
 		return "", errNoJournal
 	}
 	return "/" + dir, err

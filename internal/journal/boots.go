@@ -7,6 +7,14 @@ func In(directory string, command []string) []string {
 	return append([]string{command[0], "--directory=" + directory}, command[1:]...)
 }
 
+// WatchdogOfBoot returns the command for the last entries of watchdog-mux in a boot, oldest first.
+func WatchdogOfBoot(id string) []string {
+	return command("--lines=20", "_BOOT_ID="+id, "_UID=0", "SYSLOG_IDENTIFIER=watchdog-mux")
+}
+
+// InfoOfBoot returns the command for one entry of a boot with the priority info.
+func InfoOfBoot(id string) []string { return command("--lines=1", "_BOOT_ID="+id, "PRIORITY=6") }
+
 // Incidents returns the command for the entries of a boot that can show a near reset or a kill for lack of memory, oldest first:
 // those of the kernel, of watchdog-mux, and the message of systemd about such a kill. It continues after a cursor. Without one,
 // it reads the last entries.

@@ -19,20 +19,20 @@ var startErrors = []struct {
 	{"quorum", regexp.MustCompile(`no quorum`)},
 	{"lock", regexp.MustCompile(`is locked \(|can't lock file`)},
 	{"network", regexp.MustCompile(`bridge '.*' does not exist|network script .* failed|Failed to create network device`)},
-	{"device", regexp.MustCompile(`(?i)PCI device|(PCI|USB).* mapping|IOMMU|vfio`)},
 	{"memory", regexp.MustCompile(`(?i)cannot allocate memory|hugepage allocation failed`)},
+	{"device", regexp.MustCompile(`(?i)PCI device|(PCI|USB).* mapping|IOMMU|vfio`)},
 	{"cpu", regexp.MustCompile(`vcpus allowed|KVM virtualisation configured|[Hh]ost doesn't support requested features`)},
 	{"storage", regexp.MustCompile(`(?i)\bstorage\b|\bvolume\b|activate LV|\b(rbd|zfs|zvol|iscsi)\b|could not open '`)},
 	{"timeout", regexp.MustCompile(`got timeout|timeout waiting`)},
 }
 
 // qemuCommand is in the error if QEMU fails. Its arguments name each part of the guest.
-var qemuCommand = regexp.MustCompile(`command '/usr/bin/kvm .*' failed`)
+var qemuCommand = regexp.MustCompile(`command '(/usr/bin/taskset .*)?/usr/bin/(kvm|qemu-system-\w+) .*' failed`)
 
 // ClassOfStartError returns a word from a fixed set for the error of a task that did not start its guest, or for its log.
 func ClassOfStartError(text string) string {
 	for line := range strings.Lines(text) {
-		if strings.HasPrefix(line, "WARN") || strings.Contains(line, "warning:") {
+		if strings.HasPrefix(line, "WARN") || strings.Contains(line, "warning:") || strings.Contains(line, "trying to continue") {
 			continue
 		}
 		line = qemuCommand.ReplaceAllString(line, "")

@@ -71,7 +71,7 @@ func (j *Journal) Log(at time.Time, program, message string) {
 
 // Unit adds a message of systemd about a unit.
 func (j *Journal) Unit(at time.Time, unit, message string) {
-	j.add(at, entry{"SYSLOG_IDENTIFIER": "systemd", "_UID": "0", "_PID": "1", "UNIT": unit, "MESSAGE": message})
+	j.add(at, entry{"SYSLOG_IDENTIFIER": "systemd", "_UID": "0", "_PID": "1", "PRIORITY": "6", "UNIT": unit, "MESSAGE": message})
 }
 
 // Shutdown adds the end of an orderly shutdown.
