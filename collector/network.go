@@ -26,6 +26,8 @@ var (
 		"1 for each physical port below the address of a network.", "node", "network", "device")
 	portUp = NewGauge("quorate_network_port_up",
 		"1 if the port has a carrier and its bond can use it, else 0. Label bond is empty if it is in none.", "node", "device", "bond")
+	portDirect = NewGauge("quorate_network_port_direct",
+		"1 for each port of a mesh: it is in a bond with the mode broadcast, or shares its address with another port.", "node", "device")
 	portMissing = NewGauge("quorate_network_port_missing",
 		"1 for each port that /etc/network/interfaces names, and that does not exist. Label of is the bridge, bond or VLAN that names it.",
 		"node", "device", "of")
@@ -64,7 +66,8 @@ func NetworkSpec() Spec {
 		Help: "The physical ports below the addresses of corosync, Ceph and migrations, and probes on the networks of Ceph, see " +
 			"[network.md](network.md). The metrics `node_*` have the names of node_exporter.",
 		Families: []*Family{
-			networkRead, networkInfo, networkUp, networkFault, networkMTU, portInfo, portUp, portMissing, cephPeer, cephProbesSent, cephProbesLost,
+			networkRead, networkInfo, networkUp, networkFault, networkMTU, portInfo, portUp, portDirect, portMissing,
+			cephPeer, cephProbesSent, cephProbesLost,
 			portCarrier, portCarrierChanges, portSpeed, portMTU, portReceiveErrors, portTransmitErrors, portCRCErrors, bondPorts, bondActive,
 		},
 		Has:   func(s Sources) bool { return s.Network != nil },
@@ -114,6 +117,9 @@ func (m *Metrics) addPorts(node string, s netports.Snapshot) {
 		}
 		if p.Fault != "" || p.Carrier != nil {
 			m.Add(portUp, boolean(p.Fault == ""), node, p.Name, p.Bond)
+		}
+		if p.Direct {
+			m.Add(portDirect, 1, node, p.Name)
 		}
 		add(portCarrier, p.Carrier, 1)
 		add(portCarrierChanges, p.CarrierChanges, 1)
@@ -165,9 +171,10 @@ func (f Facts) ClusterNetworks() (all []cluster.Network) {
 
 // ClusterBadPorts returns the ports of the exporter's node that do not work or do not exist.
 func (f Facts) ClusterBadPorts() (all []cluster.BadPort) {
+	direct := f.By(portDirect.Name, "device")
 	for s, up := range f.Each(portUp.Name) {
-		if up == 0 {
-			all = append(all, cluster.BadPort{Node: s.Label("node"), Name: s.Label("device"), Of: s.Label("bond")})
+		if name := s.Label("device"); up == 0 {
+			all = append(all, cluster.BadPort{Node: s.Label("node"), Name: name, Of: s.Label("bond"), Direct: direct[name] == 1})
 		}
 	}
 	for s := range f.Each(portMissing.Name) {

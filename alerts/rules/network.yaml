@@ -92,12 +92,13 @@ groups:
           and on (cluster, node, network) (last_over_time(quorate:ceph_network_member[10s]) == 1)
           and on (cluster, peer, network) label_replace(last_over_time(quorate:ceph_network_member[10s]) == 1, "peer", "$1", "node", "(.+)")
 
-      # Members that have no working port, or reach no other node.
+      # Members that have no working port, or reach no other node. A peer that is known to be cut off proves nothing.
       - record: quorate:ceph_network_down
         expr: |
           group by (cluster, node, network) (
             last_over_time(quorate:ceph_network_member[10s]) == 0
             or last_over_time(quorate:ceph_network_bad_path[10s]) unless on (cluster, node, network) last_over_time(quorate:ceph_network_reaches[10s])
+            unless on (cluster, peer) label_replace(ALERTS{alertname="CephNetworkDown", alertstate="firing"}, "peer", "$1", "node", "(.+)")
           )
 
       # Nodes that use a network of Ceph, and of which nothing shows that it works. If there are no probes, a port shows it.
@@ -118,13 +119,14 @@ groups:
           and on (cluster) (up{job="proxmox"} == 0 or last_over_time(quorate:network_read[10s]) == 0)
           unless on (cluster, network) last_over_time(quorate:network_up[10s])
 
-      # Networks that are down on all nodes that report them, and on most members. Nodes whose own alert fires have failed earlier, so
-      # two others are needed. It stays until the network works on one node.
+      # Networks that are down on all nodes that report them, if fewer members report nothing. Nodes whose own alert fires have failed
+      # earlier, so two others are needed. It stays until the network works on one node.
       - record: quorate:ceph_network_outage
         expr: |
           group by (cluster, network) (
             count by (cluster, network) (last_over_time(quorate:ceph_network_down[10s]))
-            > on (cluster) group_left () sum by (cluster) (quorate:node_up) / 2
+            > on (cluster) group_left ()
+            sum by (cluster) (quorate:node_up unless on (cluster, node) (last_over_time(quorate:network_read[10s]) == 1) or 0 * quorate:node_up)
             and
             count by (cluster, network) (
               last_over_time(quorate:ceph_network_down[10s]) unless on (cluster, node) ALERTS{alertname="CephNetworkDown", alertstate="firing"}
@@ -164,11 +166,12 @@ groups:
             network is back. HA does not react to this.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkOutage.md
 
-      # Nodes whose network is down, until it is seen to work.
+      # Nodes whose network is down, until it is seen to work. After a boot, a port needs up to a minute.
       - record: quorate:ceph_network_lost
         expr: |
           group by (cluster, node, network) (
             last_over_time(quorate:ceph_network_down[10s]) unless on (cluster, network) last_over_time(quorate:ceph_network_outage[10s])
+            unless on (cluster, node) (min_over_time(quorate:node_up[45s]) == 0)
             or ALERTS{alertname="CephNetworkDown", alertstate="firing"} and on (cluster, node, network) last_over_time(quorate:ceph_network_unproven[10s])
             or ALERTS{alertname="CephNetworkDown", alertstate="firing"} and on (cluster, node) last_over_time(quorate:network_unknown[10s])
           )
@@ -274,7 +277,10 @@ groups:
       - record: quorate:ceph_network_drops_large
         expr: |
           group by (cluster, node, network) (
-            (last_over_time(quorate:ceph_network_small_only[10s]) unless on (cluster, node, network) last_over_time(quorate:ceph_network_reaches[10s]))
+            (
+              last_over_time(quorate:ceph_network_small_only[10s]) unless on (cluster, node, network) last_over_time(quorate:ceph_network_reaches[10s])
+              unless on (cluster, peer, network) label_replace(ALERTS{alertname="CephNetworkMTUWrong", alertstate="firing"}, "peer", "$1", "node", "(.+)")
+            )
             or on (cluster, network)
             (
               last_over_time(quorate:ceph_network_small_only[10s])
@@ -332,6 +338,13 @@ groups:
           min by (cluster, node, device) (quorate_network_port_up and present_over_time(quorate_network_port_up[1m]))
           and on (cluster, node) last_over_time(quorate:network_read[10s])
 
+      # Ports of a mesh whose cable can end at a node that is off, or that another alert is about.
+      - record: quorate:port_explained
+        expr: |
+          group by (cluster, node, device) (
+            quorate_network_port_direct and on (cluster) (quorate:node_up == 0 or ALERTS{alertname=~"CephNetwork(Down|Partial)"})
+          )
+
       # Bridges can have ports without a cable on purpose. If corosync or Ceph has no port left, their alerts name the ports.
       - alert: NetworkPortDown
         expr: |
@@ -341,11 +354,13 @@ groups:
               and on (cluster, node, device)
               (
                 quorate_network_port_up{bond!=""}
+                or quorate_network_port_direct
                 or quorate_network_port_info and on (cluster, node, network) (last_over_time(quorate:network_up[10s]) == 0)
               )
               unless on (cluster, node, device)
               (quorate_network_port_info{network!="migration"} and on (cluster, node, network) (last_over_time(quorate:network_up[10s]) == 0))
               unless on (cluster, node) (quorate:node_up == 0)
+              unless on (cluster, node, device) last_over_time(quorate:port_explained[10s])
             )
             or ALERTS{alertname="NetworkPortDown", alertstate="firing"} and on (cluster, node, device) (last_over_time(quorate:port_up[10s]) == 0)
             or ALERTS{alertname="NetworkPortDown", alertstate="firing"} and on (cluster, node) last_over_time(quorate:network_unknown[10s])
@@ -362,7 +377,8 @@ groups:
             {{- $uses := printf "quorate_network_port_info{%s, node=%q, device=%q}" $of $labels.node $labels.device }}
             {{- range printf "quorate:network_up and on (cluster, node, network) %s" $uses | query | sortByLabel "network" }}Network {{ .Labels.network }}
             {{ if .Value }}works through another port{{ else }}is down on this node{{ end }}. {{ end }}
-            {{- if printf "count(group by (node) (quorate_network_port_up{%s, bond!=''} == 0)) > 1" $of | query }}Bonds of other nodes have lost a
+            {{- if printf "quorate_network_port_direct{%s, node=%q, device=%q}" $of $labels.node $labels.device | query }}Check the cable to the other node.
+            {{- else if printf "count(group by (node) (quorate_network_port_up{%s, bond!=''} == 0)) > 1" $of | query }}Bonds of other nodes have lost a
             port too, so a switch has probably failed.{{ else }}Check the cable and the port of the switch.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortDown.md
 
@@ -401,7 +417,7 @@ groups:
 
       - alert: NetworkPortSlow
         expr: |
-          last_over_time(quorate:port_speed[10s]) < quorate:port_speed:max7d
+          last_over_time(quorate:port_speed[10s]) < quorate:port_speed:max7d unless last_over_time(quorate:port_explained[10s])
           or on (cluster, node, device)
           0 * group by (cluster, node, device) (
             ALERTS{alertname="NetworkPortSlow", alertstate="firing"} and on (cluster, node) last_over_time(quorate:network_unknown[10s])

@@ -47,6 +47,7 @@ type BadPort struct {
 	Node, Name string
 	Of         string // its bond; of a missing port also its bridge or VLAN
 	Missing    bool
+	Direct     bool // its cable ends at another node
 }
 
 func cephNetworkName(network string) string {
@@ -86,12 +87,14 @@ func (s State) cephNetworkProblems() (all []Problem) {
 
 func (s State) problemsOfCephNetwork(name string) (all []Problem) {
 	var reports, down []Network
-	online := 0
+	silent := 0 // nodes that report no network at all
 	for _, node := range s.Nodes {
 		if !node.Online {
 			continue
 		}
-		online++
+		if !slices.ContainsFunc(s.Networks, func(n Network) bool { return n.Node == node.Name }) {
+			silent++
+		}
 		if n, reported := s.network(node.Name, name); reported {
 			reports = append(reports, n)
 			if n.Fault = s.whyCutOff(n); n.Fault != "" {
@@ -99,7 +102,7 @@ func (s State) problemsOfCephNetwork(name string) (all []Problem) {
 			}
 		}
 	}
-	if len(down) > 1 && len(down) == len(reports) && 2*len(down) > online || s.networkAlerts(CephNetworkOutage, name) != nil {
+	if len(down) > 1 && len(down) == len(reports) && len(down) > silent || s.networkAlerts(CephNetworkOutage, name) != nil {
 		return []Problem{outageProblem(name, down)}
 	}
 	for _, a := range s.networkAlerts(CephNetworkDown, name) {
@@ -168,7 +171,15 @@ func (s State) isBadPath(n Network, p NetworkPeer) bool {
 	if !node.Online || peer.Fault != "" || s.hasNoLinkTo(p.Node) {
 		return false
 	}
+	if s.hasCutOffAlert(p.Node, n.Name) && !s.hasCutOffAlert(n.Node, n.Name) {
+		return false
+	}
 	return p.Unreachable || s.losesLarge(n, p) && s.cephFailsOn(n.Node)
+}
+
+// hasCutOffAlert reports whether the pager says that a network of a node is down.
+func (s State) hasCutOffAlert(node, network string) bool {
+	return slices.ContainsFunc(s.networkAlerts(CephNetworkDown, network), func(a Alert) bool { return a.Node == node && a.Firing })
 }
 
 // hasNoLinkTo reports whether all corosync links of the reader to a node are down.
@@ -320,6 +331,8 @@ func (s State) portProblems() (all []Problem) {
 		switch {
 		case isNamed:
 			continue
+		case port.Direct && slices.ContainsFunc(s.Nodes, func(n Node) bool { return !n.Online }):
+			continue
 		case port.Missing:
 			p.Code = NetworkPortMissing
 			p.Text += " is in /etc/network/interfaces, but does not exist"
@@ -327,6 +340,8 @@ func (s State) portProblems() (all []Problem) {
 			p.Text += " is down, and with it " + plural(len(down), "the network ", "the networks ") + strings.Join(down, ", ")
 		case port.Of != "":
 			p.Text = port.Of + " of " + port.Node + " has lost its port " + port.Name
+		case port.Direct:
+			p.Text += " is down"
 		default: // a bridge can have a port without a cable on purpose
 			continue
 		}

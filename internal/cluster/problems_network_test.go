@@ -66,6 +66,13 @@ func TestANetworkProblemIsTheCauseOfItsOSDs(t *testing.T) {
 			cutOff(s)
 			s.Ceph.OSDs[2].Up = false
 		}, []string{"the Ceph network of pve2 is down: no other node answers" + hang, "  osd.1 on pve2 is down", "osd.2 on pve3 is down"}},
+		{"a cable of a mesh is pulled", func(s *State) {
+			s.BadPorts = []BadPort{{Node: "pve1", Name: "eno2", Direct: true}}
+		}, []string{"port eno2 of pve1 is down"}},
+		{"the other end of a cable of a mesh is off", func(s *State) {
+			s.Nodes[1].Online = false
+			s.BadPorts = []BadPort{{Node: "pve1", Name: "eno2", Of: "bond0", Direct: true}}
+		}, nil},
 		{"a node is dead", func(s *State) {
 			cutOff(s)
 			s.Nodes[1].Online = false

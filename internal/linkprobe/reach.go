@@ -127,7 +127,7 @@ func (p *ReachProber) run(ctx context.Context, r *reachPath) {
 		total := p.losses[r.Network]
 		p.losses[r.Network] = Losses{Sent: total.Sent + counted.Sent, Lost: total.Lost + counted.Lost}
 		pause = p.Interval
-		if r.known && r.reach == OnlyTCP {
+		if r.known && r.reach == OnlyTCP && r.last == OnlyTCP {
 			pause *= blockedPause
 		}
 		p.mu.Unlock()
@@ -233,6 +233,7 @@ func openPadded(t target, codec *paddedCodec, rawICMP func(is4 bool) (*os.File, 
 
 func (p *paddedPinger) probe(ctx context.Context, timeout time.Duration) result {
 	const largestMTU = 16384 // only loopback interfaces have more
+	const deadRouteMTU = 68  // that of the kernel's blackhole device
 	header := 40
 	if p.is4 {
 		header = 20
@@ -240,6 +241,9 @@ func (p *paddedPinger) probe(ctx context.Context, timeout time.Duration) result 
 	mtu, err := p.unfragmentedMTU(p.is4)
 	if err != nil {
 		return result{err: err}
+	}
+	if mtu <= deadRouteMTU { // an IPv6 socket keeps its route after the interface was down; the error makes the caller open a new one
+		return result{err: errors.New("the route of the socket was removed")}
 	}
 	p.codec.size = min(mtu, largestMTU) - header
 	return p.pinger.probe(ctx, timeout)

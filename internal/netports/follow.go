@@ -113,6 +113,9 @@ func (w *walk) followBond(bond string, lower []string, depth int) (p path) {
 		}
 		p.join(port)
 	}
+	if strings.HasPrefix(w.text(bond, "bonding/mode"), "broadcast") {
+		w.markDirect(lower)
+	}
 	p.faults = append(p.faults, w.addMissing(bond)...)
 	if lower == nil && p.faults == nil {
 		p.faults = []string{bond + " has no port"}

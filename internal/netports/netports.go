@@ -58,6 +58,8 @@ type Port struct {
 	Name  string
 	Bond  string // "" if it is in none
 	Fault string // why it carries no traffic; "" if it does
+	// Direct is true for a port of a mesh, whose cable ends at another node.
+	Direct bool
 
 	Carrier, CarrierChanges *int64
 	Speed                   *int64 // in Mbit/s
@@ -156,6 +158,9 @@ func (w *walk) addNetwork(u Use, addresses []Address) {
 	for _, device := range devices {
 		all.join(w.follow(device, "", 0))
 	}
+	if len(devices) > 1 {
+		w.markDirect(devices)
+	}
 	n := Network{Name: u.Name, Device: devices[0], Ports: all.ports}
 	switch {
 	case all.works:
@@ -168,6 +173,12 @@ func (w *walk) addNetwork(u Use, addresses []Address) {
 		n.MTU = int(*mtu)
 	}
 	w.Networks = append(w.Networks, n)
+}
+
+func (w *walk) markDirect(names []string) {
+	for i, p := range w.Ports {
+		w.Ports[i].Direct = p.Direct || slices.Contains(names, p.Name)
+	}
 }
 
 // addNetworkWithoutAddress adds a network in which the node should have an address. An interface gets none if its port is missing.

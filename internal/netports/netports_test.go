@@ -153,6 +153,25 @@ func TestAMeshHasNotTheMTUOfItsLoopbackInterface(t *testing.T) {
 	}
 }
 
+func TestOnlyThePortsOfAMeshAreDirect(t *testing.T) {
+	for _, tt := range []struct {
+		mode    string
+		holders []string
+		want    bool
+	}{
+		{"broadcast", []string{"bond0"}, true},
+		{"active-backup", []string{"bond0"}, false},
+		{"", []string{"eno1", "eno2"}, true},
+		{"", []string{"eno1"}, false},
+	} {
+		all := map[string]string{"bond0": bond + " lower_eno1 lower_eno2 bonding/mode=" + tt.mode, "eno1": card, "eno2": card}
+		s, err := prepare(t, all, "", tt.holders...).Read(cephUse())
+		if err != nil || len(s.Ports) == 0 || s.Ports[0].Direct != tt.want {
+			t.Errorf("mode %q, address on %v: %+v (%v), want Direct %t", tt.mode, tt.holders, s.Ports, err, tt.want)
+		}
+	}
+}
+
 func TestTheKernelHasItsLoopbackInterface(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs Linux")
