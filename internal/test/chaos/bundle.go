@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing/fstest"
 	"time"
@@ -36,6 +37,8 @@ type bundle struct {
 type shippedGroup struct {
 	interval time.Duration
 	rules    []*shippedRule
+	// later is true for a group that is newer than the seeds of the sample. It must not change the phases of the others.
+	later bool
 }
 
 type shippedRule struct {
@@ -108,7 +111,7 @@ func (b *bundle) readRules(files fstest.MapFS) error {
 		return err
 	}
 	for _, g := range groups {
-		var group shippedGroup
+		group := shippedGroup{later: slices.Contains([]string{"boot.yaml", "network.yaml"}, path.Base(g.File))}
 		if group.interval, err = parseDuration(cmp.Or(g.Interval, scrapeInterval.String())); err != nil {
 			return err
 		}

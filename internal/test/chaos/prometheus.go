@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"net/url"
 	"slices"
 	"time"
@@ -64,16 +65,23 @@ type sentAlert struct {
 // newPrometheus returns a Prometheus whose groups are evaluated at other times for each seed.
 func newPrometheus(b *bundle, s *store, seed uint64, send func(sentAlert, time.Time)) *prometheus {
 	p := &prometheus{engine: newEngine(s), bundle: b, send: send}
-	random := newRandom(seed, "groups")
-	for _, g := range b.groups {
+	p.addGroups(newRandom(seed, "groups"), where(b.groups, func(g shippedGroup) bool { return !g.later }))
+	p.addGroups(newRandom(seed, "later groups"), where(b.groups, func(g shippedGroup) bool { return g.later }))
+	return p
+}
+
+// addGroups adds groups with random phases, in a random order.
+func (p *prometheus) addGroups(random *rand.Rand, shipped []shippedGroup) {
+	var groups []*ruleGroup
+	for _, g := range shipped {
 		group := &ruleGroup{interval: g.interval, phase: time.Duration(random.IntN(int(g.interval/tick))) * tick}
 		for _, r := range g.rules {
 			group.rules = append(group.rules, &rule{shippedRule: r, query: p.newQuery(r.Expr, r.tree, g.interval), active: map[string]*activeAlert{}})
 		}
-		p.groups = append(p.groups, group)
+		groups = append(groups, group)
 	}
-	random.Shuffle(len(p.groups), func(i, j int) { p.groups[i], p.groups[j] = p.groups[j], p.groups[i] })
-	return p
+	random.Shuffle(len(groups), func(i, j int) { groups[i], groups[j] = groups[j], groups[i] })
+	p.groups = append(p.groups, groups...)
 }
 
 // stop drops all that Prometheus has in memory.
