@@ -168,6 +168,10 @@ func Faults() []Fault {
 				Help: "A backup of the guests of a node runs, and locks them. No fault at all."},
 			{Name: faultBackupFail, Args: "NODE", end: waitHA,
 				Help: "A backup on a node ends with an error. Healing leaves it in the task log."},
+			{Name: "watchdog-reset", Args: "NODE", begin: resetByWatchdog, end: ageBoot,
+				Help: "The watchdog resets a node, which is back within seconds. Its journal has the fence; its guests do not notice."},
+			{Name: "watchdog-near-miss", Args: "NODE", begin: nearMiss,
+				Help: "The watchdog of a node nearly expires. Healing leaves it in the journal."},
 		}},
 		{nothing, []Fault{
 			{Name: "qemu-hung", Args: "VMID", stops: vmProcess, signal: stop, end: waitMonitor,

@@ -37,7 +37,7 @@ func (l *Lab) makeNode(ctx context.Context, node int) error {
 	dir := l.NodeDir(node)
 	dirs, kind := []string{"etc/uidgid.d", "etc/qnetd", "run/corosync", "run/corosync-qnetd", "ceph-etc"}, ""
 	if l.o.PVE && node != qnetdNode {
-		dirs, kind = append(dirs, "pve", "pve-tasks", "run/qemu-server"), "pve"
+		dirs, kind = append(dirs, "pve", "pve-tasks", "journal", "run/qemu-server"), "pve"
 	}
 	for _, sub := range dirs {
 		if err := os.MkdirAll(filepath.Join(dir, sub), 0o755); err != nil {

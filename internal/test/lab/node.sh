@@ -24,9 +24,10 @@ if [ "$kind" = pve ]; then
 		find "$kept" -mindepth 1 -maxdepth 1 -type l -exec cp -P -t "$parent" {} +
 		mkdir -p "$new"
 	done
+	if [ -d "$dir/machine/var/log" ]; then rm -f /var/log/journal; mkdir /var/log/journal; fi
 fi
 
-for pair in etc:/etc/corosync ceph-etc:/etc/ceph pve:/etc/pve pve-tasks:/var/log/pve/tasks; do
+for pair in etc:/etc/corosync ceph-etc:/etc/ceph pve:/etc/pve pve-tasks:/var/log/pve/tasks journal:/var/log/journal; do
 	if [ -d "$dir/${pair%%:*}" ] && [ -d "${pair#*:}" ]; then mount --bind "$dir/${pair%%:*}" "${pair#*:}"; fi
 done
 mount --bind "$dir/run" /run # the last one, because the script uses paths below /run

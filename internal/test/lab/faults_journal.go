@@ -1,0 +1,84 @@
+package lab
+
+import (
+	"context"
+	"crypto/rand"
+	_ "embed" // journal.sh
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// journalScript writes lines to the journal of a node, with a real journald that runs only for this.
+//
+//go:embed journal.sh
+var journalScript string
+
+const watchdogWarning = "watchdog-mux client (PID 7) watchdog is about to expire"
+
+// writeJournal adds lines of the form "PROGRAM MESSAGE" to the journal of a node.
+func (l *Lab) writeJournal(ctx context.Context, node int, lines ...string) error {
+	if err := missing(map[string]string{"/lib/systemd/systemd-journald": "systemd"}); err != nil {
+		return err
+	}
+	script := filepath.Join(l.NodeDir(node), "journal.sh")
+	if err := os.WriteFile(script, []byte(journalScript), 0o644); err != nil {
+		return err
+	}
+	_, err := l.runInput(ctx, strings.Join(lines, "\n")+"\n", node, "sh", script)
+	return err
+}
+
+func nearMiss(ctx context.Context, l *Lab, f ActiveFault) error {
+	return l.writeJournal(ctx, numbers(f.Args)[0], watchdogWarning, "watchdog-mux client (PID 7) watchdog was updated before expiring")
+}
+
+var bootTimeLine = regexp.MustCompile(`(?m)^btime \d+$`)
+
+// resetByWatchdog kills all processes of a node, and starts them again in a new boot. All nodes have the same kernel, so files
+// cover its ID and its time.
+func resetByWatchdog(ctx context.Context, l *Lab, f ActiveFault) error {
+	node := numbers(f.Args)[0]
+	err := l.writeJournal(ctx, node, "pmxcfs [status] notice: node lost quorum", watchdogWarning,
+		"watchdog-mux client (PID 7) watchdog expired - disable watchdog updates")
+	if err != nil {
+		return err
+	}
+	if err := powerOff(ctx, l, f); err != nil {
+		return err
+	}
+	stat, err := os.ReadFile("/proc/stat")
+	if err != nil {
+		return err
+	}
+	var id [16]byte
+	_, _ = rand.Read(id[:]) // it never fails
+	for target, text := range map[string]string{
+		"/proc/sys/kernel/random/boot_id": fmt.Sprintf("%x-%x-%x-%x-%x\n", id[:4], id[4:6], id[6:8], id[8:10], id[10:]),
+		"/proc/stat":                      bootTimeLine.ReplaceAllString(string(stat), fmt.Sprint("btime ", time.Now().Unix())),
+	} {
+		file := filepath.Join(l.NodeDir(node), filepath.Base(target))
+		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+			return err
+		}
+		if _, err := l.Run(ctx, node, "sh", "-c", `grep -q " $2 " /proc/self/mountinfo || mount --bind "$1" "$2"`, "sh", file, target); err != nil {
+			return err
+		}
+	}
+	if err := l.writeJournal(ctx, node, "watchdog-mux Watchdog driver 'Software Watchdog', version 0"); err != nil {
+		return err
+	}
+	if err := l.revive(ctx); err != nil {
+		return err
+	}
+	return l.waitMembers(ctx)
+}
+
+// ageBoot gives a node the time of the machine's boot again, from which the times in its journal count.
+func ageBoot(ctx context.Context, l *Lab, f ActiveFault) error {
+	_, err := l.Run(ctx, numbers(f.Args)[0], "sh", "-c", `! grep -q " /proc/stat " /proc/self/mountinfo || umount --lazy /proc/stat`)
+	return err
+}
