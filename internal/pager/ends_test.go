@@ -22,6 +22,7 @@ type endLab struct {
 	results  map[string]string // of queries, by a metric in them; "" is an error
 	pending  string            // the result for alerts that are pending now
 	old      string            // the result for alerts from before a restart
+	nodesNow string            // the result for the nodes now, if it differs from that at the end of the alert
 	messages []string          // title|body
 
 	truncated int // alerts that each webhook leaves out
@@ -56,6 +57,10 @@ func newEndLab(t *testing.T) *endLab {
 		}
 		if strings.HasSuffix(req.FormValue("query"), "[45s])") {
 			fmt.Fprintf(w, `{"data":{"result":%s}}`, cmp.Or(l.old, "[]"))
+			return
+		}
+		if l.nodesNow != "" && strings.HasPrefix(req.FormValue("query"), "quorate:node_up") && req.FormValue("time") == fmt.Sprint(endNow().Unix()) {
+			fmt.Fprintf(w, `{"data":{"result":%s}}`, l.nodesNow)
 			return
 		}
 		for metric, result := range l.results {
@@ -161,6 +166,19 @@ func TestANodeIsBackOnlyIfItIsInTheCluster(t *testing.T) {
 		l.send("firing NodeDown pve1")
 		if got := l.send("resolved NodeDown pve1"); got != c.title {
 			t.Errorf("%s: title %q, want %q", name, got, c.title)
+		}
+	}
+}
+
+// `quorate node add` removes the old installation of a node a minute before the new one joins.
+func TestANodeThatHasJoinedAgainIsNotCalledRemoved(t *testing.T) {
+	for up, want := range []string{"Ended: the alert about node pve1 has ended, but the state of the node is unknown", "Solved: node pve1 is back"} {
+		l := newEndLab(t)
+		l.results["quorate:node_up"] = samples(`"node":"pve2"`, 1)
+		l.nodesNow = samples(`"node":"pve1"`, int64(up))
+		l.send("firing NodeDown pve1")
+		if got := l.send("resolved NodeDown pve1"); got != want {
+			t.Errorf("title %q, want %q", got, want)
 		}
 	}
 }

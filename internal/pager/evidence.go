@@ -205,7 +205,15 @@ func (e *evidence) endOfExpired(ctx context.Context, a Alert) end {
 	return endSolved
 }
 
+// endOfNode looks again at a node that was removed: its new installation may have joined since.
 func (e *evidence) endOfNode(ctx context.Context, a Alert, at time.Time) end {
+	if then := e.stateOfNode(ctx, a, at); then != endNodeRemoved {
+		return then
+	}
+	return e.stateOfNode(ctx, a, e.now)
+}
+
+func (e *evidence) stateOfNode(ctx context.Context, a Alert, at time.Time) end {
 	nodes, err := e.query(ctx, fmt.Sprintf("quorate:node_up{cluster=%q}", a.Labels["cluster"]), at)
 	i := slices.IndexFunc(nodes, func(s *model.Sample) bool { return string(s.Metric["node"]) == a.Labels["node"] })
 	switch {
