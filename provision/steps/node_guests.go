@@ -158,7 +158,11 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 		return c, err
 	}
 	target, replica, err := r.rescuer(o, v, g, s)
-	c.Text = "move the configuration of " + g.String() + " to " + cmp.Or(target, "another node")
+	place := "another node" // it is chosen at the move, when the guests before it have taken their memory
+	if replica {
+		place = target
+	}
+	c.Text = "move the configuration of " + g.String() + " to " + place
 	complete := len(s.local) == 0 && len(s.devices) == 0
 	if service, _ := v.state.HA.Service(g.SID()); haState == "" && left != "" {
 		haState = haStateAfterMove(service, complete)

@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/webconfig"
 	"github.com/quorate/quorate/packaging"
+	"github.com/quorate/quorate/provision/spec"
 )
 
 // notMadeYet stands for a secret in a plan.
@@ -42,7 +43,9 @@ func (o *Op) pagerConfig() (c pager.Config, err error) {
 		c.CA = cmp.Or(security.secrets.CA, notMadeYet)
 		c.Password = cmp.Or(security.secrets.Login, notMadeYet)
 	}
-	for _, n := range o.want().Nodes {
+	// Commands list the nodes in different orders. Another order in the files would restart all pagers.
+	byName := func(a, b spec.Node) int { return cmp.Compare(a.Name, b.Name) }
+	for _, n := range slices.SortedFunc(slices.Values(o.want().Nodes), byName) {
 		if !n.Management.IsValid() {
 			return c, advise(errors.New("its address is unknown"), n.Name, "start the node, or write its name and address into /etc/hosts")
 		}

@@ -147,6 +147,7 @@ func TestNothingIsLeftOfADeadNode(t *testing.T) {
 		powerOff(t, w, 3)
 		before := len(w.Writes())
 		expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, "restore vm:104", "start vm:105", "start vm:103 (off) if it ran before",
+			"vm:101 (web) to another node", "vm:105 to pve2",
 			"spec.nodes: remove pve3", "spec.ceph.monitors: [pve1, pve2, pve4]", "spec.monitoring.pager.nodes: [pve1, pve2, pve4]", "qdevice: none")
 		writes := w.Writes()[before:]
 		inThisOrder(t, writes, "etc-pve.tar.gz", "101.conf", "startall", "mon remove pve3", "POST /nodes/pve4/ceph/mon", "osd out 2", "osd purge 2",
@@ -285,6 +286,19 @@ func TestAReinstalledNodeKeepsItsOSDs(t *testing.T) {
 	if keys := w.Fake.EtcPVE(1)["priv/authorized_keys"]; oldKey == "" || strings.Contains(keys, oldKey) || strings.Count(keys, "root@pve3") != 1 {
 		t.Errorf("the keys were\n%sand are\n%s", oldKeys, keys)
 	}
+}
+
+// The machine is the last node in the file of `node add`. Another order in the files of the pagers would restart them all.
+func TestAReinstalledNodeLeavesTheOtherPagersAlone(t *testing.T) {
+	w := busyCluster(t, pvesim.V92, 3, 3, "")
+	powerOff(t, w, 2)
+	must(t, w.Fake.Reinstall(2))
+	w.Fake.Advance(5 * time.Minute)
+	said := expect(t, w, addNode(2, 3, "pve2"), engine.ExitOK, "pve2: start quorate-alertmanager").said
+	if strings.Contains(said, "pve3: start quorate-alertmanager") {
+		t.Errorf("the pager of pve3 was restarted:\n%s", said)
+	}
+	expect(t, w, plainApply, engine.ExitOK, "Nothing to change")
 }
 
 func nodeScenarios() []scenario {
