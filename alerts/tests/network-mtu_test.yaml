@@ -1,7 +1,7 @@
-rule_files: [../rules/quorum.yaml, ../rules/network.yaml, ../rules/ceph-pg.yaml]
+rule_files: [../rules/quorum.yaml, ../rules/network.yaml, ../rules/ceph-recording.yaml, ../rules/ceph-mon.yaml, ../rules/ceph-pg.yaml]
 evaluation_interval: 15s
 tests:
-  - name: "a new wrong MTU explains slow requests for 15 minutes"
+  - name: "a new wrong MTU explains slow requests and its monitor for 15 minutes"
     interval: 15s
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x80'}
@@ -21,6 +21,8 @@ tests:
       - {series: 'quorate_network_mtu_bytes{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="ceph-public"}', values: '9000x3 1500x76'}
       - {series: 'quorate_network_mtu_bytes{cluster="a",job="proxmox",instance="pve3:9921",node="pve3",network="ceph-public"}', values: '9000x80'}
       - {series: 'ceph_healthcheck_slow_ops{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x7 154x72'}
+      - {series: 'ceph_mon_quorum_status{cluster="a",job="proxmox",instance="pve1:9921",ceph_daemon="mon.pve2"}', values: '1x7 0x72'}
+      - {series: 'ceph_mon_metadata{cluster="a",job="proxmox",instance="pve1:9921",ceph_daemon="mon.pve2",hostname="pve2"}', values: '1x80'}
     alert_rule_test:
       - eval_time: 4m
         alertname: CephNetworkMTUWrong
@@ -28,9 +30,10 @@ tests:
           - exp_labels: {cluster: a, node: pve2, network: ceph-public, severity: warning, subject: network}
             exp_annotations:
               summary: "The MTU of pve2 on the Ceph network is wrong: 1500 differs from other nodes (a)"
-              description: "pve1 has 9000. pve2 has 1500. pve3 has 9000. All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works. Requests to Ceph hang now."
+              description: "pve1 has 9000. pve2 has 1500. pve3 has 9000. All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works. Requests to Ceph hang now. The monitor of pve2 is not in quorum."
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
       - {eval_time: 15m, alertname: CephSlowOps}
+      - {eval_time: 15m, alertname: CephMonDown}
       - eval_time: 20m
         alertname: CephSlowOps
         exp_alerts:

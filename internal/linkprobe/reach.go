@@ -84,7 +84,6 @@ func (p *ReachProber) Measure(ctx context.Context, paths []Path) {
 		ctx, stop := context.WithCancel(ctx)
 		r := &reachPath{Path: path, stop: stop}
 		p.running[path] = r
-		p.losses[path.Network] = p.losses[path.Network] // the counters start at 0
 		p.all.Go(func() { p.run(ctx, r) })
 	}
 }
