@@ -71,7 +71,7 @@ func NetworkSpec() Spec {
 			portCarrier, portCarrierChanges, portSpeed, portMTU, portReceiveErrors, portTransmitErrors, portCRCErrors, bondPorts, bondActive,
 		},
 		Has:   func(s Sources) bool { return s.Network != nil },
-		Lacks: "this machine does not show its ports in /sys/class/net",
+		Lacks: "this machine is not a node of a cluster, or has no /sys/class/net: run the exporter on a node",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
 			state, err := s.Network(ctx)
 			m.Add(networkRead, boolean(err == nil && state.Complete), state.Node)

@@ -93,7 +93,7 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 		}
 		s.Loop(c.Run)
 	}
-	if on("network") && Exists(netClass) {
+	if on("network") && (m.Node || Exists(f.CorosyncConf)) && Exists(netClass) {
 		f.openNetwork(s, root, m, log.With("component", "network"))
 	}
 	if on("migration") && m.VMs {

@@ -150,7 +150,7 @@ type HistoryNeed struct {
 func HistoryNeeds() []HistoryNeed {
 	const day = 24 * time.Hour
 	return []HistoryNeed{
-		{"DiskWearOut", 14 * day}, {"TemperatureUnusual", 8 * day}, {"DiskErrors", 7 * day},
+		{"DiskWearOut", 14 * day}, {"TemperatureUnusual", 8 * day}, {"DiskErrors", 7 * day}, {"NetworkPortSlow", 7 * day},
 		{offAlert, 3 * day}, {"CephPoolGrowth", 2 * day}, {"StorageGrowth", 2 * day},
 	}
 }

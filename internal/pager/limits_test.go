@@ -70,6 +70,7 @@ func TestHistoryNeedsAreThoseOfTheRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	readBy := map[string]string{"quorate:disk_errors:growth1w": "DiskErrors", "quorate:storage_full:seconds": "StorageGrowth"}
+	readBy["quorate:port_speed:max7d"] = "NetworkPortSlow"
 	want := map[string]time.Duration{}
 	for _, g := range groups {
 		for _, r := range g.Rules {
