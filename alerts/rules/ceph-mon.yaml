@@ -82,6 +82,7 @@ groups:
               == floor(count by (cluster) (ceph_daemon:ceph_mon_quorum_status:max) / 2) + 1
           ) < count by (cluster) (ceph_daemon:ceph_mon_quorum_status:max)
           unless on (cluster) (cluster:ceph_maintenance:bool == 1 unless on (cluster) ALERTS{alertname="CephMonQuorumAtRisk", alertstate="firing"})
+          unless on (cluster) (last_over_time(quorate:outage[10s]) unless on (cluster) ALERTS{alertname="CephMonQuorumAtRisk", alertstate="firing"})
           or on (cluster) last_over_time(quorate:ceph_mon:stays{alertname="CephMonQuorumAtRisk"}[10s])
         for: 15m # longer than a server takes to reboot
         labels: {severity: critical, subject: ceph}
@@ -92,12 +93,16 @@ groups:
             migrate, and running guests hang as soon as an OSD fails.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonQuorumAtRisk.md
 
-      # It does not begin while NodeDown waits, which suppresses it.
+      # It does not begin while NodeDown waits, which suppresses it, or in an outage.
       - alert: CephMonDown
         expr: |
           ceph_daemon:ceph_mon_quorum_status:max == 0
           unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN"}
-          unless on (cluster, node) (ALERTS{alertname="NodeDown", alertstate="pending"} unless on (cluster, node) ALERTS{alertname="CephMonDown", alertstate="firing"})
+          unless on (cluster, node)
+          (
+            (ALERTS{alertname="NodeDown", alertstate="pending"} or quorate:instance_node and on (cluster) last_over_time(quorate:outage[10s]))
+            unless on (cluster, node) ALERTS{alertname="CephMonDown", alertstate="firing"}
+          )
           unless on (cluster, node) (quorate:ceph_network_unsettled unless on (cluster, node) ALERTS{alertname="CephMonDown", alertstate="firing"})
           or on (cluster, ceph_daemon, node)
           (
@@ -192,6 +197,7 @@ groups:
       - alert: CephMgrStandbyLost
         expr: |
           cluster:ceph_mgr_metadata:count < quantile_over_time(0.5, cluster:ceph_mgr_metadata:count[1d])
+          unless on (cluster) (last_over_time(quorate:outage[10s]) unless on (cluster) ALERTS{alertname="CephMgrStandbyLost", alertstate="firing"})
           or on (cluster) last_over_time(quorate:ceph_mon:stays{alertname="CephMgrStandbyLost"}[10s])
         for: 15m # longer than a server takes to reboot
         labels: {severity: warning, subject: ceph}

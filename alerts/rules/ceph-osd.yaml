@@ -44,13 +44,17 @@ groups:
             OSDs of this node are up.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md
 
-      # It does not begin while NodeDown waits, which suppresses it.
+      # It does not begin while NodeDown waits, which suppresses it, or in an outage.
       - alert: CephOSDHostDown
         expr: |
           count by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""} == 0)
             == count by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""})
           unless on (cluster) quorate_ceph_health_muted{name=~"OSD_(HOST_)?DOWN"}
-          unless on (cluster, node) (ALERTS{alertname="NodeDown", alertstate="pending"} unless on (cluster, node) ALERTS{alertname="CephOSDHostDown", alertstate="firing"})
+          unless on (cluster, node)
+          (
+            (ALERTS{alertname="NodeDown", alertstate="pending"} or quorate:instance_node and on (cluster) last_over_time(quorate:outage[10s]))
+            unless on (cluster, node) ALERTS{alertname="CephOSDHostDown", alertstate="firing"}
+          )
           or on (cluster, node) (last_over_time(quorate:ceph_osd:stays{alertname="CephOSDHostDown"}[10s]) unless on (cluster, node) (ceph_daemon:ceph_osd_up:max == 1))
         for: 5m # like CephOSDDown
         labels: {severity: warning, subject: ceph}

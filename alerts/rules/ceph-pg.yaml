@@ -77,6 +77,7 @@ groups:
           and on (cluster) cluster:ceph_pg_undersized:sum > 0
           unless on (cluster) max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0
           unless on (cluster) cluster:ceph_maintenance:bool == 1
+          unless on (cluster) (last_over_time(quorate:outage[10s]) unless on (cluster) ALERTS{alertname="CephNextHostLossInactive", alertstate="firing"})
           or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephNextHostLossInactive"}[10s])
         for: 15m # Ceph marks OSDs out after 10 minutes, then recovery starts
         labels: {severity: critical, subject: ceph}
@@ -94,6 +95,7 @@ groups:
           unless on (cluster) cluster:ceph_pg_undersized:sum < (cluster:ceph_pg_undersized:sum offset 20m)
           unless on (cluster) cluster:ceph_maintenance:bool == 1
           unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED"}
+          unless on (cluster) (last_over_time(quorate:outage[10s]) unless on (cluster) ALERTS{alertname="CephPGsUndersized", alertstate="firing"})
           or on (cluster) last_over_time(quorate:ceph_pg:stays{alertname="CephPGsUndersized"}[10s])
         for: 30m # Ceph marks OSDs out after 10 minutes, then the number has 20 minutes to fall
         labels: {severity: warning, subject: ceph}
