@@ -93,6 +93,9 @@ func traces(t *testing.T, w *World) (found []string) {
 	}
 	old := regexp.MustCompile(`pve3|10\.0\.[12]0\.13\b`)
 	for _, name := range slices.Sorted(maps.Keys(places)) {
+		if strings.HasPrefix(places[name], "-----BEGIN") { // its random letters can spell the name
+			places[name] = ""
+		}
 		if old.MatchString(name + places[name]) {
 			found = append(found, name)
 		}
