@@ -58,11 +58,20 @@ func startQEMU(t testing.TB, args ...string) realQEMU {
 		cmd.Process.Kill()
 		cmd.Wait()
 	})
-	waitFor(t, "QEMU listens", func() bool {
+	// QEMU listens before it has set up its monitor, so the first client stays until it has got an answer.
+	waitFor(t, "QEMU answers", func() bool {
 		c, err := net.Dial("unix", path)
-		if err == nil {
-			c.Close()
+		if err != nil {
+			return false
 		}
+		defer c.Close()
+		c.SetDeadline(time.Now().Add(10 * time.Second))
+		lines := bufio.NewReader(c)
+		if _, err := lines.ReadBytes('\n'); err != nil {
+			return false
+		}
+		fmt.Fprint(c, `{"execute":"qmp_capabilities"}`)
+		_, err = lines.ReadBytes('\n')
 		return err == nil
 	})
 	return realQEMU{path: path, proc: cmd.Process}
