@@ -121,9 +121,30 @@ func (w walk) inputs() []input {
 }
 
 // invented are series that the walk does not have: its lab has no quorum device, no replication and no guest that cannot fail over.
+// Its exporters read no journal and no ports.
 func invented() []recording {
-	const target = `job="proxmox",` + walkNode
+	const (
+		target  = `job="proxmox",` + walkNode
+		boot    = `node="pve1",reason="orderly",journal="read",` + target
+		network = `node="pve1",network="ceph-public",` + target
+		port    = `device="eth2",` + target
+	)
 	return []recording{
+		{"quorate_boot_timestamp_seconds", boot, "1+0x100"},
+		{"quorate_boot_id", boot, "7+0x100"},
+		{"quorate_watchdog_near_miss_timestamp_seconds", `node="pve1",` + target, "1+0x100"},
+		{"quorate_network_read", `node="pve1",` + target, "1+0x100"},
+		{"quorate_network_up", network, "1+0x100"},
+		{"quorate_ceph_network_probes_sent_total", network, "0+6x100"},
+		{"quorate_ceph_network_probes_lost_total", network, "0+0x100"},
+		{"quorate_network_port_up", `node="pve1",` + port, "1+0x100"},
+		{"node_network_carrier", port, "1+0x100"},
+		{"node_network_carrier_changes_total", port, "2+0x100"},
+		{"node_network_speed_bytes", port, "1250000000+0x100"},
+		{"node_network_mtu_bytes", port, "9000+0x100"},
+		{"node_network_receive_errs_total", port, "0+0x100"},
+		{"node_network_transmit_errs_total", port, "0+0x100"},
+		{"node_network_receive_crc_errors_total", port, "0+0x100"},
 		{"corosync_qdevice_configured", target, "1+0x100"},
 		{"corosync_qdevice_cast_vote", target, "1+0x100"},
 		{"quorate_backup_timestamp_seconds", target, "1+0x100"},

@@ -153,21 +153,21 @@ tests:
       - {series: 'pve_cluster_quorum{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x32'}
       - {series: 'quorate_network_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",network="ceph-public"}', values: '1x32'}
       - {series: 'quorate_network_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",network="ceph-public"}', values: '1x32'}
-      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",device="eno1"}', values: '1x32'}
+      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",device="eno1",bond=""}', values: '1x32'}
       - {series: 'quorate_network_port_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",device="eno1",network="ceph-public"}', values: '1x32'}
-      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",device="eno2"}', values: '1x3 0x28'}
+      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",device="eno2",bond=""}', values: '1x3 0x28'}
       - {series: 'quorate_network_port_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",device="eno2",network="ceph-public"}', values: '1x32'}
       - {series: 'quorate_network_info{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="ceph-public"}', values: '1x32'}
       - {series: 'quorate_network_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",network="ceph-public"}', values: '1x32'}
-      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",device="eno1"}', values: '1x32'}
+      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",device="eno1",bond=""}', values: '1x32'}
       - {series: 'quorate_network_port_info{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",device="eno1",network="ceph-public"}', values: '1x32'}
-      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",device="eno2"}', values: '1x3 0x28'}
+      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",device="eno2",bond=""}', values: '1x3 0x28'}
       - {series: 'quorate_network_port_info{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",device="eno2",network="ceph-public"}', values: '1x32'}
       - {series: 'quorate_network_info{cluster="a",job="proxmox",instance="pve3:9921",node="pve3",network="ceph-public"}', values: '1x32'}
       - {series: 'quorate_network_up{cluster="a",job="proxmox",instance="pve3:9921",node="pve3",network="ceph-public"}', values: '1x32'}
-      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve3:9921",node="pve3",device="eno1"}', values: '1x32'}
+      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve3:9921",node="pve3",device="eno1",bond=""}', values: '1x32'}
       - {series: 'quorate_network_port_info{cluster="a",job="proxmox",instance="pve3:9921",node="pve3",device="eno1",network="ceph-public"}', values: '1x32'}
-      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve3:9921",node="pve3",device="eno2"}', values: '1x32'}
+      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve3:9921",node="pve3",device="eno2",bond=""}', values: '1x32'}
       - {series: 'quorate_network_port_info{cluster="a",job="proxmox",instance="pve3:9921",node="pve3",device="eno2",network="ceph-public"}', values: '1x32'}
       - {series: 'quorate_network_port_direct{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",device="eno1"}', values: '1x30'}
       - {series: 'quorate_network_port_direct{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",device="eno2"}', values: '1x30'}
