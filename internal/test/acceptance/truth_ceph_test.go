@@ -111,7 +111,15 @@ var cephTruths = []truth{
 		claims: []string{
 			`pve1,pve2,pve3: quorate_source_up{source="ceph"} == 0`,
 			`pve1,pve2,pve3: ceph_* absent`,
-			`pve1,pve2,pve3: quorate_ceph_* absent`,
+			// All of quorate_ceph_* but the probes of its networks, which need no monitor.
+			`pve1,pve2,pve3: quorate_ceph_backfillfull_ratio absent`,
+			`pve1,pve2,pve3: quorate_ceph_health_muted absent`,
+			`pve1,pve2,pve3: quorate_ceph_host_needed absent`,
+			`pve1,pve2,pve3: quorate_ceph_oldest_inactive_pg_seconds absent`,
+			`pve1,pve2,pve3: quorate_ceph_osd_* absent`,
+			`pve1,pve2,pve3: quorate_ceph_pool_* absent`,
+			`pve1,pve2,pve3: quorate_ceph_rebuild_* absent`,
+			`pve1,pve2,pve3: quorate_ceph_recovery_* absent`,
 			`pve1,pve2,pve3: quorate_scrape_collector_success{collector="ceph"} == 0`,
 			`pve1,pve2,pve3: corosync_quorate == 1`,
 		},
