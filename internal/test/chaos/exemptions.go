@@ -190,6 +190,11 @@ func exemptions() []exemption {
 			code:   ".* (never ends|ends without a start), after a restart of the pager",
 		},
 		{
+			reason: "The record of a message about a boot outlives the relay only if Prometheus has scraped it.",
+			check:  noise,
+			code:   "NodeRebootedUnexpectedly is sent twice, because the pager stopped right after the message",
+		},
+		{
 			reason: "An alert that ends while Prometheus restarts stays in Alertmanager for 4 more minutes.",
 			check:  noise,
 			code:   "(page|status): blames a good node, after a restart of Prometheus",

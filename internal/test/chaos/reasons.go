@@ -77,16 +77,19 @@ func (s *sequence) stepIncidents() {
 			if i.waited += tick; !i.seen || s.restarts() || w.monitor.pagerOff {
 				i.waited = 0
 			}
-			if i.waited == eventLimit && !i.told {
+			if i.waited == eventLimit && !i.told && !i.covered {
 				s.report(silence, alert+" is not sent", "no message about %s at %s", n.name, i.at)
 			}
 		}
 		for _, b := range where(n.journal.history, (*bootTruth).unexpected) {
 			step(&b.incident, rebootAlert)
+			if b.told && w.now-b.toldAt <= scrapeInterval && w.monitor.prometheusOff {
+				b.unnoted = true
+			}
 		}
 		for i, miss := range n.journal.nearMisses {
 			if i > 0 && miss.at-n.journal.nearMisses[i-1].at < eventLasts+eventLimit { // the alert goes on
-				miss.told = miss.told || n.journal.nearMisses[i-1].told
+				miss.covered = n.journal.nearMisses[i-1].told || n.journal.nearMisses[i-1].covered
 			}
 			step(miss, nearMissAlert)
 		}
@@ -123,8 +126,13 @@ func (r *reader) readEvents(hook pager.Message, text string) {
 			r.report(noise, rebootAlert+" with a wrong reason", "%q, and the reason is %s", summary, j.history[i].reason)
 		case listed && !j.history[i].told:
 			j.history[i].told = true
+			j.history[i].toldAt = r.world.now
 			newBoots[summary]++
 			news = true
+		case listed && j.history[i].unnoted && r.pagerOffAt > j.history[i].toldAt:
+			r.report(noise, rebootAlert+" is sent twice, because the pager stopped right after the message", "%q", summary)
+			j.history[i].unnoted = false
+			newBoots[summary]++
 		}
 	}
 	for _, a := range hook.Alerts {

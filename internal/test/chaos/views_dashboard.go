@@ -120,7 +120,14 @@ func (s *sequence) checkProblems(rows promql.Vector) {
 		}
 		// A trouble that was hidden only by a restart of Prometheus keeps its start.
 		start := time.UnixMilli(int64(rows[i].F)).Sub(s.start)
-		if start > max(t.changedAt, t.shownSince)+settleTime {
+		began := max(t.changedAt, t.shownSince)
+		// The row about a network takes the place of those about the daemons behind it, also of older ones. It has its own start.
+		for _, cause := range s.truth.all {
+			if row := rows[i].Metric.Map(); isNetworkCause(row, t) && about(row, cause) {
+				began = max(began, cause.changedAt, cause.shownSince)
+			}
+		}
+		if start > began+settleTime {
 			s.report(views, name+" has a late start", "%s for: %s", start, t)
 		}
 	}
