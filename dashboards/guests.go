@@ -29,8 +29,8 @@ func guestsAndNodes() Dashboard {
 			{Title: "Guests", Panels: []Panel{
 				guestTable(),
 				graph("CPU of guests", "Number of used CPUs, for the five guests that use the most.", "none", line(
-					`topk(5, `+guestFact("pve_cpu_usage_ratio")+` * on (cluster, id) `+guestFact("pve_cpu_usage_limit")+`)`, "{{id}}")),
-				graph("Memory of guests", "Used memory, for the five guests that use the most.", "bytes", line(`topk(5, `+guestFact("pve_memory_usage_bytes")+`)`, "{{id}}")),
+					`topk(5, `+guestLoad("pve_cpu_usage_ratio")+` * on (cluster, id) `+guestFact("pve_cpu_usage_limit")+`)`, "{{id}}")),
+				graph("Memory of guests", "Used memory, for the five guests that use the most.", "bytes", line(`topk(5, `+guestLoad("pve_memory_usage_bytes")+`)`, "{{id}}")),
 				graph("Network of guests", "Received and sent data, for the five guests with the most traffic.", "Bps", line(
 					`topk(5, `+guestRate("pve_network_receive_bytes_total")+` + `+guestRate("pve_network_transmit_bytes_total")+`)`, "{{id}}")),
 				graph("Disks of guests", "Read and written data, for the five guests with the most traffic.", "Bps", line(
@@ -72,6 +72,11 @@ func guestFact(metric string) string {
 	return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"$guest"} and on (cluster, id) pve_guest_info{template="0", node=~"$node"})`
 }
 
+// guestLoad is a guestFact that is only true while the guest runs. Guests of lost nodes are left out, as in nodeFact.
+func guestLoad(metric string) string {
+	return `(` + guestFact(metric) + ` unless on (cluster, id) ` + onLostNode + `)`
+}
+
 func guestRate(counter string) string {
 	return `max by (cluster, id) (rate(` + counter + `{CLUSTER, id=~"$guest"}[$__rate_interval]) and on (cluster, id) pve_guest_info{template="0", node=~"$node"})`
 }
@@ -81,11 +86,11 @@ func guestTable() Panel {
 		[]Key{{Label: "id", Title: "Guest", Width: 100}, {Label: "name", Title: "Name"}, {Label: "node", Title: "Node", Link: uidGuests, Width: 90}},
 		Column{Title: "State", Expr: `max by (cluster, id) (` + guestFact("pve_up") + ` unless on (cluster, id) ` + onLostNode + ` or on (cluster, id) ` + onLostNode + ` * 0 + 2 or on (cluster, id) ` + withoutQuorum + ` * 0 + 3)`,
 			Words: []Word{{0, "stopped", grey, ""}, {1, "running", green, ""}, {2, "node is down", red, "NodeDown"}, {3, "unknown", purple, ""}}},
-		Column{Title: "CPU", Expr: guestFact("pve_cpu_usage_ratio"), Unit: "percentunit", Bar: true},
+		Column{Title: "CPU", Expr: guestLoad("pve_cpu_usage_ratio"), Unit: "percentunit", Bar: true},
 		Column{Title: "CPUs", Expr: guestFact("pve_cpu_usage_limit")},
-		Column{Title: "Memory", Expr: guestFact("pve_memory_usage_bytes") + ` / ` + guestFact("pve_memory_size_bytes"), Unit: "percentunit", Bar: true},
+		Column{Title: "Memory", Expr: guestLoad("pve_memory_usage_bytes") + ` / ` + guestFact("pve_memory_size_bytes"), Unit: "percentunit", Bar: true},
 		Column{Title: "Size", Expr: guestFact("pve_memory_size_bytes"), Unit: "bytes"},
-		Column{Title: "Uptime", Expr: guestFact("pve_uptime_seconds"), Unit: "dtdurations"},
+		Column{Title: "Uptime", Expr: guestLoad("pve_uptime_seconds"), Unit: "dtdurations"},
 		Column{Expr: guests("$node") + ` and on (cluster, id) pve_guest_info{id=~"$guest"}`},
 	)
 }

@@ -2,6 +2,7 @@ package dashboards
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -249,6 +250,23 @@ func TestRunningGuestsAreCheckedAgainstTheirNode(t *testing.T) {
 		if strings.Contains(q.expr, `pve_up{CLUSTER, id=~"(qemu|lxc)`) && !strings.Contains(q.expr, "quorate:node_up == 0") {
 			t.Errorf("%s: %s", q.where, q.expr)
 		}
+	}
+}
+
+// A dead node and its guests have no load, whatever Proxmox VE says for five more minutes.
+func TestTheLoadOfALostNodeIsLeftOut(t *testing.T) {
+	load := regexp.MustCompile(`pve_(cpu_usage_ratio|memory_usage_bytes|disk_usage_bytes|uptime_seconds)\{`)
+	found := 0
+	for _, q := range queries() {
+		if load.MatchString(q.expr) && !strings.Contains(q.expr, "storage/") {
+			found++
+			if !strings.Contains(q.expr, "quorate:node_up == 0") {
+				t.Errorf("%s: %s", q.where, q.expr)
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("no query reads the load of a node")
 	}
 }
 

@@ -102,9 +102,13 @@ or on (cluster, node) (group by (cluster, node) (quorate:instance_node{CLUSTER})
 	running = `sum(max by (cluster, vmid) (qemu_migration_active{CLUSTER})) or 0 * sum(qemu_migrations_total{CLUSTER})`
 )
 
-// nodeFact is a fact of the nodes that match, with label node as the rest of the bundle names them.
+// nodeFact is a fact of the nodes that match, with label node as the rest of the bundle names them. Lost nodes are left out, because
+// Proxmox VE repeats their last values for 5 minutes.
 func nodeFact(metric, nodes string) string {
-	return fmt.Sprintf(`max by (cluster, node) (label_replace(%s{CLUSTER, id=~"node/%s"}, "node", "$1", "id", "node/(.+)"))`, metric, nodes)
+	return fmt.Sprintf(`max by (cluster, node) (
+  label_replace(%s{CLUSTER, id=~"node/%s"}, "node", "$1", "id", "node/(.+)")
+  unless on (cluster, node) (quorate:node_up == 0 or quorate:node_off)
+)`, metric, nodes)
 }
 
 func nodeShare(used, size, nodes string) string {
