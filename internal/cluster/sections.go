@@ -162,7 +162,7 @@ func (s State) cephSection() Section {
 	}
 	for _, check := range k.Checks {
 		_, severity := checkAlert(check)
-		l := Line{severity, check.Code, cmp.Or(check.Message, "see `ceph health detail`")}
+		l := Line{severity, check.Code, check.explanation()}
 		if check.Muted {
 			l.Severity, l.Text = Info, l.Text+" (muted)"
 		}

@@ -1,0 +1,27 @@
+package cluster
+
+import "testing"
+
+func TestAHealthCheckIsExplained(t *testing.T) {
+	for _, c := range []struct {
+		check Check
+		want  string
+	}{
+		{Check{Code: "MON_DOWN", Message: "1/3 mons down, quorum pve1,pve2"}, "1/3 mons down, quorum pve1,pve2"},
+		{Check{Code: "MON_DOWN"}, "a monitor is not in quorum"},
+		{Check{Code: "A_NEW_CHECK"}, "see `ceph health detail`"},
+	} {
+		if got := c.check.explanation(); got != c.want {
+			t.Errorf("%+v: got %q, want %q", c.check, got, c.want)
+		}
+	}
+}
+
+func TestEachHealthCheckWithAnAlertHasASentence(t *testing.T) {
+	unknown := Check{}.explanation()
+	for code := range warningChecks {
+		if (Check{Code: code}).explanation() == unknown {
+			t.Errorf("%s has no sentence", code)
+		}
+	}
+}
