@@ -30,7 +30,8 @@ func (p *program) labCommands(app *kingpin.Application) {
 	up.Flag("pve-version", "Release of the simulated Proxmox VE.").Default("9.2").EnumVar(&o.PVEVersion, "8.4", "9.2")
 	p.add(up, func(ctx context.Context) error {
 		began := time.Now()
-		o.Dir, o.Log, o.PVESSH = p.dir, p.log(), o.PVE
+		o.Dir, o.Log = p.dir, p.log()
+		o.PVESSH, o.Operable = o.PVE, o.PVE
 		l, err := lab.Up(ctx, o)
 		if err != nil {
 			return err
@@ -55,7 +56,7 @@ func (p *program) labCommands(app *kingpin.Application) {
 	node := execute.Arg("node", "Node id.").Required().Int()
 	argv := execute.Arg("command", "Command and its arguments.").Required().Strings()
 	p.inLab(execute, func(ctx context.Context, l *lab.Lab) error {
-		if err := l.Has(*node); err != nil {
+		if err := l.IsOn(*node); err != nil {
 			return err
 		}
 		if (*argv)[0] == "--" && len(*argv) > 1 {
@@ -139,7 +140,11 @@ func (p *program) faultCommands(app *kingpin.Application) {
 	args := fault.Arg("args", "Arguments of the fault.").Strings()
 	p.inLab(fault, func(ctx context.Context, l *lab.Lab) error { return l.Inject(ctx, *name, *args...) })
 
-	heal := app.Command("heal", "Repair faults. Returns when the lab is healthy again.")
+	power := app.Command("power-on", "Switch nodes on that a command of quorate has switched off. Returns at once.")
+	nodes := power.Arg("node", "Node ids; none: all.").Ints()
+	p.inLab(power, func(ctx context.Context, l *lab.Lab) error { return l.PowerOn(ctx, *nodes...) })
+
+	heal := app.Command("heal", "Repair faults, and what commands of quorate have left. Returns when the lab is healthy again.")
 	names := heal.Arg("fault", `Names of faults, or one with its arguments in quotes; none: all.`).Strings()
 	p.inLab(heal, func(ctx context.Context, l *lab.Lab) error { return l.Heal(ctx, *names...) })
 }

@@ -96,40 +96,56 @@ var cephScript string
 
 // run runs a command and returns its answer in a format: json or plain.
 func (s *cephShell) run(ctx context.Context, format, command string) (string, error) {
+	reply, err := s.exchange(ctx, format, command)
+	if err != nil {
+		return "", err
+	}
+	if reply.Code != 0 {
+		return "", fmt.Errorf("%w: %s", reply.errno(), reply.Error)
+	}
+	return strings.TrimSpace(reply.Out), nil
+}
+
+// cephReply is the answer to a command. One that has failed can have an output too.
+type cephReply struct {
+	Code       int
+	Out, Error string
+}
+
+func (r cephReply) errno() syscall.Errno { return syscall.Errno(max(r.Code, -r.Code)) }
+
+// exchange sends a command and returns its reply. It fails if there is none.
+func (s *cephShell) exchange(ctx context.Context, format, command string) (reply cephReply, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if err := ctx.Err(); err != nil { // while it waited for its turn
+		return reply, err
+	}
 	ctx, cancel := context.WithTimeout(ctx, cephTimeout)
 	defer cancel()
 	node, err := s.l.electedMon(ctx)
 	if err != nil {
-		return "", err
+		return reply, err
 	}
 	if s.cmd != nil && (node != s.node || !s.id.alive()) {
 		s.stop()
 	}
 	if s.cmd == nil {
 		if err := s.start(node); err != nil {
-			return "", err
+			return reply, err
 		}
 	}
 	program := s.cmd.Process
 	defer context.AfterFunc(ctx, func() { _ = program.Kill() })() // ends the read
-	var reply struct {
-		Code       int
-		Out, Error string
-	}
 	_, err = fmt.Fprintln(s.in, format, command)
 	if err == nil {
 		err = s.replies.Decode(&reply)
 	}
 	if err != nil {
 		s.stop()
-		return "", errors.Join(ctx.Err(), fmt.Errorf("%w: %s", err, lastLine(s.stderr.String())))
+		return reply, errors.Join(ctx.Err(), fmt.Errorf("%w: %s", err, lastLine(s.stderr.String())))
 	}
-	if reply.Code != 0 {
-		return "", fmt.Errorf("%w: %s", syscall.Errno(max(reply.Code, -reply.Code)), reply.Error)
-	}
-	return strings.TrimSpace(reply.Out), nil
+	return reply, nil
 }
 
 func (s *cephShell) start(node int) error {

@@ -29,6 +29,7 @@ type Daemon struct {
 	Listen  string   // TCP address on the machine. The daemon gets the socket as file descriptor 3, as from systemd
 	Log     string   // file for stdout and stderr; empty: NodeDir/NAME.log
 	Outside bool     // it belongs to the node, but does not run in the node's namespaces
+	Once    bool     // it does not start again with its node
 	// Ready returns nil when the daemon can be used. It gets what the daemon has logged since its start. nil: the daemon
 	// can be used as soon as its program runs.
 	Ready func(log string) error `json:"-"`
@@ -54,7 +55,7 @@ func (l *Lab) StartDaemon(ctx context.Context, d Daemon) error {
 	if err != nil {
 		return fmt.Errorf("start %s: %w", daemonName(d), err)
 	}
-	r := record{Daemon: d, identity: id}
+	r := record{Daemon: d, identity: id, Stopped: d.Once}
 	err = l.saveRecord(r)
 	if err == nil {
 		err = wait(ctx, func() error { return r.ready(logged) })

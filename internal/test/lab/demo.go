@@ -40,6 +40,7 @@ const demoInterval = 5 * time.Second // of scrapes
 // the addresses of their pages to out. If it fails, it removes the lab. The lab outlives this process (see Leave).
 func Demo(ctx context.Context, o DemoOptions, out io.Writer) error {
 	o.Ceph, o.PVE, o.PVESSH = true, true, true
+	o.Operable, o.Program = true, o.Exporter
 	o.Pager = true
 	began := time.Now()
 	fmt.Fprintln(out, "starting 3 nodes with corosync, Ceph and a simulated Proxmox VE …")

@@ -268,7 +268,8 @@ func (l *Lab) begin(ctx context.Context, f Fault, fault ActiveFault) error {
 }
 
 // Heal repairs active faults, the latest first, and returns when the lab is healthy. A name is that of a fault
-// ("link-down") or has its arguments ("link-down 3 0"). Without names, it repairs all faults.
+// ("link-down") or has its arguments ("link-down 3 0"). Without names, it repairs all faults. In an operable lab, it also
+// repairs what commands of quorate have left.
 func (l *Lab) Heal(ctx context.Context, names ...string) error {
 	for _, name := range names {
 		if _, err := findFault(strings.Fields(name + " ?")[0]); err != nil {
@@ -280,6 +281,11 @@ func (l *Lab) Heal(ctx context.Context, names ...string) error {
 		return err
 	}
 	defer unlock()
+	if l.o.Operable {
+		if err := l.repairMachines(ctx, names); err != nil {
+			return err
+		}
+	}
 	active := l.Active()
 	slices.Reverse(active)
 	for _, f := range active {
@@ -292,6 +298,9 @@ func (l *Lab) Heal(ctx context.Context, names ...string) error {
 		if err != nil {
 			return err
 		}
+	}
+	if l.o.Operable && len(l.inEffect()) == 0 {
+		return l.repairCluster(ctx)
 	}
 	return nil
 }
@@ -320,7 +329,7 @@ func (l *Lab) end(ctx context.Context, fault ActiveFault) error {
 		},
 		l.waitMembers,
 		func(ctx context.Context) error {
-			if !l.o.Ceph || l.o.Bare || len(l.inEffect()) > 0 { // other faults may keep it from becoming healthy
+			if !l.o.Ceph || l.o.Bare || l.o.Operable || len(l.inEffect()) > 0 { // other faults or commands may keep it from becoming healthy
 				return nil
 			}
 			return l.WaitCephHealthy(ctx)
@@ -338,6 +347,11 @@ func (l *Lab) end(ctx context.Context, fault ActiveFault) error {
 
 // revive starts and continues the daemons of all nodes, except those that an active fault or StopDaemon has stopped.
 func (l *Lab) revive(ctx context.Context) error {
+	unlock, err := l.lockHardware(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	nodes := l.nodesUp()
 	if l.o.QDevice {
 		nodes = append(nodes, qnetdNode)
@@ -379,9 +393,9 @@ func (l *Lab) Active() []ActiveFault {
 	return active
 }
 
-// inEffect are the active faults whose repair has not begun.
+// inEffect are the active faults whose repair has not begun. A node that has switched itself off counts as one.
 func (l *Lab) inEffect() []ActiveFault {
-	return slices.DeleteFunc(l.Active(), func(f ActiveFault) bool { return f.Healing })
+	return append(slices.DeleteFunc(l.Active(), func(f ActiveFault) bool { return f.Healing }), l.switchedOff()...)
 }
 
 func (l *Lab) faultsPath() string { return filepath.Join(l.o.Dir, "faults.json") }

@@ -43,6 +43,11 @@ func qnetd(context.Context, *Lab, []string) ([]daemonID, error) {
 
 // powerOff kills all processes of nodes. Their cables are dead already, so that no other node gets a last message.
 func powerOff(ctx context.Context, l *Lab, f ActiveFault) error {
+	unlock, err := l.lockHardware(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	return each(numbers(f.Args), func(node int) error {
 		holder := l.Pid(node, holderName)
 		err := kill(ctx, func() ([]identity, error) {
@@ -53,6 +58,9 @@ func powerOff(ctx context.Context, l *Lab, f ActiveFault) error {
 			return err
 		}
 		_, err = l.Run(ctx, node, "find", "/dev/shm", "-mindepth", "1", "-delete") // ring buffers of corosync
+		if err == nil && l.o.Operable {
+			err = l.undoCommands(ctx, node) // a boot does
+		}
 		return err
 	})
 }

@@ -52,18 +52,22 @@ type Options struct {
 	// Bare starts nodes without daemons. MakeCluster and JoinCluster then make the cluster, and MakeMon, MakeMgr and
 	// MakeOSD the daemons of Ceph, which uses corosync's second link.
 	Bare       bool
-	PVE        bool          // add a simulated Proxmox VE: API, /etc/pve, guests, HA
-	PVEVersion string        // "8.4" or "9.2"; empty: "9.2"
-	PVEStill   bool          // the simulated Proxmox VE does not migrate a guest every two minutes
-	Pager      bool          // the simulated nodes show a pager, whose ports StartPaging serves
-	PVESSH     bool          // nodes of the simulated Proxmox VE have SSH servers, for the commands of quorate
-	HAPace     int           // how many times faster than in reality the HA manager works; 0: 1
-	Token      time.Duration // corosync's token timeout; 0: corosync's default
-	Self       string        // program that plays the lab's roles (RoleCommand); empty: this one
-	Queue      bool          // wait until the machine has enough cores and memory
-	NoQueue    bool          // New does not set Queue
-	Guests     []Guest       // of the simulated Proxmox VE; nil: those of the demo
-	Log        *slog.Logger  `json:"-"` // nil: no log
+	PVE        bool   // add a simulated Proxmox VE: API, /etc/pve, guests, HA
+	PVEVersion string // "8.4" or "9.2"; empty: "9.2"
+	PVEStill   bool   // the simulated Proxmox VE does not migrate a guest every two minutes
+	Pager      bool   // the simulated nodes show a pager, whose ports StartPaging serves
+	PVESSH     bool   // nodes of the simulated Proxmox VE have SSH servers, for the commands of quorate
+	// Operable lets the commands of quorate act on the real daemons: Ceph, the firewall, OSDs, power, and units of systemd. It
+	// needs PVESSH.
+	Operable bool
+	Program  string        // the quorate that units run; empty: the one in the directory of Self
+	HAPace   int           // how many times faster than in reality the HA manager works; 0: 1
+	Token    time.Duration // corosync's token timeout; 0: corosync's default
+	Self     string        // program that plays the lab's roles (RoleCommand); empty: this one
+	Queue    bool          // wait until the machine has enough cores and memory
+	NoQueue  bool          // New does not set Queue
+	Guests   []Guest       // of the simulated Proxmox VE; nil: those of the demo
+	Log      *slog.Logger  `json:"-"` // nil: no log
 }
 
 // Lab is a running lab. Its state is on disk, so several goroutines and processes can use it at once.
@@ -254,6 +258,9 @@ func (l *Lab) Status(ctx context.Context) []string {
 	var faults []string
 	for _, f := range l.Active() {
 		faults = append(faults, f.String())
+	}
+	for _, f := range l.switchedOff() {
+		faults = append(faults, NodeName(numbers(f.Args)[0])+" is off")
 	}
 	if len(faults) == 0 {
 		faults = []string{"none"}

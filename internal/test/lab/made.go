@@ -35,9 +35,9 @@ func (l *Lab) made() (made, error) {
 
 func (l *Lab) saveMade(m made) error { return writeJSON(l.madePath(), m) }
 
-// change locks a bare lab while do makes a part of it.
+// change locks the lab while do makes a part of it.
 func (l *Lab) change(ctx context.Context, node int, do func(made) error) error {
-	if !l.o.Bare {
+	if !l.o.Bare && !l.o.Operable {
 		return errors.New("only a bare lab can be changed (set Options.Bare)")
 	}
 	if err := l.Has(node); err != nil {

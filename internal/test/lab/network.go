@@ -156,6 +156,11 @@ func numbers(args []string) []int {
 
 // rewire sets all ports to the state that follows from the active faults.
 func (l *Lab) rewire(ctx context.Context) error {
+	unlock, err := l.lockHardware(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	cables := cabling(l.Nodes(), l.inEffect())
 	out, err := l.Run(ctx, 0, "ip", "-n", filepath.Base(l.namespace(0)), "-json", "link", "show")
 	if err != nil {

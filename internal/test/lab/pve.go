@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -65,11 +64,14 @@ type pveServer struct {
 	c         *pvesim.Cluster
 	lastError atomic.Value // the text that was logged last
 
-	writing sync.Mutex     // one goroutine at a time writes the files
-	tasks   sync.WaitGroup // migrations of real VMs, and disks that are made
+	following sync.Mutex     // one goroutine at a time follows the lab
+	writing   sync.Mutex     // one goroutine at a time writes the files
+	tasks     sync.WaitGroup // work on real daemons
 
 	faults   map[string]func() error // active faults of Proxmox VE itself, with what ends them
 	disabled []string                // services to start when they have stopped
+
+	machines *machines // nil unless the lab is operable
 }
 
 // servePVE is a role: it simulates Proxmox VE on all nodes with the API, /etc/pve, task lists, guests and HA. Membership
@@ -98,6 +100,11 @@ func (l *Lab) servePVE(ctx context.Context, ready func()) error {
 	if err := populate(c, l.o); err != nil {
 		return err
 	}
+	if l.o.Operable {
+		if err := s.machines.prepare(); err != nil {
+			return err
+		}
+	}
 	if l.o.Pager {
 		if err := l.showPager(ctx, c); err != nil {
 			return err
@@ -113,6 +120,9 @@ func (l *Lab) servePVE(ctx context.Context, ready func()) error {
 	}
 	defer stop()
 	c.Start(ctx)
+	if l.o.Operable {
+		s.machines.start()
+	}
 	ready()
 	return s.run(ctx)
 }
@@ -152,8 +162,14 @@ func (s *pveServer) options(ctx context.Context) pvesim.Options {
 	for _, node := range s.l.Nodes() {
 		o.Addresses = append(o.Addresses, s.l.Addr(node, Link0).AsSlice())
 	}
+	if s.l.o.Ceph || s.l.o.Operable {
+		o.Perform = func(w pvesim.Work) bool { return s.perform(ctx, w) }
+	}
+	if s.l.o.Operable {
+		s.machines = newMachines(ctx, s)
+		o.Outside, o.PerformOSD = s.machines, s.machines.switchOSD
+	}
 	if s.l.o.Ceph {
-		o.Perform = func(w pvesim.Work) bool { return s.makeImages(ctx, w) || s.switchVM(ctx, w) }
 		o.AskCeph = func(command string) ([]byte, error) {
 			ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 			defer cancel()
@@ -161,50 +177,6 @@ func (s *pveServer) options(ctx context.Context) pvesim.Options {
 		}
 	}
 	return o
-}
-
-// makeImages makes the disks of a guest that the API creates, in the lab's Ceph.
-func (s *pveServer) makeImages(ctx context.Context, w pvesim.Work) bool {
-	if len(w.Images) == 0 {
-		return false
-	}
-	s.tasks.Go(func() {
-		var errs []error
-		for _, i := range w.Images {
-			name := i.Pool + "/" + i.Name
-			_, _ = s.l.cephTool(ctx, "rbd", "rm", "--no-progress", name) // of an earlier guest with this number
-			_, err := s.l.cephTool(ctx, "rbd", "create", "--size", fmt.Sprintf("%dM", i.Bytes>>20), name)
-			errs = append(errs, err)
-		}
-		status := ""
-		if err := errors.Join(errs...); err != nil {
-			status = strings.ReplaceAll(err.Error(), "\n", "; ")
-		}
-		s.report(s.c.FinishTask(w.UPID, status))
-	})
-	return true
-}
-
-// switchVM starts or stops a real VM for a task.
-func (s *pveServer) switchVM(ctx context.Context, w pvesim.Work) bool {
-	id, _ := strconv.Atoi(w.ID) // other tasks have no VM
-	vm, err := s.l.vm(id)
-	if err != nil || w.Type != "qmstart" && w.Type != "qmshutdown" {
-		return false
-	}
-	s.tasks.Go(func() {
-		status := ""
-		if w.Type == "qmstart" {
-			err = s.l.StartVM(ctx, vm.Node, vm.VMOptions)
-		} else {
-			err = s.l.StopVM(ctx, id)
-		}
-		if err != nil {
-			status = strings.ReplaceAll(err.Error(), "\n", "; ")
-		}
-		s.report(s.c.FinishTask(w.UPID, status))
-	})
-	return true
 }
 
 // run updates the simulation and the files, and migrates a guest now and then.
@@ -274,6 +246,8 @@ func (l *Lab) pveTasksDir(node int) string { return filepath.Join(l.NodeDir(node
 
 // follow sets the simulation to the state of the lab: power, network, membership, faults and VMs.
 func (s *pveServer) follow() error {
+	s.following.Lock()
+	defer s.following.Unlock()
 	nodes, faults, up := s.l.Nodes(), s.l.inEffect(), s.l.nodesUp()
 	s.c.Partition(apiGroups(nodes, faults)...)
 	errs := []error{s.makeFaults(faults)}

@@ -29,12 +29,18 @@ type pveCall struct {
 	Lines    []string
 	Status   string
 	DiskSize int64
+	Command  string // for the shell of the node
+	Stdin    []byte
 }
 
 type pveReply struct {
 	UPID        string
 	Interrupted bool // the task was stopped
 	Error       string
+
+	// The result of a command.
+	Exit           int
+	Stdout, Stderr string
 }
 
 func (l *Lab) pveSocket() string { return filepath.Join(l.NodeDir(0), "pve.sock") }
@@ -78,11 +84,13 @@ func (s *pveServer) control(w http.ResponseWriter, r *http.Request) {
 			s.c.KillGuest(q.VM.ID)
 		case "start":
 			s.c.StartGuest(q.VM.ID)
+		case "run":
+			reply.Exit, reply.Stdout, reply.Stderr = s.c.RunCommand(q.Node, q.Command, string(q.Stdin))
 		default:
 			err = fmt.Errorf("unknown call %q", name)
 		}
 	}
-	if err == nil && name != "log" && name != "process" {
+	if err == nil && name != "log" && name != "process" && name != "run" {
 		err = s.writeFiles()
 	}
 	if err != nil {

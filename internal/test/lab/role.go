@@ -23,6 +23,7 @@ func roles() map[string]role {
 		pagerName:     func(ctx context.Context, l *Lab, at string, ready func()) error { return l.servePager(ctx, at, ready) },
 		forwardName:   forward,
 		disturberName: disturb,
+		shellName:     runOnSimulatedNode,
 		holdName:      holdSocket,
 	}
 }
@@ -44,13 +45,17 @@ func PlayRole(ctx context.Context, args []string) error {
 
 // startRole starts the lab's own program as a daemon on the machine.
 func (l *Lab) startRole(ctx context.Context, name, role, arg string) error {
-	self := l.o.Self
-	if self == "" {
-		exe, err := os.Executable()
-		if err != nil {
-			return err
-		}
-		self = exe
+	self, err := l.self()
+	if err != nil {
+		return err
 	}
 	return l.StartDaemon(ctx, Daemon{Name: name, Argv: []string{self, RoleCommand, role, l.o.Dir, arg}, Ready: logs(roleReady)})
+}
+
+// self is the program that plays the roles.
+func (l *Lab) self() (string, error) {
+	if l.o.Self != "" {
+		return l.o.Self, nil
+	}
+	return os.Executable()
 }

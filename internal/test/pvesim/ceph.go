@@ -326,6 +326,7 @@ func (c *Cluster) followCeph() {
 	s.pools = nil
 	for _, p := range real.Pools {
 		own := &cephPool{id: p.ID, name: p.Name, size: p.Size, minSize: p.MinSize, pgs: p.PGs, autoscale: p.Autoscale, erasure: p.Type == 3, images: map[string]int64{}}
+		own.written = map[string]string{}
 		own.app = strings.Join(sortedKeys(p.Applications), ",")
 		own.rule = fmt.Sprintf("rule%d", p.Rule)
 		if p.Rule < len(s.rules) {

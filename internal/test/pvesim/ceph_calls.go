@@ -266,7 +266,7 @@ type Work struct {
 	ID     string
 	Node   int               // that does it
 	Params map[string]string // of the request
-	Images []Image           // of RBD, that the disks of a new guest need
+	Images []Image           // of RBD, that the disks of a new guest need, or that go with a guest (qmdestroy)
 }
 
 // Image is an image of RBD.

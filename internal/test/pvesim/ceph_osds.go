@@ -32,7 +32,8 @@ type OSDWork struct {
 // performOSD lets Options.PerformOSD do something with a real OSD.
 func (n *node) performOSD(id int, verb string) {
 	if perform := n.c.opt.PerformOSD; perform != nil {
-		err := perform(OSDWork{Node: n.id, OSD: id, Verb: verb})
+		var err error
+		n.c.unlocked(func() { err = perform(OSDWork{Node: n.id, OSD: id, Verb: verb}) })
 		refuseIf(err != nil, 1, "%v", err)
 	}
 }
@@ -88,11 +89,7 @@ func (s *shell) needOSD(id string) *cephOSD {
 // adoptUUIDs gives new OSDs of a node the UUIDs that a real Ceph has for them.
 func (n *node) adoptUUIDs() {
 	s := n.c.ceph
-	if n.c.opt.PerformCommand == nil || s == nil || !slices.ContainsFunc(s.osds, func(o *cephOSD) bool { return o.n == n && !o.adopted }) {
-		return
-	}
-	reply, ok := n.c.opt.PerformCommand(CephCommand{Node: n.id, Argv: strings.Fields("ceph osd dump --format json")})
-	if !ok {
+	if s == nil || !slices.ContainsFunc(s.osds, func(o *cephOSD) bool { return o.n == n && !o.adopted }) {
 		return
 	}
 	var real struct {
@@ -101,7 +98,12 @@ func (n *node) adoptUUIDs() {
 			UUID string
 		}
 	}
-	refuseIf(json.Unmarshal([]byte(reply.Stdout), &real) != nil, 5, "the real Ceph does not answer: %s", reply.Stderr)
+	if n.c.opt.Outside != nil {
+		n.c.askCeph("osd dump", &real)
+	} else if perform := n.c.opt.PerformCommand; perform != nil {
+		reply, ok := perform(CephCommand{Node: n.id, Argv: strings.Fields("ceph osd dump --format json")})
+		refuseIf(ok && json.Unmarshal([]byte(reply.Stdout), &real) != nil, 5, "the real Ceph does not answer: %s", reply.Stderr)
+	}
 	for _, r := range real.OSDs {
 		o := s.osd(r.OSD)
 		if o == nil || o.adopted {

@@ -125,9 +125,19 @@ func (f *cfs) vmlistFile() string {
 // the simulation's time, as in pmxcfs.
 func (c *Cluster) WriteEtcPVE(i int, dir string) error {
 	c.mu.Lock()
-	files, now := c.node(i).etcPVE(), c.now
+	n := c.node(i)
+	files, now, earlier := n.etcPVE(), c.now, n.written
+	n.written = map[string]bool{}
+	for name := range files {
+		n.written[name] = true
+	}
 	c.mu.Unlock()
 	errs := []error{writeFiles(dir, files, now)}
+	for name := range earlier {
+		if _, stays := files[name]; !stays {
+			errs = append(errs, os.RemoveAll(filepath.Join(dir, name)))
+		}
+	}
 	for _, part := range []string{"nodes", "ha"} { // such as the configuration of a guest that has moved
 		errs = append(errs, filepath.WalkDir(filepath.Join(dir, part), func(p string, d fs.DirEntry, err error) error {
 			name, relErr := filepath.Rel(dir, p)

@@ -17,7 +17,7 @@ import (
 
 // commands are all that a node knows. The first pattern that matches the whole command counts.
 func commands() []command {
-	all := slices.Concat(reportCommands(), shutdownCommands(), monitoringCommands(), osdCommands(), removalCommands())
+	all := slices.Concat(reportCommands(), shutdownCommands(), monitoringCommands(), osdCommands(), removalCommands(), unitCommands())
 	line := func(text func(*shell) string) func(*shell) string {
 		return func(s *shell) string { return text(s) + "\n" }
 	}
@@ -168,6 +168,8 @@ func (n *node) readFile(name string) (text string, there bool) {
 	switch {
 	case name == "/proc/sys/kernel/random/boot_id":
 		return fmt.Sprintf("%08x-0000-4000-8000-%012x\n", n.booted.Unix(), n.id), true
+	case name == systemdMark:
+		return "", n.c.opt.Outside != nil
 	case name == "/etc/corosync/authkey":
 		return "key\n", hasCorosync
 	case name == "/etc/corosync/corosync.conf":
@@ -349,6 +351,9 @@ type Reply struct {
 func viaCeph(run func(*shell) string) func(*shell) string {
 	return func(s *shell) string {
 		c := s.c
+		if s.real && c.ceph != nil { // followMachine
+			return run(s)
+		}
 		refuseIf(s.cephRelease == "", 127, "bash: line 1: ceph: command not found")
 		refuseIf(c.ceph == nil || !s.inCluster(), 1, "Error initializing cluster client: ObjectNotFound")
 		refuseIf(c.ceph.quorum() == nil, 1, "monclient(hunting): authenticate timed out after 300")

@@ -53,6 +53,10 @@ func (n *node) endShutdown(reboot bool) {
 	if n.up {
 		n.log(LogEntry{Program: "systemd", Message: "Shutting down."})
 	}
+	if n.up && n.switchMachine(choose(reboot, Reboot, PowerOff)) {
+		n.stopping = true
+		return
+	}
 	n.goDown(reboot)
 }
 
@@ -84,7 +88,7 @@ func runBounded(s *shell) string {
 	for _, word := range s.words[slices.Index(s.words, "bounded")+3:] {
 		quoted = append(quoted, "'"+word+"'")
 	}
-	out := s.execute(strings.Join(quoted, " "), s.stdin)
+	out := s.executeAnywhere(strings.Join(quoted, " "), s.stdin)
 	if limit := numberOr(s.args[1], 0); len(out.stdout) > limit {
 		return s.end(out.stdout[:limit], 141, "")
 	}

@@ -14,7 +14,7 @@ func shutdownCommands() (all []command) {
 	}{
 		{`sync (.+)`, func(s *shell) {
 			for _, name := range strings.Fields(s.args[1]) {
-				s.needFile(name)
+				refuseIf(!s.exists(name), 1, "sync: error opening '%s': No such file or directory", name)
 			}
 		}},
 		{`systemctl start --no-block (quorate-shutdown\.service)`, func(s *shell) { s.needUnits() }}, // tests run its program
@@ -49,6 +49,9 @@ func shutdownCommands() (all []command) {
 		{`pvenode wakeonlan (\S+)`, func(s *shell) {
 			n := s.mate(s.args[1])
 			refuseIf(n == nil || !n.wakes, 255, "No wake on LAN MAC address defined for '%s'!", s.args[1])
+			if n.up && s.c.opt.Outside != nil || n.switchMachine(Wake) {
+				return
+			}
 			s.c.later(s.c.opt.BootTime, func() {
 				if !n.up {
 					n.powerOn()

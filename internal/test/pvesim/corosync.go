@@ -45,7 +45,7 @@ func (c *Cluster) tickMembership() {
 			n.followNetwork()
 		}
 		if c.opt.Watchdog && n.up && !n.quorate && n.view().ha.lrm[n.name].hasLock() && c.since(n.lostAt) >= c.paced(watchdogTimeout) {
-			n.powerOff()
+			n.expireWatchdog()
 		}
 	}
 }

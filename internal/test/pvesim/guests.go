@@ -300,7 +300,7 @@ func (q *call) managed(g *guestConf) *object {
 
 // guestStop works without quorum, because the process is local. What is wrong is seen by the task.
 func guestStop(q *call) any {
-	return q.start("qmstop", q.str("vmid"), 2*time.Second, func(*task) {
+	return q.perform("qmstop", q.str("vmid"), 2*time.Second, func(*task) {
 		g := q.findGuest()
 		if r := q.managed(g); r != nil && q.n.quorate {
 			r.set["state"] = "stopped"
@@ -308,7 +308,7 @@ func guestStop(q *call) any {
 		}
 		g.refuseLocked()
 		delete(q.c.running, g.vmid)
-	})
+	}).upid()
 }
 
 // IgnoreShutdown makes a guest not react to a request to shut down.
@@ -419,7 +419,7 @@ func guestDelete(q *call) any {
 	refuseIf(truth(g.conf["protection"]), 500, "can't remove VM - protection mode enabled")
 	refuseIf(f.find(haResources, g.sid()) != nil && !q.flag("purge"), 500, "unable to remove VM - used in HA resources")
 	refuseIf(q.c.runsOn(g, q.n), 500, "VM is running - destroy failed")
-	return q.start("qmdestroy", g.vmid, time.Second, func(*task) {
+	return q.perform("qmdestroy", fmt.Sprint(g.vmid), time.Second, func(*task) {
 		g.refuseLocked()
 		for key := range g.conf {
 			if s, name := f.volume(g.conf[key]); s != nil && diskKeyRE.MatchString(key) {
@@ -436,7 +436,7 @@ func guestDelete(q *call) any {
 			left := slices.DeleteFunc(j.list("vmid"), func(id string) bool { return id == fmt.Sprint(g.vmid) })
 			j.set["vmid"] = strings.Join(left, ",")
 		}
-	})
+	}, f.rbdImages(g)...).upid()
 }
 
 // guestConfigure changes a guest at once. The real one keeps some changes of a running guest until it was stopped, but its answers

@@ -36,6 +36,7 @@ type node struct {
 	up        bool            // powered
 	wakes     bool            // WakeOnLAN
 	stuck     bool            // StayDown
+	switching bool            // it is off, and its real machine is not off yet
 	unplugged bool            // no interface has its address
 	stopping  bool            // it shuts down
 	halted    map[string]bool // units that run on every node, but were stopped
@@ -70,6 +71,7 @@ type node struct {
 	ssh     *sshServer
 
 	localHTTP func(url string) (string, error) // see ServeLocal
+	written   map[string]bool                  // the files of the last WriteEtcPVE
 	journal   []logged                         // see Log
 }
 
@@ -146,8 +148,9 @@ func (n *node) updatePorts() {
 func (c *Cluster) SetNodeDown(i int, down bool) error {
 	return c.attempt(func() {
 		if n := c.node(i); down {
+			n.switching = false
 			n.powerOff()
-		} else if !n.up {
+		} else if !n.up && !n.switching {
 			n.powerOn()
 		}
 	})
@@ -194,7 +197,14 @@ func (n *node) powerOn() {
 
 // goDown cuts the power; a reboot brings it back.
 func (n *node) goDown(reboot bool) {
+	wasUp := n.up
 	n.powerOff()
+	if n.c.opt.Outside != nil {
+		if wasUp {
+			n.switchMachine(choose(reboot, Reset, PowerCut))
+		}
+		return
+	}
 	n.c.later(n.c.opt.BootTime, func() {
 		if reboot && !n.up && !n.stuck {
 			n.powerOn()

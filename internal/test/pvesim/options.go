@@ -63,11 +63,13 @@ type Options struct {
 	// PerformCommand gets the commands of Ceph that come over SSH and that the simulator would accept. With true its reply is the
 	// answer. The cluster is locked until it returns.
 	PerformCommand func(CephCommand) (Reply, bool)
-	// PerformOSD starts, stops or erases an OSD of a real Ceph. The cluster is locked until it returns.
+	// PerformOSD starts, stops or erases an OSD of a real Ceph. The cluster is not locked meanwhile.
 	PerformOSD func(OSDWork) error
 	// AskCeph sends a command to a real Ceph and returns its JSON: "status", "osd dump", "osd set noout" and so on. nil without an
 	// error leaves the command to the simulator.
 	AskCeph func(command string) ([]byte, error)
+	// Outside runs commands on real machines, and switches their power. nil: the machines are simulated too.
+	Outside RealMachines
 }
 
 // Real is a set of faults of a real Proxmox VE.

@@ -54,7 +54,7 @@ func (n *node) runCommand(line, stdin string) (out output) {
 		case rule != nil && rule.Status != 0:
 			out = output{stderr: rule.Reason + "\n", exit: rule.Status}
 		default:
-			out = n.execute(line, stdin)
+			out = n.executeAnywhere(line, stdin)
 		}
 		n.c.record(Call{Node: n.id, Method: "SSH", Path: line, Status: out.exit, Identity: "root"})
 		crashed := n.c.countRequest()
@@ -68,7 +68,7 @@ func (n *node) runLocal(line string) output {
 	if rule := n.c.matchCommand(n, line); rule != nil && rule.Status != 0 {
 		return output{stderr: rule.Reason + "\n", exit: rule.Status}
 	}
-	return n.execute(line, "")
+	return n.executeAnywhere(line, "")
 }
 
 var (
@@ -78,17 +78,27 @@ var (
 	settingRE = regexp.MustCompile(`^(?:env )?(?:\w+=\S+ )+`) // VAR=value before a command
 )
 
+// splitWords returns the words of a command line, without their quotes.
+func splitWords(line string) (words []string) {
+	for _, word := range wordRE.FindAllString(line, -1) {
+		words = append(words, quotesRE.ReplaceAllString(word, "$1$2$3"))
+	}
+	return words
+}
+
+// hasShellSyntax reports whether a command line has special characters that are not quoted.
+func hasShellSyntax(line string) bool {
+	return strings.ContainsAny(quotesRE.ReplaceAllString(line, ""), "|&;<>()$`*?")
+}
+
 // execute runs a command as root. One that no pattern matches ends with 127 and is remembered, as one whose special characters are
 // not quoted.
 func (n *node) execute(line, stdin string) output {
-	s := &shell{node: n, stdin: stdin}
-	for _, word := range wordRE.FindAllString(line, -1) {
-		s.words = append(s.words, quotesRE.ReplaceAllString(word, "$1$2$3"))
-	}
+	s := &shell{node: n, stdin: stdin, words: splitWords(line)}
 	text := settingRE.ReplaceAllString(strings.Join(s.words, " "), "")
 	for _, c := range n.c.commands {
 		s.args = c.pattern.FindStringSubmatch(text)
-		if s.args == nil || strings.ContainsAny(quotesRE.ReplaceAllString(line, ""), "|&;<>()$`*?") {
+		if s.args == nil || hasShellSyntax(line) {
 			continue
 		}
 		out := output{}
@@ -249,9 +259,8 @@ func (s *sshServer) session(ch ssh.Channel, sent <-chan *ssh.Request) bool {
 		}
 		var payload struct{ Command string }
 		parseErr := ssh.Unmarshal(r.Payload, &payload)
-		_ = r.Reply(true, nil)                                // a broken connection ends the loop
-		stdin, err := io.ReadAll(io.LimitReader(ch, 256<<20)) // programs are uploaded this way
-		if err != nil || parseErr != nil {
+		_ = r.Reply(true, nil) // a broken connection ends the loop
+		if parseErr != nil {
 			return false
 		}
 		// The line is that of a login shell: one line of output, and the command.
@@ -259,7 +268,18 @@ func (s *sshServer) session(ch ssh.Channel, sent <-chan *ssh.Request) bool {
 		if m := shellRE.FindStringSubmatch(command); m != nil {
 			before, command = m[1]+"\n", m[2]
 		}
-		out := s.n.runCommand(command, string(stdin))
+		var out output
+		if process := s.n.processFor(command); process != nil {
+			_, _ = io.WriteString(ch, before) // the process notices a client that is gone
+			before = ""
+			out.exit = s.streamProcess(process, command, ch, sent)
+		} else {
+			stdin, err := io.ReadAll(io.LimitReader(ch, 256<<20)) // programs are uploaded this way
+			if err != nil {
+				return false
+			}
+			out = s.n.runCommand(command, string(stdin))
+		}
 		if out.cut {
 			return false
 		}
