@@ -144,6 +144,17 @@ func (p *program) faultCommands(app *kingpin.Application) {
 	nodes := power.Arg("node", "Node ids; none: all.").Ints()
 	p.inLab(power, func(ctx context.Context, l *lab.Lab) error { return l.PowerOn(ctx, *nodes...) })
 
+	reinstall := app.Command("reinstall", "Install Proxmox VE again on the boot disk of a node, for `quorate node add`. Its OSDs keep their data.")
+	fresh := reinstall.Arg("node", "Node id.").Required().Int()
+	p.inLab(reinstall, func(ctx context.Context, l *lab.Lab) error {
+		if err := l.Reinstall(ctx, *fresh); err != nil {
+			return err
+		}
+		fmt.Printf("%s is a new machine; the password of root is %s. Add it on another node with: quorate node add %s\n",
+			lab.NodeName(*fresh), lab.PVEPassword, l.Addr(*fresh, lab.Link0))
+		return nil
+	})
+
 	heal := app.Command("heal", "Repair faults, and what commands of quorate have left. Returns when the lab is healthy again.")
 	names := heal.Arg("fault", `Names of faults, or one with its arguments in quotes; none: all.`).Strings()
 	p.inLab(heal, func(ctx context.Context, l *lab.Lab) error { return l.Heal(ctx, *names...) })

@@ -276,6 +276,20 @@ func (l *Lab) Heal(ctx context.Context, names ...string) error {
 			return err
 		}
 	}
+	if err := l.endFaults(ctx, names); err != nil {
+		return err
+	}
+	if len(names) == 0 && len(l.outsiders()) > 0 {
+		return l.needAllMembers()
+	}
+	if l.o.Operable && len(l.inEffect()) == 0 {
+		return l.repairCluster(ctx)
+	}
+	return nil
+}
+
+// endFaults repairs the faults with some names, or all.
+func (l *Lab) endFaults(ctx context.Context, names []string) error {
 	unlock, err := l.lock(ctx)
 	if err != nil {
 		return err
@@ -298,9 +312,6 @@ func (l *Lab) Heal(ctx context.Context, names ...string) error {
 		if err != nil {
 			return err
 		}
-	}
-	if l.o.Operable && len(l.inEffect()) == 0 {
-		return l.repairCluster(ctx)
 	}
 	return nil
 }
@@ -395,7 +406,7 @@ func (l *Lab) Active() []ActiveFault {
 
 // inEffect are the active faults whose repair has not begun. A node that has switched itself off counts as one.
 func (l *Lab) inEffect() []ActiveFault {
-	return append(slices.DeleteFunc(l.Active(), func(f ActiveFault) bool { return f.Healing }), l.switchedOff()...)
+	return append(slices.DeleteFunc(l.Active(), func(f ActiveFault) bool { return f.Healing }), l.byCommands()...)
 }
 
 func (l *Lab) faultsPath() string { return filepath.Join(l.o.Dir, "faults.json") }

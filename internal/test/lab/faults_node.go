@@ -96,7 +96,7 @@ func restartCorosync(ctx context.Context, l *Lab, _ ActiveFault) error {
 			}
 		}
 	}
-	if err := l.configureCorosync(l.Nodes(), ""); err != nil {
+	if err := l.configureCorosync(l.listed(), ""); err != nil {
 		return err
 	}
 	if err := l.revive(ctx); err != nil {

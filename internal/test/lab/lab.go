@@ -262,6 +262,9 @@ func (l *Lab) Status(ctx context.Context) []string {
 	for _, f := range l.switchedOff() {
 		faults = append(faults, NodeName(numbers(f.Args)[0])+" is off")
 	}
+	for _, o := range l.outsiders() {
+		faults = append(faults, l.advice(o))
+	}
 	if len(faults) == 0 {
 		faults = []string{"none"}
 	}

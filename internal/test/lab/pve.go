@@ -195,7 +195,7 @@ func (s *pveServer) run(ctx context.Context) error {
 		case <-write.C:
 			err = s.writeFiles()
 		case <-migrate.C:
-			if !s.l.o.PVEStill {
+			if !s.l.o.PVEStill && !s.l.o.Operable { // operations refuse to run during a migration
 				err = migrateNext(s.c)
 			}
 		}
@@ -229,7 +229,7 @@ func (s *pveServer) writeAccess() error {
 func (s *pveServer) writeFiles() error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	conf, err := os.ReadFile(s.l.confPath(1))
+	conf, err := os.ReadFile(s.l.confPath(s.l.listed()[0]))
 	if err != nil {
 		return err
 	}
@@ -253,6 +253,9 @@ func (s *pveServer) follow() error {
 	errs := []error{s.makeFaults(faults)}
 	for _, node := range nodes {
 		view, err := s.view(node)
+		if !s.c.InCluster(node) {
+			view = membership{} // it needs no corosync
+		}
 		errs = append(errs, err,
 			s.c.SetNodeDown(node, !slices.Contains(up, node)), // it also boots a node that its watchdog has reset
 			s.c.SetMembership(node, view.members, view.quorate))

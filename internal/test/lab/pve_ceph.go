@@ -33,6 +33,14 @@ var cephQuestion = regexp.MustCompile(`^ceph ((?:osd (?:ok-to-stop|safe-to-destr
 // cephCommand returns the process for a client of Ceph on a node.
 func (m *machines) cephCommand(node int, argv []string) pvesim.Process {
 	program := m.process(node, argv...)
+	if gone, removes := m.l.removedBy(argv); removes {
+		return func(ctx context.Context, stdin io.Reader, stdout, stderr io.Writer) int {
+			if exit := program(ctx, stdin, stdout, stderr); exit != 0 {
+				return exit
+			}
+			return exitOf(m.l.forgetCeph(ctx, gone), stderr)
+		}
+	}
 	question := cephQuestion.FindStringSubmatch(strings.Join(argv, " "))
 	if question == nil {
 		return program
@@ -56,4 +64,18 @@ func (m *machines) cephCommand(node int, argv []string) pvesim.Process {
 		}
 		return int(reply.errno())
 	}
+}
+
+// removedBy returns the daemon that a command takes out of Ceph for good.
+func (l *Lab) removedBy(argv []string) (d cephDaemon, removes bool) {
+	if len(argv) < 4 {
+		return d, false
+	}
+	name := map[string]string{"ceph mon remove": "mon." + argv[3], "ceph osd purge": "osd." + argv[3], "ceph auth rm": argv[3]}[strings.Join(argv[:3], " ")]
+	for _, d := range l.cephDaemons("") {
+		if d.name() == name {
+			return d, true
+		}
+	}
+	return d, false
 }

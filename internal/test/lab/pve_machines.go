@@ -26,7 +26,8 @@ type machines struct {
 
 	questions *cephShell // not that of the API, which must not wait for a manager
 
-	startingUnit sync.Mutex
+	startingUnit    sync.Mutex
+	changingMembers sync.Mutex
 }
 
 func newMachines(ctx context.Context, s *pveServer) *machines {
@@ -137,6 +138,24 @@ func exitOf(err error, stderr io.Writer) int {
 		return 128 + int(syscall.SIGKILL)
 	}
 	return ended.ExitCode()
+}
+
+// workOf returns what a task does with the cluster or with the daemons of Ceph, or nil.
+func (m *machines) workOf(w pvesim.Work) func(context.Context, pvesim.Work) error {
+	switch w.Type {
+	case "clusterjoin":
+		return m.join
+	case "cephcreatemon":
+		return func(ctx context.Context, w pvesim.Work) error { return m.l.MakeMon(ctx, w.Node) }
+	case "cephcreatemgr":
+		return func(ctx context.Context, w pvesim.Work) error { return m.l.MakeMgr(ctx, w.Node) }
+	case "cephcreateosd":
+		return func(ctx context.Context, w pvesim.Work) error {
+			_, err := m.l.MakeOSD(ctx, w.Node)
+			return err
+		}
+	}
+	return nil
 }
 
 // stopVM is `qm stop` for a real VM, and nil for another guest.

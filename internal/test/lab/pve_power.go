@@ -53,8 +53,22 @@ func (l *Lab) switchedOff() (faults []ActiveFault) {
 	return faults
 }
 
+// byCommands are faults with the effect of what commands of quorate have done to nodes.
+func (l *Lab) byCommands() []ActiveFault {
+	faults := l.switchedOff()
+	for _, o := range l.outsiders() {
+		faults = append(faults, o.fault())
+	}
+	return faults
+}
+
 // IsOn fails if the lab has no such node, or if the node has switched itself off.
 func (l *Lab) IsOn(node int) error {
+	for _, o := range l.outsiders() {
+		if o.Node == node && !o.Reinstalled {
+			return errors.New(l.advice(o))
+		}
+	}
 	for _, r := range l.offRecords() {
 		switch {
 		case r.Node != node:
@@ -132,6 +146,11 @@ func (l *Lab) switchOff(ctx context.Context, node int, away time.Duration) error
 	if err := writeJSON(l.offPath(strconv.Itoa(node)), r); err != nil {
 		return err
 	}
+	return l.cutPower(ctx, node)
+}
+
+// cutPower cuts the cables of a node that is recorded as off, and kills its processes.
+func (l *Lab) cutPower(ctx context.Context, node int) error {
 	return errors.Join(l.rewire(ctx), powerOff(ctx, l, ActiveFault{Args: []string{strconv.Itoa(node)}}))
 }
 

@@ -12,17 +12,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
 // Heal also repairs what commands of quorate have left in an operable lab, whether they have ended or were killed.
 
 // What drills leave has these names.
 const (
-	drillName  = "quorate-drill" // of a test VM, and the beginning of that of a test image
+	drillName  = "quorate-drill" // of a test VM
 	drillTable = "quorate_drill" // the beginning of the name of a table of the firewall
-	drillTimer = "quorate-drill-undo.timer"
 )
 
 // Files below /etc/pve.
@@ -55,13 +52,14 @@ func (l *Lab) repairMachines(ctx context.Context, names []string) error {
 		return err
 	}
 	err := each(l.nodesUp(), func(node int) error {
-		_, _ = l.onSimulatedNode(ctx, node, "systemctl stop "+drillTimer) // it fails without a timer
-		tables, err := l.drillTables(ctx, node)
-		for _, table := range tables { // through the simulator, which follows
-			_, deleteErr := l.onSimulatedNode(ctx, node, "nft delete "+table)
-			err = errors.Join(err, deleteErr)
+		for _, timer := range []string{"quorate-drill-undo.timer", "quorate-drill-reconnect.timer"} {
+			_, _ = l.onSimulatedNode(ctx, node, "systemctl stop "+timer) // it fails without that timer
 		}
-		return errors.Join(err, l.enableOSDs(node))
+		tables, err := l.drillTables(ctx, node)
+		if len(tables) > 0 {
+			_, err = l.callPVE(ctx, "mend", pveCall{Node: node})
+		}
+		return errors.Join(err, l.undoCommands(ctx, node))
 	})
 	if err != nil {
 		return err
@@ -173,8 +171,8 @@ func (l *Lab) waitSimulatedQuorum(ctx context.Context) error {
 
 // releaseClusterLock removes the lock of a command that was killed. Other commands would wait two minutes for it.
 func (l *Lab) releaseClusterLock(ctx context.Context) error {
-	if running, err := l.quorateProcesses(l.Nodes()...); len(running) > 0 || err != nil {
-		return err
+	if slices.ContainsFunc(l.Nodes(), func(node int) bool { return l.Running(node, shutdownUnit) }) {
+		return nil
 	}
 	_, _ = l.inCluster(ctx, "rmdir /etc/pve/"+clusterLock) // it fails without a lock
 	return nil
@@ -188,7 +186,7 @@ func (l *Lab) undoShutdown(ctx context.Context) error {
 	return l.runProgram(ctx, "shutdown", "--undo")
 }
 
-// repairCeph takes back the flags and the weights of operations, removes test images, and waits until Ceph is healthy.
+// repairCeph takes back the flags and the weights of operations, and waits until Ceph is healthy.
 func (l *Lab) repairCeph(ctx context.Context) error {
 	if !l.o.Ceph {
 		return nil
@@ -228,17 +226,26 @@ func (l *Lab) repairCeph(ctx context.Context) error {
 	if err := l.cephDo(ctx, commands...); err != nil {
 		return err
 	}
-	if err := l.WaitCephHealthy(ctx); err != nil {
+	if err := each(l.Nodes(), func(node int) error { return l.giveOSDs(ctx, node) }); err != nil {
 		return err
 	}
-	images, err := l.images(ctx, cephRBDPool)
-	var left pvesim.Work
-	for _, name := range images {
-		if strings.HasPrefix(name, drillName) {
-			left.Images = append(left.Images, pvesim.Image{Pool: cephRBDPool, Name: name})
+	return l.WaitCephHealthy(ctx)
+}
+
+// giveOSDs creates OSDs on a node that has none, because it was removed and has joined again.
+func (l *Lab) giveOSDs(ctx context.Context, node int) error {
+	if slices.ContainsFunc(l.cephDaemons("osd"), func(d cephDaemon) bool { return d.Node == node }) {
+		return nil
+	}
+	for _, disk := range []string{"/dev/sdb", "/dev/sdc"} {
+		create := fmt.Sprintf("pvesh create /nodes/%s/ceph/osd --dev %s", NodeName(node), disk)
+		for _, line := range []string{"ceph-volume lvm zap --destroy " + disk, create} {
+			if _, err := l.onSimulatedNode(ctx, node, line); err != nil {
+				return err
+			}
 		}
 	}
-	return errors.Join(err, l.removeImages(ctx, left))
+	return nil
 }
 
 // endMaintenance ends the maintenance mode of all nodes, and gives up a rolling update.

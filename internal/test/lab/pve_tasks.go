@@ -15,6 +15,9 @@ import (
 // only simulated.
 func (s *pveServer) perform(ctx context.Context, w pvesim.Work) bool {
 	work := s.l.workOf(w)
+	if work == nil && s.machines != nil {
+		work = s.machines.workOf(w)
+	}
 	if work == nil {
 		return false
 	}
@@ -28,7 +31,7 @@ func (s *pveServer) perform(ctx context.Context, w pvesim.Work) bool {
 	return true
 }
 
-// workOf returns what a task does with real daemons, or nil.
+// workOf returns what a task does with images or real VMs, or nil.
 func (l *Lab) workOf(w pvesim.Work) func(context.Context, pvesim.Work) error {
 	id, _ := strconv.Atoi(w.ID) // other tasks have no VM
 	_, err := l.vm(id)
@@ -42,11 +45,6 @@ func (l *Lab) workOf(w pvesim.Work) func(context.Context, pvesim.Work) error {
 		return func(ctx context.Context, w pvesim.Work) error { return l.startVMAgain(ctx, w.Node, id) }
 	case (w.Type == "qmshutdown" || w.Type == "qmstop") && realVM:
 		return func(ctx context.Context, _ pvesim.Work) error { return l.StopVM(ctx, id) }
-	case w.Type == "cephcreateosd" && l.o.Operable:
-		return func(ctx context.Context, w pvesim.Work) error {
-			_, err := l.MakeOSD(ctx, w.Node)
-			return err
-		}
 	}
 	return nil
 }

@@ -52,15 +52,24 @@ func (m *machines) prepareUnits() error {
 	}
 	var errs []error
 	for _, node := range m.l.Nodes() {
-		if exit, _, stderr := m.s.c.RunCommand(node, "install -D -m 0755 /dev/stdin "+shellQuote(m.program), "the program of the lab\n"); exit != 0 {
-			m.s.report(fmt.Errorf("operations cannot run as units: %s", stderr))
-		}
+		errs = append(errs, m.installProgram(node))
 	}
 	script := fmt.Sprintf("#!/bin/bash\nexec %s %s %s %s \"$QUORATE_LAB_NODE ${0##*/} ${*@Q}\"\n", shellQuote(self), RoleCommand, shellName, shellQuote(m.l.o.Dir))
 	for _, name := range strings.Fields("cat date find install mv rm sync systemctl tee") {
 		errs = append(errs, writeFile(filepath.Join(m.l.unitPath(), name), []byte(script), 0o755))
 	}
 	return errors.Join(errs...)
+}
+
+// installProgram gives a simulated node a file at the path of the program, because a command looks for itself there.
+func (m *machines) installProgram(node int) error {
+	if m.program == "" || strings.ContainsAny(m.program, " \t\n") { // the simulator has no such names; operations then run in the terminal
+		return nil
+	}
+	if exit, _, stderr := m.s.c.RunCommand(node, "install -D -m 0755 /dev/stdin "+shellQuote(m.program), "the program of the lab\n"); exit != 0 {
+		return fmt.Errorf("%s: %s", NodeName(node), stderr)
+	}
+	return nil
 }
 
 func shellQuote(word string) string { return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'" }

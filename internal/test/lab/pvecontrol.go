@@ -84,6 +84,10 @@ func (s *pveServer) control(w http.ResponseWriter, r *http.Request) {
 			s.c.KillGuest(q.VM.ID)
 		case "start":
 			s.c.StartGuest(q.VM.ID)
+		case "reinstall":
+			err = s.reinstall(q.Node)
+		case "mend":
+			s.c.FlushFirewall(q.Node)
 		case "run":
 			reply.Exit, reply.Stdout, reply.Stderr = s.c.RunCommand(q.Node, q.Command, string(q.Stdin))
 		default:
@@ -97,6 +101,16 @@ func (s *pveServer) control(w http.ResponseWriter, r *http.Request) {
 		reply.Interrupted, reply.Error = errors.Is(err, pvesim.ErrInterrupted), err.Error()
 	}
 	_ = json.NewEncoder(w).Encode(reply) // the caller notices an incomplete reply
+}
+
+// reinstall installs a node again that is off in the lab.
+func (s *pveServer) reinstall(node int) error {
+	s.following.Lock()
+	defer s.following.Unlock()
+	if err := errors.Join(s.c.SetNodeDown(node, true), s.c.Reinstall(node)); err != nil {
+		return err
+	}
+	return s.machines.installProgram(node)
 }
 
 // addGuest makes the configuration of a VM if it has none.

@@ -329,6 +329,9 @@ func (c *Cluster) SlowCorosyncReload(d time.Duration) { c.update(func() { c.relo
 
 func (c *Cluster) dropMember(n *node) {
 	c.leaveFilesOf(n)
+	if c.opt.Outside != nil {
+		c.opt.Outside.Removed(n.id)
+	}
 	if n.replaced { // the new installation is not affected
 		n.listed, n.replaced, n.links = false, false, nil
 	} else {

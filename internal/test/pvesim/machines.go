@@ -21,6 +21,8 @@ type RealMachines interface {
 	// Power reports that a node goes off or is woken. The cluster is locked, so it must return at once. The node changes its state
 	// when SetNodeDown says so.
 	Power(node int, change PowerChange)
+	// Removed reports that a node was removed from corosync.conf. The cluster is locked, so it must return at once.
+	Removed(node int)
 }
 
 // A Process is a command on a real machine. It has to end with ctx. The cluster is not locked meanwhile.
@@ -187,6 +189,12 @@ func (c *Cluster) BootUnits(i int) (names []string) {
 	})
 	return names
 }
+
+// FlushFirewall removes the rules of drills from node i.
+func (c *Cluster) FlushFirewall(i int) { c.update(func() { c.node(i).cutLinks = nil }) }
+
+// InCluster reports whether node i has a corosync.conf.
+func (c *Cluster) InCluster(i int) bool { return read(c, func() bool { return c.node(i).inCluster() }) }
 
 // FollowCeph takes over the state of the OSDs, the flags and the pools from Options.AskCeph. The API does so by itself, but the start
 // of a guest depends on them too.
