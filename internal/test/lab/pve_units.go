@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -41,7 +42,7 @@ func (l *Lab) program() string {
 	return path
 }
 
-// unitPath has the only programs that a unit finds. They pass their command on to the simulated node.
+// unitPath has the only programs that a unit finds. Except for ssh, they pass their command on to the simulated node.
 func (l *Lab) unitPath() string { return filepath.Join(l.NodeDir(0), "unit-bin") }
 
 // prepareUnits puts the program on the simulated nodes, and writes the programs of unitPath.
@@ -57,6 +58,9 @@ func (m *machines) prepareUnits() error {
 	script := fmt.Sprintf("#!/bin/bash\nexec %s %s %s %s \"$QUORATE_LAB_NODE ${0##*/} ${*@Q}\"\n", shellQuote(self), RoleCommand, shellName, shellQuote(m.l.o.Dir))
 	for _, name := range strings.Fields("cat date find install mv rm sync systemctl tee") {
 		errs = append(errs, writeFile(filepath.Join(m.l.unitPath(), name), []byte(script), 0o755))
+	}
+	if ssh, err := exec.LookPath("ssh"); err == nil { // it names the keys
+		errs = append(errs, writeFile(filepath.Join(m.l.unitPath(), "ssh"), []byte("#!/bin/sh\nexec "+shellQuote(ssh)+` "$@"`+"\n"), 0o755))
 	}
 	return errors.Join(errs...)
 }
