@@ -4,19 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
 	"text/tabwriter"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/dashboards"
 	"github.com/quorate/quorate/internal/test/lab"
-	"github.com/quorate/quorate/packaging"
 )
 
 func (p *program) labCommands(app *kingpin.Application) {
@@ -44,11 +39,16 @@ func (p *program) labCommands(app *kingpin.Application) {
 		return nil
 	})
 	p.demo(app)
+	p.messages(app)
 	p.add(app.Command("down", "Remove the lab: end its processes and delete its directory."), func(ctx context.Context) error {
 		return lab.Remove(ctx, p.dir, p.log())
 	})
 	p.inLab(app.Command("status", "Show the nodes, the health of Ceph and the active faults."), func(ctx context.Context, l *lab.Lab) error {
 		fmt.Println(strings.Join(l.Status(ctx), "\n"))
+		if l.IsDemo() {
+			note(lab.DemoNote)
+			note(l.DemoProblem())
+		}
 		return nil
 	})
 
@@ -66,10 +66,14 @@ func (p *program) labCommands(app *kingpin.Application) {
 		if err != nil {
 			return err
 		}
-		cmd := l.Command(ctx, *node, append([]string{"env", "--chdir", dir}, *argv...)...)
-		if _, err := os.Stat(l.RootHome()); err == nil {
-			cmd.Env = append(cmd.Env, "HOME="+l.RootHome())
+		if l.IsDemo() {
+			if err := l.CheckDemoCommand(*node, *argv); err != nil {
+				return err
+			}
+			note(lab.DemoNote)
+			defer func() { note(l.DemoProblem()) }()
 		}
+		cmd := l.RootCommand(ctx, *node, append([]string{"env", "--chdir", dir}, *argv...)...)
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 		return cmd.Run()
 	})
@@ -97,33 +101,6 @@ func (p *program) labCommands(app *kingpin.Application) {
 	role := app.Command(lab.RoleCommand, "Be a daemon of a lab.").Hidden()
 	roleArgs := role.Arg("args", "As the lab gives them.").Strings()
 	p.add(role, func(ctx context.Context) error { return lab.PlayRole(ctx, *roleArgs) })
-}
-
-func (p *program) demo(app *kingpin.Application) {
-	c := app.Command("demo", "Start a lab with Ceph, a simulated Proxmox VE, exporters, Prometheus and Alertmanager, and print the addresses of their pages.")
-	var o lab.DemoOptions
-	c.Flag("exporter", "Path of the quorate program (default: in the directory of this program).").StringVar(&o.Exporter)
-	c.Flag("port", "First port on loopback. Prometheus uses this port, then the exporters, Alertmanager and the list of sent alerts the next ones.").Default("19920").IntVar(&o.Port)
-	pace := c.Flag("pace", "Divide all durations of alert rules and routes by this number, so that alerts fire sooner.").Default("1").Float64()
-	p.add(c, func(ctx context.Context) error {
-		if o.Exporter == "" {
-			self, err := os.Executable()
-			if err != nil {
-				return err
-			}
-			o.Exporter = filepath.Join(filepath.Dir(self), "quorate")
-		}
-		var err error
-		if o.Alertmanager, err = fs.ReadFile(packaging.Examples(), packaging.Alertmanager); err != nil {
-			return err
-		}
-		if o.Prometheus, err = fs.ReadFile(packaging.Examples(), packaging.Prometheus); err != nil {
-			return err
-		}
-		o.Dir, o.Log, o.Pace = p.dir, p.log(), lab.Pace(*pace)
-		o.Rules, o.Dashboards, o.Provisioning = alerts.Rules(), dashboards.Files(), dashboards.Provisioning()
-		return lab.Demo(ctx, o, os.Stdout)
-	})
 }
 
 func (p *program) faultCommands(app *kingpin.Application) {

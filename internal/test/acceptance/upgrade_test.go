@@ -49,9 +49,9 @@ quorate pager install --auto-approve --notify /root/notify --heartbeat http://12
 	}
 }
 
-func TestTheDemoShowsTheUnitOfThePager(t *testing.T) {
+func TestTheLabShowsTheUnitOfThePager(t *testing.T) {
 	if lab.PagerUnitFile != pager.AlertmanagerUnitFile {
-		t.Errorf("the demo writes %s, but status looks for %s", lab.PagerUnitFile, pager.AlertmanagerUnitFile)
+		t.Errorf("the lab writes %s, but status looks for %s", lab.PagerUnitFile, pager.AlertmanagerUnitFile)
 	}
 }
 

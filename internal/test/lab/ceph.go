@@ -122,7 +122,7 @@ func (l *Lab) cephConf(m made) (string, error) {
 	var b strings.Builder
 	err = t.Execute(&b, map[string]any{
 		"FSID": m.FSID, "MonHost": strings.Join(mons, ","), "Network": l.cephAddr(0) + "/24", "Dir": l.cephDir(),
-		"Replicas": replicas, "MinReplicas": max(1, replicas-1), "Chooseleaf": chooseleaf, "Daemons": daemons,
+		"Replicas": replicas, "MinReplicas": max(1, replicas-1), "Chooseleaf": chooseleaf, "Daemons": daemons, "Services": l.o.Services,
 	})
 	return b.String(), err
 }
@@ -153,14 +153,14 @@ func cephCaps(name string) []string {
 	return []string{"mon", "allow *", "mgr", "allow *", "osd", "allow *", "mds", "allow *"}
 }
 
-// makeKeys writes the keyrings of the first start. In a bare lab, others make client.quorate.
+// makeKeys writes the keyrings of the first start. In a bare lab and in one with services, others make client.quorate.
 func (l *Lab) makeKeys(ctx context.Context, daemons []cephDaemon) error {
 	key, err := l.Run(ctx, 0, "ceph-authtool", "--gen-print-key") // monitors of Ceph 20 refuse the older kind of key
 	if err != nil {
 		return err
 	}
 	files := map[string]string{l.keyring("client.admin"): "client.admin", l.keyring("mon."): "mon."}
-	if !l.o.Bare {
+	if !l.o.Bare && !l.o.Services {
 		files[l.CephKeyring()] = cephClient
 	}
 	for _, d := range daemons {

@@ -30,6 +30,8 @@ type Daemon struct {
 	Log     string   // file for stdout and stderr; empty: NodeDir/NAME.log
 	Outside bool     // it belongs to the node, but does not run in the node's namespaces
 	Once    bool     // it does not start again with its node
+	// Supervised means that the process that has started it also starts it again, after a boot too.
+	Supervised bool
 	// Ready returns nil when the daemon can be used. It gets what the daemon has logged since its start. nil: the daemon
 	// can be used as soon as its program runs.
 	Ready func(log string) error `json:"-"`
@@ -55,7 +57,7 @@ func (l *Lab) StartDaemon(ctx context.Context, d Daemon) error {
 	if err != nil {
 		return fmt.Errorf("start %s: %w", daemonName(d), err)
 	}
-	r := record{Daemon: d, identity: id, Stopped: d.Once}
+	r := record{Daemon: d, identity: id, Stopped: d.Once || d.Supervised}
 	err = l.saveRecord(r)
 	if err == nil {
 		err = wait(ctx, func() error { return r.ready(logged) })

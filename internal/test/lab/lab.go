@@ -61,6 +61,8 @@ type Options struct {
 	// needs PVESSH.
 	Operable bool
 	Program  string        // the quorate that units run; empty: the one in the directory of Self
+	Services bool          // the services that quorate installs over SSH run as real processes; needs Operable
+	Pace     Pace          // of the alert rules that these services get
 	HAPace   int           // how many times faster than in reality the HA manager works; 0: 1
 	Token    time.Duration // corosync's token timeout; 0: corosync's default
 	Self     string        // program that plays the lab's roles (RoleCommand); empty: this one

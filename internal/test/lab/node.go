@@ -54,11 +54,15 @@ func (l *Lab) makeNode(ctx context.Context, node int) error {
 	if err := l.plugIn(ctx, node); err != nil {
 		return err
 	}
-	return l.StartDaemon(ctx, Daemon{
+	err := l.StartDaemon(ctx, Daemon{
 		Name: holderName, Node: node, Outside: true, Ready: logs(holderReady),
 		Argv: []string{"ip", "netns", "exec", filepath.Base(l.namespace(node)), "unshare", "--mount", "--uts", "--propagation", "private",
 			"sh", "-c", nodeScript, "sh", dir, NodeName(node), kind, holderReady},
 	})
+	if err != nil || !l.o.Services || node == qnetdNode {
+		return err
+	}
+	return l.makeOwnDirs(ctx, node)
 }
 
 // Command prepares a command that runs on a node, in its root directory and with the environment of this process.

@@ -62,7 +62,8 @@ func (p Pace) File(text []byte) (map[string]any, error) {
 }
 
 func (p Pace) scale(key string, value any) any {
-	keys := []string{"interval", "query_offset", "for", "keep_firing_for", "group_wait", "group_interval", "repeat_interval"}
+	keys := []string{"interval", "query_offset", "for", "keep_firing_for", "group_wait", "group_interval", "repeat_interval",
+		"scrape_interval", "scrape_timeout", "evaluation_interval"}
 	switch value := value.(type) {
 	case map[string]any:
 		for k, v := range value {

@@ -86,6 +86,7 @@ func (l *Lab) servePVE(ctx context.Context, ready func()) error {
 	if o.RootKey, err = l.makeRootKey(); err != nil {
 		return err
 	}
+	services := s.addServices(ctx, &o)
 	c, err := pvesim.New(o)
 	if err != nil {
 		return err
@@ -122,6 +123,9 @@ func (l *Lab) servePVE(ctx context.Context, ready func()) error {
 	c.Start(ctx)
 	if l.o.Operable {
 		s.machines.start()
+	}
+	for _, m := range services {
+		s.tasks.Go(func() { m.supervise(ctx) })
 	}
 	ready()
 	return s.run(ctx)
@@ -215,10 +219,12 @@ func (s *pveServer) report(err error) {
 
 // writeAccess writes the certificate and the token for clients.
 func (s *pveServer) writeAccess() error {
-	s.c.AddUser(pveUser, "")
-	token, err := s.c.AddToken(pveUser, "exporter", false)
-	errs := []error{err, s.c.Grant("/", pveUser, "PVEAuditor"),
-		writeFile(s.l.PVECA(), s.c.CAPEM(), 0o644), writeFile(s.l.PVEToken(), []byte(token+"\n"), 0o600)}
+	errs := []error{writeFile(s.l.PVECA(), s.c.CAPEM(), 0o644)}
+	if !s.l.o.Services { // else `quorate setup` creates the token
+		s.c.AddUser(pveUser, "")
+		token, err := s.c.AddToken(pveUser, "exporter", false)
+		errs = append(errs, err, s.c.Grant("/", pveUser, "PVEAuditor"), writeFile(s.l.PVEToken(), []byte(token+"\n"), 0o600))
+	}
 	for _, node := range s.l.Nodes() {
 		errs = append(errs, writeFile(filepath.Join(s.l.PVEDir(node), "pve-root-ca.pem"), s.c.CAPEM(), 0o640))
 	}

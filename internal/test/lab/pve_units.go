@@ -167,7 +167,7 @@ type quorateProcess struct {
 	args []string
 }
 
-// quorateProcesses are the commands and units of quorate that run on some nodes, without exporters.
+// quorateProcesses are the commands and units of quorate that run on some nodes, without exporters and pagers.
 func (l *Lab) quorateProcesses(nodes ...int) ([]quorateProcess, error) {
 	var namespaces []string
 	for _, node := range nodes {
@@ -178,7 +178,8 @@ func (l *Lab) quorateProcesses(nodes ...int) ([]quorateProcess, error) {
 	for _, id := range running {
 		line, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", id.Pid)) // empty if the process has just ended
 		argv := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
-		if filepath.Base(argv[0]) == "quorate" && len(argv) > 1 && !slices.Contains(argv, "serve") {
+		isService := slices.Contains(argv, "serve") || len(argv) > 2 && argv[1] == "pager" && (argv[2] == "relay" || argv[2] == "targets")
+		if filepath.Base(argv[0]) == "quorate" && len(argv) > 1 && !isService {
 			found = append(found, quorateProcess{id, argv[1:]})
 		}
 	}

@@ -19,7 +19,7 @@ func roles() map[string]role {
 	return map[string]role{
 		keeperName:    func(ctx context.Context, l *Lab, _ string, ready func()) error { ready(); return l.keep(ctx) },
 		pveName:       func(ctx context.Context, l *Lab, _ string, ready func()) error { return l.servePVE(ctx, ready) },
-		wanderName:    func(ctx context.Context, l *Lab, _ string, ready func()) error { ready(); return l.wander(ctx) },
+		demoName:      serveDemo,
 		pagerName:     func(ctx context.Context, l *Lab, at string, ready func()) error { return l.servePager(ctx, at, ready) },
 		forwardName:   forward,
 		disturberName: disturb,

@@ -432,7 +432,7 @@ func TestNamesOfLabsDiffer(t *testing.T) {
 
 func TestDemoWritesAFolderForGrafana(t *testing.T) {
 	dir := t.TempDir()
-	o := DemoOptions{Dashboards: dashboards.Files(), Provisioning: dashboards.Provisioning(), Pace: 5}
+	o := DemoOptions{Dashboards: dashboards.Files(), Provisioning: dashboards.Provisioning(), Options: Options{Pace: 15}}
 	if err := writeGrafana(dir, o, "127.0.0.1:19920", "127.0.0.1:19921"); err != nil {
 		t.Fatal(err)
 	}

@@ -14,9 +14,6 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
-
-	poll "github.com/quorate/quorate/internal/wait"
 )
 
 const (
@@ -295,37 +292,9 @@ func (l *Lab) vmState(ctx context.Context, id int) (string, error) {
 	return state.Status, err
 }
 
-const (
-	wanderName  = "wander"
-	wanderEvery = 40 * time.Second
-)
-
 // demoVMs are a quiet VM, and one that writes so fast that its migrations take several passes and about ten seconds.
 func demoVMs() []VMOptions {
 	return []VMOptions{{ID: 110, Name: "quiet"}, {ID: 111, Name: "busy", MemoryMiB: 96, WorkingSetPages: 16384, DirtyPagesPerMs: 2}}
-}
-
-// wander is a role: it migrates the VMs in turn, each to the next node that is up.
-func (l *Lab) wander(ctx context.Context) error {
-	for turn := 0; l.exists() == nil; turn++ {
-		if poll.Sleep(ctx, wanderEvery) != nil {
-			return nil
-		}
-		vms, err := l.VMs()
-		if err != nil {
-			return err
-		}
-		if len(vms) == 0 {
-			continue
-		}
-		vm := vms[turn%len(vms)]
-		if to := l.nextNode(vm.Node); to != vm.Node {
-			// The bandwidth is low, so that there is time to watch the migration.
-			r, err := l.Migrate(ctx, vm.ID, to, MigrateOptions{Bandwidth: 16 << 20})
-			fmt.Println(time.Now().Format(time.DateTime), r, err) // it may fail because of a fault
-		}
-	}
-	return nil
 }
 
 // nextNode is the next node that is up, or the same one if there is no other.

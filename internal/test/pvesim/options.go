@@ -52,6 +52,11 @@ type Options struct {
 	// ListenSSH is the same for SSH servers. They also accept RootKey.
 	ListenSSH func(i int) (net.Listener, error)
 	RootKey   ssh.PublicKey
+	// DialFrom connects from node i, for a tunnel of SSH. nil: all ports are closed.
+	DialFrom func(i int, address string) (net.Conn, error)
+	// Intercept gets each command that comes over SSH, and returns its result. It can call simulate once, to leave the command
+	// to the simulator. The cluster is not locked.
+	Intercept func(command ShellCommand, simulate func() Reply) Reply
 
 	// Migrate is called for a migration of a running VM whose process is real (SetGuestProcess). The cluster is locked, so it must
 	// return at once. The work is then done as after BeginMigration. nil: the migration is simulated.

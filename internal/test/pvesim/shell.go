@@ -237,6 +237,10 @@ func (s *sshServer) serve(conn net.Conn) {
 	defer sc.Close()
 	c.wg.Go(func() { ssh.DiscardRequests(requests) })
 	for ch := range channels {
+		if ch.ChannelType() == "direct-tcpip" {
+			c.wg.Go(func() { s.tunnel(ch) })
+			continue
+		}
 		channel, sent, err := ch.Accept()
 		if err != nil {
 			return
@@ -278,7 +282,7 @@ func (s *sshServer) session(ch ssh.Channel, sent <-chan *ssh.Request) bool {
 			if err != nil {
 				return false
 			}
-			out = s.n.runCommand(command, string(stdin))
+			out = s.n.intercept(command, string(stdin))
 		}
 		if out.cut {
 			return false

@@ -1,0 +1,30 @@
+package main
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/alecthomas/kingpin/v2"
+	"github.com/prometheus/common/promslog"
+
+	"github.com/quorate/quorate/internal/test/democheck"
+)
+
+func TestEachCommandIsRunInTheDemo(t *testing.T) {
+	all, _ := addCommands(kingpin.New("quorate", ""), &promslog.Config{})
+	var commands, checked []string
+	for _, c := range all {
+		commands = append(commands, c.clause.FullCommand())
+	}
+	for _, e := range democheck.Entries() {
+		checked = append(checked, e.Command)
+		if !slices.Contains(commands, e.Command) || e.Run == nil {
+			t.Errorf("the entry %q in internal/test/democheck has no command of this name, or no Run", e.Name())
+		}
+	}
+	for _, command := range commands {
+		if !slices.Contains(checked, command) && !slices.Contains(democheck.Missing(), command) {
+			t.Errorf("no test runs `quorate %s` in the demo: add an entry to its group in internal/test/democheck", command)
+		}
+	}
+}

@@ -1,0 +1,108 @@
+package democheck
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/test/lab"
+)
+
+// build returns a directory with the two programs of the demo.
+func build(t *testing.T) string {
+	t.Helper()
+	lab.Need(t, true)
+	bin := t.TempDir()
+	const cmd = "github.com/quorate/quorate/cmd/"
+	if out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", bin+"/", cmd+"quorate", cmd+"quorate-lab").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return bin
+}
+
+// TestLabTour types the commands that the demo prints. Its fault is the loss of pve3.
+func TestLabTour(t *testing.T) {
+	d, _ := Start(t, t, build(t))
+	Contains(t, d.Printed, "Simulated: Proxmox VE")
+	for _, page := range regexp.MustCompile(`http://(\S+)`).FindAllStringSubmatch(d.Printed, -1) {
+		WaitPage(t, page[1], "<html")
+	}
+	_, text, _ := strings.Cut(d.Printed, "\nTour:\n")
+	tour := regexp.MustCompile(`(?m)^  bin/.*$`).FindAllString(text, -1)
+	if len(tour) != 5 {
+		t.Fatalf("the tour has %d commands", len(tour))
+	}
+	pages := d.Pages(t)
+
+	d.Shell(t, tour[0]).Want(t, 0, "Cluster quorate-lab: healthy", "tolerates the loss of any one node", "0 firing", "are simulated")
+	lost := time.Now()
+	d.Shell(t, tour[1]).Want(t, 0)
+	const subject = "CRITICAL Node pve3 is down (quorate-lab)"
+	d.Shell(t, tour[2]).Want(t, 0, subject, "HA restarts 1 guest: db1 (qemu/103)", "ci-runner", "First step:")
+	t.Logf("the message came %.0f s after the loss", time.Since(lost).Seconds())
+	WaitPage(t, pages.Messages, subject, "are simulated")
+	d.Shell(t, tour[3]).Want(t, 0, "pve3", "db1")
+	d.Shell(t, tour[4]).Want(t, 0)
+	WaitPage(t, pages.Status[2]+"/metrics", "corosync_quorate 1")
+	if !d.Lab.Running(3, "quorate") {
+		t.Error("the exporter of pve3 does not run")
+	}
+}
+
+// TestLabCommands runs all entries. With QUORATE_DEMO_DIR it uses the demo there, and the programs in bin/ of the checkout.
+func TestLabCommands(t *testing.T) {
+	lab.Soak(t)
+	if dir := os.Getenv("QUORATE_DEMO_DIR"); dir != "" {
+		bin, err := filepath.Abs("../../../bin")
+		if err != nil {
+			t.Fatal(err)
+		}
+		d := Open(t, bin, dir)
+		for _, e := range Entries() {
+			t.Run(e.Name(), func(t *testing.T) { d.Check(t, e) })
+		}
+		return
+	}
+	bin := build(t)
+	var (
+		d     *Demo // nil: the next entry starts one
+		flags []string
+		stop  = func() {}
+	)
+	for _, e := range Entries() {
+		t.Run(e.Name(), func(entry *testing.T) { // it does not run if -run leaves it out
+			if d == nil || !slices.Equal(e.Flags, flags) {
+				stop()
+				d = nil
+				d, stop = Start(entry, t, bin, e.Flags...)
+				flags = e.Flags
+			}
+			current := d
+			entry.Cleanup(func() {
+				if e.Last || entry.Failed() {
+					d = nil
+				}
+			})
+			current.Check(entry, e)
+		})
+	}
+}
+
+func TestTheManualHasTheTour(t *testing.T) {
+	for _, name := range []string{"README.md", "docs/demo.md"} {
+		text, err := os.ReadFile("../../../" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, step := range lab.Tour() {
+			if Lacks(string(text), step.Command+" # "+step.Comment) != nil {
+				t.Errorf("%s lacks the line: %s # %s", name, step.Command, step.Comment)
+			}
+		}
+	}
+}

@@ -1,0 +1,81 @@
+package democheck
+
+import (
+	"errors"
+	"strings"
+	"testing"
+)
+
+// exitFinding is the exit code of a command that has found a problem or a risk.
+const exitFinding = 6
+
+// reportEntries are those of the commands that find problems and risks.
+func reportEntries() []Entry {
+	return []Entry{
+		{Command: "status", Run: checkStatus},
+		{Command: "what-if", Run: checkWhatIf},
+		{Command: "audit", Run: checkAudit},
+		{Command: "accept", Run: checkAccept},
+		{Command: "report", Run: checkReport},
+		{Command: "history", Run: checkHistory},
+	}
+}
+
+// WaitHealthy waits until `quorate status` reports a healthy cluster.
+func (d *Demo) WaitHealthy(t *testing.T) {
+	t.Helper()
+	Eventually(t, func() error {
+		return Lacks(d.Quorate(t, "status").Stdout, "Cluster quorate-lab: healthy", "tolerates the loss of any one node")
+	})
+}
+
+func checkStatus(t *testing.T, d *Demo) {
+	d.Quorate(t, "status").Want(t, 0, "Cluster quorate-lab: healthy", "3 of 3 online", "6 up and 6 in", "firing, read from pve", "are simulated")
+	d.Tool(t, "fault", "osd-down", "4").Want(t, 0)
+	Eventually(t, func() error {
+		status := d.Quorate(t, "status").Stdout
+		if strings.Contains(status, "tolerates the loss of any one node") {
+			return errors.New("status says that a node can fail, but an OSD is down")
+		}
+		return Lacks(status, "5 up and 6 in")
+	})
+	d.Tool(t, "heal").Want(t, 0)
+	d.WaitHealthy(t)
+}
+
+func checkWhatIf(t *testing.T, d *Demo) {
+	d.Quorate(t, "what-if", "pve3").Want(t, 0, "If pve3 fails: tolerated", "vm:103 (db1) starts on pve", "vm:105 (ci-runner) stays off")
+	d.Quorate(t, "what-if", "pve2", "pve3").Want(t, exitFinding, "quorum")
+}
+
+func checkAudit(t *testing.T, d *Demo) {
+	d.Quorate(t, "audit").Want(t, exitFinding, "NoHeartbeat found: the pager has no heartbeat")
+}
+
+func checkAccept(t *testing.T, d *Demo) {
+	const comment = "the demo has no internet"
+	d.Quorate(t, "accept", "NoHeartbeat", "--comment", comment).Want(t, 0)
+	Contains(t, d.QuorateOn(t, 2, "audit").Stdout, comment)
+	d.Quorate(t, "accept", "NoHeartbeat", "--undo").Want(t, 0)
+	if strings.Contains(d.QuorateOn(t, 2, "audit").Stdout, comment) {
+		t.Error("the risk is still accepted")
+	}
+}
+
+func checkReport(t *testing.T, d *Demo) {
+	d.Quorate(t, "report", "--to", "report.txt").Want(t, 0)
+	report := d.ReadFile(t, "report.txt")
+	Contains(t, report, "quorate-lab", "pve3", "HEALTH_OK", "ring1_addr")
+	token, err := d.Lab.Run(t.Context(), 1, "cat", "/etc/quorate/pve-token")
+	_, secret, _ := strings.Cut(strings.TrimSpace(token), "=")
+	if err != nil || strings.Contains(report, secret) {
+		t.Errorf("the report has the secret of the API token, or the token cannot be read (%v)", err)
+	}
+}
+
+func checkHistory(t *testing.T, d *Demo) {
+	d.Tool(t, "fault", "backup-fail", "2").Want(t, 0)
+	Eventually(t, func() error {
+		return Lacks(d.Quorate(t, "history", "--since", "1h").Stdout, "backup", "pve2", "failed")
+	})
+}
