@@ -128,9 +128,10 @@ bench: ## run the benchmarks: costs of the exporter and the pager, 100 live migr
 	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -run '^TestLab(Contention|AbortedQueries)' -v ./internal/qemu/
 	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -timeout 90m -run '^TestLab(Cost|Migrations)' -v ./internal/test/acceptance/
 
-demo: ## start a cluster on this machine, with exporters, Prometheus and Alertmanager
-	@.ci/deps build lab
-	@$(MAKE) --no-print-directory -s build
+PREPARE_DEMO = GO='$(GO)' .ci/demo $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ ./cmd/quorate ./cmd/quorate-lab
+
+demo: ## start a cluster on this machine, with exporters and pagers, and print a tour (docs/demo.md)
+	@$(PREPARE_DEMO)
 	@exec setpriv --pdeathsig TERM bin/quorate-lab demo # ends with make until it is up
 
 demo-down: ## remove the demo
