@@ -215,7 +215,7 @@ func (o *Op) planPagerFiles(node string, files []pager.File, check func(*Op) err
 		}
 	}
 	c := engine.Change{
-		Node: node, Text: fmt.Sprintf("write %d files of the pager, most of them in %s", len(writes), pager.Dir),
+		Node: node, Text: describePagerWrites(len(writes)),
 		Path: "files" + pager.Dir, To: fmt.Sprintf("%d of %d files", len(writes), len(files)), Action: engine.Create,
 		Do: o.do(func(o *Op) error {
 			if err := check(o); err != nil {
@@ -229,6 +229,13 @@ func (o *Op) planPagerFiles(node string, files []pager.File, check func(*Op) err
 	}
 	c.ToOfProgram = c.Action == engine.Create // all files, however many this version has
 	return []engine.Change{c}, restart, nil
+}
+
+func describePagerWrites(files int) string {
+	if files == 1 {
+		return "write 1 file of the pager"
+	}
+	return fmt.Sprintf("write %d files of the pager, most of them in %s", files, pager.Dir)
 }
 
 // unitFile returns the path of a unit that quorate writes.

@@ -48,7 +48,7 @@ func testPagers(t *testing.T, d *Demo, address string) {
 
 func checkOtherAddress(t *testing.T, d *Demo) {
 	t.Cleanup(func() { d.Quorate(t, "pager", "install", "--yes", "--notify", lab.DemoAddress).Want(t, 0) })
-	d.Quorate(t, "pager", "install", "--yes", "--notify", "me@example.org").Want(t, 0)
+	d.Quorate(t, "pager", "install", "--yes", "--notify", "me@example.org").Want(t, 0, "pve3: write 1 file of the pager")
 	testPagers(t, d, "me@example.org")
 }
 

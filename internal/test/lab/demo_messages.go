@@ -5,19 +5,12 @@ import (
 	_ "embed" // demo_messages.html
 	"fmt"
 	"html/template"
-	"io"
-	"mime"
-	"mime/quotedprintable"
-	"net"
 	"net/http"
-	"net/mail"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
-
-	"github.com/emersion/go-smtp"
 
 	poll "github.com/quorate/quorate/internal/wait"
 )
@@ -82,63 +75,6 @@ func (l *Lab) FollowMessages(ctx context.Context, next func(Message) bool) error
 
 // id sorts by time.
 func (m Message) id() string { return fmt.Sprintf("%020d-%s", m.Time.UnixNano(), m.Node) }
-
-// mailServer returns the mail server of a node. It accepts mail for any address, and stores it instead of sending it on.
-func (l *Lab) mailServer(node int) func(net.Listener) {
-	server := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return &mailSession{l: l, node: node}, nil }))
-	server.Domain = NodeName(node)
-	server.ReadTimeout = time.Minute
-	server.WriteTimeout = time.Minute
-	server.MaxMessageBytes = 8 << 20
-	return func(listener net.Listener) {
-		defer server.Close()
-		_ = server.Serve(listener) // until the listener is closed
-	}
-}
-
-// mailSession implements smtp.Session.
-type mailSession struct {
-	l    *Lab
-	node int
-	to   []string
-}
-
-func (s *mailSession) Reset()                               { s.to = nil }
-func (s *mailSession) Logout() error                        { return nil }
-func (s *mailSession) Mail(string, *smtp.MailOptions) error { return nil }
-
-func (s *mailSession) Rcpt(to string, _ *smtp.RcptOptions) error {
-	s.to = append(s.to, to)
-	return nil
-}
-
-func (s *mailSession) Data(r io.Reader) error {
-	m, err := parseMail(r)
-	if err != nil {
-		return err
-	}
-	m.Time = time.Now()
-	m.Node = NodeName(s.node)
-	m.To = s.to
-	return writeJSON(s.l.messagePath(m.id()), m)
-}
-
-// parseMail returns the subject and the body of a mail with plain text.
-func parseMail(r io.Reader) (m Message, err error) {
-	letter, err := mail.ReadMessage(r)
-	if err != nil {
-		return m, err
-	}
-	if m.Subject, err = new(mime.WordDecoder).DecodeHeader(letter.Header.Get("Subject")); err != nil {
-		return m, err
-	}
-	if strings.EqualFold(letter.Header.Get("Content-Transfer-Encoding"), "quoted-printable") {
-		letter.Body = quotedprintable.NewReader(letter.Body)
-	}
-	body, err := io.ReadAll(letter.Body)
-	m.Body = strings.TrimSpace(strings.ReplaceAll(string(body), "\r\n", "\n"))
-	return m, err
-}
 
 //go:embed demo_messages.html
 var messagesHTML string

@@ -72,7 +72,7 @@ func serveDemo(ctx context.Context, l *Lab, firstPort string, ready func()) erro
 	pages.Prometheus = publish(l.forwarder(ctx, prometheusAddress, l.Nodes()...))
 	for _, node := range l.Nodes() {
 		pages.Status = append(pages.Status, publish(l.forwarder(ctx, exporterAddress, node)))
-		serve(node, mailAddress, l.mailServer(node))
+		serve(node, mailAddress, eachConnection(func(conn net.Conn) { l.receiveMail(node, conn) }))
 	}
 	pages.Alertmanager = publish(l.forwarder(ctx, alertmanagerAddress, l.Nodes()...))
 	pages.Messages = publish(func(listener net.Listener) {
@@ -93,22 +93,29 @@ func serveDemo(ctx context.Context, l *Lab, firstPort string, ready func()) erro
 // forwarder returns a server that passes each connection on to an address, on the first of the nodes that accepts it. It does
 // not read the data, so TLS works too.
 func (l *Lab) forwarder(ctx context.Context, address string, nodes ...int) func(net.Listener) {
+	return eachConnection(func(client net.Conn) {
+		for _, node := range nodes {
+			if server, err := l.Dial(ctx, node, "tcp4", address); err == nil {
+				splice(ctx, client, server)
+				return
+			}
+		}
+	})
+}
+
+// eachConnection returns a server that runs until its listener is closed, and its connections have ended.
+func eachConnection(handle func(net.Conn)) func(net.Listener) {
 	return func(listener net.Listener) {
 		var open sync.WaitGroup
 		defer open.Wait()
 		for {
-			client, err := listener.Accept()
+			conn, err := listener.Accept()
 			if err != nil {
 				return
 			}
 			open.Go(func() {
-				defer client.Close()
-				for _, node := range nodes {
-					if server, err := l.Dial(ctx, node, "tcp4", address); err == nil {
-						splice(ctx, client, server)
-						return
-					}
-				}
+				defer conn.Close()
+				handle(conn)
 			})
 		}
 	}

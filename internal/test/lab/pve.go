@@ -125,6 +125,7 @@ func (l *Lab) servePVE(ctx context.Context, ready func()) error {
 		s.machines.start()
 	}
 	for _, m := range services {
+		c.LogEarlierBoot(m.node, 30*24*time.Hour) // else `quorate report` misses the start of its period
 		s.tasks.Go(func() { m.supervise(ctx) })
 	}
 	ready()

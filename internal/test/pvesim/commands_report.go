@@ -33,6 +33,17 @@ func (c *Cluster) Log(i int, entries ...LogEntry) {
 	})
 }
 
+// LogEarlierBoot begins the journal of node i with a boot some time before the current one, which ended with an orderly shutdown.
+func (c *Cluster) LogEarlierBoot(i int, before time.Duration) {
+	c.update(func() {
+		n := c.node(i)
+		boot := n.booted.Add(-before)
+		n.journal = slices.Insert(n.journal, 0,
+			logged{LogEntry{At: boot, Program: "kernel", Message: "Linux version " + n.kernel, Priority: 5}, boot},
+			logged{LogEntry{At: n.booted.Add(-time.Minute), Program: "systemd", Message: "Shutting down.", Priority: 6}, boot})
+	})
+}
+
 func (n *node) log(e LogEntry) {
 	n.logBoot()
 	e.At = choose(e.At.IsZero(), n.c.now.Add(n.spec.ClockSkew), e.At)
