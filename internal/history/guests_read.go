@@ -10,10 +10,11 @@ import (
 
 const allGuests = `{id=~"(qemu|lxc)/.+"}`
 
-// guestUp leaves out old values: those of a node without quorum, and of an exporter or an API that has ended during a restart of
-// Prometheus.
-const guestUp = `max by (cluster, id) (pve_up{GUESTS} unless on (cluster, instance)
-	(up{job="proxmox"} == 0 or pve_up{id=~"cluster/.+"} == 0 or quorate_source_up{source="pve"} == 0))`
+// guestUp leaves out old values: those of a node without quorum, and those that were not in the last scrape. Prometheus repeats a
+// series for 5 minutes if it has ended during a restart of Prometheus.
+const guestUp = `max by (cluster, id) (pve_up{GUESTS}
+	unless on (cluster, instance) (up{job="proxmox"} == 0 or pve_up{id=~"cluster/.+"} == 0 or quorate_source_up{source="pve"} == 0)
+	unless (timestamp(pve_up{GUESTS}) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))))`
 
 // guestFacts are what Prometheus knows about the guests that stopped, moved or lost their node.
 type guestFacts struct {
