@@ -5,7 +5,9 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/provision/preflight"
 	"github.com/quorate/quorate/provision/spec"
+	"github.com/quorate/quorate/provision/steps"
 )
 
 // Import describes the cluster that the nodes of the file are in. The access section and the endpoints of the file stay.
@@ -32,5 +34,36 @@ func (s *Session) Import(ctx context.Context) (*spec.Cluster, error) {
 		n.HostKey = known.HostKey
 		n.Fingerprint = known.Fingerprint
 	}
-	return c, nil
+	if s.changesRepositories(ctx, c) {
+		omitRepository(&c.Spec.PVE)
+	}
+	if c.Metadata.Name == spec.NoCluster {
+		return c, nil
+	}
+	report, err := preflight.Run(preflight.Input{Spec: c, Now: s.Clock.Now()}, nil)
+	c.Spec.KnownErrors = failedChecks(report)
+	return c, err
+}
+
+// changesRepositories returns whether apply would change a package repository with this file, or whether that is unknown. The
+// file names one repository for Proxmox VE and Ceph on all nodes, and a cluster can have a mix.
+func (s *Session) changesRepositories(ctx context.Context, c *spec.Cluster) bool {
+	e := s.env(nodes.ReadOnly(s.nodes()))
+	e.Spec = c
+	for _, step := range steps.All(e) {
+		if step.Name == "repositories" && !step.Unused {
+			changes, err := step.Plan(ctx)
+			return err != nil || len(changes) > 0
+		}
+	}
+	return false
+}
+
+// omitRepository makes apply leave the repositories of the members as they are.
+func omitRepository(p *spec.PVE) {
+	if p.Repository == "no-subscription" {
+		p.Repository = "" // new nodes still get it, as the default
+	} else {
+		p.Repository = "leave"
+	}
 }

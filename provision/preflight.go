@@ -34,16 +34,21 @@ func (s *Session) preflight(ctx context.Context) error {
 // judge shows the errors and warnings of a report. It returns a *PreflightError if there are errors.
 func (s *Session) judge(report preflight.Report) error {
 	err := report.WriteText(s.Redact.Writer(s.Err), "preflight", preflight.Warning)
+	if failed := failedChecks(report); err == nil && len(failed) > 0 {
+		return &PreflightError{Names: failed}
+	}
+	return err
+}
+
+// failedChecks returns the names of the checks that found an error.
+func failedChecks(report preflight.Report) []string {
 	var failed []string
 	for _, f := range report.Findings {
 		if f.Level == preflight.Error && !slices.Contains(failed, f.Check) {
 			failed = append(failed, f.Check)
 		}
 	}
-	if err == nil && len(failed) > 0 {
-		return &PreflightError{Names: failed}
-	}
-	return err
+	return failed
 }
 
 // A PreflightError names the preflight checks that failed. Nothing was changed.

@@ -103,6 +103,9 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 		return true, "in quorum: " + strings.Join(v.Quorum, ", ")
 	})
 	osds := spec.CountOSDs(file.Nodes...)
+	if s.Ceph.Runs() { // OSDs that the file does not list must run too
+		osds = max(osds, s.Ceph.Num)
+	}
 	ceph("ceph-osds", fmt.Sprintf("%d OSDs, all up and in", osds), func(v *cluster.Ceph) (bool, string) {
 		return v.Up == v.Num && v.In == v.Num && v.Num >= osds, fmt.Sprintf("%d OSDs, %d up, %d in", v.Num, v.Up, v.In)
 	})

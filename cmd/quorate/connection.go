@@ -89,16 +89,10 @@ func (f *connectionFlags) where() string {
 	if f.host != nil && *f.host != "" {
 		return " --host " + *f.host
 	}
-	if !hasText(*f.file) {
+	if !describesCluster(*f.file) {
 		return ""
 	}
 	return " -f " + *f.file
-}
-
-// hasText returns false if the file does not exist or is empty. The shell creates an empty file for `import > cluster.yaml`.
-func hasText(name string) bool {
-	i, err := os.Stat(name)
-	return err == nil && i.Size() > 0 || err != nil && !errors.Is(err, fs.ErrNotExist)
 }
 
 func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Context, connection) (int, error)) (code int, err error) {
@@ -126,6 +120,12 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 		}
 	}
 	fleet, err := provision.Connect(ctx, c, terminal, redact, how)
+	if errors.Is(err, spec.ErrNotSet) && f.host != nil && c.File() == defaultFile { // the command needs no file
+		if err = useLoginOfNode(ctx, c, provision.OnThisNode(), dir, err); err == nil {
+			how.Tickets = true
+			fleet, err = provision.Connect(ctx, c, terminal, redact, how)
+		}
+	}
 	if err != nil {
 		return exitUnreachable, err
 	}
@@ -141,7 +141,7 @@ func (f *connectionFlags) cluster(ctx context.Context, terminal *provision.Termi
 		return c, exitUnreachable, err
 	}
 	c, err := readSpec(*f.file)
-	if f.host == nil || *f.file != defaultFile || hasText(*f.file) {
+	if f.host == nil || *f.file != defaultFile || describesCluster(*f.file) {
 		return c, exitFailed, err
 	}
 	how.Tickets = true

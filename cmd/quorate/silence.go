@@ -53,7 +53,7 @@ func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, pager
 		}
 		return 0, do(ctx, own, all)
 	}
-	if *f.host == "" && *f.file == defaultFile && !hasText(*f.file) {
+	if *f.host == "" && *f.file == defaultFile && !describesCluster(*f.file) {
 		here := pager.LocalChain(&http.Client{Transport: &http.Transport{}}, nil)
 		if all, err := here.Silences().List(ctx); err == nil { // otherwise the pager of another node is used
 			return 0, do(ctx, here, all)

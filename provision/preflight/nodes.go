@@ -385,8 +385,10 @@ func enterpriseRepo(r *run) {
 			continue
 		}
 		on := slices.ContainsFunc(repos.On(), nodes.Repository.Enterprise)
+		member := n.facts.Members.Or(pve.Members{}).Name != ""
+		left := r.spec.PVE.Repository == "leave" || member && !r.Spec.Given("spec.pve.repository", r.spec.PVE.Repository)
 		switch {
-		case on && r.spec.PVE.Repository == "leave":
+		case on && left:
 			r.addNode(n.Name, Warning, "write repository: no-subscription", "uses the enterprise repository, which refuses downloads without a subscription")
 		case on:
 			replaced = append(replaced, n.Name)

@@ -110,9 +110,10 @@ func Run(in Input, ignore []string) (Report, error) {
 		if len(found) == 0 {
 			report.Passed = append(report.Passed, c.Name)
 		}
+		known := in.Facts == nil && slices.Contains(in.Spec.Spec.KnownErrors, c.Name)
 		for _, f := range found {
 			f.Ignored = f.Level == Error && (slices.Contains(ignore, c.Name) || slices.Contains(ignore, All))
-			f.Already = f.Level == Error && !f.Ignored && existing[f.Check+f.Found]
+			f.Already = f.Level == Error && !f.Ignored && (known || existing[f.Check+f.Found])
 			if f.Ignored || f.Already {
 				f.Level = Warning
 			}

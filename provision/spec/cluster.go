@@ -60,6 +60,9 @@ type Spec struct {
 	Backup Backup `yaml:"backup"`
 	// The exporter and the pager.
 	Monitoring Monitoring `yaml:"monitoring"`
+	// Names of preflight checks that the running cluster already fails. import writes this list. validate cannot see
+	// the cluster, and reports the errors of these checks as warnings. plan and apply do not use the list.
+	KnownErrors []string `yaml:"knownErrors" form:"id"`
 }
 
 // PVE is the release of Proxmox VE and its package repository.

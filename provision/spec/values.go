@@ -108,13 +108,16 @@ type Resolver interface {
 
 var ErrNoSecret = errors.New("no secret given")
 
+// ErrNotSet is wrapped by the error about a secret whose environment variable is missing.
+var ErrNotSet = errors.New("is not set")
+
 // Resolve reads the secret. Its errors contain the place, but never the secret.
 func (s Secret) Resolve(ctx context.Context, r Resolver) (value string, err error) {
 	switch s.kind {
 	case "env":
 		var ok bool
 		if value, ok = r.Env(s.place); !ok {
-			return "", fmt.Errorf("environment variable %s is not set: export it, or use file: or prompt: in the cluster file", s.place)
+			return "", fmt.Errorf("environment variable %s %w: export it, or use file: or prompt: in the cluster file", s.place, ErrNotSet)
 		}
 	case "file":
 		value, err = r.File(ctx, s.place)

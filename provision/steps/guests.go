@@ -60,15 +60,26 @@ func (o *Op) readGuests() (map[int]guest, error) {
 		}
 		is := guest{node: g.Node, kind: g.Kind}
 		if g.Kind == "qemu" {
-			config, err := from(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
-			if err != nil {
+			if is, err = o.readVM(g); err != nil {
 				return nil, err
 			}
-			is.vm = config[""]
 		}
 		out[g.VMID] = is
 	}
 	return out, nil
+}
+
+// readVM reads the configuration of a VM. If a migration has ended since the list of guests was read, it is on another node.
+func (o *Op) readVM(g pve.Guest) (guest, error) {
+	config, err := from(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
+	if err != nil {
+		now, _ := from(o, "", pve.ReadGuests) // without the list, the first error is returned
+		if i := slices.IndexFunc(now, func(n pve.Guest) bool { return n.VMID == g.VMID && n.Node != g.Node }); i >= 0 {
+			g = now[i]
+			config, err = from(o, "", pve.VMConfig(g.Node, g.VMID).ByName)
+		}
+	}
+	return guest{node: g.Node, kind: g.Kind, vm: config[""]}, err
 }
 
 // planGuest plans the changes of one guest. at is its path in the file.

@@ -145,6 +145,15 @@ func (o *Op) haNotStarted() ([]string, error) {
 	}
 	var problems []string
 	for _, g := range o.haGuests() {
+		if state[sid(g)] == pve.HAServiceMigrate { // a live migration, if the guest runs
+			runs, err := o.guestRuns(g.VMID)
+			if err != nil {
+				return nil, err
+			}
+			if runs {
+				continue
+			}
+		}
 		r, exists := resources[sid(g)]
 		wanted := r.State
 		if !exists {
@@ -160,4 +169,10 @@ func (o *Op) haNotStarted() ([]string, error) {
 	}
 	slices.Sort(problems)
 	return problems, nil
+}
+
+// guestRuns returns whether the cluster reports a guest as running.
+func (o *Op) guestRuns(vmid int) (bool, error) {
+	all, err := from(o, "", pve.ReadGuests)
+	return slices.ContainsFunc(all, func(g pve.Guest) bool { return g.VMID == vmid && g.Status == "running" }), err
 }

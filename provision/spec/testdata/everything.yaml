@@ -4,6 +4,7 @@ kind: Cluster
 metadata: {name: everything}
 spec:
   pve: {major: 8, repository: enterprise, upgrade: true, hosts: new}
+  knownErrors: [CephVersion]
   access:
     api:
       user: root@pam

@@ -1,0 +1,44 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/quorate/quorate/provision"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// describesCluster returns false if the file does not exist, is empty, or is the unchanged template of `provision init`. The shell
+// creates an empty file for `import > cluster.yaml`.
+func describesCluster(name string) bool {
+	info, err := os.Stat(name)
+	if err != nil {
+		return !errors.Is(err, fs.ErrNotExist)
+	}
+	template := spec.Starter()
+	if info.Size() != int64(len(template)) {
+		return info.Size() > 0
+	}
+	text, err := os.ReadFile(name)
+	return err != nil || !bytes.Equal(text, template)
+}
+
+// useLoginOfNode replaces the logins of a cluster file by that of root on this node. noSecret is why those of the file cannot be
+// used. It fails unless this node is in the cluster of the file: the command must not act on another one.
+func useLoginOfNode(ctx context.Context, file *spec.Cluster, read provision.ClusterFile, stateDir string, noSecret error) error {
+	own, err := provision.FileFromCluster(ctx, read, stateDir)
+	other := "to connect without it, use --host NODE"
+	switch {
+	case err != nil: // this machine is no node
+	case own.Metadata.Name == file.Metadata.Name:
+		file.Spec.Access = own.Spec.Access
+		return nil
+	default:
+		other = fmt.Sprintf("for %s, the cluster of this node, use --host %s or another directory", own.Metadata.Name, own.Spec.Nodes[0].Name)
+	}
+	return fmt.Errorf("%w\nthe command uses %s in this directory, which describes cluster %s; %s", noSecret, defaultFile, file.Metadata.Name, other)
+}
