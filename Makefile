@@ -13,7 +13,7 @@ LDFLAGS     := -s -w -X github.com/prometheus/common/version.Version=$(VERSION) 
 TIED        := $(if $(filter 0,$(MAKELEVEL)),.ci/tied)
 
 .DEFAULT_GOAL := help
-.PHONY: recordings help build deb release check test stages lint static race rest test-on chaos fuzz soak bench demo demo-down docs dashboards dashboards-table pictures clean
+.PHONY: recordings help build deb release check test stages lint static race rest test-on chaos fuzz soak bench demo demo-empty demo-down docs dashboards dashboards-table pictures clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | column -t -s "$$(printf '\t')"
@@ -133,6 +133,10 @@ PREPARE_DEMO = GO='$(GO)' .ci/demo $(GO) build -trimpath -ldflags '$(LDFLAGS)' -
 demo: ## start a cluster on this machine, with exporters and pagers, and print a tour (docs/demo.md)
 	@$(PREPARE_DEMO)
 	@exec setpriv --pdeathsig TERM bin/quorate-lab demo # ends with make until it is up
+
+demo-empty: ## start empty machines on this machine, to try quorate provision
+	@$(PREPARE_DEMO)
+	@exec setpriv --pdeathsig TERM bin/quorate-lab demo --empty
 
 demo-down: ## remove the demo
 	@bin/quorate-lab down

@@ -23,7 +23,15 @@ func (p *program) demo(app *kingpin.Application) {
 	pace := c.Flag("pace", "Divide all durations of alert rules and routes by this number, so that alerts fire sooner.").Default("1").Float64()
 	foreground := c.Flag("foreground", "Keep running, and remove the demo at Ctrl-C.").Bool()
 	c.Flag("queue", "Wait until other labs have left enough cores and memory.").Hidden().BoolVar(&o.Queue)
+	empty := c.Flag("empty", "Start machines with a new installation of Proxmox VE instead, to try `quorate provision`.").Bool()
 	p.add(c, func(ctx context.Context) error {
+		if *empty {
+			l, err := lab.EmptyDemo(ctx, lab.Options{Dir: p.dir, Log: p.log(), Queue: o.Queue}, os.Stdout)
+			if err != nil {
+				return err
+			}
+			return keepDemo(ctx, l, *foreground)
+		}
 		if o.Program == "" {
 			self, err := os.Executable()
 			if err != nil {

@@ -41,6 +41,7 @@ func main() {
 	app.Flag("dir", "Directory of the lab.").Default(lab.DefaultDir).Envar("QUORATE_LAB_DIR").StringVar(&p.dir)
 	app.Flag("verbose", "Log each action.").Short('v').BoolVar(&p.verbose)
 	p.labCommands(app)
+	p.shell(app)
 	p.faultCommands(app)
 	p.vmCommands(app.Command("vm", "Start real virtual machines on the nodes, and migrate them."))
 	name, err := app.Parse(verbatim(os.Args[1:]))
@@ -53,7 +54,7 @@ func main() {
 	switch {
 	case err == nil:
 		return
-	case name == "exec" && errors.As(err, &exit) && exit.ExitCode() > 0:
+	case (name == "exec" || name == "shell") && errors.As(err, &exit) && exit.ExitCode() > 0:
 		os.Exit(exit.ExitCode()) // the command itself has printed the error
 	case ctx.Err() != nil:
 		err = fmt.Errorf("interrupted: %w", err)

@@ -1,106 +1,17 @@
 package acceptance
 
 import (
-	"bytes"
-	"context"
 	"encoding/json"
-	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision/spec"
 )
-
-const (
-	cephAnswers = 5 * time.Minute // within which a real ceph does, also during an election on a busy machine
-	cephMoves   = 2 * time.Second // how long it is given to show something new
-	cephLooks   = 100 * time.Millisecond
-)
-
-// command is pvesim.Options.PerformCommand: the command is given inside the node, by the real client.admin.
-func (c *coupling) command(asked pvesim.CephCommand) (pvesim.Reply, bool) {
-	ctx, cancel := context.WithTimeout(c.t.Context(), cephAnswers)
-	defer cancel()
-	begun, line := time.Now(), strings.Join(asked.Argv, " ")
-	var stdout, stderr bytes.Buffer
-	cmd := c.l.Command(ctx, asked.Node, asked.Argv...)
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	err := cmd.Run()
-	reply := pvesim.Reply{Stdout: stdout.String(), Stderr: stderr.String()}
-	var ended *exec.ExitError
-	switch {
-	case errors.As(err, &ended) && ended.Exited():
-		reply.Exit = ended.ExitCode()
-	case err != nil:
-		reply = pvesim.Reply{Stderr: err.Error(), Exit: 255}
-	}
-	c.mu.Lock()
-	c.commands = append(c.commands, line)
-	c.mu.Unlock()
-	c.t.Logf("%s on %s: %.1f s, exit %d", line, lab.NodeName(asked.Node), time.Since(begun).Seconds(), reply.Exit)
-	return reply, true
-}
-
-// ask is pvesim.Options.AskCeph.
-func (c *coupling) ask(command string) ([]byte, error) {
-	if command != "status" {
-		return nil, nil
-	}
-	ctx, cancel := context.WithTimeout(c.t.Context(), cephAnswers)
-	defer cancel()
-	text, err := c.l.AskCeph(ctx, command)
-	var s cephStatus
-	if err == nil {
-		err = json.Unmarshal(text, &s)
-	}
-	if err != nil {
-		return nil, err
-	}
-	c.mu.Lock()
-	c.last = s
-	c.mu.Unlock()
-	return text, nil
-}
-
-// moved returns when Ceph shows something else than it showed last, if that was not well: on the fake's clock
-// a quarter of an hour is over before a real placement group has found its OSDs.
-func (c *coupling) moved(ctx context.Context) error {
-	c.mu.Lock()
-	last := c.last
-	c.mu.Unlock()
-	look := time.NewTicker(cephLooks)
-	defer look.Stop()
-	for limit := time.Now().Add(cephMoves); last.Health.Status != "" && !last.well() && time.Now().Before(limit); {
-		select {
-		case <-look.C:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-		if _, err := c.ask("status"); err != nil {
-			return err
-		}
-		c.mu.Lock()
-		now := c.last
-		c.mu.Unlock()
-		if !reflect.DeepEqual(now, last) {
-			return nil
-		}
-	}
-	return nil
-}
-
-// well is a Ceph that nobody waits for.
-func (s cephStatus) well() bool {
-	return s.Health.Status == "HEALTH_OK" && s.OSDs.Up == s.OSDs.All && s.OSDs.In == s.OSDs.All &&
-		(s.PGs.All == 0 || len(s.PGs.States) == 1 && s.PGs.States[0].Name == "active+clean" && s.PGs.States[0].Count == s.PGs.All)
-}
 
 // realConfig checks that the real Ceph has the file's settings.
 func realConfig(t *testing.T, l *lab.Lab, file map[string]map[string]spec.Value) {

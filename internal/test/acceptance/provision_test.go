@@ -55,7 +55,7 @@ func planned(t *testing.T, w *provisionproof.World, c *coupling) {
 			t.Errorf("the plan does not speak of %s:\n%s", part, said)
 		}
 	}
-	if made := c.made(); len(made) > 0 {
+	if made := c.Done(); len(made) > 0 {
 		t.Errorf("plan did %v", made)
 	}
 }
@@ -88,7 +88,7 @@ func applied(t *testing.T, l *lab.Lab, w *provisionproof.World, c *coupling) {
 		"clustercreate": 1, "clusterjoin": 2, "cephcreatemon": 3, "cephcreatemgr": 2, "cephcreateosd": 9, "cephcreatepool": 2, "qmcreate": 1,
 		"ceph config set": 4,
 	}
-	made := c.made()
+	made := c.Done()
 	for kind, n := range want {
 		if made[kind] != n {
 			t.Errorf("%d times %s was done for real, want %d", made[kind], kind, n)
@@ -184,19 +184,18 @@ func provisioned(t *testing.T, l *lab.Lab, v pvesim.Version) (*provisionproof.Wo
 // coupled are the machines of a file, on a fake that is coupled to the lab.
 func coupled(t *testing.T, l *lab.Lab, cluster *spec.Cluster, v pvesim.Version, more func(*pvesim.Options)) (*provisionproof.World, *coupling) {
 	t.Helper()
-	c := newCoupling(t, l)
+	c := &coupling{Coupling: l.NewCoupling(t.Context(), t.Logf)}
 	w, err := provisionproof.NewWorld(cluster, v, c.options, more)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.fake, w.Idle, w.Parallel = w.Fake, c.wait, 2
+	w.Idle, w.Parallel = c.wait, 2
 	w.Timeout = 3 * cephAnswers // a request waits while a command is given
 	ended := make(chan struct{})
-	go func() { defer close(ended); c.run(t.Context()) }()
+	go func() { defer close(ended); c.Run(w.Fake, func(err error) { t.Error(err) }) }()
 	t.Cleanup(func() {
-		w.Fake.Close() // whereafter nothing is asked for any more
-		close(c.work)
 		<-ended
+		w.Fake.Close()
 	})
 	return w, c
 }

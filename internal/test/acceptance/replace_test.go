@@ -141,10 +141,7 @@ spec:
 	}
 	r := &repairLab{t: t, l: newLab(t, lab.Options{Nodes: 3, Ceph: true, Bare: true}), osds: 3 * osds}
 	var c *coupling
-	r.w, c = coupled(t, r.l, cluster, pvesim.V92, func(o *pvesim.Options) {
-		o.Real = 0
-		o.PerformOSD = r.performOSD
-	})
+	r.w, c = coupled(t, r.l, cluster, pvesim.V92, func(o *pvesim.Options) { o.Real = 0 })
 	r.w.Parallel = 1
 	if code, said, err := apply(t, r.w); code != engine.ExitOK {
 		t.Fatalf("apply: exit code %d, %v\n%s", code, err, said)
@@ -153,16 +150,6 @@ spec:
 		return errors.Join(c.wait(ctx), wait.Sleep(ctx, time.Second))
 	}
 	return r
-}
-
-func (r *repairLab) performOSD(w pvesim.OSDWork) error {
-	switch w.Verb {
-	case "start":
-		return r.l.StartOSD(r.t.Context(), w.Node, w.OSD)
-	case "stop":
-		return r.l.StopDaemon(r.t.Context(), w.Node, fmt.Sprint("osd.", w.OSD), syscall.SIGTERM)
-	}
-	return r.l.EraseOSD(r.t.Context(), w.Node, w.OSD)
 }
 
 // on returns the OSD on the disk with a serial number.

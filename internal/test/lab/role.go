@@ -21,6 +21,7 @@ func roles() map[string]role {
 		pveName:       func(ctx context.Context, l *Lab, _ string, ready func()) error { return l.servePVE(ctx, ready) },
 		demoName:      serveDemo,
 		pagerName:     func(ctx context.Context, l *Lab, at string, ready func()) error { return l.servePager(ctx, at, ready) },
+		emptyName:     func(ctx context.Context, l *Lab, _ string, ready func()) error { return l.serveEmpty(ctx, ready) },
 		forwardName:   forward,
 		disturberName: disturb,
 		shellName:     runOnSimulatedNode,

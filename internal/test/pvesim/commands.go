@@ -243,6 +243,7 @@ func (s *shell) callAPI(verb, path string, params map[string]string) string {
 	refused := try(func() {
 		q.route(vars["node"])
 		s.c.schema.check(m, params)
+		q.checkLimits()
 		data = m.handle(q)
 	})
 	if refused != nil {

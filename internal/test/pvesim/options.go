@@ -68,6 +68,9 @@ type Options struct {
 	// PerformCommand gets the commands of Ceph that come over SSH and that the simulator would accept. With true its reply is the
 	// answer. The cluster is locked until it returns.
 	PerformCommand func(CephCommand) (Reply, bool)
+	// Refuse gets each valid request that changes something. An error refuses it with that text: the program that does the work
+	// on real daemons cannot do this. The cluster is locked until it returns.
+	Refuse func(Change) error
 	// PerformOSD starts, stops or erases an OSD of a real Ceph. The cluster is not locked meanwhile.
 	PerformOSD func(OSDWork) error
 	// AskCeph sends a command to a real Ceph and returns its JSON: "status", "osd dump", "osd set noout" and so on. nil without an

@@ -67,6 +67,7 @@ func (q *call) run(req *http.Request, path, body string) any {
 	refuseIf(m.NoToken && q.id.token != "", 403, "Permission check failed (it needs a ticket)")
 	q.permit()
 	q.c.schema.check(m, q.params)
+	q.checkLimits()
 	return m.handle(q)
 }
 
