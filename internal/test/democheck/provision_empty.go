@@ -1,0 +1,100 @@
+package democheck
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/internal/test/lab"
+)
+
+// emptyEntries run in the demo with empty machines. The first one that runs builds the cluster.
+func emptyEntries() []Entry {
+	empty := []string{"--empty"}
+	return []Entry{
+		{Command: "provision apply", Variant: "on empty machines", Run: emptyTour, Flags: empty, Indirect: true},
+		{Command: "provision apply", Variant: "with a changed file", Run: applyChangedFiles, Flags: empty, Indirect: true},
+		{Command: "node add", Variant: "the spare machine", Run: addSpareMachine, Flags: empty, Indirect: true, Last: true},
+	}
+}
+
+// typed runs a line in `quorate-lab shell`, after the first line of the tour.
+func (d *Demo) typed(t *testing.T, line string) Result {
+	t.Helper()
+	return d.Shell(t, "bin/quorate-lab shell <<'END'\n"+lab.EmptyTour()[0].Command+"\n"+line+"\nEND")
+}
+
+// emptyTour types the commands that the demo has printed.
+func emptyTour(t *testing.T, d *Demo) {
+	if d.Lab.IsDemo() {
+		t.Skip("it needs the demo with empty machines")
+	}
+	printed := cmp.Or(d.Printed, d.Lab.EmptyText())
+	Contains(t, printed, "Simulated: Proxmox VE", "The password of root is "+lab.PVEPassword, "bin/quorate-lab --dir "+d.Lab.Dir()+" shell")
+	_, text, _ := strings.Cut(printed, "in that shell:\n")
+	text, _, _ = strings.Cut(text, "\n\n")
+	tour := strings.Split(text, "\n")
+	shows := [][]string{
+		nil,
+		{"cluster.yaml was written"},
+		{"0 errors, 0 warnings", "create the cluster pve-cluster", "create an OSD on /dev/sdb"},
+		{"pve-cluster: 9 of 9 checks passed"},
+		{"6 OSDs, 6 up, 6 in", "pve-cluster: 9 of 9 checks passed"},
+		{"0 changes made"},
+		{"Cluster pve-cluster: healthy", "tolerates the loss of any one node"},
+		{"Quorate: Yes", "Total votes: 3", "HEALTH_OK", "quorum pve1,pve2,pve3", "6 osds: 6 up", "256 active+clean"},
+	}
+	if len(tour) != len(shows) {
+		t.Fatalf("the tour has %d lines, want %d", len(tour), len(shows))
+	}
+	if d.Lab.Running(1, "corosync") {
+		t.Fatal("corosync runs before apply")
+	}
+	for i, line := range tour {
+		d.typed(t, line).Want(t, 0, shows[i]...)
+	}
+}
+
+// builtClusterFile returns the cluster file of the tour, after the tour.
+func builtClusterFile(t *testing.T, d *Demo) string {
+	t.Helper()
+	path := filepath.Join(d.Lab.RootHome(), "cluster.yaml")
+	if _, err := os.Stat(path); err != nil {
+		emptyTour(t, d)
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// applyChangedFiles applies files that the demo cannot build, and then one that it can.
+func applyChangedFiles(t *testing.T, d *Demo) {
+	file := builtClusterFile(t, d)
+	applyWith := func(after, lines string) Result {
+		changed := strings.Replace(file, after, after+lines, 1)
+		if err := os.WriteFile(filepath.Join(d.Lab.RootHome(), "changed.yaml"), []byte(changed), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return d.typed(t, "quorate provision apply --yes -f changed.yaml --ignore-preflight=all")
+	}
+	const refused, stopped = "the demo cannot build this: ", 5
+	applyWith("\n  ceph:\n", "    mds: [pve1, pve2]\n").Want(t, stopped, refused+"its Ceph has no metadata servers")
+	applyWith("\n    pools:\n", "      - {name: coded, pgNum: 16, erasure: {k: 2, m: 1}}\n").Want(t, stopped, refused+"its pools are replicated")
+	applyWith("\nspec:\n", "  corosync: {qdevice: 10.77.0.9}\n").Want(t, stopped, refused+"it has no quorum device")
+
+	const guest = "  guests: [{vmid: 100, name: web, node: pve1, memory: 1024, disks: [{bus: scsi0, storage: vm-pool, size: 8G}], ha: {state: started}}]\n"
+	applyWith("\nspec:\n", guest).Want(t, 0, "create VM 100", "ok ha-services")
+	d.typed(t, "rbd info vm-pool/vm-100-disk-0").Want(t, 0, "size 8 GiB")
+}
+
+func addSpareMachine(t *testing.T, d *Demo) {
+	builtClusterFile(t, d)
+	line := regexp.MustCompile(`quorate node add .*`).FindString(d.Lab.EmptyText())
+	d.typed(t, line+" --yes").Want(t, 0, "pve4: join the cluster")
+	d.typed(t, "corosync-quorumtool -s").Want(t, 0, "Total votes: 4", "pve4")
+}
