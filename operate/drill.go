@@ -26,6 +26,21 @@ type Service = drill.Service
 // A DrillAlert is an alert that Alertmanager received during a drill.
 type DrillAlert = drill.DrillAlert
 
+// DrillWrites are what a client of Ceph has felt during a drill.
+type DrillWrites = drill.Writes
+
+// Latencies describe how long writes have waited.
+type Latencies = drill.Latencies
+
+// A Latency is a time in seconds, exact to a microsecond.
+type Latency = drill.Latency
+
+// A StorageDrill measures the latency of a storage at rest and under a limited load.
+type StorageDrill = drill.Storage
+
+// A DrillLoad is the load of a StorageDrill, as it was written.
+type DrillLoad = drill.LoadResult
+
 // Ways to take a node down.
 const (
 	WayHard     = drill.WayHard     // reset, as in a crash; the node boots again
@@ -41,7 +56,11 @@ func Ways() []string { return drill.Ways() }
 const (
 	BudgetRecovery = drill.BudgetRecovery // until all HA guests run again
 	BudgetBack     = drill.BudgetBack     // until the node is online again
+	BudgetPause    = drill.BudgetPause    // the longest time that a write to Ceph has waited
 )
+
+// StorageBudgets returns the names in the Budget of a StorageDrill.
+func StorageBudgets() []string { return drill.StorageBudgets() }
 
 // OSDBudgets returns the names in the Budget of OSDDown.
 func OSDBudgets() []string { return drill.OSDBudgets() }
@@ -66,6 +85,11 @@ func (c *Cluster) OSDDown(ctx context.Context, id int, budget Budget, accept ...
 // nothing was changed.
 func (c *Cluster) LinkDown(ctx context.Context, node string, link int, budget Budget, accept ...string) (*DrillReport, error) {
 	return drill.LinkDown(ctx, c.core(), node, link, budget, accept...)
+}
+
+// DrillStorage measures the latency of a storage on Ceph. The error is a *RefusedError if nothing was changed.
+func (c *Cluster) DrillStorage(ctx context.Context, s StorageDrill) (*DrillReport, error) {
+	return drill.RunStorage(ctx, c.core(), s)
 }
 
 // FindPager returns the pager of a node that stays online, or nil if there is none.

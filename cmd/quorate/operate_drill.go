@@ -22,6 +22,7 @@ func newDrillCommands(app *kingpin.Application) []subcommand {
 		nodeDown(c.Command("node-down", "Take a node down and measure the recovery."), operate.NodeDown{}),
 		newDrillOSD(c),
 		newDrillNetwork(c),
+		newDrillStorage(c),
 	}
 }
 
@@ -38,11 +39,11 @@ func nodeDown(c *kingpin.CmdClause, d operate.NodeDown) subcommand {
 	probe := probeFlag(c)
 	alertmanager := c.Flag("alertmanager", "Alertmanager to check for the alert. Default: the pager on the nodes of the cluster.").PlaceHolder("URL").String()
 	prometheus := c.Flag("prometheus", "Prometheus that sends alerts to this Alertmanager.").PlaceHolder("URL").String()
-	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: recovery (until all HA guests run again), back (until the node is online again), gap (measured by --probe).").PlaceHolder("recovery=240s,…").String()
+	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: recovery (until all HA guests run again), back (until the node is online again), gap (measured by --probe), pause (the longest wait of a write to Ceph).").PlaceHolder("recovery=240s,…").String()
 	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJUnit, provision.FormatHTML)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		var err error
-		if d.Budget, err = operate.ParseBudget(*budget, operate.BudgetRecovery, operate.BudgetBack, operate.BudgetGap); err != nil {
+		if d.Budget, err = operate.ParseBudget(*budget, operate.BudgetRecovery, operate.BudgetBack, operate.BudgetGap, operate.BudgetPause); err != nil {
 			return exitSyntax, err
 		}
 		if *confirmed != d.Node {
@@ -73,9 +74,9 @@ func prober(address string) operate.Prober {
 }
 
 func newDrillOSD(parent *kingpin.CmdClause) subcommand {
-	c := parent.Command("osd", "Stop an OSD and measure the recovery. Shows how long the detection and the recovery take, and starts the OSD again.")
+	c := parent.Command("osd", "Stop an OSD and measure the recovery. Shows how long the detection and the recovery take and how long writes wait, and starts the OSD again.")
 	id := numberArg(c, "id", "Number of the OSD.")
-	budget := c.Flag("budget", "Maximum times since the OSD was stopped; the exit code is 6 if one is exceeded. Names: down, up, clean.").PlaceHolder("clean=120s,…").String()
+	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: down, up and clean (since the OSD was stopped), pause (the longest wait of a write).").PlaceHolder("clean=120s,…").String()
 	return smallDrill(c, budget, operate.OSDBudgets(), func(ctx context.Context, cluster *operate.Cluster, b operate.Budget, accept []string) (*operate.DrillReport, error) {
 		return cluster.OSDDown(ctx, *id, b, accept...)
 	})
@@ -91,7 +92,28 @@ func newDrillNetwork(parent *kingpin.CmdClause) subcommand {
 	})
 }
 
-// smallDrill returns the command of a drill that has only the flags --budget and --accept.
+func newDrillStorage(parent *kingpin.CmdClause) subcommand {
+	c := parent.Command("storage", "Measure the latency of writes to Ceph, at rest and under a limited load. Uses test images, and stops the load if the cluster becomes unhealthy.")
+	var d operate.StorageDrill
+	c.Flag("storage", "Storage of type rbd. Default: the first one by name.").PlaceHolder("NAME").StringVar(&d.Storage)
+	c.Flag("node", "Node that writes. Default: the first one with OSDs.").PlaceHolder("NODE").StringVar(&d.Node)
+	c.Flag("rate", "MiB that the load writes in a second, from 1 to 500. It overwrites an image of 256 MiB.").Default("20").IntVar(&d.Rate)
+	c.Flag("time", "How long to measure at rest, and then under load; from 5s to 10m.").Default("30s").DurationVar(&d.Time)
+	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: rest and load (the 99th percentile of each), pause (the longest wait of a write).").PlaceHolder("load=50ms,…").String()
+	drill := smallDrill(c, budget, operate.StorageBudgets(), func(ctx context.Context, cluster *operate.Cluster, b operate.Budget, accept []string) (*operate.DrillReport, error) {
+		d.Budget = b
+		d.Accept = accept
+		return cluster.DrillStorage(ctx, d)
+	})
+	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
+		if err := d.Validate(); err != nil {
+			return exitSyntax, err
+		}
+		return drill.run(stdout, stderr)
+	}}
+}
+
+// smallDrill adds the flag --accept to a drill, and parses its --budget.
 func smallDrill(c *kingpin.CmdClause, budget *string, known []string, do func(context.Context, *operate.Cluster, operate.Budget, []string) (*operate.DrillReport, error)) subcommand {
 	accept := acceptFlag(c)
 	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJUnit, provision.FormatHTML)

@@ -46,6 +46,8 @@ func TestGuestsAreMovedAndDrillsRefusedFromTheCommandLine(t *testing.T) {
 		{"a drill that would cost a guest", []string{"drill", "node-down", "pve3", "-f", file, "--i-understand", "pve3"}, engine.ExitPreflight, "stay off until pve3 is back: vm:201"},
 		{"a drill of an OSD that is not there", []string{"drill", "osd", "99", "-f", file}, engine.ExitPreflight, "Ceph has no osd.99"},
 		{"a drill of a link that is not there", []string{"drill", "network", "pve3", "7", "-f", file}, engine.ExitPreflight, "corosync has no link 7 on this node"},
+		{"a load above its limit", []string{"drill", "storage", "-f", file, "--rate", "501"}, exitSyntax, "from 1 to 500"},
+		{"a drill of a storage that is not there", []string{"drill", "storage", "-f", file, "--storage", "nas"}, engine.ExitPreflight, "storage of type rbd"},
 		{"a budget that a drill of a link has not", []string{"drill", "network", "pve3", "1", "-f", file, "--budget", "clean=1s"}, exitSyntax, "the names are down, up"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -21,4 +21,5 @@ func TestDocsShowTheReports(t *testing.T) {
 	p := &fakePager{w: w}
 	shows(RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Golden: true, Pager: p.start(t)})))
 	shows(OSDDown(t.Context(), w.Cluster, 4, nil))
+	shows(RunStorage(t.Context(), w.Cluster, Storage{Rate: 20, Time: 30 * time.Second}))
 }

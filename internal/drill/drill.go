@@ -33,6 +33,7 @@ type drill struct {
 	report *DrillReport
 	guests []pve.Guest // HA guests that the failure affects
 	alerts *alertWatch // nil without a pager
+	writer *writer     // nil if writes are not measured
 
 	background sync.WaitGroup
 	result     chan error // of the command that causes the failure
@@ -122,6 +123,7 @@ func (d *drill) observe(ctx context.Context) error {
 		}
 	default:
 	}
+	defer d.writer.keep(ctx) // after the phases, whose times it must not change
 	v, err := d.view(ctx)
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -28,7 +28,7 @@ const (
 // Ways are all of them. The first one is the default.
 func Ways() []string { return []string{WayHard, WayPowerOff, WayIsolate, WayManual} }
 
-// Names in the Budget of a NodeDown, beside BudgetGap.
+// Names in the Budget of a NodeDown, beside BudgetGap and BudgetPause.
 const (
 	BudgetRecovery = "recovery" // until all HA guests run again
 	BudgetBack     = "back"     // until the node is online again
@@ -116,7 +116,9 @@ func RunNodeDown(ctx context.Context, c *operation.Cluster, n NodeDown) (*DrillR
 
 // run prepares the drill, causes the failure, and removes the test VM.
 func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, error) {
+	defer func() { d.writer.abort(ctx) }()
 	if err := d.prepare(ctx, s); err != nil {
+		d.writer.abort(ctx)
 		return nil, discardVM(ctx, d.c, d.vm, d.log, err)
 	}
 	stop := operation.WatchProbe(ctx, d.Probe, &d.report.ProbeResult)
@@ -129,6 +131,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 		return nil, d.interrupted(ctx, err)
 	}
 	r := d.report
+	d.writer.finish(ctx, r)
 	if d.vm != nil {
 		same, err := removeVM(ctx, d.c, d.vm, d.log)
 		r.Image = d.vm.pool + "/" + d.vm.image
@@ -167,7 +170,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 	if d.alerts != nil {
 		d.alerts.finish(ctx, &d.drill)
 	}
-	r.Over = operation.Exceeded(d.Budget, map[string]*operation.Seconds{
+	r.Over = r.exceeded(d.Budget, map[string]*operation.Seconds{
 		BudgetRecovery:    r.after(phaseStarted),
 		BudgetBack:        r.after(phaseBack),
 		migrate.BudgetGap: r.Gap,
@@ -175,7 +178,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 	return r, ctx.Err()
 }
 
-// prepare creates the test VM, and repeats the checks because this takes time.
+// prepare creates the test VM, starts the writer, and repeats the checks because this takes time.
 func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	if err := removeOldVMs(ctx, d.c, s, d.log); err != nil {
 		return err
@@ -186,6 +189,9 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 			return err
 		}
 		d.guests = append(d.guests, d.vm.guest)
+	}
+	if err := d.measureWrites(ctx, s, s.Ceph.UpOSDs(d.Node), d.Budget, false); err != nil {
+		return err
 	}
 	s, err := d.c.ReadState(ctx)
 	if err != nil {

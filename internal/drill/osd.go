@@ -14,7 +14,7 @@ import (
 )
 
 // OSDBudgets are the names in the Budget of OSDDown.
-func OSDBudgets() []string { return []string{phaseDown, phaseUp, phaseClean} }
+func OSDBudgets() []string { return []string{phaseDown, phaseUp, phaseClean, BudgetPause} }
 
 // OSDDown stops an OSD, and starts it again. The error is a *RefusedError if nothing was changed.
 func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation.Budget, accept ...string) (*DrillReport, error) {
@@ -24,28 +24,8 @@ func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation
 		return nil, err
 	}
 	defer unlock()
-	i := slices.IndexFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.ID == id })
-	var node string
-	var reasons operation.Reasons
-	switch {
-	case s.Ceph.Absent:
-		reasons = operation.Because(operation.NoCeph, "the cluster has no Ceph")
-	case i < 0:
-		reasons = operation.Because(operation.NoSuchOSD, "Ceph has no osd.%d", id)
-	case !s.Ceph.OSDs[i].Up || !s.Ceph.OSDs[i].In:
-		reasons = operation.Because(operation.OSDDown, "osd.%d is not up and in; start it first", id)
-	default:
-		node = s.Ceph.OSDs[i].Node
-		reasons = append(operation.ProblemReasons(s, accept, operation.IsCeph), needSSH(ctx, c, node)...)
-		needed, unsure, err := c.OKToStop(ctx, s.Ceph.Node, []int{id})
-		if err != nil {
-			return nil, err
-		}
-		if needed+unsure != "" {
-			reasons.Add(cluster.PGsWouldGoOffline, "Ceph cannot lose this OSD: %s", needed+unsure)
-		}
-	}
-	if err := operation.Refuse(what, reasons); err != nil {
+	node, err := checkOSDDown(ctx, c, s, id, what, accept)
+	if err != nil {
 		return nil, err
 	}
 	d := &drill{c: c, log: c.Log("drill")}
@@ -62,7 +42,42 @@ func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation
 		Observer: s.Ceph.Node,
 		Phases:   d.osdPhases(s.Ceph.Up),
 	}
+	if err := d.measureWrites(ctx, s, []int{id}, budget, true); err != nil {
+		return nil, err
+	}
+	defer d.writer.abort(ctx)
+	if s, err = c.ReadState(ctx); err == nil { // the start of the writer has taken time
+		_, err = checkOSDDown(ctx, c, s, id, what, accept)
+	}
+	if err != nil {
+		return nil, err
+	}
 	return d.runShort(ctx, budget)
+}
+
+// checkOSDDown returns the node of the OSD, and a *RefusedError if the drill must not start.
+func checkOSDDown(ctx context.Context, c *operation.Cluster, s cluster.State, id int, what string, accept []string) (node string, err error) {
+	i := slices.IndexFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.ID == id })
+	var reasons operation.Reasons
+	switch {
+	case s.Ceph.Absent:
+		reasons = operation.Because(operation.NoCeph, "the cluster has no Ceph")
+	case i < 0:
+		reasons = operation.Because(operation.NoSuchOSD, "Ceph has no osd.%d", id)
+	case !s.Ceph.OSDs[i].Up || !s.Ceph.OSDs[i].In:
+		reasons = operation.Because(operation.OSDDown, "osd.%d is not up and in; start it first", id)
+	default:
+		node = s.Ceph.OSDs[i].Node
+		reasons = append(operation.ProblemReasons(s, accept, operation.IsCeph), needSSH(ctx, c, node)...)
+		needed, unsure, err := c.OKToStop(ctx, s.Ceph.Node, []int{id})
+		if err != nil {
+			return "", err
+		}
+		if needed+unsure != "" {
+			reasons.Add(cluster.PGsWouldGoOffline, "Ceph cannot lose this OSD: %s", needed+unsure)
+		}
+	}
+	return node, operation.Refuse(what, reasons)
 }
 
 // osdPhases are the phases of an OSD that stops and starts again. up is the number of OSDs that were up before.

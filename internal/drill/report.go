@@ -12,7 +12,7 @@ import (
 
 // A DrillReport is the result of a drill. All times count from the failure, except those of Made and Move.
 type DrillReport struct {
-	Drill    string              `json:"drill"` // golden-path, node-down, osd, network
+	Drill    string              `json:"drill"` // golden-path, node-down, osd, network, storage
 	Cluster  string              `json:"cluster"`
 	What     string              `json:"what"` // pve3, osd.4 of pve2, link 1 of pve3
 	Way      string              `json:"way,omitempty"`
@@ -24,6 +24,8 @@ type DrillReport struct {
 	Alerts   []DrillAlert        `json:"alerts,omitempty"`
 	Services []Service           `json:"services,omitempty"`
 	Forecast []Comparison        `json:"forecast,omitempty"`
+	Writes   *Writes             `json:"writes,omitempty"` // nil in a drill of a link
+	Load     *LoadResult         `json:"load,omitempty"`   // of the drill storage
 	operation.ProbeResult
 	Image  string             `json:"image,omitempty"`        // of the test VM
 	Same   *bool              `json:"imageSame,omitempty"`    // its data is unchanged
@@ -32,7 +34,8 @@ type DrillReport struct {
 	Failed []string           `json:"failed,omitempty"`
 	Left   []string           `json:"left,omitempty"` // what a person has to do now, as expected
 
-	end operation.Seconds // of the observation
+	end  operation.Seconds // of the observation
+	slow []string          // budgets of latencies that are exceeded
 }
 
 // A Service is an HA guest that the failure affected.
@@ -67,13 +70,17 @@ type Row struct {
 	Text     string
 	Expected string
 
-	noTime bool
+	noTime  bool
+	latency *Latency // is shown instead of Took
 }
 
 // Time is for people.
 func (r Row) Time() string {
 	if r.noTime {
 		return ""
+	}
+	if r.latency != nil {
+		return r.latency.String()
 	}
 	if r.Took == nil {
 		return "not seen"
@@ -122,6 +129,7 @@ func (r *DrillReport) Rows() (rows []Row) {
 		}
 		rows = append(rows, Row{Mark: mark, Name: s.SID, Took: s.Started, Text: text})
 	}
+	rows = append(rows, r.writeRows()...)
 	for _, c := range r.Forecast {
 		rows = append(rows, c.row())
 	}

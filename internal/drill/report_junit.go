@@ -14,7 +14,9 @@ func (r *DrillReport) WriteJUnit(w io.Writer) error {
 	results := map[string]ui.Result{"ok": ui.OK, "slow": ui.OK, "FAIL": ui.Failed}
 	rows := r.Rows()
 	for i := range rows {
-		rows[i].Text = rows[i].Time() + ": " + rows[i].Text
+		if took := rows[i].Time(); took != "" {
+			rows[i].Text = took + ": " + rows[i].Text
+		}
 	}
 	if data := r.Data(); data != "" && *r.Same { // else it is in Failed
 		rows = append(rows, Row{Mark: "ok", Name: "data", Text: data})
@@ -36,6 +38,9 @@ func (r *DrillReport) WriteJUnit(w io.Writer) error {
 				Took:   float64(*took),
 			})
 		}
+	}
+	if w := r.Writes; w != nil && w.NotMeasured != "" {
+		suite.Checks = append(suite.Checks, ui.Check{Name: "writes", Result: ui.Skipped, Found: "not measured: " + w.NotMeasured})
 	}
 	return ui.WriteJUnit(w, suite)
 }

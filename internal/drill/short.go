@@ -36,11 +36,12 @@ func (d *drill) runShort(ctx context.Context, budget operation.Budget) (*DrillRe
 		return nil, d.interrupted(ctx, err)
 	}
 	d.finish()
+	d.writer.finish(ctx, d.report)
 	measured := map[string]*operation.Seconds{}
 	for _, p := range d.report.Phases {
 		measured[p.Name] = p.After
 	}
-	d.report.Over = operation.Exceeded(budget, measured)
+	d.report.Over = d.report.exceeded(budget, measured)
 	return d.report, ctx.Err()
 }
 

@@ -44,6 +44,7 @@ const (
 	OwnNode         cluster.Code = "OwnNode"
 	NoSSH           cluster.Code = "NoSSH"
 	NoNFT           cluster.Code = "NoNFT"
+	NoWriter        cluster.Code = "NoWriter"
 	NoHAGuest       cluster.Code = "NoHAGuest"
 	GuestsWithoutHA cluster.Code = "GuestsWithoutHA"
 	LinkAlreadyDown cluster.Code = "LinkAlreadyDown"

@@ -18,6 +18,7 @@ const (
 	OK      Result = "ok"
 	Failed  Result = "failed"
 	Unknown Result = "unknown" // the state could not be read
+	Skipped Result = "skipped" // it was not checked, and does not have to be
 )
 
 // A Check compares something that was found in a cluster with what is expected.
@@ -46,7 +47,9 @@ func WriteJUnit(w io.Writer, s Suite) error {
 		results[c.Result]++
 		total += c.Took
 		fmt.Fprintf(&cases, `  <testcase classname="%s" name="%s" time="%.3f">`, inXML(s.Cluster), inXML(c.Name), c.Took)
-		if c.Result != OK {
+		if c.Result == Skipped {
+			fmt.Fprintf(&cases, "\n    <skipped message=\"%s\"/>\n  ", inXML(c.Found))
+		} else if c.Result != OK {
 			element := "error"
 			if c.Result == Failed {
 				element = "failure"

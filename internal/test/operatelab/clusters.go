@@ -100,3 +100,12 @@ func NewWithGuestsOnPve1(t *testing.T, v pvesim.Version, change ...func(*pvesim.
 	l.Restart()
 	return l
 }
+
+// NewWithoutCeph returns a lab that has neither Ceph nor guests.
+func NewWithoutCeph(t *testing.T, v pvesim.Version) *Lab {
+	t.Helper()
+	l := &Lab{T: t, World: newWorld(t, v)}
+	l.Fake.Advance(time.Minute)
+	l.Restart()
+	return l
+}

@@ -40,6 +40,8 @@ type Cluster struct {
 	tasks           []*task               // oldest first
 	held            map[string]bool       // types of tasks that do not end by themselves
 	nextPID         int
+	writers         []*drillWriter // that drills have started
+	testImages      []*drillWriter // those whose image exists
 
 	rules        []*Rule
 	calls        []Call

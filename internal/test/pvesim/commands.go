@@ -17,7 +17,7 @@ import (
 
 // commands are all that a node knows. The first pattern that matches the whole command counts.
 func commands() []command {
-	all := slices.Concat(reportCommands(), shutdownCommands(), monitoringCommands(), osdCommands(), removalCommands(), unitCommands())
+	all := slices.Concat(reportCommands(), shutdownCommands(), monitoringCommands(), osdCommands(), removalCommands(), unitCommands(), drillCommands())
 	line := func(text func(*shell) string) func(*shell) string {
 		return func(s *shell) string { return text(s) + "\n" }
 	}
