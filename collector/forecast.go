@@ -26,8 +26,8 @@ func ForecastSpec() Spec {
 	return Spec{
 		Name: "forecast", Scope: Cluster, On: true,
 		Help: "Which HA guests start on other nodes if their node fails, see [forecast.md](forecast.md). The forecast is only in a " +
-			"scrape that also has the collectors `corosync`, `ha` and `pve`.",
-		Families: []*Family{guestFailover, guestFailoverIssue, guestStorage, riskAccepted},
+			"scrape that also has the collectors `corosync`, `ha` and `pve`. The collector also has the results of the last [drills](drills.md#last-results).",
+		Families: []*Family{guestFailover, guestFailoverIssue, guestStorage, riskAccepted, drillPassedAt, drillRunAt, drillPassed},
 		Has:      func(s Sources) bool { return s.Failover != nil },
 		Lacks:    "this machine is not a Proxmox VE node with an API token: run `quorate setup` on a node",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) (err error) {
@@ -42,6 +42,7 @@ func ForecastSpec() Spec {
 			for _, a := range m.failover.Accepted {
 				m.Add(riskAccepted, 1, a.Risk, a.Subject)
 			}
+			m.addDrills(m.failover.Drills)
 			return err
 		},
 	}

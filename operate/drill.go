@@ -47,7 +47,14 @@ const (
 	WayPowerOff = drill.WayPowerOff // a person has to turn the node on again
 	WayIsolate  = drill.WayIsolate  // block corosync, for 10 minutes at most
 	WayManual   = drill.WayManual   // a person pulls the power plug
+
+	WayShutdown   = drill.WayShutdown   // orderly; HA follows its shutdown policy, and a person has to turn the node on again
+	WayDisconnect = drill.WayDisconnect // block all networks, for 5 minutes at most
+	WayMigration  = drill.WayMigration  // reset while the test VM migrates away from the node
 )
+
+// A CutMigration says what became of a VM whose node was lost during its migration.
+type CutMigration = drill.CutMigration
 
 // Ways returns all ways to take a node down. The first one is the default.
 func Ways() []string { return drill.Ways() }

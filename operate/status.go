@@ -134,6 +134,7 @@ func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Status, m pve.
 		r.state.Shutdown, err = shutdown.Began(ctx, c, r.Reader)
 		return err
 	})
+	r.read(ctx, "the last drills", func(ctx context.Context) error { return readDrills(ctx, c, r) })
 	r.read(ctx, "corosync links", func(ctx context.Context) error {
 		links, err := c.ReadLinks(ctx, r.Reader)
 		for _, l := range links {

@@ -34,6 +34,9 @@ type Status struct {
 	Losses  []Loss         `json:"losses,omitempty"`
 	Next    []string       `json:"next,omitempty"` // risks that are no problem yet
 
+	// Drills has the kinds of drills that have run. It is missing if it could not be read.
+	Drills []StatusDrill `json:"drills,omitzero"`
+
 	// Details has Problems and Unknown as data, in the order of the text. Risks has Next as data.
 	Details []cluster.Problem `json:"details,omitempty"`
 	Risks   []cluster.Problem `json:"risks,omitempty"`

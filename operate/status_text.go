@@ -43,7 +43,7 @@ func (r *Status) Text() string {
 		}
 	}
 	b.WriteString("\n")
-	for _, s := range append(r.state.Sections(), r.taskSection(), r.riskSection()) {
+	for _, s := range append(r.state.Sections(), r.drillSection(), r.taskSection(), r.riskSection()) {
 		if s.Text == "" {
 			continue
 		}

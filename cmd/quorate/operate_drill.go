@@ -29,7 +29,7 @@ func newDrillCommands(app *kingpin.Application) []subcommand {
 func nodeDown(c *kingpin.CmdClause, d operate.NodeDown) subcommand {
 	c.Arg("node", "Node to take down.").Required().StringVar(&d.Node)
 	confirmed := c.Flag("i-understand", "Confirm with the name of the node: the command really takes it down.").Required().PlaceHolder("NODE").String()
-	c.Flag("way", "How to take the node down: hard (reset), poweroff, isolate (block corosync), manual (you pull the plug).").Default(operate.WayHard).EnumVar(&d.Way, operate.Ways()...)
+	c.Flag("way", "How to take the node down: hard (reset), poweroff (at once), shutdown (orderly), isolate (block corosync), disconnect (block all networks), migration (reset while a test VM migrates away), manual (you pull the plug).").Default(operate.WayHard).EnumVar(&d.Way, operate.Ways()...)
 	if !d.Golden {
 		c.Flag("vm", "Create a test VM under HA, check after the failover that its data is unchanged, and remove it.").BoolVar(&d.VM)
 		c.Flag("any", "Continue even if no HA guest runs on the node.").BoolVar(&d.Any)

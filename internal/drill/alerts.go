@@ -42,6 +42,7 @@ type alertWatch struct {
 	chain   pager.Chain
 	cluster string // as the label of the alerts has it
 	node    string
+	name    string        // of the expected alert
 	delay   time.Duration // of the rule of the expected alert
 	before  []string      // IDs of alerts that were active before the drill
 	alerts  []*DrillAlert
@@ -50,7 +51,8 @@ type alertWatch struct {
 }
 
 const (
-	expectedAlert = "NodeDown"
+	nodeDownAlert = "NodeDown"
+	nodeAwayAlert = "NodeAway" // after an orderly shutdown; it sends no message, and suppresses the alerts that follow
 	alertsEvery   = 5 * time.Second
 	// alertDelay is the time that an alert needs beside the delay of its rule: for corosync, a scrape, an evaluation, and the
 	// transfer to Alertmanager.
@@ -58,10 +60,10 @@ const (
 )
 
 // watchAlerts fails if the expected alert cannot become active.
-func watchAlerts(ctx context.Context, chain pager.Chain, cluster, node string) (*alertWatch, error) {
-	a := &alertWatch{chain: chain, node: node}
+func watchAlerts(ctx context.Context, chain pager.Chain, cluster, node, expected string) (*alertWatch, error) {
+	a := &alertWatch{chain: chain, node: node, name: expected}
 	var err error
-	if a.delay, err = chain.RuleDelay(ctx, expectedAlert); err != nil {
+	if a.delay, err = chain.RuleDelay(ctx, a.name); err != nil {
 		return nil, err
 	}
 	if a.cluster, err = chain.ClusterLabel(ctx, cluster); err != nil {
@@ -134,7 +136,7 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 		alert := &DrillAlert{
 			Name:         t.Name,
 			Severity:     t.Labels["severity"],
-			Expected:     t.Name == expectedAlert && t.Labels["node"] == a.node,
+			Expected:     t.Name == a.name && t.Labels["node"] == a.node,
 			Active:       after,
 			SuppressedBy: t.SuppressedBy,
 			id:           id,
@@ -144,7 +146,7 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 		}
 		a.alerts = append(a.alerts, alert)
 		d.log.Change(d.node, fmt.Sprintf("after %s: alert %s fires", after, t.Name))
-		if alert.Expected {
+		if alert.Expected && a.name == nodeDownAlert {
 			if err := a.chain.CheckRoute(ctx, t); err != nil {
 				a.broken = append(a.broken, err.Error())
 			}
@@ -187,14 +189,17 @@ func (a *alertWatch) finish(ctx context.Context, d *drill) {
 		until := cmp.Or(r.after(phaseBack), operation.SecondsOf(d.observed.Sub(d.began)))
 		offline = until.Duration() - from.Duration()
 	}
-	if offline > a.delay+alertDelay {
-		r.Failed = append(r.Failed,
-			fmt.Sprintf("the alert did not reach a receiver: %v", a.chain.WhyNotReceived(ctx, expectedAlert, a.read.Sub(r.At)+alertsEvery)))
-	} else {
+	why := func() error { return a.chain.WhyNotReceived(ctx, a.name, a.read.Sub(r.At)+alertsEvery) }
+	switch {
+	case a.name == nodeAwayAlert:
+		r.Failed = append(r.Failed, fmt.Sprintf("the pager did not recognize the orderly shutdown: %v", why()))
+	case offline > a.delay+alertDelay:
+		r.Failed = append(r.Failed, fmt.Sprintf("the alert did not reach a receiver: %v", why()))
+	default:
 		r.Phases = append(r.Phases, Phase{
 			Name: "alert",
 			Text: fmt.Sprintf("%s fires only if a node is offline for %s or longer; test it with --way poweroff or manual",
-				expectedAlert, operation.SecondsOf(a.delay)),
+				a.name, operation.SecondsOf(a.delay)),
 		})
 	}
 }

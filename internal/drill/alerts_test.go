@@ -22,6 +22,7 @@ type fakePager struct {
 	w           *guestLab
 	gone        time.Time
 	noRule      bool
+	orderly     bool // NodeAway fires instead, at once
 	silenced    bool
 	noAddress   bool // its receiver has no address
 	down        bool // Alertmanager is
@@ -37,7 +38,7 @@ func (p *fakePager) fires() bool {
 	} else if p.gone.IsZero() {
 		p.gone = p.w.Fake.Now()
 	}
-	fires := !p.gone.IsZero() && p.w.Fake.Now().Sub(p.gone) > 2*time.Minute
+	fires := !p.gone.IsZero() && p.w.Fake.Now().Sub(p.gone) > 2*time.Minute || !p.gone.IsZero() && p.orderly
 	p.fired = p.fired || fires
 	return fires
 }
@@ -52,7 +53,7 @@ func (p *fakePager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	switch r.URL.Path {
 	case "/api/v1/rules":
-		rules := []any{object{"name": "HAServiceError", "state": "inactive", "health": "ok"}}
+		rules := []any{object{"name": "HAServiceError", "state": "inactive", "health": "ok"}, object{"name": "NodeAway", "state": "inactive", "health": "ok"}}
 		if !p.noRule {
 			rules = append(rules, object{"name": "NodeDown", "state": map[bool]string{true: "firing", false: "inactive"}[fires], "health": "ok", "duration": 120})
 		}
@@ -63,7 +64,9 @@ func (p *fakePager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		reply(object{"data": object{"result": make([]int, map[bool]int{true: 1}[p.fired])}})
 	case "/api/v2/alerts":
 		alerts := []any{}
-		if fires && !p.neverPasses {
+		if fires && p.orderly {
+			alerts = append(alerts, object{"labels": object{"alertname": "NodeAway", "cluster": strings.Join(p.clusters, ""), "node": "pve3", "severity": "info"}, "status": object{"state": "active"}})
+		} else if fires && !p.neverPasses {
 			status := object{"state": "active", "silencedBy": []string{}, "inhibitedBy": []string{}}
 			if p.silenced {
 				status = object{"state": "suppressed", "silencedBy": []string{"7c1f"}}

@@ -118,7 +118,8 @@ func (d *drill) observe(ctx context.Context) error {
 	select {
 	case err := <-d.result:
 		var failed *nodes.CommandError
-		if errors.As(err, &failed) { // other errors come from the connection, which ends with the node
+		// Other errors come from the connection, which ends with the node. A shutdown can also end the command by a signal.
+		if errors.As(err, &failed) && failed.Code > 0 && failed.Code < 128 {
 			return err
 		}
 	default:

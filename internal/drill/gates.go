@@ -30,8 +30,17 @@ func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n
 		if n.Way != WayManual {
 			reasons = append(reasons, needSSH(ctx, c, n.Node)...)
 		}
-		if n.Way == WayIsolate {
+		switch n.Way {
+		case WayIsolate:
 			reasons = append(reasons, needNFT(ctx, c, n.Node)...)
+		case WayDisconnect:
+			reasons = append(reasons, disconnectReasons(ctx, c, n.Node)...)
+		case WayShutdown:
+			more, err := n.shutdownReasons(ctx, c, s)
+			if err != nil {
+				return loss, err
+			}
+			reasons = append(reasons, more...)
 		}
 		reasons = append(reasons, operation.ProbeReasons(ctx, n.Probe)...)
 	}
@@ -57,7 +66,7 @@ func (n NodeDown) guestReasons(s cluster.State) (reasons operation.Reasons) {
 			"no HA guest runs on %s, so no failover can be tested; use --vm to create a test VM, or --any to continue without one", n.Node)
 	}
 	for _, g := range s.Guests {
-		if g.Node == n.Node && g.Lock != "" {
+		if leftover := isDrillVM(g) && g.Lock == migrationLock; g.Node == n.Node && g.Lock != "" && !leftover {
 			reasons = append(reasons, operation.UnlessAccepted(n.Accept, operation.AcceptTasks,
 				operation.GuestLocked, "%s is locked (%s); wait until its task ends", g.SID(), g.Lock)...)
 		}
@@ -90,6 +99,17 @@ func needSSH(ctx context.Context, c *operation.Cluster, node string) operation.R
 func needNFT(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
 	if err := c.Run(ctx, node, nodes.Query("nft", "--version")); err != nil {
 		return operation.Because(operation.NoNFT, "the drill needs nft on %s; install it with `apt install nftables` (%v)", node, err)
+	}
+	return nil
+}
+
+// disconnectReasons is a reason if a node cannot load the rules that block all its networks.
+func disconnectReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
+	if reasons := needNFT(ctx, c, node); reasons != nil {
+		return reasons
+	}
+	if err := c.Run(ctx, node, nodes.CheckDisconnect()); err != nil {
+		return operation.Because(operation.NoNFT, "%s cannot load the firewall rules of the drill; use --way isolate instead (%v)", node, err)
 	}
 	return nil
 }

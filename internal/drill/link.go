@@ -58,7 +58,7 @@ func LinkDown(
 		Observer: observer.Node,
 		Phases:   d.linkPhases(ctx, cluster.Link{Peer: node, Number: fmt.Sprint(link)}),
 	}
-	return d.runShort(ctx, budget)
+	return d.recorded(ctx, func() (*DrillReport, error) { return d.runShort(ctx, budget) })
 }
 
 // linkPhases are the phases of a link that goes down and comes back, as the observer sees it.

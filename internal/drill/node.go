@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/provision/engine"
 )
 
 // Ways to take a node down.
@@ -23,10 +24,16 @@ const (
 	WayPowerOff = "poweroff" // a person has to turn the node on again
 	WayIsolate  = "isolate"  // block corosync, for 10 minutes at most
 	WayManual   = "manual"   // a person pulls the power plug
+
+	WayShutdown   = "shutdown"   // orderly; HA follows its shutdown policy, and a person has to turn the node on again
+	WayDisconnect = "disconnect" // block all networks, for 5 minutes at most
+	WayMigration  = "migration"  // reset while the test VM migrates away from the node
 )
 
 // Ways are all of them. The first one is the default.
-func Ways() []string { return []string{WayHard, WayPowerOff, WayIsolate, WayManual} }
+func Ways() []string {
+	return []string{WayHard, WayPowerOff, WayIsolate, WayManual, WayShutdown, WayDisconnect, WayMigration}
+}
 
 // Names in the Budget of a NodeDown, beside BudgetGap and BudgetPause.
 const (
@@ -65,6 +72,14 @@ func nodeFailure(node, way string) (f failure, returns bool) {
 		f.text = "power off the node"
 		f.commands = []nodes.Command{nodes.Change("systemctl", "poweroff", "--force", "--force")}
 		return f, false
+	case WayShutdown:
+		f.text = "shut down the node"
+		f.commands = []nodes.Command{nodes.Change("systemctl", "poweroff")}
+		return f, false
+	case WayDisconnect:
+		f.text = "block all networks of the node, for 5 minutes at most"
+		f.commands = []nodes.Command{nodes.ArmReconnect(), nodes.Disconnect()}
+		return f, true
 	case WayManual:
 		f.text = "pull the power plug of the node now"
 		return f, false
@@ -91,7 +106,10 @@ type nodeDrill struct {
 // RunNodeDown takes a node down, and measures how the cluster recovers. The error is a *RefusedError if nothing was changed.
 func RunNodeDown(ctx context.Context, c *operation.Cluster, n NodeDown) (*DrillReport, error) {
 	n.Way = cmp.Or(n.Way, WayHard)
-	n.VM = n.VM || n.Golden
+	if !slices.Contains(Ways(), n.Way) {
+		return nil, &engine.UsageError{Text: fmt.Sprintf("unknown way %q; use one of %s", n.Way, strings.Join(Ways(), ", "))}
+	}
+	n.VM = n.VM || n.Golden || n.Way == WayMigration
 	log := c.Log("drill")
 	if n.Pager == nil {
 		if n.Pager = FindPager(ctx, c, n.Node); n.Pager == nil {
@@ -111,7 +129,10 @@ func RunNodeDown(ctx context.Context, c *operation.Cluster, n NodeDown) (*DrillR
 		drill:    drill{c: c, log: log, report: &DrillReport{Drill: "node-down", Cluster: c.Name, What: n.Node, Way: n.Way}},
 	}
 	d.failure, d.returns = nodeFailure(n.Node, n.Way)
-	return d.run(ctx, s)
+	if n.Golden {
+		d.report.Drill = "golden-path"
+	}
+	return d.recorded(ctx, func() (*DrillReport, error) { return d.run(ctx, s) })
 }
 
 // run prepares the drill, causes the failure, and removes the test VM.
@@ -120,6 +141,12 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 	if err := d.prepare(ctx, s); err != nil {
 		d.writer.abort(ctx)
 		return nil, discardVM(ctx, d.c, d.vm, d.log, err)
+	}
+	if d.Way == WayMigration {
+		if err := d.beginMigration(ctx); err != nil {
+			d.writer.abort(ctx)
+			return nil, discardVM(ctx, d.c, d.vm, d.log, err)
+		}
 	}
 	stop := operation.WatchProbe(ctx, d.Probe, &d.report.ProbeResult)
 	striking, cancel := context.WithCancel(ctx)
@@ -131,6 +158,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 		return nil, d.interrupted(ctx, err)
 	}
 	r := d.report
+	d.finishMigration(ctx)
 	d.writer.finish(ctx, r)
 	if d.vm != nil {
 		same, err := removeVM(ctx, d.c, d.vm, d.log)
@@ -152,7 +180,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 		}
 		s.State = now.State
 		s.Now = now.Node
-		s.mayStayOff = d.mayStayOff(s.SID)
+		s.mayStayOff = d.mayStayOff(s.SID) || d.freezes()
 		r.Services = append(r.Services, s)
 	}
 	d.compareForecast()
@@ -201,12 +229,25 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	if err != nil {
 		return err
 	}
-	d.showForecast(loss)
+	if d.Way == WayShutdown {
+		if d.report.Policy, err = shutdownPolicy(ctx, d.c, s); err != nil {
+			return err
+		}
+		d.log.Change(d.Node, "the shutdown policy of HA is "+d.report.Policy+": "+policyEffect(d.report.Policy))
+	}
+	if !d.freezes() {
+		d.showForecast(loss)
+	}
 	d.addPhases(offlineTime(ctx, d.c, s), len(s.Ceph.UpOSDs(d.Node)) > 0)
+	expected := nodeDownAlert
+	if d.Way == WayShutdown {
+		d.report.Phases = d.shutdownPhases(d.report.Phases)
+		expected = nodeAwayAlert
+	}
 	if d.Pager == nil {
 		return nil
 	}
-	if d.alerts, err = watchAlerts(ctx, *d.Pager, d.c.Name, d.Node); err != nil {
+	if d.alerts, err = watchAlerts(ctx, *d.Pager, d.c.Name, d.Node, expected); err != nil {
 		return fmt.Errorf("cannot check the alerts: %w", err)
 	}
 	return nil
@@ -223,10 +264,9 @@ func (d *nodeDrill) createVM(ctx context.Context, s cluster.State) (err error) {
 		node = s.Nodes[i].Name
 	}
 	began := d.c.Clock.Now()
-	if d.vm, err = createTestVM(ctx, d.c, s, node, d.log); err != nil || !d.Golden {
+	if d.vm, err = createTestVM(ctx, d.c, s, node, d.Way == WayMigration, d.log); err != nil || !d.Golden {
 		return err
 	}
-	d.report.Drill = "golden-path"
 	d.report.Made = operation.SecondsOf(d.c.Clock.Now().Sub(began))
 	d.report.Move, err = migrate.Run(ctx, d.c, migrate.Move{VMID: d.vm.guest.VMID, Target: d.Node})
 	d.vm.guest.Node = d.Node
@@ -240,8 +280,11 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 		return err
 	}
 	limit := offlineLimit
-	if d.Way == WayManual {
+	switch d.Way {
+	case WayManual:
 		limit = plugLimit
+	case WayShutdown:
+		limit = shutdownLimit
 	}
 	if err := d.until(ctx, limit, func() bool { return d.seen(phaseOffline) }); err != nil {
 		return err
@@ -249,6 +292,7 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 	if !d.seen(phaseOffline) {
 		return fmt.Errorf("%s did not go offline within %s", d.Node, limit)
 	}
+	d.checkMigrationWasCut(ctx)
 	if d.Way == WayManual { // it is unknown when the plug was pulled, so the times count from here
 		moved := d.report.after(phaseOffline).Duration()
 		d.began = d.began.Add(moved)
@@ -286,7 +330,8 @@ func (d *nodeDrill) restarted() bool {
 	return !slices.ContainsFunc(d.guests, func(g pve.Guest) bool {
 		s, _ := d.last.ha.Service(g.SID())
 		_, runs := d.running[g.SID()]
-		return !runs && s.State != pve.HAServiceError && !d.isGivenUp(g.SID())
+		frozen := d.freezes() && s.State == pve.HAServiceFreeze
+		return !runs && !frozen && s.State != pve.HAServiceError && !d.isGivenUp(g.SID())
 	})
 }
 
@@ -339,6 +384,10 @@ func (d *nodeDrill) interrupted(ctx context.Context, err error) error {
 		state = d.Node + " was not changed"
 	case d.seen(phaseBack):
 		state = d.Node + " is back"
+	case d.Way == WayShutdown && !d.seen(phaseOffline):
+		state = d.Node + " may still shut down, after its guests have stopped or moved, and then stays off until you turn it on"
+	case d.Way == WayDisconnect:
+		state = fmt.Sprintf("%s may be without network, which ends without your help after %s at most", d.Node, nodes.DisconnectTime)
 	case d.seen(phaseOffline) && d.returns:
 		state = d.Node + " is offline and comes back without your help"
 	case d.seen(phaseOffline):

@@ -42,17 +42,19 @@ func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation
 		Observer: s.Ceph.Node,
 		Phases:   d.osdPhases(s.Ceph.Up),
 	}
-	if err := d.measureWrites(ctx, s, []int{id}, budget, true); err != nil {
-		return nil, err
-	}
-	defer d.writer.abort(ctx)
-	if s, err = c.ReadState(ctx); err == nil { // the start of the writer has taken time
-		_, err = checkOSDDown(ctx, c, s, id, what, accept)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return d.runShort(ctx, budget)
+	return d.recorded(ctx, func() (*DrillReport, error) {
+		if err := d.measureWrites(ctx, s, []int{id}, budget, true); err != nil {
+			return nil, err
+		}
+		defer d.writer.abort(ctx)
+		if s, err = c.ReadState(ctx); err == nil { // the start of the writer has taken time
+			_, err = checkOSDDown(ctx, c, s, id, what, accept)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return d.runShort(ctx, budget)
+	})
 }
 
 // checkOSDDown returns the node of the OSD, and a *RefusedError if the drill must not start.

@@ -18,6 +18,7 @@ const (
 	phaseFailback = "failback"
 	phaseDown     = "down"
 	phaseInactive = "inactive"
+	phaseFrozen   = "frozen"
 	phaseUp       = "up"
 )
 

@@ -16,10 +16,12 @@ type DrillReport struct {
 	Cluster  string              `json:"cluster"`
 	What     string              `json:"what"` // pve3, osd.4 of pve2, link 1 of pve3
 	Way      string              `json:"way,omitempty"`
-	Observer string              `json:"observer"`              // node that was asked last
-	At       time.Time           `json:"at"`                    // of the failure
-	Made     *operation.Seconds  `json:"madeSeconds,omitempty"` // for the test VM
-	Move     *migrate.MoveReport `json:"move,omitempty"`        // of the test VM
+	Policy   string              `json:"shutdownPolicy,omitempty"` // of HA, with WayShutdown
+	Observer string              `json:"observer"`                 // node that was asked last
+	At       time.Time           `json:"at"`                       // of the failure
+	Made     *operation.Seconds  `json:"madeSeconds,omitempty"`    // for the test VM
+	Move     *migrate.MoveReport `json:"move,omitempty"`           // of the test VM
+	Cut      *CutMigration       `json:"cutMigration,omitempty"`   // with WayMigration
 	Phases   []Phase             `json:"phases"`
 	Alerts   []DrillAlert        `json:"alerts,omitempty"`
 	Services []Service           `json:"services,omitempty"`
@@ -103,6 +105,9 @@ func (r *DrillReport) Rows() (rows []Row) {
 		})
 		rows = append(rows, Row{Mark: "ok", Name: "moved", Took: m.Duration, Text: text})
 	}
+	if r.Policy != "" {
+		rows = append(rows, Row{Mark: "-", Name: "policy", Text: r.Policy + ": " + policyEffect(r.Policy), noTime: true})
+	}
 	for _, p := range r.Phases {
 		mark := "ok"
 		switch {
@@ -129,6 +134,7 @@ func (r *DrillReport) Rows() (rows []Row) {
 		}
 		rows = append(rows, Row{Mark: mark, Name: s.SID, Took: s.Started, Text: text})
 	}
+	rows = append(rows, r.Cut.rows()...)
 	rows = append(rows, r.writeRows()...)
 	for _, c := range r.Forecast {
 		rows = append(rows, c.row())

@@ -58,7 +58,11 @@ func (r *DrillReport) timeline() (lanes []lane, ticks []bar) {
 		lanes = append(lanes, lane{r.What, append(span("bad", failure, back, "offline"), span("good", back, nil, "online")...)})
 	}
 	for _, s := range r.Services {
-		bars := append(span("bad", failure, s.Started, "not running"), span("good", s.Started, nil, "running on "+s.Node)...)
+		before := span("bad", failure, s.Started, "not running")
+		if r.Policy == policyMigrate {
+			before = span("good", failure, s.Started, "migrating")
+		}
+		bars := append(before, span("good", s.Started, nil, "running on "+s.Node)...)
 		lanes = append(lanes, lane{Name: s.SID, Bars: bars})
 	}
 	if from, clean := r.after(phaseDegraded), r.after(phaseClean); from != nil {

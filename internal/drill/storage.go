@@ -107,15 +107,24 @@ func RunStorage(ctx context.Context, c *operation.Cluster, o Storage) (*DrillRep
 	if err := operation.Refuse(what, o.reasons(s)); err != nil {
 		return nil, err
 	}
-	err = d.start(ctx, s)
-	if unavailable, ok := errors.AsType[*unavailableError](err); ok {
-		return nil, operation.Refuse(what, operation.Because(operation.NoWriter, "%s", unavailable.why))
+	refuse := func(err error) error {
+		if unavailable, ok := errors.AsType[*unavailableError](err); ok {
+			return operation.Refuse(what, operation.Because(operation.NoWriter, "%s", unavailable.why))
+		}
+		return err
 	}
+	pool, err := o.pool(ctx, c, s)
 	if err != nil {
-		return nil, err
+		return nil, refuse(err)
 	}
-	defer d.writer.abort(ctx)
-	return d.run(ctx)
+	d.report.What = pool.Storage
+	return d.recorded(ctx, func() (*DrillReport, error) {
+		if err := d.start(ctx, s, pool); err != nil {
+			return nil, refuse(err)
+		}
+		defer d.writer.abort(ctx)
+		return d.run(ctx)
+	})
 }
 
 func (o Storage) reasons(s cluster.State) operation.Reasons {
@@ -130,29 +139,32 @@ func (o Storage) reasons(s cluster.State) operation.Reasons {
 	return operation.ProblemReasons(s, o.Accept, func(string) bool { return true })
 }
 
-// start notes the state of the cluster, and starts the writer.
-func (d *storageDrill) start(ctx context.Context, s cluster.State) error {
-	pools, err := rbdPools(ctx, d.c, s)
+// pool is that of the storage to measure.
+func (o Storage) pool(ctx context.Context, c *operation.Cluster, s cluster.State) (rbdwriter.Pool, error) {
+	pools, err := rbdPools(ctx, c, s)
 	if err != nil {
-		return err
+		return rbdwriter.Pool{}, err
 	}
 	var names []string
 	for _, p := range pools {
+		if o.Storage == "" || o.Storage == p.Storage {
+			return p, nil
+		}
 		names = append(names, p.Storage)
 	}
-	i := slices.Index(names, cmp.Or(d.Storage.Storage, names[0]))
-	if i < 0 {
-		return &unavailableError{fmt.Sprintf("%s is no storage of type rbd on the Ceph of this cluster; use one of %s",
-			d.Storage.Storage, strings.Join(names, ", "))}
-	}
-	d.report.What = names[i]
+	return rbdwriter.Pool{}, &unavailableError{fmt.Sprintf("%s is no storage of type rbd on the Ceph of this cluster; use one of %s",
+		o.Storage, strings.Join(names, ", "))}
+}
+
+// start notes the state of the cluster, and starts the writer.
+func (d *storageDrill) start(ctx context.Context, s cluster.State, pool rbdwriter.Pool) (err error) {
 	if d.before, err = d.view(ctx); err != nil {
 		return err
 	}
 	if d.before.ceph == nil {
 		return &unavailableError{"Ceph does not answer; check `ceph status`"}
 	}
-	plan := rbdwriter.NewPlan(pools[i:i+1], s.Ceph.Num)
+	plan := rbdwriter.NewPlan([]rbdwriter.Pool{pool}, s.Ceph.Num)
 	plan.Load = &rbdwriter.Load{BytesPerSecond: d.report.Load.Limit, Size: loadSize, Seconds: d.Time.Seconds(), Lease: loadLease.Seconds()}
 	candidates := writerNodes(d.c, s)
 	if d.Node != "" {

@@ -39,8 +39,9 @@ type drillVM struct {
 }
 
 // createTestVM creates a test VM, and waits until the HA manager has started it. If it returns a VM with an error, the VM exists.
+// A slow VM needs some seconds to migrate, although it uses little memory.
 func createTestVM(
-	ctx context.Context, c *operation.Cluster, s cluster.State, node string, log *operation.EventLog,
+	ctx context.Context, c *operation.Cluster, s cluster.State, node string, slow bool, log *operation.EventLog,
 ) (vm *drillVM, err error) {
 	api := c.Nodes.API(s.Reader)
 	storage, pool, err := c.RBDStorage(ctx, s.Reader)
@@ -68,6 +69,9 @@ func createTestVM(
 	p := pve.Params{
 		"vmid": id.V, "name": drillVMName, "tags": drillVMName, "memory": "512", "cores": 1,
 		"ostype": "l26", "scsihw": "virtio-scsi-single", "scsi0": storage + ":1",
+	}
+	if slow {
+		p["migrate_speed"] = 1 // MB/s
 	}
 	if status.CPU.HVM != "1" {
 		p["kvm"] = 0
@@ -180,6 +184,11 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 	now, err := c.FindGuest(ctx, g.VMID) // the HA manager can have moved it
 	if err != nil {
 		return same, err
+	}
+	if now.Lock == migrationLock { // the VM is off, so no migration runs
+		if err := c.Run(ctx, now.Node, nodes.UnlockVM(g.VMID)); err != nil {
+			return same, err
+		}
 	}
 	path := fmt.Sprintf("/nodes/%s/qemu/%d?purge=1", now.Node, g.VMID)
 	return same, c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "DELETE", path, nil, log.Reporter)

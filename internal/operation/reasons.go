@@ -45,6 +45,7 @@ const (
 	NoSSH           cluster.Code = "NoSSH"
 	NoNFT           cluster.Code = "NoNFT"
 	NoWriter        cluster.Code = "NoWriter"
+	GuestsFrozen    cluster.Code = "GuestsFrozen"
 	NoHAGuest       cluster.Code = "NoHAGuest"
 	GuestsWithoutHA cluster.Code = "GuestsWithoutHA"
 	LinkAlreadyDown cluster.Code = "LinkAlreadyDown"

@@ -33,6 +33,7 @@ type FailoverConfig struct {
 	// Complete is false if the configuration is from the API. It then has no Mappings, and perhaps not all Storages.
 	Complete bool
 	Accepted Accepted
+	Drills   Drills // nil if they are unknown
 }
 
 // IsShared reports whether all nodes that have the storage see the same content (PVE::Storage::Plugin).

@@ -14,7 +14,7 @@ import (
 func FailoverFileNames() []string {
 	return []string{
 		"datacenter.cfg", "storage.cfg", "ha/resources.cfg", "ha/groups.cfg", "ha/rules.cfg",
-		"mapping/pci.cfg", "mapping/usb.cfg", "mapping/directory.cfg", AcceptedFile,
+		"mapping/pci.cfg", "mapping/usb.cfg", "mapping/directory.cfg", AcceptedFile, DrillsFile,
 	}
 }
 
@@ -38,6 +38,7 @@ func ParseFailoverConfig(files map[string]string, needs map[GuestRef]GuestNeeds)
 		Complete:  true,
 		Accepted:  ParseAccepted(files[AcceptedFile]),
 	}
+	c.Drills, _ = ParseDrills(files[DrillsFile]) // a damaged file must not prevent a forecast; `quorate status` reports it
 	c.Rules = parseSections[HARule](files["ha/rules.cfg"], "rule")
 	c.Rules = append(c.Rules, RulesOfGroups(parseSections[HAGroup](files["ha/groups.cfg"], "group"), c.Resources)...)
 	c.Storages["local"] = Storage{ID: "local", Type: "dir", Path: "/var/lib/vz"} // exists also without an entry

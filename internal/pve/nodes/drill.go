@@ -51,6 +51,51 @@ func CutCorosync(links ...int) Command {
 
 func MendCorosync() Command { return Change("nft", "delete", "table", "inet", drillTable) }
 
+// DisconnectTime is how long Disconnect lasts. HA fences a node earlier, and Ceph rebuilds its data only after 10 minutes.
+const DisconnectTime = 5 * time.Minute
+
+const disconnectTable = "quorate_drill_all"
+
+// disconnectRules drop all packets of the node and of its guests on Linux bridges, except those on lo. Corosync may send, as with
+// CutCorosync. A rule applies only while its set has elements, and the kernel removes these after DisconnectTime.
+func disconnectRules() []byte {
+	return fmt.Appendf(nil, `table inet %[1]s {
+	set blocked { type nf_proto; timeout %[2]ds; elements = { ipv4, ipv6 } }
+	chain in { type filter hook input priority -300; iif != "lo" meta nfproto @blocked drop; }
+	chain out { type filter hook output priority -300; udp dport 5404-5412 accept; oif != "lo" meta nfproto @blocked drop; }
+	chain routed { type filter hook forward priority -300; meta nfproto @blocked drop; }
+}
+table bridge %[1]s {
+	set blocked { type pkt_type; timeout %[2]ds; elements = { host, other, broadcast, multicast } }
+	chain bridged { type filter hook forward priority -300; meta pkttype @blocked drop; }
+}
+`, disconnectTable, int(DisconnectTime/time.Second))
+}
+
+// CheckDisconnect fails if the kernel would refuse the rules of Disconnect.
+func CheckDisconnect() Command {
+	c := Query("nft", "--check", "-f", "-")
+	c.Stdin = disconnectRules()
+	return c
+}
+
+// Disconnect cuts the node off from all networks for DisconnectTime. Its reply may never arrive.
+func Disconnect() Command { return Command{Argv: []string{"nft", "-f", "-"}, Stdin: disconnectRules()} }
+
+// ArmReconnect starts a timer that removes the rules of Disconnect, which have then no effect any more.
+func ArmReconnect() Command {
+	return Change("systemd-run", "--collect", "--unit=quorate-drill-reconnect", "--on-active="+strconv.Itoa(int(DisconnectTime/time.Second)),
+		"--timer-property=AccuracySec=1s", "/bin/sh", "-c", "nft delete table inet "+disconnectTable+" && nft delete table bridge "+disconnectTable)
+}
+
+// FindQEMU shows the process of a VM on the node, also if the VM belongs to another node. It exits with 1 if there is none.
+func FindQEMU(vmid int) Command {
+	return Query("pgrep", "--full", fmt.Sprintf("^/usr/bin/kvm -id %d ", vmid))
+}
+
+// UnlockVM removes the lock of a VM of the node.
+func UnlockVM(vmid int) Command { return Change("qm", "unlock", strconv.Itoa(vmid)) }
+
 func osdUnit(id int) string { return "ceph-osd@" + strconv.Itoa(id) + ".service" }
 
 // StopOSD stops an OSD on its node.

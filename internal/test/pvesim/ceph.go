@@ -44,7 +44,9 @@ type cephDaemon struct {
 	lost  bool      // its node was installed again
 }
 
-func (d cephDaemon) runs() bool { return d.n.up && !d.lost && !d.since.After(d.n.c.now) }
+func (d cephDaemon) runs() bool {
+	return d.n.up && !d.n.disconnected && !d.lost && !d.since.After(d.n.c.now)
+}
 
 type cephOSD struct {
 	id      int
@@ -70,7 +72,9 @@ type cephOSD struct {
 	publicAddr, clusterAddr string // the map keeps them while the OSD is down
 }
 
-func (o *cephOSD) up() bool { return o.n.up && !o.stopped && !o.broken && !o.since.After(o.n.c.now) }
+func (o *cephOSD) up() bool {
+	return o.n.up && !o.n.disconnected && !o.stopped && !o.broken && !o.since.After(o.n.c.now)
+}
 
 type cephPool struct {
 	id, size, minSize, pgs int

@@ -92,6 +92,9 @@ func commands() []command {
 		}},
 		{`systemctl poweroff`, do(func(s *shell) {
 			s.stopping = true
+			if s.followShutdownPolicy() {
+				return
+			}
 			s.c.later(5*time.Second, func() { s.endShutdown(false) })
 		})},
 		{`which quorate`, func(s *shell) string {

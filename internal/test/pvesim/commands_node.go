@@ -261,6 +261,9 @@ var cutRules = regexp.MustCompile(`^table inet quorate_drill \{\n\tchain in \{ t
 
 // cutLinks knows the firewall rules of a drill: they drop what comes to the ports of all links, or of one.
 func cutLinks(s *shell) {
+	if s.disconnect() {
+		return
+	}
 	m := cutRules.FindStringSubmatch(s.stdin)
 	refuseIf(m == nil, 1, "these firewall rules are not simulated: %s", s.stdin)
 	if s.cutLinks = append(s.cutLinks, numberOr(m[2], 5405)-5405); m[2] == "" {

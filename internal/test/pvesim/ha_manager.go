@@ -90,7 +90,7 @@ func (c *Cluster) updateNodeStatus(master *node) {
 func (c *Cluster) fenceNodes(master *node) (moved bool) {
 	h := &c.live.ha
 	for _, n := range c.members() {
-		if h.nodes[n.name] != "fence" || c.since(latest(n.agentRenewed, master.viewSince)) < c.paced(cfsLockLifetime) {
+		if h.nodes[n.name] != "fence" || !n.released && c.since(latest(n.agentRenewed, master.viewSince)) < c.paced(cfsLockLifetime) {
 			continue
 		}
 		h.nodes[n.name] = "unknown" // also if it is back, so its services are recovered on other nodes
@@ -179,6 +179,9 @@ func (c *Cluster) manageService(s *service) bool {
 	if !slices.Contains([]string{"freeze", "error", "fence", "recovery"}, s.state) && c.condemnNode(s) {
 		return true
 	}
+	if n := c.nodeByName(s.node); n != nil && n.leaving == "restart" && slices.Contains([]string{"started", "stopped", "request_stop"}, s.state) {
+		return c.change(s, "freeze")
+	}
 	r := c.resource(s.sid)
 	result, reported := lrmResult{}, false // of the LRM of the service's node
 	if l := h.lrm[s.node]; l != nil {
@@ -195,7 +198,11 @@ func (c *Cluster) manageService(s *service) bool {
 		if to == "" {
 			return false // tried again in every round
 		}
-		c.live.guestBySID(s.sid).move(c.nodeByName(to))
+		g := c.live.guestBySID(s.sid)
+		if g.conf["lock"] == "migrate" { // fence_recovery_cleanup in Manager.pm
+			g.change("lock", "")
+		}
+		g.move(c.nodeByName(to))
 		s.node = to
 		return c.change(s, startState(r))
 	case "freeze":
@@ -365,6 +372,9 @@ func (c *Cluster) tickLRM(n *node) {
 	}
 	l.timestamp = c.unix()
 	l.mode = choose(h.maintenance[n.name], "maintenance", "active")
+	if n.leaving != "" {
+		l.mode = n.leaving
+	}
 	if h.disarm != "" {
 		l.mode = "disarm"
 	}
@@ -372,7 +382,7 @@ func (c *Cluster) tickLRM(n *node) {
 	if !l.hasLock() {
 		return
 	}
-	if n.agentRenewed = c.now; work {
+	if n.agentRenewed = c.now; work && (n.leaving == "" || n.leaving == "maintenance") {
 		c.serveHA(n, l)
 	}
 }
@@ -427,6 +437,8 @@ func (c *Cluster) serveHA(n *node, l *lrmStatus) {
 		switch {
 		case state == "started":
 			c.keepRunning(n, l, s, g)
+		case state == "migrate" && g.conf["lock"] == "migrate": // by a migration that has died with the node
+			report("VM is locked (migrate)")
 		case state == "migrate" || state == "relocate":
 			l.busy[uid] = true
 			c.migrate(n, c.nodeByName(s.target), g, rootUser, report)

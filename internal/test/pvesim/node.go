@@ -45,6 +45,10 @@ type node struct {
 	group     int   // of Partition: nodes of one group hear each other
 	cutLinks  []int // corosync links whose packets the firewall drops
 
+	disconnected bool   // the firewall drops all packets
+	leaving      string // the mode of its LRM during a shutdown: shutdown, restart or maintenance
+	released     bool   // its LRM has given its lock back in a shutdown
+
 	// What corosync reports to this node, and since when.
 	members   map[int]bool
 	met       map[int]bool // the members since its boot; nil: all
@@ -130,7 +134,7 @@ const bootTime = 60 * time.Second
 // updatePorts opens and closes the ports of the API and of SSH, as the state of the node says. The cluster does it every second
 // too, so a port that cannot be opened is tried again.
 func (n *node) updatePorts() {
-	reachable := n.up && !n.unplugged && n.c.ctx.Err() == nil
+	reachable := n.up && !n.unplugged && !n.disconnected && n.c.ctx.Err() == nil
 	switch open := reachable && !n.apiDown; {
 	case open && n.stopAPI == nil:
 		_ = n.startAPI()
@@ -180,6 +184,7 @@ func (n *node) powerOn() {
 	maps.DeleteFunc(n.units, func(_ string, u *unit) bool { return u.transient })
 	maps.DeleteFunc(n.files, func(name string, _ nodeFile) bool { return strings.HasPrefix(name, "/run/") })
 	n.stopping, n.halted = false, nil
+	n.disconnected, n.leaving, n.released = false, "", false
 	c.ceph.booted(n)
 	n.members, n.met, n.pending = map[int]bool{n.id: true}, map[int]bool{n.id: true}, c.now.Add(joinDelay)
 	if n.quorate = n.majority(n.members); !n.quorate {

@@ -129,7 +129,7 @@ func (q *call) route(name string) {
 		unreachable(596, "certificate verify failed", 0)
 	case target == nil:
 		refuse(500, "hostname lookup '%s' failed", name)
-	case target.up && target.unplugged:
+	case target.up && (target.unplugged || target.disconnected):
 		unreachable(595, "No route to host", 3)
 	case !target.running():
 		unreachable(595, "Connection refused", 0)

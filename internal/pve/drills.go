@@ -1,0 +1,79 @@
+package pve
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// DrillsFile is a file of the cluster, below /etc/pve, with the results of the last drills.
+const DrillsFile = "quorate-drills.json"
+
+// Results of a drill.
+const (
+	DrillPassed     = "passed"
+	DrillFailed     = "failed"
+	DrillUnfinished = "unfinished" // it runs, was interrupted or killed, or ended with an error
+)
+
+// A DrillRun is one run of a drill.
+type DrillRun struct {
+	At     time.Time `json:"at"` // its end, or its start if it is unfinished
+	Result string    `json:"result"`
+	What   string    `json:"what,omitempty"` // pve3, osd.4 of pve2
+	Way    string    `json:"way,omitempty"`
+}
+
+// A DrillRecord has the last runs of one kind of drill.
+type DrillRecord struct {
+	Drill  string    `json:"drill"` // golden-path, node-down, osd, network, storage
+	Last   DrillRun  `json:"last"`
+	Passed *DrillRun `json:"lastPassed,omitempty"`
+}
+
+// Drills has a record for each kind of drill that has run, sorted by name.
+type Drills []DrillRecord
+
+// With returns the records after a run.
+func (all Drills) With(drill string, run DrillRun) Drills {
+	record := DrillRecord{Drill: drill, Last: run}
+	var out Drills
+	for _, r := range all {
+		if r.Drill == drill {
+			record.Passed = r.Passed
+		} else {
+			out = append(out, r)
+		}
+	}
+	if run.Result == DrillPassed {
+		record.Passed = &run
+	}
+	out = append(out, record)
+	slices.SortFunc(out, func(a, b DrillRecord) int { return strings.Compare(a.Drill, b.Drill) })
+	return out
+}
+
+// ParseDrills reads DrillsFile. A missing file is an empty text, and has no records.
+func ParseDrills(text string) (Drills, error) {
+	if text == "" {
+		return Drills{}, nil
+	}
+	damaged := func(why any) error {
+		return fmt.Errorf("%s/%s is damaged (%v); the next drill replaces it", DefaultFilesRoot, DrillsFile, why)
+	}
+	var all Drills
+	if err := json.Unmarshal([]byte(text), &all); err != nil {
+		return nil, damaged(err)
+	}
+	seen := map[string]bool{}
+	for _, r := range all {
+		wrongPass := r.Passed != nil && (r.Passed.Result != DrillPassed || r.Passed.At.IsZero())
+		if r.Drill == "" || seen[r.Drill] || r.Last.At.IsZero() || wrongPass || r.Last.Result == DrillPassed && r.Passed == nil {
+			return nil, damaged(fmt.Sprintf("record %q", r.Drill))
+		}
+		seen[r.Drill] = true
+	}
+	return append(Drills{}, all...), nil
+}
