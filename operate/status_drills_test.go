@@ -40,7 +40,7 @@ func TestStatusShowsTheLastDrills(t *testing.T) {
 	_, section, _ := strings.Cut(text, "\nDrills")
 	section, _, _ = strings.Cut(section, "Tasks")
 	operatelab.WantInDocs(t, "../docs/drills.md", "Drills"+section)
-	wantWords(t, section, "the last run has not passed: osd", "osd FAILED 2026-01-01", "; last passed 2026-01-01", "storage passed 2026-01-01")
+	wantWords(t, section, "the last run has not passed: osd", "FAILED 2026-01-01", "; last passed 2026-01-01", "storage  passed 2026-01-01")
 	wantWords(t, asJSON, `"result":"failed","what":"osd.4 of pve3"},"lastPassed":{"at":"2026-01-01T`)
 
 	l.fake.RunCommand(1, "tee /etc/pve/quorate-drills.json", "[{")

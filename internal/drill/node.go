@@ -315,7 +315,15 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 		return nil
 	}
 	d.unblock(ctx)
-	return d.until(ctx, recoveryTime, d.recovered)
+	return d.until(ctx, recoveryTime, func() bool { return d.recovered() || d.needsRepair() })
+}
+
+// needsRepair reports whether waiting cannot help: the node and Ceph are back, but HA has given up on a guest.
+func (d *nodeDrill) needsRepair() bool {
+	waits := func(p Phase) bool { return (p.Name == phaseBack || p.Name == phaseClean) && p.After == nil }
+	away := func(n pve.HANode) bool { return n.State != pve.HANodeOnline }
+	failed := func(s pve.HAService) bool { return s.State == pve.HAServiceError && !d.mayStayOff(s.SID) }
+	return !slices.ContainsFunc(d.report.Phases, waits) && !slices.ContainsFunc(d.last.ha.Nodes, away) && slices.ContainsFunc(d.services(), failed)
 }
 
 // unblock ends the failure of WayIsolate. The watchdog may have reset the node, which ends it too.

@@ -160,6 +160,9 @@ func TestLossDuringAMigration(t *testing.T) {
 				t.Errorf("the test VM is on %q\n%s", at, r.Text())
 			}
 			wantTexts(t, r.Text(), tt.want...)
+			if r.end.Duration() > 10*time.Minute {
+				t.Errorf("the drill has waited for %s", r.end)
+			}
 		})
 	}
 }

@@ -182,7 +182,7 @@ func (r *DrillReport) writeRows() (rows []Row) {
 	}
 	text := fmt.Sprintf("longest wait of a write; the test image on %s is in %d placement groups", w.Storage, w.PGs)
 	if w.AffectedPGs > 0 {
-		text += fmt.Sprintf(", and the failure hit %d", w.AffectedPGs)
+		text += fmt.Sprintf(", %d of them on the tested OSDs", w.AffectedPGs)
 	}
 	if n.Hanging > 0 {
 		text = fmt.Sprintf("at least; writes that still hang: %d", n.Hanging)

@@ -50,7 +50,7 @@ func TestPauseIsInAllFormatsAndHasABudget(t *testing.T) {
 	if r.OK() || len(r.Failed) > 0 || r.Writes.Node != "pve1" {
 		t.Errorf("%+v", *r)
 	}
-	wantTexts(t, r.Text(), "FAIL pause 22s", "median 1.2ms", "the failure hit 112", "read back unchanged", "OVER BUDGET: pause: 22s, budget 10s")
+	wantTexts(t, r.Text(), "FAIL pause 22s", "median 1.2ms", "112 of them on the tested OSDs", "read back unchanged", "OVER BUDGET: pause: 22s, budget 10s")
 	json, html, junit := formats(t, r)
 	wantTexts(t, json, `"pauseSeconds": 22`, `"medianSeconds": 0.0012`, `"lost": 0`)
 	wantTexts(t, html, `<tr class="bad"><td class="n">22s</td><td>pause:`, "median 1.2ms")
