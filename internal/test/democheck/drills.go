@@ -6,5 +6,5 @@ func drillEntries() []Entry {
 }
 
 func missingDrills() []string {
-	return []string{"drill golden-path", "drill node-down", "drill osd", "drill network", "drill storage"}
+	return []string{"drill golden-path", "drill node-down", "drill osd", "drill network"}
 }

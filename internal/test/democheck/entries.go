@@ -39,6 +39,7 @@ func Entries() []Entry {
 		pagerEntries(),
 		setupEntries(),
 		drillEntries(),
+		moreDrillEntries(),
 		operationEntries(),
 		provisionEntries(),
 	)
