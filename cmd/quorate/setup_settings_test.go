@@ -75,6 +75,17 @@ func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
 		}
 	})
 
+	t.Run("without the secret of the token, nothing is changed", func(t *testing.T) {
+		const unitFile = "/etc/systemd/system/quorate.service"
+		for node := 1; node <= 3; node++ {
+			c.sh(t, node, "rm -f /etc/quorate/pve-token", "")
+		}
+		c.sh(t, 1, "rm -f "+unitFile, "")
+		c.expectRefusal(t, "--rotate-token", "setup", "--state-dir="+t.TempDir())
+		c.expectGone(t, unitFile)
+		c.run(t, 0, "setup", "--rotate-token")
+	})
+
 	t.Run("TLS and the login", func(t *testing.T) {
 		out := c.run(t, 0, "setup", "--secure")
 		password := strings.TrimSpace(c.sh(t, 1, "cat "+secure.PasswordFile, ""))

@@ -100,10 +100,29 @@ func (o *Op) planToken(acl []proxmox.ACL, old *pve.Token) ([]engine.Change, erro
 		}
 		if installed != "" {
 			c.Note = "the exporters get it from a node; if you need it in this file, create a new one with --rotate-token"
+			return []engine.Change{c}, nil
 		}
-		return []engine.Change{c}, nil
+		lacking, err := o.exportersWithoutToken()
+		if len(lacking) > 0 {
+			c.Text = "write the API token " + id + " to " + strings.Join(lacking, ", ")
+			c = forbidden(c, "neither "+want.SecretOut+" nor a node has its secret; create a new one with --rotate-token")
+		}
+		return []engine.Change{c}, err
 	}
 	return nil, nil
+}
+
+// exportersWithoutToken lists the nodes that are to have an exporter, and have no file with a token.
+func (o *Op) exportersWithoutToken() ([]string, error) {
+	if !o.want().Monitoring.Exporter.Install {
+		return nil, nil
+	}
+	return onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
+		if text, err := o.readFile(node, exporterToken); err != nil || text != "" {
+			return nil, err
+		}
+		return []string{node}, nil
+	})
 }
 
 func (e *Env) planNewToken(options pve.Options) engine.Change {
