@@ -106,6 +106,8 @@ func (m Machine) judge(s Scrape, c collector.Spec) []Item {
 		return s.links()
 	case c.Name == "backup" && !s.Off[c.Name]:
 		absent = "no backup yet (see quorate backup --help)"
+	case c.Name == "pager" && !s.Off[c.Name]:
+		absent = "none from this node"
 	}
 	if s.Off[c.Name] || !s.has(c) || c.Name == "corosync" && s.count("corosync_quorate") == 0 {
 		return []Item{{name, Absent, absent, ""}}
@@ -191,7 +193,7 @@ func title(collector string) string {
 		"ceph": "Ceph", "ha": "HA manager", "pve": "Proxmox VE's API", "pve-node": "this node in /etc/pve", "tasks": "task log",
 		"backup": "configuration backup", "migration": "QEMU's monitors", "links": "link probe", "disk": "disks", "hwmon": "sensors",
 		"pools": "ZFS pools and thin pools", "schedules": "backup jobs", "updates": "list of updates", "forecast": "HA guests in /etc/pve",
-		"boot": "journal", "network": "ports",
+		"boot": "journal", "network": "ports", "pager": "sent messages",
 	}[collector], collector)
 }
 

@@ -69,7 +69,7 @@ func TestCollectors(t *testing.T) {
 		},
 		"nothing is here": {
 			own:  Scrape{Off: map[string]bool{"pve": true}},
-			want: []string{"corosync absent", "link probe absent", "Proxmox VE's API absent"},
+			want: []string{"corosync absent", "link probe absent", "Proxmox VE's API absent", "sent messages absent"},
 		},
 		"a node before setup": {
 			own: Scrape{Off: map[string]bool{"pve": true}}, m: Machine{Node: true, Root: true},
