@@ -34,10 +34,15 @@ func (m Message) String() string {
 	return fmt.Sprintf("--- %s\n%s\n\n%s\n", m.Header(), m.Subject, m.Body)
 }
 
-// Kind is the first word of the subject in lower case, such as "critical", "warning" or "solved".
+// Kind is "critical", "solved" or "other".
 func (m Message) Kind() string {
-	word, _, _ := strings.Cut(m.Subject, " ")
-	return strings.ToLower(strings.TrimSuffix(word, ":"))
+	switch {
+	case strings.HasPrefix(m.Subject, "CRITICAL"):
+		return "critical"
+	case strings.HasPrefix(m.Subject, "Solved"):
+		return "solved"
+	}
+	return "other"
 }
 
 func (l *Lab) messagePath(name string) string {

@@ -83,6 +83,9 @@ func populate(c *pvesim.Cluster, o Options) error {
 	}
 	var saved []int
 	for _, g := range o.guests() {
+		if o.Services && !g.Stopped && !g.Template {
+			g.OnBoot = true // a user of the demo has no qm to start it after a fault
+		}
 		if err := g.add(c, o.Nodes, disks); err != nil {
 			return fmt.Errorf("guest %d: %w", g.VMID, err)
 		}
