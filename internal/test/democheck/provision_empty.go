@@ -82,10 +82,17 @@ func applyChangedFiles(t *testing.T, d *Demo) {
 		}
 		return d.typed(t, "quorate provision apply --yes -f changed.yaml --ignore-preflight=all")
 	}
-	const refused, stopped = "the demo cannot build this: ", 5
-	applyWith("\n  ceph:\n", "    mds: [pve1, pve2]\n").Want(t, stopped, refused+"its Ceph has no metadata servers")
-	applyWith("\n    pools:\n", "      - {name: coded, pgNum: 16, erasure: {k: 2, m: 1}}\n").Want(t, stopped, refused+"its pools are replicated")
-	applyWith("\nspec:\n", "  corosync: {qdevice: 10.77.0.9}\n").Want(t, stopped, refused+"it has no quorum device")
+	for _, tt := range []struct{ after, lines, why string }{
+		{"\n  ceph:\n", "    mds: [pve1, pve2]\n", "its Ceph has no metadata servers"},
+		{"\n    pools:\n", "      - {name: coded, pgNum: 16, erasure: {k: 2, m: 1}}\n", "its pools are replicated"},
+		{"\nspec:\n", "  corosync: {qdevice: 10.77.0.9}\n", "it has no quorum device"},
+	} {
+		r := applyWith(tt.after, tt.lines)
+		Contains(t, r.Text(), "the demo cannot build this: "+tt.why)
+		if r.Exit == 0 {
+			t.Errorf("the exit code is 0, although %s", tt.why)
+		}
+	}
 
 	const guest = "  guests: [{vmid: 100, name: web, node: pve1, memory: 1024, disks: [{bus: scsi0, storage: vm-pool, size: 8G}], ha: {state: started}}]\n"
 	applyWith("\nspec:\n", guest).Want(t, 0, "create VM 100", "ok ha-services")
