@@ -58,12 +58,6 @@ func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance)
 		return nil, err
 	}
 	m.Leave = mayStay(rules, s, m.Leave)
-	var guests []pve.Guest // to be moved
-	if n.Online {
-		if guests, err = leavingGuests(ctx, c, s, m); err != nil {
-			return nil, err
-		}
-	}
 	requested := manager.maintenance(m.Node)
 	list := &guestList{c: c, node: m.Node}
 	if n.Name != "" { // it exists, so its name can be part of a path
@@ -73,6 +67,18 @@ func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance)
 	}
 	if !requested { // the last maintenance was ended by other means
 		list.forget()
+	}
+	log := c.Log("maintenance")
+	unlocked, err := list.removeStaleLocks(ctx, s, log)
+	if err != nil {
+		return nil, stillInMaintenance(ctx, c, m, err)
+	}
+	r.Changed = len(unlocked) > 0
+	var guests []pve.Guest // to be moved
+	if n.Online {
+		if guests, err = leavingGuests(ctx, c, s, m); err != nil {
+			return nil, err
+		}
 	}
 	if requested && n.HA == pve.HANodeMaintenance && len(guests) == 0 && len(busyServices(s, m)) == 0 {
 		if n.Online {
@@ -99,7 +105,6 @@ func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance)
 		return nil, err
 	}
 	r.Changed = true
-	log := c.Log("maintenance")
 	if !requested {
 		log.Change(m.Node, "put the node into maintenance mode")
 		if err := setMaintenance(ctx, c, s, m.Node, true); err != nil {
@@ -124,7 +129,9 @@ func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance)
 	}
 	err = waitHAState(ctx, c, m.Node, pve.HANodeMaintenance, log)
 	if err == nil {
-		r.Moved, err = evacuate(ctx, c, s.Reader, m, guests, log)
+		if r.Moved, err = evacuate(ctx, c, s.Reader, m, guests, log); err != nil {
+			err = list.afterFailedMove(ctx, err, log)
+		}
 	}
 	if err == nil {
 		r.NotRunning, err = list.checkMoved(ctx)
@@ -252,13 +259,18 @@ func disableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance
 	if err != nil {
 		return nil, err
 	}
-	if !manager.maintenance(m.Node) && n.HA != pve.HANodeMaintenance && away == nil {
+	if !n.Online {
+		if err := list.disableOffline(ctx, s, manager.maintenance(m.Node), r); err != nil {
+			return nil, operation.Unfinished(err, m.Node+" is offline, and its maintenance mode can still be requested", operation.RunAgain)
+		}
+		return r, nil
+	}
+	log := c.Log("maintenance")
+	if !manager.maintenance(m.Node) && n.HA != pve.HANodeMaintenance && away == nil && !list.EndedOffline {
 		// An interrupted run can have left the list. If other means have ended the maintenance, no guest is started any more.
-		if n.Online {
-			r.Changed = len(list.describe()) > 0
-			if err := list.restoreSettings(ctx, s, c.Log("maintenance")); err != nil {
-				return nil, err
-			}
+		r.Changed = len(list.describe()) > 0
+		if err := list.restoreSettings(ctx, s, log); err != nil {
+			return nil, err
 		}
 		if r.NotRunning, err = list.finish(ctx, nil); err != nil {
 			return nil, err
@@ -266,8 +278,10 @@ func disableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance
 		return r, nil
 	}
 	r.Changed = true
-	log := c.Log("maintenance")
-	if n.Online && !m.NoWait {
+	if !m.NoWait {
+		if _, err := list.removeStaleLocks(ctx, s, log); err != nil {
+			return nil, stillInMaintenance(ctx, c, m, err)
+		}
 		if err := list.afterReboot(ctx, s, log); err != nil {
 			return nil, stillInMaintenance(ctx, c, m, err)
 		}

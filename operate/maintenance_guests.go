@@ -24,7 +24,9 @@ type maintenanceGuests struct {
 	Moving []int  `json:"moving,omitempty"` // until they run on other nodes
 	Left   []int  `json:"left,omitempty"`   // on the node, during the boot with BootID
 	BootID string `json:"bootID,omitempty"`
-	Off    []int  `json:"off,omitempty"` // were left, and a reboot has stopped them
+	Off    []int  `json:"off,omitempty"` // a reboot has stopped them on the node
+	// EndedOffline is true if the maintenance was ended while the node was offline. Left and Off still have to start.
+	EndedOffline bool `json:"endedOffline,omitempty"`
 	rebootSettings
 }
 
@@ -62,6 +64,9 @@ func (l *guestList) save(ctx context.Context) (err error) {
 	}
 	return err
 }
+
+// all returns the guests that have to run after the maintenance.
+func (l *guestList) all() []int { return slices.Concat(l.Moving, l.Left, l.Off) }
 
 // forget empties the list. Settings that were not restored stay in it.
 func (l *guestList) forget() {
@@ -110,9 +115,10 @@ func (l *guestList) remember(ctx context.Context, s cluster.State, m Maintenance
 	return l.save(ctx)
 }
 
-// checkMoved returns a sentence for each guest that has moved and does not run.
+// checkMoved returns a sentence for each guest that does not run, and that has moved or has gone off with the node.
 func (l *guestList) checkMoved(ctx context.Context) ([]string, error) {
-	sentences, err := waitRunning(ctx, l.c, l.Moving)
+	lost := slices.DeleteFunc(slices.Clone(l.Off), func(id int) bool { return slices.Contains(l.HAStopped, id) })
+	sentences, err := waitRunning(ctx, l.c, slices.Concat(l.Moving, lost))
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +190,7 @@ func (l *guestList) afterReboot(ctx context.Context, s cluster.State, log *opera
 
 // finish returns a sentence for each guest of the list, and of more, that does not run. It then removes the list.
 func (l *guestList) finish(ctx context.Context, more []int) ([]string, error) {
-	sentences, err := waitRunning(ctx, l.c, slices.Concat(l.Moving, l.Left, l.Off, more))
+	sentences, err := waitRunning(ctx, l.c, slices.Concat(l.all(), more))
 	if err != nil {
 		return nil, err
 	}

@@ -36,14 +36,15 @@ func (r rebootSettings) describe() (state []string) {
 	return state
 }
 
-// offWithBoot returns the guests of a node that are off, and that its boot would start.
+// offWithBoot returns the guests of a node that are off, and that its boot would start. The boot also starts an HA guest while HA
+// ignores it, as during a shutdown of the cluster.
 func offWithBoot(ctx context.Context, c *operation.Cluster, s cluster.State, node string) (guests []pve.Guest, err error) {
 	all, err := pve.ReadNodeGuests(ctx, c.Nodes.API(s.Reader), node)
 	if err != nil {
 		return nil, err
 	}
 	for _, g := range all {
-		if _, managed := s.HA.Service(g.SID()); g.Status != "stopped" || g.Template || managed {
+		if v, _ := s.HA.Service(g.SID()); g.Status != "stopped" || g.Template || v.Requested == "started" {
 			continue
 		}
 		config, err := pve.Read[struct {
@@ -98,15 +99,11 @@ func (l *guestList) prepareReboot(ctx context.Context, s cluster.State, log *ope
 
 // setOnBoot only warns if Proxmox VE refuses the change, as it does for a locked guest.
 func (l *guestList) setOnBoot(ctx context.Context, g pve.Guest, on bool, log *operation.EventLog) error {
-	program := "qm"
-	if g.Kind == "lxc" {
-		program = "pct"
-	}
 	value := "0"
 	if on {
 		value = "1"
 	}
-	err := l.c.Run(ctx, g.Node, nodes.Change(program, "set", strconv.Itoa(g.VMID), "--onboot", value))
+	err := l.c.Run(ctx, g.Node, nodes.Change(guestProgram(g), "set", strconv.Itoa(g.VMID), "--onboot", value))
 	if _, refused := errors.AsType[*nodes.CommandError](err); refused && !on {
 		log.Warning(l.node, "", fmt.Sprintf("the reboot may start %s: %v", g, err), nil)
 		l.NoBoot = withoutID(l.NoBoot, g.VMID)
@@ -119,8 +116,8 @@ func (l *guestList) requestHAState(ctx context.Context, s cluster.State, g pve.G
 	return l.c.Nodes.API(s.Reader).Do(ctx, "PUT", "/cluster/ha/resources/"+g.SID(), pve.Params{"state": state}, nil)
 }
 
-// restoreSettings takes prepareReboot back. The node has to be online.
-func (l *guestList) restoreSettings(ctx context.Context, s cluster.State, log *operation.EventLog) error {
+// restoreHAStates lets HA start the guests that prepareReboot has stopped. The node can be offline.
+func (l *guestList) restoreHAStates(ctx context.Context, s cluster.State, log *operation.EventLog) error {
 	for _, g := range s.Guests {
 		if v, _ := s.HA.Service(g.SID()); slices.Contains(l.HAStopped, g.VMID) && v.Requested == "stopped" {
 			log.Change(l.node, fmt.Sprintf("let HA start %s again", g))
@@ -130,7 +127,12 @@ func (l *guestList) restoreSettings(ctx context.Context, s cluster.State, log *o
 		}
 	}
 	l.HAStopped = nil
-	if err := l.save(ctx); err != nil || len(l.NoBoot) == 0 {
+	return l.save(ctx)
+}
+
+// restoreSettings takes prepareReboot back. The node has to be online.
+func (l *guestList) restoreSettings(ctx context.Context, s cluster.State, log *operation.EventLog) error {
+	if err := l.restoreHAStates(ctx, s, log); err != nil || len(l.NoBoot) == 0 {
 		return err
 	}
 	if err := l.waitBooted(ctx); err != nil {

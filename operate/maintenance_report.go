@@ -20,6 +20,8 @@ type MaintenanceReport struct {
 	Duration *Seconds     `json:"durationSeconds,omitempty"`
 	// NotRunning has a sentence for each guest that ran before and does not run now.
 	NotRunning []string `json:"notRunning,omitempty"`
+
+	offline bool // the node, at the end of a maintenance
 }
 
 // A MovedGuest is a guest and its new node.
@@ -43,6 +45,8 @@ func (r *MaintenanceReport) Text() string {
 	}
 	var b strings.Builder
 	switch {
+	case r.offline:
+		fmt.Fprintf(&b, "%s is offline, and is not in maintenance mode when it is back\n", r.Node)
 	case !r.Changed:
 		fmt.Fprintf(&b, "%s is %s; nothing was changed\n", r.Node, state)
 	case !r.Waited:

@@ -127,6 +127,7 @@ func commands() []command {
 		{`pvecm qdevice setup (\S+)`, do(setUpQDevice)},
 		{`ha-manager crm-command node-maintenance (enable|disable) (\S+)`, do(nodeMaintenance)},
 		{`(?:qm|pct) set (\d+) --onboot ([01])`, do(setOnBoot)},
+		{`(?:qm|pct) unlock (\d+)`, do(unlockGuest)},
 		{`qm guest (?:exec|cmd) (\d+) .*`, guestAgent},
 
 		// Ceph.
