@@ -2,6 +2,7 @@ package shutdown
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"strconv"
@@ -111,7 +112,7 @@ func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out 
 			s.routes[a.node] = route{index, s.Clock.Now().Add(time.Minute)}
 			s.mu.Unlock()
 		}
-		if failed == nil || ctx.Err() != nil || !late && !nodes.Unreachable(failed) {
+		if failed == nil || ctx.Err() != nil || !late && !unanswered(failed) {
 			return failed
 		}
 		if err == nil {
@@ -119,6 +120,14 @@ func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out 
 		}
 	}
 	return err
+}
+
+// unanswered reports whether a call has failed on its way to Proxmox VE, or on the way back.
+func unanswered(err error) bool {
+	if e, ok := errors.AsType[*pve.Error](err); ok && e.Kind == pve.Server {
+		return slices.Contains([]int{http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}, e.Status)
+	}
+	return nodes.Unreachable(err) || pve.IsKind(err, pve.Truncated)
 }
 
 // run runs short commands on a node.

@@ -31,7 +31,7 @@ func (v *shutdownRun) setNoout(ctx context.Context) error {
 		node = v.reader()
 	}
 	v.log.Change("", "set the OSD flag "+noout)
-	err := setOSDFlags(ctx, v.Nodes.API(node), flags, true)
+	err := setOSDFlags(ctx, v.api(node), flags, true)
 	if ctx.Err() != nil {
 		return err
 	}

@@ -23,6 +23,7 @@ func (v *shutdownRun) refresh(ctx context.Context) error {
 
 // readGuests reads the guests that run, and adds them to the state. A node that does not answer keeps those that were seen last.
 func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
+	v.noticeBoots(ctx)
 	before := v.nodes
 	v.nodes = v.readNodes(ctx, v.up)
 	var running []pve.Guest
@@ -53,7 +54,7 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 			known.Node = g.Node
 			return found{Guest: known}, nil
 		}
-		s := Guest{VMID: g.VMID, Kind: g.Kind, Name: g.Name, Node: g.Node, Order: noOrder, Down: int(guestTimeout.Seconds())}
+		s := newGuest(g)
 		if v.nodes[g.Node].err != nil {
 			return found{Guest: s, unread: true}, nil
 		}
@@ -75,13 +76,45 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 			v.state.put(g.Guest)
 		}
 	}
+	v.addBootGuests(ctx)
 	slices.SortFunc(v.running, func(a, b Guest) int { return cmp.Or(b.Order-a.Order, b.VMID-a.VMID) })
 	return errors.Join(err, readErr)
+}
+
+// addMovingHAGuests adds the guests to the state that are off only because HA is moving or starting them.
+func (v *shutdownRun) addMovingHAGuests(ctx context.Context) {
+	if v.seen.HA == nil || v.state.Disarm != "" {
+		return
+	}
+	states := []string{pve.HAServiceMigrate, pve.HAServiceRelocate, pve.HAServiceStarted, "request_start", "request_start_balance"}
+	for _, node := range v.up {
+		for _, g := range v.nodes[node].guests {
+			s, _ := v.seen.HA.Service(g.SID())
+			if s.Requested != "started" || !slices.Contains(states, s.State) || v.state.index(g.VMID) >= 0 {
+				continue
+			}
+			guest := newGuest(g)
+			if v.nodes[node].err == nil {
+				_ = v.readStartup(ctx, &guest) // without its order, it starts last
+			}
+			v.state.put(guest)
+		}
+	}
+}
+
+// newGuest returns a guest without a startup order.
+func newGuest(g pve.Guest) Guest {
+	return Guest{VMID: g.VMID, Kind: g.Kind, Name: g.Name, Node: g.Node, Order: noOrder, Down: int(guestTimeout.Seconds())}
 }
 
 // readStartup reads the place of a guest in the startup order, and its timeout.
 func (v *shutdownRun) readStartup(ctx context.Context, g *Guest) error {
 	config, err := pve.Read[pve.Settings](ctx, v.api(g.Node), guestPath(g.Node, g.Kind, g.VMID, "config"))
+	g.setStartup(config)
+	return err
+}
+
+func (g *Guest) setStartup(config pve.Settings) {
 	startup := pve.ParseProperties(config["startup"])
 	if order, err := strconv.Atoi(startup.First("order")); err == nil {
 		g.Order = order
@@ -89,7 +122,6 @@ func (v *shutdownRun) readStartup(ctx context.Context, g *Guest) error {
 	if down, err := strconv.Atoi(startup["down"]); err == nil {
 		g.Down = down
 	}
-	return err
 }
 
 // firstGroup is the number of guests with the same order as the first one.

@@ -49,6 +49,7 @@ func (v *shutdownRun) stopGuests(ctx context.Context) error {
 		if err := v.check(ctx); err != nil {
 			return err
 		}
+		v.cancelLateBackups(ctx)
 		now := v.Clock.Now()
 		for vmid, s := range stops {
 			if !slices.ContainsFunc(v.running, func(g Guest) bool { return g.VMID == vmid }) {
@@ -63,11 +64,15 @@ func (v *shutdownRun) stopGuests(ctx context.Context) error {
 		})
 		silent := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return v.nodes[n].err == nil })
 		patience := min(guestTimeout-now.Sub(began), v.left())
+		booting := v.mayBeBooting()
 		switch {
 		case len(left) > 0:
 			v.stopNext(ctx, left, stops)
 		case len(silent) > 0 && patience > 0:
 			v.waitFor(progress.Wait{For: strings.Join(silent, ", ") + " to answer", Until: now.Add(patience).Truncate(time.Minute), End: endByUndo})
+		case len(booting) > 0 && v.left() > 0:
+			v.waitFor(progress.Wait{For: strings.Join(booting, ", ") + " to boot, so that no guest starts there", Until: v.wanted().Since.Add(bootPatience), End: endByUndo})
+			v.exchange(ctx, booting, false)
 		default:
 			return v.reportRunning(silent)
 		}
@@ -75,6 +80,19 @@ func (v *shutdownRun) stopGuests(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// bootPatience is how long a shutdown waits for nodes that may be booting.
+const bootPatience = time.Minute
+
+// mayBeBooting returns the nodes that are not back yet, if this shutdown has ended the start after an earlier one. A node that
+// gets no request would start its guests.
+func (v *shutdownRun) mayBeBooting() []string {
+	since := v.wanted().Since
+	if !v.state.Began.Before(since) || v.Clock.Now().Sub(since) >= bootPatience {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(v.state.Nodes), func(n string) bool { return slices.Contains(v.up, n) })
 }
 
 // reportRunning returns an error if guests can still run.
@@ -194,10 +212,10 @@ func (v *shutdownRun) askGuest(ctx context.Context, g Guest, timeout time.Durati
 
 // pressAgain presses the power button of a VM again. A VM that was still booting has not noticed the first request, and a
 // second task would wait for the first.
-func (v *shutdownRun) pressAgain(ctx context.Context, g Guest) error {
+func (s *session) pressAgain(ctx context.Context, g Guest) error {
 	if g.Kind == "qemu" {
 		_ = operation.Within(ctx, answerTimeout, func(ctx context.Context) error { // it fails if the VM has just stopped
-			return v.api(g.Node).Do(ctx, "POST", guestPath(g.Node, g.Kind, g.VMID, "monitor"), pve.Params{"command": "system_powerdown"}, nil)
+			return s.api(g.Node).Do(ctx, "POST", guestPath(g.Node, g.Kind, g.VMID, "monitor"), pve.Params{"command": "system_powerdown"}, nil)
 		})
 	}
 	return nil

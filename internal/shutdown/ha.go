@@ -195,7 +195,7 @@ func (v *startRun) unfreeze(ctx context.Context, h pve.HA) error {
 func (s *session) setHAStates(ctx context.Context, want map[string]string) (err error) {
 	for _, sid := range slices.Sorted(maps.Keys(want)) {
 		err = errors.Join(err, operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
-			return s.Nodes.API(s.reader()).Do(ctx, "PUT", "/cluster/ha/resources/"+sid, pve.Params{"state": want[sid]}, nil)
+			return s.api(s.reader()).Do(ctx, "PUT", "/cluster/ha/resources/"+sid, pve.Params{"state": want[sid]}, nil)
 		}))
 	}
 	return err

@@ -52,6 +52,7 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.findNodes()
 	v.renewState(ctx)
 	guestErr := v.readGuests(ctx)
+	v.addMovingHAGuests(ctx)
 	v.report.fill(v, r)
 	missing := parallel.Each(v.up, func(n string) error {
 		if _, ran := errors.AsType[*nodes.CommandError](v.run(ctx, n, nodes.FindProgram())); ran {

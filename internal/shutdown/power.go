@@ -8,8 +8,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/progress"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -76,12 +78,18 @@ func (v *shutdownRun) powerOff(ctx context.Context) error {
 	return v.awaitOff(ctx, others)
 }
 
-// switchOff tells a node to go off.
+// switchOff tells a node to go off. If its SSH does not answer, only a process on the node itself uses the API: a node without the
+// unit has not been prepared for its next boot either.
 func (s *session) switchOff(ctx context.Context, node string) error {
 	answered := s.peer(node).answers
 	err := s.run(ctx, node, nodes.Change("systemctl", "poweroff"))
 	if _, lost := errors.AsType[*nodes.LostError](err); lost && answered { // sshd has ended
 		return nil
+	}
+	if node == s.here && nodes.Unreachable(err) && ctx.Err() == nil {
+		err = operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
+			return s.Nodes.API(node).Do(ctx, "POST", pve.NodePath(node, "status"), pve.Params{"command": "shutdown"}, nil)
+		})
 	}
 	if err != nil {
 		return errors.Join(errors.New(node+" was not switched off"), err)

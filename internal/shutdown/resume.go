@@ -16,7 +16,9 @@ import (
 const (
 	// stayOnTime is how long a node that has booted waits while another one is still on after a shutdown. That node may be about
 	// to tell the UPS to cut the power.
-	stayOnTime   = 3 * time.Minute
+	stayOnTime = 3 * time.Minute
+	// powerCutTime is how long after that node has gone off the UPS can still cut the power.
+	powerCutTime = 90 * time.Second
 	commandFirst = 5 * time.Second  // for the command that has made a request to become the worker
 	retryPause   = 30 * time.Second // between two starts that were not complete
 	apiPatience  = 10 * time.Minute // until the script of the node takes over
@@ -56,6 +58,7 @@ type unit struct {
 	wake     func(context.Context, []string)
 	answered time.Time // when an API and the state could last be read
 	sawDone  time.Time // when it first saw a shutdown that is done
+	sawOn    time.Time // when it last saw a node that stays on after that shutdown
 	retry    time.Time
 	failures int
 }
@@ -71,8 +74,10 @@ func (u *unit) serveOff(ctx context.Context) (over bool, err error) {
 	switch {
 	case r.Phase == held:
 		u.waitFor(progress.Wait{For: "`quorate shutdown` or `quorate shutdown --undo`, because the shutdown was stopped"})
-	case r.Phase == done && !u.peer(u.here).off:
+	case r.Phase == done && u.seesBoot():
 		u.afterBoot(ctx, r)
+	case r.Phase == done && !u.peer(u.here).off:
+		u.waitFor(progress.Wait{For: "this node to answer over SSH"})
 	case works && w.Off:
 	case r.Phase == done && slices.Contains(r.Stay, u.here):
 		u.waitFor(progress.Wait{For: "this node to go off, or the others to start"})
@@ -96,6 +101,13 @@ func (u *unit) serveOff(ctx context.Context) (over bool, err error) {
 	return false, ctx.Err()
 }
 
+// seesBoot reports whether this node has booted since the request to go off. If its SSH does not answer, the others cannot read its
+// request, so the boot of any node counts.
+func (u *unit) seesBoot() bool {
+	booted := func(n string) bool { return u.peer(n).boot != "" && !u.peer(n).off }
+	return booted(u.here) || !u.peer(u.here).answers && slices.ContainsFunc(u.answering(), booted)
+}
+
 // afterBoot ends the shutdown for a node that has booted since: when all nodes have gone off, or after stayOnTime.
 func (u *unit) afterBoot(ctx context.Context, r request) {
 	if u.sawDone.IsZero() {
@@ -103,8 +115,16 @@ func (u *unit) afterBoot(ctx context.Context, r request) {
 	}
 	u.sync(ctx)
 	on := slices.IndexFunc(u.Names, func(n string) bool { return u.peer(n).off })
+	if slices.ContainsFunc(r.Stay, func(n string) bool { return n != u.here && u.peer(n).off }) {
+		u.sawOn = u.Clock.Now()
+	}
 	if until := u.sawDone.Add(stayOnTime); on >= 0 && u.Clock.Now().Before(until) {
 		u.waitFor(progress.Wait{For: u.Names[on] + " to go off, or `quorate shutdown --undo`", Until: until})
+		return
+	}
+	stayed := slices.ContainsFunc(r.Stay, func(n string) bool { return u.peer(n).answers })
+	if until := u.sawOn.Add(powerCutTime); !stayed && u.Clock.Now().Before(until) {
+		u.waitFor(progress.Wait{For: "the UPS to cut the power, or `quorate shutdown --undo`", Until: until})
 		return
 	}
 	u.amend(ctx, func(now *request) bool {

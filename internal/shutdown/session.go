@@ -239,7 +239,7 @@ func (s *session) follow(ctx context.Context) error {
 	if err := s.Clock.Sleep(ctx, round); err != nil {
 		return err
 	}
-	if _, silent := s.worker(); works && s.here != "" && silent < workerSilence/2 { // the worker writes to all nodes
+	if _, silent := s.worker(); works && s.peer(s.here).answers && silent < workerSilence/2 { // the worker writes to all nodes
 		s.exchange(ctx, []string{s.here}, false)
 	} else {
 		s.sync(ctx)

@@ -55,6 +55,9 @@ type shutdownRun struct {
 	unread   map[int]bool         // guests whose startup order could not be read yet
 	saved    string               // the state as it was last saved
 	prepared map[string]string    // by node: what it has got for its next start
+
+	cancelled []string // UPIDs
+	booting   []string // nodes whose guests with "Start at boot" are not in the state yet
 }
 
 func (s *session) newShutdownRun(asked request) *shutdownRun {

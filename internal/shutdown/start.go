@@ -18,6 +18,7 @@ import (
 // Time limits of a start, from the time at which the cluster has quorum.
 const (
 	orderTimeout   = time.Minute      // a guest waits for an earlier one whose node is not back
+	stopTimeout    = 3 * time.Minute  // a guest waits for an earlier one that still shuts down
 	nodeTimeout    = 3 * time.Minute  // HA stays disarmed for a node that is not back
 	storageTimeout = 10 * time.Minute // until the message names the guests that wait for their storage
 )

@@ -154,7 +154,7 @@ func (v *startRun) removeFlags(ctx context.Context, flags []string) error {
 			return err
 		}
 		v.log.Change("", "remove the OSD flags "+strings.Join(flags, ", "))
-		if err := setOSDFlags(ctx, v.Nodes.API(v.ceph.ceph.Node), flags, false); err != nil {
+		if err := setOSDFlags(ctx, v.api(v.ceph.ceph.Node), flags, false); err != nil {
 			return err
 		}
 	}

@@ -16,14 +16,19 @@ import (
 // errPending is part of the error of a start that has to be continued, because the cluster and not quorate has a fault.
 var errPending = errors.New("the start is not complete")
 
-// restoreHA arms HA, unless its guests wait for Ceph: HA would try to start them, and then give up for good.
+// restoreHA arms HA, unless its guests wait for Ceph or for a backup: HA would try to start them, and then give up for good.
 func (v *startRun) restoreHA(ctx context.Context) error {
 	if v.state.Late {
 		return nil
 	}
-	waits := slices.ContainsFunc(v.state.Guests, func(g Guest) bool { return v.guests[g.VMID].needsCeph() && v.state.HA[g.sid()] != "" })
-	if waits && !v.skips() {
-		return v.pending(ctx, errors.New("HA stays disarmed until Ceph works"))
+	for _, g := range v.state.Guests {
+		switch s := v.guests[g.VMID]; {
+		case v.state.HA[g.sid()] == "" || v.skips():
+		case s.needsCeph():
+			return v.pending(ctx, errors.New("HA stays disarmed until Ceph works"))
+		case s.state == guestBlocked && s.locked:
+			return v.pending(ctx, fmt.Errorf("HA stays disarmed until the backup of %s has ended", g))
+		}
 	}
 	err := v.armHA(ctx)
 	if err == nil || mustEnd(ctx, err) || errors.Is(err, errQuorumLost) {
@@ -131,6 +136,9 @@ func (v *startRun) finish(ctx context.Context) error {
 	}
 	ready := v.readyNodes()
 	clean, err := parallel.Map(ready, func(n string) (bool, error) {
+		if v.guestsUnitState(ctx, n) == "inactive" { // without the drop-in, it could start guests that were off; its own unit cleans up
+			return false, nil
+		}
 		err := v.cleanUp(ctx, n)
 		return err == nil, err
 	})
@@ -151,6 +159,17 @@ func (v *startRun) finish(ctx context.Context) error {
 		return err
 	}
 	return v.onCluster(ctx, nodes.RemoveFile(stateFile, oldUndoFile))
+}
+
+// guestsUnitState returns the state of pve-guests.service on a node that is booting. It is "" for other nodes, and after an error.
+func (s *session) guestsUnitState(ctx context.Context, node string) string {
+	if state, _ := s.systemState(ctx, node); state != "initializing" && state != "starting" {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	out, _ := s.Nodes.Shell(node).Run(ctx, nodes.Query("systemctl", "is-active", "pve-guests.service")) // it fails unless that is active
+	return strings.TrimSpace(out.Stdout)
 }
 
 // cleanUp makes a node as it was before the shutdown. systemd is not reloaded: a node that is still booting would start its

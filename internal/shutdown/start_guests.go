@@ -48,7 +48,11 @@ type guestStart struct {
 	boot     string
 	tries    int
 	tried    time.Time
-	forced   bool // it was tried although Ceph is not complete
+	refused  int       // tries whose request has failed; they do not show that the guest cannot start
+	refusal  error     // of the last of them
+	forced   bool      // it was tried although Ceph is not complete
+	locked   bool      // it is off, and a backup has its lock
+	pressed  time.Time // its power button, in the state guestStopping
 }
 
 // needsCeph reports whether the guest waits for the Ceph of this cluster.
@@ -114,8 +118,22 @@ func (v *startRun) round(ctx context.Context) error {
 	if err := v.launch(ctx); err != nil { // before Ceph is read: that takes long while its monitors are silent
 		return err
 	}
+	v.finishStops(ctx)
 	v.watchCeph(ctx)
 	return v.save(ctx)
+}
+
+// finishStops asks the guests again whose task of the shutdown has not ended. That task would kill a VM that has missed the first
+// request. It is not cancelled, because a guest that has begun to shut down would then go off unnoticed.
+func (v *startRun) finishStops(ctx context.Context) {
+	var due []Guest
+	for _, g := range v.state.Guests {
+		if s := v.guests[g.VMID]; s.state == guestStopping && v.Clock.Now().Sub(s.pressed) >= askAgain {
+			s.pressed = v.Clock.Now()
+			due = append(due, g)
+		}
+	}
+	_ = parallel.Each(due, func(g Guest) error { return v.pressAgain(ctx, g) }) // it reports no error
 }
 
 // A clusterNow is what one round has read.
@@ -242,17 +260,25 @@ func (v *startRun) stateOf(ctx context.Context, g Guest, s *guestStart, now clus
 		}
 		return guestDone
 	}
+	_, backsUp := node.task(0, "vzdump")
+	s.locked = backsUp && node.guest(g.VMID).Lock == "backup"
 	switch {
 	case managed:
 		return guestOfHA
-	case v.state.Late && !listed, s.tries >= startTries && since >= startPause:
+	case s.locked:
+		s.why = "its backup"
+		return guestBlocked
+	case v.state.Late && !listed, s.tries-s.refused >= startTries && since >= startPause:
 		return guestFailed
 	case s.tries > 0 && since < 2*round: // the task may not be listed yet
 		return guestStarting
-	case s.tries > 0 && since < time.Duration(min(s.tries, startTries-1))*startPause:
-		return guestRetry
+	case since >= time.Duration(min(s.tries, startTries-1))*startPause:
+		return guestReady
+	case s.refused >= startTries:
+		s.why = "a request to start it that succeeds: " + s.refusal.Error()
+		return guestBlocked
 	}
-	return guestReady
+	return guestRetry
 }
 
 // checkStorages holds back the guests whose storages do not work yet. Local storages are not checked.
@@ -336,7 +362,8 @@ func (v *startRun) launch(ctx context.Context) error {
 	order := noOrder
 	for _, g := range v.state.Guests {
 		s := v.guests[g.VMID]
-		holds := s.state == guestStopping || s.state == guestStarting && s.tries <= 1 || s.state == guestReady && s.tries == 0 ||
+		holds := s.state == guestStopping && !v.waited(stopTimeout) ||
+			s.state == guestStarting && s.tries <= 1 || s.state == guestReady && s.tries == 0 ||
 			s.state == guestAway && !v.state.Late && !v.waited(orderTimeout) ||
 			s.needsCeph() && v.ceph.ceph == nil && v.ceph.waits == "" // Ceph was not read yet
 		if holds {
@@ -344,6 +371,7 @@ func (v *startRun) launch(ctx context.Context) error {
 		}
 	}
 	ids := map[string][]string{}
+	asked := map[string][]*guestStart{}
 	for _, g := range v.state.Guests {
 		if s := v.guests[g.VMID]; s.state == guestReady && g.Order <= order {
 			s.state = guestStarting
@@ -351,6 +379,7 @@ func (v *startRun) launch(ctx context.Context) error {
 			s.tried = v.Clock.Now()
 			s.forced = v.ceph.waits != ""
 			ids[g.Node] = append(ids[g.Node], strconv.Itoa(g.VMID))
+			asked[g.Node] = append(asked[g.Node], s)
 		}
 	}
 	if len(ids) == 0 {
@@ -364,7 +393,14 @@ func (v *startRun) launch(ctx context.Context) error {
 		v.log.Change(node, "start "+strings.Join(ids[node], ", "))
 	}
 	err := parallel.Each(names, func(node string) error {
-		return v.api(node).Do(ctx, "POST", pve.NodePath(node, "startall"), pve.Params{"vms": strings.Join(ids[node], ","), "force": true}, nil)
+		err := v.api(node).Do(ctx, "POST", pve.NodePath(node, "startall"), pve.Params{"vms": strings.Join(ids[node], ","), "force": true}, nil)
+		if unanswered(err) || operation.Passing(err) {
+			for _, s := range asked[node] {
+				s.refused++
+				s.refusal = err
+			}
+		}
+		return err
 	})
 	if err != nil && ctx.Err() == nil {
 		v.log.Warning("", "", err.Error(), nil)

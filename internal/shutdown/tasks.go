@@ -3,6 +3,7 @@ package shutdown
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -42,18 +43,31 @@ func (v *shutdownRun) endTasks(ctx context.Context) error {
 	v.warn(parallel.Each(v.answering(), func(n string) error {
 		return v.run(ctx, n, nodes.Change("systemctl", "stop", "--no-block", "pvescheduler"))
 	}))
-	tasks := v.busyTasks()
-	for _, t := range tasks {
-		v.log.Change(t.Node, "cancel "+t.String())
-		v.report.Cancelled = append(v.report.Cancelled, t.String())
-	}
-	v.warn(parallel.Each(tasks, func(t pve.Task) error { return v.cancel(ctx, t) }))
+	v.cancelAll(ctx, v.busyTasks())
 	// They unlock their guests when they end.
 	if err = v.awaitTasks(ctx, min(killTime, v.left()/4), func() bool { return false }); errors.Is(err, wait.ErrTimeout) {
 		v.warn(err)
 		return nil
 	}
 	return err
+}
+
+// cancelAll cancels tasks, and adds them to the report.
+func (v *shutdownRun) cancelAll(ctx context.Context, tasks []pve.Task) {
+	for _, t := range tasks {
+		v.log.Change(t.Node, "cancel "+t.String())
+		v.report.Cancelled = append(v.report.Cancelled, t.String())
+		v.cancelled = append(v.cancelled, t.UPID)
+	}
+	v.warn(parallel.Each(tasks, func(t pve.Task) error { return v.cancel(ctx, t) }))
+}
+
+// cancelLateBackups cancels the backups that have begun just before the scheduler stopped. Their locks would keep the guests from
+// starting if the power returns.
+func (v *shutdownRun) cancelLateBackups(ctx context.Context) {
+	v.cancelAll(ctx, slices.DeleteFunc(v.busyTasks(), func(t pve.Task) bool {
+		return t.Type != "vzdump" || slices.Contains(v.cancelled, t.UPID)
+	}))
 }
 
 // awaitTasks waits until no task runs, or until giveUp returns true.

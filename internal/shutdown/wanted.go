@@ -26,6 +26,7 @@ type request struct {
 	At    time.Time `json:"at"`
 	Off   bool      `json:"off"`
 	Phase phase     `json:"phase,omitempty"`
+	Since time.Time `json:"since,omitzero"` // the cluster was wanted on until then; zero after a shutdown that was held or done
 
 	End    time.Time     `json:"end,omitzero"`     // by which all nodes must be off; zero without a limit
 	Within time.Duration `json:"within,omitempty"` // from the request to End
@@ -126,7 +127,8 @@ func (s *session) writeCopy(ctx context.Context, node, file string, c nodeCopy) 
 }
 
 // exchange reads the copies of nodes, keeps the newest request and worker, and writes those of this process where they are
-// missing. A request whose phase is done is written only with announceDone: a node that has booted since must not go off again.
+// missing. A request whose phase is done is written only with announceDone, or to a node that has an earlier phase of it: a node
+// that has booted since must not go off again.
 func (s *session) exchange(ctx context.Context, names []string, announceDone bool) {
 	select {
 	case s.exchanging <- struct{}{}:
@@ -145,7 +147,7 @@ func (s *session) exchange(ctx context.Context, names []string, announceDone boo
 		if known.Worker.ID == s.id && known.Worker.newer(c.Worker) && !known.Worker.sameAs(c.Worker) {
 			s.writeCopy(ctx, node, workerFile, nodeCopy{Worker: known.Worker})
 		}
-		if known.Request.At.After(c.Request.At) && (known.Request.Phase != done || announceDone) {
+		if known.Request.At.After(c.Request.At) && (known.Request.Phase != done || announceDone || c.Request.ID == known.Request.ID) {
 			s.writeCopy(ctx, node, requestFile, nodeCopy{Request: known.Request})
 			c.Request = known.Request
 		}
@@ -182,7 +184,9 @@ func (s *session) keep(names []string, copies []*nodeCopy) {
 	s.exchanged = now
 	for i, c := range copies {
 		if c == nil {
-			s.peers[names[i]] = peer{retry: now.Add(peerRetry), boot: s.peers[names[i]].boot}
+			last := s.peers[names[i]]
+			off := last.off && names[i] == s.here // the node of this process has not booted
+			s.peers[names[i]] = peer{retry: now.Add(peerRetry), boot: last.boot, off: off}
 			continue
 		}
 		s.peers[names[i]] = peer{answers: true, boot: c.boot, off: c.Request.Off}
@@ -233,6 +237,12 @@ func (s *session) ask(ctx context.Context, r request) error {
 	now := s.Clock.Now()
 	if last.stops() && r.Off && (last.End.IsZero() || last.End.After(now)) {
 		r = r.with(last)
+	}
+	switch {
+	case r.Off && !last.Off:
+		r.Since = r.At
+	case r.Off && last.stops():
+		r.Since = last.Since
 	}
 	if lost := last.Off != r.Off && last.At.After(r.At) && !last.At.After(now); !lost {
 		r.ID = s.id
