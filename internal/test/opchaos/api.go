@@ -168,6 +168,10 @@ func clusterRoutes() map[string]route {
 		"GET /nodes/NODE/storage/" + nfsStorage + "/status": constant(object{"active": 1}),
 		"GET /nodes/NODE/apt/repositories":                  constant(object{"files": []object{}, "errors": []object{}}),
 		"POST /nodes/NODE/apt/update":                       read(func(q request) any { return q.refreshPackages(q.n).upid }),
+		"POST /nodes/NODE/status": read(func(q request) any {
+			q.after(q.n, 2*time.Second, func() { q.halt(q.n, q.params["command"] == "reboot", q.by) })
+			return nil
+		}),
 
 		"GET /cluster/tasks":    read(func(q request) any { return q.taskRows(nil) }),
 		"GET /nodes/NODE/tasks": read(func(q request) any { return q.taskRows(q.n) }),

@@ -83,13 +83,28 @@ func exemptions() []exemption {
 			applies: func(w *world, v violation) bool { return w.requestLost && v.by == byHA },
 		},
 		{
+			name: "the node has booted too late", checks: []string{"starts while off is wanted", "killed"},
+			reason: "The nodes that run were still booting when the shutdown had to end. No node with the request could reach them.",
+			applies: func(w *world, v violation) bool {
+				last := min(w.wantedSince+time.Minute, w.offDeadline-w.offReserve)
+				if w.offDeadline == 0 {
+					last = w.wantedSince + time.Minute
+				}
+				reached := slices.ContainsFunc(w.nodes, func(n *node) bool { return n.api && !n.stopping && n.bootedAt+n.bootTime < last-10*time.Second })
+				return w.wantsOff && !reached && (v.check != "killed" || v.code == string(killedByUPS) && v.guest.startedAt > w.wantedSince)
+			},
+		},
+		{
 			name: "onboot", checks: []string{"stopped guest starts"},
-			reason:  "Proxmox VE starts a guest with onboot when its node boots. Quorate prevents that only if it has switched the node off.",
-			applies: func(_ *world, v violation) bool { return v.by == byPVEGuests && v.guest.node.haltedBy != byQuorate },
+			reason: "Proxmox VE starts a guest with onboot when its node boots. Quorate prevents that only if it has switched the node off. " +
+				"If a shutdown interrupts such a boot, the start after it does the same.",
+			applies: func(_ *world, v violation) bool {
+				return v.by == byPVEGuests && v.guest.node.haltedBy != byQuorate || v.by == byQuorate && v.guest.dueAtBoot
+			},
 		},
 		{
 			name: "nothing switches the UPS", checks: []string{"off with mains on"},
-			reason:  "The node with the cable of the UPS has crashed, or has rebooted on battery. So nothing tells the UPS to switch off and on.",
+			reason:  "The node with the cable of the UPS has crashed, was reset after another crash, or has rebooted on battery. So nothing switches the UPS off and on.",
 			applies: func(w *world, _ violation) bool { return w.upsNodeLost },
 		},
 		{
@@ -98,6 +113,20 @@ func exemptions() []exemption {
 			applies: func(w *world, v violation) bool {
 				g := v.guest
 				return g.lost && (v.check == "does not run" && !g.ha || w.now-g.stoppedAt < noticeTime)
+			},
+		},
+		{
+			name: "it has crashed before the shutdown reached it", checks: []string{"does not run", "late", "exit 0"},
+			reason: "Its node has crashed in the first 30 s of a shutdown, before it was prepared. That is as a crash before the request.",
+			applies: func(_ *world, v violation) bool {
+				return v.guest.unprepared && (!v.guest.ha && !v.guest.onBoot || v.check == "exit 0")
+			},
+		},
+		{
+			name: "HA has given up after a crash", checks: []string{"does not run"},
+			reason: "A node has crashed outside of a shutdown, and Ceph had a fault while HA tried to restart the guest. Only a person ends that state.",
+			applies: func(w *world, v violation) bool {
+				return v.code == "HA state error" && v.guest.failedAlone && v.guest.lackedStorage && w.crashes > 0
 			},
 		},
 	}

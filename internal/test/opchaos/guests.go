@@ -18,6 +18,7 @@ type guest struct {
 
 	running   bool
 	wasOff    bool          // since the beginning
+	dueAtBoot bool          // its node has booted as usual with onboot set, and Quorate had not switched it off
 	prelaunch bool          // vzdump has started QEMU for a VM that is off
 	askedAt   time.Duration // first request to shut down since its start; 0 without one
 	shutsDown *activity     // inside of the guest
@@ -97,6 +98,8 @@ func (w *world) guestTask(g *guest, verb string, work func(*activity, *task) err
 	kind := "qm" + verb
 	if g.container {
 		kind = "vz" + verb
+	} else if verb == "migrate" {
+		kind = "qmigrate"
 	}
 	n := g.node
 	return w.startTask(n, kind, fmt.Sprint(g.vmid), func(a *activity, t *task) error {
@@ -121,6 +124,7 @@ func (w *world) startGuest(g *guest, by actor) *task {
 		case g.status() == "running":
 			return fmt.Errorf("VM %d already running", g.vmid)
 		case !a.within(storageTimeout, func() bool { return w.storageWorks(g) }):
+			g.lackedStorage = true
 			return errors.New("start failed: rbd: got timeout")
 		case g.cannotStart, g.passthrough && g.node.id != g.home:
 			return errors.New("start failed: QEMU exited with code 1")
@@ -242,6 +246,9 @@ func (w *world) migrateGuest(g *guest, to *node, timeout time.Duration, by actor
 		t.cleanUp = func() {
 			if w.quorate(from) {
 				g.lock = ""
+			}
+			if restart && g.lock == "" && g.node == from { // PVE::LXC::Migrate, final_cleanup
+				w.startGuest(g, byMigration)
 			}
 		}
 		live := g.running

@@ -290,6 +290,9 @@ func (m manager) finishDisarm() {
 func (m manager) change(g *guest, state string) *service {
 	s := m.services[g]
 	*s = service{state: state, node: s.node, uid: m.newUID(), failedNodes: s.failedNodes, home: s.home}
+	if state == "error" {
+		g.failedAlone = g.lost && m.w.wantedSince < g.stoppedAt
+	}
 	if state == "error" || state == "fence" || state == "freeze" {
 		m.w.note("%s: HA state %s", g.sid(), state)
 	}

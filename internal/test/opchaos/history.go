@@ -40,7 +40,7 @@ type history struct {
 	offDeadline  time.Duration // the earliest of the requests that count; 0 for none
 	offReserve   time.Duration // the part of that time which the nodes need
 	crashes      int           // of nodes
-	upsNodeLost  bool          // in a crash, or in a reboot on battery
+	upsNodeLost  bool          // in a crash, in a reset after a crash, or in a reboot on battery
 	requestLost  bool          // the only command that has asked to go off was killed in its first seconds
 	cephFaults   int
 	dead         *node  // never boots again
@@ -57,6 +57,9 @@ type guestHistory struct {
 	lost          bool // it has gone off in a fault, and no shutdown can know that it ran
 	forShutdown   bool // it has gone off while the cluster was wanted off
 	couldRunSince time.Duration
+	unprepared    bool // its node has crashed at the beginning of a shutdown, before it had got the files for its next boot
+	lackedStorage bool // a start has failed for that reason
+	failedAlone   bool // HA has given it up after a crash, and no shutdown or start has come in between
 }
 
 // noticeTime is what a program may need to notice a request or a fault.
@@ -212,6 +215,8 @@ func (w *world) guestKilled(g *guest, cause killCause, by actor) {
 	}
 	w.guestOff(g)
 	g.lost = by == byNode && cause != killedByHalt && !g.forShutdown
+	_, prepared := g.node.files[shutdownDropIn]
+	g.unprepared = cause == killedByCrash && g.forShutdown && w.now-w.wantedSince <= noticeTime && !prepared
 }
 
 func (w *world) guestOff(g *guest) {
@@ -228,6 +233,13 @@ func (w *world) canRun(g *guest) bool {
 	return n.api && !n.stopping && w.quorate(n) && w.storageWorks(g) && !g.cannotStart
 }
 
+// isBackedUp reports whether a backup that runs has the lock of a guest.
+func (w *world) isBackedUp(g *guest) bool {
+	return g.lock == "backup" && slices.ContainsFunc(w.tasks, func(t *task) bool {
+		return t.kind == "vzdump" && t.id == fmt.Sprint(g.vmid) && t.worker.runs()
+	})
+}
+
 // startLimit is how long a guest may stay off after a shutdown, although it can run.
 const startLimit = 5 * time.Minute
 
@@ -235,7 +247,7 @@ func (w *world) watchStarts() {
 	disturbed := slices.ContainsFunc(w.nodes, func(n *node) bool { return n.apiFault != apiWorks || n.sshDown })
 	for _, g := range w.guests {
 		switch {
-		case g.off || !g.forShutdown || w.wantsOff || disturbed || !w.ups.mains() || !w.canRun(g) || g.prelaunch:
+		case g.off || !g.forShutdown || w.wantsOff || disturbed || !w.ups.mains() || !w.canRun(g) || w.isBackedUp(g):
 			g.couldRunSince = w.now
 		case w.now-g.couldRunSince == startLimit:
 			w.violate(violation{check: "late", code: "start", guest: g, text: fmt.Sprintf("%s could run for %s", g.sid(), startLimit)})

@@ -99,6 +99,11 @@ func (w *world) powerOn(n *node) {
 // boot starts the services in the order of their units.
 func (w *world) boot(a *activity, n *node) {
 	w.closeTasks(n)
+	if _, prepared := n.files[shutdownDropIn]; !prepared && n.haltedBy != byQuorate {
+		for _, g := range w.guests {
+			g.dueAtBoot = g.dueAtBoot || g.node == n && g.onBoot && !g.ha
+		}
+	}
 	n.ssh = true
 	a.sleep(3 * time.Second)
 	n.pmxcfs = true
@@ -202,6 +207,7 @@ func (w *world) tickNode(n *node) {
 	}
 	for _, client := range []string{"lrm", "crm"} {
 		if updated, open := n.watchdog[client]; open && w.now-updated > watchdogTimeout {
+			w.upsNodeLost = w.upsNodeLost || n == w.ups.primary && w.crashes > 0
 			w.powerOff(n, killedByWatchdog)
 			w.powerOn(n)
 		}

@@ -132,19 +132,26 @@ func (u *ups) runPrimary(a *activity) {
 	u.forced = true
 	u.killPower = true
 	a.sleep(upsmonPoll) // until the secondaries have seen it
-	a.until(w.run(n, nil, slices.Concat(lowBatteryCommand(), []string{"--stay-on"})...).hasEnded)
+	u.shutDown(a, n, slices.Concat(lowBatteryCommand(), []string{"--stay-on"}))
 	w.halt(n, false, byQuorate)
 }
 
 func (u *ups) runTimerScript(a *activity) {
-	for try := 1; try <= 3 && !u.primary.stopping; try++ {
-		p := u.w.run(u.primary, nil, timerCommand()...)
+	if u.shutDown(a, u.primary, timerCommand()) {
+		u.forced = true
+	}
+}
+
+// shutDown is the function shut_down of the script.
+func (u *ups) shutDown(a *activity, n *node, args []string) (succeeded bool) {
+	for try := 1; try <= 3 && !n.stopping; try++ {
+		p := u.w.run(n, nil, args...)
 		a.until(p.hasEnded)
-		u.forced = u.forced || p.exit == 0
 		if p.exit == 0 || p.exit == exitUnfinished || p.exit == exitInterrupted {
-			return
+			return p.exit == 0
 		}
 	}
+	return false
 }
 
 func (u *ups) runSecondary(a *activity, n *node) {
@@ -167,7 +174,7 @@ func (u *ups) runSecondary(a *activity, n *node) {
 	}
 	a.sleep(secondaryDelay)
 	if !n.stopping {
-		a.until(w.run(n, nil, lowBatteryCommand()...).hasEnded)
+		u.shutDown(a, n, lowBatteryCommand())
 		w.halt(n, false, byQuorate)
 	}
 }
