@@ -136,7 +136,9 @@ func (v *startRun) finish(ctx context.Context) error {
 	}
 	ready := v.readyNodes()
 	clean, err := parallel.Map(ready, func(n string) (bool, error) {
-		if v.guestsUnitState(ctx, n) == "inactive" { // without the drop-in, it could start guests that were off; its own unit cleans up
+		// Without its files, a node that still boots could start guests that were off, or would not start the unit that its
+		// waiting guests need. That unit cleans up later.
+		if unit := v.guestsUnitState(ctx, n); unit == "inactive" || unit != "" && v.guestsWait(n) {
 			return false, nil
 		}
 		err := v.cleanUp(ctx, n)
@@ -147,10 +149,7 @@ func (v *startRun) finish(ctx context.Context) error {
 	}
 	v.state.Nodes = slices.DeleteFunc(v.state.Nodes, func(n string) bool {
 		i := slices.Index(ready, n)
-		waits := slices.ContainsFunc(v.state.on(n), func(g Guest) bool {
-			return !slices.Contains([]guestState{guestDone, guestFailed, guestOfHA}, v.guests[g.VMID].state)
-		})
-		return i >= 0 && clean[i] && !waits && len(v.state.Flags) == 0
+		return i >= 0 && clean[i] && !v.guestsWait(n) && len(v.state.Flags) == 0
 	})
 	if len(v.state.Nodes) > 0 {
 		return v.save(ctx)
@@ -159,6 +158,13 @@ func (v *startRun) finish(ctx context.Context) error {
 		return err
 	}
 	return v.onCluster(ctx, nodes.RemoveFile(stateFile, oldUndoFile))
+}
+
+// guestsWait reports whether a later start still has to start guests of a node.
+func (v *startRun) guestsWait(node string) bool {
+	return slices.ContainsFunc(v.state.on(node), func(g Guest) bool {
+		return !slices.Contains([]guestState{guestDone, guestFailed, guestOfHA}, v.guests[g.VMID].state)
+	})
 }
 
 // guestsUnitState returns the state of pve-guests.service on a node that is booting. It is "" for other nodes, and after an error.
