@@ -33,8 +33,7 @@ const (
 func (l *Lab) changingCommand() (string, error) {
 	running, err := l.quorateProcesses(l.Nodes()...)
 	for _, p := range running {
-		changes := slices.Contains(strings.Fields("drill maintenance migrate node osd rolling-update shutdown"), p.args[0])
-		if changes && !slices.Contains(p.args, "--resume") || len(p.args) > 1 && p.args[0] == "operation" && p.args[1] == "run" {
+		if p.changes() && !slices.Contains(p.args, "--resume") {
 			return "quorate " + strings.Join(p.args, " "), nil
 		}
 	}

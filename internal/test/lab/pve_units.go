@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
@@ -184,4 +185,25 @@ func (l *Lab) quorateProcesses(nodes ...int) ([]quorateProcess, error) {
 		}
 	}
 	return found, err
+}
+
+// KillCommands ends the commands of quorate on a node with SIGKILL. Its units and services continue.
+func (l *Lab) KillCommands(ctx context.Context, node int) error {
+	running, err := l.quorateProcesses(node)
+	return errors.Join(err, each(running, func(p quorateProcess) error {
+		if !p.changes() || p.isUnit() {
+			return nil
+		}
+		return p.stop(ctx, syscall.SIGKILL)
+	}))
+}
+
+// changes reports whether the process is a drill or an operation.
+func (p quorateProcess) changes() bool {
+	return p.isUnit() || slices.Contains(strings.Fields("drill maintenance migrate node osd rolling-update shutdown"), p.args[0])
+}
+
+// isUnit reports whether the process is that of the unit of an operation or of a shutdown.
+func (p quorateProcess) isUnit() bool {
+	return strings.HasPrefix(strings.Join(p.args, " "), "operation run ") || slices.Contains(p.args, "--resume")
 }
