@@ -23,6 +23,7 @@ func (p *program) labCommands(app *kingpin.Application) {
 	up.Flag("ceph-pgs", "Placement groups of the rbd pool (0: a small default).").IntVar(&o.CephPGs)
 	up.Flag("pve", "Add a simulated Proxmox VE: API, /etc/pve, guests and HA.").BoolVar(&o.PVE)
 	up.Flag("pve-version", "Release of the simulated Proxmox VE.").Default("9.2").EnumVar(&o.PVEVersion, "8.4", "9.2")
+	haPaceFlag(up, &o)
 	p.add(up, func(ctx context.Context) error {
 		began := time.Now()
 		o.Dir, o.Log = p.dir, p.log()
@@ -103,6 +104,10 @@ func (p *program) labCommands(app *kingpin.Application) {
 	p.add(role, func(ctx context.Context) error { return lab.PlayRole(ctx, *roleArgs) })
 }
 
+func haPaceFlag(c *kingpin.CmdClause, o *lab.Options) {
+	c.Flag("ha-pace", "Let the HA manager work so many times faster than the real one, up to 10. Drills and operations then take less time.").Default("1").IntVar(&o.HAPace)
+}
+
 func (p *program) faultCommands(app *kingpin.Application) {
 	p.add(app.Command("faults", "List the available faults."), func(context.Context) error {
 		w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
@@ -127,8 +132,8 @@ func (p *program) faultCommands(app *kingpin.Application) {
 		if err := l.Reinstall(ctx, *fresh); err != nil {
 			return err
 		}
-		fmt.Printf("%s is a new machine; the password of root is %s. Add it on another node with: quorate node add %s\n",
-			lab.NodeName(*fresh), lab.PVEPassword, l.Addr(*fresh, lab.Link0))
+		fmt.Printf("%s is a new machine. Add it on another node with: quorate node add %s\n",
+			lab.NodeName(*fresh), l.Addr(*fresh, lab.Link0))
 		return nil
 	})
 

@@ -21,6 +21,7 @@ func (p *program) demo(app *kingpin.Application) {
 	c.Flag("exporter", "Path of the quorate program (default: in the directory of this program).").StringVar(&o.Program)
 	c.Flag("port", "First port on loopback. Prometheus uses this port, then the status pages, Alertmanager and the messages the next ones. 0: any free ports.").Default("19920").IntVar(&o.Port)
 	pace := c.Flag("pace", "Divide all durations of alert rules and routes by this number, so that alerts fire sooner.").Default("1").Float64()
+	haPaceFlag(c, &o.Options)
 	foreground := c.Flag("foreground", "Keep running, and remove the demo at Ctrl-C.").Bool()
 	c.Flag("queue", "Wait until other labs have left enough cores and memory.").Hidden().BoolVar(&o.Queue)
 	empty := c.Flag("empty", "Start machines with a new installation of Proxmox VE instead, to try `quorate provision`.").Bool()

@@ -47,5 +47,5 @@ func Entries() []Entry {
 
 // Missing are commands that have no entry yet.
 func Missing() []string {
-	return slices.Concat(missingDrills(), missingOperations(), missingProvision())
+	return missingProvision()
 }
