@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
+	"os/signal"
 	"strings"
+	"syscall"
 	"text/tabwriter"
 	"time"
 
@@ -74,9 +77,9 @@ func (p *program) labCommands(app *kingpin.Application) {
 			note(lab.DemoNote)
 			defer func() { note(l.DemoProblem()) }()
 		}
-		cmd := l.RootCommand(ctx, *node, append([]string{"env", "--chdir", dir}, *argv...)...)
+		cmd := l.RootCommand(context.WithoutCancel(ctx), *node, append([]string{"env", "--chdir", dir}, *argv...)...)
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-		return cmd.Run()
+		return runToEnd(cmd)
 	})
 
 	ceph := app.Command("ceph", "Run the ceph command as client.admin.")
@@ -102,6 +105,27 @@ func (p *program) labCommands(app *kingpin.Application) {
 	role := app.Command(lab.RoleCommand, "Be a daemon of a lab.").Hidden()
 	roleArgs := role.Arg("args", "As the lab gives them.").Strings()
 	p.add(role, func(ctx context.Context) error { return lab.PlayRole(ctx, *roleArgs) })
+}
+
+// runToEnd lets a command decide what a signal does, so that it can clean up. It passes SIGTERM on. The terminal sends Ctrl-C to both
+// processes, and a second one would keep quorate from cleaning up.
+func runToEnd(cmd *exec.Cmd) error {
+	terminated := make(chan os.Signal, 1)
+	signal.Notify(terminated, syscall.SIGTERM)
+	defer signal.Stop(terminated)
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.Wait() }()
+	for {
+		select {
+		case s := <-terminated:
+			_ = cmd.Process.Signal(s) // it may have ended
+		case err := <-ended:
+			return err
+		}
+	}
 }
 
 func haPaceFlag(c *kingpin.CmdClause, o *lab.Options) {
