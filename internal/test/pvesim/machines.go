@@ -191,7 +191,13 @@ func (c *Cluster) BootUnits(i int) (names []string) {
 }
 
 // FlushFirewall removes the rules of drills from node i.
-func (c *Cluster) FlushFirewall(i int) { c.update(func() { c.node(i).cutLinks = nil }) }
+func (c *Cluster) FlushFirewall(i int) {
+	c.update(func() {
+		n := c.node(i)
+		n.cutLinks = nil
+		n.disconnected = false
+	})
+}
 
 // InCluster reports whether node i has a corosync.conf.
 func (c *Cluster) InCluster(i int) bool { return read(c, func() bool { return c.node(i).inCluster() }) }
