@@ -44,6 +44,7 @@ func (m *machines) prepare() error {
 		c.WakeOnLAN(node)
 	}
 	if m.l.o.Ceph {
+		c.KeepManagers(cephMgrs)
 		if err := c.PutOSDsOnDisks(); err != nil {
 			return err
 		}

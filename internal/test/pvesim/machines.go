@@ -221,6 +221,14 @@ func (c *Cluster) PutOSDsOnDisks() error {
 	})
 }
 
+// KeepManagers removes the managers of SpreadCeph after the first n, for a real Ceph that has no more.
+func (c *Cluster) KeepManagers(n int) {
+	c.update(func() {
+		all := c.ceph.daemons["mgr"]
+		c.ceph.daemons["mgr"] = all[:min(n, len(all))]
+	})
+}
+
 // rbdImages are the disks of a guest that are images of RBD.
 func (f *cfs) rbdImages(g *guestConf) (images []Image) {
 	for _, key := range sortedKeys(g.conf) {
