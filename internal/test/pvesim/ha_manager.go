@@ -438,6 +438,9 @@ func (c *Cluster) serveHA(n *node, l *lrmStatus) {
 		case state == "started":
 			c.keepRunning(n, l, s, g)
 		case state == "migrate" && g.conf["lock"] == "migrate": // by a migration that has died with the node
+			if len(s.failedNodes) > 0 { // Manager.pm counts each failed start, also on the same node, so the attempts end
+				s.failedNodes = append(s.failedNodes, n.name)
+			}
 			report("VM is locked (migrate)")
 		case state == "migrate" || state == "relocate":
 			l.busy[uid] = true
