@@ -168,6 +168,15 @@ func (d *drill) view(ctx context.Context) (v view, err error) {
 	return d.viewFrom(ctx, m.Node)
 }
 
+// viewWithCeph is view, and fails if Ceph does not answer.
+func (d *drill) viewWithCeph(ctx context.Context) (view, error) {
+	v, err := d.view(ctx)
+	if err == nil && v.ceph == nil {
+		err = errors.New("no answer from Ceph")
+	}
+	return v, err
+}
+
 func (d *drill) viewFrom(ctx context.Context, node string) (v view, err error) {
 	if v.Members, err = nodes.MembersAt(ctx, d.c.Nodes, node); err != nil {
 		return v, err

@@ -103,7 +103,7 @@ func needNFT(ctx context.Context, c *operation.Cluster, node string) operation.R
 	return nil
 }
 
-// disconnectReasons is a reason if a node cannot load the rules that block all its networks.
+// disconnectReasons is a reason if a node cannot load the rules that block all its networks, or if they would affect other nodes.
 func disconnectReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
 	if reasons := needNFT(ctx, c, node); reasons != nil {
 		return reasons
@@ -111,5 +111,5 @@ func disconnectReasons(ctx context.Context, c *operation.Cluster, node string) o
 	if err := c.Run(ctx, node, nodes.CheckDisconnect()); err != nil {
 		return operation.Because(operation.NoNFT, "%s cannot load the firewall rules of the drill; use --way isolate instead (%v)", node, err)
 	}
-	return nil
+	return transitReasons(ctx, c, node)
 }

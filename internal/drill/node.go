@@ -60,6 +60,7 @@ type NodeDown struct {
 const (
 	offlineLimit = 90 * time.Second
 	plugLimit    = 10 * time.Minute
+	bootIDLimit  = 30 * time.Second
 	restartLimit = 15 * time.Minute // of HA guests: fencing takes 2 minutes, and a start can be repeated
 	settledTime  = 20 * time.Second // two rounds of the HA manager, in which it can still move guests back
 )
@@ -101,6 +102,7 @@ type nodeDrill struct {
 	returns bool // by itself
 	vm      *drillVM
 	missing []string // what has not recovered
+	bootID  string   // before the failure, with WayDisconnect
 }
 
 // RunNodeDown takes a node down, and measures how the cluster recovers. The error is a *RefusedError if nothing was changed.
@@ -158,6 +160,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 		return nil, d.interrupted(ctx, err)
 	}
 	r := d.report
+	d.checkWatchdog(ctx)
 	d.finishMigration(ctx)
 	d.writer.finish(ctx, r)
 	if d.vm != nil {
@@ -211,12 +214,10 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	if err := removeOldVMs(ctx, d.c, s, d.log); err != nil {
 		return err
 	}
-	d.guests = slices.DeleteFunc(s.HAGuests(d.Node), isDrillVM)
 	if d.VM {
 		if err := d.createVM(ctx, s); err != nil {
 			return err
 		}
-		d.guests = append(d.guests, d.vm.guest)
 	}
 	if err := d.measureWrites(ctx, s, s.Ceph.UpOSDs(d.Node), d.Budget, false); err != nil {
 		return err
@@ -228,6 +229,15 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	loss, err := checkNodeDown(ctx, d.c, s, d.NodeDown)
 	if err != nil {
 		return err
+	}
+	d.guests = slices.DeleteFunc(s.HAGuests(d.Node), isDrillVM)
+	if d.vm != nil {
+		d.guests = append(d.guests, d.vm.guest)
+	}
+	if d.Way == WayDisconnect {
+		if d.bootID, err = d.readBootID(ctx); err != nil {
+			return err
+		}
 	}
 	if d.Way == WayShutdown {
 		if d.report.Policy, err = shutdownPolicy(ctx, d.c, s); err != nil {

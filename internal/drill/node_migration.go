@@ -46,6 +46,10 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	before, err := d.viewWithCeph(ctx)
+	if err != nil {
+		return err
+	}
 	g := d.vm.guest
 	g.Status = "running"
 	target, why, err := migrate.FindTarget(ctx, d.c, s, g, d.Accept)
@@ -64,6 +68,15 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 	}
 	p := wait.Poll{Clock: d.c.Clock, What: "the migration of " + g.SID(), Every: migrationPoll, Limit: migrationStartLimit}
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
+		if cut.UPID == "" { // the HA manager takes its time; later, a check could take longer than the migration
+			now, err := d.viewWithCeph(ctx)
+			if err != nil {
+				return false, "", err
+			}
+			if why := worse(before, now); why != "" {
+				return false, "", errors.New("the cluster has changed since the checks: " + why)
+			}
+		}
 		tasks, err := pve.Read[[]pve.Task](ctx, api, fmt.Sprintf("/nodes/%s/tasks?source=active&typefilter=qmigrate&vmid=%d", d.Node, g.VMID))
 		if err != nil {
 			return false, "", err

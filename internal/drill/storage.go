@@ -193,18 +193,28 @@ func (d *storageDrill) run(ctx context.Context) (*DrillReport, error) {
 		d.log.Change(d.writer.node, "stop: "+err.Error())
 	}
 	d.writer.finish(ctx, r)
-	if load := d.writer.state.Load; load != nil {
-		r.Load.Bytes = load.Bytes
-		r.Load.Seconds = *operation.SecondsOf(time.Duration(load.Seconds * float64(time.Second)))
-		if load.Errors > 0 {
-			r.Failed = append(r.Failed, fmt.Sprintf("writes of the load that Ceph answered with an error: %d", load.Errors))
-		}
-	}
+	r.addLoad(d.writer.state)
 	if err == nil && r.Writes.Latency != nil && r.Writes.UnderLoad == nil {
 		r.Failed = append(r.Failed, "no write was measured under load")
 	}
 	r.Over = r.exceeded(d.Budget, nil)
 	return r, ctx.Err()
+}
+
+// addLoad adds the load from the last state of the writer.
+func (r *DrillReport) addLoad(s rbdwriter.State) {
+	load := s.Load
+	if load == nil {
+		return
+	}
+	r.Load.Bytes = load.Bytes
+	r.Load.Seconds = *operation.SecondsOf(time.Duration(load.Seconds * float64(time.Second)))
+	if load.Errors > 0 {
+		r.Failed = append(r.Failed, fmt.Sprintf("writes of the load that Ceph answered with an error: %d", load.Errors))
+	}
+	if load.Waiting > 0 && s.Result != nil { // only a writer with a result has waited for them
+		r.Failed = append(r.Failed, fmt.Sprintf("writes of the load that still hang: %d", load.Waiting))
+	}
 }
 
 // watch gives an order every second until done, but only after it has seen that the cluster is not worse than before. The error
@@ -214,12 +224,9 @@ func (d *storageDrill) watch(ctx context.Context, order rbdwriter.Order, done fu
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		var v view
 		err := operation.Within(ctx, blindLimit, func(ctx context.Context) (err error) {
-			v, err = d.view(ctx)
+			v, err = d.viewWithCeph(ctx)
 			return err
 		})
-		if err == nil && v.ceph == nil {
-			err = errors.New("no answer from Ceph")
-		}
 		if err == nil {
 			if why := worse(d.before, v); why != "" {
 				return false, "", errors.New(why)

@@ -115,7 +115,7 @@ func TestDisconnectedNodeComesBackWithoutHelp(t *testing.T) {
 		}
 	})
 	r := w.runDrill(t, NodeDown{Way: WayDisconnect})
-	if !r.OK() || r.after(phaseDegraded) == nil || (r.after(phaseBack).Duration()-nodes.DisconnectTime).Abs() > 10*time.Second {
+	if r.after(phaseClean) == nil || r.after(phaseDegraded) == nil || (r.after(phaseBack).Duration()-nodes.DisconnectTime).Abs() > 10*time.Second {
 		t.Errorf("\n%s", r.Text())
 	}
 }

@@ -110,6 +110,7 @@ type LoadState struct {
 	Bytes   int64   `json:"bytes"`
 	Seconds float64 `json:"seconds"`
 	Errors  int     `json:"errors"`
+	Waiting int     `json:"waiting"` // writes without an answer; beside a Result, they hang
 }
 
 // A Result is what a writer has measured.

@@ -312,7 +312,7 @@ class Load:
             self.bytes += LOAD_BLOCK
 
     def state(self):
-        return {"stage": self.stage, "bytes": self.bytes, "seconds": self.ended - self.began, "errors": self.errors}
+        return {"stage": self.stage, "bytes": self.bytes, "seconds": self.ended - self.began, "errors": self.errors, "waiting": self.waiting}
 
 
 class Writer:
@@ -449,7 +449,7 @@ class Writer:
         self.publish(stage="checking")
         probe, patience = self.probe, self.plan["patience"]
         end = now() + patience
-        while probe.writing and self.take_answer(end):
+        while (probe.writing or self.load and self.load.waiting) and self.take_answer(end):
             pass
         left = [block for block in probe.content if probe.is_free(block)]
         depth = len(probe.reading) + CHECK_DEPTH
