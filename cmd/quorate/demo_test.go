@@ -23,7 +23,7 @@ func TestEachCommandIsRunInTheDemo(t *testing.T) {
 		}
 	}
 	for _, command := range commands {
-		if !slices.Contains(checked, command) && !slices.Contains(democheck.Missing(), command) {
+		if !slices.Contains(checked, command) {
 			t.Errorf("no test runs `quorate %s` in the demo: add an entry to its group in internal/test/democheck", command)
 		}
 	}

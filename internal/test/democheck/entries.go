@@ -44,8 +44,3 @@ func Entries() []Entry {
 		provisionEntries(),
 	)
 }
-
-// Missing are commands that have no entry yet.
-func Missing() []string {
-	return missingProvision()
-}

@@ -22,8 +22,6 @@ func provisionEntries() []Entry {
 	}, emptyEntries())
 }
 
-func missingProvision() []string { return nil }
-
 const importedFile = "imported.yaml"
 
 // importCluster writes importedFile, and returns its text.
