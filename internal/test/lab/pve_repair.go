@@ -161,7 +161,7 @@ func (l *Lab) waitSimulatedQuorum(ctx context.Context) error {
 		return each(l.nodesUp(), func(node int) error {
 			text, err := os.ReadFile(filepath.Join(l.PVEDir(node), ".members"))
 			if err == nil && strings.Contains(string(text), `"online": 0`) {
-				err = fmt.Errorf("Proxmox VE on %s has a member that is offline", NodeName(node))
+				err = fmt.Errorf("%s: a member of Proxmox VE is offline", NodeName(node))
 			}
 			return err
 		})
