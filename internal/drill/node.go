@@ -102,7 +102,7 @@ type nodeDrill struct {
 	returns bool // by itself
 	vm      *drillVM
 	missing []string // what has not recovered
-	bootID  string   // before the failure, with WayDisconnect
+	bootID  string   // before the failure, if the drill needs the watchdog
 }
 
 // RunNodeDown takes a node down, and measures how the cluster recovers. The error is a *RefusedError if nothing was changed.
@@ -234,7 +234,7 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	if d.vm != nil {
 		d.guests = append(d.guests, d.vm.guest)
 	}
-	if d.Way == WayDisconnect {
+	if d.needsWatchdog() {
 		if d.bootID, err = d.readBootID(ctx); err != nil {
 			return err
 		}

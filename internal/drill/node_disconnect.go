@@ -45,14 +45,17 @@ func (d *nodeDrill) readBootID(ctx context.Context) (id string, err error) {
 	return id, err
 }
 
-// checkWatchdog fails the drill if HA has started guests on other nodes, but the disconnected node has not reset itself. HA only
+// needsWatchdog reports whether the node goes on running outside of the cluster, until its watchdog resets it.
+func (d *nodeDrill) needsWatchdog() bool { return d.Way == WayDisconnect || d.Way == WayIsolate }
+
+// checkWatchdog fails the drill if HA has started guests on other nodes, but the node that was cut off has not reset itself. HA only
 // assumes the reset.
 func (d *nodeDrill) checkWatchdog(ctx context.Context) {
 	moved := false
 	for _, s := range d.running {
 		moved = moved || s.Node != d.Node
 	}
-	if d.Way != WayDisconnect || !moved || !d.seen(phaseBack) {
+	if !d.needsWatchdog() || !moved || !d.seen(phaseBack) {
 		return
 	}
 	r := d.report

@@ -38,6 +38,8 @@ type CutMigration struct {
 	Unknown string  `json:"unknown,omitempty"`
 	// Stray is the QEMU process on the target that still waits for the VM, although the VM is on another node.
 	Stray string `json:"strayProcess,omitempty"`
+	// StrayEnded is true if the drill has ended that process.
+	StrayEnded bool `json:"strayProcessEnded,omitempty"`
 }
 
 // beginMigration requests the migration of the test VM, and returns while QEMU sends its memory.
@@ -123,11 +125,26 @@ func (d *nodeDrill) finishMigration(ctx context.Context) {
 	if err := d.readMigratedVM(ctx, cut); err != nil {
 		cut.Unknown = err.Error()
 	}
+	d.endStray(ctx, cut)
 	for _, row := range cut.rows() {
 		if row.Mark == "FAIL" {
 			d.report.Failed = append(d.report.Failed, row.Text)
 		}
 	}
+}
+
+// endStray ends the process on the target. A reset does not close the tunnel of a migration, so that process waits on, and it keeps
+// the disk of the test VM from being removed.
+func (d *nodeDrill) endStray(ctx context.Context, cut *CutMigration) {
+	if cut.Stray == "" {
+		return
+	}
+	d.log.Change(cut.Target, "end the QEMU process that still waits for "+cut.Guest)
+	if err := d.c.Run(ctx, cut.Target, nodes.EndQEMU(d.vm.guest.VMID)); err != nil {
+		d.log.Progress(cut.Target, "cannot end it: "+err.Error())
+		return
+	}
+	cut.StrayEnded = true
 }
 
 func (d *nodeDrill) readMigratedVM(ctx context.Context, cut *CutMigration) error {
@@ -174,7 +191,11 @@ func (m *CutMigration) rows() (rows []Row) {
 	default:
 		add(false, "lock", "%s is still locked (%s); HA removes the lock only if it fences the node, so such a guest needs `qm unlock`", m.Guest, *m.Lock)
 	}
-	if m.Stray != "" {
+	switch {
+	case m.StrayEnded:
+		text := fmt.Sprintf("a QEMU process on %s still waited for %s, and the drill has ended it; after a real loss, you have to do that", m.Target, m.Guest)
+		rows = append(rows, Row{Mark: "-", Name: "target", Text: text, noTime: true})
+	case m.Stray != "":
 		add(false, "target", "a QEMU process on %s still waits for %s; end it there with `kill %s`", m.Target, m.Guest, m.Stray)
 	}
 	return rows

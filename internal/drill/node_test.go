@@ -104,6 +104,9 @@ func TestNodeDrillMeasuresTheRealTimes(t *testing.T) {
 			for _, v := range operatelab.SampledReleases(t) {
 				t.Run(string(v), func(t *testing.T) {
 					w, tr := newDrillLab(t, v, tt.boot)
+					if tt.way == WayIsolate {
+						playWatchdog(t, w)
+					}
 					r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: tt.way, Budget: operation.Budget{BudgetRecovery: 240 * time.Second}}))
 					if err != nil {
 						t.Fatal(err)

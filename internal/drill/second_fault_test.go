@@ -43,17 +43,19 @@ func TestGuestThatArrivesWhileTheWriterStartsHasToRecover(t *testing.T) {
 	wantTexts(t, r.Text(), "FAIL vm:112")
 }
 
-func TestDisconnectFailsIfTheWatchdogDoesNotResetTheNode(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, time.Minute) // its nodes have no watchdog
-	r := w.runDrill(t, NodeDown{Way: WayDisconnect})
-	if len(r.Failed) != 1 || r.after(phaseBack) == nil {
-		t.Errorf("\n%s", r.Text())
+func TestDrillFailsIfTheWatchdogDoesNotResetTheNode(t *testing.T) {
+	for _, way := range []string{WayDisconnect, WayIsolate} {
+		w, _ := newDrillLab(t, pvesim.V92, time.Minute) // its nodes have no watchdog
+		r := w.runDrill(t, NodeDown{Way: way})
+		if len(r.Failed) != 1 || r.after(phaseBack) == nil {
+			t.Errorf("%s:\n%s", way, r.Text())
+		}
+		wantTexts(t, r.Text(), "the watchdog did not reset pve3")
 	}
-	wantTexts(t, r.Text(), "the watchdog did not reset pve3")
 }
 
-func TestDisconnectPassesIfTheWatchdogResetsTheNode(t *testing.T) {
-	w, _ := newDrillLab(t, pvesim.V92, 3*time.Minute)
+// playWatchdog resets pve3 when HA begins to fence it.
+func playWatchdog(t *testing.T, w *guestLab) {
 	w.OnEvent("(fence)", func() {
 		if err := w.Fake.SetNodeDown(3, true); err != nil {
 			t.Fatal(err)
@@ -64,8 +66,35 @@ func TestDisconnectPassesIfTheWatchdogResetsTheNode(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
+}
+
+func TestDisconnectPassesIfTheWatchdogResetsTheNode(t *testing.T) {
+	w, _ := newDrillLab(t, pvesim.V92, 3*time.Minute)
+	playWatchdog(t, w)
 	if r := w.runDrill(t, NodeDown{Way: WayDisconnect}); !r.OK() {
 		t.Errorf("\n%s", r.Text())
+	}
+}
+
+func TestProcessThatWaitsForTheTestVMIsEnded(t *testing.T) {
+	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	d := &nodeDrill{drill: drill{c: w.Cluster, log: w.Cluster.Log("drill")}, vm: &drillVM{}}
+	d.vm.guest.VMID = 110 // its process on pve3 stands for the one that waits
+	cut := &CutMigration{Guest: "vm:110", Target: "pve3", Interrupted: new(true), Status: "running", Lock: new(""), Stray: "4711"}
+	report := &DrillReport{Cut: cut}
+
+	repair := w.Fake.Inject(pvesim.Rule{Command: "pkill", Status: 3})
+	d.endStray(t.Context(), cut)
+	wantTexts(t, report.Text(), "FAIL target", "`kill 4711`")
+
+	repair()
+	d.endStray(t.Context(), cut)
+	wantTexts(t, report.Text(), "- target", "the drill has ended it")
+	if _, runs := w.Fake.GuestNode(110); runs {
+		t.Error("the process still runs")
+	}
+	if _, runs := w.Fake.GuestNode(111); !runs {
+		t.Error("the process of another VM was ended")
 	}
 }
 

@@ -89,9 +89,12 @@ func ArmReconnect() Command {
 }
 
 // FindQEMU shows the process of a VM on the node, also if the VM belongs to another node. It exits with 1 if there is none.
-func FindQEMU(vmid int) Command {
-	return Query("pgrep", "--full", fmt.Sprintf("^/usr/bin/kvm -id %d ", vmid))
-}
+func FindQEMU(vmid int) Command { return Query("pgrep", "--full", qemuProcess(vmid)) }
+
+// EndQEMU ends that process.
+func EndQEMU(vmid int) Command { return Change("pkill", "--full", qemuProcess(vmid)) }
+
+func qemuProcess(vmid int) string { return fmt.Sprintf("^/usr/bin/kvm -id %d ", vmid) }
 
 // UnlockVM removes the lock of a VM of the node.
 func UnlockVM(vmid int) Command { return Change("qm", "unlock", strconv.Itoa(vmid)) }

@@ -165,8 +165,9 @@ func TestLabOperateDrillIsolateCutsARealNodeOff(t *testing.T) {
 	ssh, _ := labSSH(t, l)
 	out, err := operates(t, l, 1, "drill", "node-down", "pve2", "--i-understand", "pve2", "--way", "isolate", "--lose-guests",
 		"-f", sshFile(t, ssh), "--state-dir", t.TempDir(), "-o", "json")
-	if err != nil {
-		t.Fatal(err)
+	// The nodes of this lab have the boot ID of the machine, as if their watchdog did not work.
+	if err == nil || !strings.Contains(out, "the watchdog did not reset pve2") {
+		t.Fatalf("the drill does not fail because of the watchdog: %v\n%s", err, out)
 	}
 	r := parseDrill(t, out)
 	t.Log(out)

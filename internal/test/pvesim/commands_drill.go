@@ -17,6 +17,7 @@ func drillCommands() (all []command) {
 		{`nft --check -f -`, checkDisconnect},
 		{`nft delete table (?:inet|bridge) quorate_drill_all`, reconnect},
 		{`pgrep --full \^/usr/bin/kvm -id (\d+) `, findQEMU},
+		{`pkill --full \^/usr/bin/kvm -id (\d+) `, endQEMU},
 		{`qm unlock (\d+)`, unlockVM},
 	} {
 		all = append(all, command{regexp.MustCompile(`(?s)^(?:` + c.pattern + `)$`), c.run})
@@ -56,6 +57,15 @@ func reconnect(s *shell) string {
 func findQEMU(s *shell) string {
 	p := s.c.running[numberOr(s.args[1], 0)]
 	return s.end(choose(p != nil && p.node == s.node, "4711\n", ""), bit(p == nil || p.node != s.node), "")
+}
+
+func endQEMU(s *shell) string {
+	vmid := numberOr(s.args[1], 0)
+	if p := s.c.running[vmid]; p == nil || p.node != s.node {
+		return s.end("", 1, "")
+	}
+	delete(s.c.running, vmid)
+	return ""
 }
 
 func unlockVM(s *shell) string {
