@@ -265,7 +265,10 @@ groups:
             pve_storage_info{plugintype=~"rbd|cephfs"} and on (cluster) (avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5)
             or
             pve_storage_info{plugintype=~"rbd|cephfs"}
-            and on (cluster, node) (quorate:instance_node and on (cluster, instance) (quorate_source_up{source="ceph"} == 0))
+            and on (cluster, node) (
+              quorate:instance_node and on (cluster, instance) (quorate_source_up{source="ceph"} == 0)
+              or ALERTS{alertname="CephNetworkDown", alertstate="firing", network="ceph-public"} # also if its exporter fails
+            )
           )
 
       # The same until the storage is available on the node, or is removed. It stays if the node fails.

@@ -122,7 +122,11 @@ func textOf(markup string) string { return html.UnescapeString(pageTags.ReplaceA
 func (s *sequence) pageNode() *node {
 	w := s.world
 	e := event{pick: int(w.now / tick)}
-	if n := picked(e, w.nodes, func(n *node) bool { return n.exporterRuns && w.writes(n) && !n.apiOff && w.onCephNetwork(n) }); n != nil {
+	readsAPI := func(n *node) bool { return n.exporterRuns && w.writes(n) && !n.apiOff }
+	if n := picked(e, w.nodes, func(n *node) bool { return readsAPI(n) && w.onCephNetwork(n) }); n != nil {
+		return n
+	}
+	if n := picked(e, w.nodes, readsAPI); n != nil {
 		return n
 	}
 	return picked(e, w.nodes, func(n *node) bool { return n.exporterRuns })
