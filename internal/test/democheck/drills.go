@@ -81,9 +81,10 @@ func checkGoldenPath(t *testing.T, d *Demo) {
 	}
 }
 
+// checkNodeDown uses a test VM, because an earlier drill may have moved all HA guests away.
 func checkNodeDown(t *testing.T, d *Demo, way string) {
 	restarted := d.watchRestart(t, 3, "corosync", "osd.4")
-	running := d.background(t, 1, "drill", "node-down", "pve3", "--i-understand", "pve3", "--lose-guests", "--way", way)
+	running := d.background(t, 1, "drill", "node-down", "pve3", "--i-understand", "pve3", "--lose-guests", "--vm", "--way", way)
 	if way == "manual" {
 		running.until(t, "the request to pull the plug", func() bool { return strings.Contains(running.output(), "pull the power plug") })
 		d.Tool(t, "fault", "node-down", "3").Want(t, 0)

@@ -65,7 +65,9 @@ func checkMaintenanceEnable(t *testing.T, d *Demo) {
 	d.bringVM(t, 2)
 	d.Quorate(t, "maintenance", "enable", "pve2").Want(t, 0, "pve2 is in maintenance mode")
 	d.wantVMAway(t, 2)
-	d.Tool(t, "heal").Want(t, 0, "quorate maintenance disable pve2")
+	Eventually(t, func() error { // it changes nothing until the unit has ended
+		return Lacks(d.Tool(t, "heal").Want(t, 0).Text(), "quorate maintenance disable pve2")
+	})
 	d.WaitHealthy(t)
 }
 

@@ -43,9 +43,11 @@ func withImportedFile(command string, texts ...string) func(*testing.T, *Demo) {
 }
 
 func provisionSchema(t *testing.T, d *Demo) {
-	var schema struct{ Properties map[string]json.RawMessage }
+	var schema struct {
+		Types map[string]struct{ Properties map[string]json.RawMessage } `json:"$defs"`
+	}
 	err := json.Unmarshal([]byte(d.Quorate(t, "provision", "schema").Want(t, 0).Stdout), &schema)
-	if err != nil || schema.Properties["spec"] == nil {
+	if err != nil || schema.Types["Cluster"].Properties["spec"] == nil {
 		t.Errorf("the schema does not describe spec: %v", err)
 	}
 }
