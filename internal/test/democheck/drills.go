@@ -73,7 +73,7 @@ func checkGoldenPath(t *testing.T, d *Demo) {
 	if !hasImage() {
 		t.Error("the test VM has no image in Ceph")
 	}
-	running.wait().Want(t, 0, "the SHA-256 of rbd/"+image+" is unchanged", "NodeDown")
+	running.wait().Want(t, 0, "the SHA-256 of image rbd/"+image+" is unchanged", "NodeDown")
 	restarted()
 	d.WaitMessage(t, began, "pve3 is down")
 	if hasImage() {
