@@ -286,7 +286,7 @@ func (c *Cluster) moveBack(s *service, r *object) bool {
 }
 
 // selectNode returns where a service should run: among the allowed nodes of the highest priority the present one, else the
-// one with the fewest services. It returns "" if there is none.
+// one with the lowest haLoad. It returns "" if there is none.
 func (c *Cluster) selectNode(s *service, r *object, except []string) (best string) {
 	h, fewest := &c.live.ha, 0
 	online := slices.DeleteFunc(sortedKeys(h.nodes), func(name string) bool { return h.nodes[name] != "online" || slices.Contains(except, name) })
@@ -296,16 +296,27 @@ func (c *Cluster) selectNode(s *service, r *object, except []string) (best strin
 		return s.node
 	}
 	for _, name := range allowed {
-		count := 0
-		for _, o := range h.services {
-			uses := o.state != "stopped" || c.opt.Version == V84
-			count += bit(uses && (o.node == name || o.target == name))
-		}
-		if best == "" || count < fewest {
+		if count := c.haLoad(name); best == "" || count < fewest {
 			best, fewest = name, count
 		}
 	}
 	return best
+}
+
+// haLoad is the load of a node for the basic scheduler. Proxmox VE 9.2 also counts the running guests without HA.
+func (c *Cluster) haLoad(name string) (count int) {
+	services := c.live.ha.services
+	for _, s := range services {
+		uses := s.state != "stopped" || c.opt.Version == V84
+		count += bit(uses && (s.node == name || s.target == name))
+	}
+	if c.opt.Version == V84 {
+		return count
+	}
+	for _, g := range c.live.guests {
+		count += bit(services[g.sid()] == nil && g.node.name == name && c.runsOn(g, g.node))
+	}
+	return count
 }
 
 // followNodeAffinity keeps the nodes of the highest priority that are online. Without one, a rule that is not strict allows all.

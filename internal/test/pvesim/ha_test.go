@@ -321,3 +321,21 @@ func TestNoHAEverUsedHasNoMaster(t *testing.T) {
 		t.Errorf("manager_status %v, want only an empty node_status", ms)
 	}
 }
+
+func TestOnlyVersion92CountsGuestsWithoutHAWhenItChoosesANode(t *testing.T) {
+	for version, want := range map[Version]string{V84: "pve1", V92: "pve2"} {
+		c := haLab(t, Options{Version: version})
+		for vmid := 900; vmid < 903; vmid++ {
+			if err := c.AddVM(Guest{VMID: vmid, Node: 1}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := c.SetNodeDown(3, true); err != nil {
+			t.Fatal(err)
+		}
+		c.Advance(10 * time.Minute)
+		if node, runs := c.GuestNode(103); node != want || !runs {
+			t.Errorf("%s: vm:103 is on %s (runs: %v), want %s", version, node, runs, want)
+		}
+	}
+}
