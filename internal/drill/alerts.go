@@ -28,6 +28,9 @@ type DrillAlert struct {
 // String is the alert, its subject and its end.
 func (a DrillAlert) String() string {
 	text := a.Name + operation.Brackets(a.About)
+	if a.Severity == "info" {
+		text += ", sends no message"
+	}
 	switch {
 	case a.SuppressedBy != "":
 		return text + ", suppressed by " + a.SuppressedBy
@@ -141,11 +144,11 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 			SuppressedBy: t.SuppressedBy,
 			id:           id,
 		}
-		for _, label := range []string{"node", "id", "sid", "ceph_daemon", "source", "pool"} {
+		for _, label := range []string{"node", "id", "sid", "ceph_daemon", "daemon", "source", "pool"} {
 			alert.About = cmp.Or(alert.About, t.Labels[label])
 		}
 		a.alerts = append(a.alerts, alert)
-		d.log.Change(d.node, fmt.Sprintf("after %s: alert %s fires", after, t.Name))
+		d.log.Change(d.node, fmt.Sprintf("after %s: alert %s fires", after, t.Name+operation.Brackets(alert.About)))
 		if alert.Expected && a.name == nodeDownAlert {
 			if err := a.chain.CheckRoute(ctx, t); err != nil {
 				a.broken = append(a.broken, err.Error())

@@ -104,6 +104,9 @@ func TestShutdownExpectsNoCriticalAlert(t *testing.T) {
 			t.Errorf("with %s:\n%s", fires, r.Text())
 		}
 		wantTexts(t, r.Text(), fires+" (pve3)", want)
+		if silent := strings.Contains(r.Text(), "(pve3), sends no message"); silent != p.orderly {
+			t.Errorf("only NodeAway sends no message:\n%s", r.Text())
+		}
 	}
 }
 
