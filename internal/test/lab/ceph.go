@@ -340,7 +340,7 @@ func (l *Lab) makePools(ctx context.Context) error {
 		fmt.Sprintf("osd pool create %s %d %[2]d replicated", cephRBDPool, pgs),
 		fmt.Sprintf("osd pool application enable %s rbd", cephRBDPool),
 	}
-	if domain, count := l.failureDomain(); count >= 3 {
+	if domain, count := l.failureDomain(); count >= 3 && !l.o.NoErasure {
 		pools[cephECPool] = cephECPGs
 		commands = append(commands,
 			"osd erasure-code-profile set lab-ec k=2 m=1 crush-failure-domain="+domain,

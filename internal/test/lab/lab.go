@@ -49,6 +49,8 @@ type Options struct {
 	QDevice bool   // add a qnetd server, and corosync-qdevice on each node
 	Ceph    bool
 	CephPGs int // placement groups of the rbd pool; 0: 32
+	// NoErasure leaves out the erasure-coded pool, which needs three nodes.
+	NoErasure bool
 	// Bare starts nodes without daemons. MakeCluster and JoinCluster then make the cluster, and MakeMon, MakeMgr and
 	// MakeOSD the daemons of Ceph, which uses corosync's second link.
 	Bare       bool
