@@ -130,6 +130,8 @@ func (a accessSecrets) ssh(ctx context.Context, access spec.SSHAccess) (ssh node
 	}
 	if client, err := exec.LookPath("ssh"); err == nil {
 		ssh.Client = []string{client}
+	} else {
+		ssh.KeyFiles = []string{"~/.ssh/id_rsa", "~/.ssh/id_ecdsa", "~/.ssh/id_ed25519"} // the defaults of ssh(1)
 	}
 	if access.KnownHosts != "" {
 		ssh.KnownHosts = []string{Home(access.KnownHosts), "/etc/ssh/ssh_known_hosts"}

@@ -28,6 +28,8 @@ type SSHConfig struct {
 	Command    []string // such as ssh -J jump
 	// Client is ssh(1), whose configuration files apply: ports, jump hosts, keys. With nil, none apply.
 	Client []string
+	// KeyFiles are tried if there is no Client, which would name them. They need not exist.
+	KeyFiles []string
 	// Ask asks the user for a password or passphrase. It is nil without a terminal.
 	Ask func(question string) (string, error)
 }

@@ -48,6 +48,9 @@ func (c SSHConfig) readOptions(ctx context.Context, h Host) (sshOptions, error) 
 		}
 	}
 	o := sshOptions{}
+	if len(c.Client) == 0 {
+		o["identityfile"] = c.KeyFiles
+	}
 	for line := range strings.Lines(text) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
 		o[name] = append(o[name], value)

@@ -62,6 +62,22 @@ func TestSSHConfigFiles(t *testing.T) {
 	}
 }
 
+func TestLoginWithoutTheProgramSSH(t *testing.T) {
+	key, pub := newSSHKey(t)
+	s := newSSHD(t, pub)
+	s.write("id_ed25519", key)
+	t.Setenv("HOME", s.dir)
+	f, err := NewFleet(FleetConfig{Hosts: []Host{{Name: "pve1", SSH: s.addr}}, Via: ViaSSH, Confirm: func([]HostKey) error { return nil },
+		SSH: SSHConfig{User: userName(), KeyFiles: []string{"~/id_rsa", "~/id_ed25519"}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	if _, err := f.Shell("pve1").Run(t.Context(), Command{Argv: []string{"true"}}); err != nil {
+		t.Errorf("%v\n%s", err, s.log())
+	}
+}
+
 // A shell that ends before the command, or another command in authorized_keys, is no output of the command.
 func TestALoginShellThatRunsNoCommand(t *testing.T) {
 	key, pub := newSSHKey(t)

@@ -9,6 +9,7 @@ while umount --lazy /run/netns 2>/dev/null; do :; done
 
 mount -t tmpfs -o mode=1777 lab /dev/shm # ring buffers of corosync
 mount --bind "$dir/hosts" /etc/hosts
+if [ -d /root/.ssh ]; then mount -t tmpfs -o mode=700 lab /root/.ssh; fi # ssh(1) would apply the user's keys and jump hosts to the nodes
 
 # Directories of Proxmox VE that the machine does not have and must not get: a tmpfs with links to everything else covers
 # their parent.
