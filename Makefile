@@ -9,6 +9,9 @@ VERSION     ?= $(shell .ci/version)
 REVISION    := $(shell git rev-parse --short HEAD 2>/dev/null)
 LDFLAGS     := -s -w -X github.com/prometheus/common/version.Version=$(VERSION) -X github.com/prometheus/common/version.Revision=$(REVISION)
 
+# The programs have no debug data, so the compiler need not make it. That and fewer garbage collections shorten the first build.
+BUILD        = env GOGC=400 $(GO) build -trimpath -gcflags=all=-dwarf=false -ldflags '$(LDFLAGS)' -o bin/
+
 # Long tests end with the make command that started them, also if it is killed.
 TIED        := $(if $(filter 0,$(MAKELEVEL)),.ci/tied)
 
@@ -20,7 +23,7 @@ help: ## list the targets
 
 build: ## build bin/quorate and bin/quorate-lab
 	@.ci/deps build
-	$(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ ./cmd/...
+	$(BUILD) ./cmd/...
 
 deb: build ## build the Debian package bin/quorate_VERSION_ARCH.deb for the Debian release of this machine
 	@.ci/licences >bin/LICENSES.txt
@@ -128,7 +131,7 @@ bench: ## run the benchmarks: costs of the exporter and the pager, 100 live migr
 	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -run '^TestLab(Contention|AbortedQueries)' -v ./internal/qemu/
 	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -timeout 90m -run '^TestLab(Cost|Migrations)' -v ./internal/test/acceptance/
 
-PREPARE_DEMO = GO='$(GO)' .ci/demo $(GO) build -trimpath -ldflags '$(LDFLAGS)' -o bin/ ./cmd/quorate ./cmd/quorate-lab
+PREPARE_DEMO = GO='$(GO)' .ci/demo $(BUILD) ./cmd/quorate ./cmd/quorate-lab
 
 demo: ## start a cluster on this machine, with exporters and pagers, and print a tour (docs/demo.md)
 	@$(PREPARE_DEMO)
