@@ -300,6 +300,7 @@ func (s *sshServer) session(ch ssh.Channel, sent <-chan *ssh.Request) bool {
 func (s *sshServer) punish(tried bool) {
 	now := s.n.c.now
 	if s.n.c.real(RealPenalties) {
+		s.refusing = s.refusing && s.penalty.After(now)
 		s.penalty = latest(s.penalty, now).Add(choose(tried, 5*time.Second, time.Second))
 		s.refusing = s.refusing || s.penalty.Sub(now) >= 15*time.Second
 	}
