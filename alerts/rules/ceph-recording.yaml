@@ -36,7 +36,8 @@ groups:
           or on (cluster, ceph_daemon)
           max by (cluster, ceph_daemon) (ceph_osd_up unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
       # Nodes without which fewer than three hosts have OSDs that are up, if a pool keeps three copies or more on different
-      # hosts. For the text of NodeDown. The pool .mgr has no data of guests, and keeps three copies also if all others keep two.
+      # hosts. For the text of NodeDown, which looks back over an election of the monitors.
+      # The pool .mgr has no data of guests, and keeps three copies also if all others keep two.
       - record: quorate:ceph_third_copy_needs
         expr: |
           (

@@ -600,7 +600,7 @@ groups:
             {{- with printf "%s unless on (cluster, id) (pve_ha_requested_state{state='started'} == 1)" $ran | query | sortByLabel "id" }}
             {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off:
             {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.{{ end }}
-            {{- if printf "quorate:ceph_third_copy_needs{%s, node=%q}" $in $labels.node | query }} Ceph has no place for a third copy
+            {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s, node=%q}[1m])" $in $labels.node | query }} Ceph has no place for a third copy
             until the node is back.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 

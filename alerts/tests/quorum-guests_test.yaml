@@ -25,7 +25,7 @@ tests:
       - {series: 'ceph_osd_metadata{cluster="a",job="proxmox",instance="pve1:9921",ceph_daemon="osd.1",hostname="pve2"}', values: '1x60'}
       - {series: 'ceph_osd_up{cluster="a",job="proxmox",instance="pve1:9921",ceph_daemon="osd.2"}', values: '1x60'}
       - {series: 'ceph_osd_metadata{cluster="a",job="proxmox",instance="pve1:9921",ceph_daemon="osd.2",hostname="pve3"}', values: '1x60'}
-      - {series: 'ceph_pool_metadata{cluster="a",job="proxmox",instance="pve1:9921",pool_id="1",description="replica:3"}', values: '1x60'}
+      - {series: 'ceph_pool_metadata{cluster="a",job="proxmox",instance="pve1:9921",pool_id="1",description="replica:3"}', values: '1x18 stale _ 1x39'} # the monitors hold an election
     alert_rule_test:
       - {eval_time: 4m45s, alertname: NodeDown}
       - eval_time: 5m
