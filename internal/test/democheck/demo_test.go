@@ -46,7 +46,9 @@ func TestLabTour(t *testing.T) {
 	d.Shell(t, tour[2]).Want(t, 0, subject, "HA restarts 1 guest: db1 (qemu/103)", "ci-runner", "First step:")
 	t.Logf("the message came %.0f s after the loss", time.Since(lost).Seconds())
 	WaitPage(t, pages.Messages, subject, "are simulated")
-	d.Shell(t, tour[3]).Want(t, 0, "pve3", "db1")
+	Eventually(t, func() error { // the message can be faster than the next step of the history
+		return Lacks(d.Shell(t, tour[3]).Want(t, 0).Text(), "pve3 lost contact with the cluster", "db1")
+	})
 	d.Shell(t, tour[4]).Want(t, 0)
 	WaitPage(t, pages.Status[2]+"/metrics", "corosync_quorate 1")
 	if !d.Lab.Running(3, "quorate") {
