@@ -12,18 +12,31 @@ groups:
 
       # HA guests that start on no other node. A lost node has no forecast, so the last one stays for the text of
       # NodeDown. The exporter of the lost node may have known more than the others, and its series end up to 45 s before theirs.
-      # A reason of the whole cluster must be 45 s old: Ceph and corosync miss a node before Proxmox VE calls it offline, and a
-      # forecast of that moment counts the loss twice.
+      # Ceph and corosync miss a node before Proxmox VE calls it offline, and a forecast of that moment counts the loss twice. So an
+      # outcome needs three scrapes, or an age of 45 s if scrapes are rare.
       - record: quorate:guest_stays_off
         expr: |
           group by (cluster, id, node) (
             present_over_time(quorate_guest_failover_info{outcome="stays-off"}[45s])
-            and on (cluster, instance, id) present_over_time(quorate_guest_failover_issue{reason!="FailoverUnknown"}[45s])
+            and on (cluster, instance, id) (sum by (cluster, instance, id) (count_over_time(quorate_guest_failover_info{outcome="stays-off"}[2m])) >= 3)
             or
             quorate_guest_failover_info{outcome="stays-off"}
             and on (cluster, instance, id) quorate_guest_failover_info{outcome="stays-off"} offset 45s
             or
             quorate:guest_stays_off and on (cluster, id, node) quorate:guest_ran unless on (cluster, id) quorate_guest_failover_info
+          )
+
+      # The same with the guests that may not start.
+      - record: quorate:guest_may_stay_off
+        expr: |
+          group by (cluster, id, node) (
+            present_over_time(quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}[45s])
+            and on (cluster, instance, id) (sum by (cluster, instance, id) (count_over_time(quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}[2m])) >= 3)
+            or
+            quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}
+            and on (cluster, instance, id) quorate_guest_failover_info{outcome=~"stays-off|may-not-start"} offset 45s
+            or
+            quorate:guest_may_stay_off and on (cluster, id, node) quorate:guest_ran unless on (cluster, id) quorate_guest_failover_info
           )
 
       # While a node is offline or in maintenance mode, rules, memory and replicas are short because of that. It does not explain a

@@ -588,7 +588,7 @@ groups:
             {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
             {{- $ran := printf "quorate:guest_ran{%s, node=%q}" $in $labels.node -}}
             The cluster lost contact with {{ $labels.node }}, and it does not answer Prometheus.
-            {{- with printf "%s and on (cluster, id) (pve_ha_requested_state{state='started'} == 1) unless on (cluster, id, node) quorate:guest_stays_off" $ran | query | sortByLabel "id" }}
+            {{- with printf "%s and on (cluster, id) (pve_ha_requested_state{state='started'} == 1) unless on (cluster, id, node) quorate:guest_may_stay_off" $ran | query | sortByLabel "id" }}
             {{ if printf "pve_ha_disarmed{%s} == 1" $in | query }}HA is disarmed, and does not restart
             {{- else if printf "pve_ha_manager_info{%s, node=%q}" $in $labels.node | query }}Another node becomes HA master. About 3
             minutes after the loss, HA restarts{{ else }}About 2 minutes after the loss, HA restarts{{ end }}
@@ -596,6 +596,9 @@ groups:
             {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.{{ end }}
             {{- with printf "%s and on (cluster, id) (pve_ha_requested_state{state='started'} == 1) and on (cluster, id, node) quorate:guest_stays_off" $ran | query | sortByLabel "id" }}
             {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node:
+            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.{{ end }}
+            {{- with printf "%s and on (cluster, id) (pve_ha_requested_state{state='started'} == 1) and on (cluster, id, node) quorate:guest_may_stay_off unless on (cluster, id, node) quorate:guest_stays_off" $ran | query | sortByLabel "id" }}
+            {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node:
             {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.{{ end }}
             {{- with printf "%s unless on (cluster, id) (pve_ha_requested_state{state='started'} == 1)" $ran | query | sortByLabel "id" }}
             {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off:
