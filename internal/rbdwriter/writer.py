@@ -452,6 +452,7 @@ class Writer:
         while (probe.writing or self.load and self.load.waiting) and self.take_answer(end):
             pass
         left = [block for block in probe.content if probe.is_free(block)]
+        probe.unread.update(left)  # an earlier read says nothing about a block whose last read hangs
         depth = len(probe.reading) + CHECK_DEPTH
         while left or probe.reading:
             while left and len(probe.reading) < depth:
