@@ -214,7 +214,8 @@ func (e Exporters) checkScraped(ctx context.Context, address string) Item {
 	at, by, _ := strings.Cut(strings.TrimSpace(text), " ")
 	last, err := time.Parse(time.RFC3339, at)
 	if err != nil {
-		i.State, i.Found, i.Repair = Failed, "no Prometheus has scraped this exporter since it started", "quorate pager install"
+		i.State, i.Found, i.Repair = Failed, "no Prometheus has scraped this exporter since it started",
+			"quorate pager install   # not if the exporter is less than a minute old: then check again"
 		return i
 	}
 	age := time.Since(last)
