@@ -49,7 +49,12 @@ func checkWhatIf(t *testing.T, d *Demo) {
 }
 
 func checkAudit(t *testing.T, d *Demo) {
-	d.Quorate(t, "audit").Want(t, exitFinding, "NoHeartbeat found: the pager has no heartbeat")
+	text := d.Quorate(t, "audit").Want(t, exitFinding, "NoHeartbeat found: the pager has no heartbeat").Text()
+	for _, risk := range []string{"CorosyncRedundant", "CephNetDistinct"} {
+		if Lacks(text, risk) == nil {
+			t.Errorf("the audit finds %s, although the demo has two links and a network for Ceph", risk)
+		}
+	}
 }
 
 func checkAccept(t *testing.T, d *Demo) {

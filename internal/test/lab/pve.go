@@ -101,6 +101,11 @@ func (l *Lab) servePVE(ctx context.Context, ready func()) error {
 	if err := populate(c, l.o); err != nil {
 		return err
 	}
+	if l.o.Services {
+		if err := l.showNetworks(c); err != nil {
+			return err
+		}
+	}
 	if l.o.Operable {
 		if err := s.machines.prepare(); err != nil {
 			return err
@@ -166,6 +171,9 @@ func (s *pveServer) options(ctx context.Context) pvesim.Options {
 	}
 	for _, node := range s.l.Nodes() {
 		o.Addresses = append(o.Addresses, s.l.Addr(node, Link0).AsSlice())
+	}
+	if s.l.o.Services {
+		o.Machines = s.l.wiredMachines()
 	}
 	if s.l.o.Ceph || s.l.o.Operable {
 		o.Perform = func(w pvesim.Work) bool { return s.perform(ctx, w) }

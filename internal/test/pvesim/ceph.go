@@ -138,6 +138,20 @@ func (c *Cluster) SpreadCeph(osds int) error {
 	})
 }
 
+// SetCephNetwork moves the daemons of SpreadCeph into a network in which each of their nodes has an address.
+func (c *Cluster) SetCephNetwork(cidr string) error {
+	return c.attempt(func() {
+		s := c.ceph
+		s.conf["public_network"] = cidr
+		for i, mon := range s.daemons["mon"] {
+			found := mon.n.addressesIn(cidr)
+			refuseIf(len(found) == 0, 500, "%s has no address in %s", mon.n.name, cidr)
+			s.daemons["mon"][i].addr = found[0]
+		}
+		s.confMons = slices.Clone(s.daemons["mon"])
+	})
+}
+
 // SetCephHealth sets the health and its checks (code to message). With "" it is as it is.
 func (c *Cluster) SetCephHealth(status string, checks map[string]string) error {
 	return c.attempt(func() { c.ceph.health, c.ceph.checks = status, checks })
