@@ -65,7 +65,7 @@ func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance)
 			return nil, err
 		}
 	}
-	if !requested { // the last maintenance was ended by other means
+	if !requested && !list.EndedOffline { // the last maintenance was ended by other means
 		list.forget()
 	}
 	log := c.Log("maintenance")
@@ -110,6 +110,10 @@ func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance)
 		if err := setMaintenance(ctx, c, s, m.Node, true); err != nil {
 			return nil, err
 		}
+	}
+	list.EndedOffline = false // only now: without the request, the next run would forget the guests
+	if err := list.save(ctx); err != nil {
+		return nil, stillInMaintenance(ctx, c, m, err)
 	}
 	for _, g := range s.Running(m.Node) {
 		if slices.Contains(m.Leave, g.VMID) {

@@ -132,3 +132,93 @@ func TestRebootDoesNotStartAnHAGuestThatIsOff(t *testing.T) {
 		t.Errorf("%v, %v", guests, err)
 	}
 }
+
+func TestNewMaintenanceKeepsTheGuestsOfOneThatWasEndedOffline(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	m := Maintenance{Node: "pve2", Leave: []int{200}, Force: true}
+	if _, err := l.EnableMaintenance(t.Context(), m); err != nil {
+		t.Fatal(err)
+	}
+	l.setNodeDown(2, true)
+	if _, err := l.DisableMaintenance(t.Context(), m); err != nil {
+		t.Fatal(err)
+	}
+	l.setNodeDown(2, false)
+	l.fake.Advance(3 * time.Minute)
+	l.start()
+	r, err := l.EnableMaintenance(t.Context(), m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantWords(t, r.Text(), "! vm:200 (build) ran before")
+	if list, err := readGuestList(t.Context(), l.core(), "pve2"); err != nil || list.EndedOffline {
+		t.Errorf("the new maintenance counts as ended: %v, %+v", err, list.maintenanceGuests)
+	}
+	if _, err := l.DisableMaintenance(t.Context(), m); err != nil {
+		t.Fatal(err)
+	}
+	l.wantRunning(200, true)
+	l.wantNoSavedState()
+}
+
+func TestGuestThatWasUnlockedAndStartedStaysOffIfAPersonStopsIt(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	l.fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskID: "200", TaskStatus: "unexpected status"})
+	l.OnEvent = operatelab.OnFirst(l.OnEvent, "unexpected status", func() {
+		l.fake.KillGuest(200)
+		l.fake.SetLock(200, "migrate")
+	})
+	if _, err := l.EnableMaintenance(t.Context(), Maintenance{Node: "pve2"}); err == nil {
+		t.Fatal("the migration has not failed")
+	}
+	l.wantRunning(200, true)
+	l.fake.KillGuest(200)
+	if _, err := l.DisableMaintenance(t.Context(), Maintenance{Node: "pve2"}); err != nil {
+		t.Fatal(err)
+	}
+	l.wantRunning(200, false)
+}
+
+func TestGuestThatRunsAgainAfterARebootStaysOffIfAPersonStopsIt(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	m := Maintenance{Node: "pve2", Leave: []int{200}}
+	if _, err := l.EnableMaintenance(t.Context(), m); err != nil {
+		t.Fatal(err)
+	}
+	l.setNodeDown(2, true)
+	l.setNodeDown(2, false)
+	l.fake.StartGuest(200)
+	l.fake.Advance(time.Minute)
+	l.wantRunning(200, true)
+	l.start()
+	if _, err := l.EnableMaintenance(t.Context(), m); err != nil {
+		t.Fatal(err)
+	}
+	l.fake.KillGuest(200)
+	if _, err := l.DisableMaintenance(t.Context(), m); err != nil {
+		t.Fatal(err)
+	}
+	l.wantRunning(200, false)
+}
+
+// Before it moves the configuration, Proxmox VE writes the names into it that the local disks have on the target.
+func TestMaintenanceKeepsTheLockOfAGuestWhoseDisksHaveChanged(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	l.leaveMigrationLock("unexpected status")
+	l.fake.SetConfig(200, "scsi0", "local-lvm:vm-200-disk-1,size=32G")
+	r, err := l.DisableMaintenance(t.Context(), Maintenance{Node: "pve2"})
+	if err != nil || r.OK() || !l.reported("vm:200 (build) stays locked") {
+		t.Errorf("%v, %+v", err, r)
+	}
+	l.wantRunning(200, false)
+}
+
+func TestMaintenanceRemovesNoOtherLock(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	l.leaveMigrationLock("unexpected status")
+	const newerThanTheList = `{"data":{"name":"build","status":"stopped","lock":"rollback"}}`
+	l.fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/pve2/qemu/200/status/current", Status: 200, Body: newerThanTheList})
+	if _, err := l.DisableMaintenance(t.Context(), Maintenance{Node: "pve2"}); err != nil || l.reported("unlock") {
+		t.Errorf("%v; unlocked: %v", err, l.reported("unlock"))
+	}
+}

@@ -25,6 +25,8 @@ type maintenanceGuests struct {
 	Left   []int  `json:"left,omitempty"`   // on the node, during the boot with BootID
 	BootID string `json:"bootID,omitempty"`
 	Off    []int  `json:"off,omitempty"` // a reboot has stopped them on the node
+	// Volumes are those that each guest of Moving had before its migration.
+	Volumes map[int]string `json:"volumes,omitempty"`
 	// EndedOffline is true if the maintenance was ended while the node was offline. Left and Off still have to start.
 	EndedOffline bool `json:"endedOffline,omitempty"`
 	rebootSettings
@@ -51,6 +53,9 @@ func readGuestList(ctx context.Context, c *operation.Cluster, node string) (*gue
 func (l *guestList) save(ctx context.Context) (err error) {
 	if len(l.Left) == 0 {
 		l.BootID = ""
+	}
+	if len(l.Moving) == 0 {
+		l.Volumes = nil
 	}
 	switch {
 	case reflect.DeepEqual(l.maintenanceGuests, l.saved):
@@ -87,7 +92,8 @@ func (l *guestList) noticeReboot(ctx context.Context) error {
 	return nil
 }
 
-// remember saves the guests that run on the node now. A guest that a person has stopped since the last call is no longer left.
+// remember saves the guests that run on the node now. A guest that a person has stopped since the last call is no longer left,
+// and one that runs again is no longer off.
 func (l *guestList) remember(ctx context.Context, s cluster.State, m Maintenance) error {
 	running, err := l.c.RunningOn(ctx, s.Reader, l.node)
 	if err != nil {
@@ -112,6 +118,12 @@ func (l *guestList) remember(ctx context.Context, s cluster.State, m Maintenance
 	}
 	l.Left = union(left, nil)
 	l.Moving = union(l.Moving, moving)
+	for _, id := range ids {
+		l.Off = withoutID(l.Off, id)
+	}
+	if err := l.rememberVolumes(ctx, s, running); err != nil {
+		return err
+	}
 	return l.save(ctx)
 }
 
@@ -166,14 +178,22 @@ func (l *guestList) startStopped(ctx context.Context, log *operation.EventLog) e
 	return err
 }
 
-// afterReboot starts the guests that a reboot has stopped, and restores their settings. Guests that run afterwards count as left
-// again, so that they are not started a second time after a person has stopped them.
+// afterReboot starts the guests that a reboot has stopped, and restores their settings.
 func (l *guestList) afterReboot(ctx context.Context, s cluster.State, log *operation.EventLog) error {
 	if err := l.startStopped(ctx, log); err != nil {
 		return err
 	}
-	if err := l.restoreSettings(ctx, s, log); err != nil || len(l.Off) == 0 {
+	if err := l.restoreSettings(ctx, s, log); err != nil {
 		return err
+	}
+	return l.noticeStarts(ctx, s)
+}
+
+// noticeStarts moves the guests that run from Off to Left, so that they are not started a second time after a person has stopped
+// them.
+func (l *guestList) noticeStarts(ctx context.Context, s cluster.State) error {
+	if len(l.Off) == 0 {
+		return nil
 	}
 	running, err := l.c.RunningOn(ctx, s.Reader, l.node)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,10 +15,44 @@ import (
 	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
+// rememberVolumes adds the volumes of the guests that are going to move. Those from before an earlier try stay.
+func (l *guestList) rememberVolumes(ctx context.Context, s cluster.State, guests []pve.Guest) (err error) {
+	all := map[int]string{}
+	maps.Copy(all, l.Volumes)
+	for _, g := range guests {
+		if _, known := all[g.VMID]; known || !slices.Contains(l.Moving, g.VMID) {
+			continue
+		}
+		if all[g.VMID], err = l.readVolumes(ctx, s, g); err != nil {
+			return err
+		}
+	}
+	if len(all) > 0 {
+		l.Volumes = all
+	}
+	return nil
+}
+
+// readVolumes returns the volumes in the configuration of a guest, as "scsi0=local-lvm:vm-100-disk-0 scsi1=…".
+func (l *guestList) readVolumes(ctx context.Context, s cluster.State, g pve.Guest) (string, error) {
+	config, err := pve.Read[pve.Settings](ctx, l.c.Nodes.API(s.Reader), pve.NodePath(g.Node, fmt.Sprintf("%s/%d/config", g.Kind, g.VMID)))
+	if err != nil {
+		return "", err
+	}
+	var volumes []string
+	for _, need := range pve.NeedsOf(g.Kind, g.Node, config).Needs {
+		if need.Kind == pve.NeedVolume {
+			volumes = append(volumes, need.Key+"="+need.Name)
+		}
+	}
+	return strings.Join(volumes, " "), nil
+}
+
 // staleLocks returns the guests that this maintenance was moving, and whose failed migration has left its lock. That happens if the
 // node crashes or loses quorum. Such a guest does not run on the target: Proxmox VE moves the configuration before it resumes the
-// guest there (PVE::QemuMigrate, phase3_cleanup).
-func (l *guestList) staleLocks(ctx context.Context, s cluster.State) (stale []pve.Guest, err error) {
+// guest there (PVE::QemuMigrate, phase3_cleanup). Its local disks are intact too, but the configuration can have the names that
+// their copies have on the target. On this node, these names are those of other disks, or of none.
+func (l *guestList) staleLocks(ctx context.Context, s cluster.State, log *operation.EventLog) (stale []pve.Guest, err error) {
 	if n, _ := s.Node(l.node); !n.Online || len(l.Moving) == 0 {
 		return nil, nil
 	}
@@ -37,12 +72,21 @@ func (l *guestList) staleLocks(ctx context.Context, s cluster.State) (stale []pv
 		if !migrationHasFailed(tasks, g) {
 			continue
 		}
+		volumes, err := l.readVolumes(ctx, s, g)
+		if err != nil {
+			return nil, err
+		}
+		if before := l.Volumes[g.VMID]; volumes != before {
+			log.Warning(l.node, "", fmt.Sprintf("%s stays locked: its disks are %q, and were %q before its migration; "+
+				"check its configuration, then run `%s unlock %d` on %s", g, volumes, before, guestProgram(g), g.VMID, l.node), nil)
+			continue
+		}
 		now, err := l.c.GuestStatus(ctx, g)
 		if err != nil {
 			return nil, err
 		}
-		if !now.Paused() { // else its memory can be on both nodes, and a person has to decide
-			stale = append(stale, g)
+		if now.Lock == "migrate" && !now.Paused() { // the memory of a paused VM can be on both nodes, and a person has to decide
+			stale = append(stale, now.Guest)
 		}
 	}
 	return stale, nil
@@ -62,7 +106,7 @@ func migrationHasFailed(tasks []pve.Task, g pve.Guest) bool {
 
 // removeStaleLocks unlocks the guests of staleLocks, and starts those that are off. It returns the guests that it has unlocked.
 func (l *guestList) removeStaleLocks(ctx context.Context, s cluster.State, log *operation.EventLog) ([]pve.Guest, error) {
-	stale, err := l.staleLocks(ctx, s)
+	stale, err := l.staleLocks(ctx, s, log)
 	if err != nil || len(stale) == 0 {
 		return nil, err
 	}
@@ -80,7 +124,10 @@ func (l *guestList) removeStaleLocks(ctx context.Context, s cluster.State, log *
 			return nil, err
 		}
 	}
-	return stale, l.startStopped(ctx, log)
+	if err := l.startStopped(ctx, log); err != nil {
+		return stale, err
+	}
+	return stale, l.noticeStarts(ctx, s)
 }
 
 // afterFailedMove removes the locks that failed migrations have left. If there was one, the result no longer has the state and the
