@@ -99,9 +99,11 @@ func (w *world) startUpsmon(n *node) {
 	}
 }
 
-// Commands of the documented scripts.
-func timerCommand() []string      { return []string{"shutdown", "--yes", "--within", "8m", "--stay-on"} }
-func lowBatteryCommand() []string { return []string{"shutdown", "--yes", "--within", "2m"} }
+// Time limits of the documented script.
+const (
+	timerLimit      = 8 * time.Minute
+	lowBatteryLimit = 2 * time.Minute
+)
 
 func (u *ups) runPrimary(a *activity) {
 	w, n := u.w, u.primary
@@ -132,20 +134,21 @@ func (u *ups) runPrimary(a *activity) {
 	u.forced = true
 	u.killPower = true
 	a.sleep(upsmonPoll) // until the secondaries have seen it
-	u.shutDown(a, n, slices.Concat(lowBatteryCommand(), []string{"--stay-on"}))
+	u.shutDown(a, n, lowBatteryLimit, "--stay-on")
 	w.halt(n, false, byQuorate)
 }
 
 func (u *ups) runTimerScript(a *activity) {
-	if u.shutDown(a, u.primary, timerCommand()) {
+	if u.shutDown(a, u.primary, timerLimit, "--stay-on") {
 		u.forced = true
 	}
 }
 
 // shutDown is the function shut_down of the script.
-func (u *ups) shutDown(a *activity, n *node, args []string) (succeeded bool) {
-	for try := 1; try <= 3 && !n.stopping; try++ {
-		p := u.w.run(n, nil, args...)
+func (u *ups) shutDown(a *activity, n *node, limit time.Duration, flags ...string) (succeeded bool) {
+	end := u.w.now + limit
+	for try := 1; try <= 3 && !n.stopping && u.w.now < end; try++ {
+		p := u.w.run(n, nil, slices.Concat([]string{"shutdown", "--yes", "--within", (end - u.w.now).String()}, flags)...)
 		a.until(p.hasEnded)
 		if p.exit == 0 || p.exit == exitUnfinished || p.exit == exitInterrupted {
 			return p.exit == 0
@@ -174,7 +177,7 @@ func (u *ups) runSecondary(a *activity, n *node) {
 	}
 	a.sleep(secondaryDelay)
 	if !n.stopping {
-		u.shutDown(a, n, lowBatteryCommand())
+		u.shutDown(a, n, lowBatteryLimit)
 		w.halt(n, false, byQuorate)
 	}
 }

@@ -1,0 +1,38 @@
+package ups
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
+// The programs of this test only write their arguments. Each run of quorate takes $TAKES seconds of the time in a file, and fails.
+func TestTriesOfTheScriptShareOneTimeLimit(t *testing.T) {
+	for _, c := range []struct{ event, takes, want string }{
+		{"primary", "50", "--within 120s --stay-on\n--within 70s --stay-on\n--within 20s --stay-on\npoweroff\n"},
+		{"primary", "120", "--within 120s --stay-on\npoweroff\n"},
+		{"secondary", "70", "--within 120s\n--within 50s\npoweroff\n"},
+		{"battery", "300", "--within 480s --stay-on\n--within 180s --stay-on\n"},
+	} {
+		dir := t.TempDir()
+		for name, text := range map[string]string{
+			"script":    documented(t, "On all nodes")["quorate"],
+			"now":       "1000\n",
+			"date":      "#!/bin/sh\nread now <now; echo $now\n",
+			"sleep":     "#!/bin/sh\n",
+			"systemctl": "#!/bin/sh\necho \"$*\"\n",
+			"quorate":   "#!/bin/sh\nshift 2; echo \"$*\"; read now <now; echo $((now + TAKES)) >now; exit 1\n",
+		} {
+			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o755); err != nil {
+				t.Fatal(err)
+			}
+		}
+		cmd := exec.CommandContext(t.Context(), "/bin/sh", "script", c.event, "unit")
+		cmd.Dir = dir
+		cmd.Env = []string{"PATH=" + dir, "TAKES=" + c.takes}
+		if out, err := cmd.CombinedOutput(); string(out) != c.want {
+			t.Errorf("%s, with tries of %s s: %v\n%swant\n%s", c.event, c.takes, err, out, c.want)
+		}
+	}
+}
