@@ -11,6 +11,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/progress"
+	"github.com/quorate/quorate/internal/runner"
 	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
@@ -33,6 +34,9 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 			return exitSyntax, errors.New("--skip-missing needs --undo")
 		}
 		d := operate.Shutdown{Within: *limit, StayOn: *stay}
+		if _, err := os.Stat("/lib/systemd/system/pve-guests.service"); err == nil { // only a real node may get the files of a shutdown
+			d.Local = runner.LocalShell{Node: "this node"}
+		}
 		if *plan {
 			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.ShutdownReport, error) {
 				return cluster.PlanShutdown(ctx, d)

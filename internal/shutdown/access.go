@@ -84,7 +84,16 @@ type nodeAPI struct {
 func (s *session) api(node string) pve.API { return nodeAPI{s, node} }
 
 // Do implements pve.API. A write can be carried out twice.
-func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out any) (err error) {
+func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out any) error {
+	limit := answerTimeout
+	if method != http.MethodGet { // with --transport ssh, the call ends with its task
+		limit = guestStartTimeout
+	}
+	return a.tryWays(ctx, limit, func(ctx context.Context, way pve.API) error { return way.Do(ctx, method, path, p, out) })
+}
+
+// tryWays calls do with one way to the node after the other, until one gets an answer.
+func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(context.Context, pve.API) error) (err error) {
 	s := a.s
 	ways := []pve.API{s.Nodes.API(a.node), nodes.DetachedAPI(s.Nodes.Shell(a.node))}
 	if reader := s.reader(); reader != "" && reader != a.node {
@@ -98,14 +107,10 @@ func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out 
 	}
 	for i := range ways {
 		index := (last.index + i) % len(ways)
-		limit := answerTimeout
-		if method != http.MethodGet { // with --transport ssh, the call ends with its task
-			limit = guestStartTimeout
-		}
 		var late bool
 		failed := operation.Within(ctx, limit, func(ctx context.Context) error {
 			defer func() { late = ctx.Err() != nil }()
-			return ways[index].Do(ctx, method, path, p, out)
+			return do(ctx, ways[index])
 		})
 		if failed == nil && i > 0 {
 			s.mu.Lock()

@@ -76,7 +76,7 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 			v.state.put(g.Guest)
 		}
 	}
-	v.addBootGuests(ctx)
+	v.addBootGuests(ctx, &v.state, v.nodes)
 	slices.SortFunc(v.running, func(a, b Guest) int { return cmp.Or(b.Order-a.Order, b.VMID-a.VMID) })
 	return errors.Join(err, readErr)
 }

@@ -115,6 +115,7 @@ func (v *shutdownRun) askToDisarm(ctx context.Context) (old bool, err error) {
 			return false, err
 		}
 	}
+	v.warn(v.releaseMaintenanceLRMs(ctx))
 	if err = v.commandHA(ctx, "ignore"); !pve.IsKind(err, pve.NotImplemented) {
 		return false, err
 	}
@@ -123,6 +124,24 @@ func (v *shutdownRun) askToDisarm(ctx context.Context) (old bool, err error) {
 		ignored[sid] = "ignored"
 	}
 	return true, v.setHAStates(ctx, ignored)
+}
+
+// releaseMaintenanceLRMs gives the state ignored to the resources that run on a node whose LRM is in the state maintenance. With
+// such a resource, the LRM keeps this state after the maintenance, and its watchdog while HA is disarmed (PVE::HA::LRM). The node
+// would be reset when the others go off. A manager that is disarmed no longer notices the change.
+func (v *shutdownRun) releaseMaintenanceLRMs(ctx context.Context) error {
+	h, err := v.readHA(ctx)
+	if err != nil { // HA must be disarmed in any case
+		h = *v.seen.HA
+	}
+	ignored := map[string]string{}
+	for _, s := range h.Services {
+		held := slices.ContainsFunc(h.LRMs, func(l pve.HALRM) bool { return l.Node == s.Node && l.State == "maintenance" })
+		if held && s.State == pve.HAServiceStarted && v.online(s.Node) && v.state.HA[s.SID] != "" && v.state.Disarm == "" {
+			ignored[s.SID] = "ignored"
+		}
+	}
+	return v.setHAStates(ctx, ignored)
 }
 
 // stillManaged returns why HA could start a guest again or reset a node, or "".

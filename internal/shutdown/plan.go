@@ -91,6 +91,7 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 	if old.Began.IsZero() || old.Late {
 		v.state = savedState{Began: v.Clock.Now(), Flags: old.Flags}
 		v.state.Nodes = slices.DeleteFunc(slices.Clone(old.Nodes), func(n string) bool { return !slices.Contains(v.Names, n) })
+		v.state.keepBoots(old, v.state.Nodes...)
 		var err error
 		if v.state.Disarm, err = v.disarmed(ctx); err != nil {
 			v.report.Warnings = append(v.report.Warnings, err.Error())

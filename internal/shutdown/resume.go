@@ -162,7 +162,7 @@ func (u *unit) serveOn(ctx context.Context) (over bool, err error) {
 		if w.Start != nil && !u.report.Started {
 			u.report = w.Start
 		}
-		return true, u.startAsUsual(ctx)
+		return u.startAsUsual(ctx)
 	case state.Late && !u.online(u.here):
 		return false, nil
 	}
@@ -194,17 +194,38 @@ func (u *unit) serveOn(ctx context.Context) (over bool, err error) {
 }
 
 // startAsUsual does what Proxmox VE does at a boot, if the node still has the drop-in of a shutdown that no longer has a state.
-func (u *unit) startAsUsual(ctx context.Context) error {
-	err := u.run(ctx, u.here, nodes.ReadFile(startDropIn))
+// It waits for a task startall that runs: a second one would skip the guests that run, and with them the pauses of the order.
+func (u *unit) startAsUsual(ctx context.Context) (over bool, err error) {
+	err = u.run(ctx, u.here, nodes.ReadFile(startDropIn))
 	if _, missing := errors.AsType[*nodes.CommandError](err); missing {
-		return nil
+		return true, nil
 	}
 	if err != nil {
-		return err
+		return false, err
+	}
+	if runs, err := u.runsStartAll(ctx); runs || err != nil {
+		return false, err
 	}
 	u.log.Change(u.here, "start the guests that start at boot")
-	if err := u.api(u.here).Do(ctx, "POST", pve.NodePath(u.here, "startall"), nil, nil); err != nil {
-		return err
+	sent := false
+	err = nodeAPI{u.session, u.here}.tryWays(ctx, guestStartTimeout, func(ctx context.Context, way pve.API) error {
+		if sent { // perhaps only the reply was lost
+			if runs, err := u.runsStartAll(ctx); runs || err != nil {
+				return err
+			}
+		}
+		sent = true
+		return way.Do(ctx, "POST", pve.NodePath(u.here, "startall"), nil, nil)
+	})
+	if err != nil {
+		return false, err
 	}
-	return errors.Join(u.cleanUp(ctx, u.here), u.run(ctx, u.here, nodes.RemoveFile(MetricsFile)))
+	return true, errors.Join(u.cleanUp(ctx, u.here), u.run(ctx, u.here, nodes.RemoveFile(MetricsFile)))
+}
+
+// runsStartAll reports whether a task startall runs on this node.
+func (u *unit) runsStartAll(ctx context.Context) (bool, error) {
+	tasks, err := pve.RunningTasks(ctx, u.api(u.here), u.here)
+	_, runs := nodeState{tasks: tasks}.task(0, "startall")
+	return runs, err
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve/nodes"
 )
@@ -45,22 +46,36 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	return nil
 }
 
-// prepare writes the files of a node, and starts its unit. With own, the node also gets its part of the state. The result
-// stands for what the node has now.
+// prepare calls prepareNode if something has changed for the node. The result stands for what the node has now.
 func (v *shutdownRun) prepare(ctx context.Context, node string, own bool) (string, error) {
-	part := v.state
-	part.Guests = v.state.on(node)
-	state, err := json.Marshal(part)
-	text, scriptErr := script(v.state, node)
-	if err = errors.Join(err, scriptErr); err != nil {
+	text, err := script(v.state, node)
+	if err != nil {
 		return "", err
 	}
-	has := fmt.Sprint(v.bootOf(node), own, string(text))
+	has := fmt.Sprint(v.bootOf(node), own, v.state.Boots[node], string(text))
 	if v.prepared[node] == has {
 		return has, nil
 	}
+	written, err := prepareNode(ctx, v.Cluster, v.state, node, own)
+	if !written {
+		return "", err
+	}
+	return has, err
+}
+
+// prepareNode writes the files of a node, and starts its unit. With own, the node also gets its part of the state.
+func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, node string, own bool) (written bool, err error) {
+	run := func(commands ...nodes.Command) error {
+		return operation.Within(ctx, answerTimeout, func(ctx context.Context) error { return c.Run(ctx, node, commands...) })
+	}
+	state.Guests = state.on(node)
+	part, err := json.Marshal(state)
+	text, scriptErr := script(state, node)
+	if err = errors.Join(err, scriptErr); err != nil {
+		return false, err
+	}
 	commands := []nodes.Command{
-		nodes.WriteFile(MetricsFile, "0644", stateMetric("off", "", v.state.Began)),
+		nodes.WriteFile(MetricsFile, "0644", stateMetric("off", "", state.Began)),
 		nodes.WriteFile(scriptFile, "0644", text),
 		nodes.WriteFile(unitFile, "0644", []byte(unitText)),
 		nodes.RemoveFile(nodeStateFile),
@@ -69,17 +84,17 @@ func (v *shutdownRun) prepare(ctx context.Context, node string, own bool) (strin
 		nodes.Change("sync", startDropIn),
 	}
 	if own {
-		commands[3] = nodes.WriteFile(nodeStateFile, "0600", state)
+		commands[3] = nodes.WriteFile(nodeStateFile, "0600", part)
 	}
-	if err := v.run(ctx, node, commands...); err != nil {
-		return "", fmt.Errorf("%s starts its guests as usual at its next boot: %w", node, err)
+	if err := run(commands...); err != nil {
+		return false, fmt.Errorf("%s starts its guests as usual at its next boot: %w", node, err)
 	}
 	start := nodes.Change("systemctl", "start", "--no-block", unitName)
-	if err = v.run(ctx, node, start); err != nil { // systemd can still have the unit of the last shutdown, without its file
-		err = v.run(ctx, node, nodes.Change("systemctl", "daemon-reload"), start)
+	if err = run(start); err != nil { // systemd can still have the unit of the last shutdown, without its file
+		err = run(nodes.Change("systemctl", "daemon-reload"), start)
 	}
 	if err != nil {
-		return has, fmt.Errorf("%s cannot continue the shutdown if this command ends: %w", node, err)
+		return true, fmt.Errorf("%s cannot continue the shutdown if this command ends: %w", node, err)
 	}
-	return has, nil
+	return true, nil
 }

@@ -43,6 +43,8 @@ type session struct {
 	id   string
 	here string // its node, "" for another machine
 
+	local nodes.Shell // of its node, without SSH; may be nil
+
 	waiting progress.Wait
 	endWait func()
 	unlock  func() // of the cluster lock; nil without it

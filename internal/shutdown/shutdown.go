@@ -21,6 +21,7 @@ type Shutdown struct {
 	Within  time.Duration // everything has to be off by then; 0 for no limit
 	Here    string        // the node that runs the command and goes off last, "" if that is another machine
 	StayOn  bool          // leave the last node on
+	Local   nodes.Shell   // runs commands on this machine, if it is a node and its SSH does not answer; may be nil
 	Confirm func(*ShutdownReport) (bool, error)
 }
 
@@ -57,7 +58,6 @@ type shutdownRun struct {
 	prepared map[string]string    // by node: what it has got for its next start
 
 	cancelled []string // UPIDs
-	booting   []string // nodes whose guests with "Start at boot" are not in the state yet
 }
 
 func (s *session) newShutdownRun(asked request) *shutdownRun {
@@ -91,6 +91,7 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 	}
 	began := c.Clock.Now()
 	s := newSession(c, "shutdown", d.Here)
+	s.local = d.Local
 	defer s.close()
 	if d.Within == 0 || d.StayOn && s.here == "" {
 		s.sync(ctx)
@@ -180,6 +181,7 @@ func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownRe
 			if final {
 				v.report = w.Stop
 			}
+			v.prepareHere(ctx)
 			return v.report, v.followPowerOff(ctx)
 		case !r.Off:
 			return report, errUndone
@@ -275,6 +277,7 @@ func (v *shutdownRun) work(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	v.prepareHere(ctx)
 	return v.powerOffLast(ctx)
 }
 

@@ -81,6 +81,11 @@ func (v *startRun) sumUp(more ...string) {
 			missing = append(missing, n+" is off")
 		}
 	}
+	for _, n := range v.readyNodes() {
+		if v.state.Boots[n] != "" {
+			missing = append(missing, `the guests with "Start at boot" of `+n+" cannot be read")
+		}
+	}
 	v.report.Guests = 0
 	for _, g := range v.state.Guests {
 		text := fmt.Sprintf("%s does not run on %s", g, g.Node)
@@ -138,7 +143,7 @@ func (v *startRun) finish(ctx context.Context) error {
 	clean, err := parallel.Map(ready, func(n string) (bool, error) {
 		// Without its files, a node that still boots could start guests that were off, or would not start the unit that its
 		// waiting guests need. That unit cleans up later.
-		if unit := v.guestsUnitState(ctx, n); unit == "inactive" || unit != "" && v.guestsWait(n) {
+		if unit, _ := v.guestsUnitState(ctx, n); unit == "inactive" || unit != "" && v.guestsWait(n) {
 			return false, nil
 		}
 		err := v.cleanUp(ctx, n)
@@ -162,20 +167,21 @@ func (v *startRun) finish(ctx context.Context) error {
 
 // guestsWait reports whether a later start still has to start guests of a node.
 func (v *startRun) guestsWait(node string) bool {
-	return slices.ContainsFunc(v.state.on(node), func(g Guest) bool {
+	return v.state.Boots[node] != "" || slices.ContainsFunc(v.state.on(node), func(g Guest) bool {
 		return !slices.Contains([]guestState{guestDone, guestFailed, guestOfHA}, v.guests[g.VMID].state)
 	})
 }
 
-// guestsUnitState returns the state of pve-guests.service on a node that is booting. It is "" for other nodes, and after an error.
-func (s *session) guestsUnitState(ctx context.Context, node string) string {
+// guestsUnitState returns the state of pve-guests.service on a node that is booting. It is "" for other nodes, and if it is not known.
+func (s *session) guestsUnitState(ctx context.Context, node string) (unit string, known bool) {
 	if state, _ := s.systemState(ctx, node); state != "initializing" && state != "starting" {
-		return ""
+		return "", state != ""
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	out, _ := s.Nodes.Shell(node).Run(ctx, nodes.Query("systemctl", "is-active", "pve-guests.service")) // it fails unless that is active
-	return strings.TrimSpace(out.Stdout)
+	unit = strings.TrimSpace(out.Stdout)
+	return unit, unit != ""
 }
 
 // cleanUp makes a node as it was before the shutdown. systemd is not reloaded: a node that is still booting would start its

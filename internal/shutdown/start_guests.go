@@ -114,6 +114,7 @@ func (v *startRun) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	v.addBootGuests(ctx, &v.state, now.nodes)
 	v.judge(ctx, now)
 	if err := v.launch(ctx); err != nil { // before Ceph is read: that takes long while its monitors are silent
 		return err

@@ -29,6 +29,8 @@ type savedState struct {
 	Flags  []string          `json:"flags,omitempty"`  // OSD flags that were not set before; the start removes them
 	Late   bool              `json:"late,omitempty"`   // the cluster runs again, and Nodes are those that still have to start guests
 
+	// Boots has the nodes whose guests with "Start at boot" are not in Guests yet.
+	Boots map[string]bootState `json:"boots,omitempty"`
 	// Started has the guests that have run again, with the boot ID of their node. A person can stop them after that.
 	Started map[int]string `json:"started,omitempty"`
 	// The last message about the start, and its time.
@@ -141,6 +143,7 @@ func (s *savedState) merge(node string, o savedState) {
 	if s.Began.IsZero() || s.Late && o.Began.After(s.Began) { // a new shutdown
 		late := *s
 		*s = savedState{Began: o.Began, Disarm: o.Disarm, Nodes: late.Nodes, Flags: late.Flags}
+		s.keepBoots(late, late.Nodes...)
 		for _, g := range late.Guests {
 			if _, ran := late.Started[g.VMID]; !ran && slices.Contains(late.Nodes, g.Node) {
 				s.put(g)
@@ -157,6 +160,7 @@ func (s *savedState) merge(node string, o savedState) {
 		s.HA = states
 	}
 	s.Nodes = union(s.Nodes, []string{node})
+	s.keepBoots(o, node)
 	for _, g := range o.Guests {
 		s.put(g)
 	}

@@ -99,12 +99,22 @@ func (w *world) powerReturned() {
 	w.offDeadline = 0
 }
 
-// nodeChanged follows a node that goes off or on. When all have been off, a node that runs means that the cluster is wanted on.
+// nodeChanged follows a node that goes off or on. When all have been off, a node that runs means that the cluster is wanted on,
+// unless a command asks for off there.
 func (w *world) nodeChanged() {
+	if slices.ContainsFunc(w.running(), (*process).asksForOff) {
+		return
+	}
 	on := count(w.nodes, func(n *node) bool { return n.powered })
 	if on > 0 && on == count(w.nodes, func(n *node) bool { return n.powered && n.bootedAt > w.wantedSince }) && w.wantsOff {
 		w.powerReturned()
 	}
+}
+
+// asksForOff reports whether a process is `quorate shutdown` on a node that is on.
+func (p *process) asksForOff() bool {
+	line, _ := parseArguments(p.args) // processStarted has reported an error
+	return line.command == opShutdown && !line.resume && !line.undo && p.node != nil && p.node.powered
 }
 
 // processEnded checks the exit code of a command.

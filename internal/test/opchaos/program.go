@@ -118,7 +118,11 @@ func (p *process) shutdown(ctx context.Context, line commandLine) (runner.Report
 	case line.undo:
 		return reportOf(c.UndoShutdown(ctx))
 	}
-	return reportOf(c.Shutdown(ctx, operate.Shutdown{Within: line.within, StayOn: line.stayOn, Here: c.Here}))
+	d := operate.Shutdown{Within: line.within, StayOn: line.stayOn, Here: c.Here}
+	if p.node != nil {
+		d.Local = connection{p: p, n: p.node, local: true}
+	}
+	return reportOf(c.Shutdown(ctx, d))
 }
 
 // reportOf converts the results of an operation. A nil pointer becomes no report.
