@@ -68,6 +68,9 @@ func enableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance)
 	if !requested && !list.EndedOffline { // the last maintenance was ended by other means
 		list.forget()
 	}
+	if r.Stay, err = list.dropStarted(ctx, s); err != nil {
+		return nil, err
+	}
 	log := c.Log("maintenance")
 	unlocked, err := list.removeStaleLocks(ctx, s, log)
 	if err != nil {
@@ -282,6 +285,9 @@ func disableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance
 		return r, nil
 	}
 	r.Changed = true
+	if r.Stay, err = list.dropStarted(ctx, s); err != nil {
+		return nil, err
+	}
 	if !m.NoWait {
 		if _, err := list.removeStaleLocks(ctx, s, log); err != nil {
 			return nil, stillInMaintenance(ctx, c, m, err)
@@ -296,7 +302,7 @@ func disableMaintenance(ctx context.Context, c *operation.Cluster, m Maintenance
 			return nil, err
 		}
 	}
-	r.Stay = []string{"guests that are not under HA do not move back"}
+	r.Stay = append(r.Stay, "guests that are not under HA do not move back")
 	if m.NoWait {
 		r.Stay = append(r.Stay, list.describe()...)
 		if len(list.Left)+len(list.Off) > 0 {

@@ -28,7 +28,8 @@ type maintenanceGuests struct {
 	// Volumes are those that each guest of Moving had before its migration.
 	Volumes map[int]string `json:"volumes,omitempty"`
 	// EndedOffline is true if the maintenance was ended while the node was offline. Left and Off still have to start.
-	EndedOffline bool `json:"endedOffline,omitempty"`
+	EndedOffline bool  `json:"endedOffline,omitempty"`
+	EndedAt      int64 `json:"endedAt,omitempty"` // with EndedOffline, as Unix time
 	rebootSettings
 }
 
@@ -56,6 +57,9 @@ func (l *guestList) save(ctx context.Context) (err error) {
 	}
 	if len(l.Moving) == 0 {
 		l.Volumes = nil
+	}
+	if !l.EndedOffline {
+		l.EndedAt = 0
 	}
 	switch {
 	case reflect.DeepEqual(l.maintenanceGuests, l.saved):

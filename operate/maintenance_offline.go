@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
+	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
@@ -18,6 +20,7 @@ func (l *guestList) disableOffline(ctx context.Context, s cluster.State, request
 		l.EndedOffline = slices.ContainsFunc(s.Guests, func(g pve.Guest) bool {
 			return !s.UnderHA(g) && slices.Contains(slices.Concat(l.Left, l.Off), g.VMID)
 		})
+		l.EndedAt = l.c.Clock.Now().Unix()
 	}
 	if err := l.restoreHAStates(ctx, s, log); err != nil {
 		return err
@@ -36,4 +39,50 @@ func (l *guestList) disableOffline(ctx context.Context, s cluster.State, request
 	var err error
 	r.NotRunning, err = notRunning(ctx, l.c, s, l.all())
 	return err
+}
+
+// endedOfflineLimit is how long after such an end guests are still started. Proxmox VE forgets old tasks.
+const endedOfflineLimit = 7 * 24 * time.Hour
+
+// dropStarted removes the guests from the list of a maintenance that was ended offline, if they can have run since: a person may
+// have stopped them. It returns a sentence for each of them that is off.
+func (l *guestList) dropStarted(ctx context.Context, s cluster.State) (sentences []string, err error) {
+	if n, _ := s.Node(l.node); !l.EndedOffline || !n.Online {
+		return nil, nil
+	}
+	guests, err := pve.ReadNodeGuests(ctx, l.c.Nodes.API(s.Reader), l.node)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range guests {
+		if s.UnderHA(g) || !slices.Contains(slices.Concat(l.Left, l.Off), g.VMID) {
+			continue
+		}
+		ran, err := l.canHaveRun(ctx, s, g)
+		if err != nil {
+			return nil, err
+		}
+		if !ran {
+			continue
+		}
+		l.Left = withoutID(l.Left, g.VMID)
+		l.Off = withoutID(l.Off, g.VMID)
+		if g.Status != "running" {
+			sentences = append(sentences, fmt.Sprintf("%s stays off: a person can have stopped it since the last maintenance; "+
+				"start it if it should run", g))
+		}
+	}
+	return sentences, nil
+}
+
+// canHaveRun reports whether a guest was started after EndedAt, or whether that is too long ago to know.
+func (l *guestList) canHaveRun(ctx context.Context, s cluster.State, g pve.Guest) (bool, error) {
+	if l.c.Clock.Now().Sub(time.Unix(l.EndedAt, 0)) > endedOfflineLimit {
+		return true, nil
+	}
+	query := fmt.Sprintf("tasks?vmid=%d&source=all&since=%d&limit=1000", g.VMID, l.EndedAt)
+	tasks, err := pve.Read[[]pve.Task](ctx, l.c.Nodes.API(s.Reader), pve.NodePath(l.node, query))
+	return slices.ContainsFunc(tasks, func(t pve.Task) bool {
+		return pve.StartsGuest(t.Type) && !t.Failed() && string(t.ID) == strconv.Itoa(g.VMID) && int64(t.StartTime.V) >= l.EndedAt
+	}), err
 }
