@@ -23,7 +23,7 @@ func (v *shutdownRun) refresh(ctx context.Context) error {
 
 // readGuests reads the guests that run, and adds them to the state. A node that does not answer keeps those that were seen last.
 func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
-	v.noticeBoots(ctx)
+	unknown := v.noticeBoots(ctx)
 	before := v.nodes
 	v.nodes = v.readNodes(ctx, v.up)
 	var running []pve.Guest
@@ -76,7 +76,8 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 			v.state.put(g.Guest)
 		}
 	}
-	v.addBootGuests(ctx, &v.state, v.nodes)
+	v.decideBoots(ctx, unknown)
+	v.tryBootGuests(ctx)
 	slices.SortFunc(v.running, func(a, b Guest) int { return cmp.Or(b.Order-a.Order, b.VMID-a.VMID) })
 	return errors.Join(err, readErr)
 }

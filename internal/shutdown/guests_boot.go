@@ -2,7 +2,6 @@ package shutdown
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -15,7 +14,7 @@ type bootState string
 
 const (
 	bootInterrupted bootState = "interrupted" // the node had not started them since its boot
-	bootUnknown     bootState = "unknown"     // it did not answer that question
+	bootUnknown     bootState = "unknown"     // it did not answer that question, and its uptime was unknown
 )
 
 // bootTime is how long a node can need from its boot to its task startall. Proxmox VE delays that by up to 5 minutes.
@@ -39,8 +38,8 @@ func (s *savedState) keepBoots(from savedState, names ...string) {
 }
 
 // noticeBoots notes the nodes that are new to the shutdown, and that may not have started their guests since their boot. A node of
-// an earlier shutdown is not new: the state has its guests.
-func (v *shutdownRun) noticeBoots(ctx context.Context) {
+// an earlier shutdown is not new: the state has its guests. It returns the nodes that did not answer.
+func (v *shutdownRun) noticeBoots(ctx context.Context) (unknown []string) {
 	names := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return slices.Contains(v.state.Nodes, n) })
 	boots, _ := parallel.Map(names, func(n string) (bootState, error) {
 		switch unit, known := v.guestsUnitState(ctx, n); {
@@ -55,43 +54,106 @@ func (v *shutdownRun) noticeBoots(ctx context.Context) {
 		if boots[i] != "" {
 			v.state.setBoot(n, boots[i])
 		}
+		if boots[i] == bootUnknown {
+			unknown = append(unknown, n)
+		}
+	}
+	return unknown
+}
+
+// decideBoots decides about nodes that have just not said whether they boot. There is no second try: after the next boot, the uptime
+// proves nothing. The start names a node that stays unknown.
+func (v *shutdownRun) decideBoots(ctx context.Context, names []string) {
+	ctx, cancel := context.WithTimeout(ctx, readLimit(v.wanted()))
+	defer cancel()
+	boots, _ := parallel.Map(names, func(n string) (bootState, error) {
+		if _, starts := v.nodes[n].task(0, "startall"); starts {
+			return bootInterrupted, nil
+		}
+		switch booted, known := v.bootedAt(ctx, n); {
+		case !known:
+			return bootUnknown, nil
+		case booted.After(v.state.Began.Add(-bootTime)):
+			return bootInterrupted, nil
+		}
+		return "", nil
+	})
+	for i, n := range names {
+		if boots[i] == "" {
+			delete(v.state.Boots, n)
+		} else {
+			v.state.setBoot(n, boots[i])
+		}
 	}
 }
 
-// addBootGuests adds the guests with "Start at boot" of those nodes to the state. The shutdown keeps Proxmox VE from starting
-// them, now and at the next boot. A node stays in Boots until it was read: by this worker, by the next one, or by the start.
-func (s *session) addBootGuests(ctx context.Context, state *savedState, read map[string]nodeState) {
-	for _, node := range s.Names {
+// bootedAt returns the time of the last boot of a node. It asks the node only if the plan does not have its uptime.
+func (v *shutdownRun) bootedAt(ctx context.Context, node string) (at time.Time, known bool) {
+	if n, _ := v.seen.Node(node); n.Online && n.Uptime > 0 {
+		return v.seen.At.Add(-time.Duration(n.Uptime) * time.Second), true
+	}
+	status, err := pve.Read[struct {
+		Uptime pve.Int `json:"uptime"`
+	}](ctx, v.api(node), pve.NodePath(node, "status"))
+	return v.Clock.Now().Add(-time.Duration(status.Uptime.V) * time.Second), err == nil && status.Uptime.Known
+}
+
+// interruptedBoots returns the nodes whose boot was interrupted, as far as their guests were read.
+func (s *session) interruptedBoots(state savedState, read map[string]nodeState) []string {
+	return slices.DeleteFunc(slices.Clone(s.Names), func(node string) bool {
 		n, isRead := read[node]
-		if state.Boots[node] == "" || !isRead || n.err != nil {
+		return state.Boots[node] != bootInterrupted || !isRead || n.err != nil
+	})
+}
+
+// tryBootGuests is addBootGuests for a shutdown, which has no time to lose: each node gets one short try.
+func (v *shutdownRun) tryBootGuests(ctx context.Context) {
+	if v.seen.HA == nil || v.left() == 0 {
+		return
+	}
+	names := slices.DeleteFunc(v.interruptedBoots(v.state, v.nodes), func(n string) bool { return slices.Contains(v.triedBoots, n) })
+	v.triedBoots = append(v.triedBoots, names...)
+	ctx, cancel := context.WithTimeout(ctx, readLimit(v.wanted()))
+	defer cancel()
+	v.addBootGuests(ctx, &v.state, *v.seen.HA, names, v.nodes)
+}
+
+// readBootGuests is addBootGuests for a start. It tries again in each round.
+func (v *startRun) readBootGuests(ctx context.Context, read map[string]nodeState) {
+	names := v.interruptedBoots(v.state, read)
+	if len(names) == 0 {
+		return
+	}
+	if ha, err := v.readHA(ctx); err == nil {
+		v.addBootGuests(ctx, &v.state, ha, names, read)
+	}
+}
+
+// addBootGuests adds the guests with "Start at boot" of these nodes to the state. The shutdown keeps Proxmox VE from starting
+// them, now and at the next boot. A node stays in Boots until it was read: by this worker, by the next one, or by the start.
+func (s *session) addBootGuests(ctx context.Context, state *savedState, ha pve.HA, names []string, read map[string]nodeState) {
+	type result struct {
+		guests []Guest
+		err    error
+	}
+	all, _ := parallel.Map(names, func(node string) (r result, _ error) {
+		r.guests, r.err = s.bootGuests(ctx, *state, ha, node, read[node])
+		return r, nil
+	})
+	for i, r := range all {
+		if r.err != nil {
 			continue
 		}
-		guests, err := s.bootGuests(ctx, *state, node, n)
-		if err != nil {
-			continue
-		}
-		for _, g := range guests {
+		for _, g := range r.guests {
 			state.put(g)
 		}
-		delete(state.Boots, node)
+		delete(state.Boots, names[i])
 	}
 }
 
 // bootGuests returns the guests that the boot of a node was about to start, and that the state does not have. Proxmox VE leaves
 // out those of HA, whatever their HA state is.
-func (s *session) bootGuests(ctx context.Context, state savedState, node string, n nodeState) ([]Guest, error) {
-	if _, starts := n.task(0, "startall"); state.Boots[node] == bootUnknown && !starts {
-		if recent, err := s.bootedSince(ctx, node, state.Began.Add(-bootTime)); err != nil || !recent {
-			return nil, err
-		}
-	}
-	if s.reader() == "" {
-		return nil, errNoNode
-	}
-	ha, err := s.readHA(ctx)
-	if err != nil {
-		return nil, err
-	}
+func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, node string, n nodeState) ([]Guest, error) {
 	var guests []Guest
 	for _, g := range n.guests {
 		service, _ := ha.Service(g.SID())
@@ -110,18 +172,4 @@ func (s *session) bootGuests(ctx context.Context, state savedState, node string,
 		}
 	}
 	return guests, nil
-}
-
-// bootedSince reports whether the last boot of a node was after a time.
-func (s *session) bootedSince(ctx context.Context, node string, since time.Time) (bool, error) {
-	status, err := pve.Read[struct {
-		Uptime pve.Int `json:"uptime"`
-	}](ctx, s.api(node), pve.NodePath(node, "status"))
-	if err != nil {
-		return false, err
-	}
-	if !status.Uptime.Known {
-		return false, errors.New(node + " does not report its uptime")
-	}
-	return time.Duration(status.Uptime.V)*time.Second < s.Clock.Now().Sub(since), nil
 }

@@ -1,6 +1,7 @@
 package shutdown
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,19 +41,18 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.state, _, v.stateErr = v.loadState(ctx)
 	if m := v.view(); m.Node != "" {
 		reader := v.StateReader()
-		reader.Limit = answerTimeout
-		if r.Within > 0 {
-			reader.Limit = min(max(r.Within/20, 5*time.Second), answerTimeout)
-		}
+		reader.Limit = readLimit(r)
 		v.seen = reader.Read(ctx, m)
 		v.warnOfProblems()
 	} else {
 		_, readerErr = v.Members(ctx)
 	}
 	v.findNodes()
+	old := v.state
 	v.renewState(ctx)
 	guestErr := v.readGuests(ctx)
 	v.addMovingHAGuests(ctx)
+	v.warnOfDropped(old)
 	v.report.fill(v, r)
 	missing := parallel.Each(v.up, func(n string) error {
 		if _, ran := errors.AsType[*nodes.CommandError](v.run(ctx, n, nodes.FindProgram())); ran {
@@ -65,6 +65,23 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 		v.report.Warnings = append(v.report.Warnings, strings.Split(missing.Error(), "\n")...)
 	}
 	return errors.Join(v.stateErr, readerErr, guestErr)
+}
+
+// readLimit is the time for a read without which the shutdown can continue.
+func readLimit(r request) time.Duration {
+	if r.Within == 0 {
+		return answerTimeout
+	}
+	return min(max(r.Within/20, 5*time.Second), answerTimeout)
+}
+
+// warnOfDropped names the guests of an earlier state that the next start leaves off, although a boot can have stopped them.
+func (v *shutdownRun) warnOfDropped(old savedState) {
+	for _, g := range old.Guests {
+		if v.unsure(old, g) && slices.Contains(old.Nodes, g.Node) && v.state.index(g.VMID) < 0 {
+			v.report.Warnings = append(v.report.Warnings, g.String()+" stays off: "+whyUnsure)
+		}
+	}
 }
 
 func (v *shutdownRun) warnOfProblems() {
@@ -98,7 +115,7 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 		}
 	}
 	v.state.Guests = slices.DeleteFunc(slices.Clone(old.Guests), func(g Guest) bool { // those that run are added again
-		return v.started(old, g) || old.Late && !slices.Contains(old.Nodes, g.Node)
+		return v.started(old, g) || v.unsure(old, g) && slices.Contains(v.up, g.Node) || old.Late && !slices.Contains(old.Nodes, g.Node)
 	})
 	v.state.Started = nil
 	v.state.Missing = ""
@@ -117,15 +134,21 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 	}
 }
 
-// bootOf returns the boot ID of a node. If that is unknown, the result is valid only in this process.
-func (s *session) bootOf(node string) string {
-	if boot := s.peer(node).boot; boot != "" {
-		return boot
-	}
-	return s.id
+// noBootID stands for the boot ID of a node that has not answered over SSH.
+const noBootID = "unknown"
+
+// bootOf returns the boot ID of a node, or noBootID.
+func (s *session) bootOf(node string) string { return cmp.Or(s.peer(node).boot, noBootID) }
+
+// started reports whether a guest is known to have run again since the last boot of its node.
+func (s *session) started(state savedState, g Guest) bool {
+	return state.Started[g.VMID] == s.bootOf(g.Node) && !s.unsure(state, g)
 }
 
-// started reports whether a guest has run again since the last boot of its node.
-func (s *session) started(state savedState, g Guest) bool {
-	return state.Started[g.VMID] == s.bootOf(g.Node)
+// unsure reports whether a guest has run again, and it is unknown whether its node has booted since. It is not started a second time.
+func (s *session) unsure(state savedState, g Guest) bool {
+	boot, ran := state.Started[g.VMID]
+	return ran && (boot == noBootID || s.bootOf(g.Node) == noBootID)
 }
+
+const whyUnsure = "it has run since the last shutdown, and it is unknown whether a person or a boot has stopped it; start it if it should run"

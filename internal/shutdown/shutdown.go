@@ -57,7 +57,8 @@ type shutdownRun struct {
 	saved    string               // the state as it was last saved
 	prepared map[string]string    // by node: what it has got for its next start
 
-	cancelled []string // UPIDs
+	cancelled  []string // UPIDs
+	triedBoots []string // nodes whose guests with "Start at boot" this worker has tried to read
 }
 
 func (s *session) newShutdownRun(asked request) *shutdownRun {

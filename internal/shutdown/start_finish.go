@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -82,8 +83,15 @@ func (v *startRun) sumUp(more ...string) {
 		}
 	}
 	for _, n := range v.readyNodes() {
-		if v.state.Boots[n] != "" {
+		switch v.state.Boots[n] {
+		case bootInterrupted:
 			missing = append(missing, `the guests with "Start at boot" of `+n+" cannot be read")
+		case bootUnknown:
+			missing = append(missing, n+` may have been booting during the shutdown: check its guests with "Start at boot"`)
+		}
+		if !v.peer(n).answers {
+			missing = append(missing, n+" does not answer over SSH: until it does, it keeps the files of the shutdown, "+
+				"and a reboot can leave its guests off")
 		}
 	}
 	v.report.Guests = 0
@@ -97,6 +105,8 @@ func (v *startRun) sumUp(more ...string) {
 			text += ", and waits for " + s.why
 		case s.state == guestOfHA:
 			text += ", and HA has to start it"
+		case s.state == guestFailed && v.unsure(v.state, g):
+			text += ": " + whyUnsure
 		case s.state == guestFailed && s.tries > 0:
 			text += ": its start fails"
 		}
@@ -156,6 +166,7 @@ func (v *startRun) finish(ctx context.Context) error {
 		i := slices.Index(ready, n)
 		return i >= 0 && clean[i] && !v.guestsWait(n) && len(v.state.Flags) == 0
 	})
+	maps.DeleteFunc(v.state.Boots, func(n string, _ bootState) bool { return !slices.Contains(v.state.Nodes, n) })
 	if len(v.state.Nodes) > 0 {
 		return v.save(ctx)
 	}
@@ -167,7 +178,7 @@ func (v *startRun) finish(ctx context.Context) error {
 
 // guestsWait reports whether a later start still has to start guests of a node.
 func (v *startRun) guestsWait(node string) bool {
-	return v.state.Boots[node] != "" || slices.ContainsFunc(v.state.on(node), func(g Guest) bool {
+	return v.state.Boots[node] == bootInterrupted || slices.ContainsFunc(v.state.on(node), func(g Guest) bool {
 		return !slices.Contains([]guestState{guestDone, guestFailed, guestOfHA}, v.guests[g.VMID].state)
 	})
 }

@@ -114,7 +114,7 @@ func (v *startRun) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	v.addBootGuests(ctx, &v.state, now.nodes)
+	v.readBootGuests(ctx, now.nodes)
 	v.judge(ctx, now)
 	if err := v.launch(ctx); err != nil { // before Ceph is read: that takes long while its monitors are silent
 		return err
@@ -245,7 +245,7 @@ func (v *startRun) stateOf(ctx context.Context, g Guest, s *guestStart, now clus
 		return guestStarting
 	case v.started(v.state, g):
 		return guestDone
-	case stopping:
+	case stopping && !v.unsure(v.state, g):
 		return guestStopping
 	}
 	if is := node.guest(g.VMID); is.Status == "running" {
@@ -266,6 +266,8 @@ func (v *startRun) stateOf(ctx context.Context, g Guest, s *guestStart, now clus
 	switch {
 	case managed:
 		return guestOfHA
+	case v.unsure(v.state, g):
+		return guestFailed
 	case s.locked:
 		s.why = "its backup"
 		return guestBlocked
