@@ -2,25 +2,59 @@ package steps
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
 
 // storages creates and changes the storages of Proxmox VE.
 func storages(e *Env) engine.Step {
+	active := e.waitUntilNone("all storages to be active on all nodes", cephLimit, "not active: ", (*Op).inactiveStorages)
+	reported := e.waitUntilNone("pvestatd to report the storages", reportLimit, "not yet: ", (*Op).unreportedStorages)
 	return engine.Step{
 		Name:   "storages",
 		Title:  "storages of Proxmox VE",
 		Needs:  []string{"ceph-pools", "ceph-fs", "options"},
 		Unused: len(e.want().Storage) == 0,
 		Plan:   e.plan((*Op).planStorages),
-		Wait:   e.waitUntilNone("all storages to be active on all nodes", cephLimit, "not active: ", (*Op).inactiveStorages),
+		Wait: func(ctx context.Context, r engine.Reporter) error {
+			if err := active(ctx, r); err != nil {
+				return err
+			}
+			// A pvestatd that sends nothing is no fault of the storages, and `quorate status` names it.
+			if err := reported(ctx, r); !errors.Is(err, wait.ErrTimeout) {
+				return err
+			}
+			return nil
+		},
 	}
+}
+
+// reportLimit is the time of three rounds of pvestatd.
+const reportLimit = 30 * time.Second
+
+// unreportedStorages lists the storages that the cluster does not show as available yet. pvestatd sends that every ten seconds.
+func (o *Op) unreportedStorages() ([]string, error) {
+	rows, err := read[[]pve.Resource](o, "", "/cluster/resources")
+	if err != nil {
+		return nil, err
+	}
+	var problems []string
+	for _, row := range rows {
+		inFile := slices.ContainsFunc(o.want().Storage, func(st spec.Storage) bool { return st.ID == string(row.Storage) })
+		if row.Type == "storage" && inFile && slices.Contains(o.names(), row.Node) && row.Status != "available" {
+			problems = append(problems, string(row.Storage)+" on "+row.Node)
+		}
+	}
+	return problems, nil
 }
 
 func (o *Op) planStorages() ([]engine.Change, error) {
