@@ -117,6 +117,7 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 		switch {
 		case err != nil:
 			return nil, err
+		case s.movedTo != "": // HA has recovered it
 		case len(s.local) > 0:
 			a.remark("check that the disks of " + g.String() + " on " + strings.Join(s.local, ", ") + " still exist, or restore it from a backup")
 		case len(s.devices) > 0:

@@ -117,10 +117,32 @@ type strandedGuest struct {
 	storages []pve.Storage // with its disks
 	local    []string      // those that only the dead node has
 	devices  []string      // paths and devices of the dead node; another node can have something else under their names
+	movedTo  string        // the node that has got the guest since the guests were listed; nothing else is set then
+}
+
+// newNodeOf returns the node of a guest if that has changed, else "".
+func (o *Op) newNodeOf(member string, g pve.Guest) (string, error) {
+	rows, err := read[[]pve.Resource](o, member, "/cluster/resources")
+	if err != nil {
+		return "", err
+	}
+	for _, now := range pve.Guests(rows) {
+		if now.VMID == g.VMID && now.Node != g.Node {
+			return now.Node, nil
+		}
+	}
+	return "", nil
 }
 
 func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err error) {
 	text, err := o.output(member, nodes.ReadFile(guestFile(g.Node, g)))
+	if strings.Contains(stderrOf(err), noSuchFile) { // the file is also missing while pve-cluster restarts
+		node, listErr := o.newNodeOf(member, g)
+		if node != "" {
+			return strandedGuest{movedTo: node}, nil
+		}
+		err = errors.Join(err, listErr)
+	}
 	if err != nil {
 		return s, err
 	}
@@ -156,6 +178,9 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	s, err := o.readStranded(v.state.Reader, g)
 	if err != nil {
 		return c, err
+	}
+	if s.movedTo != "" {
+		return remark("", c.Path, g.String()+" has moved to "+s.movedTo), nil
 	}
 	target, replica, err := r.rescuer(o, v, g, s)
 	place := "another node" // it is chosen at the move, when the guests before it have taken their memory

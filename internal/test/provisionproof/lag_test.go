@@ -1,0 +1,51 @@
+package provisionproof
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// `quorate status` and the web interface show what pvestatd has sent, which is up to ten seconds old.
+func TestANewStorageIsAvailableWhenApplyEnds(t *testing.T) {
+	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, ""), pvesim.V92)
+	apply(t, w)
+	resources := output(t, w, 1, "pvesh get /cluster/resources --type storage")
+	if !strings.Contains(resources, "storage/pve3/vms") || strings.Contains(resources, "unknown") {
+		t.Errorf("the storages are %s", resources)
+	}
+}
+
+// HA recovers the guests of a node while the user installs it again.
+func TestAGuestThatLeavesDoesNotStopTheAdditionOfItsNode(t *testing.T) {
+	w := busyCluster(t, pvesim.V92, 3, 3, "")
+	powerOff(t, w, 3)
+	must(t, w.Fake.Reinstall(3))
+	moved := false
+	start(t.Context(), t, w, addNode(3, 3, "pve3"), func(what string, _ bool) error {
+		if strings.Contains(what, "pve3/qemu-server/100.conf") && !moved {
+			moved = true
+			w.Fake.Advance(5 * time.Minute)
+		}
+		return nil
+	}).must(t, engine.ExitOK)
+	if !moved {
+		t.Error("the command has not read the guest")
+	}
+	endsAs(t, w, "records [], qdevice false, monitors pve1 pve2 pve3, pagers pve1 pve2 pve3, OSDs pve1:true pve2:true pve3:true, running 100 101 102, HEALTH_OK")
+}
+
+// All files are missing while pve-cluster restarts.
+func TestAGuestWhoseFileSeemsMissingIsNotForgotten(t *testing.T) {
+	w := reinstalled(t, 3, "")
+	start(t.Context(), t, w, addNode(3, 3, "pve3"), func(what string, _ bool) error {
+		if strings.Contains(what, "pve3/qemu-server/101.conf") {
+			return &nodes.CommandError{Code: 1, Stderr: "cat: 101.conf: No such file or directory"}
+		}
+		return nil
+	}).must(t, engine.ExitError, "No such file")
+}
