@@ -161,6 +161,7 @@ func (p *person) insist(a *activity, args ...string) (succeeded bool) {
 		}
 		p.awaitCalm(a)
 		output := command.output + p.w.lastResult
+		p.startNamedGuest(a, command.output)
 		p.knowsLeave = p.knowsLeave || strings.Contains(output, "--leave")
 		if adviceCommand.MatchString(output) {
 			advice = output
@@ -171,6 +172,24 @@ func (p *person) insist(a *activity, args ...string) (succeeded bool) {
 	}
 	p.follow(a, advice)
 	return false
+}
+
+// startAdvice matches the advice after a migration that has left a guest off.
+var startAdvice = regexp.MustCompile("runs on no other node, then run `(?:qm|pct) start (\\d+)` on (\\w+)")
+
+// startNamedGuest starts the guest that a message names, on the node that it names.
+func (p *person) startNamedGuest(a *activity, message string) {
+	found := startAdvice.FindStringSubmatch(message)
+	if found == nil || p.w.wantsOff {
+		return
+	}
+	for _, g := range p.w.guests {
+		if fmt.Sprint(g.vmid) == found[1] && g.node.name == found[2] && g.node.api && !g.running {
+			p.w.note("the person starts %s", g.sid())
+			p.w.startGuest(g, byPerson)
+			a.sleep(time.Minute)
+		}
+	}
 }
 
 // riskFlags accept local disks, and leave the guests that cannot move.
