@@ -47,7 +47,7 @@ func problemTable() Panel {
 		problemKeys(), Column{Title: "Since", Expr: `quorate:problem{CLUSTER} * 1000`, Unit: "dateTimeFromNow"},
 		Column{Title: "Guests off", Expr: guestsOffByProblem},
 		Column{Title: "What happens next", Expr: outlookExpr(), Words: outlookWords(), Plain: true}).
-		none("nothing").size(24, 6).sorted("Severity", false).shows(WhileAlerting)
+		none("no problem is reported; if the tiles below say unknown, there is no data").size(24, 6).sorted("Severity", false).shows(WhileAlerting)
 }
 
 // guestsOffByProblem counts the guests that are off because of each problem.
