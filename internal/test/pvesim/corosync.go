@@ -341,7 +341,9 @@ func (c *Cluster) dropMember(n *node) {
 		c.makeAlone(n)
 	}
 	c.changeNodelist()
-	delete(c.live.ha.nodes, n.name)
+	if c.live.ha.nodes[n.name] != "fence" { // NodeStatus.pm keeps that state until the node is fenced
+		delete(c.live.ha.nodes, n.name)
+	}
 	delete(c.live.ha.lrm, n.name)
 }
 
