@@ -47,7 +47,7 @@ func problemTable() Panel {
 		problemKeys(), Column{Title: "Since", Expr: `quorate:problem{CLUSTER} * 1000`, Unit: "dateTimeFromNow"},
 		Column{Title: "Guests off", Expr: guestsOffByProblem},
 		Column{Title: "What happens next", Expr: outlookExpr(), Words: outlookWords(), Plain: true}).
-		none("no problem is reported; if the tiles below say unknown, there is no data").size(24, 6).sorted("Severity", false).shows(WhileAlerting)
+		none("no problem is reported, or the rules give no data").size(24, 6).sorted("Severity", false).shows(WhileAlerting)
 }
 
 // guestsOffByProblem counts the guests that are off because of each problem.
@@ -69,7 +69,7 @@ func guestsOffTable() Panel {
 			Unit:  "suffix: s",
 			Words: []Word{{-1, "no restart", orange, ""}, {0, "any moment", blue, ""}},
 			Plain: true,
-		}).sorted("ID", false).shows(WhileAlerting)
+		}).none("no guest is reported, or the rules give no data").sorted("ID", false).shows(WhileAlerting)
 }
 
 func pastTable() Panel {
@@ -77,7 +77,8 @@ func pastTable() Panel {
   and count_over_time(quorate:problem{CLUSTER}[$__range]) > 9`
 	return table("Problems in this time range", "All problems that existed for more than 45 seconds in the selected time range, the newest first.",
 		problemKeys(), Column{Title: "Last start", Expr: `max_over_time(quorate:problem{CLUSTER}[$__range]) * 1000` + long, Unit: "time:MM-DD HH:mm"},
-		Column{Title: "Times", Expr: `changes(quorate:problem{CLUSTER}[$__range]) + 1` + long}).sorted("Last start", true).shows(WhileAlerting)
+		Column{Title: "Times", Expr: `changes(quorate:problem{CLUSTER}[$__range]) + 1` + long}).
+		none("no problem is reported, or the rules give no data").sorted("Last start", true).shows(WhileAlerting)
 }
 
 func problemKeys() []Key {
