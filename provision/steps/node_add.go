@@ -3,6 +3,7 @@ package steps
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -111,18 +112,20 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 	}
 	if removal != nil {
 		v.Suspended = removal.Suspended
+		v.Start = removal.Start
 	}
 	for _, g := range v.guests(a.node) {
 		s, err := o.readStranded(v.state.Reader, g)
 		switch {
 		case err != nil:
 			return nil, err
-		case s.movedTo != "": // HA has recovered it
+		case s.movedTo != "":
+			a.remarkMove(g, s.movedTo)
 		case len(s.local) > 0:
 			a.remark("check that the disks of " + g.String() + " on " + strings.Join(s.local, ", ") + " still exist, or restore it from a backup")
 		case len(s.devices) > 0:
 			a.remark("check that " + strings.Join(s.devices, ", ") + " is still what " + g.String() + " needs, then start it")
-		case s.onBoot && !v.state.UnderHA(g) && v.Suspended[g.SID()] == "":
+		case s.onBoot && !v.state.UnderHA(g) && v.Suspended[g.SID()] == "" && !slices.Contains(v.Start, g.VMID):
 			v.Start = append(v.Start, g.VMID)
 		}
 	}
@@ -282,5 +285,24 @@ func (a *NodeAddition) planEnd(o *Op, v nodeView) ([]engine.Change, error) {
 	if !a.joins(v) {
 		return nil, nil
 	}
-	return []engine.Change{o.remove("", "node/"+a.node+"/record", "the record of this command", func(o *Op) error { return o.removeRecord(a.record) })}, nil
+	return []engine.Change{o.remove("", "node/"+a.node+"/record", "the record of this command", func(o *Op) error {
+		if err := a.remarkRecoveries(o); err != nil {
+			return err
+		}
+		return o.removeRecord(a.record)
+	})}, nil
+}
+
+// remarkRecoveries names the guests that are still off. The addition can be faster than the failover of the old installation.
+func (a *NodeAddition) remarkRecoveries(o *Op) error {
+	s, err := o.operation().ReadState(o.ctx)
+	if err != nil {
+		return err
+	}
+	for _, g := range s.Guests {
+		if service, _ := s.HA.Service(g.SID()); service.State == pve.HAServiceFence || service.State == pve.HAServiceRecovery {
+			a.remark(fmt.Sprintf("check that HA starts %s: it is in the state %q; see `ha-manager status`", g, service.State))
+		}
+	}
+	return nil
 }

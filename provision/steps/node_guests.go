@@ -168,6 +168,11 @@ func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err erro
 	return s, nil
 }
 
+// remarkMove names a guest that HA or a person has moved during the command, which therefore does not start it.
+func (d *departure) remarkMove(g pve.Guest, node string) {
+	d.remark("check that " + g.String() + " runs on " + node + ": it has moved there during this command")
+}
+
 // planRescue gives a guest of a dead node to another node. Only its configuration moves.
 func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change, error) {
 	haState, left := v.Suspended[g.SID()], haLeaves(v.state, g)
@@ -180,6 +185,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 		return c, err
 	}
 	if s.movedTo != "" {
+		r.remarkMove(g, s.movedTo)
 		return remark("", c.Path, g.String()+" has moved to "+s.movedTo), nil
 	}
 	target, replica, err := r.rescuer(o, v, g, s)
@@ -268,7 +274,10 @@ func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, start bool) er
 	if err != nil {
 		return err
 	}
-	if now, _ := v.state.Guest(g.VMID); now.Node != r.Node { // HA was faster
+	if now, exists := v.state.Guest(g.VMID); now.Node != r.Node { // HA or a person was faster
+		if exists {
+			r.remarkMove(g, now.Node)
+		}
 		return nil
 	}
 	target, _, err := r.rescuer(o, v, g, s)

@@ -1,6 +1,7 @@
 package provisionproof
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -48,4 +49,61 @@ func TestAGuestWhoseFileSeemsMissingIsNotForgotten(t *testing.T) {
 		}
 		return nil
 	}).must(t, engine.ExitError, "No such file")
+}
+
+func TestAGuestThatAPersonMovesMeanwhileIsNamed(t *testing.T) {
+	for name, tt := range map[string]struct {
+		run       command
+		reinstall bool
+		before    string // the guest moves before the first call with this text
+	}{
+		"add":                 {addNode(3, 4, "pve3"), true, "pve3/lxc/102.conf"},
+		"remove, in the plan": {removeNode("pve3", "pve3"), false, "pve3/lxc/102.conf"},
+		"remove, in the run":  {removeNode("pve3", "pve3"), false, "mv -f /etc/pve/nodes/pve3/qemu-server/101.conf"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := busyCluster(t, pvesim.V92, 4, 4, "")
+			powerOff(t, w, 3)
+			w.Fake.Advance(5 * time.Minute)
+			if tt.reinstall {
+				must(t, w.Fake.Reinstall(3))
+			}
+			moved := false
+			start(t.Context(), t, w, tt.run, func(what string, _ bool) error {
+				if strings.Contains(what, tt.before) && !moved {
+					moved = true
+					output(t, w, 1, "mv -f /etc/pve/nodes/pve3/lxc/102.conf /etc/pve/nodes/pve2/lxc/102.conf")
+				}
+				return nil
+			}).must(t, engine.ExitOK, "check that ct:102", "runs on pve2: it has moved there")
+		})
+	}
+}
+
+func TestNodeAddStartsTheGuestsThatAnInterruptedRemovalHasMoved(t *testing.T) {
+	w := busyCluster(t, pvesim.V92, 4, 4, "")
+	powerOff(t, w, 3)
+	start(t.Context(), t, w, removeNode("pve3", "pve3"), func(what string, _ bool) error {
+		if strings.Contains(what, "startall") {
+			return errors.New("interrupted")
+		}
+		return nil
+	}).must(t, engine.ExitPartial)
+	must(t, w.Fake.Reinstall(3))
+	w.Fake.Advance(time.Minute)
+	expect(t, w, addNode(3, 4, "pve3"), engine.ExitOK)
+	if end := nodeEnd(t, w); !strings.Contains(end, "running 100 101 102,") {
+		t.Errorf("the cluster has %s", end)
+	}
+}
+
+func TestNodeAddNamesAGuestThatHAHasNotRecoveredYet(t *testing.T) {
+	w := busyCluster(t, pvesim.V92, 3, 3, "")
+	powerOff(t, w, 3)
+	must(t, w.Fake.Reinstall(3))
+	w.Fake.Advance(50 * time.Second)
+	expect(t, w, addNode(3, 3, "pve3"), engine.ExitOK, `check that HA starts vm:100 (ha): it is in the state "fence"`)
+	if end := nodeEnd(t, w); !strings.Contains(end, "running 100 101 102,") {
+		t.Errorf("the cluster has %s", end)
+	}
 }
