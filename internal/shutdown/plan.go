@@ -39,6 +39,7 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.report.Planned = true
 	var readerErr error
 	v.state, _, v.stateErr = v.loadState(ctx)
+	v.mayBeOld = v.stateErr == nil && !v.quorate()
 	if m := v.view(); m.Node != "" {
 		reader := v.StateReader()
 		reader.Limit = readLimit(r)

@@ -15,6 +15,9 @@ import (
 // save writes the state to the cluster, and prepares each node for its next start. It writes only what has changed.
 // Without quorum, each node keeps its part of the state.
 func (v *shutdownRun) save(ctx context.Context) error {
+	if v.mayBeOld && v.quorate() {
+		v.addClusterState(ctx)
+	}
 	v.state.Nodes = union(v.state.Nodes, v.up)
 	text, err := json.Marshal(v.state)
 	if err != nil {
@@ -44,6 +47,26 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	}
 	v.warn(err)
 	return nil
+}
+
+// addClusterState adds what the cluster has saved, when the quorum has come during the shutdown. After an error, the next save
+// tries again.
+func (v *shutdownRun) addClusterState(ctx context.Context) {
+	var saved savedState
+	if saved, v.stateErr = v.clusterState(ctx); v.stateErr != nil {
+		return
+	}
+	v.mayBeOld = false
+	if saved.Began.IsZero() {
+		return
+	}
+	for _, n := range v.up {
+		saved.merge(n, v.state)
+	}
+	if !saved.Late {
+		v.state = saved
+		v.renewState(ctx)
+	}
 }
 
 // prepare calls prepareNode if something has changed for the node. The result stands for what the node has now.

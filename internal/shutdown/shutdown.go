@@ -48,6 +48,7 @@ type shutdownRun struct {
 	report *ShutdownReport
 
 	stateErr error // why the state of the cluster could not be read; it must not be replaced then
+	mayBeOld bool  // it was read without quorum, from a node that can have missed an earlier shutdown
 
 	up       []string             // nodes that are online or answer
 	nodes    map[string]nodeState // of up

@@ -130,7 +130,7 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 	haveFoundFaults := []uint64{
 		34, 35, 37, 38, 41, 150, 169, 170, 210, 278, 663, 1102, 1295, 1714, 1930, 1993,
 		10328, 10671, 10702, 10817, 10941, 11118, 11138, 11205, 11436, 11765, 11888, 11934, 12209, 12395,
-		13504, 13642, 13750, 13768, 40180,
+		13504, 13642, 13750, 13768, 40180, 50240,
 	}
 	seeds := append(seedsFrom(1, 20), haveFoundFaults...)
 	if testing.Short() {
