@@ -323,7 +323,7 @@ class Writer:
         self.name = name
         self.plan = plan
         self.state = {"stage": "starting"}
-        self.answers = queue.SimpleQueue()
+        self.answers = queue.Queue()  # a SimpleQueue of Python 3.11 can wait forever if its timeout ends early in the wait
         self.connections = []
         self.probe = self.load = None
         self.order = "write"
