@@ -51,7 +51,7 @@ func TestAGuestWhoseFileSeemsMissingIsNotForgotten(t *testing.T) {
 	}).must(t, engine.ExitError, "No such file")
 }
 
-func TestAGuestThatAPersonMovesMeanwhileIsNamed(t *testing.T) {
+func TestAGuestThatMovesDuringTheCommandIsNamed(t *testing.T) {
 	for name, tt := range map[string]struct {
 		run       command
 		reinstall bool
