@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -110,7 +109,6 @@ func (c *Client) connect(ctx context.Context) (conn, error) {
 	}
 	conn, err := c.dial(a)
 	if err != nil {
-		runtime.GC() // ends the threads of the failed attempt, see dialRados
 		return nil, err
 	}
 	fsid, err := conn.FSID()

@@ -9,30 +9,47 @@ import (
 	"sync"
 	"syscall"
 
-	"github.com/ceph/go-ceph/rados"
-
 	"github.com/quorate/quorate/internal/source"
 )
 
+// A handle is a cluster handle of librados. The default build calls the library directly; a build with the tag goceph
+// calls it through go-ceph. Each has its newHandle. An error of the library is a syscall.Errno.
+type handle interface {
+	readConf(path string) error
+	setOption(name, value string) error
+	connect() error
+	monCommand(command []byte) (answer []byte, status string, err error)
+	fsid() (string, error)
+	// free ends the threads of the handle and frees its memory, also if it never connected. It must be the last call.
+	free()
+}
+
 // radosConn is a connection of librados.
 type radosConn struct {
-	mu   sync.RWMutex // Close must wait for commands, which use the memory that it frees
-	conn *rados.Conn  // nil after Close
+	mu     sync.RWMutex // Close must wait for commands, which use the memory that it frees
+	handle handle       // nil after Close
 }
 
 // dialRados connects to the monitors.
-//
-// If Connect fails, the threads of the rados.Conn run until it is garbage-collected, because Shutdown then does nothing.
 func dialRados(a Access) (conn, error) {
-	c, err := rados.NewConnWithClusterAndUser(a.Cluster, "client."+a.User)
+	h, err := newHandle(a.Cluster, "client."+a.User)
 	if err != nil {
 		return nil, newError(ErrNotConnected, err, "librados: create client.%s", a.User)
 	}
-	if err := readConf(c, a.Conf); err != nil {
-		return nil, newError(ErrConf, err, "librados cannot read %s", a.ConfFile)
+	if err := connectHandle(h, a); err != nil {
+		h.free()
+		return nil, err
+	}
+	return &radosConn{handle: h}, nil
+}
+
+// connectHandle configures a new handle and connects it.
+func connectHandle(h handle, a Access) error {
+	if err := readConf(h, a.Conf); err != nil {
+		return newError(ErrConf, err, "librados cannot read %s", a.ConfFile)
 	}
 	for _, option := range [][2]string{
-		{"client_mount_timeout", fmt.Sprint(connectTimeout.Seconds())}, // limits Connect only
+		{"client_mount_timeout", fmt.Sprint(connectTimeout.Seconds())}, // limits connect only
 		{"rados_mon_op_timeout", fmt.Sprint(commandTimeout.Seconds())}, // limits all commands, also those for the manager
 		// Find a monitor that hangs, and change to another one.
 		{"mon_client_ping_interval", "1"},
@@ -45,44 +62,49 @@ func dialRados(a Access) (conn, error) {
 		{"log_file", ""},
 		{"keyring", ""}, // this process may not read it
 	} {
-		if err := c.SetConfigOption(option[0], option[1]); err != nil {
-			return nil, newError(ErrConf, err, "librados: set %s to %s", option[0], option[1])
+		if err := h.setOption(option[0], option[1]); err != nil {
+			return newError(ErrConf, err, "librados: set %s to %s", option[0], option[1])
 		}
 	}
 	if a.Key != "" {
-		if err := c.SetConfigOption("key", a.Key); err != nil {
-			return nil, newError(ErrKeyring, nil, "librados rejects the key of client.%s", a.User)
+		if err := h.setOption("key", a.Key); err != nil {
+			return newError(ErrKeyring, nil, "librados rejects the key of client.%s", a.User)
 		}
 	}
-	if err := c.Connect(); err != nil {
+	if err := h.connect(); err != nil {
 		switch errorNumber(err) {
 		case syscall.EACCES, syscall.EPERM, syscall.ENOENT:
-			return nil, newError(ErrRefused, err, "the monitors refuse client.%s: compare its key and caps with `ceph auth get client.%s`", a.User, a.User)
+			return newError(ErrRefused, err, "the monitors refuse client.%s: compare its key and caps with `ceph auth get client.%s`", a.User, a.User)
 		case syscall.ETIMEDOUT:
-			return nil, newError(ErrTimeout, nil, "no monitor in quorum answered within %s", connectTimeout)
+			return newError(ErrTimeout, nil, "no monitor in quorum answered within %s", connectTimeout)
 		}
-		return nil, newError(ErrNotConnected, err, "connect to the monitors")
+		return newError(ErrNotConnected, err, "connect to the monitors")
 	}
-	return &radosConn{conn: c}, nil
+	return nil
 }
 
 // readConf passes ceph.conf to librados as a file in memory, because this process may not be able to read the file.
-func readConf(c *rados.Conn, text []byte) error {
+func readConf(h handle, text []byte) error {
 	f, err := source.NewMemFile(text)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	return c.ReadConfigFile(f.Name())
+	return h.readConf(f.Name())
 }
 
-// errorNumber returns the number in an error of librados, 0 if there is none. librados returns it with either sign.
+// errorNumber returns the number in an error of a handle, 0 if there is none.
 func errorNumber(err error) syscall.Errno {
-	var coded interface{ ErrorCode() int }
-	if !errors.As(err, &coded) {
-		return 0
+	number, _ := errors.AsType[syscall.Errno](err)
+	return number
+}
+
+// resultError converts the result of a function of librados, which has the number of an error with either sign.
+func resultError(result int) error {
+	if result == 0 {
+		return nil
 	}
-	return syscall.Errno(max(coded.ErrorCode(), -coded.ErrorCode()))
+	return syscall.Errno(max(result, -result))
 }
 
 // Send implements Commander.
@@ -97,21 +119,21 @@ func (r *radosConn) Send(c Command) ([]byte, error) {
 	}
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	if r.conn == nil {
+	if r.handle == nil {
 		return nil, commandError(c.Prefix, syscall.ENOTCONN, "")
 	}
-	answer, info, err := r.conn.MonCommand(text)
+	answer, info, err := r.handle.monCommand(text)
 	if err != nil {
 		return nil, commandError(c.Prefix, errorNumber(err), info)
 	}
 	return answer, nil
 }
 
-func (r *radosConn) FSID() (string, error) { return r.conn.GetFSID() }
+func (r *radosConn) FSID() (string, error) { return r.handle.fsid() }
 
 func (r *radosConn) Close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.conn.Shutdown()
-	r.conn = nil
+	r.handle.free()
+	r.handle = nil
 }
