@@ -18,6 +18,8 @@
 //     series. Values that several exporters have are aggregated, so that three copies are one alert.
 //   - No job is named but up{job="proxmox"}.
 //
+// Each group has its own interval, so that the evaluation_interval of a Prometheus does not matter.
+//
 // A runbook page has the sections Meaning, Confirm (with a command), Likely causes, What to do,
 // Never and Over when, in this order.
 //

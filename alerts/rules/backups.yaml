@@ -1,6 +1,7 @@
 # Storages, backups and storage replication. The data comes from the task logs of the nodes and from the API of Proxmox VE.
 groups:
   - name: quorate-backups
+    interval: 15s
     rules:
       - record: quorate:backups:node_unheard
         expr: |
@@ -240,6 +241,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
 
   - name: quorate-storages
+    interval: 15s
     rules:
       - record: quorate:storage:node_unheard
         expr: |

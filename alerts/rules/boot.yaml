@@ -2,6 +2,7 @@
 # fire during an outage of the cluster, because they name its cause.
 groups:
   - name: quorate-boot
+    interval: 15s
     rules:
       # The time of a boot before which the node was not shut down. Without a journal of the boot before, nothing shows that. The
       # label boot makes each boot an alert of its own.

@@ -1,6 +1,7 @@
 # Ceph monitors, managers, and the health checks that have no alert of their own.
 groups:
   - name: ceph-mon
+    interval: 15s
     rules:
       # If the series behind an alert disappear while it fires, it continues to fire, with the value 0.
       - record: quorate:ceph_mon:stays
@@ -225,6 +226,7 @@ groups:
 
   # What a node that is off explains in Ceph: only the loss of its own daemons.
   - name: ceph-away
+    interval: 15s
     rules:
       - record: quorate:ceph_daemons_known
         expr: group by (cluster) (ceph_daemon:ceph_mon_quorum_status:max or ceph_daemon:ceph_osd_up:max)
@@ -274,6 +276,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonsAway.md
 
   - name: ceph-health
+    interval: 15s
     rules:
       # If the series behind an alert disappear while it fires, it continues to fire, with the value 0.
       - record: quorate:ceph_health:stays

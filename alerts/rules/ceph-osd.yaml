@@ -1,6 +1,7 @@
 # Ceph OSDs, and the space on OSDs and in pools.
 groups:
   - name: ceph-osd
+    interval: 15s
     rules:
       # If the series behind an alert disappear while it fires, it continues to fire, with the value 0.
       - record: quorate:ceph_osd:stays
@@ -100,6 +101,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDSlow.md
 
   - name: ceph-space
+    interval: 15s
     rules:
       # If the series behind an alert disappear while it fires, it continues to fire, with the value 0.
       - record: quorate:ceph_space:stays

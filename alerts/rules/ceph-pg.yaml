@@ -1,6 +1,7 @@
 # Data in Ceph: placement groups (PGs), copies and recovery.
 groups:
   - name: ceph-pg
+    interval: 15s
     rules:
       # If the series behind an alert disappear while it fires, it continues to fire, with the value 0. The numbers about
       # data come from the manager, so they can be missing while the monitors answer.

@@ -1,6 +1,7 @@
 # Whether Ceph has room for the copies of an OSD or a host that fails.
 groups:
   - name: quorate-ceph-rebuild
+    interval: 15s
     rules:
       # By how much the fullest OSD of a device class would be above the limit, after the worst loss. Copies that have no other place,
       # as with three copies on three nodes, are not moved and have no series.

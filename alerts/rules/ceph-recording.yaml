@@ -5,6 +5,7 @@
 # The label node is the host of a daemon, with the name that it has in Proxmox VE.
 groups:
   - name: ceph-recording
+    interval: 15s
     rules:
       # Exists while the rules of this group have no values of the monitors (source ceph) or the manager (ceph_mgr). Rules of other
       # groups can already see new values of the exporters then. An exporter that omits its copies brings no values.

@@ -3,6 +3,7 @@
 # Prometheus scrapes every 15 s. A scrape fails while the exporter restarts (one second) or the node reboots.
 groups:
   - name: quorate-exporter
+    interval: 15s
     rules:
       # Nodes whose exporter has not answered at some time in the last 2 minutes, so its series can be missing. Alerts about such a
       # node must not end. A node that was removed from the cluster is left out. Rules of other groups see this one up to

@@ -3,6 +3,7 @@
 # Some rules read their own last value, so they remember what Proxmox VE forgets. That survives a restart of Prometheus of up to 5 minutes.
 groups:
   - name: quorate-guests
+    interval: 15s
     rules:
       # 1 if a guest runs, 0 if not. Absent if that is unknown: Proxmox VE repeats the last status of a lost node for 5 minutes,
       # and a node without quorum has old values of all others.

@@ -1,6 +1,7 @@
 # HA guests that would not start on another node. The exporters make this forecast in each scrape.
 groups:
   - name: quorate-ha-forecast
+    interval: 15s
     rules:
       # The known reasons that are not accepted. One exporter is enough: some needs of guests are seen only on the node itself.
       # An HA agent that does not work has its own alerts.

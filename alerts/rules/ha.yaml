@@ -3,6 +3,7 @@
 # when the lock of that node expires, after 120 s. The guests get a new node in the next round, 10 s later.
 groups:
   - name: quorate-ha
+    interval: 15s
     rules:
       # The HA states of nodes (id="node/NAME") and guests.
       - record: cluster_id_state:pve_ha_state:max

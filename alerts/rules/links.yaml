@@ -5,6 +5,7 @@
 # member is NodeDown, and not a problem of a link.
 groups:
   - name: quorate-links-facts
+    interval: 15s
     rules:
       # 1 if the observer (label instance) does not reach the node on the link.
       - record: quorate:link_down
@@ -119,6 +120,7 @@ groups:
         expr: max by (cluster) (round(increase(corosync_token_lost_total[15m])) and on (cluster, instance) (corosync_quorate == 1))
 
   - name: quorate-links
+    interval: 15s
     rules:
       # Alerts that continue to fire, with the value 0, because their state is unknown: no node has quorum, the node in the
       # alert is down, or no other node reports its link.

@@ -3,6 +3,7 @@
 # A series that ends during a restart of Prometheus stays for 5 minutes. It is older than the last scrape of its target then.
 groups:
   - name: quorate-migration
+    interval: 15s
     rules:
       # Many published rules have this name and this expression. The counter starts at 0 and counts each task once, so the
       # first failure is an increase, and a restart of the exporter is not.

@@ -6,6 +6,7 @@
 # quorate_network_port_up of the same target, so those of node_exporter do not.
 groups:
   - name: quorate-network
+    interval: 15s
     rules:
       # 1 if the exporter of the node knows all its networks, else 0. Absent if it does not answer.
       - record: quorate:network_read

@@ -134,6 +134,7 @@ groups:
 
   # One group, so that alerts use new values at once: groups are evaluated up to 15 s after each other.
   - name: quorate-quorum
+    interval: 15s
     rules:
       # The node of an exporter is the member to which it has no corosync link.
       - record: quorate:instance_node:seen

@@ -25,7 +25,7 @@ func (c Config) ruleFiles(limits Limits) (map[string][]byte, error) {
 
 // facts returns recording rules with what the installation knows, for the alerts about the pager.
 func (c Config) facts(limits Limits) ([]byte, error) {
-	group := alerts.Group{Name: "quorate-pager-facts", Rules: []alerts.Rule{{
+	group := alerts.Group{Name: "quorate-pager-facts", Interval: "15s", Rules: []alerts.Rule{{
 		Record: "quorate:pager_memory_limit:bytes", Expr: fmt.Sprintf("vector(%d)", limits.Memory), Labels: map[string]string{"cluster": c.Cluster},
 	}}}
 	for _, p := range c.Pagers {

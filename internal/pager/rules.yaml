@@ -1,6 +1,7 @@
 # Alerts that test the pager itself.
 groups:
   - name: quorate-pager
+    interval: 15s
     rules:
       # Always fires. Alertmanager requests the URL of --heartbeat for it once a minute.
       # When the requests stop, the service behind the URL reports that the pager does not work.
@@ -93,6 +94,7 @@ groups:
 
   # Alerts about the pagers themselves. Each has the same labels on all pagers, like AlertsNotDelivered.
   - name: quorate-pager-health
+    interval: 15s
     rules:
       # The Alertmanagers that are connected to this one are the pagers that work. A pager on a node that is down is expected back,
       # and NodeDown reports it. Without quorum, the nodes are unknown.
