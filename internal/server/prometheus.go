@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
@@ -76,6 +77,10 @@ func (p *prometheusProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "cannot read the query: "+err.Error(), http.StatusBadRequest)
 		return
 	}
+	if err := checkSubqueries(r, body); err != nil {
+		refuseQuery(w, err)
+		return
+	}
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // not every ResponseWriter has deadlines; the server's has
 	ctx, cancel := context.WithTimeout(r.Context(), queryLimit)
 	defer cancel()
@@ -88,4 +93,12 @@ func (p *prometheusProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r = r.WithContext(ctx)
 	r.Body = io.NopCloser(strings.NewReader(string(body)))
 	p.proxy.ServeHTTP(w, r)
+}
+
+// refuseQuery answers as the API of Prometheus does, so that Grafana shows the reason.
+func refuseQuery(w http.ResponseWriter, reason error) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(http.StatusBadRequest)
+	answer := map[string]string{"status": "error", "errorType": "bad_data", "error": reason.Error()}
+	_ = json.NewEncoder(w).Encode(answer) // fails only if the client has gone
 }
