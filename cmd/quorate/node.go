@@ -31,9 +31,11 @@ func newNodeRemove(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("remove", "Remove a living or a dead node from the cluster. Moves its guests and the data of its OSDs, replaces its Ceph monitor and its pager, and removes its keys. Shows the changes first and asks. After an interruption, run it again. If only its boot disk is dead, use `quorate node add` instead. docs/replace.md describes it.")
 	node := c.Arg("node", "Name of the node.").Required().String()
 	change, f := nodeFlags(c), newJobFlags(c)
+	rotateCA := rotateCAFlag(c)
 	accept := c.Flag("accept", "Migrate guests in spite of these risks (separated by commas), as `quorate migrate` does.").PlaceHolder("RISK,…").String()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
+			s.RotateCA = *rotateCA
 			return s.RemoveNode(ctx, change(*node, stderr), list(*accept))
 		})
 	}}
@@ -44,6 +46,7 @@ func newNodeAdd(parent *kingpin.CmdClause) subcommand {
 	address := c.Arg("address", "IP address of the machine, or ADDRESS:PORT if SSH does not use port 22.").Required().String()
 	chosen := c.Flag("nic", "Give the machine this address in a network of the cluster, and this port. Repeat the flag for each network. The default follows the other nodes.").PlaceHolder("ADDRESS[=PORT]").Strings()
 	change, f := nodeFlags(c), newJobFlags(c)
+	rotateCA := rotateCAFlag(c)
 	f.ignore = ignoreFlag(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		nics, err := parseNICs(*chosen)
@@ -66,7 +69,9 @@ func newNodeAdd(parent *kingpin.CmdClause) subcommand {
 				return exitUnreachable, err
 			}
 			defer l.fleet.Close()
-			return f.session(stdout, stderr, l).AddNode(ctx, change(machine.Name, stderr), machine, nics)
+			s = f.session(stdout, stderr, l)
+			s.RotateCA = *rotateCA
+			return s.AddNode(ctx, change(machine.Name, stderr), machine, nics)
 		})
 	}}
 }

@@ -118,6 +118,7 @@ func newProvisionApply(parent *kingpin.CmdClause) subcommand {
 	wipe := c.Flag("allow-wipe", "Erase the disks that have wipe: true in the cluster file.").Bool()
 	prune := pruneFlag(c)
 	rotate := c.Flag("rotate-token", rotateHelp).Bool()
+	rotateCA := rotateCAFlag(c)
 	repair := c.Flag("repair-join", "Repair an interrupted join: remove the node from the cluster, and join it again. The node must have no guests.").Bool()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		want, err := readPlan(*plan)
@@ -126,6 +127,7 @@ func newProvisionApply(parent *kingpin.CmdClause) subcommand {
 		}
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			s.AllowWipe, s.Prune, s.RotateToken, s.RepairJoin = *wipe, *prune, *rotate, *repair
+			s.RotateCA = *rotateCA
 			s.Next = afterApply(s.Spec, f.where(), len(s.Options.Target)+len(s.Options.Nodes) > 0)
 			return s.Apply(ctx, want)
 		})

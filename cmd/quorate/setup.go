@@ -22,6 +22,8 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 	rotate := c.Flag("rotate-token", rotateHelp).Bool()
 	var secureGiven bool
 	secured := c.Flag("secure", "Turn on TLS and a login for the status page and the metrics of all nodes. Later runs keep them. --no-secure turns them off.").IsSetByUser(&secureGiven).Bool()
+	rotateCA := rotateCAFlag(c)
+	dropOldCA := c.Flag("drop-old-ca", "Finish what --rotate-ca has begun: give all exporters a certificate from the new CA, and remove the old CA from the nodes.").Bool()
 	deb := c.Flag("package", "Install this Debian package of quorate on the nodes. The default is the program that runs.").PlaceHolder("FILE").String()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		if !withCgo && *deb == "" && !*undo {
@@ -29,6 +31,12 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 		}
 		if secureGiven && (*f.nodes != "" || *undo) {
 			return exitSyntax, errors.New("--secure and --no-secure change all nodes: use them without --nodes and --undo")
+		}
+		if *rotateCA && *dropOldCA {
+			return exitSyntax, errors.New("use --rotate-ca first, and --drop-old-ca when your browsers and your own Prometheus have the new CA")
+		}
+		if (*rotateCA || *dropOldCA) && (*f.nodes != "" || *undo || secureGiven) {
+			return exitSyntax, errors.New("--rotate-ca and --drop-old-ca change all nodes of a secure cluster: use them without --nodes, --undo, --secure and --no-secure")
 		}
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
 			if *undo {
@@ -40,6 +48,8 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 				return exitUnreachable, err
 			}
 			s.RotateToken = *rotate
+			s.RotateCA = *rotateCA
+			s.DropOldCA = *dropOldCA
 			if secureGiven {
 				s.Secure = secured
 			}
@@ -55,6 +65,12 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 				s.Next = strings.Replace(s.Next, "http://", "https://", 1) +
 					fmt.Sprintf(". The status page needs the user %s and the password in %s", secure.User, secure.PasswordFile)
 			}
+			if *rotateCA {
+				s.Next = "copy " + secure.CAFile + " from a node to your browsers, your own Prometheus and Grafana. Then run `quorate setup --drop-old-ca" + f.where() + "`"
+			}
+			if *dropOldCA {
+				s.Next = "remove the old Quorate CA from your browsers, and copy " + secure.CAFile + " again to your own Prometheus and Grafana: it now has only the new CA"
+			}
 			code, err := s.Apply(ctx, nil)
 			if err == nil && len(s.Spec.Spec.Nodes) > 1 && s.Format == provision.FormatText {
 				sayRisks(ctx, stdout, s, f.where())
@@ -62,4 +78,9 @@ func newSetupCommand(app *kingpin.Application) subcommand {
 			return code, err
 		})
 	}}
+}
+
+// rotateCAFlag belongs to each command that can give a node a certificate.
+func rotateCAFlag(c *kingpin.CmdClause) *bool {
+	return c.Flag("rotate-ca", "Create a new CA for the exporters of `quorate setup --secure`. A node with a new name or address needs this. The old CA stays trusted until `quorate setup --drop-old-ca`. docs/security.md describes it.").Bool()
 }

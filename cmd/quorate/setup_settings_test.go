@@ -101,6 +101,15 @@ func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
 		}
 		c.expectNoChange(t)
 
+		c.expectRefusal(t, "use --rotate-ca first", "setup", "--rotate-ca", "--drop-old-ca")
+		c.expectRefusal(t, "change all nodes", "setup", "--rotate-ca", "--nodes=pve1")
+		if out := c.run(t, 0, "setup", "--rotate-ca"); !strings.Contains(out, "Then run `quorate setup --drop-old-ca") || strings.Contains(out, "PRIVATE KEY") {
+			t.Errorf("--rotate-ca prints\n%s", out)
+		}
+		if out := c.run(t, 0, "setup", "--drop-old-ca"); !strings.Contains(out, "remove the old Quorate CA from your browsers") || !strings.Contains(out, "1 change made") {
+			t.Errorf("--drop-old-ca prints\n%s", out)
+		}
+
 		// A new password does not touch the pagers, and lost secrets do not open the exporters.
 		c.sh(t, 1, "tee "+secure.PasswordFile, "my own long password\n")
 		if out := c.run(t, 0, "setup"); !strings.Contains(out, "write the certificate and the login") || strings.Contains(out, "files of the pager") {

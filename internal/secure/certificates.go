@@ -10,6 +10,7 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"errors"
+	"fmt"
 	"net"
 	"time"
 )
@@ -23,16 +24,13 @@ const (
 	backdated = 7 * 24 * time.Hour
 )
 
-func newCA(cluster string, now time.Time) (cert, key []byte, err error) {
-	return sign(&x509.Certificate{
-		Subject:               pkix.Name{Organization: []string{"Quorate"}, CommonName: "Quorate CA of " + cluster},
-		NotBefore:             now.Add(-backdated),
-		NotAfter:              now.Add(authorityLife),
-		KeyUsage:              x509.KeyUsageCertSign,
-		IsCA:                  true,
-		BasicConstraintsValid: true,
-		MaxPathLenZero:        true,
-	}, nil, nil)
+// KeyPair returns the file with a new certificate of a node and its key.
+func (s Secrets) KeyPair(n Node, now time.Time) (File, error) {
+	pair, err := s.issue(n, now)
+	if err != nil {
+		return File{}, fmt.Errorf("make the certificate of %s: %w", n, err)
+	}
+	return File{keyPairFile, "0600", pair}, nil
 }
 
 // issue returns a new certificate of a node, followed by its key.
@@ -40,6 +38,9 @@ func (s Secrets) issue(n Node, now time.Time) ([]byte, error) {
 	ca, caKey, err := s.authority()
 	if err != nil {
 		return nil, err
+	}
+	if !s.Covers(n) {
+		return nil, errors.New("the CA is limited to other names and addresses: run `quorate setup --rotate-ca`")
 	}
 	template := &x509.Certificate{
 		Subject:     pkix.Name{Organization: []string{"Quorate"}, CommonName: n.Name},
@@ -50,7 +51,7 @@ func (s Secrets) issue(n Node, now time.Time) ([]byte, error) {
 		DNSNames:    []string{n.Name, ServerName},
 	}
 	if n.Addr.IsValid() {
-		template.IPAddresses = []net.IP{n.Addr.AsSlice()}
+		template.IPAddresses = []net.IP{n.ip()}
 	}
 	cert, key, err := sign(template, ca, caKey)
 	return append(cert, key...), err
@@ -77,18 +78,13 @@ func sign(template, ca *x509.Certificate, caKey crypto.PrivateKey) (cert, key []
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certDER}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}), nil
 }
 
-func (s Secrets) authority() (*x509.Certificate, crypto.PrivateKey, error) {
-	pair, err := tls.X509KeyPair([]byte(s.CA), []byte(s.CAKey))
-	return pair.Leaf, pair.PrivateKey, err
-}
-
-// isValidFor reports whether a certificate with its key is from this CA, has the names of a node, and has a third of its life left.
+// isValidFor reports whether a certificate with its key is from a trusted CA, has the names of a node, and has a third of its life left.
 func (s Secrets) isValidFor(keyPair []byte, n Node, now time.Time) bool {
 	pair, err := tls.X509KeyPair(keyPair, keyPair)
 	if err != nil {
 		return false
 	}
-	client, err := ClientTLS([]byte(s.CA))
+	client, err := ClientTLS([]byte(s.Trusted()))
 	if err != nil {
 		return false
 	}

@@ -5,11 +5,11 @@
 package secure
 
 import (
-	"bytes"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"strings"
 	"time"
@@ -50,13 +50,15 @@ type Secrets struct {
 	Version int    `json:"version"`
 	CA      string `json:"ca"`    // certificate, as PEM
 	CAKey   string `json:"caKey"` // as PEM
+	// OldCAs has the certificates of earlier CAs, as PEM. They are trusted until all nodes have a certificate from CA.
+	OldCAs string `json:"oldCAs,omitempty"`
 	// Login is the password with which the pagers, the exporters and the commands log in. It does not change with that of User.
 	Login string `json:"login"`
 }
 
-// NewSecrets returns the secrets for a cluster that has none.
-func NewSecrets(cluster string, now time.Time) (Secrets, error) {
-	cert, key, err := newCA(cluster, now)
+// NewSecrets returns the secrets for a cluster that has none. The CA can sign only for these nodes.
+func NewSecrets(cluster string, nodes []Node, now time.Time) (Secrets, error) {
+	cert, key, err := newCA(cluster, nodes, now)
 	return Secrets{Version: 1, CA: string(cert), CAKey: string(key), Login: NewPassword() + NewPassword()}, err
 }
 
@@ -101,6 +103,17 @@ type Node struct {
 	Addr netip.Addr // may be invalid
 }
 
+// String returns the name, and the address if there is one.
+func (n Node) String() string {
+	if !n.Addr.IsValid() {
+		return n.Name
+	}
+	return n.Name + " at " + n.Addr.String()
+}
+
+// ip returns the address as a certificate has it.
+func (n Node) ip() net.IP { return n.Addr.Unmap().AsSlice() }
+
 // A File belongs on a node.
 type File struct {
 	Path, Mode string
@@ -112,21 +125,21 @@ func Paths() []string { return []string{CAFile, LoginFile, CurlConfig, keyPairFi
 
 // Files returns new files for a node. password is that of User.
 func (s Secrets) Files(n Node, password string, now time.Time) ([]File, error) {
-	pair, err := s.issue(n, now)
+	pair, err := s.KeyPair(n, now)
 	if err != nil {
-		return nil, fmt.Errorf("make the certificate of %s: %w", n.Name, err)
+		return nil, err
 	}
 	hash, err := bcrypt.GenerateFromPassword([]byte(password), bcrypt.DefaultCost)
 	if err != nil {
 		return nil, fmt.Errorf("hash the password: %w", err)
 	}
-	return append(s.commonFiles(), File{keyPairFile, "0600", pair}, File{WebConfig, "0600", webConfig(string(hash))}), nil
+	return append(s.commonFiles(), pair, File{WebConfig, "0600", webConfig(string(hash))}), nil
 }
 
 // commonFiles are the same on all nodes.
 func (s Secrets) commonFiles() []File {
 	curl := fmt.Sprintf("user = \"%s:%s\"\ncacert = %q\n", PagerUser, s.Login, CAFile)
-	return []File{{CAFile, "0644", []byte(s.CA)}, {LoginFile, "0600", []byte(s.Login)}, {CurlConfig, "0600", []byte(curl)}}
+	return []File{{CAFile, "0644", []byte(s.Trusted())}, {LoginFile, "0600", []byte(s.Login)}, {CurlConfig, "0600", []byte(curl)}}
 }
 
 // webConfig has no line for the login of programs, because the exporter adds it.
@@ -135,22 +148,30 @@ func webConfig(hash string) []byte {
 		"tls_server_config:\n  cert_file: %[1]s\n  key_file: %[1]s\nbasic_auth_users:\n  %s: %q\n", keyPairFile, User, hash)
 }
 
-// Current reports whether the files of a node, by path, are as Files would make them. Keys and hashes differ each time, so it
-// checks what they mean.
-func (s Secrets) Current(have map[string]string, n Node, password string, now time.Time) bool {
+// Outdated returns the paths of those files of a node that are not as Files would make them. have has their contents by path. Keys and
+// hashes differ each time, so it checks what they mean.
+func (s Secrets) Outdated(have map[string]string, n Node, password string, now time.Time) (paths []string) {
 	for _, f := range s.commonFiles() {
 		if have[f.Path] != string(f.Data) {
-			return false
+			paths = append(paths, f.Path)
 		}
 	}
+	if !s.isValidFor([]byte(have[keyPairFile]), n, now) {
+		paths = append(paths, keyPairFile)
+	}
+	if !isWebConfigFor(have[WebConfig], password) {
+		paths = append(paths, WebConfig)
+	}
+	return paths
+}
+
+func isWebConfigFor(text, password string) bool {
 	var config struct {
 		Users map[string]string `yaml:"basic_auth_users"`
 	}
-	if yaml.Unmarshal([]byte(have[WebConfig]), &config) != nil {
+	if yaml.Unmarshal([]byte(text), &config) != nil {
 		return false
 	}
 	hash := config.Users[User]
-	return bytes.Equal([]byte(have[WebConfig]), webConfig(hash)) &&
-		bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) == nil &&
-		s.isValidFor([]byte(have[keyPairFile]), n, now)
+	return text == string(webConfig(hash)) && bcrypt.CompareHashAndPassword([]byte(hash), []byte(password)) == nil
 }

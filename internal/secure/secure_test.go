@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -34,7 +35,7 @@ func filesOf(t *testing.T, s Secrets, n Node, now time.Time) map[string]string {
 
 func newSecrets(t *testing.T) Secrets {
 	t.Helper()
-	made, err := NewSecrets("home", time.Now())
+	made, err := NewSecrets("home", []Node{{Name: "pve1", Addr: netip.MustParseAddr("192.0.2.1")}}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,25 +50,25 @@ func TestFilesAreReplacedOnlyForAReason(t *testing.T) {
 	s, now := newSecrets(t), time.Now()
 	node := Node{Name: "pve1", Addr: netip.MustParseAddr("192.0.2.1")}
 	have := filesOf(t, s, node, now)
-	if !s.Current(have, node, password, now.Add(6*year)) {
+	if len(s.Outdated(have, node, password, now.Add(6*year))) > 0 {
 		t.Error("good files are replaced")
 	}
-	for reason, current := range map[string]bool{
-		"another password":        s.Current(have, node, password+"2", now),
-		"another address":         s.Current(have, Node{Name: "pve1", Addr: netip.MustParseAddr("192.0.2.2")}, password, now),
-		"another node":            s.Current(have, Node{Name: "pve2", Addr: node.Addr}, password, now),
-		"another CA":              newSecrets(t).Current(have, node, password, now),
-		"a certificate that ages": s.Current(have, node, password, now.Add(7*year)),
+	for reason, outdated := range map[string][]string{
+		"another password":        s.Outdated(have, node, password+"2", now),
+		"another address":         s.Outdated(have, Node{Name: "pve1", Addr: netip.MustParseAddr("192.0.2.2")}, password, now),
+		"another node":            s.Outdated(have, Node{Name: "pve2", Addr: node.Addr}, password, now),
+		"another CA":              newSecrets(t).Outdated(have, node, password, now),
+		"a certificate that ages": s.Outdated(have, node, password, now.Add(7*year)),
 	} {
-		if current {
+		if len(outdated) == 0 {
 			t.Errorf("the files stay with %s", reason)
 		}
 	}
 	for _, path := range Paths() {
 		cut := maps.Clone(have)
 		cut[path] = have[path][:len(have[path])/2]
-		if s.Current(cut, node, password, now) {
-			t.Errorf("half of %s stays", path)
+		if !slices.Equal(s.Outdated(cut, node, password, now), []string{path}) {
+			t.Errorf("half of %s stays, or other files are replaced", path)
 		}
 	}
 }

@@ -93,6 +93,11 @@ func (o *Op) planExporters() (changes []engine.Change, err error) {
 		if changes, err = o.planSecrets(want.security); err != nil {
 			return nil, err
 		}
+		ca, err := o.planCA(want.security)
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, ca...)
 	}
 	keyring := ""
 	if m.Cephx.Name != "" {
@@ -118,7 +123,8 @@ func (o *Op) planExporters() (changes []engine.Change, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(changes, ofNodes, o.planOpening(want.security, len(ofNodes) > 0), targets), nil
+	nodesChange := len(ofNodes) > 0
+	return slices.Concat(changes, ofNodes, o.planOpening(want.security, nodesChange), o.unlimitedCANote(want.security, nodesChange), targets), nil
 }
 
 // replace plans the change of a file. have is its old content or sum, or "".

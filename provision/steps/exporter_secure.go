@@ -112,7 +112,7 @@ func (o *Op) planSecrets(s security) (changes []engine.Change, err error) {
 	}
 	if s.secrets.CA == "" {
 		changes = append(changes, create(secure.SecretsFile, "create a CA for the exporters", func(o *Op) ([]byte, error) {
-			secrets, err := secure.NewSecrets(o.name(), o.Clock.Now())
+			secrets, err := secure.NewSecrets(o.name(), o.certificateOwners(), o.Clock.Now())
 			o.Redact.Add(secrets.Login)
 			o.Redact.Add(secrets.CAKey)
 			return secrets.Text(), err
@@ -132,39 +132,48 @@ func (o *Op) planCertificate(node string, s security, stop []nodes.Command) (bef
 		remove := func(o *Op) error { return o.run(node, append(slices.Clone(stop), nodes.RemoveTree(secure.Dir))...) }
 		return nil, []engine.Change{o.remove(node, path, "the certificate and the login of the exporter", remove)}, nil
 	}
-	have := map[string]string{}
-	for _, path := range found {
-		if have[path], err = o.readFile(node, path); err != nil {
-			return nil, nil, err
-		}
+	outdated, err := o.outdatedSecureFiles(node, s)
+	if err != nil || len(outdated) == 0 {
+		return nil, nil, err
 	}
-	n, _ := o.Spec.Node(node)
-	owner := secure.Node{Name: node, Addr: n.Management}
-	if s.secrets.CA != "" && s.secrets.Current(have, owner, s.password, o.Clock.Now()) {
-		return nil, nil, nil
-	}
-	write := func(o *Op) error { return o.writeCertificate(owner, stop) }
+	write := func(o *Op) error { return o.writeCertificate(node) }
 	return []engine.Change{o.replace(node, "write the certificate and the login of the exporter to "+secure.Dir, path, strings.Join(found, " "), "current", write)}, nil, nil
 }
 
-// writeCertificate reads the secrets again, because an earlier change can have created them.
-func (o *Op) writeCertificate(n secure.Node, stop []nodes.Command) error {
+// outdatedSecureFiles lists the files in secure.Dir that a node must get.
+func (o *Op) outdatedSecureFiles(node string, s security) (paths []string, err error) {
+	if s.secrets.CA == "" {
+		return secure.Paths(), nil
+	}
+	have := map[string]string{}
+	for _, path := range secure.Paths() {
+		if have[path], err = o.readFile(node, path); err != nil {
+			return nil, err
+		}
+	}
+	return s.secrets.Outdated(have, o.certificateOwner(node), s.password, o.Clock.Now()), nil
+}
+
+// writeCertificate reads the secrets again, because an earlier change can have created them. A valid certificate stays, because the
+// user's clients may not trust a new CA yet. The exporter is not stopped: it reads these files again by itself.
+func (o *Op) writeCertificate(node string) error {
 	s, err := o.readSecurity()
 	if err != nil {
 		return err
 	}
 	if s.secrets.CA == "" || s.password == "" {
-		return advise(errors.New("the cluster has no CA or no password for the exporters"), n.Name, "run `quorate setup --secure` without --nodes")
+		return advise(errors.New("the cluster has no CA or no password for the exporters"), node, "run `quorate setup --secure` without --nodes")
 	}
-	files, err := s.secrets.Files(n, s.password, o.Clock.Now())
+	outdated, err := o.outdatedSecureFiles(node, s)
 	if err != nil {
 		return err
 	}
-	commands := slices.Clone(stop)
-	for _, f := range files {
-		commands = append(commands, nodes.WriteFile(f.Path, f.Mode, f.Data))
+	files, err := s.secrets.Files(o.certificateOwner(node), s.password, o.Clock.Now())
+	if err != nil {
+		return err
 	}
-	return o.run(n.Name, commands...)
+	files = slices.DeleteFunc(files, func(f secure.File) bool { return !slices.Contains(outdated, f.Path) })
+	return o.replaceFiles(node, files...)
 }
 
 // planOpening says that the exporters have no login, and removes the secrets after the nodes have stopped using them.

@@ -40,7 +40,7 @@ func (o *Op) pagerConfig() (c pager.Config, err error) {
 	}
 	if security.on {
 		// The step before makes the secrets. Until then, the plan needs only the same number of files.
-		c.CA = cmp.Or(security.secrets.CA, notMadeYet)
+		c.CA = cmp.Or(security.secrets.Trusted(), notMadeYet)
 		c.Password = cmp.Or(security.secrets.Login, notMadeYet)
 	}
 	// Commands list the nodes in different orders. Another order in the files would restart all pagers.

@@ -50,6 +50,8 @@ type Flags struct {
 	Prune       bool // remove list entries that are not in the file
 	RotateToken bool
 	RepairJoin  bool
+	RotateCA    bool // create a new CA for the exporters; the old one stays trusted
+	DropOldCA   bool // give all exporters a certificate from the new CA, and end the trust in the old one
 
 	Secure *bool      // turn TLS and the login of the exporters on or off; nil keeps what the cluster has
 	Pager  PagerFlags // the settings of the pager that change

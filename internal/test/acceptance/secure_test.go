@@ -126,7 +126,7 @@ func (c bootedCluster) checkCommandsVerify(t *testing.T) {
 		t.Error("status cannot read the exporters")
 	}
 
-	other, err := secure.NewSecrets("other", time.Now())
+	other, err := secure.NewSecrets("other", []secure.Node{{Name: "pve3"}}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,89 @@
+package secure
+
+import (
+	"crypto"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"net"
+	"slices"
+	"strings"
+	"time"
+)
+
+// newCA returns a CA that can sign only for the names and the addresses of some nodes, and only for TLS servers. People import it
+// into their browsers, and its key is on each node and in the backups.
+func newCA(cluster string, nodes []Node, now time.Time) (cert, key []byte, err error) {
+	// The time lets people tell the old CA from the new one in the list of their browser.
+	name := "Quorate CA of " + cluster + " " + now.UTC().Format(time.DateTime)
+	ca := &x509.Certificate{
+		Subject:                     pkix.Name{Organization: []string{"Quorate"}, CommonName: name},
+		NotBefore:                   now.Add(-backdated),
+		NotAfter:                    now.Add(authorityLife),
+		KeyUsage:                    x509.KeyUsageCertSign,
+		ExtKeyUsage:                 []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		IsCA:                        true,
+		BasicConstraintsValid:       true,
+		MaxPathLenZero:              true,
+		PermittedDNSDomainsCritical: true,
+		PermittedDNSDomains:         []string{ServerName},
+	}
+	for _, n := range nodes {
+		ca.PermittedDNSDomains = append(ca.PermittedDNSDomains, strings.ToLower(n.Name))
+		if n.Addr.IsValid() {
+			bits := 8 * len(n.ip())
+			ca.PermittedIPRanges = append(ca.PermittedIPRanges, &net.IPNet{IP: n.ip(), Mask: net.CIDRMask(bits, bits)})
+		}
+	}
+	// A permitted name includes all names below it (RFC 5280, 4.2.1.10), and a node can be called "cloud" or "com". With a leading
+	// dot, a constraint matches only the names below.
+	for _, name := range ca.PermittedDNSDomains {
+		ca.ExcludedDNSDomains = append(ca.ExcludedDNSDomains, "."+name)
+	}
+	// Without a permitted address, all addresses would be permitted.
+	if len(ca.PermittedIPRanges) == 0 {
+		ca.ExcludedIPRanges = []*net.IPNet{
+			{IP: net.IPv4zero.To4(), Mask: net.CIDRMask(0, 8*net.IPv4len)},
+			{IP: net.IPv6zero, Mask: net.CIDRMask(0, 8*net.IPv6len)},
+		}
+	}
+	return sign(ca, nil, nil)
+}
+
+func (s Secrets) authority() (*x509.Certificate, crypto.PrivateKey, error) {
+	pair, err := tls.X509KeyPair([]byte(s.CA), []byte(s.CAKey))
+	return pair.Leaf, pair.PrivateKey, err
+}
+
+// SignsAnyName reports whether the CA has no name constraints. Earlier releases made such CAs.
+func (s Secrets) SignsAnyName() bool {
+	ca, _, err := s.authority()
+	return err == nil && len(ca.PermittedDNSDomains) == 0
+}
+
+// Covers reports whether clients accept a certificate of the CA for the name and the address of a node.
+func (s Secrets) Covers(n Node) bool {
+	if s.SignsAnyName() {
+		return true
+	}
+	ca, _, err := s.authority()
+	if err != nil || !slices.Contains(ca.PermittedDNSDomains, strings.ToLower(n.Name)) {
+		return false
+	}
+	return !n.Addr.IsValid() || slices.ContainsFunc(ca.PermittedIPRanges, func(r *net.IPNet) bool { return r.Contains(n.ip()) })
+}
+
+// Trusted returns the certificates that clients must trust, as PEM. The CA is first, because a browser may import only one.
+func (s Secrets) Trusted() string { return s.CA + s.OldCAs }
+
+// WithNewCA returns the secrets with a new CA for some nodes. The present CA stays trusted, but its key is gone.
+func (s Secrets) WithNewCA(cluster string, nodes []Node, now time.Time) (Secrets, error) {
+	cert, key, err := newCA(cluster, nodes, now)
+	if err != nil {
+		return Secrets{}, err
+	}
+	s.OldCAs = s.Trusted()
+	s.CA = string(cert)
+	s.CAKey = string(key)
+	return s, nil
+}
