@@ -1,12 +1,11 @@
 package operate
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
+	"io/fs"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
@@ -20,14 +19,14 @@ import (
 // readSaved reads what an operation has saved in the cluster file system. Without a file, the value is zero.
 func readSaved[T any](ctx context.Context, c *operation.Cluster, file string) (value T, err error) {
 	err = onNodeWithQuorum(ctx, c, "read "+file, func(ctx context.Context, node string) error {
-		out, err := c.Nodes.Shell(node).Run(ctx, nodes.ReadFile(file))
-		if failed, ok := errors.AsType[*nodes.CommandError](err); ok && strings.Contains(failed.Stderr, "No such file") {
+		text, err := nodes.ReadClusterFile(ctx, c.Nodes.Shell(node), file)
+		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		if err := json.Unmarshal([]byte(out.Stdout), &value); err != nil {
+		if err := json.Unmarshal([]byte(text), &value); err != nil {
 			return fmt.Errorf("the file is damaged; remove it: %w", err)
 		}
 		return nil
@@ -42,10 +41,7 @@ func writeSaved[T any](ctx context.Context, c *operation.Cluster, file string, v
 		return err
 	}
 	return onNodeWithQuorum(ctx, c, "write "+file, func(ctx context.Context, node string) error {
-		if err := cmp.Or(c.Run(ctx, node, nodes.WriteClusterFile(file+".new", text)), ctx.Err()); err != nil {
-			return err
-		}
-		return c.Run(ctx, node, nodes.Change("mv", "-f", file+".new", file))
+		return c.Run(ctx, node, nodes.ReplaceClusterFile(file, text)...)
 	})
 }
 

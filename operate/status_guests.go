@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 	"time"
 
@@ -74,11 +75,11 @@ func readNames(ctx context.Context, c *operation.Cluster, s *cluster.State, from
 		if g.Kind == "lxc" {
 			dir = "lxc"
 		}
-		out, err := c.Nodes.Shell(from).Run(ctx, nodes.ReadFile(fmt.Sprintf("/etc/pve/nodes/%s/%s/%d.conf", g.Node, dir, g.VMID)))
-		if _, moved := errors.AsType[*nodes.CommandError](err); moved {
+		config, err := nodes.ReadClusterFile(ctx, c.Nodes.Shell(from), fmt.Sprintf("/etc/pve/nodes/%s/%s/%d.conf", g.Node, dir, g.VMID))
+		if errors.Is(err, fs.ErrNotExist) { // the guest has moved
 			return struct{}{}, nil
 		}
-		g.Name = nameIn(out.Stdout)
+		g.Name = nameIn(config)
 		return struct{}{}, err
 	})
 	if err != nil {

@@ -50,8 +50,8 @@ func FileFromNode(ctx context.Context, host string, r spec.Resolver, redact *eng
 		return nil, err
 	}
 	c, err = FileFromCluster(ctx, func(ctx context.Context, name string) ([]byte, error) {
-		out, err := fleet.Shell(host).Run(ctx, nodes.ReadFile(filepath.Join(pve.DefaultFilesRoot, name)))
-		return []byte(out.Stdout), err
+		text, err := nodes.ReadClusterFile(ctx, fleet.Shell(host), filepath.Join(pve.DefaultFilesRoot, name))
+		return []byte(text), err
 	}, connection.StateDir)
 	if err == nil && len(c.Spec.Nodes) == 1 && !c.Spec.Nodes[0].Management.IsValid() {
 		c.Spec.Nodes[0].Endpoint = spec.Endpoint{API: net.JoinHostPort(host, pve.DefaultPort), SSH: host}

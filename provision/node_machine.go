@@ -48,11 +48,11 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 	if err != nil {
 		return machine, err
 	}
-	out, err := fleet.Shell(machine.Name).Run(ctx, nodes.ReadFile(pve.DefaultFilesRoot+"/.members"))
+	members, err := nodes.ReadClusterFile(ctx, fleet.Shell(machine.Name), pve.DefaultFilesRoot+"/.members")
 	if err := errors.Join(err, fleet.Close()); err != nil {
 		return machine, err
 	}
-	own, err := pve.ParseMembers([]byte(out.Stdout))
+	own, err := pve.ParseMembers([]byte(members))
 	if err != nil || !spec.IsNodeName(own.Node) {
 		return machine, fmt.Errorf("%s does not report its name in /etc/pve/.members: check `systemctl status pve-cluster` there", address)
 	}

@@ -104,8 +104,9 @@ func Create(ctx context.Context, c *operation.Cluster, b Backup) (*BackupReport,
 		return r, err
 	}
 	r.Noted = slices.ContainsFunc(c.Names, func(n string) bool { // /etc/pve can be written only with quorum
-		_, err := runCommand(ctx, c, n, nodes.NoteBackup(r.At))
-		return err == nil
+		return operation.Within(ctx, commandLimit, func(ctx context.Context) error {
+			return c.Run(ctx, n, nodes.NoteBackup(r.At)...)
+		}) == nil
 	})
 	return r, nil
 }

@@ -47,7 +47,9 @@ func TestBackupContainsAllFilesAndNeedsItsKey(t *testing.T) {
 			if err != nil || !r.OK() {
 				t.Fatal(r, err)
 			}
-			if w := l.Writes(); len(w) != before+1 || !strings.Contains(w[before], "quorate-backup") || !r.Noted {
+			const note = "/etc/pve/priv/quorate-backup"
+			want := []string{"SSH tee " + note + ".new-quorate", "SSH mv -f " + note + ".new-quorate " + note}
+			if w := l.Writes(); !slices.Equal(w[before:], want) || !r.Noted {
 				t.Errorf("a backup writes: %v", w[before:])
 			}
 			list, err := ShowArchive(r.Archive, ids)

@@ -57,9 +57,12 @@ func readNodeFiles(ctx context.Context, c *operation.Cluster, p *collection, nod
 	readOutputs(ctx, c, p, node, dir, nodes.NodeInventory())
 }
 
+// commandLimit is the time limit of a command on a node.
+const commandLimit = 2 * time.Minute
+
 // runCommand runs a command. If /etc/pve hangs, the command ends after some time, and the other parts are saved.
 func runCommand(ctx context.Context, c *operation.Cluster, node string, command nodes.Command) (out string, err error) {
-	err = operation.Within(ctx, 2*time.Minute, func(ctx context.Context) error {
+	err = operation.Within(ctx, commandLimit, func(ctx context.Context) error {
 		o, err := c.Nodes.Shell(node).Run(ctx, command)
 		out = o.Stdout
 		return err
@@ -94,9 +97,6 @@ func readClusterFiles(ctx context.Context, c *operation.Cluster, p *collection) 
 	var errs []error
 	for _, n := range c.Names {
 		files, err := readTar(ctx, c, n, "", nodes.PackClusterFiles())
-		if err == nil && !slices.ContainsFunc(files, isClusterConfig) {
-			err = fmt.Errorf("%s: /etc/pve is empty; check `systemctl status pve-cluster` on this node", n)
-		}
 		if err == nil {
 			p.add(files)
 			return
@@ -110,7 +110,14 @@ func readClusterFiles(ctx context.Context, c *operation.Cluster, p *collection) 
 func readCephFiles(ctx context.Context, c *operation.Cluster, p *collection) {
 	var missing []string
 	for _, n := range c.Names {
-		if _, err := runCommand(ctx, c, n, nodes.ReadFile(nodes.CephConfigFile)); err != nil {
+		err := operation.Within(ctx, commandLimit, func(ctx context.Context) error {
+			_, err := nodes.ReadClusterFile(ctx, c.Nodes.Shell(n), nodes.CephConfigFile)
+			return err
+		})
+		if errors.Is(err, nodes.ErrNotMounted) && missing == nil {
+			missing = []string{fmt.Sprintf("ceph: %v", err)}
+		}
+		if err != nil {
 			continue
 		}
 		commands := nodes.CephInventory()
@@ -122,9 +129,4 @@ func readCephFiles(ctx context.Context, c *operation.Cluster, p *collection) {
 		}
 	}
 	p.add(nil, missing...)
-}
-
-// isClusterConfig reports whether a file shows that /etc/pve is mounted.
-func isClusterConfig(f archiveEntry) bool {
-	return f.Name == "etc/pve/storage.cfg" || f.Name == "etc/pve/corosync.conf"
 }

@@ -36,6 +36,8 @@ func (n *node) run(ctx context.Context, limit time.Duration, bytes int, argv ...
 		return out, fmt.Errorf("%w: more than %d KiB", errCut, bytes>>10)
 	case failed && ended.Code == nodes.TimedOut:
 		return out, fmt.Errorf("%w: more than %s", errCut, limit)
+	case errors.Is(err, nodes.ErrNotMounted):
+		return out, fmt.Errorf("%w: check `systemctl status pve-cluster`", nodes.ErrNotMounted)
 	case failed: // the text of these errors has the whole command line
 		return out, fmt.Errorf("exit code %d: %s", ended.Code, cmp.Or(strings.TrimSpace(ended.Stderr), "no error message"))
 	case isLost:

@@ -2,7 +2,6 @@ package postmortem
 
 import (
 	"archive/tar"
-	"cmp"
 	"compress/gzip"
 	"context"
 	"errors"
@@ -13,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/scrub"
 	"github.com/quorate/quorate/internal/secure"
 )
@@ -59,20 +59,13 @@ func (n *node) readOwnFiles(ctx context.Context) {
 		n.gap("files in /etc: %v. %s", err, weaker)
 	}
 	const priv = "/etc/pve/priv/"
-	private, err := n.readFiles(ctx, "/etc/pve/.members", priv+"token.cfg", priv+"notifications.cfg", priv+"storage", priv+"ceph",
+	private, err := n.readFiles(ctx, priv+"token.cfg", priv+"notifications.cfg", priv+"storage", priv+"ceph",
 		priv+"ceph.client.admin.keyring", priv+"ceph.mon.keyring", priv+"metricserver", priv+"realm", priv+"ldap", priv+"acme/plugins.cfg",
 		secure.PasswordFile, secure.SecretsFile, pager.SettingsFile)
-	if err = cmp.Or(err, checkMounted(private)); err != nil {
+	if err != nil {
 		n.gap("/etc/pve/priv: %v. %s", err, weaker)
 	}
 	n.files = append(own, private...)
-}
-
-func checkMounted(files []file) error {
-	if !slices.ContainsFunc(files, func(f file) bool { return f.name == "/etc/pve/.members" }) {
-		return errors.New("/etc/pve is not mounted: check `systemctl status pve-cluster`")
-	}
-	return nil
 }
 
 // readClusterFiles reads /etc/pve from the first node that has it. It returns nil if none has.
@@ -80,7 +73,7 @@ func readClusterFiles(ctx context.Context, from []*node) []file {
 	from = from[:min(len(from), sharedTries)]
 	for i, n := range from {
 		files, err := n.readFiles(ctx, "--exclude=etc/pve/priv", "--exclude=*.key", "--exclude=etc/pve/.clusterlog", "--exclude=etc/pve/.rrd", "/etc/pve")
-		if err = cmp.Or(err, checkMounted(files)); err == nil {
+		if err == nil {
 			n.files = append(n.files, files...)
 			return files
 		}
@@ -99,7 +92,7 @@ func (n *node) readFiles(ctx context.Context, args ...string) ([]file, error) {
 	}
 	out, runErr := n.run(ctx, commandLimit, packedBytes, argv...)
 	files, err := unpack(out.Stdout)
-	if err != nil && runErr != nil {
+	if errors.Is(runErr, nodes.ErrNotMounted) || (err != nil && runErr != nil) {
 		return files, runErr
 	}
 	// The archive is whole. tar has warned of each file that is not in it, and its exit code is 1 if one has changed meanwhile.

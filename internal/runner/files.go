@@ -44,7 +44,7 @@ func run(ctx context.Context, shell nodes.Shell, commands ...nodes.Command) (std
 	return stdout, nil
 }
 
-// isMissing reports whether a command has failed only because files do not exist.
+// isMissing reports whether a command has failed only because files of the node do not exist.
 func isMissing(err error) bool {
 	failed, ok := errors.AsType[*nodes.CommandError](err)
 	if !ok || failed.Stderr == "" {
@@ -98,9 +98,7 @@ func (d directory) write(ctx context.Context, name string, value any) error {
 	if err != nil {
 		return err
 	}
-	file := d.path(name)
-	_, err = run(ctx, d.shell, nodes.WriteFile(file+".new", "0600", text), nodes.Change("sync", file+".new"),
-		nodes.Change("mv", "-f", file+".new", file), nodes.Change("sync", path.Dir(file)))
+	_, err = run(ctx, d.shell, nodes.ReplaceFile(d.path(name), "0600", text)...)
 	return err
 }
 
@@ -117,22 +115,18 @@ func writeRecord(ctx context.Context, shell nodes.Shell, r progress.Record) erro
 	if err != nil {
 		return err
 	}
-	file := recordFile(r.Kind)
-	temporary := file + "." + r.ID
-	_, err = run(ctx, shell, nodes.WriteClusterFile(temporary, append(text, '\n')), nodes.Change("mv", "-f", temporary, file))
+	_, err = run(ctx, shell, nodes.ReplaceClusterFileAs(r.ID, recordFile(r.Kind), append(text, '\n'))...)
 	return err
 }
 
 func readRecordFiles(ctx context.Context, shell nodes.Shell, kinds ...progress.Kind) (string, error) {
-	argv := []string{"cat"}
+	var paths []string
 	for _, k := range kinds {
-		argv = append(argv, recordFile(k))
+		paths = append(paths, recordFile(k))
 	}
-	text, err := run(ctx, shell, nodes.Query(argv...))
-	if isMissing(err) {
-		return text, nil
-	}
-	return text, err
+	ctx, cancel := context.WithTimeout(ctx, commandLimit)
+	defer cancel()
+	return nodes.ConcatClusterFiles(ctx, shell, paths...)
 }
 
 // ReadRecords returns the records of all kinds, and the time of the node. Without records, the time is zero.

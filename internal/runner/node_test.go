@@ -101,7 +101,11 @@ func (m *machine) execute(ctx context.Context, c nodes.Command) (out nodes.Outpu
 	read := func(name string) string {
 		text, found := m.files[name]
 		if !found {
-			err = fail(1, name+": No such file or directory\n")
+			stderr := name + ": No such file or directory\n"
+			if c.NeedsMount() {
+				stderr += nodes.MountedMark
+			}
+			err = fail(1, stderr)
 		}
 		return text
 	}

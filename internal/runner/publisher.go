@@ -175,7 +175,9 @@ func (p *publisher) place(ctx context.Context, current *progress.Record) error {
 }
 
 func (p *publisher) isAskedToStop(ctx context.Context) bool {
-	id, err := run(ctx, p.shell, nodes.ReadFile(stopRequestFile(p.record.Kind)))
+	ctx, cancel := context.WithTimeout(ctx, commandLimit)
+	defer cancel()
+	id, err := nodes.ReadClusterFile(ctx, p.shell, stopRequestFile(p.record.Kind))
 	return err == nil && strings.TrimSpace(id) == p.record.ID
 }
 

@@ -17,7 +17,8 @@ type LocalShell struct{ Node string }
 
 // Run runs a command. It does not wait for one that hangs in the cluster file system after ctx has ended.
 func (s LocalShell) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) {
-	cmd := exec.CommandContext(ctx, c.Argv[0], c.Argv[1:]...)
+	words := c.Words()
+	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
 	cmd.Env = append(os.Environ(), "LANGUAGE=", "LC_ALL=C.UTF-8")
 	var stdout, stderr bytes.Buffer
 	cmd.Stdin = bytes.NewReader(c.Stdin)
@@ -56,7 +57,7 @@ func (a *anyNode) Run(ctx context.Context, c nodes.Command) (nodes.Output, error
 		limited, cancel := context.WithTimeout(ctx, nodeLimit)
 		out, err := a.set.Shell(a.names[at]).Run(limited, c)
 		cancel()
-		if err == nil || isMissing(err) {
+		if err == nil || nodes.MissingInCluster(err) {
 			return out, err
 		}
 		a.first.Store(int32(at + 1))

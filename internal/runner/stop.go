@@ -12,7 +12,7 @@ import (
 )
 
 func askToStop(ctx context.Context, cluster nodes.Shell, k progress.Kind, id string) error {
-	_, err := run(ctx, cluster, nodes.WriteClusterFile(stopRequestFile(k), []byte(id+"\n")))
+	_, err := run(ctx, cluster, nodes.ReplaceClusterFile(stopRequestFile(k), []byte(id+"\n"))...)
 	return err
 }
 

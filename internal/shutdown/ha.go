@@ -196,12 +196,12 @@ func (v *startRun) unfreeze(ctx context.Context, h pve.HA) error {
 		}
 		err := operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
 			file := "/etc/pve/nodes/" + l.Node + "/lrm_status"
-			out, err := v.Nodes.Shell(v.fileNode()).Run(ctx, nodes.ReadFile(file))
+			status, err := nodes.ReadClusterFile(ctx, v.Nodes.Shell(v.fileNode()), file)
 			if err != nil {
 				return err
 			}
-			status := strings.Replace(out.Stdout, `"mode":"restart"`, `"mode":"shutdown"`, 1)
-			return v.onCluster(ctx, nodes.WriteClusterFile(file, []byte(status)))
+			status = strings.Replace(status, `"mode":"restart"`, `"mode":"shutdown"`, 1)
+			return v.onCluster(ctx, nodes.ReplaceClusterFile(file, []byte(status))...)
 		})
 		if err != nil {
 			return err

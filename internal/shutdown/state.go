@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"math"
 	"slices"
@@ -71,24 +72,34 @@ const (
 
 // readState reads the state of a shutdown from a node. Without one, it is zero.
 func readState(ctx context.Context, c *operation.Cluster, node string) (savedState, error) {
-	return readStateFile(ctx, c, node, stateFile)
-}
-
-func readStateFile(ctx context.Context, c *operation.Cluster, node, file string) (s savedState, err error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
-	out, err := c.Nodes.Shell(node).Run(ctx, nodes.ReadFile(file))
-	var failed *nodes.CommandError
-	if errors.As(err, &failed) && strings.Contains(failed.Stderr, "No such file") {
-		if file == stateFile { // no file is there while pmxcfs restarts
-			return s, c.Run(ctx, node, nodes.ReadFile("/etc/pve/.members"))
-		}
-		return s, nil
+	text, err := nodes.ReadClusterFile(ctx, c.Nodes.Shell(node), stateFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return savedState{}, nil
 	}
 	if err != nil {
-		return s, err
+		return savedState{}, err
 	}
-	if err := json.Unmarshal([]byte(out.Stdout), &s); err != nil {
+	return parseState(node, stateFile, text)
+}
+
+// readNodeState reads the state that a node has saved without quorum. Without one, it is zero.
+func readNodeState(ctx context.Context, c *operation.Cluster, node string) (savedState, error) {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	out, err := c.Nodes.Shell(node).Run(ctx, nodes.ReadFile(nodeStateFile))
+	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && strings.Contains(failed.Stderr, "No such file") {
+		return savedState{}, nil
+	}
+	if err != nil {
+		return savedState{}, err
+	}
+	return parseState(node, nodeStateFile, out.Stdout)
+}
+
+func parseState(node, file, text string) (s savedState, err error) {
+	if err := json.Unmarshal([]byte(text), &s); err != nil {
 		return savedState{}, fmt.Errorf("%s: %s is %w: %w", node, file, errDamaged, err)
 	}
 	return s, nil
@@ -102,7 +113,7 @@ func (s *session) writeState(ctx context.Context, state savedState) error {
 	if err != nil {
 		return err
 	}
-	return s.onCluster(ctx, nodes.WriteClusterFile(stateFile+".new", text), nodes.Change("mv", "-f", stateFile+".new", stateFile))
+	return s.onCluster(ctx, nodes.ReplaceClusterFile(stateFile, text)...)
 }
 
 // addHA adds the requested states of the resources that HA manages.
@@ -218,7 +229,7 @@ func (s *session) mergeNodeStates(ctx context.Context, state *savedState, names 
 		err   error
 	}
 	all, _ := parallel.Map(names, func(n string) (r result, _ error) {
-		r.state, r.err = readStateFile(ctx, s.Cluster, n, nodeStateFile)
+		r.state, r.err = readNodeState(ctx, s.Cluster, n)
 		return r, nil
 	})
 	unread = map[string]error{}

@@ -19,7 +19,7 @@ type fakeShell struct {
 }
 
 func (s fakeShell) Run(_ context.Context, c nodes.Command) (nodes.Output, error) {
-	exit, stdout, stderr := s.cluster.RunCommand(s.node, c.String(), string(c.Stdin))
+	exit, stdout, stderr := s.cluster.RunCommand(s.node, c.Line(), string(c.Stdin))
 	if exit != 0 {
 		return nodes.Output{Stdout: stdout, Stderr: stderr}, &nodes.CommandError{Command: c.String(), Code: exit, Stderr: stderr}
 	}

@@ -43,22 +43,6 @@ func (o *Op) quorateMember() (pve.Members, error) {
 	return m, nil
 }
 
-// sharedFile returns a file below /etc/pve, or "" if it does not exist. While pmxcfs restarts, no file exists there, so the list
-// of members is read with it.
-func (o *Op) sharedFile(member, path string) (string, error) {
-	text, err := o.readFile(member, path)
-	if err != nil || text != "" {
-		return text, err
-	}
-	return "", o.run(member, nodes.ReadFile(pve.DefaultFilesRoot+"/.members"))
-}
-
-// replaceSharedFile replaces a file below /etc/pve in one step.
-func (o *Op) replaceSharedFile(member, path, text string) error {
-	temporary := path + ".quorate"
-	return o.run(member, nodes.WriteClusterFile(temporary, []byte(text)), nodes.Change("mv", "-f", temporary, path))
-}
-
 // readRecord returns the record of a job, or nil if there is none.
 func readRecord[T any](o *Op, member, name string) (*T, error) {
 	text, err := o.sharedFile(member, recordPath(name))

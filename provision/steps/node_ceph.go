@@ -210,7 +210,7 @@ func (o *Op) planSharedFile(member, path, text string, edit func(string) string)
 	return []engine.Change{{
 		Text: text, Path: path, From: "there", To: "removed", Action: engine.Update,
 		Do: o.do(func(o *Op) error {
-			have, err := o.output(member, nodes.ReadFile(path))
+			have, err := nodes.ReadClusterFile(o.ctx, o.Nodes.Shell(member), path)
 			if err != nil {
 				return err
 			}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"slices"
 	"strconv"
@@ -135,8 +136,8 @@ func (o *Op) newNodeOf(member string, g pve.Guest) (string, error) {
 }
 
 func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err error) {
-	text, err := o.output(member, nodes.ReadFile(guestFile(g.Node, g)))
-	if strings.Contains(stderrOf(err), noSuchFile) { // the file is also missing while pve-cluster restarts
+	text, err := nodes.ReadClusterFile(o.ctx, o.Nodes.Shell(member), guestFile(g.Node, g))
+	if errors.Is(err, fs.ErrNotExist) {
 		node, listErr := o.newNodeOf(member, g)
 		if node != "" {
 			return strandedGuest{movedTo: node}, nil

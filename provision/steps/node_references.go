@@ -1,7 +1,6 @@
 package steps
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -110,9 +109,9 @@ func nodeDir(node string) string { return pve.DefaultFilesRoot + "/nodes/" + nod
 // planDirectories removes the directory of the node with its keys, and the lock of its HA agent.
 func (r *NodeRemoval) planDirectories(o *Op, v nodeView) ([]engine.Change, error) {
 	lock := pve.DefaultFilesRoot + "/priv/lock/ha_agent_" + r.Node + "_lock"
-	exist, err := nodes.PathsExist(o.ctx, o.Nodes.Shell(v.state.Reader), nodeDir(r.Node), lock, pve.DefaultFilesRoot+"/.members")
-	if err != nil || !exist[2] {
-		return nil, cmp.Or(err, fmt.Errorf("%s: the cluster file system is not mounted", v.state.Reader))
+	exist, err := nodes.PathsExist(o.ctx, o.Nodes.Shell(v.state.Reader), nodeDir(r.Node), lock)
+	if err != nil {
+		return nil, err
 	}
 	var changes []engine.Change
 	if exist[0] {

@@ -38,7 +38,7 @@ func (o *Op) readPagerInputs(c *pager.Config) (err error) {
 	for _, secret := range append(stored.Secrets(), c.Settings.Secrets()...) {
 		o.Redact.Add(secret)
 	}
-	text, err := o.readFile(c.Members.Node, alertconfig.Path)
+	text, err := o.sharedFile(c.Members.Node, alertconfig.Path)
 	if err != nil {
 		return err
 	}

@@ -126,21 +126,3 @@ func activeFrom(err error) (bool, error) {
 	}
 	return err == nil, err
 }
-
-// readClusterFile returns a file of /etc/pve as a node with quorum has it, or "" if it does not exist.
-func (o *Op) readClusterFile(path string) (string, error) {
-	m, err := o.cluster()
-	if err != nil {
-		return "", err
-	}
-	return o.readFile(m.Node, path)
-}
-
-// writeClusterFile replaces a file of /etc/pve. An interrupted run leaves the old content.
-func (o *Op) writeClusterFile(path string, data []byte) error {
-	m, err := o.cluster()
-	if err != nil {
-		return err
-	}
-	return o.run(m.Node, nodes.WriteClusterFile(path+".new", data), nodes.Change("mv", "-f", path+".new", path))
-}

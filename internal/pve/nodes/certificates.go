@@ -114,22 +114,36 @@ func (a *nodeAPI) learnCertificates(ctx context.Context, reads int64) error {
 		return nil
 	}
 	shell := a.f.Shell(a.host.Name)
-	out, err := shell.Run(ctx, ReadFile(caFile))
-	certs := pve.ParseCertificates([]byte(out.Stdout))
+	certs, err := readCertificates(ctx, shell)
 	if err != nil {
 		if certs, err = a.confirmCertificate(ctx, err); err != nil {
 			return err
 		}
-	} else if out, err := shell.Run(ctx, ReadFile(customFile)); err == nil { // usually it does not exist
-		custom := pve.ParseCertificates([]byte(out.Stdout))
-		certs = append(certs, custom[:min(len(custom), 1)]...) // the others belong to its CA
 	}
 	a.reads.Add(1)
 	return a.f.cfg.Certificates.add(certs...)
 }
 
+// readCertificates returns the CA of a node, and the certificate that replaces its own.
+func readCertificates(ctx context.Context, shell Shell) ([]*x509.Certificate, error) {
+	ca, err := ReadClusterFile(ctx, shell, caFile)
+	if err != nil {
+		return nil, err
+	}
+	chain, err := ReadClusterFile(ctx, shell, customFile)
+	if errors.Is(err, ErrNotMounted) { // usually the file does not exist, and the CA is enough
+		return nil, err
+	}
+	custom := pve.ParseCertificates([]byte(chain))
+	custom = custom[:min(len(custom), 1)] // the others belong to its CA
+	return append(pve.ParseCertificates([]byte(ca)), custom...), nil
+}
+
 // confirmCertificate asks a person whether the certificate of the API is correct, if SSH has never worked.
 func (a *nodeAPI) confirmCertificate(ctx context.Context, sshErr error) ([]*x509.Certificate, error) {
+	if errors.Is(sshErr, ErrNotMounted) { // SSH works
+		return nil, sshErr
+	}
 	if has[*UnknownHostsError](sshErr) || has[*HostKeyError](sshErr) || ctx.Err() != nil || a.f.cfg.Confirm == nil || a.reads.Load() > 0 {
 		return nil, sshErr
 	}

@@ -1,6 +1,8 @@
 package nodes
 
 import (
+	"path"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,6 +26,17 @@ func CreateCephClient(name string, caps ...string) Command {
 // WriteFile writes a file with a mode such as 0644, and creates its directory.
 func WriteFile(path, mode string, data []byte) Command {
 	return Command{Argv: []string{"install", "-D", "-m", mode, "/dev/stdin", path}, Stdin: data}
+}
+
+// ReplaceFile is WriteFile for a file that has the old or the new content after a power cut. It is not for /etc/pve.
+func ReplaceFile(file, mode string, data []byte) []Command {
+	temporary := file + ".new"
+	return []Command{
+		WriteFile(temporary, mode, data),
+		Change("sync", temporary),
+		Change("mv", "-f", temporary, file),
+		Change("sync", path.Dir(file)),
+	}
 }
 
 // JoinBySSH joins the node to the cluster of a member, which must accept the SSH key of root.
@@ -120,8 +133,12 @@ func LeaveStopped(services ...string) []Command {
 }
 
 // Get returns the body at a URL, as the node gets it. It fails for a status that means an error.
-func Get(url string) Command {
-	return Query("curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--max-time", "5", url)
+func Get(url string) Command { return curl(url) }
+
+// curl requests a URL from the node itself, so never through its proxy.
+func curl(url string, options ...string) Command {
+	always := []string{"curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--max-time", "5"}
+	return Query(slices.Concat(always, options, []string{url})...)
 }
 
 // makeTicket prints a ticket for a user, created by the code of Proxmox VE. Only root can do that.
@@ -182,11 +199,6 @@ func StopGuest(kind string, vmid int) Command {
 	return Change(tool, "stop", strconv.Itoa(vmid), "--skiplock", "1")
 }
 
-// WriteClusterFile writes a file below /etc/pve, where modes cannot be changed.
-func WriteClusterFile(path string, data []byte) Command {
-	return Command{Argv: []string{"tee", path}, Stdin: data}
-}
-
 // The network configuration of a node, and the timer that restores it.
 const (
 	interfacesFile = "/etc/network/interfaces" // with the suffix .new: changes from the API that are not active yet
@@ -204,6 +216,7 @@ func armRestore(d time.Duration) Command {
 // RestoreArmed exits with 3 if no timer is running that restores the network.
 func RestoreArmed() Command { return Query("systemctl", "is-active", restoreUnit+".timer") }
 
+// ReadFile shows a file of the node. Files in /etc/pve are read with ReadClusterFile.
 func ReadFile(path string) Command { return Query("cat", path) }
 
 // LeaveCluster separates a node from its cluster, as pvecm(1) describes it.

@@ -13,8 +13,8 @@ import (
 const CephConfigFile = "/etc/ceph/ceph.conf"
 
 // NoteBackup writes the time of a backup to pve.BackupNote.
-func NoteBackup(at time.Time) Command {
-	return WriteClusterFile(pve.DefaultFilesRoot+"/"+pve.BackupNote, []byte(strconv.FormatInt(at.Unix(), 10)+"\n"))
+func NoteBackup(at time.Time) []Command {
+	return ReplaceClusterFile(pve.DefaultFilesRoot+"/"+pve.BackupNote, []byte(strconv.FormatInt(at.Unix(), 10)+"\n"))
 }
 
 // PackNodeFiles writes a tar archive of /etc without /etc/pve, the SSH keys of root, and crontabs.

@@ -38,7 +38,7 @@ func Passing(err error) bool {
 	switch {
 	case errors.Is(err, context.Canceled):
 		return false
-	case has[*LostError](err):
+	case has[*LostError](err), errors.Is(err, ErrNotMounted):
 		return true
 	case !ok:
 		return false

@@ -51,16 +51,15 @@ const curlNoTLS = 35
 func (e Exporter) Read(ctx context.Context, collector string) (Output, error) {
 	path := "/metrics?collect[]=" + collector
 	if e.Secure {
-		return e.shell.Run(ctx, Query("curl", "--silent", "--show-error", "--fail", "--noproxy", "*", "--max-time", "5",
-			"--config", secure.CurlConfig, "--connect-to", "::"+e.address, "https://"+secure.ServerName+path))
+		return e.shell.Run(ctx, curl("https://"+secure.ServerName+path, "--config", secure.CurlConfig, "--connect-to", "::"+e.address))
 	}
 	get := func(scheme string) (Output, error) {
-		c := Query("curl", "--silent", "--fail", "--insecure", "--max-time", "5")
-		if e.password != "" {
-			c.Argv = append(c.Argv, "--noproxy", "*", "--config", "-")
-			c.Stdin = fmt.Appendf(nil, "user = \"%s:%s\"\n", secure.PagerUser, e.password)
+		url := scheme + e.address + path
+		if e.password == "" {
+			return e.shell.Run(ctx, curl(url, "--insecure"))
 		}
-		c.Argv = append(c.Argv, scheme+e.address+path)
+		c := curl(url, "--insecure", "--config", "-")
+		c.Stdin = fmt.Appendf(nil, "user = \"%s:%s\"\n", secure.PagerUser, e.password)
 		return e.shell.Run(ctx, c)
 	}
 	if !e.ownConfig {

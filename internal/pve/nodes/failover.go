@@ -1,13 +1,8 @@
 package nodes
 
 import (
-	"archive/tar"
-	"cmp"
-	"compress/gzip"
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"path"
 	"slices"
 	"strconv"
@@ -78,21 +73,15 @@ func completeOffer(ctx context.Context, shell Shell, config pve.FailoverConfig, 
 	}
 }
 
-// mountedProof is a file that each member of a cluster has while pmxcfs is mounted.
-const mountedProof = "corosync.conf"
-
 // readFailoverFiles reads the configuration of a cluster with these nodes.
 func readFailoverFiles(ctx context.Context, shell Shell, nodes []string) (pve.FailoverConfig, error) {
-	names := append(pve.FailoverFileNames(), mountedProof)
+	names := pve.FailoverFileNames()
 	for _, node := range nodes {
 		names = append(names, pve.GuestDir(node, "qemu"), pve.GuestDir(node, "lxc"))
 	}
 	files, err := readClusterFiles(ctx, shell, names)
 	if err != nil {
 		return pve.FailoverConfig{}, err
-	}
-	if files[mountedProof] == "" {
-		return pve.FailoverConfig{}, errors.New("the cluster file system is not mounted")
 	}
 	needs := map[pve.GuestRef]pve.GuestNeeds{}
 	for name, text := range files {
@@ -107,57 +96,13 @@ func readFailoverFiles(ctx context.Context, shell Shell, nodes []string) (pve.Fa
 	return pve.ParseFailoverConfig(files, needs), nil
 }
 
-// maxClusterFiles limits the unpacked size of files of /etc/pve. pmxcfs holds at most 128 MiB.
-const maxClusterFiles = 256 << 20
-
-// readClusterFiles returns files and the content of directories below /etc/pve, by their names there. Names need not exist.
-func readClusterFiles(ctx context.Context, shell Shell, names []string) (map[string]string, error) {
-	const root = "etc/pve/"
-	var args []string
-	for _, name := range names {
-		args = append(args, root+name)
-	}
-	out, err := shell.Run(ctx, pack(args...))
-	if err != nil {
-		return nil, err
-	}
-	for line := range strings.Lines(out.Stderr) { // tar only warns of a file that it cannot read
-		if strings.HasPrefix(line, "tar:") && !strings.Contains(line, "No such file or directory") {
-			return nil, errors.New(strings.TrimSpace(line))
-		}
-	}
-	unzipped, err := gzip.NewReader(strings.NewReader(out.Stdout))
-	if err != nil {
-		return nil, fmt.Errorf("read the files of /etc/pve: %w", err)
-	}
-	files := map[string]string{}
-	archive := tar.NewReader(io.LimitReader(unzipped, maxClusterFiles))
-	for {
-		header, err := archive.Next()
-		if errors.Is(err, io.EOF) {
-			return files, nil
-		}
-		text, readErr := io.ReadAll(archive)
-		if err := cmp.Or(err, readErr); err != nil {
-			return nil, fmt.Errorf("read the files of /etc/pve: %w", err)
-		}
-		if header.Typeflag == tar.TypeReg {
-			files[strings.TrimPrefix(header.Name, root)] = string(text)
-		}
-	}
-}
-
 // ReadAccepted reads the risks that users have accepted.
 func ReadAccepted(ctx context.Context, shell Shell) (pve.Accepted, error) {
-	files, err := readClusterFiles(ctx, shell, []string{pve.AcceptedFile, mountedProof})
-	if err == nil && files[mountedProof] == "" {
-		err = errors.New("the cluster file system is not mounted")
-	}
+	files, err := readClusterFiles(ctx, shell, []string{pve.AcceptedFile})
 	return pve.ParseAccepted(files[pve.AcceptedFile]), err
 }
 
 // WriteAccepted replaces the accepted risks in one step.
 func WriteAccepted(all pve.Accepted) []Command {
-	name := pve.DefaultFilesRoot + "/" + pve.AcceptedFile
-	return []Command{WriteClusterFile(name+".new", []byte(all.String())), Change("mv", "-f", name+".new", name)}
+	return ReplaceClusterFile(pve.DefaultFilesRoot+"/"+pve.AcceptedFile, []byte(all.String()))
 }

@@ -234,12 +234,12 @@ func (l *Lock) read(ctx context.Context, node string) (m pve.Members, h Holder, 
 	return m, h, nil
 }
 
-// run runs a command on a node. ok is false if it failed there.
+// run runs a command on a node. ok is false if it failed there. Without pmxcfs, its result shows nothing about the lock.
 func (l *Lock) run(ctx context.Context, node string, c Command) (stdout string, ok bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, lockCommand)
 	defer cancel()
 	out, err := l.nodes.Shell(node).Run(ctx, c)
-	if has[*CommandError](err) {
+	if has[*CommandError](err) && !errors.Is(err, ErrNotMounted) {
 		return out.Stdout, false, nil
 	}
 	return out.Stdout, err == nil, err
@@ -291,7 +291,7 @@ func (l *Lock) acquireAt(ctx context.Context, node string, again bool) (err erro
 	if err != nil {
 		return err
 	}
-	if _, written, err := l.run(ctx, node, Command{Argv: []string{"tee", lockHolder}, Stdin: append(text, '\n')}); err != nil || !written {
+	if _, written, err := l.run(ctx, node, writeClusterFile(lockHolder, append(text, '\n'))); err != nil || !written {
 		_, _, removeErr := l.run(ctx, node, removeDir(lockDir))
 		return errors.Join(fmt.Errorf("%s: cannot write %s", node, lockHolder), err, removeErr)
 	}

@@ -11,7 +11,7 @@ import (
 
 // A Shell runs commands as root on one node.
 type Shell interface {
-	// Run runs c. If its exit code is not 0, the error is a *CommandError.
+	// Run runs c.Words(). If its exit code is not 0, the error is a *CommandError.
 	Run(ctx context.Context, c Command) (Output, error)
 }
 
@@ -58,7 +58,7 @@ type CommandError struct {
 }
 
 func (e *CommandError) Error() string {
-	text := cmp.Or(strings.TrimSpace(e.Stderr), "no error message")
+	text := cmp.Or(strings.TrimSpace(strings.TrimSuffix(e.Stderr, MountedMark)), "no error message")
 	return fmt.Sprintf("%s: `%s` failed with exit code %d: %s", e.Node, e.Command, e.Code, text)
 }
 

@@ -136,7 +136,7 @@ const outputMark = "quorate: output"
 // commandLine returns the text for the login shell of the node, which can also be zsh, fish or csh. Some outputs are translated,
 // so it sets the language.
 func commandLine(c Command) string {
-	return "echo " + quote(outputMark) + "; exec env LANGUAGE= LC_ALL=C.UTF-8 " + c.String()
+	return "echo " + quote(outputMark) + "; exec env LANGUAGE= LC_ALL=C.UTF-8 " + c.Line()
 }
 
 func result(node string, c Command, stdout, stderr string, code int) (Output, error) {

@@ -33,7 +33,7 @@ func newMachines(t *testing.T, client ssh.PublicKey) *machines {
 	for i := range m.ssh {
 		m.ca[i] = testkit.NewCA(t)
 		m.ssh[i] = newServer(t, client, func(command string, _ []byte, out io.Writer) (int, bool) {
-			if command != "cat "+caFile {
+			if command != ReadFile(caFile).Line() {
 				return 1, false
 			}
 			_, _ = out.Write(m.ca[i].PEM)

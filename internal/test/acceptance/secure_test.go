@@ -172,13 +172,13 @@ func (c bootedCluster) checkWrongRuleChangesNothing(t *testing.T) {
 	first := c.machines[0]
 	const started = "systemctl show --property=MainPID --value quorate-prometheus"
 	before := first.sh(t, started)
-	first.do(t, nodes.WriteClusterFile(alertconfig.Path, []byte("groups: [{name: own, rules: [{record: mine, expr: 'sum(up'}]}]\n")))
+	first.do(t, nodes.WriteFile(alertconfig.Path, "0640", []byte("groups: [{name: own, rules: [{record: mine, expr: 'sum(up'}]}]\n")))
 	out, err := first.Run(t.Context(), nodes.Change("quorate", "pager", "install", "--auto-approve"))
 	t.Log(out.Stdout, out.Stderr)
 	if err == nil || !strings.Contains(out.Stdout+out.Stderr, "could not parse expression") || first.sh(t, started) != before {
 		t.Errorf("a wrong rule: %v", err)
 	}
-	first.do(t, nodes.WriteClusterFile(alertconfig.Path, []byte("alerts: {GuestNotBackedUp: {enabled: false}, StorageFull: {threshold: 99}}\n"+
+	first.do(t, nodes.WriteFile(alertconfig.Path, "0640", []byte("alerts: {GuestNotBackedUp: {enabled: false}, StorageFull: {threshold: 99}}\n"+
 		"groups: [{name: own, rules: [{record: mine, expr: 'sum(up)'}]}]\n")))
 	t.Log(first.sh(t, "quorate pager install --auto-approve"))
 	for _, b := range c.machines {

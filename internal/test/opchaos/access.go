@@ -158,13 +158,13 @@ func (c connection) Run(ctx context.Context, command nodes.Command) (nodes.Outpu
 			err = lost(errNoRoute)
 		case !n.ssh || n.sshDown:
 			err = lost(errors.New("connection refused"))
-		case !n.pmxcfs: // authorized_keys is a link into /etc/pve
+		case !n.pmxcfs && !n.remounts: // authorized_keys is a link into /etc/pve. An open connection survives a restart.
 			err = &nodes.LoginError{Node: n.name, Addr: n.address(), Err: errors.New("no supported methods remain")}
 		}
 		if err != nil {
 			return
 		}
-		if s = w.startCommand(n, command.Argv, string(command.Stdin)); !s.done {
+		if s = w.startCommand(n, command); !s.done {
 			done = make(chan struct{})
 			w.spawn(nil, func(caller *activity) {
 				defer close(done)

@@ -39,6 +39,7 @@ func actions() []action {
 		{name: "ssh-refuses", weight: 1, longest: 5 * time.Minute, do: func(w *world, a *activity, e event) {
 			w.during(a, e, w.pickNode(e).name, &w.pickNode(e).sshDown)
 		}},
+		{name: pmxcfsRestarts, do: armRestart}, // newRestarts chooses it
 		{name: "monitors-fail", weight: 1, longest: long, do: monitorsFail},
 		{name: "osd-fails", weight: 1, longest: long, do: func(w *world, a *activity, e event) {
 			if h := w.ceph.host(w.pickNode(e)); h != nil {

@@ -39,6 +39,7 @@ type node struct {
 	// Faults.
 	apiFault     apiFault
 	sshDown      bool
+	remounts     bool // pmxcfs restarts
 	slowPowerOff time.Duration
 }
 

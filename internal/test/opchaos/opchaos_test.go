@@ -53,7 +53,7 @@ func (w *world) story(lines int) string {
 }
 
 // explore plays sequences, and reports each sort of violation once, with its shortest sequence.
-func explore(t *testing.T, all []uint64, counts func(violation) bool) {
+func explore(t *testing.T, all []uint64, planOf func(uint64) plan, counts func(violation) bool) {
 	before := debug.SetGCPercent(1000) // a sequence keeps little memory, so the collector would run all the time
 	defer debug.SetGCPercent(before)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // only one goroutine has work at a time, and a change of the thread is slow
@@ -61,7 +61,7 @@ func explore(t *testing.T, all []uint64, counts func(violation) bool) {
 	examples := map[string]*world{}
 	exempted := map[string]int{}
 	for _, seed := range all {
-		w := playPlan(t, newPlan(seed))
+		w := playPlan(t, planOf(seed))
 		if *show != "" && len(all) == 1 && *only == "" {
 			t.Logf("seed %d\n%s", seed, w.story(len(w.diary)))
 		}
@@ -123,7 +123,7 @@ func TestChaos(t *testing.T) {
 	if err != nil {
 		t.Fatalf("-only: %v", err)
 	}
-	explore(t, seedsFrom(*firstSeed, *runs), func(v violation) bool { return wanted.MatchString(v.sort()) })
+	explore(t, seedsFrom(*firstSeed, *runs), newPlan, func(v violation) bool { return wanted.MatchString(v.sort()) })
 }
 
 func TestASampleOfSequencesHasNoViolation(t *testing.T) {
@@ -132,11 +132,20 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 		10328, 10671, 10702, 10817, 10941, 11118, 11138, 11205, 11436, 11765, 11888, 11934, 12209, 12395,
 		13504, 13642, 13750, 13768, 40180, 50240,
 	}
-	seeds := append(seedsFrom(1, 20), haveFoundFaults...)
+	all := func(violation) bool { return true }
 	if testing.Short() {
-		seeds = seeds[:4]
+		explore(t, seedsFrom(1, 4), newPlan, all)
+		return
 	}
-	explore(t, seeds, func(violation) bool { return true })
+	explore(t, append(seedsFrom(1, 20), haveFoundFaults...), newPlan, all)
+
+	// A restart of pmxcfs changes the course of a sequence, so that it can miss the fault that it has found.
+	withoutRestarts := func(seed uint64) plan {
+		p := newPlan(seed)
+		p.events = slices.DeleteFunc(p.events, func(e event) bool { return e.action == pmxcfsRestarts })
+		return p
+	}
+	explore(t, haveFoundFaults, withoutRestarts, all)
 }
 
 // Without this, a seed would not show its violation again, and a sequence could not be shortened.

@@ -90,6 +90,7 @@ func newPlan(seed uint64) plan {
 	p.work = newWork(rand.New(rand.NewPCG(seed, 1)))
 	p.shape = newShape(rand.New(rand.NewPCG(seed, 2)))
 	p.events = newEvents(rand.New(rand.NewPCG(seed, 3)), p.work)
+	p.events = append(p.events, newRestarts(rand.New(rand.NewPCG(seed, 4)))...)
 	return p
 }
 

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 // A shell runs one command on a node.
@@ -38,14 +40,31 @@ func (e exitStatus) Error() string { return fmt.Sprintf("exit %d %s", e.code, e.
 // errUnknown is the error of a command that the model does not play.
 var errUnknown = errors.New("command not found")
 
-func (w *world) startCommand(n *node, argv []string, stdin string) *shell {
-	s := &shell{world: w, n: n, argv: argv, stdin: stdin}
+func (w *world) startCommand(n *node, c nodes.Command) *shell {
+	s := &shell{world: w, n: n, argv: c.Argv, stdin: string(c.Stdin)}
 	w.spawn(n, func(a *activity) {
 		s.a = a
-		s.stdout, s.status = s.execute(argv)
+		if c.NeedsMount() {
+			s.stdout, s.status = s.executeGuarded(c.Argv)
+		} else {
+			s.stdout, s.status = s.execute(c.Argv)
+		}
 		s.done = true
 	})
 	return s
+}
+
+// executeGuarded plays the script that checks whether pmxcfs is mounted. Commands for files take no time, so one check is enough.
+func (s *shell) executeGuarded(argv []string) (stdout string, status exitStatus) {
+	s.meetRestart()
+	if !s.n.pmxcfs {
+		return "", exitStatus{nodes.NotMountedCode, nodes.NotMountedText}
+	}
+	stdout, status = s.execute(argv)
+	if status.code != 0 {
+		status.stderr += nodes.MountedMark
+	}
+	return stdout, status
 }
 
 // detach runs a command as a unit of its own.

@@ -37,6 +37,7 @@ type world struct {
 	ups       *ups
 	person    *person
 
+	restarts      []*cfsRestart
 	pendingEvents int
 	history
 	diary []string

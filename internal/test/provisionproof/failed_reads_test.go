@@ -214,7 +214,7 @@ func (p *readProof) prove(name string, part func(*tape) ([]engine.Change, error)
 	return recorded, want
 }
 
-// failuresOf returns the errors of a read: a lost connection, and a failure on the node.
+// failuresOf returns the errors of a read: a lost connection, a failure on the node, and a restart of pmxcfs.
 func failuresOf(u use) []error {
 	switch u.way {
 	case "API":
@@ -228,12 +228,23 @@ func failuresOf(u use) []error {
 		if strings.HasPrefix(u.what, "ping ") {
 			code = -1 // 1 is an answer: no reply
 		}
-		return []error{
+		return append(restartFailures(u),
 			&nodes.LostError{Node: u.node, What: u.what, Err: io.EOF},
 			&nodes.CommandError{Node: u.node, Command: u.what, Code: code, Stderr: "Input/output error"},
-		}
+		)
 	}
 	return []error{syscall.EIO}
+}
+
+// restartFailures returns the errors of a command while pmxcfs restarts: that of the check for the mount, and that of cat alone.
+func restartFailures(u use) (failures []error) {
+	if nodes.Query(strings.Fields(u.what)...).NeedsMount() {
+		failures = append(failures, &nodes.CommandError{Node: u.node, Command: u.what, Code: nodes.NotMountedCode, Stderr: nodes.NotMountedText})
+	}
+	if strings.HasPrefix(u.what, "cat /etc/pve/") {
+		failures = append(failures, &nodes.CommandError{Node: u.node, Command: u.what, Code: 1, Stderr: "cat: No such file or directory\n"})
+	}
+	return failures
 }
 
 // judge returns what a part of a step did wrong after a failed read, or "".

@@ -68,6 +68,9 @@ func cloneEach[K comparable, V any](m map[K]*V, deeper func(*V)) map[K]*V {
 
 // etcPVE are the files below /etc/pve as a node sees them, without ceph.conf.
 func (n *node) etcPVE() map[string]string {
+	if n.unmounted {
+		return nil
+	}
 	c, f := n.c, n.view()
 	rules := choose(c.opt.Version == V84, haGroups, haRules)
 	files := map[string]string{

@@ -155,6 +155,7 @@ func cfsPath(name string) (below string, ok bool) {
 
 // needCFS refuses a write into pmxcfs that the node cannot make.
 func (n *node) needCFS() {
+	refuseIf(n.unmounted, 1, "No such file or directory")
 	refuseIf(n.alone != nil && n.locked, 1, "No such file or directory") // it is being replaced
 	refuseIf(!n.quorate || n.frozen != nil, 1, "Permission denied")
 }
@@ -179,7 +180,7 @@ func (n *node) readFile(name string) (text string, there bool) {
 	case name == "/etc/corosync/corosync.conf":
 		return n.c.corosyncText(), hasCorosync
 	case below == "ceph.conf" || name == "/etc/ceph/ceph.conf":
-		if there = n.c.ceph != nil && n.inCluster() && (inCFS || !n.reinstalled); there {
+		if there = n.c.ceph != nil && n.inCluster() && !n.unmounted && (inCFS || !n.reinstalled); there {
 			text = n.c.ceph.confText()
 		}
 	case inCFS:

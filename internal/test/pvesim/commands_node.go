@@ -57,7 +57,7 @@ func moveFile(s *shell) {
 func removeFiles(s *shell) {
 	for _, name := range strings.Fields(s.args[1]) {
 		delete(s.files, name)
-		if below, inCFS := cfsPath(name); inCFS && s.quorate {
+		if below, inCFS := cfsPath(name); inCFS && s.quorate && !s.unmounted {
 			delete(s.own().private, below)
 		}
 		s.keyless = s.keyless || name == "/etc/corosync/authkey" && s.inCluster()

@@ -26,6 +26,9 @@ type Rule struct {
 	Reason string
 	Body   string
 
+	// Unmounted restarts pmxcfs during a command, so that /etc/pve is an empty directory.
+	Unmounted bool
+
 	Hang        bool          // accept, never answer
 	Slow        time.Duration // answer late, in wall time
 	CloseBefore bool          // close the connection, nothing done

@@ -26,7 +26,8 @@ func (n *node) intercept(line, stdin string) output {
 		cut = out.cut
 		return Reply{Stdout: out.stdout, Stderr: out.stderr, Exit: out.exit}
 	}
-	reply := n.c.opt.Intercept(ShellCommand{Node: n.id, Words: splitWords(line), Stdin: stdin}, simulate)
+	command, _ := withoutGuard(line)
+	reply := n.c.opt.Intercept(ShellCommand{Node: n.id, Words: splitWords(command), Stdin: stdin}, simulate)
 	return output{stdout: reply.Stdout, stderr: reply.Stderr, exit: reply.Exit, cut: cut}
 }
 

@@ -12,6 +12,8 @@ import (
 
 // node is one machine of the cluster. Its fields are guarded by Cluster.mu.
 type node struct {
+	unmounted bool // pmxcfs restarts during the current command
+
 	c    *Cluster
 	id   int
 	spec Machine

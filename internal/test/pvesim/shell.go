@@ -46,6 +46,7 @@ type output struct {
 
 // runCommand runs a command line that came over SSH.
 func (n *node) runCommand(line, stdin string) (out output) {
+	line, guarded := withoutGuard(line)
 	n.c.update(func() {
 		rule := n.c.matchCommand(n, line)
 		switch {
@@ -54,7 +55,7 @@ func (n *node) runCommand(line, stdin string) (out output) {
 		case rule != nil && rule.Status != 0:
 			out = output{stderr: rule.Reason + "\n", exit: rule.Status}
 		default:
-			out = n.executeAnywhere(line, stdin)
+			out = n.executeGuarded(line, stdin, guarded, rule != nil && rule.Unmounted)
 		}
 		n.c.record(Call{Node: n.id, Method: "SSH", Path: line, Status: out.exit, Identity: "root"})
 		crashed := n.c.countRequest()
@@ -273,10 +274,12 @@ func (s *sshServer) session(ch ssh.Channel, sent <-chan *ssh.Request) bool {
 			before, command = m[1]+"\n", m[2]
 		}
 		var out output
-		if process := s.n.processFor(command); process != nil {
+		inner, guarded := withoutGuard(command)
+		if process := s.n.processFor(inner); process != nil {
 			_, _ = io.WriteString(ch, before) // the process notices a client that is gone
 			before = ""
-			out.exit = s.streamProcess(process, command, ch, sent)
+			out.exit = s.streamProcess(process, inner, ch, sent)
+			out.stderr = choose(guarded && out.exit != 0, mountedMark, "")
 		} else {
 			stdin, err := io.ReadAll(io.LimitReader(ch, 256<<20)) // programs are uploaded this way
 			if err != nil {
