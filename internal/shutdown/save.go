@@ -97,18 +97,21 @@ func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, no
 	if err = errors.Join(err, scriptErr); err != nil {
 		return false, err
 	}
+	ownState := []nodes.Command{nodes.RemoveFile(nodeStateFile)}
+	if own {
+		ownState = nodes.ReplaceFile(nodeStateFile, "0600", part)
+	}
 	commands := []nodes.Command{
 		nodes.WriteFile(MetricsFile, "0644", stateMetric("off", "", state.Began)),
 		nodes.WriteFile(scriptFile, "0644", text),
 		nodes.WriteFile(unitFile, "0644", []byte(unitText)),
-		nodes.RemoveFile(nodeStateFile),
+	}
+	commands = append(commands, ownState...)
+	commands = append(commands,
 		nodes.Change("sync", scriptFile, unitFile), // the power can fail at any time
 		nodes.WriteFile(startDropIn, "0644", []byte(dropInText)),
 		nodes.Change("sync", startDropIn),
-	}
-	if own {
-		commands[3] = nodes.WriteFile(nodeStateFile, "0600", part)
-	}
+	)
 	if err := run(commands...); err != nil {
 		return false, fmt.Errorf("%s starts its guests as usual at its next boot: %w", node, err)
 	}
