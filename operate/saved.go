@@ -1,6 +1,7 @@
 package operate
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -41,7 +42,12 @@ func writeSaved[T any](ctx context.Context, c *operation.Cluster, file string, v
 		return err
 	}
 	return onNodeWithQuorum(ctx, c, "write "+file, func(ctx context.Context, node string) error {
-		return c.Run(ctx, node, nodes.ReplaceClusterFile(file, text)...)
+		for _, command := range nodes.ReplaceClusterFile(file, text) {
+			if err := cmp.Or(c.Run(ctx, node, command), ctx.Err()); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 }
 
