@@ -163,6 +163,8 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 	file := c.Flag("notify", "Read the addresses from this file, one in each line.").Required().String()
 	datacenter := c.Flag("datacenter", "Read the sender of e-mail from this copy of datacenter.cfg.").Default(pager.DatacenterConfig).String()
 	state := c.Flag("state", "Write the receivers that get no messages to this file.").String()
+	// The unit has no flag for it, so that it also starts an earlier version of the program.
+	stateDir := c.Flag("state-dir", "Keep critical messages that were not sent yet in this directory.").Envar("STATE_DIRECTORY").String()
 	return subcommand{c, func(_, stderr io.Writer) (int, error) {
 		text, err := textfile.Read(*file, textfile.MaxConfig)
 		if err != nil {
@@ -185,6 +187,14 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		sender, proxy := pager.ReadDatacenter(*datacenter)
 		r := &pager.Relay{Notify: to, Now: time.Now, Log: log, Sender: sender, Client: pager.NewClient(proxy), State: *state, Shutdown: operate.ShutdownMetrics}
 		r.Prometheus = fmt.Sprint("http://127.0.0.1:", pager.PrometheusPort)
+		r.Alertmanager = fmt.Sprint("http://127.0.0.1:", pager.AlertmanagerPort)
+		host, _ := os.Hostname() // a message is right without it
+		r.Node, _, _ = strings.Cut(host, ".")
+		if *stateDir != "" {
+			r.Storage = pager.StateDir(*stateDir)
+		} else {
+			log.Warn("the service has no state directory, so a reset can lose a message: run `quorate setup`")
+		}
 		err = r.Serve(ctx, l)
 		return 0, err
 	}}

@@ -83,6 +83,34 @@ func startNode(t *testing.T, c Config, self Node, client *http.Client) *testNode
 		"group_interval: "+retryInterval.String(), "group_interval: 24s", "peer-timeout="+peerTimeout.String(), "peer-timeout=8s",
 		"--web.listen", "--log.level=warn --web.listen",
 	)
+	start := writeFiles(t, c, self, root, change)
+	l, err := net.Listen("tcp", local(relay))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan error, 1)
+	r := &Relay{Notify: c.Notify, Now: time.Now, Log: slog.New(slog.DiscardHandler), Client: client}
+	r.Alertmanager = "http://" + local(alertmanager)
+	r.Storage = StateDir(root)
+	go func() { done <- r.Serve(ctx, l) }()
+	t.Cleanup(func() {
+		cancel()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})
+	n := &testNode{Node: self, start: start, chain: Chain{
+		"http://" + local(prometheus), "http://" + local(alertmanager), "http://" + local(relay), nil, http.DefaultClient,
+		func(line string) { t.Logf("%s: %s", self.Name, line) },
+	}}
+	n.alertmanager = run(t, start[alertmanagerUnit]...)
+	return n
+}
+
+// writeFiles writes the changed files of a pager below root, and returns the commands of its units.
+func writeFiles(t *testing.T, c Config, self Node, root string, change *strings.Replacer) map[string][]string {
+	t.Helper()
 	files, err := c.Files(self)
 	if err != nil {
 		t.Fatal(err)
@@ -103,26 +131,7 @@ func startNode(t *testing.T, c Config, self Node, client *http.Client) *testNode
 			}
 		}
 	}
-	l, err := net.Listen("tcp", local(relay))
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	done := make(chan error, 1)
-	r := &Relay{Notify: c.Notify, Now: time.Now, Log: slog.New(slog.DiscardHandler), Client: client}
-	go func() { done <- r.Serve(ctx, l) }()
-	t.Cleanup(func() {
-		cancel()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
-	})
-	n := &testNode{Node: self, start: start, chain: Chain{
-		"http://" + local(prometheus), "http://" + local(alertmanager), "http://" + local(relay), nil, http.DefaultClient,
-		func(line string) { t.Logf("%s: %s", self.Name, line) },
-	}}
-	n.alertmanager = run(t, start[alertmanagerUnit]...)
-	return n
+	return start
 }
 
 func run(t *testing.T, argv ...string) *exec.Cmd {

@@ -1,5 +1,6 @@
 // Package pager runs Prometheus and Alertmanager on some nodes of the cluster, and a relay that sends their messages. It needs
-// no quorum, Ceph or HA. The Alertmanagers synchronize, so that an alert is sent once although all of them have it.
+// no quorum, Ceph or HA. The Alertmanagers synchronize, so that an alert is sent once although all of them have it. Only a loss
+// of quorum is sent by each pager.
 package pager
 
 import (
@@ -50,7 +51,10 @@ const (
 )
 
 func Dirs() []string {
-	return []string{Dir, "/var/lib/quorate-prometheus", "/var/lib/quorate-alertmanager", DataDir, "/var/lib/private/quorate-alertmanager"}
+	return []string{
+		Dir, "/var/lib/quorate-prometheus", "/var/lib/quorate-alertmanager", "/var/lib/quorate-relay",
+		DataDir, "/var/lib/private/quorate-alertmanager", "/var/lib/private/quorate-relay",
+	}
 }
 
 const (
@@ -60,6 +64,7 @@ const (
 	startedAlert     = "ClusterStarted"
 	shutdownAlert    = "ClusterShutdown"
 	offAlert         = "ClusterOff"
+	quorumAlert      = "ClusterQuorumLost"
 )
 
 // Wanted is the number of pagers in a cluster that has as many nodes. A message is then sent even if two nodes fail.

@@ -133,5 +133,6 @@ func (c Config) relayService() []byte {
 		"LoadCredential=datacenter:"+DatacenterConfig,
 		"SetCredential=datacenter:none",
 		"RuntimeDirectory=quorate-relay",
+		"StateDirectory=quorate-relay",
 		"ExecStart="+c.Program+" pager relay --notify=${CREDENTIALS_DIRECTORY}/notify --datacenter=${CREDENTIALS_DIRECTORY}/datacenter --state="+UndeliveredFile)
 }

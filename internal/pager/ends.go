@@ -3,7 +3,6 @@ package pager
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -33,7 +32,7 @@ type openAlert struct{ receiver, labels string }
 func (o *openAlerts) id(receiver string, a Alert) string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.ids[openAlert{receiver, fmt.Sprint(a.Labels)}]
+	return o.ids[openAlert{receiver, a.key()}]
 }
 
 // begin returns the time before which this process has sent nothing.
@@ -52,7 +51,7 @@ func (o *openAlerts) update(receiver string, m Message) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for _, a := range m.Alerts {
-		key := openAlert{receiver, fmt.Sprint(a.Labels)}
+		key := openAlert{receiver, a.key()}
 		if a.Status == "firing" {
 			o.ids[key] = a.id()
 		} else {

@@ -109,11 +109,13 @@ func (e *evidence) sentTimes(ctx context.Context, a Alert, at time.Time) (all []
 	return all, err
 }
 
+// pagersDiffer is the time by which an alert can start earlier on another pager, which evaluates its rules at other times.
+const pagersDiffer = 30 * time.Second
+
 // othersHaveSent returns whether another pager has sent an alert of this name since the start of this one.
 func (e *evidence) othersHaveSent(ctx context.Context, a Alert) bool {
-	const earlier = 30 * time.Second // the pagers evaluate their rules at different times
 	times, err := e.sentTimes(ctx, a, e.now)
-	return err == nil && slices.ContainsFunc(times, func(sent time.Time) bool { return sent.After(a.StartsAt.Add(-earlier)) })
+	return err == nil && slices.ContainsFunc(times, func(sent time.Time) bool { return sent.After(a.StartsAt.Add(-pagersDiffer)) })
 }
 
 // othersMayHaveSent returns whether the start of an alert may have been sent before this process began at since, or by another
@@ -148,7 +150,7 @@ func (e *evidence) endOf(ctx context.Context, a Alert) end {
 	switch a.Labels["alertname"] {
 	case "NodeDown", "NodeNotBack", "NodeCorosyncDown":
 		return e.endOfNode(ctx, a, afterEnd)
-	case "ClusterQuorumLost":
+	case quorumAlert:
 		quorum, err := e.query(ctx, fmt.Sprintf("quorate:cluster_quorate{cluster=%q} == 1", a.Labels["cluster"]), afterEnd)
 		if err != nil || len(quorum) == 0 {
 			return endUnknown
@@ -175,7 +177,7 @@ func (e *evidence) endOf(ctx context.Context, a Alert) end {
 // stillMissing returns the nodes that are offline at the end of an outage, and the guests that are off. It is "" for other alerts.
 // The nodes get some minutes to boot before NodeDown fires.
 func (e *evidence) stillMissing(ctx context.Context, a Alert) string {
-	if name := a.Labels["alertname"]; name != "ClusterQuorumLost" && name != "ClusterUnreachable" {
+	if name := a.Labels["alertname"]; name != quorumAlert && name != "ClusterUnreachable" {
 		return ""
 	}
 	var sentences []string

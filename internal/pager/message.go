@@ -37,8 +37,8 @@ type Alert struct {
 	missing string // what is not back at its end
 }
 
-// id distinguishes an alert from others, and from the same alert at another time.
-func (a Alert) id() string { return fmt.Sprint(a.Labels, a.StartsAt.UnixNano()) }
+// id distinguishes an alert from others, and from the same alert at another time. The API of Alertmanager has only milliseconds.
+func (a Alert) id() string { return fmt.Sprint(a.Labels, a.StartsAt.UnixMilli()) }
 
 func (m Message) only(name string) bool {
 	return len(m.Alerts) > 0 && !slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Labels["alertname"] != name })

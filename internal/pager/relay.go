@@ -26,6 +26,9 @@ import (
 // After a failure, the relay answers with a status for which Alertmanager does not repeat the request at once. The next
 // attempt comes with the next interval of the alert's group, and begins with the question whether another pager has sent
 // the message in the meantime. So a message arrives once, also after an outage that all pagers saw.
+//
+// The message about a loss of quorum is the exception: each relay sends it at once, because its node is about to be reset. Critical
+// alerts that may not have been sent stay in an outbox, which outlasts the reset.
 type Relay struct {
 	Notify []Address
 	Now    func() time.Time
@@ -37,6 +40,12 @@ type Relay struct {
 	Shutdown string
 	// Prometheus is the URL of the pager's Prometheus, with which the ends of alerts are checked. Without it, each end is sent.
 	Prometheus string
+	// Alertmanager is the URL of the pager's Alertmanager. Without it, the relay sends only webhooks.
+	Alertmanager string
+	// Storage keeps the outbox. Without it, a restart loses the messages that were not sent.
+	Storage Storage
+	// Node is the name of the pager's node.
+	Node string
 
 	mu       sync.Mutex
 	test     Trial
@@ -47,6 +56,8 @@ type Relay struct {
 	boots    map[bootMessage]time.Time
 	repeats  repeats
 	open     openAlerts
+	outbox   outbox
+	urgent   urgentSends
 }
 
 type message struct{ alert, kind string }
@@ -76,10 +87,15 @@ func (f failure) lasts(now time.Time) bool {
 	return f.refused || f.at.Sub(f.since) >= outageLimit && now.Sub(f.at) < failureLasts
 }
 
+// pauses returns whether the service has just refused a message, and gets no further one yet.
+func (f failure) pauses(now time.Time) bool { return f.refused && now.Sub(f.at) < refusedPause }
+
 const (
 	// sendTimeout is the time limit of one message. After peerTimeout, the next pager sends it.
 	sendTimeout = 25 * time.Second
 	peerTimeout = 30 * time.Second
+	// stopTimeout is the time in which running messages end when the relay stops. It is less than TimeoutStopSec of the unit.
+	stopTimeout = sendTimeout + 2*time.Second
 	// retryInterval is the time between two attempts of one pager. The attempts of three pagers are then peerTimeout apart.
 	// After one minute, the first and the third pager would send at the same time, and the message would come twice.
 	retryInterval = 3 * peerTimeout
@@ -168,20 +184,24 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	defer cancel()
 	var failed []string
 	for _, t := range to {
-		err := r.sendOnce(ctx, t, m)
+		err := r.sendWebhook(ctx, t, m)
 		r.recordTest(t, m, err)
 		if err == nil {
 			continue
 		}
 		failed = append(failed, fmt.Sprintf("%s: %s", t.to.Kind(), t.to.clean(err)))
-		if errors.Is(err, errUndecided) {
-			r.Log.Info("message waits", "to", t.String(), "reason", err)
-		} else {
-			r.Log.Error("message not delivered, the next attempt follows", "to", t.String(), "kind", t.to.Kind(), "err", t.to.clean(err))
-		}
+		r.logFailure(t, err)
 	}
 	if failed != nil {
 		http.Error(w, strings.Join(failed, "; "), http.StatusUnprocessableEntity)
+	}
+}
+
+func (r *Relay) logFailure(t receiver, err error) {
+	if errors.Is(err, errUndecided) {
+		r.Log.Info("message waits", "to", t.String(), "reason", err)
+	} else {
+		r.Log.Error("message not delivered, the next attempt follows", "to", t.String(), "kind", t.to.Kind(), "err", t.to.clean(err))
 	}
 }
 
@@ -196,8 +216,7 @@ func (r *Relay) sendOnce(ctx context.Context, t receiver, m Message) error {
 		}
 		return r.do(ctx, http.MethodGet, request{url: t.to.URL, confirmed: func(status int, _ []byte) bool { return status < 300 }})
 	}
-	last := r.lastFailure(t)
-	if last.refused && r.Now().Sub(last.at) < refusedPause && !m.only(testAlert) {
+	if last := r.lastFailure(t); last.pauses(r.Now()) && !m.only(testAlert) {
 		return last.err
 	}
 	m, err := r.withOnlyNews(ctx, t, m)
@@ -208,33 +227,45 @@ func (r *Relay) sendOnce(ctx context.Context, t receiver, m Message) error {
 		return errRepeated
 	}
 	title, body := m.Text(r.Now())
-	err = withoutURL(r.send(ctx, t.to, note{title, body, m.rings()}))
-	if err != nil && ctx.Err() != nil {
-		err = fmt.Errorf("no answer within %s", sendTimeout)
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if err != nil {
-		_, refused := errors.AsType[*refusedError](err)
-		now := r.Now()
-		if last.err == nil {
-			last.since = now
-		}
-		r.failures[t.path] = failure{last.since, now, err, refused}
+	if err := r.deliver(ctx, t, note{title, body, m.rings()}); err != nil {
 		return err
 	}
-	delete(r.failures, t.path)
 	r.repeats.add(t.path, m, r.Now())
 	r.open.update(t.path, m)
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	for _, a := range m.Alerts {
 		if a.Status == "resolved" {
 			r.ended[t.path+a.id()] = r.Now()
 		} else {
 			r.sent[message{a.Labels["alertname"], t.to.Kind()}] = r.Now()
 			r.noteBoot(t, a)
+			r.outbox.settle(t.path, a)
 		}
 	}
 	return nil
+}
+
+// deliver sends a text, and records whether the receiver works.
+func (r *Relay) deliver(ctx context.Context, t receiver, n note) error {
+	last := r.lastFailure(t)
+	err := withoutURL(r.send(ctx, t.to, n))
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("no answer within %s", sendTimeout)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err == nil {
+		delete(r.failures, t.path)
+		return nil
+	}
+	_, refused := errors.AsType[*refusedError](err)
+	now := r.Now()
+	if last.err == nil {
+		last.since = now
+	}
+	r.failures[t.path] = failure{last.since, now, err, refused}
+	return err
 }
 
 func (r *Relay) lastFailure(t receiver) failure {
@@ -308,18 +339,34 @@ func (r *Relay) reportFailures() string {
 	return metric
 }
 
+// Serve answers requests and watches Alertmanager until ctx ends. It returns when the running messages have ended.
 func (r *Relay) Serve(ctx context.Context, l net.Listener) error {
-	s := &http.Server{Handler: r, ReadTimeout: 10 * time.Second, WriteTimeout: sendTimeout + 5*time.Second, ErrorLog: slog.NewLogLogger(r.Log.Handler(), slog.LevelWarn)}
-	stop := context.AfterFunc(ctx, func() {
-		// Running messages have this time to end.
-		end, cancel := context.WithTimeout(context.WithoutCancel(ctx), 3*time.Second)
-		defer cancel()
-		if s.Shutdown(end) != nil {
-			_ = s.Close()
-		}
-	})
+	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	if err := s.Serve(l); !errors.Is(err, http.ErrServerClosed) {
+	if r.Alertmanager != "" {
+		w := newWatch(r)
+		var watching sync.WaitGroup
+		watching.Go(func() { w.run(ctx) })
+		defer func() {
+			stop()
+			watching.Wait()
+			w.save()
+		}()
+	}
+	s := &http.Server{Handler: r, ReadTimeout: 10 * time.Second, WriteTimeout: sendTimeout + 5*time.Second, ErrorLog: slog.NewLogLogger(r.Log.Handler(), slog.LevelWarn)}
+	failed := make(chan error, 1)
+	go func() { failed <- s.Serve(l) }()
+	select {
+	case err := <-failed:
+		return err
+	case <-ctx.Done():
+	}
+	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
+	defer cancel()
+	if s.Shutdown(end) != nil {
+		_ = s.Close()
+	}
+	if err := <-failed; !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil

@@ -202,14 +202,15 @@ type pagerStory struct {
 	faults   []string
 	critical string
 	solved   string
+	senders  int // pagers that may send the critical message: each one that runs reports a loss of quorum
 }
 
 func (p *people) stories(t *testing.T, l *lab.Lab, begun time.Time) {
 	const quorumBack = "the cluster has quorum again"
 	for _, s := range []pagerStory{
-		{"pve3 is lost", []string{"node-down 3"}, "Node pve3 is down", "node pve3 is back"},
-		{"the quorum is lost: corosync dies on two nodes", []string{"corosync-kill 2", "corosync-kill 3"}, "quorum", quorumBack},
-		{"all nodes but one are lost", []string{"node-down 2 3"}, "quorum", quorumBack},
+		{"pve3 is lost", []string{"node-down 3"}, "Node pve3 is down", "node pve3 is back", 1},
+		{"the quorum is lost: corosync dies on two nodes", []string{"corosync-kill 2", "corosync-kill 3"}, "quorum", quorumBack, 3},
+		{"all nodes but one are lost", []string{"node-down 2 3"}, "quorum", quorumBack, 1},
 	} {
 		p.story(t, l, begun, s)
 	}
@@ -256,8 +257,10 @@ func (p *people) story(t *testing.T, l *lab.Lab, begun time.Time, s pagerStory) 
 	wait("Solved:", s.solved)
 	time.Sleep(nothingMore)
 	p.tell(t, begun, p.since(from))
-	if critical, solved := count("CRITICAL", ""), count("Solved:", s.solved); critical != 2 || solved != 2 {
-		t.Errorf("%s: %d critical messages by two ways, %d when it was over; want one each by each way", s.what, critical, solved)
+	critical, solved := count("CRITICAL", ""), count("Solved:", s.solved)
+	if critical != count("CRITICAL", s.critical) || critical > 2*s.senders || solved != 2 {
+		t.Errorf("%s: %d critical messages by two ways, %d when it was over; want one from up to %d pagers, and one end, by each way",
+			s.what, critical, solved, s.senders)
 	}
 }
 
