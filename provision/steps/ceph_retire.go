@@ -173,10 +173,19 @@ func (r retirement) checkCopies(o *Op) error {
 	})
 }
 
-// stopAndCheck stops the OSDs on their node, and checks the copies before and after that. If the second check fails, it starts those
-// again that were up, because their copies may be needed now.
-func (r retirement) stopAndCheck(o *Op, node string) error {
-	if err := r.checkCopies(o); err != nil {
+// stopAndCheck stops the OSDs on their node, and makes checkCopies and the other checks before and after that. If one fails then, it
+// starts those again that were up, because their copies may be needed now.
+func (r retirement) stopAndCheck(o *Op, node string, others ...func(*Op) error) error {
+	check := func() error {
+		err := r.checkCopies(o) // first, because it can wait for minutes
+		for _, other := range others {
+			if err == nil {
+				err = other(o)
+			}
+		}
+		return err
+	}
+	if err := check(); err != nil {
 		return err
 	}
 	ceph := cephShell{o, r.cephNode}
@@ -185,7 +194,7 @@ func (r retirement) stopAndCheck(o *Op, node string) error {
 		return err
 	}
 	if err = r.stop(o, node); err == nil {
-		err = r.checkCopies(o)
+		err = check()
 	}
 	if err == nil {
 		return nil

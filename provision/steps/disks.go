@@ -24,7 +24,7 @@ func (o *Op) readDisks(node string) (d nodeDisks, err error) {
 	}
 	d.volumes, err = nodes.ReadOSDVolumes(o.ctx, o.Nodes.Shell(node))
 	if commandFailed(err) {
-		err = advise(err, node, "if a dead disk makes LVM fail, pull it and run the command again")
+		err = advise(err, node, "run `lvs` and `dmesg -T` on this node to find out why LVM fails")
 	}
 	return d, err
 }

@@ -74,7 +74,8 @@ type osdMetadata struct {
 func (c cephShell) osdMetadata(id int) (osdMetadata, error) {
 	meta, err := askCeph[osdMetadata](c, "osd", "metadata", strconv.Itoa(id))
 	if exitedWith(err, cephNotFound) || err == nil && meta.Host == "" {
-		return meta, fmt.Errorf("%s has never run, so Ceph does not know its node and its disk; remove it with `ceph osd purge %d`", osdName(id), id)
+		return meta, fmt.Errorf("%s has not reported its node and its disk to Ceph; if no task is creating it and `ceph osd safe-to-destroy %d` agrees, "+
+			"remove it with `ceph osd purge %[2]d`", osdName(id), id)
 	}
 	meta.Host, _, _ = strings.Cut(meta.Host, ".")
 	return meta, err

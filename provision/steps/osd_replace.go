@@ -28,7 +28,8 @@ type OSDReplacement struct {
 
 	mu       sync.Mutex
 	decision *osdDecision
-	last     osdView // the latest one of the old OSD
+	accepted *pve.Disk // the new disk, since the first read that had no reason against it
+	last     osdView   // the latest one of the old OSD
 	file     *spec.Cluster
 }
 
@@ -50,6 +51,7 @@ type osdView struct {
 	done  string // why there is nothing to replace, or ""
 	data  copies.Cluster
 	disks nodeDisks
+	uses  diskUses
 
 	old         *copies.OSD // nil after its destruction
 	placeholder bool        // the ID is still that of the destroyed OSD
@@ -114,7 +116,13 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	}
 	osd, _ := v.data.OSD(r.ID)
 	v.placeholder = osd.Destroyed()
+	if v.uses, err = o.readDiskUses(v.disks, v.data.Map); err != nil {
+		return v, err
+	}
 	if v.target, err = r.findNewDisk(o, v); err != nil {
+		return v, err
+	}
+	if err := r.checkStillUsable(v); err != nil {
 		return v, err
 	}
 	err = r.decide(ceph, &v)
@@ -209,8 +217,14 @@ func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
 		return []engine.Change{remark("", name, v.done)}, nil
 	}
 	changes := []engine.Change{remark(v.Node, name+"/disk", "the old disk of "+name+": "+v.Data.String()+r.whereIs(v))}
-	if others := v.sharers(); len(others) > 0 {
-		changes = append(changes, remark(v.Node, name+"/others", "the disk also has volumes of "+osdNames(others)+", which stay"))
+	if uses := v.uses.besideOSD(v.osdRecord); len(uses) > 0 {
+		changes = append(changes, remark(v.Node, name+"/others", "the disk also has "+strings.Join(uses, ", ")+"; that is not changed"))
+	}
+	if v.Data.Partition != "" {
+		changes = append(changes, remark(v.Node, name+"/partition", name+" is on a partition, but the new OSD needs a whole empty disk"))
+	}
+	if v.target.osd != nil {
+		changes = append(changes, remark(v.Node, name+"/new", "the new disk has "+osdName(v.target.osd.ID)+" already, so no OSD is created"))
 	}
 	c := engine.Change{Node: v.Node, Path: name + "/record", From: v.UUID, To: v.settings(), Action: engine.Create}
 	c.Text = "save the settings of " + name + " (" + v.settings() + ")"
@@ -220,10 +234,7 @@ func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
 		why = v.refusal(v.data, v.old != nil && v.moves())
 	}
 	if why == "" {
-		var err error
-		if why, err = r.whyNoDB(o, v); err != nil {
-			return nil, err
-		}
+		why = r.whyNoDB(v)
 	}
 	if why != "" {
 		c.Text = "replace " + name
@@ -242,16 +253,13 @@ func (r *OSDReplacement) whereIs(v osdView) string {
 	return "; the node does not see it any more"
 }
 
-// sharers returns the other OSDs that fail when the old disk is pulled.
-func (v osdView) sharers() []int {
-	disk, _ := v.disks.named(v.Data.Name)
-	var ids []int
-	for _, volume := range v.disks.volumesOn(disk) {
-		if osd, ours := v.data.WithUUID(volume.UUID); ours && slices.Contains(v.Earlier, volume.UUID) && !slices.Contains(ids, osd.ID) {
-			ids = append(ids, osd.ID)
-		}
+// keepOldDisk returns why the old disk must stay in the node, or "" if it can be pulled.
+func (v osdView) keepOldDisk() string {
+	uses := v.uses.besideOSD(v.osdRecord)
+	if len(uses) == 0 {
+		return ""
 	}
-	return ids
+	return "do not pull the old disk: it also has " + strings.Join(uses, ", ")
 }
 
 func (r *OSDReplacement) planDrain(o *Op, v osdView) ([]engine.Change, error) {
@@ -285,7 +293,7 @@ func (r *OSDReplacement) planDestroy(o *Op, v osdView) ([]engine.Change, error) 
 
 func (r *OSDReplacement) destroy(o *Op, v osdView) error {
 	ceph := cephShell{o, v.cephNode}
-	if err := v.stopAndCheck(o, v.Node); err != nil {
+	if err := v.stopAndCheck(o, v.Node, r.checkNewDisks); err != nil {
 		return err
 	}
 	if !v.moves() { // else Ceph marks the OSD out after ten minutes, and fills the other OSDs of the node
@@ -335,8 +343,11 @@ func (r *OSDReplacement) erase(o *Op, v osdView) error {
 		return err
 	}
 	err := o.run(v.Node, nodes.EraseOSD(v.UUID))
-	if commandFailed(err) {
-		return advise(err, v.Node, "if the old disk cannot be written, pull it (%s) and run the command again", v.Data)
+	if !commandFailed(err) {
+		return err
 	}
-	return err
+	if keep := v.keepOldDisk(); keep != "" {
+		return advise(err, v.Node, "look for errors of the disk with `dmesg -T`, but %s", keep)
+	}
+	return advise(err, v.Node, "if the old disk cannot be written, pull it (%s) and run the command again", v.Data)
 }

@@ -12,13 +12,9 @@ import (
 
 // whyNoDB returns why Proxmox VE would not create the DB or the WAL of the new OSD, or "". Its own check comes too late: the old OSD
 // is destroyed by then.
-func (r *OSDReplacement) whyNoDB(o *Op, v osdView) (string, error) {
+func (r *OSDReplacement) whyNoDB(v osdView) string {
 	if v.DB == nil && v.WAL == nil || v.target.osd != nil || v.target.creating || v.old == nil && r.Disk == "" {
-		return "", nil
-	}
-	physical, err := nodes.ReadPhysicalVolumes(o.ctx, o.Nodes.Shell(v.Node))
-	if err != nil {
-		return "", err
+		return ""
 	}
 	for _, device := range []*osdDevice{v.DB, v.WAL} {
 		if device == nil {
@@ -29,12 +25,12 @@ func (r *OSDReplacement) whyNoDB(o *Op, v osdView) (string, error) {
 		if missing != "" { // it can come together with the new disk
 			continue
 		}
-		if why := v.whyNoVolume(disk, partition, device.Bytes, physical); why != "" {
+		if why := v.whyNoVolume(disk, partition, device.Bytes, v.uses.physical); why != "" {
 			return fmt.Sprintf("Proxmox VE cannot create a DB or WAL on %s: %s; name another disk with --db-disk, and the new disk with --disk",
-				diskText(disk), why), nil
+				diskText(disk), why)
 		}
 	}
-	return "", nil
+	return ""
 }
 
 // placeOf returns the disk and the partition on which the new OSD gets what the old one had on a device.

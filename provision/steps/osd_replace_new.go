@@ -48,9 +48,11 @@ func (r *OSDReplacement) findNewDisk(o *Op, v osdView) (d newDisk, err error) {
 			return d, nil
 		}
 	}
-	isOld := len(volumes) == 1 && volumes[0].UUID == v.UUID // it is empty when its turn comes
-	if !d.Empty() && !isOld && !d.creating {
-		d.refusal = fmt.Sprintf("the new disk (%s) is not empty (%s); erase it by hand, or name another: %s", diskText(d.Disk), d.Used, v.disks.emptyDisks())
+	uses := v.uses.of(d.Disk)
+	onlyOld := len(uses) == 1 && len(volumes) == 1 && volumes[0].UUID == v.UUID && v.Data.Partition == "" // it is empty when its turn comes
+	if !d.Empty() && !onlyOld && !d.creating {
+		d.refusal = fmt.Sprintf("the new disk (%s) is not empty: it has %s; name another disk of the node; %s",
+			diskText(d.Disk), cmp.Or(strings.Join(uses, ", "), string(d.Used)), v.disks.emptyDisks())
 		return d, nil
 	}
 	if d.Size.V < v.Data.Bytes-v.Data.Bytes/10 { // disks of the same nominal size differ by some percent
@@ -60,6 +62,42 @@ func (r *OSDReplacement) findNewDisk(o *Op, v osdView) (d newDisk, err error) {
 	}
 	_, d.refusal = r.createParams(v.osdRecord, v.disks, d.Disk)
 	return d, nil
+}
+
+// checkStillUsable makes the refusal of a disk that was accepted before an error of the view, and so of each step. If the disk was never
+// accepted, planRecord has the refusal, and no step runs.
+func (r *OSDReplacement) checkStillUsable(v osdView) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	why := v.target.refusal
+	switch {
+	case r.accepted == nil && why == "":
+		r.accepted = &v.target.Disk
+		return nil
+	case r.accepted == nil:
+		return nil
+	case why == "" && serialOf(v.target.Disk) == serialOf(*r.accepted):
+		return nil
+	case why == "":
+		why = r.Disk + " is another disk now (" + diskText(v.target.Disk) + ")"
+	}
+	return advise(errors.New("the new OSD cannot be created any more: "+why), v.Node, "check the disks of the node, and run the command again")
+}
+
+// checkNewDisks reads the node again, and returns an error unless the new OSD runs or can be created. The data can move for hours
+// between the plan and the destruction of the old OSD.
+func (r *OSDReplacement) checkNewDisks(o *Op) error {
+	v, err := r.read(o)
+	if err != nil {
+		return err
+	}
+	if osd := v.target.osd; osd != nil && !osd.Up() {
+		return advise(errors.New(osdName(osd.ID)+" on the new disk is down"), v.Node, "check `journalctl -u %s` on this node", osdUnit(osd.ID))
+	}
+	if why := r.whyNoDB(v); why != "" {
+		return errors.New(why)
+	}
+	return nil
 }
 
 // createParams returns the request for the new OSD, with the names that the disks have now. why says why there is none.
@@ -259,10 +297,8 @@ func (r *OSDReplacement) Next() []string {
 	}
 	var next []string
 	_, gone := v.disks.named(v.Data.Name)
-	if others := v.sharers(); len(others) > 0 {
-		next = append(next, "do not pull the old disk yet: "+osdNames(others)+" still uses it, so run `quorate osd replace` for that too")
-	} else if r.Disk == "" || gone == "" && v.Data.Name != v.target.name {
-		next = append(next, "pull the old disk of "+v.Node+" ("+v.Data.String()+")")
+	if r.Disk == "" || gone == "" && v.Data.Name != v.target.name {
+		next = append(next, cmp.Or(v.keepOldDisk(), "pull the old disk of "+v.Node+" ("+v.Data.String()+")"))
 	}
 	if r.Disk == "" {
 		next = append(next, "put in the new disk, and run `"+r.Again+" --disk SERIAL` with its serial number")

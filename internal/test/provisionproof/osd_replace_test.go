@@ -106,7 +106,7 @@ func TestAReplacementIsRefusedBeforeItsFirstChange(t *testing.T) {
 	w.Fake.AddDisk(1, pvesim.Disk{Dev: "/dev/sde", Serial: "SMALL", Bytes: 500e9})
 	refused(t, w, replace(7, ""), "there is no osd.7")
 	refused(t, w, replace(0, "S00202"), "pve1 has no disk S00202; its empty disks: /dev/sdc")
-	refused(t, w, replace(0, "S00100"), "is not empty (BIOS boot)")
+	refused(t, w, replace(0, "S00100"), "is not empty: it has the boot loader on /dev/sda1")
 	refused(t, w, replace(0, "SMALL"), "the new disk has 500 GB, but the old OSD had 1000 GB")
 	w.Fake.RunCommand(1, "pvesh set /cluster/ceph/flags/nodown --value 1", "")
 	refused(t, w, replace(0, ""), "ceph osd unset nodown")

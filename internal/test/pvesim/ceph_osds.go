@@ -126,7 +126,7 @@ func listVolumes(s *shell) string {
 	for _, d := range s.disks {
 		for _, v := range d.volumes {
 			rows = append(rows, obj{
-				"lv_uuid": v.uuid + v.kind, "lv_attr": choose(s.runsOSD(v.uuid), "-wi-ao----", "-wi-a-----"), "devices": d.Dev + "(0)",
+				"lv_uuid": v.uuid + v.kind, "lv_attr": choose(s.runsOSD(v.uuid), "-wi-ao----", "-wi-a-----"), "devices": d.physicalVolume() + "(0)",
 				"lv_tags": fmt.Sprintf("ceph.osd_fsid=%s,ceph.osd_id=%d,ceph.type=%s", v.uuid, v.osd, v.kind),
 			})
 		}
@@ -137,8 +137,8 @@ func listVolumes(s *shell) string {
 func listPhysicalVolumes(s *shell) string {
 	rows := list{}
 	for _, d := range s.disks {
-		if len(d.volumes) > 0 {
-			rows = append(rows, obj{"pv_name": d.Dev, "vg_name": d.groupName(), "lv_count": fmt.Sprint(len(d.volumes)), "vg_free": fmt.Sprint(d.free())})
+		if count := len(d.volumes) + d.otherVolumes; count > 0 {
+			rows = append(rows, obj{"pv_name": d.physicalVolume(), "vg_name": d.groupName(), "lv_count": fmt.Sprint(count), "vg_free": fmt.Sprint(d.free())})
 		}
 	}
 	return string(encode(obj{"report": list{obj{"pv": rows}}})) + "\n"

@@ -19,6 +19,8 @@ const (
 
 // machine is the state of a node that is not in pmxcfs.
 type machine struct {
+	snapshots []string // of ZFS
+
 	files       map[string]nodeFile
 	active      map[string]*iface // interfaces that are up, as they were configured
 	addresses   []liveAddress
@@ -42,13 +44,14 @@ type disk struct {
 	osd     int // -1: none
 	volumes []volume
 	group   string // of its volumes, if Proxmox VE has not named it
+
+	otherPartitions []string // their uses
+	otherVolumes    int      // in the group of its volumes
 }
 
 func newDiskOf(d Disk) *disk {
 	return &disk{Disk: d.filled(Disk{Bytes: 1000204886016, Type: "ssd", Model: "FAKE SSD", Wearout: 100, Health: "PASSED"}), osd: -1}
 }
-
-func (d *disk) used() string { return choose(len(d.volumes) > 0, "LVM", d.Used) }
 
 func (d *disk) byID() string {
 	return "/dev/disk/by-id/" + choose(d.Type == "nvme", "nvme", "ata") + "-" + strings.ReplaceAll(d.Model, " ", "_") + "_" + d.Serial
@@ -285,8 +288,9 @@ func listDisks(q *call) any {
 			row["osdid-list"] = list{d.osd}
 		}
 		rows = append(rows, row)
-		if q.flag("include-partitions") && d.Used == "BIOS boot" {
-			for i, used := range []string{"BIOS boot", "EFI", "LVM"} {
+		if q.flag("include-partitions") && len(d.partitions()) > 0 {
+			row["used"] = "partitions"
+			for i, used := range d.partitions() {
 				rows = append(rows, obj{
 					"devpath": fmt.Sprint(d.Dev, i+1), "parent": d.Dev, "size": d.Bytes / 4, "type": "partition", "used": used, "gpt": 1, "mounted": 0,
 					"osdid": -1, "osdid-list": nil,

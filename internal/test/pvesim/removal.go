@@ -26,6 +26,7 @@ func removalCommands() (all []command) {
 		run     func(*shell) string
 	}{
 		{`rm -rf /etc/pve/(nodes/[^/ ]+)`, do(removeNodeDirectory)},
+		{`zfs list -H -r -t snapshot -o name -- (\S+)`, listSnapshots},
 		{`pvecm qdevice remove`, do(removeQDevice)},
 		{`systemctl disable --now ceph-(?:mon|mgr|mds)@\S+`, do(func(*shell) {})}, // a daemon ends with its key or its entry in the map
 		{`ceph quorum_status --format json`, askRealCeph(cephQuorumStatus)},
