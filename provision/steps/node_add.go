@@ -99,7 +99,7 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 		}
 	}
 	if v.saved {
-		return nil, nil
+		return nil, a.remarkLocalDisksAgain(o, v)
 	}
 	c.Text = "note what " + a.node + " gets, for a run after an interruption"
 	if v.OldSystem = a.replaces(v); v.OldSystem {
@@ -113,6 +113,7 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 	if removal != nil {
 		v.Suspended = removal.Suspended
 		v.Start = removal.Start
+		v.Replicated = removal.Replicated
 	}
 	for _, g := range v.guests(a.node) {
 		s, err := o.readStranded(v.state.Reader, g)
@@ -122,7 +123,9 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 		case s.movedTo != "":
 			a.remarkMove(g, s.movedTo)
 		case len(s.local) > 0:
-			a.remark("check that the disks of " + g.String() + " on " + strings.Join(s.local, ", ") + " still exist, or restore it from a backup")
+			if err := a.remarkLocalDisks(o, v, g, s); err != nil {
+				return nil, err
+			}
 		case len(s.devices) > 0:
 			a.remark("check that " + strings.Join(s.devices, ", ") + " is still what " + g.String() + " needs, then start it")
 		case s.onBoot && !v.state.UnderHA(g) && v.Suspended[g.SID()] == "" && !slices.Contains(v.Start, g.VMID):

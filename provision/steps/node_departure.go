@@ -43,6 +43,8 @@ type nodeRecord struct {
 	Start     []int               `json:"start,omitempty"`     // guests that are still to be started
 	Suspended map[string]string   `json:"suspended,omitempty"` // the HA states to request again, by SID
 
+	Replicated map[int][]string `json:"replicated,omitempty"` // by VMID: the nodes to which the removed jobs of a guest have copied it
+
 	SwitchedOff bool `json:"switchedOff,omitempty"` // by this command, after it has removed the key of corosync
 	OldSystem   bool `json:"oldSystem,omitempty"`   // the name still belongs to the old installation
 }

@@ -117,6 +117,7 @@ type strandedGuest struct {
 	onBoot   bool
 	storages []pve.Storage // with its disks
 	local    []string      // those that only the dead node has
+	volumes  []localVolume // on these
 	devices  []string      // paths and devices of the dead node; another node can have something else under their names
 	movedTo  string        // the node that has got the guest since the guests were listed; nothing else is set then
 }
@@ -160,9 +161,13 @@ func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err erro
 		if need.Kind != pve.NeedVolume {
 			continue
 		}
-		if storage := storages[need.Storage()]; storage.IsShared() {
+		storage := storages[need.Storage()]
+		if storage.IsShared() {
 			s.storages = append(s.storages, storage)
-		} else if !slices.Contains(s.local, need.Storage()) {
+			continue
+		}
+		s.volumes = append(s.volumes, localVolumeOf(need, storage))
+		if !slices.Contains(s.local, need.Storage()) {
 			s.local = append(s.local, need.Storage())
 		}
 	}
@@ -189,9 +194,13 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 		r.remarkMove(g, s.movedTo)
 		return remark("", c.Path, g.String()+" has moved to "+s.movedTo), nil
 	}
-	target, replica, err := r.rescuer(o, v, g, s)
+	replicas, err := r.readReplicas(o, v, g, s)
+	if err != nil {
+		return c, err
+	}
+	target := rescuer(v, s, replicas)
 	place := "another node" // it is chosen at the move, when the guests before it have taken their memory
-	if replica {
+	if len(replicas.found) > 0 {
 		place = target
 	}
 	c.Text = "move the configuration of " + g.String() + " to " + place
@@ -202,16 +211,16 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	}
 	start := s.onBoot && complete && haState == ""
 	switch {
-	case err != nil:
-		return c, err
+	case len(replicas.unread) > 0:
+		return forbidden(c, "its newest replica is not known: "+replicas.String()), nil
 	case target == "":
 		return forbidden(c, "no online node has all its storages; enable them on another node"), nil
-	case replica:
-		c.Note = "it stays off: its replica there lacks the writes since the last replication"
-		r.remark("start " + g.String() + " on " + target + " if its replica is recent enough")
+	case len(replicas.found) > 0:
+		c.Note = "it stays off, because later writes are lost: " + replicas.String()
+		r.remark(replicas.startAdvice(g))
 	case len(s.local) > 0:
 		c.Note = "it stays off: its disks on " + strings.Join(s.local, ", ") + " are on the dead node"
-		r.remark("restore " + g.String() + " from a backup, or remove it")
+		r.remark(s.restoreAdvice(g))
 	case len(s.devices) > 0:
 		c.Note = "it stays off: it uses " + strings.Join(s.devices, ", ") + " of the dead node"
 		r.remark("correct the paths and devices of " + g.String() + ", then start it")
@@ -235,21 +244,15 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 				return err
 			}
 		}
-		return r.rescue(o, g, s, start)
+		return r.rescue(o, g, s, replicas, start)
 	})
 	return c, nil
 }
 
-// rescuer returns the node with a replica of the guest, or else the one with its storages and the most free memory.
-func (r *NodeRemoval) rescuer(o *Op, v nodeView, g pve.Guest, s strandedGuest) (target string, replica bool, err error) {
-	jobs, err := o.replicationJobs(v)
-	if err != nil {
-		return "", false, err
-	}
-	for _, job := range jobs {
-		if job.Guest.V == int64(g.VMID) && len(s.local) > 0 && slices.Contains(v.others, job.Target) {
-			return job.Target, true, nil
-		}
+// rescuer returns the node with the best replica of the guest, or else the one with its storages and the most free memory.
+func rescuer(v nodeView, s strandedGuest, replicas guestReplicas) (target string) {
+	if len(replicas.found) > 0 {
+		return replicas.found[0].node
 	}
 	room := map[string]int64{}
 	for _, n := range v.state.Nodes {
@@ -267,10 +270,10 @@ func (r *NodeRemoval) rescuer(o *Op, v nodeView, g pve.Guest, s strandedGuest) (
 			target = name
 		}
 	}
-	return target, false, nil
+	return target
 }
 
-func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, start bool) error {
+func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, replicas guestReplicas, start bool) error {
 	v, err := r.checkGone(o)
 	if err != nil {
 		return err
@@ -281,9 +284,12 @@ func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, start bool) er
 		}
 		return nil
 	}
-	target, _, err := r.rescuer(o, v, g, s)
-	if err != nil || target == "" {
-		return cmp.Or(err, errors.New("no online node has the storages of "+g.String()))
+	target := rescuer(v, s, replicas)
+	if target == "" {
+		return errors.New("no online node has the storages of " + g.String())
+	}
+	if err := o.checkNoJobs(v, g); err != nil {
+		return err
 	}
 	if start && !slices.Contains(v.Start, g.VMID) {
 		if err := r.editRecord(o, func(record *nodeRecord) { record.Start = append(record.Start, g.VMID) }); err != nil {
@@ -341,35 +347,4 @@ func (d *departure) startGuest(o *Op, g pve.Guest) error {
 		d.fault(fmt.Sprintf("%s did not start on %s; see its tasks", g, g.Node))
 	}
 	return err
-}
-
-func (o *Op) replicationJobs(v nodeView) ([]pve.ReplicationJob, error) {
-	jobs, err := read[[]pve.ReplicationJob](o, v.state.Reader, "/cluster/replication")
-	slices.SortFunc(jobs, func(a, b pve.ReplicationJob) int { return strings.Compare(a.ID, b.ID) })
-	return jobs, err
-}
-
-// planReplication removes the jobs that copy to the node. Proxmox VE turns a job around when its guest moves to its target.
-func (r *NodeRemoval) planReplication(o *Op, v nodeView) ([]engine.Change, error) {
-	jobs, err := o.replicationJobs(v)
-	if err != nil {
-		return nil, err
-	}
-	var changes []engine.Change
-	for _, job := range jobs {
-		g, _ := v.state.Guest(int(job.Guest.V))
-		turns := g.Node == r.Node || g.Node == job.Target && cmp.Or(job.Source, r.Node) == r.Node
-		if job.Target != r.Node && !turns {
-			continue
-		}
-		r.remark("create a new replication job for guest " + strconv.FormatInt(job.Guest.V, 10) + " if it needs one")
-		changes = append(changes, engine.Change{
-			Text: "remove the replication job " + job.ID, Path: "replication/" + job.ID, From: "there", To: "removed", Action: engine.Update,
-			Risk: engine.Low, Note: "its replica stays",
-			Do: o.do(func(o *Op) error {
-				return o.send("", "DELETE", "/cluster/replication/"+job.ID+"?force=1", nil)
-			}),
-		})
-	}
-	return changes, nil
 }

@@ -58,12 +58,19 @@ func (r *NodeRemoval) Steps(e *Env) []engine.Step {
 		}
 		return r.waitForOSDDrain(o, v)
 	})
+	moved := e.do(func(o *Op) error {
+		if err := r.waitForFailover(o); err != nil {
+			return err
+		}
+		return r.remarkReplicas(o)
+	})
 	work := []engine.Step{
+		step("replication-before", "replication jobs of a dead node", r.planJobsOfDeadNode), // before a rule lets HA move a guest
 		step("ha-rules", "HA rules without "+r.Node, r.planRules),
-		view.step(e, engine.Step{Name: "guests", Title: "guests of " + r.Node, Wait: e.do(r.waitForFailover)}, r.planGuests),
+		view.step(e, engine.Step{Name: "guests", Title: "guests of " + r.Node, Wait: moved}, r.planGuests),
 		step("ha-resume", "guests that HA ignored during their move", r.planHAResume),
 		step("guests-start", "guests that were moved", r.planStarts),
-		step("replication", "replication jobs", r.planReplication),
+		step("replication", "replication jobs", r.planJobsOfLivingNode),
 		successors("ceph-before", true), // a living node helps to keep the quorum until its successor is there
 		step("ceph-daemons", "daemons of Ceph on "+r.Node, r.planDaemonRemoval),
 		successors("ceph-after", false),
@@ -207,7 +214,8 @@ func (r *NodeRemoval) planPowerOff(o *Op, v nodeView) ([]engine.Change, error) {
 	if !v.online {
 		return nil, nil
 	}
-	r.remark("erase the disks of " + r.Node + " before you use the machine again: they have keys and data of the cluster")
+	r.remark("erase the disks of " + r.Node + " before you use the machine again: they have keys and data of the cluster. " +
+		"First copy what you need from its local storages, such as backups")
 	return []engine.Change{{
 		Node: r.Node, Text: "remove its key of corosync, and switch it off", Path: "power", From: "on", To: "off",
 		Action: engine.Update, Risk: engine.Medium, Note: "its local storages are not erased", Do: o.do(r.powerOff),

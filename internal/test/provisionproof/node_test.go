@@ -145,8 +145,9 @@ func TestNothingIsLeftOfADeadNode(t *testing.T) {
 	for _, v := range testkit.Sample(t, versions, 1) {
 		w := busyCluster(t, v, 4, 4, "  corosync: {qdevice: 10.0.10.5}\n")
 		must(t, w.Fake.AddVM(pvesim.Guest{VMID: 104, Node: 3, DiskBytes: 1 << 30, OnBoot: true}))
-		must(t, w.Fake.AddVM(pvesim.Guest{VMID: 105, Node: 3, DiskBytes: 1 << 30, OnBoot: true}))
-		w.Fake.AddReplication(105, 2, 1)
+		addZFSGuest(t, w)
+		w.Fake.AddReplication(105, 2, noon)
+		replicate(w, 2, noon, 0, 1)
 		powerOff(t, w, 3)
 		before := len(w.Writes())
 		expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, "restore vm:104", "start vm:105", "start vm:103 (off) if it ran before",
