@@ -72,7 +72,7 @@ func verdictRisks() []Risk {
 		{Name: cluster.CephRebuildImpossible, Consequence: "copies stay missing after a failure, so the next one stops guests or loses data"},
 		{Name: cluster.CopiesShareHost, Consequence: "the loss of one host takes two copies, and the pool stops"},
 		{Name: cluster.PoolHasFewCopies, Consequence: "one failure stops the pool, or a second one loses data", Repair: "set size 3 and min_size 2"},
-		{Name: cluster.ZFSPoolDegraded, Consequence: "the next failed disk can destroy the pool", Repair: "replace the disk that `zpool status` names"},
+		{Name: cluster.ZFSPoolDegraded, Consequence: "the next failed disk can destroy the pool", Repair: "find the disk with `zpool status`, and follow the runbook of ZFSPoolDegraded"},
 		{Name: cluster.ThinPoolMetadataNearFull, Consequence: "if the metadata is full, the volumes stop and can be damaged",
 			Repair: "extend it with `lvextend --poolmetadatasize`"},
 		{Name: cluster.StorageNearFull, Consequence: "guests stop when it is full", Repair: "delete data, or add space"},

@@ -142,5 +142,12 @@ func (d Disk) OfSystem() bool {
 	return d.Mounted.V || d.Used == "mounted" || d.Used == "EFI" || strings.Contains(strings.ToLower(string(d.Used)), "boot")
 }
 
+// MayBeInUse returns whether a pool, a volume group, a RAID or an OSD can be using the disk, although it is not mounted.
+func (d Disk) MayBeInUse() bool {
+	used := string(d.Used)
+	return slices.Contains([]string{"LVM", "ZFS", "ZFS reserved", "Device Mapper", "partitions", "ceph_bluestore", "crypto_LUKS", "btrfs", "swap"}, used) ||
+		strings.HasSuffix(used, "_member")
+}
+
 // Empty returns whether the disk is unused.
 func (d Disk) Empty() bool { return d.Used == "" && len(d.OSDs()) == 0 && !d.Mounted.V }

@@ -302,8 +302,11 @@ func disksEmpty(r *run) {
 			case d.Used == "" || len(d.OSDs()) > 0 || system(d, o.all) || o.node.runs("cephcreateosd"):
 			case o.Wipe:
 				r.add(Warning, o.path, "apply also needs --allow-wipe", "disk %s of %s contains data (%s), which will be destroyed", o, o.node.Name, d.Used)
+			case d.MayBeInUse():
+				r.add(Error, o.path, "use another disk, or check it with `lsblk`, `pvs` and `zpool status`",
+					"disk %s of %s is not empty (%s), and may be in use", o, o.node.Name, d.Used)
 			default:
-				r.add(Error, o.path, "use another disk, or write wipe: true to erase it", "disk %s of %s is not empty (%s)", o, o.node.Name, d.Used)
+				r.add(Error, o.path, "use another disk; if nothing needs its data, write wipe: true to erase it", "disk %s of %s is not empty (%s)", o, o.node.Name, d.Used)
 			}
 		}
 	}

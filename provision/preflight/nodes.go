@@ -165,9 +165,9 @@ func notClustered(r *run) {
 		leftover, _ := n.facts.Host.Authkey.Get()
 		switch {
 		case m.Name != "" && m.Name != r.Spec.Metadata.Name:
-			r.addNode(n.Name, Error, "use another machine, or install this one again", "is already in cluster %s, not in %s", m.Name, r.Spec.Metadata.Name)
+			r.addNode(n.Name, Error, "check the address and metadata.name in the file, or use another machine", "is already in cluster %s, not in %s", m.Name, r.Spec.Metadata.Name)
 		case m.Name != "" && len(r.Facts.Ring.Or(nil)) > 0 && !r.member(n.Name):
-			r.addNode(n.Name, Error, "use another machine, or install this one again", "is in another cluster with the same name %s", m.Name)
+			r.addNode(n.Name, Error, "check the address and metadata.name in the file, or use another machine", "is in another cluster with the same name %s", m.Name)
 		case m.Name == "" && leftover && !r.member(n.Name) && !n.runs("clustercreate", "clusterjoin"):
 			r.addNode(n.Name, Error, "if the node is not in a cluster, run `rm /etc/corosync/authkey` there", "has a corosync authkey of an earlier cluster: the node cannot join")
 		}

@@ -92,8 +92,10 @@ func (e *Env) osd(disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change {
 		c.Risk = engine.High
 		c.Note = "all data on the disk is destroyed"
 		c.Text = "erase " + name + " and create an OSD on it"
+	case d.MayBeInUse() && !want.Wipe:
+		c = forbidden(c, "the disk is not empty ("+string(d.Used)+"), and may be in use; use another disk, or check it with `lsblk`, `pvs` and `zpool status`")
 	default:
-		c = forbidden(c, "the disk is not empty ("+string(d.Used)+"); to erase it, set wipe: true in the file and use --allow-wipe")
+		c = forbidden(c, "the disk is not empty ("+string(d.Used)+"); if nothing needs its data, erase it with wipe: true in the file and --allow-wipe")
 	}
 	c.Do = e.do(func(o *Op) (err error) {
 		dev := d.Dev

@@ -100,8 +100,7 @@ func (o *Op) eraseDisk(node, name string) (dev string, err error) {
 		return "", advise(errors.New("an OSD uses the disk "+diskText(d)), node, "use another disk")
 	}
 	if why := f.whyNotErased(d); why != "" {
-		return "", advise(errors.New("the disk "+diskText(d)+" "+why), node,
-			"use another disk, or erase it by hand: `vgchange -an` for its volume group, then Wipe Disk in Proxmox VE")
+		return "", advise(errors.New("the disk "+diskText(d)+" "+why), node, "use another disk")
 	}
 	return d.Dev, o.run(node, nodes.EraseDisk(d.Dev))
 }

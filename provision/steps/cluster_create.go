@@ -26,7 +26,7 @@ func (o *Op) planCluster() ([]engine.Change, error) {
 	if m.Name != "" {
 		c.From = m.Name
 		c.To = o.name()
-		c = forbidden(c, "the node is already in cluster "+m.Name+"; remove it there, or correct metadata.name in the file")
+		c = forbidden(c, "the node is already in cluster "+m.Name+"; correct metadata.name in the file, or use another machine")
 		return []engine.Change{c}, nil
 	}
 	links := o.links(o.want().Nodes[0])

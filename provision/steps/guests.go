@@ -106,7 +106,8 @@ func (e *Env) planGuest(g spec.Guest, is guest, at string) []engine.Change {
 		c.Text = fmt.Sprintf("finish the creation of VM %d, which has started", g.VMID)
 		c.Do = e.do(func(*Op) error {
 			err := errors.New("the guest has the lock \"create\", but no task is creating it")
-			return advise(err, is.node, "remove it with `qm unlock` and `qm destroy`, and run apply again")
+			return advise(err, is.node, "look at the VM and its tasks. Only if a failed apply has left it and its disks have no data, "+
+				"remove it with `qm unlock` and `qm destroy`, and run apply again")
 		})
 	case is.kind != "qemu":
 		c.From = is.kind

@@ -37,7 +37,7 @@ func object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have 
 		}
 		to = append(to, strings.TrimSpace(d.Field+" "+d.To))
 		if exists && slices.Contains(k.Fixed, d.Field) {
-			c = forbidden(c, "Proxmox VE cannot change "+d.Field+" after creation; use another name in the file, or remove the old one by hand")
+			c = forbidden(c, "Proxmox VE cannot change "+d.Field+" after creation; use another name in the file. Remove the old one only if nothing uses it")
 		}
 	}
 	c.From = strings.Join(old, ", ")
