@@ -222,45 +222,49 @@ groups:
       - record: quorate:node_returned
         expr: changes(quorate:node_up[5m]) > resets(quorate:node_up[5m])
 
-      # 1 for a node that left the cluster in good order, as in a shutdown or reboot: no other node lost the token. The value
-      # stays until the node is back. Without this evidence (an exporter that cannot read corosync, missing scrapes) a node
-      # counts as dead. 5 min are the 2 min in which the rule sees that the node left, 32 s and two scrapes. While no node
-      # has quorum, it stays until the node has booted. A node on which only corosync stopped has not left. In the first 30 s, 2 min
-      # are enough, so that an earlier loss of another node does not count. A node that has booted since did not see it leave.
+      # For a node that is not a member: the number of members.
+      - record: quorate:node_survivors
+        expr: (quorate:node_up == 0) + on (cluster) group_left () sum by (cluster) (quorate:node_up)
+
+      # Exporters with quorum, one for each node, whose corosync has neither lost the token nor restarted in the last 135 s. Each
+      # of their answers in this time had the counters.
+      - record: quorate:token_kept
+        expr: |
+          group by (cluster, instance) (
+            changes(corosync_token_lost_total[135s]) + changes(corosync_consensus_timeouts_total[135s]) == 0
+            and count_over_time(corosync_token_lost_total[135s]) == count_over_time(corosync_quorate[135s])
+            and (corosync_quorate == 1 unless up == 0)
+            unless resets(corosync_membership_changes_total[135s]) > 0
+          )
+          unless on (cluster, instance) (quorate:instance_node unless topk by (cluster, node) (1, quorate:instance_node))
+
+      # 1 for a node that left the cluster in good order, as in a shutdown or reboot. Often only one survivor counts a lost token. So
+      # each survivor must have been read before and after, and have kept the token. Without this evidence a node counts as dead.
+      # "Before" is two scrapes, because corosync counts the loss before it drops the member. An exporter that was away for more than
+      # two scrapes does not count: its node can have booted, with new counters. The 135 s bridge a restart of Prometheus.
+      #
+      # The value stays until the node is back. While no node has quorum, it stays until the node has booted. A node on which only
+      # corosync stopped has not left.
       - record: quorate:node_left
         expr: |
           (
-              (quorate:node_up == 0)
+            (quorate:node_up == 0) + 1
             and on (cluster, node)
-              (max_over_time(quorate:node_up[2m]) == 1)
-            and on (cluster)
-              (
-                max by (cluster) (
-                    increase(corosync_token_lost_total[5m]) + increase(corosync_consensus_timeouts_total[5m])
-                  and on (cluster, instance)
-                    (corosync_quorate == 1 unless up == 0)
-                ) == 0
-              )
-            or
-              (quorate:node_up == 0)
-            and on (cluster, node)
-              (max_over_time(quorate:node_up[30s]) == 1 and quorate:node_up offset 1m == 1)
-            and on (cluster)
-              (
-                max by (cluster) (
-                    corosync_token_lost_total != bool corosync_token_lost_total offset 2m
-                  and on (cluster, instance)
-                    (corosync_quorate == 1 unless up == 0)
-                ) == 0
-              )
-          ) + 1
-          and on (cluster, node)
-          (
             (
-              max_over_time(corosync_member_up[45s]) == 1
-              or max_over_time(corosync_member_up[135s]) == 1 unless on (cluster, instance) (avg_over_time(up{job="proxmox"}[135s]) < 0.75)
+              count by (cluster, node) (
+                group by (cluster, instance, node) (
+                  corosync_member_up == 0
+                  and sum_over_time(corosync_member_up[135s]) > 1
+                  and on (cluster, instance) last_over_time(quorate:token_kept[10s])
+                  unless
+                  (
+                    max_over_time(corosync_member_up[45s]) == 0
+                    and on (cluster, instance) (avg_over_time(up{job="proxmox"}[135s]) < 0.75 or changes(process_start_time_seconds[135s]) > 0)
+                  )
+                )
+              )
+              >= max_over_time(quorate:node_survivors[135s])
             )
-            and on (cluster, instance) (corosync_quorate == 1 unless up == 0)
           )
           unless on (cluster, node) quorate:node_stayed
           or on (cluster, node)

@@ -45,6 +45,16 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 			want:   "CRITICAL Node pve1 is down",
 		},
 		{
+			name: "a node loses power while the exporter of one survivor is down", shape: plain, first: atBoot,
+			events: []event{{at: 8 * minute, lasts: never, action: "exporter-down", pick: 1}, {at: 10 * minute, lasts: never, action: "power-loss"}},
+			want:   "CRITICAL Node pve1 is down",
+		},
+		{
+			name: "a node loses power while the exporter of the other survivor is down", shape: plain, first: atBoot,
+			events: []event{{at: 8 * minute, lasts: never, action: "exporter-down", pick: 2}, {at: 10 * minute, lasts: never, action: "power-loss"}},
+			want:   "CRITICAL Node pve1 is down",
+		},
+		{
 			name: "a long power cut takes the pager too", shape: plain, first: byHand,
 			events: []event{{at: 10 * minute, lasts: 20 * minute, action: "blackout-with-pager"}},
 			want:   "srv-aa is still off after the failure of pve1",

@@ -227,8 +227,8 @@ func (s *sequence) noteRestarts() {
 	}
 }
 
-// noteUnseenShutdowns notes the nodes that were shut down without corosync, while Prometheus or the quorum was missing, or beside a
-// failure.
+// noteUnseenShutdowns notes the nodes that were shut down without corosync, while Prometheus, the quorum or the exporter of a
+// survivor was missing, or beside a failure.
 func (s *sequence) noteUnseenShutdowns() {
 	const seenAfter = 45 * time.Second
 	w := s.world
@@ -237,8 +237,10 @@ func (s *sequence) noteUnseenShutdowns() {
 	}
 	for _, n := range where(w.nodes, func(n *node) bool { return !n.on && n.planned }) {
 		failure := slices.ContainsFunc(s.truth.all, func(t *trouble) bool { return t.kind == nodeLost && w.now-t.since < 2*time.Minute })
-		watches := func(o *node) bool { return o.exporterRuns && w.writes(o) && w.now-o.exporterStartedAt > scrapeInterval }
-		blind := !n.leaving || s.restarts() || !w.quorate || failure || !slices.ContainsFunc(w.nodes, watches)
+		unread := func(o *node) bool {
+			return !o.exporterRuns || w.now-max(o.exporterStartedAt, o.joinedAt) <= 2*scrapeInterval
+		}
+		blind := !n.leaving || s.restarts() || !w.quorate || failure || slices.ContainsFunc(w.ring(), unread)
 		if at, is := s.leftUnseen[n.name]; is && at == w.now-tick || blind && w.now-n.reachableAt < seenAfter {
 			s.leftUnseen[n.name] = w.now
 		}

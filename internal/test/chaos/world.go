@@ -334,9 +334,17 @@ func (w *world) changeRing(lost *node) {
 		}
 		n.peerLosses[lost.id-1]++
 		lost.peerLosses[n.id-1]++
-		if !lost.leaving {
-			n.tokenLosses++
-		}
+	}
+	if lost != nil && !lost.leaving {
+		w.countLostToken(lost)
+	}
+}
+
+// countLostToken lets the lost node and one survivor count. The others get the join message of that survivor before their own timeout.
+func (w *world) countLostToken(lost *node) {
+	lost.tokenLosses++
+	if survivors := w.ring(); len(survivors) > 0 {
+		oneOf(newRandom(uint64(w.now), "token"), survivors...).tokenLosses++
 	}
 }
 
