@@ -174,6 +174,9 @@ type wayOut struct {
 }
 
 func (n wayOut) RoundTrip(req *http.Request) (*http.Response, error) {
+	if strings.HasPrefix(req.URL.Path, "/api/v2/") { // the node's own Alertmanager
+		return http.DefaultTransport.RoundTrip(req)
+	}
 	body, err := io.ReadAll(req.Body)
 	if err != nil {
 		return nil, err
