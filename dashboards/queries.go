@@ -48,11 +48,17 @@ or on (cluster, node) ` + silentNodes + ` * 0 + 3
 or on (cluster, node) (group by (cluster, node) (quorate:instance_node{CLUSTER}) and on (cluster) (quorate:cluster_quorate == 0)) * 0 + 4`
 
 	// cephNow is a value of cephWords for the worst cluster. Ceph itself is HEALTH_OK again when a dead OSD is out, and only
-	// HEALTH_WARN with inactive placement groups.
+	// HEALTH_WARN with inactive placement groups. Its errors about key types count as a warning.
 	cephNow = `max(
   (avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5) * 0 + 3
   or on (cluster)
   max by (cluster) (quorate:problem{CLUSTER, alertname=~"CephPGsInactive|CephIOPaused"}) * 0 + 4
+  or on (cluster)
+  (
+    max by (cluster) (cluster_name:ceph_health_detail:key_types{CLUSTER, severity="HEALTH_ERR"}) == 1
+    unless on (cluster)
+    (cluster_name:ceph_health_detail:unmuted{CLUSTER, severity="HEALTH_ERR"} == 1 unless cluster_name:ceph_health_detail:key_types{CLUSTER})
+  )
   or on (cluster)
   max by (cluster) (ceph_health_status{CLUSTER} or (ceph_daemon:ceph_osd_up:max{CLUSTER} == 0) + 1)
 )`

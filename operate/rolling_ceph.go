@@ -93,7 +93,7 @@ func notRecovered(s cluster.State, node string, accept []string) operation.Reaso
 		missing.Add(cluster.PGsNotClean, "%d of %d placement groups not clean (%s)", s.Ceph.Unclean, s.Ceph.PGs, states)
 	}
 	for _, k := range s.Accept(accept).Ceph.Checks {
-		if !k.Muted {
+		if k.Blocks() {
 			missing.Add(cluster.CephNotHealthy, "%s: %s", k.Code, k.Message)
 		}
 	}

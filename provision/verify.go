@@ -93,7 +93,11 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 		if changed && onlyMoves(v, changed) {
 			accept = append(slices.Clone(accept), "PG_DEGRADED")
 		}
-		return len(s.Accept(accept).Ceph.Codes()) == 0, strings.TrimSpace(v.Health + " " + strings.Join(v.Codes(), ", "))
+		found := strings.TrimSpace(v.Health + " " + strings.Join(v.Codes(), ", "))
+		if slices.ContainsFunc(v.Checks, func(k cluster.Check) bool { return !k.Muted && pve.IsKeyTypeCheck(k.Code) }) {
+			found += " (the checks about key types do not count here; see " + cluster.CephKeysInsecure.Runbook() + ")"
+		}
+		return len(s.Accept(accept).Ceph.Codes()) == 0, found
 	})
 	ceph("ceph-monitors", "all in quorum", func(v *cluster.Ceph) (bool, string) {
 		missing := slices.DeleteFunc(slices.Clone(file.Ceph.Monitors), func(n string) bool { return slices.Contains(v.Quorum, n) })

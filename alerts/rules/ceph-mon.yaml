@@ -281,7 +281,7 @@ groups:
       # If the series behind an alert disappear while it fires, it continues to fire, with the value 0.
       - record: quorate:ceph_health:stays
         expr: |
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"Ceph(Health.*|DaemonCrash|FlagsLeftSet|IOPaused)"})
+          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"Ceph(Health.*|KeysInsecure|DaemonCrash|FlagsLeftSet|IOPaused)"})
           unless on (cluster)
           (
             group by (cluster) (ceph_health_status or ceph_health_detail)
@@ -296,6 +296,7 @@ groups:
         expr: |
           max by (cluster, name) (cluster_name:ceph_health_detail:unmuted{severity="HEALTH_ERR",
             name!~"OSD_FULL|POOL_FULL|MON_DISK_CRIT|PG_DAMAGED|OSD_SCRUB_ERRORS|OBJECT_UNFOUND|PG_AVAILABILITY|PG_DEGRADED|MGR_DOWN|MGR_MODULE_ERROR"}) == 1
+          unless on (cluster, name) cluster_name:ceph_health_detail:key_types
           or on (cluster, name) last_over_time(quorate:ceph_health:stays{alertname="CephHealthError"}[10s])
         for: 5m # errors that end with an election or a change of the manager are over by then
         labels: {severity: critical, subject: ceph}
@@ -309,6 +310,7 @@ groups:
         expr: |
           max by (cluster, name) (cluster_name:ceph_health_detail:unmuted{severity="HEALTH_WARN",
             name!~"OSD_([A-Z]+_)?DOWN|(OSD|POOL)_(NEARFULL|BACKFILLFULL|FULL)|POOL_NEAR_FULL|OSDMAP_FLAGS|OSD_FLAGS|OSD_SCRUB_ERRORS|PG_AVAILABILITY|PG_DEGRADED|PG_DAMAGED|OBJECT_UNFOUND|OBJECT_MISPLACED|SLOW_OPS|RECENT_CRASH|RECENT_MGR_MODULE_CRASH|MGR_DOWN|MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|MON_DOWN|MON_CLOCK_SKEW|MON_DISK_.*"}) == 1
+          unless on (cluster, name) cluster_name:ceph_health_detail:key_types
           or on (cluster, name) last_over_time(quorate:ceph_health:stays{alertname="CephHealthWarning"}[10s])
           or on (cluster, name) (
             max by (cluster, name) (ALERTS{alertname="CephHealthWarning", alertstate="firing"})
@@ -321,6 +323,19 @@ groups:
           description: >-
             Health check {{ $labels.name }} has the status HEALTH_WARN. No other alert covers this check.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthWarning.md
+
+      - alert: CephKeysInsecure
+        expr: |
+          max by (cluster) (cluster_name:ceph_health_detail:key_types) == 1
+          or on (cluster) last_over_time(quorate:ceph_health:stays{alertname="CephKeysInsecure"}[10s])
+        for: 15m # as for other warnings of Ceph
+        labels: {severity: warning, subject: ceph}
+        annotations:
+          summary: "Ceph uses or allows keys of an insecure type{{ with $labels.cluster }} ({{ . }}){{ end }}"
+          description: >-
+            Ceph reports AUTH_INSECURE checks about keys of the type aes. They do not affect guests, even if the status is HEALTH_ERR.
+            Change the keys with pve-cephx-rotate-service-keys and quorate setup.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephKeysInsecure.md
 
       - alert: CephHealthMuted
         expr: max by (cluster, name) (quorate_ceph_health_muted)

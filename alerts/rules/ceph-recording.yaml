@@ -22,6 +22,11 @@ groups:
           max by (cluster, name, severity) (ceph_health_detail)
           unless on (cluster, name) quorate_ceph_health_muted
           unless on (cluster) max by (cluster) (ceph_health_status) == 0
+      # The checks that only say that keys of the type aes are used or allowed. Two of them are errors for Ceph.
+      - record: cluster_name:ceph_health_detail:key_types
+        expr: |
+          cluster_name:ceph_health_detail:unmuted{
+            name=~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"}
       - record: ceph_daemon:ceph_osd_metadata:info
         expr: |
           topk by (cluster, ceph_daemon) (1,

@@ -1,9 +1,14 @@
 package cluster
 
+import "github.com/quorate/quorate/internal/pve"
+
 // explanation returns Ceph's own sentence about a health check. Metrics have only the code, so the usual ones are explained here.
 func (k Check) explanation() string {
 	if k.Message != "" {
 		return k.Message
+	}
+	if pve.IsKeyTypeCheck(k.Code) {
+		return "keys of an insecure type are used or allowed"
 	}
 	switch k.Code {
 	case "MON_DOWN":

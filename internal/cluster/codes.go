@@ -10,6 +10,7 @@ const (
 	CephHealthError           Code = "CephHealthError"
 	CephHealthWarning         Code = "CephHealthWarning"
 	CephIOPaused              Code = "CephIOPaused"
+	CephKeysInsecure          Code = "CephKeysInsecure"
 	CephMonClockSkew          Code = "CephMonClockSkew"
 	CephMonDiskCritical       Code = "CephMonDiskCritical"
 	CephMonDiskLow            Code = "CephMonDiskLow"

@@ -255,6 +255,9 @@ func nthCopy(n int) string {
 
 // checkAlert returns the alert that reports a health check, and its severity.
 func checkAlert(k Check) (Code, Severity) {
+	if pve.IsKeyTypeCheck(k.Code) {
+		return CephKeysInsecure, Warning
+	}
 	switch k.Code {
 	case "PG_AVAILABILITY":
 		return CephPGsInactive, Critical
@@ -306,7 +309,7 @@ func (s State) checkProblems(told []Problem) (all []Problem) {
 		if p.Code == CephHealthWarning || p.Code == CephHealthError {
 			p.detail = k.Code
 		}
-		if k.Muted || slices.ContainsFunc(told, func(t Problem) bool { return t.Code == p.Code && t.Severity != Unknown }) {
+		if !k.Blocks() || slices.ContainsFunc(told, func(t Problem) bool { return t.Code == p.Code && t.Severity != Unknown }) {
 			continue
 		}
 		if k.Message != "" {
@@ -319,6 +322,7 @@ func (s State) checkProblems(told []Problem) (all []Problem) {
 		}
 		all = append(all, p)
 	}
+	all = append(all, c.keyTypeProblems()...)
 	if c.Health != "HEALTH_OK" && len(c.Checks) == 0 {
 		p := Problem{Subject: "Ceph", Text: "Ceph is " + c.Health}
 		p.Code, p.Severity = checkAlert(Check{Error: c.Health != "HEALTH_WARN"})

@@ -159,6 +159,11 @@ func (s State) cephSection() Section {
 		c.Severity = OK
 	case "HEALTH_WARN":
 		c.Severity = Warning
+	case "HEALTH_ERR":
+		if k.onlyKeyTypeErrors() {
+			c.Severity = Warning
+			c.Text += ", only because of key types"
+		}
 	}
 	for _, check := range k.Checks {
 		_, severity := checkAlert(check)

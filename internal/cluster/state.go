@@ -209,10 +209,10 @@ func (c *Ceph) SetOSDs(all []pve.OSD) {
 // Runs reports whether there is a Ceph that answers.
 func (c *Ceph) Runs() bool { return c != nil && !c.Absent && !c.Silent }
 
-// Codes are the health checks that are raised and not muted.
+// Codes are the health checks that stop operations; see Check.Blocks.
 func (c *Ceph) Codes() (codes []string) {
 	for _, k := range c.Checks {
-		if !k.Muted {
+		if k.Blocks() {
 			codes = append(codes, k.Code)
 		}
 	}

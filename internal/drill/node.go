@@ -196,7 +196,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 	case d.returns:
 		r.Failed = append(r.Failed, d.Node+" did not come back; check its console")
 	default:
-		r.Left = append(r.Left, "turn on "+d.Node+", and wait until Ceph is HEALTH_OK")
+		r.Left = append(r.Left, "turn on "+d.Node+", and wait until Ceph has recovered")
 	}
 	if d.alerts != nil {
 		d.alerts.finish(ctx, &d.drill)
@@ -371,7 +371,7 @@ func (d *nodeDrill) recovered() bool {
 		expect(staysOff || s.State == pve.HAServiceStarted && s.Running, "the HA state of %s is %q on %s", s.SID, s.State, s.Node)
 	}
 	if s := d.last.ceph; s != nil {
-		expect(s.Health.Status == "HEALTH_OK", "Ceph is %s (%s)", s.Health.Status, strings.Join(s.Codes(), ", "))
+		expect(s.StatusWithoutKeyTypes() == "HEALTH_OK", "Ceph is %s (%s)", s.Health.Status, strings.Join(s.Codes(), ", "))
 	} else {
 		expect(!slices.ContainsFunc(d.report.Phases, func(p Phase) bool { return p.Name == phaseClean }), "Ceph does not answer")
 	}

@@ -29,7 +29,7 @@ func (d *drill) runShort(ctx context.Context, budget operation.Budget) (*DrillRe
 	if err == nil && d.seen(first) {
 		err = d.until(ctx, recoveryTime, func() bool {
 			missing := func(p Phase) bool { return p.Needed && p.After == nil }
-			return !slices.ContainsFunc(d.report.Phases, missing) && (d.last.ceph == nil || d.last.ceph.Health.Status == "HEALTH_OK")
+			return !slices.ContainsFunc(d.report.Phases, missing) && (d.last.ceph == nil || d.last.ceph.StatusWithoutKeyTypes() == "HEALTH_OK")
 		})
 	}
 	if err != nil {

@@ -256,9 +256,9 @@ func worse(before, now view) string {
 		}
 	}
 	added := slices.DeleteFunc(now.ceph.Codes(), func(code string) bool { return slices.Contains(before.ceph.Codes(), code) })
-	switch status := now.ceph.Health.Status; {
-	case len(added) > 0 || status == "HEALTH_ERR" && before.ceph.Health.Status != status:
-		return "Ceph is " + status + operation.Brackets(strings.Join(added, ", "))
+	switch status := now.ceph.StatusWithoutKeyTypes(); {
+	case len(added) > 0 || status == "HEALTH_ERR" && before.ceph.StatusWithoutKeyTypes() != status:
+		return "Ceph is " + now.ceph.Health.Status + operation.Brackets(strings.Join(added, ", "))
 	case now.ceph.OSDMap.Up < before.ceph.OSDMap.Up:
 		return "an OSD is down"
 	case inactive(now.ceph) && !inactive(before.ceph):

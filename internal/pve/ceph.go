@@ -132,9 +132,10 @@ func DataMoves(states []string) bool {
 	return true
 }
 
-// Codes returns the active health checks that are not muted, sorted.
+// Codes returns the active health checks that are not muted, sorted. It leaves out those of IsKeyTypeCheck.
 func (s CephStatus) Codes() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Health.Checks)), func(code string) bool { return s.Health.Checks[code].Muted.V })
+	ignored := func(code string) bool { return s.Health.Checks[code].Muted.V || IsKeyTypeCheck(code) }
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Health.Checks)), ignored)
 }
 
 // A CephDaemon is a monitor, a manager or a metadata server.

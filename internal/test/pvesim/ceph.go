@@ -26,6 +26,7 @@ type cephState struct {
 	db          map[string]map[string]string // ceph config set WHO KEY VALUE
 	flags       map[string]bool              // those that are set
 	clients     map[string]cephClient        // by name
+	ciphers     []string                     // allowed types of keys; nil before Ceph 19.2.6
 	health      string                       // of SetCephHealth; "": as it is
 	checks      map[string]string
 	fill        float64           // used share of each OSD

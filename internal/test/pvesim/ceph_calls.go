@@ -310,9 +310,9 @@ func cephStatus(q *call) any {
 	for _, name := range sortedKeys(states) {
 		byState = append(byState, obj{"state_name": name, "count": states[name]})
 	}
-	status, checks := s.currentHealth(c.now)
+	status, checks, severities := s.withKeyChecks(s.currentHealth(c.now))
 	for code, text := range checks {
-		found[code] = obj{"severity": status, "muted": false, "summary": obj{"message": text, "count": 1}}
+		found[code] = obj{"severity": severities[code], "muted": false, "summary": obj{"message": text, "count": 1}}
 	}
 	out := obj{
 		"fsid": s.fsid, "quorum_names": names, "health": obj{"status": status, "checks": found, "mutes": list{}},

@@ -205,12 +205,12 @@ func briefAddresses(s *shell) string {
 }
 
 func cephHealthDetail(s *shell) string {
-	status, checks := s.c.ceph.currentHealth(s.c.now)
+	status, checks, severities := s.c.ceph.withKeyChecks(s.c.ceph.currentHealth(s.c.now))
 	var summaries []string
 	details := ""
 	for _, code := range sortedKeys(checks) {
 		summaries = append(summaries, checks[code])
-		details += "[WRN] " + code + ": " + checks[code] + "\n"
+		details += choose(severities[code] == "HEALTH_ERR", "[ERR] ", "[WRN] ") + code + ": " + checks[code] + "\n"
 	}
 	return strings.TrimSpace(status+" "+strings.Join(summaries, "; ")) + "\n" + details
 }
