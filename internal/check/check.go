@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/ceph/cephconf"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/plaintext"
 	"github.com/quorate/quorate/internal/pve/nodes"
@@ -51,6 +52,7 @@ type Machine struct {
 	Read    func(ctx context.Context, collectors []string) (Scrape, error) // reads with collectors in this process
 	Root    bool                                                           // this process has the rights of root
 	Node    bool                                                           // it is a node of Proxmox VE
+	CephKey cephconf.KeyType                                               // of the exporter's key, "" if it was not read
 }
 
 func (m Machine) Collectors(ctx context.Context) (items []Item) {
@@ -112,7 +114,11 @@ func (m Machine) judge(s Scrape, c collector.Spec) []Item {
 	if s.Off[c.Name] || !s.has(c) || c.Name == "corosync" && s.count("corosync_quorate") == 0 {
 		return []Item{{name, Absent, absent, ""}}
 	}
-	return []Item{{name, OK, s.summary(c.Name), ""}}
+	items := []Item{{name, OK, s.summary(c.Name), ""}}
+	if c.Name == "ceph" {
+		items = append(items, m.cephKey(s)...)
+	}
+	return items
 }
 
 func (m Machine) failed(name, collector string, err error) Item {
@@ -170,7 +176,7 @@ var repairs = map[string]map[string]string{
 	"ceph": {
 		"not_built": "install the Debian package of quorate (`make deb` builds it)",
 		"keyring":   "quorate setup",
-		"refused":   "ceph auth caps client.quorate mon 'allow r' mgr 'allow r'",
+		"refused":   "quorate setup   # if the key is not the cause: ceph auth caps client.quorate mon 'allow r' mgr 'allow r'",
 		"no_mgr":    "systemctl start ceph-mgr.target   # on a node with a manager",
 		"":          "ceph -s",
 	},

@@ -88,6 +88,9 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 		Running: running, Root: os.Geteuid() == 0, Node: node,
 		Read: func(ctx context.Context, names []string) (Scrape, error) { return readOnce(ctx, p, client, names, log) },
 	}
+	if p.On("ceph") {
+		m.CephKey, _ = exporter.CephKeyType(ctx, client) // the collector reports that error
+	}
 	r.Items = slices.Concat(r.Items, m.Collectors(ctx), checkAPI(ctx, p, client, log), exporters.checkPeers(ctx, client, port))
 	return r, nil
 }

@@ -61,6 +61,10 @@ type CephStatus struct {
 	MonMap struct {
 		Num  int        `json:"num_mons"` // of ceph status
 		Mons []struct{} `json:"mons"`     // of ceph mon dump, with which Proxmox VE replaces it
+
+		Ciphers []struct {
+			Name cephconf.KeyType `json:"name"`
+		} `json:"auth_allowed_ciphers"` // of ceph mon dump, from 19.2.6 and 20.2.4 on
 	} `json:"monmap"`
 	OSDMap struct {
 		Num int `json:"num_osds"`

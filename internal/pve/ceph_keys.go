@@ -1,5 +1,7 @@
 package pve
 
+import "github.com/quorate/quorate/internal/ceph/cephconf"
+
 // IsKeyTypeCheck reports whether a health check of Ceph only says that keys of the type aes are used or allowed. Ceph raises these
 // checks from 19.2.6 and 20.2.4 on, until an administrator has changed the keys. They say nothing about data or daemons, although two of
 // them are errors, so no operation depends on them. Proxmox VE ignores the same six when it restarts daemons (PVE::Ceph::Services).
@@ -35,4 +37,14 @@ func (s CephStatus) StatusWithoutKeyTypes() string {
 		return s.Health.Status
 	}
 	return status
+}
+
+// AllowsKeys reports whether the monitors list a type of keys as allowed. Those before 19.2.6 and 20.2.4 have no such list.
+func (s CephStatus) AllowsKeys(keyType cephconf.KeyType) bool {
+	for _, cipher := range s.MonMap.Ciphers {
+		if cipher.Name == keyType {
+			return true
+		}
+	}
+	return false
 }

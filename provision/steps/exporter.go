@@ -107,6 +107,11 @@ func (o *Op) planExporters() (changes []engine.Change, err error) {
 		if keyring == "" {
 			changes = append(changes, o.planCephUser())
 		}
+		keyType, err := o.planKeyType(keyring)
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, keyType...)
 	}
 	ofNodes, err := onNodes(o, o.names(), func(o *Op, node string) ([]engine.Change, error) {
 		key, err := o.planKeyring(node, keyring)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/quorate/quorate/internal/ceph/cephconf"
 	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -36,8 +37,10 @@ func (e *Env) planCephUser() engine.Change {
 	return engine.Change{
 		Text: fmt.Sprintf("create the Ceph user %s (%s)", name, caps), Path: "cephx/" + name, To: caps, Action: engine.Create,
 		Do: e.do(func(o *Op) error {
-			_, err := o.createCephUser()
-			return err
+			if _, err := o.createCephUser(); err != nil {
+				return err
+			}
+			return o.rotateOldKey() // an updated cluster still creates keys of the old type
 		}),
 	}
 }
@@ -63,15 +66,45 @@ func (o *Op) planKeyring(node, keyring string) ([]engine.Change, error) {
 	if keyring != "" && keyOf(have) == keyOf(keyring) {
 		return nil, nil
 	}
-	write := func(o *Op) error {
-		keyring, err := o.createCephUser()
-		if err != nil {
-			return err
-		}
-		return o.run(node, nodes.WriteFile(want.Keyring, "0600", []byte(keyring)))
-	}
 	text := "write the key of " + want.Name + " to " + want.Keyring
-	return []engine.Change{o.replace(node, text, "keyring"+want.Keyring, have, "key of "+want.Name, write)}, nil
+	c := o.replace(node, text, "keyring"+want.Keyring, have, "key of "+want.Name, func(o *Op) error { return o.writeKeyring(node) })
+	if cephconf.TypeOf(keyOf(keyring)) == cephconf.AES256K {
+		c.Note, err = o.oldLibrados(node)
+	}
+	return []engine.Change{c}, err
+}
+
+// writeKeyring writes the key that Ceph has to a node. An exporter that runs with another key is restarted: it keeps its key, and it can
+// still have a librados from before an update. After an interruption it is stopped, and the next run starts it.
+func (o *Op) writeKeyring(node string) error {
+	m := o.want().Monitoring
+	keyring, err := o.createCephUser()
+	if err != nil {
+		return err
+	}
+	have, err := o.readFile(node, m.Cephx.Keyring)
+	if err != nil {
+		return err
+	}
+	o.Redact.Add(keyOf(have))
+	if have != "" && keyOf(have) == keyOf(keyring) {
+		return nil
+	}
+	write := nodes.WriteFile(m.Cephx.Keyring, "0600", []byte(keyring))
+	if have == "" || !m.Exporter.Install {
+		return o.run(node, write)
+	}
+	active, err := o.isActive(node, exporterUnit)
+	if err != nil {
+		return err
+	}
+	if !active {
+		return o.run(node, write)
+	}
+	if err := o.run(node, nodes.Change("systemctl", "stop", exporterUnit), write); err != nil {
+		return err
+	}
+	return o.run(node, nodes.StartService(exporterUnit)...)
 }
 
 // keyOf returns the key in a keyring, or "".

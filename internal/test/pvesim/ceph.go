@@ -102,7 +102,7 @@ var cephVersions = map[string]string{"quincy": "17.2.8", "reef": "18.2.7", "squi
 
 // cephVersion has the keys of the API for the version on a node.
 func (n *node) cephVersion() obj {
-	short := cephVersions[n.cephRelease]
+	short := cmp.Or(strings.TrimSuffix(n.installed["ceph"], "-pve1"), cephVersions[n.cephRelease])
 	return obj{"ceph_version_short": short, "ceph_version": "ceph version " + short + " (c92aebb279828e9c3c1f5d24613efca272649e62) " + n.cephRelease + " (stable)"}
 }
 

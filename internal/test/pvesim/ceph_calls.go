@@ -325,7 +325,7 @@ func cephStatus(q *call) any {
 		out[key] = value
 	}
 	// Proxmox VE replaces these two maps, which `ceph status` shortens.
-	return with(out, obj{"monmap": obj{"mons": mons}, "mgrmap": obj{"available": s.activeMgr() != "", "active_name": s.activeMgr()}})
+	return with(out, obj{"monmap": with(s.allowedCiphers(), obj{"mons": mons}), "mgrmap": obj{"available": s.activeMgr() != "", "active_name": s.activeMgr()}})
 }
 
 func cephOSDs(q *call, s *cephState) any {

@@ -14,6 +14,8 @@ func monitoringCommands() []command {
 		{regexp.MustCompile(`^du --summarize --block-size=1 (\S+)$`), func(s *shell) string {
 			return s.end("", 1, "du: cannot access '"+s.args[1]+"': No such file or directory")
 		}},
+		{regexp.MustCompile(`^ceph auth get-or-create (client\.\S+) .*$`), viaCeph(cephAuthCreate)},
+		{regexp.MustCompile(`^ceph auth rotate --key-type=(\S+) (\S+)$`), viaCeph(cephAuthRotate)},
 		{regexp.MustCompile(`^promtool check rules /dev/stdin$`), checkRules},
 	}
 }
