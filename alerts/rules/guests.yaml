@@ -60,10 +60,20 @@ groups:
 
       # Guests that ran when their status was last known, with their node and name. The texts of NodeDown and ClusterQuorumLost list them.
       # A guest must be off in two evaluations, because quorate:node_up can be one behind. HA restarts its guests faster than that.
-      # The last two parts are for a node that was lost while Prometheus was off for more than 5 minutes, or right after it got an HA guest.
+      # The second part is for a node that was lost right after it got an HA guest: the last value still has the node before. The last
+      # part is for a node that was lost while Prometheus was off for more than 5 minutes.
       - record: quorate:guest_ran
         expr: |
           quorate:guest_up == 1
+          or on (cluster, id)
+          topk by (cluster, id) (1,
+            group by (cluster, id, node, name) (
+              pve_guest_info
+              and on (cluster, node) (quorate:node_up == 0 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0))
+              and on (cluster, instance, id) (pve_ha_state{state="started"} == 1)
+              and on (cluster, instance) (pve_ha_quorate == 1 unless up == 0)
+            )
+          )
           or on (cluster, id)
           (
             quorate:guest_ran and on (cluster, id) quorate:guest_listed
@@ -77,15 +87,6 @@ groups:
           (
             last_over_time(quorate:guest_up[15m]) == 1 and on (cluster, node) (quorate:node_up == 0)
             and on (cluster, id, node) pve_guest_info
-          )
-          or on (cluster, id)
-          topk by (cluster, id) (1,
-            group by (cluster, id, node, name) (
-              pve_guest_info
-              and on (cluster, node) (quorate:node_up == 0 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0))
-              and on (cluster, instance, id) (pve_ha_state{state="started"} == 1)
-              and on (cluster, instance) (pve_ha_quorate == 1 unless up == 0)
-            )
           )
 
       # The time of a stop after which the guest was started, or ran again for two minutes: not each start is a task. A backup starts a
