@@ -32,7 +32,7 @@ func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n
 		}
 		switch n.Way {
 		case WayIsolate:
-			reasons = append(reasons, needNFT(ctx, c, n.Node)...)
+			reasons = slices.Concat(reasons, needNFT(ctx, c, n.Node), qdevicePortReasons(ctx, c, n.Node))
 		case WayDisconnect:
 			reasons = append(reasons, disconnectReasons(ctx, c, n.Node)...)
 		case WayShutdown:
@@ -99,6 +99,20 @@ func needSSH(ctx context.Context, c *operation.Cluster, node string) operation.R
 func needNFT(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
 	if err := c.Run(ctx, node, nodes.Query("nft", "--version")); err != nil {
 		return operation.Because(operation.NoNFT, "the drill needs nft on %s; install it with `apt install nftables` (%v)", node, err)
+	}
+	return nil
+}
+
+// qdevicePortReasons is a reason if the rules that isolate a node would leave it connected to the quorum device.
+func qdevicePortReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
+	device, err := pve.ReadQDevice(ctx, c.Nodes.API(node))
+	if err != nil {
+		return operation.Because(operation.LossUnknown, "it is unknown whether %s uses a quorum device: %v", node, err)
+	}
+	if host := device["QNetd host"]; host != "" && !strings.HasSuffix(host, ":"+nodes.QDevicePort) {
+		return operation.Because(cluster.QuorumWouldBeLost,
+			"the quorum device %s does not use port %s, so %s would still reach it and could get its vote; use --way disconnect instead",
+			host, nodes.QDevicePort, node)
 	}
 	return nil
 }

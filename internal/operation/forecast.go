@@ -109,6 +109,7 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 	loss := s.Loss(node)
 	reasons := ProblemReasons(s, accept, func(subject string) bool { return subject != node })
 	reasons = append(reasons, Unaccepted(loss.Reasons, accept)...)
+	reasons = append(reasons, c.qdeviceReasons(ctx, s, node)...)
 	// A known reason hides what is unknown, also if that reason is accepted.
 	if unknown := s.ClusterUnknown(node); unknown != "" && (len(reasons) == 0 || len(loss.Reasons) == 0) {
 		reasons.Add(LossUnknown, "it is unknown whether the cluster tolerates the loss of %s: %s", node, unknown)

@@ -44,6 +44,7 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 	loss := s.PlannedLoss(node)
 	reasons := ProblemReasons(s, accept, func(subject string) bool { return subject != node })
 	reasons = append(reasons, Unaccepted(loss.Reasons, accept)...)
+	reasons = append(reasons, c.qdeviceReasons(ctx, s, node)...)
 	if loss.Unknown != "" {
 		reasons.Add(LossUnknown, "it is unknown whether the cluster tolerates the loss of %s: %s", node, loss.Unknown)
 	}

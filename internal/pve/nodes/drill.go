@@ -34,19 +34,27 @@ func DisarmDrillUndo() Command { return Change("systemctl", "stop", drillUndo+".
 // corosyncPort is the UDP port of link 0. That of link N is N higher (mcastport in corosync.conf(5)).
 const corosyncPort = 5405
 
+// QDevicePort is the TCP port of a quorum device. pvecm cannot set another one.
+const QDevicePort = "5403"
+
 // CutCorosync drops the packets that corosync receives on the node, on all links or on some. Without answers, both sides
 // consider a link dead. Outgoing packets are not dropped, because that would be an error for corosync.
+//
+// With all links, it also drops the packets to a quorum device. A device that both halves of a cluster reach votes for the one with
+// the lowest node ID, which can be this node.
 func CutCorosync(links ...int) Command {
 	ports := "5404-5412"
+	device := "\tchain out { type filter hook output priority -300; tcp dport " + QDevicePort + " drop; }\n"
 	if len(links) > 0 {
 		var each []string
 		for _, n := range links {
 			each = append(each, strconv.Itoa(corosyncPort+n))
 		}
 		ports = "{ " + strings.Join(each, ", ") + " }"
+		device = ""
 	}
 	return Command{Argv: []string{"nft", "-f", "-"}, Stdin: []byte("table inet " + drillTable + " {\n" +
-		"\tchain in { type filter hook input priority -300; udp dport " + ports + " drop; }\n}\n")}
+		"\tchain in { type filter hook input priority -300; udp dport " + ports + " drop; }\n" + device + "}\n")}
 }
 
 func MendCorosync() Command { return Change("nft", "delete", "table", "inet", drillTable) }

@@ -102,9 +102,9 @@ func NewWithGuestsOnPve1(t *testing.T, v pvesim.Version, change ...func(*pvesim.
 }
 
 // NewWithoutCeph returns a lab that has neither Ceph nor guests.
-func NewWithoutCeph(t *testing.T, v pvesim.Version) *Lab {
+func NewWithoutCeph(t *testing.T, v pvesim.Version, change ...func(*pvesim.Options)) *Lab {
 	t.Helper()
-	l := &Lab{T: t, World: newWorld(t, v)}
+	l := &Lab{T: t, World: newWorld(t, v, change...)}
 	l.Fake.Advance(time.Minute)
 	l.Restart()
 	return l

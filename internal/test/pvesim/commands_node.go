@@ -257,15 +257,18 @@ func linkStatus(s *shell) string {
 	return text
 }
 
-var cutRules = regexp.MustCompile(`^table inet quorate_drill \{\n\tchain in \{ type filter hook input priority -300; udp dport (5404-5412|\{ (\d+) \}) drop; \}\n\}\n$`)
+var cutRules = regexp.MustCompile(`^table inet quorate_drill \{\n\tchain in \{ type filter hook input priority -300; udp dport (5404-5412|\{ (\d+) \}) drop; \}\n` +
+	`(\tchain out \{ type filter hook output priority -300; tcp dport 5403 drop; \}\n)?\}\n$`)
 
-// cutLinks knows the firewall rules of a drill: they drop what comes to the ports of all links, or of one.
+// cutLinks knows the firewall rules of a drill: they drop what comes to the ports of all links, or of one, and what goes to
+// the quorum device.
 func cutLinks(s *shell) {
 	if s.disconnect() {
 		return
 	}
 	m := cutRules.FindStringSubmatch(s.stdin)
 	refuseIf(m == nil, 1, "these firewall rules are not simulated: %s", s.stdin)
+	s.cutDevice = m[3] != ""
 	if s.cutLinks = append(s.cutLinks, numberOr(m[2], 5405)-5405); m[2] == "" {
 		s.cutLinks = []int{0, 1, 2, 3, 4, 5, 6, 7}
 	}
@@ -274,6 +277,7 @@ func cutLinks(s *shell) {
 func mendLinks(s *shell) {
 	refuseIf(s.cutLinks == nil, 1, "Error: Could not process rule: No such file or directory")
 	s.cutLinks = nil
+	s.cutDevice = false
 }
 
 // unit is one of systemd that was started, beside those that run on every node.

@@ -91,8 +91,7 @@ func (n *node) majority(members map[int]bool) bool {
 	if !n.inCluster() {
 		return true
 	}
-	qdevice := bit(n.c.qdevice != "") // the qnetd host gives its vote to this side
-	have, all := qdevice, qdevice
+	have, all := bit(n.getsQDeviceVote(members)), bit(n.c.qdevice != "")
 	for _, m := range n.c.members() {
 		if !m.joining() || n.c.since(m.listedAt) >= joinerGrace {
 			all += m.votes
@@ -174,7 +173,8 @@ func configQDevice(q *call) any {
 	if q.c.qdevice == "" || !q.n.inCluster() {
 		return obj{}
 	}
-	return obj{"QNetd host": q.c.qdevice + ":5403", "Algorithm": "Fifty-Fifty split", "State": "Connected", "Model": "Net"}
+	state := choose(q.n.reachesQDevice(), "Connected", "Connect failed")
+	return obj{"QNetd host": q.c.qdevice + ":5403", "Algorithm": "Fifty-Fifty split", "State": state, "Model": "Net"}
 }
 
 func configTotem(q *call) any {

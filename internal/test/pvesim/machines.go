@@ -195,6 +195,7 @@ func (c *Cluster) FlushFirewall(i int) {
 	c.update(func() {
 		n := c.node(i)
 		n.cutLinks = nil
+		n.cutDevice = false
 		n.disconnected = false
 	})
 }

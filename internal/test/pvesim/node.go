@@ -46,6 +46,7 @@ type node struct {
 	booted    time.Time
 	group     int   // of Partition: nodes of one group hear each other
 	cutLinks  []int // corosync links whose packets the firewall drops
+	cutDevice bool  // the firewall drops the packets to the quorum device
 
 	disconnected bool   // the firewall drops all packets
 	leaving      string // the mode of its LRM during a shutdown: shutdown, restart or maintenance
@@ -186,6 +187,7 @@ func (n *node) powerOn() {
 	maps.DeleteFunc(n.units, func(_ string, u *unit) bool { return u.transient })
 	maps.DeleteFunc(n.files, func(name string, _ nodeFile) bool { return strings.HasPrefix(name, "/run/") })
 	n.stopping, n.halted = false, nil
+	n.cutDevice = false
 	n.disconnected, n.leaving, n.released = false, "", false
 	c.ceph.booted(n)
 	n.members, n.met, n.pending = map[int]bool{n.id: true}, map[int]bool{n.id: true}, c.now.Add(joinDelay)

@@ -1,0 +1,77 @@
+package drill
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+func TestMain(m *testing.M) {
+	lab.Setup()
+	os.Exit(m.Run())
+}
+
+// runInLab runs a command of a drill on a node with real daemons, and returns its output.
+func runInLab(t *testing.T, l *lab.Lab, node int, c nodes.Command) string {
+	t.Helper()
+	cmd := l.Command(t.Context(), node, c.Argv...)
+	var stderr bytes.Buffer
+	cmd.Stdin = bytes.NewReader(c.Stdin)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v: %s", c, err, &stderr)
+	}
+	return string(out)
+}
+
+// awaitQuorum waits until a node has so many members and votes.
+func awaitQuorum(t *testing.T, l *lab.Lab, node, members, votes int) {
+	t.Helper()
+	began := time.Now()
+	what := fmt.Sprintf("pve%d to have %d members and %d votes", node, members, votes)
+	poll := wait.Poll{Clock: wait.WallClock{}, What: what, Every: time.Second, Limit: 2 * time.Minute}
+	err := poll.Until(t.Context(), func(ctx context.Context) (bool, string, error) {
+		q, err := l.Quorum(ctx, node)
+		return len(q.Members) == members && q.Total == votes && q.Quorate == (votes > 1), fmt.Sprintf("%+v %v", q, err), nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("waited %s for %s", time.Since(began).Round(time.Second), what)
+}
+
+// The faults are the firewall rules of the drills, on real corosync and qnetd. With a split, qnetd prefers pve1.
+func TestRealQuorumDeviceVotesForTheOtherNode(t *testing.T) {
+	l := lab.New(t, lab.Options{Nodes: 2, QDevice: true})
+	for _, tt := range []struct {
+		way         string
+		cut         nodes.Command
+		down, other int
+		soak        bool
+	}{
+		{WayIsolate, nodes.CutCorosync(), 1, 2, false},
+		{WayIsolate, nodes.CutCorosync(), 2, 1, true},
+		{WayDisconnect, nodes.Disconnect(), 1, 2, true},
+		{WayDisconnect, nodes.Disconnect(), 2, 1, true},
+	} {
+		t.Run(fmt.Sprint(tt.way, " ", lab.NodeName(tt.down)), func(t *testing.T) {
+			if tt.soak {
+				lab.Soak(t)
+			}
+			awaitQuorum(t, l, tt.down, 2, 3)
+			awaitQuorum(t, l, tt.other, 2, 3)
+			runInLab(t, l, tt.down, tt.cut)
+			defer runInLab(t, l, tt.down, nodes.Change("nft", "flush", "ruleset"))
+			awaitQuorum(t, l, tt.other, 1, 2)
+			awaitQuorum(t, l, tt.down, 1, 1)
+		})
+	}
+}

@@ -1,0 +1,21 @@
+package pvesim
+
+// reachesQDevice reports whether the node is connected to a quorum device.
+func (n *node) reachesQDevice() bool {
+	return n.c.qdevice != "" && n.up && !n.replaced && !n.disconnected && !n.cutDevice
+}
+
+// getsQDeviceVote reports whether the quorum device votes for the partition of n. Of the partitions that reach the device, the
+// algorithm ffsplit chooses the largest, and then the one with the lowest node ID (corosync-qdevice(8)).
+func (n *node) getsQDeviceVote(members map[int]bool) bool {
+	var chosen *node
+	for _, m := range n.mates() {
+		if m.reachesQDevice() && (chosen == nil || len(m.reachable()) > len(chosen.reachable())) {
+			chosen = m
+		}
+	}
+	return chosen != nil && members[chosen.id]
+}
+
+// CutQDevice ends the connection of node i to the quorum device, until the node boots.
+func (c *Cluster) CutQDevice(i int) { c.update(func() { c.node(i).cutDevice = true }) }
