@@ -165,7 +165,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 	d.writer.finish(ctx, r)
 	if d.vm != nil {
 		same, err := removeVM(ctx, d.c, d.vm, d.log)
-		r.Image = d.vm.pool + "/" + d.vm.image
+		r.Image = d.vm.image
 		r.Same = same
 		if err != nil {
 			r.Failed = append(r.Failed, fmt.Sprintf("cannot remove the test VM %s: %v; the next drill removes it", d.vm.guest.SID(), err))

@@ -1,7 +1,6 @@
 package drill
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -16,20 +15,6 @@ import (
 func TestMain(m *testing.M) {
 	lab.Setup()
 	os.Exit(m.Run())
-}
-
-// runInLab runs a command of a drill on a node with real daemons, and returns its output.
-func runInLab(t *testing.T, l *lab.Lab, node int, c nodes.Command) string {
-	t.Helper()
-	cmd := l.Command(t.Context(), node, c.Argv...)
-	var stderr bytes.Buffer
-	cmd.Stdin = bytes.NewReader(c.Stdin)
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatalf("%s: %v: %s", c, err, &stderr)
-	}
-	return string(out)
 }
 
 // awaitQuorum waits until a node has so many members and votes.
@@ -68,8 +53,8 @@ func TestRealQuorumDeviceVotesForTheOtherNode(t *testing.T) {
 			}
 			awaitQuorum(t, l, tt.down, 2, 3)
 			awaitQuorum(t, l, tt.other, 2, 3)
-			runInLab(t, l, tt.down, tt.cut)
-			defer runInLab(t, l, tt.down, nodes.Change("nft", "flush", "ruleset"))
+			labShell{l, tt.down}.must(t, tt.cut)
+			defer labShell{l, tt.down}.must(t, nodes.Change("nft", "flush", "ruleset"))
 			awaitQuorum(t, l, tt.other, 1, 2)
 			awaitQuorum(t, l, tt.down, 1, 1)
 		})

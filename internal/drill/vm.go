@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -33,9 +34,9 @@ func isDrillVM(g pve.Guest) bool {
 
 // A drillVM is a small VM under HA, without an operating system.
 type drillVM struct {
-	guest       pve.Guest
-	pool, image string
-	sum         string // SHA-256 of the image, "" if there is no data to check
+	guest pve.Guest
+	image string // with its pool and namespace
+	sum   string // SHA-256 of the image, "" if there is no data to check
 }
 
 // createTestVM creates a test VM, and waits until the HA manager has started it. If it returns a VM with an error, the VM exists.
@@ -44,7 +45,7 @@ func createTestVM(
 	ctx context.Context, c *operation.Cluster, s cluster.State, node string, slow bool, log *operation.EventLog,
 ) (vm *drillVM, err error) {
 	api := c.Nodes.API(s.Reader)
-	storage, pool, err := c.RBDStorage(ctx, s.Reader)
+	storage, place, err := c.RBDStorage(ctx, s.Reader)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +63,6 @@ func createTestVM(
 	}
 	vm = &drillVM{
 		guest: pve.Guest{VMID: int(id.V), Kind: "qemu", Name: drillVMName, Node: node, Memory: drillMemory, Tags: drillVMName},
-		pool:  pool,
 	}
 	sid := vm.guest.SID()
 	log.Change(node, fmt.Sprintf("create the test VM %s with a disk on %s", sid, storage))
@@ -84,11 +84,10 @@ func createTestVM(
 		return vm, err
 	}
 	disk, _, _ := strings.Cut(config["scsi0"], ",")
-	_, vm.image, _ = strings.Cut(disk, ":")
-	data := make([]byte, drillData)
-	_, _ = rand.Read(data) // never fails
-	if err := c.Run(ctx, s.Ceph.Node, nodes.FillImage(vm.pool, vm.image, data)); err != nil {
-		return vm, fmt.Errorf("cannot write data to %s: %w", vm.image, err)
+	_, name, _ := strings.Cut(disk, ":")
+	vm.image = place + "/" + name
+	if err := fillEmptyImage(ctx, c.Nodes.Shell(s.Ceph.Node), vm.image); err != nil {
+		return vm, err
 	}
 	if vm.sum, err = checksum(ctx, c, s.Ceph.Node, vm); err != nil {
 		return vm, err
@@ -104,6 +103,27 @@ func createTestVM(
 		}
 		return v.State == pve.HAServiceStarted && v.Running && v.Node == node, nil
 	})
+}
+
+// fillEmptyImage writes random data to an image that reads as zeros. An image with data can be the disk of another guest.
+func fillEmptyImage(ctx context.Context, shell nodes.Shell, image string) error {
+	out, err := shell.Run(ctx, nodes.ImageExtents(image))
+	if err != nil {
+		return fmt.Errorf("cannot read image %s: %w", image, err)
+	}
+	var extents []struct{}
+	if err := json.Unmarshal([]byte(out.Stdout), &extents); err != nil {
+		return fmt.Errorf("cannot read the extents of image %s: %w", image, err)
+	}
+	if len(extents) > 0 {
+		return fmt.Errorf("image %s already has data, so the drill does not write to it; check the pool and the namespace of the storage", image)
+	}
+	data := make([]byte, drillData)
+	_, _ = rand.Read(data) // never fails
+	if _, err := shell.Run(ctx, nodes.FillImage(image, data)); err != nil {
+		return fmt.Errorf("cannot write data to %s: %w", image, err)
+	}
+	return nil
 }
 
 // startError is the error of the last start of a guest, as the end of a sentence; "" if it is unknown.
@@ -122,13 +142,13 @@ const noData = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855
 
 // checksum is the SHA-256 of the image of a VM, which must not run.
 func checksum(ctx context.Context, c *operation.Cluster, node string, vm *drillVM) (string, error) {
-	out, err := c.Nodes.Shell(node).Run(ctx, nodes.SumImage(vm.pool, vm.image))
+	out, err := c.Nodes.Shell(node).Run(ctx, nodes.SumImage(vm.image))
 	if err != nil {
-		return "", fmt.Errorf("cannot read image %s/%s: %w", vm.pool, vm.image, err)
+		return "", fmt.Errorf("cannot read image %s: %w", vm.image, err)
 	}
 	sum, _, _ := strings.Cut(out.Stdout, " ")
 	if len(sum) != len(noData) || sum == noData {
-		return "", fmt.Errorf("cannot read image %s/%s: %s", vm.pool, vm.image, cmp.Or(strings.TrimSpace(out.Stderr), "no data"))
+		return "", fmt.Errorf("cannot read image %s: %s", vm.image, cmp.Or(strings.TrimSpace(out.Stderr), "no data"))
 	}
 	return sum, nil
 }

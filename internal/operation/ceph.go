@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -53,8 +54,9 @@ func (c *Cluster) OKToStop(ctx context.Context, node string, ids []int) (needed,
 	return "", "", err
 }
 
-// RBDStorage is the first storage that is a pool of the cluster's own Ceph.
-func (c *Cluster) RBDStorage(ctx context.Context, reader string) (id, pool string, err error) {
+// RBDStorage is the first storage that is a pool of the cluster's own Ceph. place is what stands before the name of one of its images
+// in a command of rbd: POOL, or POOL/NAMESPACE.
+func (c *Cluster) RBDStorage(ctx context.Context, reader string) (id, place string, err error) {
 	all, err := pve.Storages().List(ctx, c.Nodes.API(reader))
 	if err != nil {
 		return "", "", err
@@ -63,11 +65,11 @@ func (c *Cluster) RBDStorage(ctx context.Context, reader string) (id, pool strin
 		external := s.Rest["monhost"] != ""
 		if s.Type == "rbd" && !external && !s.Disabled.V && slices.Contains(s.Content, "images") && (id == "" || s.ID < id) {
 			id = s.ID
-			pool = cmp.Or(s.Pool, "rbd")
+			place = path.Join(cmp.Or(s.Pool, "rbd"), s.Namespace)
 		}
 	}
 	if id == "" {
 		return "", "", errors.New("the test VM needs a storage of type rbd on the Ceph of this cluster, and there is none; create one first")
 	}
-	return id, pool, nil
+	return id, place, nil
 }

@@ -115,18 +115,22 @@ func StopOSD(id int) Command { return Change("systemctl", "stop", osdUnit(id)) }
 // StartOSD starts an OSD on its node.
 func StartOSD(id int) Command { return Change("systemctl", "start", osdUnit(id)) }
 
+// ImageExtents lists as JSON the parts of an RBD image that have data, also those from a parent. All other parts read as zeros.
+// Here and below, image is POOL/NAME or POOL/NAMESPACE/NAME.
+func ImageExtents(image string) Command { return Query("rbd", "diff", "--format", "json", image) }
+
 // SumImage shows the SHA-256 sum of an RBD image.
-func SumImage(pool, image string) Command {
-	return Query("bash", "-c", "rbd export --no-progress "+quote(pool+"/"+image)+" - | sha256sum")
+func SumImage(image string) Command {
+	return Query("bash", "-c", "rbd export --no-progress "+quote(image)+" - | sha256sum")
 }
 
 // FillImage writes data to an unused RBD image, at 1 MiB: https://docs.ceph.com/en/latest/dev/rbd-diff/
-func FillImage(pool, image string, data []byte) Command {
+func FillImage(image string, data []byte) Command {
 	diff := []byte("rbd diff v1\nw")
 	diff = binary.LittleEndian.AppendUint64(diff, 1<<20)
 	diff = binary.LittleEndian.AppendUint64(diff, uint64(len(data)))
 	diff = append(append(diff, data...), 'e')
-	return Command{Argv: []string{"rbd", "import-diff", "--no-progress", "-", pool + "/" + image}, Stdin: diff}
+	return Command{Argv: []string{"rbd", "import-diff", "--no-progress", "-", image}, Stdin: diff}
 }
 
 // benchFile is written by a guest in its memory until the file benchFile.on is removed.

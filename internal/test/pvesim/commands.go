@@ -140,7 +140,6 @@ func commands() []command {
 		{`ceph osd pool set (\S+) (\S+) (\S+)`, viaCeph(do(cephPoolSet))},
 		{`ceph (osd dump|osd tree|osd crush rule dump|osd df|df detail) --format json`, viaCeph(cephLayout)},
 		{`ceph (osd tree|osd dump|osd getcrushmap|osd crush dump|mon getmap|mon dump|auth export|versions|config dump)(?: --format=\S+)?`, viaCeph(line(func(s *shell) string { return s.args[1] }))},
-		{`rbd import-diff .*?(\S+)/(\S+)`, viaCeph(do(rbdImportDiff))},
 		{`bash -c rbd export --no-progress '?([^/]+)/([^ ']+).*`, rbdChecksum},
 	} {
 		all = append(all, command{regexp.MustCompile(`(?s)^(?:` + c.pattern + `)$`), c.run})
@@ -471,7 +470,8 @@ func rbdChecksum(s *shell) string {
 	return fmt.Sprintf("%x  -\n", sha256.Sum256([]byte(p.name+"/"+s.args[2]+p.written[s.args[2]])))
 }
 
-func rbdImportDiff(s *shell) {
+func rbdImportDiff(s *shell) string {
 	refuseIf(!matches(`rbd diff v1\n(?s:.*)e`, s.stdin), 22, "rbd: import-diff failed: (22) Invalid argument")
 	s.rbdImage(s.args[1], s.args[2]).written[s.args[2]] += s.stdin
+	return ""
 }

@@ -19,6 +19,8 @@ func drillCommands() (all []command) {
 		{`pgrep --full \^/usr/bin/kvm -id (\d+) `, findQEMU},
 		{`pkill --full \^/usr/bin/kvm -id (\d+) `, endQEMU},
 		{`qm unlock (\d+)`, unlockVM},
+		{`rbd diff --format json ([^/]+)/(\S+)`, viaCeph(rbdDiff)},
+		{`rbd import-diff --no-progress - ([^/]+)/(\S+)`, viaCeph(rbdImportDiff)},
 	} {
 		all = append(all, command{regexp.MustCompile(`(?s)^(?:` + c.pattern + `)$`), c.run})
 	}
@@ -74,4 +76,12 @@ func unlockVM(s *shell) string {
 	s.needCFS()
 	g.change("lock", "")
 	return ""
+}
+
+// rbdDiff lists the extents of an image that have data. Only drills write to images, always at the same place.
+func rbdDiff(s *shell) string {
+	if s.rbdImage(s.args[1], s.args[2]).written[s.args[2]] == "" {
+		return "[]\n"
+	}
+	return `[{"offset":1048576,"length":1048576,"exists":"true"}]` + "\n"
 }

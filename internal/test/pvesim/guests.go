@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -394,7 +395,7 @@ func guestCreate(q *call) any {
 	var images []Image
 	for _, d := range q.newDisks(g, conf) {
 		if d.on.kind == "rbd" {
-			images = append(images, Image{Pool: poolOf(d.on), Name: d.name, Bytes: d.bytes})
+			images = append(images, Image{Pool: imagePlace(d.on), Name: d.name, Bytes: d.bytes})
 		}
 	}
 	t := q.perform("qmcreate", fmt.Sprint(id), 2*time.Second, func(t *task) {
@@ -550,6 +551,9 @@ func (q *call) allocate(g *guestConf, conf map[string]string, t *task) {
 // keepImage notes an image in its pool, and with 0 bytes removes it.
 func (c *Cluster) keepImage(s *object, name string, bytes int64) {
 	if s.kind == "rbd" && c.ceph != nil && c.ceph.pool(poolOf(s)) != nil {
-		c.ceph.pool(poolOf(s)).images[name] = bytes
+		p := c.ceph.pool(poolOf(s))
+		name = path.Join(s.set["namespace"], name)
+		p.images[name] = bytes
+		delete(p.written, name)
 	}
 }

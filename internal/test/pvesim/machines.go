@@ -234,7 +234,7 @@ func (c *Cluster) KeepManagers(n int) {
 func (f *cfs) rbdImages(g *guestConf) (images []Image) {
 	for _, key := range sortedKeys(g.conf) {
 		if s, name := f.volume(g.conf[key]); s != nil && s.kind == "rbd" && diskKeyRE.MatchString(key) {
-			images = append(images, Image{Pool: poolOf(s), Name: name})
+			images = append(images, Image{Pool: imagePlace(s), Name: name})
 		}
 	}
 	return images

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -131,6 +132,9 @@ func (n *node) usable(s *object) bool {
 	}
 	return true
 }
+
+// imagePlace is POOL or POOL/NAMESPACE of an RBD storage (get_rbd_path in PVE::Storage::RBDPlugin).
+func imagePlace(s *object) string { return path.Join(poolOf(s), s.set["namespace"]) }
 
 // poolOf is the pool of an RBD storage.
 func poolOf(s *object) string { return cmp.Or(s.set["pool"], "rbd") }

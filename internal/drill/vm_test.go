@@ -1,0 +1,52 @@
+package drill
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+func TestTestVMUsesTheNamespaceOfItsStorage(t *testing.T) {
+	w, _ := newDrillLab(t, pvesim.V92, 4*time.Minute)
+	storage := pve.Params{"storage": "a-shared", "type": "rbd", "pool": "vm-storage", "namespace": "clusterA", "content": "images"}
+	if err := w.Cluster.Nodes.API("pve1").Do(t.Context(), "POST", "/storage", storage, nil); err != nil {
+		t.Fatal(err)
+	}
+	r := w.runDrill(t, NodeDown{VM: true})
+	if !r.OK() || r.Image != "vm-storage/clusterA/vm-102-disk-0" || r.Same == nil || !*r.Same {
+		t.Errorf("image %s\n%s", r.Image, r.Text())
+	}
+}
+
+// An imageWriterClock writes to the disk of the test VM as soon as it exists.
+type imageWriterClock struct {
+	wait.Clock
+	fake    *pvesim.Cluster
+	written bool
+}
+
+func (c *imageWriterClock) Sleep(ctx context.Context, d time.Duration) error {
+	err := c.Clock.Sleep(ctx, d)
+	if !c.written {
+		exit, _, _ := c.fake.RunCommand(1, "rbd import-diff --no-progress - vm-storage/vm-102-disk-0", "rbd diff v1\nwdatae")
+		c.written = exit == 0
+	}
+	return err
+}
+
+func TestDrillDoesNotWriteToAnImageWithData(t *testing.T) {
+	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	w.Cluster.Clock = &imageWriterClock{Clock: w.Cluster.Clock, fake: w.Fake}
+	_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{VM: true}))
+	if err == nil || !strings.Contains(err.Error(), "image vm-storage/vm-102-disk-0 already has data") {
+		t.Errorf("got %v", err)
+	}
+	if writes := strings.Join(w.Writes(), "\n"); strings.Contains(writes, "import-diff") || strings.Contains(writes, "sysrq") {
+		t.Errorf("the drill has sent\n%s", writes)
+	}
+}
