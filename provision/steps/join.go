@@ -107,6 +107,8 @@ func (o *Op) planJoin(m pve.Members, n spec.Node, listed bool) ([]engine.Change,
 	case len(guests) > 0:
 		c.From = fmt.Sprintf("%d guests", len(guests))
 		c = forbidden(c, "the node has "+c.From+", whose VMIDs may exist in the cluster; back up these guests and remove them")
+	default:
+		return o.unlessHAResets(m, c)
 	}
 	return []engine.Change{c}, nil
 }
@@ -136,10 +138,11 @@ func (o *Op) planUnfinishedJoin(m pve.Members, c engine.Change) ([]engine.Change
 	c.Action = engine.Update
 	c.From = "listed, but not up"
 	c.Text = "remove the node from the cluster and join it again"
-	if !o.RepairJoin {
-		c.Risk = engine.Safe
-		c.Text = "wait until the node has finished joining"
+	if o.RepairJoin {
+		return o.unlessHAResets(m, c)
 	}
+	c.Risk = engine.Safe
+	c.Text = "wait until the node has finished joining"
 	return []engine.Change{c}, nil
 }
 

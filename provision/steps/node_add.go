@@ -289,6 +289,9 @@ func (a *NodeAddition) planEnd(o *Op, v nodeView) ([]engine.Change, error) {
 		return nil, nil
 	}
 	return []engine.Change{o.remove("", "node/"+a.node+"/record", "the record of this command", func(o *Op) error {
+		if err := a.remarkStoppedHA(o, v); err != nil {
+			return err
+		}
 		if err := a.remarkRecoveries(o); err != nil {
 			return err
 		}

@@ -318,7 +318,7 @@ func isActive(s *shell) string {
 	switch u := s.units[name]; {
 	case u != nil && u.failed:
 		return s.end("failed\n", 3, "")
-	case u == nil && !slices.Contains(baseUnits, name):
+	case u == nil && !slices.Contains(baseUnits, name), s.halted[name]:
 		return s.end("inactive\n", 3, "")
 	}
 	return "active\n"

@@ -1,0 +1,108 @@
+package steps
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// The commands that stop HA on a node and start it again, in all releases. The LRM needs a CRM to stop.
+const (
+	stopHACommands = "`systemctl stop pve-ha-lrm`, and after that `systemctl stop pve-ha-crm`"
+	startHACommand = "`systemctl start pve-ha-crm pve-ha-lrm`"
+)
+
+// unlessHAResets returns the join c. It is forbidden if the members lose their quorum during the join while HA has their watchdogs.
+func (o *Op) unlessHAResets(m pve.Members, c engine.Change) ([]engine.Change, error) {
+	members := membersWithoutQuorum(m, c.Node)
+	if len(members) == 0 {
+		return []engine.Change{c}, nil
+	}
+	h, err := o.operation().StateReader().HA(o.ctx, m.Node)
+	if err != nil {
+		return nil, err
+	}
+	if !usesWatchdogs(h) {
+		return []engine.Change{c}, nil
+	}
+	running, _, err := o.haDaemons(members)
+	if err != nil {
+		return nil, err
+	}
+	if len(running) == 0 {
+		c.Note = fmt.Sprintf("HA is stopped: after the join, run %s on %s", startHACommand, strings.Join(members, ", "))
+		return []engine.Change{c}, nil
+	}
+	return []engine.Change{forbidden(c, fmt.Sprintf(
+		"the cluster has no quorum until %s is online. If that takes a minute, the watchdog of HA would reset %s. "+
+			"There, run %s; the guests continue to run. Then run this command again, and after the join run %s",
+		c.Node, strings.Join(running, ", "), stopHACommands, startHACommand))}, nil
+}
+
+// membersWithoutQuorum returns the online members if they have no majority from the moment when corosync.conf lists a new node
+// until that node is online. Proxmox VE allows no quorum device during a join.
+func membersWithoutQuorum(m pve.Members, joining string) []string {
+	online := []string{m.Node}
+	listed := 2 // with the new node
+	for _, n := range m.Nodes {
+		if n.Name == joining || n.Name == m.Node {
+			continue
+		}
+		listed++
+		if n.Online.V {
+			online = append(online, n.Name)
+		}
+	}
+	if 2*len(online) > listed {
+		return nil
+	}
+	slices.Sort(online)
+	return online
+}
+
+// usesWatchdogs returns whether a daemon of HA that runs has a watchdog, or can take one at any time. The daemons keep theirs for
+// 10 minutes or more after the last resource was removed.
+func usesWatchdogs(h pve.HA) bool {
+	if h.Arming == pve.HADisarmed {
+		return false
+	}
+	managed := slices.ContainsFunc(h.Services, func(s pve.HAService) bool { return s.Requested != "ignored" })
+	hasLock := slices.ContainsFunc(h.LRMs, func(l pve.HALRM) bool { return l.State != "" && l.State != "wait_for_agent_lock" })
+	return managed || hasLock || h.Arming != pve.HAStandby
+}
+
+// haDaemons returns the nodes on which a daemon of HA runs, and those on which one is stopped.
+func (o *Op) haDaemons(names []string) (running, stopped []string, err error) {
+	for _, name := range names {
+		lrm, err := o.isActive(name, "pve-ha-lrm")
+		if err != nil {
+			return nil, nil, err
+		}
+		crm, err := o.isActive(name, "pve-ha-crm")
+		if err != nil {
+			return nil, nil, err
+		}
+		if lrm || crm {
+			running = append(running, name)
+		}
+		if !lrm || !crm {
+			stopped = append(stopped, name)
+		}
+	}
+	return running, stopped, nil
+}
+
+// remarkStoppedHA reminds the user to start HA, if it was stopped for the join to a single node.
+func (a *NodeAddition) remarkStoppedHA(o *Op, v nodeView) error {
+	if len(v.others) != 1 {
+		return nil
+	}
+	_, stopped, err := o.haDaemons(v.others)
+	for _, name := range stopped {
+		a.remark("run " + startHACommand + " on " + name + ": HA is stopped there")
+	}
+	return err
+}
