@@ -118,7 +118,7 @@ func (v *shutdownRun) stopNext(ctx context.Context, left []Guest, stops map[int]
 	}
 	isNew := func(g Guest) bool { return stops[g.VMID] == nil }
 	if len(stops) > 0 && slices.ContainsFunc(left[:n], isNew) {
-		v.unmount(ctx, false) // one of them can be the server of a storage, or the router to it
+		v.flushMounts(ctx) // one of them can be the server of a storage, or the router to it
 	}
 	now := v.Clock.Now()
 	var todo []func() error

@@ -35,11 +35,19 @@ func (v *shutdownRun) offOrder(stay []string) []string {
 	return slices.SortedStableFunc(slices.Values(v.up), func(a, b string) int { return place(a) - place(b) })
 }
 
-// unmount unmounts the network storages: without its server, a node would wait for one when it goes off. Only force unmounts
-// those that are in use.
-func (v *shutdownRun) unmount(ctx context.Context, force bool) {
-	err := parallel.Each(v.answering(), func(n string) error { return v.run(ctx, n, nodes.UnmountNetworkStorages(force)) })
-	if force && ctx.Err() == nil {
+// flushMounts writes the cached data of network mounts, before their servers stop.
+func (v *shutdownRun) flushMounts(ctx context.Context) {
+	_ = parallel.Each(v.answering(), func(n string) error { // releaseMounts tries it again, and reports the error
+		return v.run(ctx, n, nodes.FlushNetworkMounts())
+	})
+}
+
+// releaseMounts keeps the nodes from waiting for the servers of their network mounts when they go off. A node that stays on keeps
+// its mounts.
+func (v *shutdownRun) releaseMounts(ctx context.Context) {
+	unmount := nodes.UnmountAtPowerOff(len(v.report.Unstopped) == 0, nodes.Query("grep", "-qs", `"off":false`, requestFile))
+	err := parallel.Each(v.answering(), func(n string) error { return v.run(ctx, n, unmount, nodes.FlushNetworkMounts()) })
+	if ctx.Err() == nil {
 		v.warn(err)
 	}
 }
@@ -51,7 +59,7 @@ func (v *shutdownRun) powerOff(ctx context.Context) error {
 	if err := v.refresh(ctx); err != nil {
 		return err
 	}
-	v.unmount(ctx, len(v.report.Unstopped) == 0)
+	v.releaseMounts(ctx)
 	v.endIdleLRMs(ctx)
 	if err := v.check(ctx); err != nil {
 		return err

@@ -176,17 +176,6 @@ func FinishPackages() Command {
 // BootID shows an ID that changes with each boot.
 func BootID() Command { return ReadFile("/proc/sys/kernel/random/boot_id") }
 
-// UnmountNetworkStorages unmounts each CephFS, NFS and CIFS. If there is one, it stops pvestatd, which would mount it again.
-// Without force, those that are in use stay.
-func UnmountNetworkStorages(force bool) Command {
-	const script = `types=ceph,fuse.ceph-fuse,nfs,nfs4,cifs; findmnt --types $types >/dev/null || exit 0; ` +
-		`timeout 3 systemctl stop pvestatd; timeout 8 umount --all --types $types "$@"`
-	if force {
-		return Change("bash", "-c", script, "unmount", "--force", "--lazy")
-	}
-	return Change("bash", "-c", script, "unmount")
-}
-
 // SystemState shows "stopping" while a node shuts down. It exits with 0 only for "running".
 func SystemState() Command { return Query("systemctl", "is-system-running") }
 

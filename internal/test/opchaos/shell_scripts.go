@@ -27,8 +27,8 @@ func (s *shell) script(args []string) (string, error) {
 			}
 		}
 		return out, nil
-	case strings.HasPrefix(args[1], "types=ceph,"): // it unmounts the network storages
-		if s.shape.ceph {
+	case strings.HasPrefix(args[1], "types=ceph,"): // for the network mounts; only the flush stops pvestatd
+		if s.shape.ceph || args[2] != "flush" {
 			return "", nil
 		}
 		return s.systemctl([]string{"stop", "pvestatd"})

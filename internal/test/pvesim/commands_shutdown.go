@@ -27,7 +27,7 @@ func shutdownCommands() (all []command) {
 			s.halt(s.args[1])
 		}},
 		{`systemd-run --collect --quiet -- ((?:pvesh create|qm stop|pct stop) .+)`, runDetached},
-		{`bash -c types=ceph,.* unmount(.*)`, func(*shell) {}}, // no storage is mounted
+		{`bash -c types=ceph,.* (flush|unmount)`, func(*shell) {}}, // no storage is mounted
 		{`lxc-stop --name (\d+) --nokill --nowait`, func(s *shell) {
 			g := s.c.guest(numberOr(s.args[1], 0))
 			refuseIf(!g.lxc || !s.c.runsOn(g, s.node), 2, "lxc-stop: %d is not running", g.vmid)
