@@ -29,6 +29,7 @@ func actions() []action {
 		{"master-power-loss", false, 2, withHA, (*world).masterPowerLoss},
 		{"blackout", false, 1, inCluster, (*world).blackout},
 		{"blackout-with-pager", false, 0, always, (*world).blackoutWithPager},
+		{"outage-resets-pager", false, 0, inCluster, (*world).outageResetsPager},
 		{"dead-for-good", false, 1, resizable, (*world).deadForGood},
 		{"reboot-hangs", false, 1, inCluster, (*world).rebootHangs},
 		{"loss-in-maintenance", false, 1, withHA, (*world).lossInMaintenance},

@@ -82,7 +82,7 @@ func startLabSequence(t *testing.T, b *bundle, p plan, program string) *labSeque
 	s.cluster = labCluster
 	s.views = s
 	s.client = &http.Client{Transport: s}
-	s.relay = s.newRelay()
+	s.startRelay()
 	return s
 }
 

@@ -34,6 +34,7 @@ type notice struct {
 type reader struct {
 	*sequence
 	standing map[string]*notice // by labels
+	missed   []pager.Alert      // critical alerts that were not sent when the pager stopped
 }
 
 // solvedLine returns the words with which the relay reports the end of an alert.

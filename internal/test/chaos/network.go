@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -22,6 +23,8 @@ const phoneHost = "phone.invalid"
 
 func prometheusURL() string { return fmt.Sprint("http://127.0.0.1:", pager.PrometheusPort) }
 
+func alertmanagerURL() string { return fmt.Sprint("http://127.0.0.1:", pager.AlertmanagerPort) }
+
 // A network answers the HTTP requests of the product in memory: as the service for messages, as Prometheus and as Alertmanager.
 type network struct{ *sequence }
 
@@ -29,14 +32,17 @@ func (n network) RoundTrip(req *http.Request) (*http.Response, error) {
 	var answer any
 	var err error
 	switch port, _ := strconv.Atoi(req.URL.Port()); {
+	case req.URL.Host == phoneHost && n.world.monitor.noWayOut:
+		err = syscall.ENETUNREACH
 	case req.URL.Host == phoneHost:
 		var note struct{ Title, Message string }
-		err = json.NewDecoder(req.Body).Decode(&note)
-		n.reader.read(n.hook, note.Title+"\n"+note.Message)
+		if err = json.NewDecoder(req.Body).Decode(&note); err == nil {
+			err = n.receive(note.Title + "\n" + note.Message)
+		}
 	case port == pager.PrometheusPort && !n.world.monitor.prometheusOff:
 		answer, err = n.query(req)
 	case port == pager.AlertmanagerPort && !n.world.monitor.pagerOff && req.URL.Path == "/api/v2/alerts":
-		answer, err = n.activeAlerts()
+		answer, err = n.activeAlerts(req.FormValue("filter"))
 	default:
 		err = syscall.ECONNREFUSED
 	}
@@ -116,12 +122,14 @@ type gettableAlert struct {
 	} `json:"status"`
 }
 
-func (n network) activeAlerts() ([]gettableAlert, error) {
+// activeAlerts returns the alerts that match a filter of the form NAME="VALUE", or all for "".
+func (n network) activeAlerts(filter string) ([]gettableAlert, error) {
 	all := []gettableAlert{}
 	m := n.alertmanager
+	name, value, _ := strings.Cut(filter, "=")
 	for _, id := range slices.Sorted(maps.Keys(m.alerts)) {
 		a := m.alerts[id]
-		if !a.endsAt.After(time.Now()) {
+		if !a.endsAt.After(time.Now()) || a.labels.Get(name) != strings.Trim(value, `"`) {
 			continue
 		}
 		annotations, err := a.annotations()

@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/quorate/quorate/internal/activealerts"
@@ -11,8 +10,7 @@ import (
 )
 
 func (s *sequence) pager() activealerts.Pager {
-	alertmanager := fmt.Sprint("http://127.0.0.1:", pager.AlertmanagerPort)
-	return activealerts.Pager{Prometheus: prometheusURL(), Alertmanager: alertmanager, Get: activealerts.HTTP(s.client)}
+	return activealerts.Pager{Prometheus: prometheusURL(), Alertmanager: alertmanagerURL(), Get: activealerts.HTTP(s.client)}
 }
 
 // pagerNodes are nodes whose shells also have the files of guests. The first one that runs has the pager.

@@ -65,6 +65,11 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 			want:   "srv-aa is still off after the failure of pve1",
 		},
 		{
+			name: "the pager is reset before its message about quorum can leave", shape: withHA, first: underHA,
+			events: []event{{at: 10 * minute, lasts: 90 * time.Second, action: "outage-resets-pager"}},
+			want:   "CRITICAL Quorum was lost on pve1, and the cluster has quorum now",
+		},
+		{
 			name: "a guest with an old lock crashes", shape: plain, first: atBoot,
 			events: []event{{at: 10 * minute, lasts: never, action: "guest-crash", pick: 27}},
 			want:   "srv-aa does not run",

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -66,6 +65,8 @@ type sequence struct {
 	prometheus         *prometheus
 	alertmanager       *alertmanager
 	relay              *pager.Relay
+	relayStep          func(context.Context)
+	relayDisk          relayDisk
 	client             *http.Client
 	hook               pager.Message // that the relay is working on
 	reader             *reader
@@ -158,20 +159,14 @@ func (s *sequence) stepMonitoring(ctx context.Context) error {
 		return err
 	}
 	if w.monitor.pagerOff {
-		s.alertmanager.stop(s.prometheus.bundle.keepsLog)
-		s.relay = nil
-		s.pagerOffAt = w.now
-		return nil
+		return s.stopPager()
 	}
 	if s.relay == nil {
-		s.relay = s.newRelay()
+		s.startRelay()
 	}
 	time.Sleep(2 * time.Second) // after the rules of this tick
+	s.stepRelay(ctx)
 	return s.alertmanager.flush(time.Now())
-}
-
-func (s *sequence) newRelay() *pager.Relay {
-	return &pager.Relay{Notify: s.prometheus.bundle.notify, Now: time.Now, Log: slog.New(slog.DiscardHandler), Client: s.client, Prometheus: prometheusURL()}
 }
 
 func (s *sequence) stepExporters() (err error) {
@@ -308,7 +303,8 @@ func (s *sequence) postToRelay(address string, m pager.Message) error {
 	s.hook = m
 	answer := httptest.NewRecorder()
 	s.relay.ServeHTTP(answer, httptest.NewRequest(http.MethodPost, address, bytes.NewReader(body)))
-	if strings.Contains(answer.Body.String(), "not known yet whether the alert is over") {
+	undelivered := answer.Code != http.StatusOK && s.world.monitor.noWayOut
+	if undelivered || strings.Contains(answer.Body.String(), "not known yet whether the alert is over") {
 		return errTryAgain
 	}
 	if answer.Code != http.StatusOK {

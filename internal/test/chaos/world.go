@@ -55,6 +55,7 @@ type clusterState struct {
 type monitorState struct {
 	prometheusOff bool
 	pagerOff      bool // Alertmanager and the relay
+	noWayOut      bool // to the service for messages
 }
 
 type node struct {
