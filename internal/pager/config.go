@@ -32,8 +32,9 @@ const (
 	NotifyFile = Dir + "/notify"      // mode 0600: addresses may hold passwords
 	// passwordFile has Config.Password.
 	passwordFile = Dir + "/exporters"
-	// caFile has Config.CA, and remotePasswordFile the password of the remote store.
-	caFile             = Dir + "/exporters-ca.pem"
+	// CAFile has Config.CA. Prometheus reads it again for each scrape.
+	CAFile = Dir + "/exporters-ca.pem"
+	// remotePasswordFile has the password of the remote store.
 	remotePasswordFile = Dir + "/remote-write"
 	// OwnRulesFile has the rules that the user has added.
 	OwnRulesFile = Dir + "/rules/" + alertconfig.OwnFile
@@ -165,7 +166,7 @@ func (c Config) Files(self Node) ([]File, error) {
 		out = append(out, File{passwordFile, "0600", []byte(c.Password), prometheusUnit})
 	}
 	if c.CA != "" {
-		out = append(out, File{caFile, "0644", []byte(c.CA), prometheusUnit})
+		out = append(out, File{CAFile, "0644", []byte(c.CA), prometheusUnit})
 	}
 	if password, hasLogin := c.remotePassword(); hasLogin {
 		out = append(out, File{remotePasswordFile, "0600", []byte(password), prometheusUnit})
@@ -174,7 +175,7 @@ func (c Config) Files(self Node) ([]File, error) {
 }
 
 // OptionalFiles are those that a pager has only with some settings. Without the setting, they must not stay.
-func OptionalFiles() []string { return []string{passwordFile, caFile, remotePasswordFile} }
+func OptionalFiles() []string { return []string{passwordFile, CAFile, remotePasswordFile} }
 
 // example reads a configuration of the bundle, so that intervals, routes and inhibition rules are the same everywhere.
 func example(name string, into any) error {

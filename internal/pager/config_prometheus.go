@@ -155,7 +155,7 @@ func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig
 	}
 	switch {
 	case c.CA != "":
-		job.TLS = &tlsConfig{CA: caFile, ServerName: secure.ServerName}
+		job.TLS = &tlsConfig{CA: CAFile, ServerName: secure.ServerName}
 	case slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.TLS }):
 		// The user's own certificate is for the name of a node, and often from a CA that only the user knows.
 		job.TLS = &tlsConfig{Unverified: true}
