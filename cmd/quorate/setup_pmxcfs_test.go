@@ -32,6 +32,9 @@ func (c pagedCluster) restartAtEachRead(t *testing.T, file string, run func(nth 
 }
 
 func TestARestartOfPmxcfsLosesNoSetting(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it runs a command for each read of a file")
+	}
 	c := newPagedCluster(t)
 	c.run(t, 0, "setup", "--secure")
 	c.sh(t, 1, "tee "+alertconfig.Path, "alerts: {StorageNearFull: {threshold: 95}}\n")
