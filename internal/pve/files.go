@@ -47,7 +47,7 @@ func FromFiles[T any](root string, read func(fs.FS) (T, error)) func() (T, error
 
 func fromFiles[T any](root string, fsys fs.FS, read func(fs.FS) (T, error)) func() (T, error) {
 	return func() (T, error) {
-		v, err := read(fsys)
+		v, err := whileMounted(fsys, read)
 		if err == nil {
 			return v, nil
 		}
@@ -68,6 +68,25 @@ func fromFiles[T any](root string, fsys fs.FS, read func(fs.FS) (T, error)) func
 		e.Path = path.Join(root, e.Path)
 		return v, e
 	}
+}
+
+// whileMounted calls read, and fails unless pmxcfs was mounted all the time. Otherwise, read would take files for missing. A file
+// that is open cannot be read after its pmxcfs has ended, so this also notices a restart that is already complete.
+func whileMounted[T any](etcPVE fs.FS, read func(fs.FS) (T, error)) (T, error) {
+	var zero T
+	members, err := etcPVE.Open(".members")
+	if err != nil {
+		return zero, err
+	}
+	defer members.Close()
+	v, err := read(etcPVE)
+	if err != nil {
+		return v, err
+	}
+	if _, err := members.Read(make([]byte, 1)); err != nil && !errors.Is(err, io.EOF) {
+		return zero, err
+	}
+	return v, nil
 }
 
 // ReadFile reads a file of limited size.

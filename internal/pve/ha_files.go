@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io/fs"
 	"path"
@@ -15,10 +16,10 @@ import (
 // HAFromFiles returns a function that reads the HA state from the files below etcPVE, which is /etc/pve. It works without
 // the API. It ignores its context, because a read of pmxcfs cannot be interrupted.
 func HAFromFiles(etcPVE fs.FS, now func() time.Time) HAReadFunc {
-	return func(context.Context) (HA, error) {
+	read := func(etcPVE fs.FS) (HA, error) {
 		members, err := ReadMembersFile(etcPVE)
 		if err != nil {
-			return HA{}, fmt.Errorf("is pmxcfs running? %w", err)
+			return HA{}, err
 		}
 		var manager haManager
 		if err := readHAStatus(etcPVE, "ha/manager_status", &manager); err != nil {
@@ -42,6 +43,13 @@ func HAFromFiles(etcPVE fs.FS, now func() time.Time) HAReadFunc {
 		h := manager.snapshot(parseHAResources(string(resources)), lrms, now())
 		h.Quorate = members.Serves()
 		return h, nil
+	}
+	return func(context.Context) (HA, error) {
+		h, err := whileMounted(etcPVE, read)
+		if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
+			err = fmt.Errorf("is pmxcfs running? %w", err)
+		}
+		return h, err
 	}
 }
 
