@@ -12,18 +12,6 @@ import (
 	"github.com/quorate/quorate/internal/source"
 )
 
-// A handle is a cluster handle of librados. The default build calls the library directly; a build with the tag goceph
-// calls it through go-ceph. Each has its newHandle. An error of the library is a syscall.Errno.
-type handle interface {
-	readConf(path string) error
-	setOption(name, value string) error
-	connect() error
-	monCommand(command []byte) (answer []byte, status string, err error)
-	fsid() (string, error)
-	// free ends the threads of the handle and frees its memory, also if it never connected. It must be the last call.
-	free()
-}
-
 // radosConn is a connection of librados.
 type radosConn struct {
 	mu     sync.RWMutex // Close must wait for commands, which use the memory that it frees
@@ -97,14 +85,6 @@ func readConf(h handle, text []byte) error {
 func errorNumber(err error) syscall.Errno {
 	number, _ := errors.AsType[syscall.Errno](err)
 	return number
-}
-
-// resultError converts the result of a function of librados, which has the number of an error with either sign.
-func resultError(result int) error {
-	if result == 0 {
-		return nil
-	}
-	return syscall.Errno(max(result, -result))
 }
 
 // Send implements Commander.

@@ -1,0 +1,119 @@
+//go:build cgo
+
+package ceph
+
+import (
+	"errors"
+	"os"
+	"runtime/debug"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/prometheus/procfs"
+
+	"github.com/quorate/quorate/internal/test/lab"
+)
+
+// dialerEnv makes the test binary connect from inside a node. It has the path of ceph.conf and that of the keyring.
+const dialerEnv = "QUORATE_TEST_CEPH_DIALER"
+
+// An exporter tries to connect every few seconds, for as long as its key is wrong or the monitors are down.
+func TestLabFailedConnectionsLeaveNothing(t *testing.T) {
+	l := lab.New(t, lab.Options{Ceph: true})
+	exe, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	runInNode := func(helper string) {
+		cmd := l.Command(t.Context(), 1, exe, "-test.v", "-test.run=^"+helper+"$", "-test.timeout=10m")
+		// With an arena for each thread, connections that run at once leave freed memory in all of them.
+		cmd.Env = append(os.Environ(), "MALLOC_ARENA_MAX=1", dialerEnv+"="+l.CephConf()+" "+l.CephKeyring())
+		out, err := cmd.CombinedOutput()
+		t.Logf("%s", out)
+		if err != nil || !strings.Contains(string(out), "--- PASS: "+helper) {
+			t.Errorf("%s has not passed: %v", helper, err)
+		}
+	}
+	runInNode("TestHelperRefusedConnections")
+	if err := l.Inject(t.Context(), "mons-down"); err != nil {
+		t.Fatal(err)
+	}
+	runInNode("TestHelperUnansweredConnections")
+}
+
+func TestHelperRefusedConnections(t *testing.T) {
+	access := dialerAccess(t)
+	access.User = "unknown"
+	failToConnect(t, access, ErrRefused, 1)
+}
+
+// Each of these connections takes connectTimeout, so many run at once.
+func TestHelperUnansweredConnections(t *testing.T) {
+	failToConnect(t, dialerAccess(t), ErrTimeout, 25)
+}
+
+func dialerAccess(t *testing.T) Access {
+	t.Helper()
+	conf, keyring, ok := strings.Cut(os.Getenv(dialerEnv), " ")
+	if !ok {
+		t.Skip("started by the lab tests only")
+	}
+	access, err := Config{ConfFile: conf, Keyring: keyring, User: "client.quorate"}.Access()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return access
+}
+
+// failToConnect compares what the process holds before and after 200 connections that fail with the error want.
+func failToConnect(t *testing.T, access Access, want Kind, atOnce int) {
+	t.Helper()
+	dial := func(times int) {
+		for range times / atOnce {
+			var group sync.WaitGroup
+			for range atOnce {
+				group.Go(func() {
+					if _, err := dialRados(access); !errors.Is(err, want) {
+						t.Errorf("got %v, want the error %s", err, want)
+					}
+				})
+			}
+			group.Wait()
+		}
+	}
+	dial(50) // the first connections fill the pools of malloc and of the Go runtime
+	before := readFootprint(t)
+	dial(200)
+
+	// A handle that is not freed keeps a thread and more than 100 KiB. The Go runtime keeps each thread that it has once needed.
+	level := func(now footprint) bool {
+		return now.threads <= before.threads+5 && now.files <= before.files && now.memoryKiB <= before.memoryKiB+4096
+	}
+	after := readFootprint(t)
+	for end := time.Now().Add(10 * time.Second); !level(after) && time.Now().Before(end); after = readFootprint(t) {
+		time.Sleep(100 * time.Millisecond)
+	}
+	t.Logf("before %+v, after %+v", before, after)
+	if !level(after) {
+		t.Error("the failed connections have left threads, files or memory")
+	}
+}
+
+type footprint struct{ threads, files, memoryKiB int }
+
+func readFootprint(t *testing.T) footprint {
+	t.Helper()
+	debug.FreeOSMemory()
+	self, err := procfs.Self()
+	if err != nil {
+		t.Fatal(err)
+	}
+	stat, statErr := self.Stat()
+	files, filesErr := self.FileDescriptorsLen()
+	if err := errors.Join(statErr, filesErr); err != nil {
+		t.Fatal(err)
+	}
+	return footprint{threads: stat.NumThreads, files: files, memoryKiB: stat.ResidentMemory() / 1024}
+}
