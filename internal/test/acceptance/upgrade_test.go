@@ -26,6 +26,7 @@ func TestLabSystemdUpgrade(t *testing.T) {
 	}{
 		{"e515c1a", installProgram},
 		{"e4aa08b", func(t *testing.T, source string, first booted) { installPackage(t, source, "e4aa08b", first) }},
+		{"8a97bdc", func(t *testing.T, source string, first booted) { installPackage(t, source, "8a97bdc", first) }},
 	} {
 		t.Run(release.commit, func(t *testing.T) {
 			source := checkOut(t, release.commit)
@@ -90,14 +91,6 @@ func runIn(t *testing.T, source, script string) []byte {
 		t.Fatal(err)
 	}
 	return data
-}
-
-// checkOut returns a directory with the source of a commit.
-func checkOut(t *testing.T, commit string) string {
-	t.Helper()
-	dir := t.TempDir()
-	runIn(t, "../../..", fmt.Sprintf(`git archive %s | tar -x -C %q; touch "$0"`, commit, dir))
-	return dir
 }
 
 // installProgram installs the first release as its README says.
