@@ -16,8 +16,6 @@ RUN apt-get update && apt-get install -y --no-install-recommends \
       librados-dev libcmap-dev libquorum-dev libvotequorum-dev libcorosync-common-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
-COPY go.mod go.sum ./
-RUN go mod download
 COPY . .
 ARG VERSION=dev
 RUN go build -trimpath -ldflags "-s -w -X github.com/prometheus/common/version.Version=${VERSION}" -o /quorate ./cmd/quorate
