@@ -10,13 +10,14 @@ REVISION    := $(shell git rev-parse --short HEAD 2>/dev/null)
 LDFLAGS     := -s -w -X github.com/prometheus/common/version.Version=$(VERSION) -X github.com/prometheus/common/version.Revision=$(REVISION)
 
 # The programs have no debug data, so the compiler need not make it. That and fewer garbage collections shorten the first build.
-BUILD        = env GOGC=400 $(GO) build -trimpath -gcflags=all=-dwarf=false -ldflags '$(LDFLAGS)' -o bin/
+COMPILE     := -trimpath -gcflags=all=-dwarf=false
+BUILD        = env GOGC=400 $(GO) build $(COMPILE) -ldflags '$(LDFLAGS)' -o bin/
 
 # Long tests end with the make command that started them, also if it is killed.
 TIED        := $(if $(filter 0,$(MAKELEVEL)),.ci/tied)
 
 .DEFAULT_GOAL := help
-.PHONY: recordings help build deb release check test stages lint static race rest test-on chaos fuzz soak bench demo demo-empty demo-down docs dashboards dashboards-table pictures clean
+.PHONY: recordings help build deb release check test test-all lint vet staticcheck short main-labs static long other-labs rest race goceph test-on chaos fuzz soak bench demo demo-empty demo-down docs dashboards dashboards-table pictures clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | column -t -s "$$(printf '\t')"
@@ -32,25 +33,36 @@ deb: build ## build the Debian package bin/quorate_VERSION_ARCH.deb for the Debi
 release: ## write a release into dist/: a Debian package for Proxmox VE 8 and 9, programs for other machines, checksums
 	@.ci/release '$(VERSION)' '$(REVISION)'
 
-test: ## run lint and the tests, also on real daemons (about 25 minutes on 2 cores)
-	@.ci/deps build lab
-	@$(TIED) $(MAKE) --no-print-directory stages
+# Tests, and the programs that they build, use the packages that `make demo` and `make build` have compiled.
+test test-all check lint vet staticcheck api short main-labs static long other-labs rest race: export GOFLAGS := $(shell $(GO) env GOFLAGS) $(COMPILE)
 
-check: ## run lint and the tests that need no daemons
-	@.ci/deps build
-	@$(MAKE) --no-print-directory lint
-	$(GO) test -vet=off -short ./...
-
-stages:
-	@for stage in lint static rest; do \
+# Runs targets one after the other, so that no lab shares the cores with the compiler or with promtool.
+STAGES       = @for stage in $(1); do \
 	  echo "== make $$stage"; begun=$$SECONDS; \
-	  $(MAKE) --no-print-directory $$stage || exit 1; \
+	  $(TIED) $(MAKE) --no-print-directory $$stage || exit 1; \
 	  echo "== make $$stage took $$((SECONDS - begun)) s"; \
 	done
 
-lint: api ## run gofmt, go vet and staticcheck, and compare the Go API with the released one
+test: ## run lint, the quick tests, and then the main job on real daemons
+	@.ci/deps build lab
+	$(call STAGES,vet short main-labs)
+
+test-all: test ## run `make test`, staticcheck, and all other tests, also on real daemons
+	$(call STAGES,staticcheck static long other-labs)
+
+rest: long main-labs other-labs
+
+check: ## run lint, and the tests that need no daemons
+	@.ci/deps build
+	$(call STAGES,lint short)
+
+lint: vet staticcheck ## run gofmt, go vet and staticcheck, and compare the Go API with the released one
+
+vet: api
 	@out=$$(gofmt -l $$(git ls-files -co --exclude-standard '*.go')); [ -z "$$out" ] || { echo "gofmt -w needed: $$out"; exit 1; }
-	$(GO) vet ./...
+	GOGC=400 $(GO) vet ./...
+
+staticcheck:
 	$(GO) run $(STATICCHECK) ./...
 
 .PHONY: api api-snapshot
@@ -62,14 +74,46 @@ api: ## check that no exported Go name of a release was removed or changed
 api-snapshot: ## add the current exported Go names to those that `make api` checks
 	$(APITEST) -update
 
-# Tests on real daemons wait most of the time. internal/test/lab limits the number of labs that run at the same time.
-LABTEST     := QUORATE_LAB=required $(TIED) $(GO) test -vet=off -p 4 -parallel 4 -timeout 40m
+short:
+	QUORATE_SEED=$${QUORATE_SEED:-1} $(GO) test -vet=off -p 4 -short ./...
 
 static: ## test the program without the libraries of corosync and Ceph
 	CGO_ENABLED=0 $(GO) test -short -vet=off -run '^Test(Help|Wrong|Check|It|BuildWithoutCgo)' ./cmd/quorate ./internal/corosync
 
-rest: ## run all other tests
-	$(LABTEST) ./...
+# Tests on real daemons wait most of the time. internal/test/lab limits the number of labs that run at the same time.
+LABTEST     := QUORATE_LAB=required $(TIED) $(GO) test -vet=off -p 4 -parallel 4 -timeout 40m
+
+# The name of each test with a lab begins with TestLab. These three prove the main job: build a cluster, install Quorate, lose a node,
+# get the message, keep the data. Go cannot know that a test depends on a program that it builds, so no result comes from the cache.
+GOLDEN      := ^TestLabTheGoldenPath$$
+TOUR        := ^TestLabTour$$
+PROVISION   := ^TestLabProvisionEndsWithARealQuorumAndARealHealthyCeph$$/^9\.2
+LABPACKAGES  = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestLab' .)))
+
+.PHONY: lab-golden lab-tour lab-provision
+
+main-labs:
+	@$(MAKE) --no-print-directory -j 2 lab-golden lab-tour lab-provision
+
+lab-golden:
+	$(LABTEST) -count=1 -run '$(GOLDEN)' ./internal/test/acceptance
+
+lab-tour:
+	$(LABTEST) -count=1 -run '$(TOUR)' ./internal/test/democheck
+
+lab-provision:
+	$(LABTEST) -count=1 -run '$(PROVISION)' ./internal/test/acceptance
+
+other-labs:
+	$(LABTEST) -count=1 -run '^TestLab' -skip '$(GOLDEN)|$(TOUR)|$(PROVISION)' $(LABPACKAGES)
+
+long:
+	$(LABTEST) -skip '^TestLab' ./...
+
+goceph: ## test the build with go-ceph in place of the own binding of librados
+	@.ci/deps build lab
+	$(GO) vet -tags goceph ./internal/ceph ./cmd/quorate
+	QUORATE_SOAK=1 $(LABTEST) -tags goceph ./internal/ceph
 
 # The race detector makes tests several times slower. So it runs those without daemons, and a few of the whole provisionings.
 # Left out are tests that only drive other programs (promtool, the built quorate). `make soak` runs all of them with it.
@@ -84,7 +128,7 @@ race: ## run the tests again with the race detector, for all packages that start
 test-on: ## run the tests on another Debian release: make test-on RELEASE=trixie [PACKAGES=./internal/test/lab]
 	@[ -n "$(RELEASE)" ] || { echo "usage: make test-on RELEASE=bookworm|trixie|forky [PACKAGES=./internal/test/lab]"; exit 2; }
 	@.ci/deps build root
-	@$(GO) mod download
+	@$(GO) list -deps -test ./... >/dev/null # downloads the modules
 	@GOBIN=$(CURDIR)/bin CGO_ENABLED=0 $(GO) install $(TESTSUM)
 	@QUORATE_LAB=required $(TIED) .ci/root $(RELEASE) bin/gotestsum --format pkgname -- -vet=off -count=1 -p 4 -parallel 4 -timeout 60m $(or $(PACKAGES),./...)
 

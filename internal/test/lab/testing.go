@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -64,6 +65,9 @@ func TestDir() string { return filepath.Join("/var/tmp", "quorate-test-"+rand.Te
 // New starts a lab that is removed with the test. It waits until the machine has enough free cores and memory.
 func New(t testing.TB, o Options) *Lab {
 	t.Helper()
+	if !strings.HasPrefix(t.Name(), "TestLab") {
+		t.Fatal("the name of a test with a lab must begin with TestLab: the Makefile runs these apart from other tests")
+	}
 	Need(t, o.Ceph)
 	if o.Self == "" {
 		if o.Self = os.Getenv(program); o.Self == "" {
