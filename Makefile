@@ -17,7 +17,7 @@ BUILD        = env GOGC=400 $(GO) build $(COMPILE) -ldflags '$(LDFLAGS)' -o bin/
 TIED        := $(if $(filter 0,$(MAKELEVEL)),.ci/tied)
 
 .DEFAULT_GOAL := help
-.PHONY: recordings help build deb release check test test-all lint vet staticcheck short main-labs static long other-labs rest race goceph test-on chaos fuzz soak bench demo demo-empty demo-down docs dashboards dashboards-table pictures clean
+.PHONY: recordings help build deb release check test test-all stages lint vet staticcheck short main-labs static long other-labs rest race goceph test-on chaos fuzz soak bench demo demo-empty demo-down docs dashboards dashboards-table pictures clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | column -t -s "$$(printf '\t')"
@@ -34,12 +34,16 @@ release: ## write a release into dist/: a Debian package for Proxmox VE 8 and 9,
 	@.ci/release '$(VERSION)' '$(REVISION)'
 
 # Tests, and the programs that they build, use the packages that `make demo` and `make build` have compiled.
-test test-all check lint vet staticcheck api short main-labs static long other-labs rest race: export GOFLAGS := $(shell $(GO) env GOFLAGS) $(COMPILE)
+stages lint vet staticcheck api short static long main-labs other-labs race: export GOFLAGS = $(TESTFLAGS)
+TESTFLAGS   := $(filter-out $(COMPILE),$(shell $(GO) env GOFLAGS 2>/dev/null)) $(COMPILE)
 
-# Runs targets one after the other, so that no lab shares the cores with the compiler or with promtool.
-STAGES       = @for stage in $(1); do \
+# Runs targets one after the other, so that no lab shares the cores with other tests. Beside a lab, only the next one links its programs.
+STAGES       = @$(TIED) $(MAKE) --no-print-directory stages LIST='$(1)'
+
+stages:
+	@for stage in $(LIST); do \
 	  echo "== make $$stage"; begun=$$SECONDS; \
-	  $(TIED) $(MAKE) --no-print-directory $$stage || exit 1; \
+	  $(MAKE) --no-print-directory $$stage || exit 1; \
 	  echo "== make $$stage took $$((SECONDS - begun)) s"; \
 	done
 
@@ -50,7 +54,8 @@ test: ## run lint, the quick tests, and then the main job on real daemons
 test-all: test ## run `make test`, staticcheck, and all other tests, also on real daemons
 	$(call STAGES,staticcheck static long other-labs)
 
-rest: long main-labs other-labs
+rest:
+	$(call STAGES,long main-labs other-labs)
 
 check: ## run lint, and the tests that need no daemons
 	@.ci/deps build
@@ -93,7 +98,7 @@ LABPACKAGES  = $(sort $(dir $(shell grep -rl --include='*_test.go' '^func TestLa
 .PHONY: lab-golden lab-tour lab-provision
 
 main-labs:
-	@$(MAKE) --no-print-directory -j 2 lab-golden lab-tour lab-provision
+	@$(TIED) $(MAKE) --no-print-directory -j 2 lab-golden lab-tour lab-provision
 
 lab-golden:
 	$(LABTEST) -count=1 -run '$(GOLDEN)' ./internal/test/acceptance

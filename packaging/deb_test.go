@@ -34,7 +34,7 @@ func command(t *testing.T, name string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
-// built builds quorate as `make build` does, but for -trimpath, for which every package would be compiled once more.
+// built builds quorate with the flags of the tests, so that no package is compiled once more.
 func built(t *testing.T) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "quorate")
