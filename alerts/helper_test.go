@@ -189,8 +189,17 @@ func TestRulesPassPromtoolCheck(t *testing.T) {
 
 func TestRulesPassTheirTests(t *testing.T) {
 	promtool := need(t, "promtool", "prometheus")
+	// These files take four fifths of the time.
+	slow := []string{
+		"backups", "backups-faults", "ceph-away", "ceph-mon", "ceph-osd", "ceph-pg", "exporter", "guests", "guests-memory",
+		"ha", "ha-hours", "hardware", "hardware-days", "hardware-lost", "links", "network", "network-second", "quorum-corosync",
+		"quorum-guests", "quorum-later", "quorum-maintenance", "quorum-normal", "quorum-outage",
+	}
 	for _, name := range filesNamed(t, "tests/*_test.yaml") {
 		t.Run(filepath.Base(name), func(t *testing.T) {
+			if testing.Short() && slices.Contains(slow, strings.TrimSuffix(filepath.Base(name), "_test.yaml")) {
+				t.Skip("takes long: not with -short")
+			}
 			t.Parallel()
 			cmd := exec.CommandContext(t.Context(), promtool, "test", "rules", name)
 			cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400") // the tests run in parallel themselves, and garbage collection takes a fifth of their time
