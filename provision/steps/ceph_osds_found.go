@@ -89,6 +89,9 @@ func (o *Op) eraseDisk(node, name string) (dev string, err error) {
 	if why != "" {
 		return "", errors.New(why)
 	}
+	if f.stableName(d) != name { // of two disks with one serial number, only the other can be left
+		return "", advise(errors.New("the disks have changed since the plan, so "+name+" is not erased"), node, "run the command again")
+	}
 	volumes := f.volumesOn(d)
 	if len(volumes) == 0 {
 		return d.Dev, o.start(node, "PUT", "/nodes/"+node+"/disks/wipedisk", pve.Params{"disk": d.Dev})

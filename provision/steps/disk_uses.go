@@ -106,7 +106,7 @@ func (u diskUses) deviceText(d pve.Disk, ofOSD bool) string {
 		return "a mounted file system on " + d.Dev
 	case d.OfSystem():
 		return "the boot loader on " + d.Dev
-	case ofOSD && slices.Contains([]pve.Text{"", "LVM", "LVM2_member"}, d.Used): // it is erased, or LVM cannot read it any more
+	case ofOSD && slices.Contains([]pve.Text{"", "LVM", "LVM2_member", "Device Mapper"}, d.Used): // it is erased, or cannot be read any more
 		return ""
 	case d.Used != "":
 		return string(d.Used) + " on " + d.Dev

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/provision/spec"
 )
 
 // nodeDisks are the disks of a node, and the volumes of OSDs on them.
@@ -45,6 +46,9 @@ func (d nodeDisks) named(name string) (disk pve.Disk, why string) {
 			found = append(found, disk)
 		}
 	}
+	if len(found) == 0 && strings.HasPrefix(name, byIDFolder) {
+		found = d.withOtherLink(name)
+	}
 	switch len(found) {
 	case 0:
 		return pve.Disk{}, d.node + " has no disk " + name + "; " + d.emptyDisks()
@@ -54,10 +58,29 @@ func (d nodeDisks) named(name string) (disk pve.Disk, why string) {
 	return pve.Disk{}, fmt.Sprintf("%d disks of %s have the serial number %s; name one by its path", len(found), d.node, name)
 }
 
-// stableName returns the name by which a disk is found again: its serial number, if no other disk has it.
+const byIDFolder = "/dev/disk/by-id/"
+
+// withOtherLink returns the disks that have a link below byIDFolder. The API returns one of the links of a disk, and not always the same.
+func (d nodeDisks) withOtherLink(link string) []pve.Disk {
+	var found []pve.Disk
+	for _, disk := range d.disks {
+		one, _ := spec.OSD{Dev: link}.Choose([]pve.Disk{disk}, map[string]bool{})
+		found = append(found, one...)
+	}
+	return found
+}
+
+// stableName returns the name by which a disk is found again: its serial number or else its World Wide Name, if no other disk has it.
 func (d nodeDisks) stableName(disk pve.Disk) string {
 	if _, why := d.named(serialOf(disk)); why == "" {
 		return serialOf(disk)
+	}
+	link := byIDFolder + "wwn-" + string(disk.WWN)
+	if disk.Type == "nvme" {
+		link = byIDFolder + "nvme-" + string(disk.WWN)
+	}
+	if found, why := d.named(link); why == "" && found.Dev == disk.Dev {
+		return link
 	}
 	if disk.ByID != "" {
 		return disk.ByID

@@ -76,7 +76,7 @@ func (r *OSDReplacement) checkStillUsable(v osdView) error {
 		return nil
 	case r.accepted == nil:
 		return nil
-	case why == "" && serialOf(v.target.Disk) == serialOf(*r.accepted):
+	case why == "" && serialOf(v.target.Disk) == serialOf(*r.accepted) && v.target.WWN == r.accepted.WWN:
 		return nil
 	case why == "":
 		why = r.Disk + " is another disk now (" + diskText(v.target.Disk) + ")"
@@ -296,8 +296,8 @@ func (r *OSDReplacement) Next() []string {
 		return []string{"`" + r.Again + "` replaces the OSD that is " + osdName(r.ID) + " now"}
 	}
 	var next []string
-	_, gone := v.disks.named(v.Data.Name)
-	if r.Disk == "" || gone == "" && v.Data.Name != v.target.name {
+	old, gone := v.disks.named(v.Data.Name)
+	if r.Disk == "" || gone == "" && old.Dev != v.target.Dev {
 		next = append(next, cmp.Or(v.keepOldDisk(), "pull the old disk of "+v.Node+" ("+v.Data.String()+")"))
 	}
 	if r.Disk == "" {
@@ -341,7 +341,7 @@ func fileEditForDisk(file *spec.Cluster, v osdView) string {
 
 // diskEntry returns how a cluster file names a disk.
 func diskEntry(d pve.Disk) string {
-	return entryOf(spec.OSD{Dev: d.Dev, ByID: strings.TrimPrefix(d.ByID, "/dev/disk/by-id/")})
+	return entryOf(spec.OSD{Dev: d.Dev, ByID: strings.TrimPrefix(d.ByID, byIDFolder)})
 }
 
 func entryOf(o spec.OSD) string {

@@ -1,0 +1,70 @@
+package steps
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// namespaceReads returns what successive reads show of an NVMe disk with two namespaces. Each read has another link of udev.
+func namespaceReads() []nodeDisks {
+	var reads []nodeDisks
+	for _, links := range [][2]string{{"nvme-M_S1", "nvme-M_S1_2"}, {"nvme-M_S1_1", "nvme-nvme.1b36-02"}, {"nvme-nvme.1b36-01", "nvme-M_S1_2"}} {
+		reads = append(reads, nodeDisks{node: "pve1", disks: []pve.Disk{
+			{Dev: "/dev/nvme0n1", Type: "nvme", Serial: "S1", WWN: "nvme.1b36-01", ByID: "/dev/disk/by-id/" + links[0]},
+			{Dev: "/dev/nvme0n2", Type: "nvme", Serial: "S1", WWN: "nvme.1b36-02", ByID: "/dev/disk/by-id/" + links[1]},
+		}})
+	}
+	return reads
+}
+
+func TestEachLinkOfADiskFindsItInEachRead(t *testing.T) {
+	for link, want := range map[string]string{
+		"nvme-M_S1": "/dev/nvme0n1", "nvme-M_S1_1": "/dev/nvme0n1", "nvme-nvme.1b36-01": "/dev/nvme0n1",
+		"nvme-M_S1_2": "/dev/nvme0n2", "nvme-nvme.1b36-02": "/dev/nvme0n2",
+		"nvme-M_S1_3": "", "nvme-M_S1_1-part1": "", "nvme-M_S2": "",
+	} {
+		for i, read := range namespaceReads() {
+			if disk, why := read.named("/dev/disk/by-id/" + link); disk.Dev != want {
+				t.Errorf("read %d: %s is %q (%s), want %q", i, link, disk.Dev, why, want)
+			}
+		}
+	}
+}
+
+func TestTheStableNameOfANamespaceIsTheSameInEachRead(t *testing.T) {
+	for i, read := range namespaceReads() {
+		if name := read.stableName(read.disks[1]); name != "/dev/disk/by-id/nvme-nvme.1b36-02" {
+			t.Errorf("read %d: %s", i, name)
+		}
+	}
+}
+
+func TestALinkSelectsOneOfTwoDisksWithTheSameSerialNumber(t *testing.T) {
+	read := nodeDisks{disks: []pve.Disk{
+		{Dev: "/dev/sdb", Serial: "0", WWN: "unknown", ByID: "/dev/disk/by-id/ata-A_0"},
+		{Dev: "/dev/sdc", Serial: "0", WWN: "unknown", ByID: "/dev/disk/by-id/ata-B_0"},
+	}}
+	if disk, why := read.named(read.stableName(read.disks[1])); disk.Dev != "/dev/sdc" {
+		t.Errorf("found %q: %s", disk.Dev, why)
+	}
+}
+
+func TestAnotherNamespaceIsNotTheAcceptedDisk(t *testing.T) {
+	disks := namespaceReads()[0].disks
+	r := OSDReplacement{Disk: "/dev/disk/by-id/nvme-M_S1", accepted: &disks[0]}
+	if err := r.checkStillUsable(osdView{target: newDisk{Disk: disks[1]}}); err == nil {
+		t.Error("the second namespace counts as the first")
+	}
+}
+
+func TestTheMappingOfADeadOSDIsNoOtherUseOfItsDisk(t *testing.T) {
+	uses := diskUses{disks: nodeDisks{disks: []pve.Disk{{Dev: "/dev/sdb", Serial: "OLD", Used: "Device Mapper"}}}}
+	if others := uses.besideOSD(osdRecord{UUID: "u", Data: osdDevice{Name: "OLD", Serial: "OLD"}}); len(others) > 0 {
+		t.Errorf("the disk also has %q", others)
+	}
+	if all := uses.of(uses.disks.disks[0]); !slices.Equal(all, []string{"Device Mapper on /dev/sdb"}) {
+		t.Errorf("as a new disk, it has %q", all)
+	}
+}
