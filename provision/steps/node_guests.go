@@ -212,7 +212,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	start := s.onBoot && complete && haState == ""
 	switch {
 	case len(replicas.unread) > 0:
-		return forbidden(c, "its newest replica is not known: "+replicas.String()), nil
+		return forbidden(c, "its newest replica is not known: "+replicas.String()+replicas.unreadAdvice(v, g)), nil
 	case target == "":
 		return forbidden(c, "no online node has all its storages; enable them on another node"), nil
 	case len(replicas.found) > 0:

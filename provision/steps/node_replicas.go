@@ -100,6 +100,8 @@ func (d *departure) readReplicas(o *Op, v nodeView, g pve.Guest, s strandedGuest
 			r.unread = append(r.unread, r.unreadText(node, err.Error()))
 		case err != nil:
 			return r, err
+		case len(one.missing) < len(s.volumes) && node == g.Node: // first among equals
+			r.found = slices.Insert(r.found, 0, one)
 		case len(one.missing) < len(s.volumes):
 			r.found = append(r.found, one)
 		}
@@ -118,6 +120,15 @@ func (r guestReplicas) unreadText(node, why string) string {
 		}
 	}
 	return text
+}
+
+// unreadAdvice is for a guest on a dead node whose jobs are removed already, so that no job can be removed to leave a replica out.
+func (r guestReplicas) unreadAdvice(v nodeView, g pve.Guest) string {
+	if len(r.jobs) > 0 || len(r.found) == 0 || v.state.UnderHA(g) {
+		return ""
+	}
+	best := r.found[0].node
+	return "; to use the replica on " + best + " anyway, run `mv " + guestFile(g.Node, g) + " " + guestFile(best, g) + "`, then this command again"
 }
 
 // deleteJobCommand removes only the entry of the job. Without --force, Proxmox VE deletes the replica too.

@@ -162,3 +162,30 @@ func TestNodeAddNamesTheNewestReplica(t *testing.T) {
 		"`pvesr delete 105-0 --force`, `pvesr delete 105-1 --force`, `mv /etc/pve/nodes/pve3/qemu-server/105.conf /etc/pve/nodes/pve4/qemu-server/105.conf`",
 	).mustNotSay(t, "from a backup")
 }
+
+func TestAReplicaThatIsAsNewAsAnotherIsNotReportedAsWorse(t *testing.T) {
+	w := withTwoJobs(t, 4)
+	replicate(w, 2, noon, 0, 1)
+	replicate(w, 4, noon, 0, 1)
+	must(t, w.Fake.AddHAResource(pvesim.HAResource{SID: "vm:105"}))
+	w.Fake.AddNodeAffinity("prefer4", map[string]int{"pve3": 2, "pve4": 1}, false, "vm:105")
+	w.Fake.Advance(time.Minute)
+	powerOff(t, w, 3)
+	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK).mustNotSay(t, "does not have its best replica")
+	if node, _ := w.Fake.GuestNode(105); node != "pve4" {
+		t.Errorf("guest 105 is on %s", node)
+	}
+}
+
+func TestTheRefusalNamesAWayOnIfAReplicaIsLostAfterItsJobWasRemoved(t *testing.T) {
+	w := withNewerSecondReplica(t, 5)
+	start(t.Context(), t, w, removeNode("pve3", "pve3"), func(what string, reads bool) error {
+		if !reads && strings.Contains(what, "/nodes/pve4/qemu-server/105.conf") {
+			return errors.New("interrupted")
+		}
+		return nil
+	}).must(t, engine.ExitPartial)
+	powerOff(t, w, 4)
+	const move = "mv /etc/pve/nodes/pve3/qemu-server/105.conf /etc/pve/nodes/pve2/qemu-server/105.conf"
+	refused(t, w, removeNode("pve3", "pve3"), "the replica on pve4 cannot be read", "`"+move+"`")
+}
