@@ -103,7 +103,7 @@ func (o *Op) planJoin(m pve.Members, n spec.Node, listed bool) ([]engine.Change,
 			"follow `man pvecm`, section \"Separate a Node Without Reinstalling\"")
 	case own.Name != "":
 		c.From = "in cluster " + own.Name
-		c = forbidden(c, "the node is already in cluster "+own.Name+"; use another machine, or install this one again")
+		c = forbidden(c, "the node is already in cluster "+own.Name+"; check its address, or use another machine")
 	case len(guests) > 0:
 		c.From = fmt.Sprintf("%d guests", len(guests))
 		c = forbidden(c, "the node has "+c.From+", whose VMIDs may exist in the cluster; back up these guests and remove them")

@@ -170,3 +170,13 @@ func TestManagersAreReadyOnlyIfOneIsActive(t *testing.T) {
 		t.Errorf("both are in standby: %v; want a timeout", err)
 	}
 }
+
+// A wrong address in the file can be that of a working member of another cluster.
+func TestInstallingAMemberOfAnotherClusterAgainIsNotAdvised(t *testing.T) {
+	o := opOn(t, nil, replies{"/cluster/status": strings.Replace(bothOnline, `"lab"`, `"other"`, 1)})
+	changes, err := o.planJoin(pve.Members{}, spec.Node{Name: "pve2"}, false)
+	const want = "the node is already in cluster other; check its address, or use another machine"
+	if err != nil || len(changes) != 1 || changes[0].Action != engine.Forbidden || changes[0].Note != want {
+		t.Errorf("%q, %v; want a refusal with %q", lines(changes), err, want)
+	}
+}
