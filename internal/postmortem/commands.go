@@ -1,7 +1,6 @@
 package postmortem
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,7 +38,7 @@ func (n *node) run(ctx context.Context, limit time.Duration, bytes int, argv ...
 	case errors.Is(err, nodes.ErrNotMounted):
 		return out, fmt.Errorf("%w: check `systemctl status pve-cluster`", nodes.ErrNotMounted)
 	case failed: // the text of these errors has the whole command line
-		return out, fmt.Errorf("exit code %d: %s", ended.Code, cmp.Or(strings.TrimSpace(ended.Stderr), "no error message"))
+		return out, fmt.Errorf("exit code %d: %s", ended.Code, ended.Message())
 	case isLost:
 		return out, lost.Err
 	}

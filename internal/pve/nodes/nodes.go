@@ -58,8 +58,12 @@ type CommandError struct {
 }
 
 func (e *CommandError) Error() string {
-	text := cmp.Or(strings.TrimSpace(strings.TrimSuffix(e.Stderr, MountedMark)), "no error message")
-	return fmt.Sprintf("%s: `%s` failed with exit code %d: %s", e.Node, e.Command, e.Code, text)
+	return fmt.Sprintf("%s: `%s` failed with exit code %d: %s", e.Node, e.Command, e.Code, e.Message())
+}
+
+// Message returns the error output for people.
+func (e *CommandError) Message() string {
+	return cmp.Or(strings.TrimSpace(strings.ReplaceAll(e.Stderr, MountedMark, "")), "no error message")
 }
 
 // A Set gives access to all nodes.

@@ -20,7 +20,8 @@ const (
 	// NotMountedCode and NotMountedText replace the exit code and the error output if pmxcfs was not mounted all the time.
 	NotMountedCode = 75
 	NotMountedText = "/etc/pve is not mounted; check the service pve-cluster on this node\n"
-	// MountedMark ends the error output of a command that has failed although pmxcfs was mounted all the time.
+	// MountedMark is before and after the error output of a command that has failed although pmxcfs was mounted all the time.
+	// Text outside of the marks is from the login shell or the SSH client.
 	MountedMark = "quorate: /etc/pve is mounted\n"
 )
 
@@ -32,8 +33,8 @@ func mountGuard() string {
 		`echo "` + strings.TrimSpace(NotMountedText) + `" >&2; exit ` + strconv.Itoa(NotMountedCode) + `; }; ` +
 		`cd /etc/pve 2>/dev/null; check; test "$1" = tee && set -- "${@/#$PWD/.}"; ` +
 		`{ errors=$("$@" 2>&1 >&3 3>&-); code=$?; } 3>&1; check; ` +
-		`test -z "$errors" || echo "$errors" >&2; ` +
-		`test $code = 0 || echo "` + strings.TrimSpace(MountedMark) + `" >&2; exit $code`
+		`mark() { test $code = 0 || echo "` + strings.TrimSpace(MountedMark) + `" >&2; }; ` +
+		`mark; test -z "$errors" || echo "$errors" >&2; mark; exit $code`
 }
 
 // NeedsMount reports whether an argument of c is a path in /etc/pve, or one of the links that lead there.
@@ -68,11 +69,15 @@ func MissingInCluster(err error) bool {
 	if !ok {
 		return false
 	}
-	text, mounted := strings.CutSuffix(failed.Stderr, MountedMark)
+	parts := strings.Split(failed.Stderr, MountedMark)
+	if len(parts) < 2 {
+		return false
+	}
+	text := parts[len(parts)-2]
 	for line := range strings.Lines(text) {
 		if strings.TrimSpace(line) != "" && !strings.Contains(line, "No such file") {
 			return false
 		}
 	}
-	return mounted && text != ""
+	return text != ""
 }

@@ -75,6 +75,31 @@ func TestAClusterFileIsMissingOnlyIfPmxcfsWasMountedDuringTheRead(t *testing.T) 
 	}
 }
 
+// The login shell and an SSH client write to the same error output as the command.
+func TestMessagesOfTheLoginDoNotDecideWhetherAClusterFileIsMissing(t *testing.T) {
+	needMountNamespace(t)
+	const (
+		locale = mountCFS + "; echo 'bash: warning: setlocale: LC_ALL: cannot change locale (de_DE.UTF-8)' >&2"
+		bashrc = mountCFS + "; echo '/root/.bashrc: line 20: /root/.cargo/env: No such file or directory' >&2"
+	)
+	for _, tt := range []struct {
+		name    string
+		shell   mountShell
+		paths   []string
+		missing bool
+	}{
+		{"a warning before", mountShell{before: locale}, []string{"/etc/pve/other"}, true},
+		{"a banner without a line end", mountShell{before: mountCFS + "; printf 'Staff only.' >&2"}, []string{"/etc/pve/other"}, true},
+		{"a message after", mountShell{before: mountCFS, after: "echo 'debug1: Exit status 1' >&2"}, []string{"/etc/pve/other"}, true},
+		{"another file cannot be read", mountShell{before: locale}, []string{"/etc/pve", "/etc/pve/other"}, false},
+		{"only the login misses a file", mountShell{before: bashrc + "; " + during("cat", "exit 1", "")}, []string{"/etc/pve/file"}, false},
+	} {
+		if _, err := ConcatClusterFiles(t.Context(), tt.shell, tt.paths...); (err == nil) != tt.missing {
+			t.Errorf("%s: got %v, want missing: %v", tt.name, err, tt.missing)
+		}
+	}
+}
+
 func TestNoCommandTakesTheEmptyMountPointForPmxcfs(t *testing.T) {
 	needMountNamespace(t)
 	commands := []Command{RemoveFile("/etc/pve/file"), PackClusterFiles(), HasToken("id", "secret"), ReadFile(CephConfigFile), ReadFile(AuthorizedKeys)}
