@@ -73,3 +73,10 @@ func TestChecksAboutKeyTypesHideNoOtherCheck(t *testing.T) {
 		}
 	}
 }
+
+// Inactive placement groups are only a warning for Ceph.
+func TestKeyTypesAreNotCalledTheOnlyReasonDuringAnOutage(t *testing.T) {
+	if got := withKeyChecks(Check{Code: "PG_AVAILABILITY"}).cephSection(); got.Text != "HEALTH_ERR" {
+		t.Errorf("got %q", got.Text)
+	}
+}

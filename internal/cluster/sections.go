@@ -162,7 +162,9 @@ func (s State) cephSection() Section {
 	case "HEALTH_ERR":
 		if k.onlyKeyTypeErrors() {
 			c.Severity = Warning
-			c.Text += ", only because of key types"
+			if len(k.Codes()) == 0 {
+				c.Text += ", only because of key types"
+			}
 		}
 	}
 	for _, check := range k.Checks {
