@@ -22,14 +22,16 @@ exit 0`
 }
 
 // UnmountAtPowerOff starts a unit that detaches the network mounts when the node goes off, before systemd would wait for their servers.
-// With force, it also aborts their requests. The unit ends without a change when the command undone succeeds.
+// With force, it also aborts their requests, unless a guest runs by then. The unit ends without a change when the command undone
+// succeeds.
 func UnmountAtPowerOff(force bool, undone Command) Command {
-	umount := "umount --no-canonicalize --internal-only --lazy"
+	options := "options=--lazy"
 	if force {
-		umount += " --force"
+		options += `; timeout 2 pgrep --exact 'kvm|lxc-start' >/dev/null || options="--lazy --force"`
 	}
 	unit := "unmount() {\n" + findNetworkMounts + `test "$(systemctl is-system-running)" = stopping || exit 0
-for m; do ` + umount + ` "$m" & done; wait; exit 0
+` + options + `
+for m; do umount --no-canonicalize --internal-only $options "$m" & done; wait; exit 0
 }
 trap unmount TERM
 until ` + undone.String() + `; do sleep 1 & wait; done`
