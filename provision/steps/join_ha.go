@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -13,6 +14,8 @@ import (
 const (
 	stopHACommands = "`systemctl stop pve-ha-lrm`, and after that `systemctl stop pve-ha-crm`"
 	startHACommand = "`systemctl start pve-ha-crm pve-ha-lrm`"
+	// An ordinary start would wait for the end of an LRM that is stopping.
+	startCRMCommand = "`systemctl start --job-mode=ignore-dependencies pve-ha-crm`"
 )
 
 // unlessHAResets returns the join c. It is forbidden if the members lose their quorum during the join while HA has their watchdogs.
@@ -28,18 +31,22 @@ func (o *Op) unlessHAResets(m pve.Members, c engine.Change) ([]engine.Change, er
 	if !usesWatchdogs(h) {
 		return []engine.Change{c}, nil
 	}
-	running, _, err := o.haDaemons(members)
+	daemons, err := o.haDaemons(members)
 	if err != nil {
 		return nil, err
 	}
-	if len(running) == 0 {
+	if len(daemons.running) == 0 {
 		c.Note = fmt.Sprintf("HA is stopped: after the join, run %s on %s", startHACommand, strings.Join(members, ", "))
 		return []engine.Change{c}, nil
+	}
+	commands := stopHACommands
+	if !daemons.hasCRM {
+		commands = startCRMCommand + " (the LRM cannot stop without it), then " + commands
 	}
 	return []engine.Change{forbidden(c, fmt.Sprintf(
 		"the cluster has no quorum until %s is online. If that takes a minute, the watchdog of HA would reset %s. "+
 			"There, run %s; the guests continue to run. Then run this command again, and after the join run %s",
-		c.Node, strings.Join(running, ", "), stopHACommands, startHACommand))}, nil
+		c.Node, strings.Join(daemons.running, ", "), commands, startHACommand))}, nil
 }
 
 // membersWithoutQuorum returns the online members if they have no majority from the moment when corosync.conf lists a new node
@@ -74,25 +81,39 @@ func usesWatchdogs(h pve.HA) bool {
 	return managed || hasLock || h.Arming != pve.HAStandby
 }
 
-// haDaemons returns the nodes on which a daemon of HA runs, and those on which one is stopped.
-func (o *Op) haDaemons(names []string) (running, stopped []string, err error) {
+// haDaemonStates is what the daemons of HA do on some nodes.
+type haDaemonStates struct {
+	running []string // nodes on which a daemon runs
+	stopped []string // nodes on which a daemon is stopped
+	hasCRM  bool     // a CRM runs on one of the nodes
+}
+
+func (o *Op) haDaemons(names []string) (d haDaemonStates, err error) {
 	for _, name := range names {
-		lrm, err := o.isActive(name, "pve-ha-lrm")
+		lrm, err := o.hasNotStopped(name, "pve-ha-lrm")
 		if err != nil {
-			return nil, nil, err
+			return d, err
 		}
-		crm, err := o.isActive(name, "pve-ha-crm")
+		crm, err := o.hasNotStopped(name, "pve-ha-crm")
 		if err != nil {
-			return nil, nil, err
+			return d, err
 		}
 		if lrm || crm {
-			running = append(running, name)
+			d.running = append(d.running, name)
 		}
 		if !lrm || !crm {
-			stopped = append(stopped, name)
+			d.stopped = append(d.stopped, name)
 		}
+		d.hasCRM = d.hasCRM || crm
 	}
-	return running, stopped, nil
+	return d, nil
+}
+
+// hasNotStopped returns whether a unit is active, starts or stops. An LRM can be stopping for ever, and keeps its watchdog meanwhile.
+func (o *Op) hasNotStopped(node, unit string) (bool, error) {
+	state, err := o.output(node, nodes.Query("systemctl", "is-active", unit))
+	active, err := activeFrom(err)
+	return active || slices.Contains([]string{"activating", "deactivating"}, strings.TrimSpace(state)), err
 }
 
 // remarkStoppedHA reminds the user to start HA, if it was stopped for the join to a single node.
@@ -100,8 +121,8 @@ func (a *NodeAddition) remarkStoppedHA(o *Op, v nodeView) error {
 	if len(v.others) != 1 {
 		return nil
 	}
-	_, stopped, err := o.haDaemons(v.others)
-	for _, name := range stopped {
+	daemons, err := o.haDaemons(v.others)
+	for _, name := range daemons.stopped {
 		a.remark("run " + startHACommand + " on " + name + ": HA is stopped there")
 	}
 	return err

@@ -49,6 +49,16 @@ func TestApplyDoesNotJoinASingleNodeWithActiveHA(t *testing.T) {
 	}
 }
 
+// Only a CRM freezes the guests. Until then, an LRM that has to stop keeps its watchdog.
+func TestApplyDoesNotJoinWhileTheLRMWaitsForAStoppedCRM(t *testing.T) {
+	const startCRM = "`systemctl start --job-mode=ignore-dependencies pve-ha-crm`"
+	w := pairWithHA(t, pvesim.V92, 1, "")
+	output(t, w, 1, "systemctl stop pve-ha-crm")
+	refused(t, w, plainApply, joinWouldReset, startCRM, stopHA)
+	w.Fake.Inject(pvesim.Rule{Command: "is-active pve-ha-lrm", Status: 3, Body: "deactivating\n"})
+	refused(t, w, plainApply, joinWouldReset, startCRM, stopHA)
+}
+
 func TestAReinstalledNodeOfTwoDoesNotJoinWithActiveHA(t *testing.T) {
 	for _, v := range testkit.Sample(t, versions, 1) {
 		w := pairWithHA(t, v, 2, "  corosync: {qdevice: 10.0.10.5}\n")

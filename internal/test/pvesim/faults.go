@@ -12,7 +12,8 @@ import (
 
 // Rule makes requests, commands or tasks fail. An empty field matches everything; one of the effects is set.
 type Rule struct {
-	// Command matches SSH commands that contain it, instead of requests. Status is then the exit status and Reason goes to stderr.
+	// Command matches SSH commands that contain it, instead of requests. Status is then the exit status, Body goes to stdout
+	// and Reason to stderr.
 	Command string
 
 	Method string // "GET"

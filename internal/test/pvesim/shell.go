@@ -53,7 +53,7 @@ func (n *node) runCommand(line, stdin string) (out output) {
 		case rule != nil && (rule.CloseBefore || rule.Hang):
 			out.cut = true
 		case rule != nil && rule.Status != 0:
-			out = output{stderr: rule.Reason + "\n", exit: rule.Status}
+			out = output{stdout: rule.Body, stderr: rule.Reason + "\n", exit: rule.Status}
 		default:
 			out = n.executeGuarded(line, stdin, guarded, rule != nil && rule.Unmounted)
 		}
