@@ -103,7 +103,7 @@ func (r *Relay) sendBeforeWebhook(ctx context.Context, t receiver, a Alert) erro
 	return nil
 }
 
-// sendWebhook sends a message of Alertmanager, unless the courier has just sent it.
+// sendWebhook sends a message of Alertmanager, unless the courier has just sent it or a later start.
 func (r *Relay) sendWebhook(ctx context.Context, t receiver, m Message) error {
 	if m.only(quorumAlert) {
 		turn := r.urgent.turn(t.path)
@@ -111,6 +111,10 @@ func (r *Relay) sendWebhook(ctx context.Context, t receiver, m Message) error {
 		defer turn.Unlock()
 		if r.urgent.has(t.path, m, r.Now()) {
 			return nil
+		}
+		// Alertmanager waits for its peers with the alerts that it had before, and the courier does not.
+		if m.Status != "firing" && slices.ContainsFunc(m.Alerts, r.outbox.firesAgain) {
+			return errUndecided
 		}
 	}
 	return r.sendOnce(ctx, t, m)

@@ -195,6 +195,14 @@ func (o *outbox) updateActive(a Alert, l listing) {
 	o.put(outboxEntry{Alert: a, Since: e.Since, Owed: e.Owed})
 }
 
+// firesAgain returns whether Alertmanager has an alert with a later start.
+func (o *outbox) firesAgain(a Alert) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	e, exists := o.entries[a.key()]
+	return exists && e.goneAt.IsZero() && e.Alert.StartsAt.After(a.StartsAt)
+}
+
 // settle notes that a receiver needs no further message about an alert.
 func (o *outbox) settle(receiver string, a Alert) {
 	o.mu.Lock()

@@ -334,3 +334,21 @@ func TestTheRelayHasAStateDirectoryThatIsRemovedWithThePager(t *testing.T) {
 		t.Errorf("the directories are %q", Dirs())
 	}
 }
+
+// Alertmanager waits for its peers with the alerts that it had before, so the end of an outage can come during the next one.
+func TestTheEndOfAnEarlierOutageIsNotSentDuringTheNext(t *testing.T) {
+	l := newResetLab(t)
+	l.results[quorumNow] = samples("", 1)
+	first := l.fire(quorumAlert, "active")
+	l.pass(time.Minute)
+	l.alerts = nil
+	l.pass(30 * time.Second)
+	second := l.fire(quorumAlert, "active")
+	l.pass(20 * time.Second)
+	l.want("at the starts", slices.Concat(toBoth(quorumStart), toBoth(quorumStart))...)
+	l.webhook(first, "resolved")
+	l.webhook(second, "firing")
+	l.want("during the second outage")
+	l.webhook(second, "resolved")
+	l.want("at its end", toBoth("Solved: the cluster has quorum again (home)")...)
+}
