@@ -226,8 +226,8 @@ groups:
       - record: quorate:node_survivors
         expr: (quorate:node_up == 0) + on (cluster) group_left () sum by (cluster) (quorate:node_up)
 
-      # Exporters with quorum, one for each node, whose corosync has neither lost the token nor restarted in the last 135 s. Each
-      # of their answers in this time had the counters.
+      # Exporters with quorum whose corosync has neither lost the token nor restarted in the last 135 s. Each of their answers in
+      # this time had the counters.
       - record: quorate:token_kept
         expr: |
           group by (cluster, instance) (
@@ -236,12 +236,23 @@ groups:
             and (corosync_quorate == 1 unless up == 0)
             unless resets(corosync_membership_changes_total[135s]) > 0
           )
-          unless on (cluster, instance) (quorate:instance_node unless topk by (cluster, node) (1, quorate:instance_node))
+
+      # The same for 75 s, so that a node counts soon after its own reboot. These are two scrapes before another node leaves, and up
+      # to 40 s until the rules see that.
+      - record: quorate:token_kept:lately
+        expr: |
+          group by (cluster, instance) (
+            changes(corosync_token_lost_total[75s]) + changes(corosync_consensus_timeouts_total[75s]) == 0
+            and count_over_time(corosync_token_lost_total[75s]) == count_over_time(corosync_quorate[75s])
+            and (corosync_quorate == 1 unless up == 0)
+            unless resets(corosync_membership_changes_total[75s]) > 0
+          )
 
       # 1 for a node that left the cluster in good order, as in a shutdown or reboot. Often only one survivor counts a lost token. So
       # each survivor must have been read before and after, and have kept the token. Without this evidence a node counts as dead.
       # "Before" is two scrapes, because corosync counts the loss before it drops the member. An exporter that was away for more than
       # two scrapes does not count: its node can have booted, with new counters. The 135 s bridge a restart of Prometheus.
+      # Of several exporters on a node, one counts.
       #
       # The value stays until the node is back. While no node has quorum, it stays until the node has booted. A node on which only
       # corosync stopped has not left.
@@ -254,8 +265,13 @@ groups:
               count by (cluster, node) (
                 group by (cluster, instance, node) (
                   corosync_member_up == 0
-                  and sum_over_time(corosync_member_up[135s]) > 1
-                  and on (cluster, instance) last_over_time(quorate:token_kept[10s])
+                  and
+                  (
+                    sum_over_time(corosync_member_up[135s]) > 1 and on (cluster, instance) last_over_time(quorate:token_kept[10s])
+                    or
+                    sum_over_time(corosync_member_up[75s]) > 1 and on (cluster, instance) last_over_time(quorate:token_kept:lately[10s])
+                  )
+                  unless on (cluster, instance) (quorate:instance_node unless topk by (cluster, node) (1, quorate:instance_node))
                   unless
                   (
                     max_over_time(corosync_member_up[45s]) == 0

@@ -356,3 +356,47 @@ tests:
     promql_expr_test:
       - {eval_time: 8m, expr: 'group by (node) (max_over_time(quorate:node_left{node="pve3"}[8m]))', exp_samples: []}
       - {eval_time: 8m, expr: 'group by (node) (ALERTS{alertname="NodeDown", alertstate="firing", node="pve3"})', exp_samples: [{labels: '{node="pve3"}', value: 1}]}
+
+  - name: a shutdown soon after the reboot of a survivor is known at once
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x13 0x2 1x15'}
+      - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x13 stale _x2 1x15'}
+      - {series: 'corosync_token_lost_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x13 stale _x2 0x15'}
+      - {series: 'corosync_consensus_timeouts_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x13 stale _x2 0x15'}
+      - {series: 'corosync_membership_changes_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '9x13 stale _x2 2x2 3x12'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x13 stale _x2 1x15'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",node_id="2"}', values: '1x13 stale _x2 1x15'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve3",node_id="3"}', values: '1x13 stale _x2 1x2 0x12'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x32'}
+      - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x32'}
+      - {series: 'corosync_token_lost_total{cluster="a",job="proxmox",instance="pve2:9921"}', values: '0x32'}
+      - {series: 'corosync_consensus_timeouts_total{cluster="a",job="proxmox",instance="pve2:9921"}', values: '0x32'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve1",node_id="1"}', values: '1x13 0x2 1x15'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",node_id="2"}', values: '1x32'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve3",node_id="3"}', values: '1x19 0x12'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'group by (node) (max_over_time(quorate:node_left{node="pve3"}[8m]))', exp_samples: [{labels: '{node="pve3"}', value: 1}]}
+      - {eval_time: 8m, expr: 'group by (node) (ALERTS{alertname="NodeDown", alertstate="firing", node="pve3"})', exp_samples: []}
+
+  - name: a failure soon after the reboot of the survivor that counts it
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x13 0x2 1x15'}
+      - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x13 stale _x2 1x15'}
+      - {series: 'corosync_token_lost_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x13 stale _x2 0x2 1x12'}
+      - {series: 'corosync_consensus_timeouts_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x13 stale _x2 0x2 1x12'}
+      - {series: 'corosync_membership_changes_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '9x13 stale _x2 2x2 3x12'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x13 stale _x2 1x15'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",node_id="2"}', values: '1x13 stale _x2 1x15'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve3",node_id="3"}', values: '1x13 stale _x2 1x2 0x12'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x32'}
+      - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x32'}
+      - {series: 'corosync_token_lost_total{cluster="a",job="proxmox",instance="pve2:9921"}', values: '0x32'}
+      - {series: 'corosync_consensus_timeouts_total{cluster="a",job="proxmox",instance="pve2:9921"}', values: '0x32'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve1",node_id="1"}', values: '1x13 0x2 1x15'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",node_id="2"}', values: '1x32'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve3",node_id="3"}', values: '1x19 0x12'}
+    promql_expr_test:
+      - {eval_time: 8m, expr: 'group by (node) (max_over_time(quorate:node_left{node="pve3"}[8m]))', exp_samples: []}
+      - {eval_time: 8m, expr: 'group by (node) (ALERTS{alertname="NodeDown", alertstate="firing", node="pve3"})', exp_samples: [{labels: '{node="pve3"}', value: 1}]}
