@@ -71,7 +71,7 @@ staticcheck:
 	$(GO) run $(STATICCHECK) ./...
 
 .PHONY: api api-snapshot
-APITEST     := $(GO) test -vet=off -count=1 ./internal/test/goapi -run '^TestTheReleasedAPIStillWorks$$'
+APITEST     := GOGC=400 $(GO) test -vet=off -count=1 ./internal/test/goapi -run '^TestTheReleasedAPIStillWorks$$'
 
 api: ## check that no exported Go name of a release was removed or changed
 	$(APITEST)
