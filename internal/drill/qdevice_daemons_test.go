@@ -34,7 +34,7 @@ func awaitQuorum(t *testing.T, l *lab.Lab, node, members, votes int) {
 }
 
 // The faults are the firewall rules of the drills, on real corosync and qnetd. With a split, qnetd prefers pve1.
-func TestRealQuorumDeviceVotesForTheOtherNode(t *testing.T) {
+func TestLabQuorumDeviceVotesForTheOtherNode(t *testing.T) {
 	l := lab.New(t, lab.Options{Nodes: 2, QDevice: true})
 	for _, tt := range []struct {
 		way         string

@@ -38,7 +38,7 @@ func (s labShell) must(t *testing.T, c nodes.Command) string {
 	return out.Stdout
 }
 
-func TestRealImageIsFilledOnceAndOnlyInItsNamespace(t *testing.T) {
+func TestLabImageIsFilledOnceAndOnlyInItsNamespace(t *testing.T) {
 	shell := labShell{lab.New(t, lab.Options{Nodes: 1, Ceph: true, NoErasure: true, CephPGs: 8}), 1}
 	const own, other = "rbd/clusterA/vm-102-disk-0", "rbd/vm-102-disk-0"
 	shell.must(t, nodes.Change("rbd", "namespace", "create", "rbd/clusterA"))

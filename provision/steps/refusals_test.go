@@ -100,7 +100,8 @@ func TestANodeWithAGuestDoesNotJoin(t *testing.T) {
 		{"one container", `[]`, `[{"vmid":100,"status":"stopped"}]`, engine.Forbidden},
 	} {
 		o := opOn(t, nil, replies{"/cluster/status": standalonePve2, "/nodes/pve2/qemu": tt.vms, "/nodes/pve2/lxc": tt.containers})
-		changes, err := o.planJoin(pve.Members{}, spec.Node{Name: "pve2"}, false)
+		members := pve.Members{Node: "pve1", Nodes: []pve.Member{{Name: "pve1"}, {Name: "pve3", Online: pve.Bool{V: true, Known: true}}}}
+		changes, err := o.planJoin(members, spec.Node{Name: "pve2"}, false)
 		if err != nil || len(changes) != 1 || changes[0].Action != tt.want {
 			t.Errorf("%s: %q, %v; want %s", tt.name, lines(changes), err, tt.want)
 		}

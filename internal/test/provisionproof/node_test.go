@@ -205,7 +205,7 @@ func TestANodeIsNotRemovedWhileThatCouldDoHarm(t *testing.T) {
 
 	// It comes back while the command runs.
 	o := start(t.Context(), t, w, removeNode("pve3", "pve3"), func(what string, _ bool) error {
-		if strings.Contains(what, "quorate-remove-pve3.json.quorate") {
+		if strings.Contains(what, "quorate-remove-pve3.json.new-quorate") {
 			return w.Fake.SetNodeDown(3, false)
 		}
 		return nil
