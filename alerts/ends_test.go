@@ -48,6 +48,8 @@ var endsByItself = map[string]string{
 	"NodeRebootedUnexpectedly": "tells of the past hour",
 	"WatchdogNearlyExpired":    "tells of the past hour",
 
+	"QuorateScrapeIntervalTooLong": "is about the configuration of Prometheus, and also counts scrapes that fail",
+
 	"DisksNotRead": "without an exporter it is QuorateDown or NodeDown",
 }
 
