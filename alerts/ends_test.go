@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // endsByItself are the alerts that may end without a healthy value, and why. All others stay until one is
@@ -59,9 +61,7 @@ var recordedAlert = regexp.MustCompile(`^last_over_time\(([\w:]+)\[10s\]\)$`)
 // Each alert fires, then all nodes go dark. It has to go on, and to end when all is well again, or when the
 // targets are taken away. Each has a cluster of its own, named after it.
 func TestAlertsEndOnlyWhenSomethingSaysSo(t *testing.T) {
-	if testing.Short() {
-		t.Skip("promtool needs long for all alerts: not with -short")
-	}
+	testkit.Slow(t)
 	promtool := need(t, "promtool", "prometheus")
 	for name := range endsByItself {
 		if !slices.ContainsFunc(alertRules(t), func(a located) bool { return a.Alert == name }) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -18,6 +19,7 @@ func command(args ...string) (code int, stdout, stderr string) {
 }
 
 func TestGuestsAreMovedAndDrillsRefusedFromTheCommandLine(t *testing.T) {
+	testkit.Slow(t)
 	file, w := labFile(t)
 	if _, err := w.Apply(t.Context(), nil); err != nil {
 		t.Fatal(err)

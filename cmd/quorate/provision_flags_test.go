@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -141,6 +142,7 @@ func TestASecondRunIsRefusedWhileTheFirstHoldsTheLock(t *testing.T) {
 
 // TestAnInterruptEndsApplyBeforeItsNextChange sends the signal of Ctrl-C while the first change is on its way.
 func TestAnInterruptEndsApplyBeforeItsNextChange(t *testing.T) {
+	testkit.Slow(t)
 	file, w := labFile(t)
 	w.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/nodes/pve1/hosts", Slow: 5 * time.Second, Times: 1})
 	done := make(chan struct{})
@@ -167,6 +169,7 @@ func TestAnInterruptEndsApplyBeforeItsNextChange(t *testing.T) {
 }
 
 func TestVerboseRunsShowNoSecret(t *testing.T) {
+	testkit.Slow(t)
 	file, w := labFile(t)
 	w.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/nodes/pve2/hosts", Status: 500, Reason: "not with " + provisionproof.RootPassword, Times: 1})
 	code, out, errs := quorateProvision(hosts("apply", file, "-y", "-v")...)

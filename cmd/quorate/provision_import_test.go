@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/provisionproof"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -33,6 +34,7 @@ func TestPreflightFromTheCommandLine(t *testing.T) {
 }
 
 func TestImportFromTheCommandLine(t *testing.T) {
+	testkit.Slow(t)
 	file, w := labFile(t)
 	if _, err := w.Apply(t.Context(), nil); err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -92,6 +93,7 @@ func TestApplyDoesNotGoOnUnasked(t *testing.T) {
 }
 
 func TestWhatGoesWrongBeforehandHasItsOwnExitCode(t *testing.T) {
+	testkit.Slow(t)
 	file, w := labFile(t)
 	for _, tt := range []struct {
 		name string

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // handmadeCluster returns a running cluster that Quorate did not build, and the file that import writes for it. It has a
@@ -82,6 +83,7 @@ func TestVerifyExpectsTheOSDsOfTheClusterIfTheFileHasNone(t *testing.T) {
 }
 
 func TestALiveMigrationOfAnHAGuestIsNoFault(t *testing.T) {
+	testkit.Slow(t)
 	file, w := labFile(t)
 	if _, err := w.Apply(t.Context(), nil); err != nil {
 		t.Fatal(err)

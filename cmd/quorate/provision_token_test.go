@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // withToken gives a file's user an API token instead of the password.
@@ -25,6 +27,7 @@ func withToken(t *testing.T, file, token string) {
 
 // TestALivingClusterIsReadWithATokenThatMayOnlyRead: root's password is for building.
 func TestALivingClusterIsReadWithATokenThatMayOnlyRead(t *testing.T) {
+	testkit.Slow(t)
 	file, w := labFile(t)
 	if _, err := w.Apply(t.Context(), nil); err != nil {
 		t.Fatal(err)

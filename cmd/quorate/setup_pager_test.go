@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/test/provisionproof"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -52,6 +53,7 @@ func (c pagedCluster) expectFile(t *testing.T, node int, path, part string) {
 }
 
 func TestAnInstalledPagerIsKeptAndUpgraded(t *testing.T) {
+	testkit.Slow(t)
 	c := newPagedCluster(t)
 
 	t.Run("setup upgrades it", func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 // restartAtEachRead calls run once for each read of a file, and restarts pmxcfs during that read.
@@ -32,9 +33,7 @@ func (c pagedCluster) restartAtEachRead(t *testing.T, file string, run func(nth 
 }
 
 func TestARestartOfPmxcfsLosesNoSetting(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it runs a command for each read of a file")
-	}
+	testkit.Slow(t)
 	c := newPagedCluster(t)
 	c.run(t, 0, "setup", "--secure")
 	c.sh(t, 1, "tee "+alertconfig.Path, "alerts: {StorageNearFull: {threshold: 95}}\n")

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/alertconfig"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/internal/test/testkit"
 )
 
 const exporterFlags = "/etc/systemd/system/quorate.service.d/cluster.conf"
@@ -47,6 +48,7 @@ func (c pagedCluster) expectGone(t *testing.T, paths ...string) {
 }
 
 func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
+	testkit.Slow(t)
 	c := newPagedCluster(t)
 
 	t.Run("a run for one node adds no pager that the others do not know", func(t *testing.T) {

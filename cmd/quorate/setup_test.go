@@ -10,10 +10,12 @@ import (
 
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/spec"
 )
 
 func TestALivingClusterGetsItsExportersAndItsPager(t *testing.T) {
+	testkit.Slow(t)
 	if !withCgo {
 		t.Skip("setup refuses a program without cgo")
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"
@@ -118,9 +119,7 @@ func runInterrupted(t *testing.T, w *World, run command) {
 }
 
 func TestACAOfAnEarlierReleaseIsReplacedWithoutAGap(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs setup many times: not with -short")
-	}
+	testkit.Slow(t)
 	w := machinesFor(t, smallFile(t, pvesim.V92, 3, oneOSD, monitored), pvesim.V92)
 	apply(t, w)
 	setup := monitoringWith(steps.Flags{})
@@ -168,6 +167,7 @@ func TestACAOfAnEarlierReleaseIsReplacedWithoutAGap(t *testing.T) {
 }
 
 func TestANodeThatTheCADoesNotCoverIsRefusedUntilTheCAIsRotated(t *testing.T) {
+	testkit.Slow(t)
 	all := smallFile(t, pvesim.V92, 4, oneOSD, monitored)
 	w := machinesFor(t, all, pvesim.V92)
 	w.Spec = smallFile(t, pvesim.V92, 3, oneOSD, monitored)

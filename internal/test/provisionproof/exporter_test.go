@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/packaging"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/steps"
@@ -89,6 +90,7 @@ func TestTheExporterOnTheNodesIsTheQuorateThatRuns(t *testing.T) {
 }
 
 func TestAnUpgradeOfTheExporterThatIsCutOffEndsWithTheNewOneRunning(t *testing.T) {
+	testkit.Slow(t)
 	w := newWorld(t, pvesim.V92)
 	w.Program = built("0")
 	applied(t, w, "first apply", -1)
@@ -120,6 +122,7 @@ func TestAnUpgradeOfTheExporterThatIsCutOffEndsWithTheNewOneRunning(t *testing.T
 }
 
 func TestTheExporterFromAPackage(t *testing.T) {
+	testkit.Slow(t)
 	w := newWorld(t, pvesim.V92)
 	put := func(version string) {
 		if err := w.Files.Write("./quorate.deb", pvesim.Deb("quorate", version), 0o644); err != nil {
@@ -166,6 +169,7 @@ func TestAProgramThatDoesNotRunOnTheNodeReplacesNone(t *testing.T) {
 }
 
 func TestVerifyTellsOfAnExporterThatDoesNotRun(t *testing.T) {
+	testkit.Slow(t)
 	w := newWorld(t, pvesim.V92)
 	applied(t, w, "first apply", -1)
 	look := func() provision.Check {
@@ -193,6 +197,7 @@ func TestVerifyTellsOfAnExporterThatDoesNotRun(t *testing.T) {
 }
 
 func TestThePagerIsPutOnNodesOnceAndChangedWithItsFile(t *testing.T) {
+	testkit.Slow(t)
 	w := newWorld(t, pvesim.V92)
 	names := w.Spec.NodeNames()
 	w.Spec.Spec.Monitoring.Pager.Nodes = names[:2]

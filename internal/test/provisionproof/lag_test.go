@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -52,6 +53,7 @@ func TestAGuestWhoseFileSeemsMissingIsNotForgotten(t *testing.T) {
 }
 
 func TestAGuestThatMovesDuringTheCommandIsNamed(t *testing.T) {
+	testkit.Slow(t)
 	for name, tt := range map[string]struct {
 		run       command
 		reinstall bool

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -230,6 +231,7 @@ func describeNetworks(c *spec.Cluster) []string {
 }
 
 func TestNetworksThatPeopleHaveAreImportedAndNeedNoChange(t *testing.T) {
+	testkit.Slow(t)
 	w := fourPorts(t)
 	apply(t, w)
 	for _, l := range layouts() {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -71,6 +72,7 @@ func haStates(w *World, vmids ...int) string {
 }
 
 func TestGuestsThatHALeavesOnADeadNodeAreMoved(t *testing.T) {
+	testkit.Slow(t)
 	for _, v := range versions {
 		w := withUnmovedGuests(t, v)
 		powerOff(t, w, 3)
@@ -105,6 +107,7 @@ func TestFrozenGuestsOfADeadNodeRunAgain(t *testing.T) {
 }
 
 func TestNodeAddGivesTheGuestsOfAnInterruptedRemovalBackToHA(t *testing.T) {
+	testkit.Slow(t)
 	w := neverBack(t)
 	start(t.Context(), t, w, removeNode("pve3", "pve3"), func(what string, _ bool) error {
 		if strings.Contains(what, "mv -f /etc/pve/nodes/pve3/qemu-server/100.conf") {
@@ -121,6 +124,7 @@ func TestNodeAddGivesTheGuestsOfAnInterruptedRemovalBackToHA(t *testing.T) {
 }
 
 func TestALivingNodeWithAGuestInTheHAStateErrorIsNotRemoved(t *testing.T) {
+	testkit.Slow(t)
 	w := withUnmovedGuests(t, pvesim.V92)
 	w.Fake.SetConfig(106, "usb0", "")
 	refused(t, w, removeNode("pve3", ""), "`ha-manager set vm:105 --state disabled`")
@@ -141,6 +145,7 @@ func addGuestsWithDevices(t *testing.T, w *World) {
 }
 
 func TestAGuestWithADeviceOfTheDeadNodeStaysOff(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct {
 		name, says string
 		run        command
@@ -165,6 +170,7 @@ func TestAGuestWithADeviceOfTheDeadNodeStaysOff(t *testing.T) {
 }
 
 func TestADeadNodeThatComesBackKeepsItsDaemonsAndOSDs(t *testing.T) {
+	testkit.Slow(t)
 	for _, tt := range []struct{ backAt, never string }{{"auth rm mgr.pve3", "mon remove"}, {"osd out", "osd purge"}} {
 		t.Run(tt.never, func(t *testing.T) {
 			w := busyCluster(t, pvesim.V92, 4, 4, "")
@@ -184,6 +190,7 @@ func TestADeadNodeThatComesBackKeepsItsDaemonsAndOSDs(t *testing.T) {
 }
 
 func TestTheCommandsWaitUntilCorosyncHasDroppedTheMember(t *testing.T) {
+	testkit.Slow(t)
 	w := reinstalled(t, 4, "")
 	w.Fake.SlowCorosyncReload(20 * time.Second)
 	expect(t, w, addNode(3, 4, "pve3"), engine.ExitOK)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -94,12 +95,14 @@ func TestAGuestOfADeadNodeGetsItsNewestCompleteReplica(t *testing.T) {
 }
 
 func TestAJobThatHasSentNothingIsNoReplica(t *testing.T) {
+	testkit.Slow(t)
 	w := withTwoJobs(t, 4)
 	powerOff(t, w, 3)
 	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, "restore vm:105 from a backup").mustNotSay(t, "start vm:105")
 }
 
 func TestAnInterruptedRemovalStillFindsTheNewestReplica(t *testing.T) {
+	testkit.Slow(t)
 	for _, before := range []string{"DELETE /cluster/replication/105-1", "/nodes/pve4/qemu-server/105.conf", "startall"} {
 		t.Run(before, func(t *testing.T) {
 			w := withNewerSecondReplica(t, 4)
@@ -119,6 +122,7 @@ func TestAnInterruptedRemovalStillFindsTheNewestReplica(t *testing.T) {
 }
 
 func TestAReplicaThatCannotBeReadStopsTheRemoval(t *testing.T) {
+	testkit.Slow(t)
 	w := withNewerSecondReplica(t, 5)
 	before := len(w.Writes())
 	start(t.Context(), t, w, removeNode("pve3", "pve3"), func(what string, _ bool) error {
@@ -135,6 +139,7 @@ func TestAReplicaThatCannotBeReadStopsTheRemoval(t *testing.T) {
 }
 
 func TestTheJobsOfAGuestThatHAMovesAreRemovedFirst(t *testing.T) {
+	testkit.Slow(t)
 	w := withTwoJobs(t, 4)
 	replicate(w, 2, noon-20*hour, 0, 1)
 	replicate(w, 4, noon, 0, 1)
@@ -149,6 +154,7 @@ func TestTheJobsOfAGuestThatHAMovesAreRemovedFirst(t *testing.T) {
 }
 
 func TestNodeAddNamesTheNewestReplica(t *testing.T) {
+	testkit.Slow(t)
 	w := withNewerSecondReplica(t, 4)
 	must(t, w.Fake.Reinstall(3))
 	w.Fake.Advance(5 * time.Minute)
@@ -164,6 +170,7 @@ func TestNodeAddNamesTheNewestReplica(t *testing.T) {
 }
 
 func TestAReplicaThatIsAsNewAsAnotherIsNotReportedAsWorse(t *testing.T) {
+	testkit.Slow(t)
 	w := withTwoJobs(t, 4)
 	replicate(w, 2, noon, 0, 1)
 	replicate(w, 4, noon, 0, 1)

@@ -1,0 +1,11 @@
+package testkit
+
+import "testing"
+
+// Slow skips a test that takes several seconds under -short, which `make test` uses. `make test-all` runs it.
+func Slow(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("takes long: not with -short")
+	}
+}
