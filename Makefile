@@ -83,7 +83,7 @@ short:
 	QUORATE_SEED=$${QUORATE_SEED:-1} $(GO) test -vet=off -p 4 -short ./...
 
 static: ## test the program without the libraries of corosync and Ceph
-	CGO_ENABLED=0 $(GO) test -short -vet=off -run '^Test(Help|Wrong|Check|It|BuildWithoutCgo)' ./cmd/quorate ./internal/corosync
+	CGO_ENABLED=0 $(GO) test -short -vet=off -run '^Test(Help|Wrong|Check|It|BuildWithoutCgo)' ./cmd/quorate ./internal/source/corosync
 
 # Tests on real daemons wait most of the time. internal/test/lab limits the number of labs that run at the same time.
 LABTEST     := QUORATE_LAB=required $(TIED) $(GO) test -vet=off -p 4 -parallel 4 -timeout 40m
@@ -117,8 +117,8 @@ long:
 
 goceph: ## test the build with go-ceph in place of the own binding of librados
 	@.ci/deps build lab
-	$(GO) vet -tags goceph ./internal/ceph ./cmd/quorate
-	QUORATE_SOAK=1 $(LABTEST) -tags goceph ./internal/ceph
+	$(GO) vet -tags goceph ./internal/source/ceph ./cmd/quorate
+	QUORATE_SOAK=1 $(LABTEST) -tags goceph ./internal/source/ceph
 
 # The race detector makes tests several times slower. So it runs those without daemons, and a few of the whole provisionings.
 # Left out are tests that only drive other programs (promtool, the built quorate). `make soak` runs all of them with it.
@@ -177,7 +177,7 @@ soak-repeat:
 bench: ## run the benchmarks: costs of the exporter and the pager, 100 live migrations, 10,000 connections to QEMU
 	@.ci/deps build lab
 	$(GO) test -run '^$$' -bench . -benchmem ./...
-	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -run '^TestLab(Contention|AbortedQueries)' -v ./internal/qemu/
+	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -run '^TestLab(Contention|AbortedQueries)' -v ./internal/source/qemu/
 	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -timeout 90m -run '^TestLab(Cost|Migrations)' -v ./internal/test/acceptance/
 
 PREPARE_DEMO = GO='$(GO)' .ci/demo $(BUILD) ./cmd/quorate ./cmd/quorate-lab

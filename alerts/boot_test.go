@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/bootreason"
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
 func TestTheMessageAboutABootHasTheSentenceOfEachFault(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	fileglob "github.com/quorate/quorate/internal/glob"
+	fileglob "github.com/quorate/quorate/internal/text/glob"
 )
 
 //go:embed rules/*.yaml

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/quorate/quorate/internal/bootreason"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
 // Both series of a boot have its reason as labels. So old series from before a restart of Prometheus never mix with new ones.

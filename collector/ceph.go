@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorate/quorate/internal/ceph"
+	"github.com/quorate/quorate/internal/source/ceph"
 )
 
 // The metrics have the names, types and labels of Ceph's manager module, so published rules and dashboards work.

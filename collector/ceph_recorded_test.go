@@ -12,7 +12,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/quorate/quorate/internal/ceph"
+	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/test/exposition"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -94,7 +94,7 @@ func TestCephIsNamedAsByTheManagerModuleOfEachRelease(t *testing.T) {
 	if err != nil || len(lists) < 3 {
 		t.Fatalf("%d lists, %v", len(lists), err)
 	}
-	healthy := os.DirFS("../internal/ceph/testdata/healthy")
+	healthy := os.DirFS("../internal/source/ceph/testdata/healthy")
 	answers, err := fs.Glob(healthy, "*.json")
 	if err != nil {
 		t.Fatal(err)

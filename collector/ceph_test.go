@@ -14,7 +14,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
-	"github.com/quorate/quorate/internal/ceph"
+	"github.com/quorate/quorate/internal/source/ceph"
 
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -35,7 +35,7 @@ func cephRecorded(t testing.TB, dir string) ceph.Snapshot {
 }
 
 func cephHealthy(t testing.TB) ceph.Snapshot {
-	return cephRecorded(t, "../internal/ceph/testdata/healthy")
+	return cephRecorded(t, "../internal/source/ceph/testdata/healthy")
 }
 
 func TestCephHealthyExposition(t *testing.T) {

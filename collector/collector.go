@@ -12,12 +12,12 @@ import (
 	"errors"
 	"time"
 
-	"github.com/quorate/quorate/internal/bootwatch"
-	"github.com/quorate/quorate/internal/ceph"
-	"github.com/quorate/quorate/internal/corosync"
-	"github.com/quorate/quorate/internal/hardware"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/source/boot/bootwatch"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/corosync"
+	"github.com/quorate/quorate/internal/source/hardware"
 )
 
 // A Collector adds the current metrics of its subject. It must return when ctx ends. It omits what it cannot read, and

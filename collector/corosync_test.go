@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
-	"github.com/quorate/quorate/internal/corosync"
+	"github.com/quorate/quorate/internal/source/corosync"
 )
 
 // corosyncScrape is a scrape of a corosync that returns this snapshot and error.

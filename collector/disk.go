@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/hardware"
+	"github.com/quorate/quorate/internal/source/hardware"
 )
 
 // All metrics of Quorate about a disk have these labels, so that alerts name the disk without a join.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/quorate/quorate/internal/hardware"
+	"github.com/quorate/quorate/internal/source/hardware"
 )
 
 // diskLines returns the metrics of disks whose names begin with prefix.

@@ -13,8 +13,8 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/quorate/quorate/internal/corosync"
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/corosync"
 )
 
 func spec(name string, scope Scope, c Collector) Spec {

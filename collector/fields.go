@@ -4,8 +4,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/corosync"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/corosync"
 )
 
 // A field is a metric and the function that returns its value for a T. The value may be unknown.

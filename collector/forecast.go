@@ -3,9 +3,9 @@ package collector
 import (
 	"context"
 
-	"github.com/quorate/quorate/internal/ceph"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph"
 )
 
 var (

@@ -10,7 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/quorate/quorate/internal/linkprobe"
+	"github.com/quorate/quorate/internal/source/linkprobe"
 )
 
 var _ linkprobe.Observer = (*LinkMeter)(nil)

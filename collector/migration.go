@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
 
-	"github.com/quorate/quorate/internal/qemu"
+	"github.com/quorate/quorate/internal/source/qemu"
 )
 
 var (

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/qemu"
+	"github.com/quorate/quorate/internal/source/qemu"
 	"github.com/quorate/quorate/internal/test/exposition"
 	"github.com/quorate/quorate/internal/test/testkit"
 )

@@ -15,7 +15,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/qemu"
+	"github.com/quorate/quorate/internal/source/qemu"
 )
 
 // migrationSource is the source of the collector migration.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/linkprobe"
-	"github.com/quorate/quorate/internal/netports"
+	"github.com/quorate/quorate/internal/source/linkprobe"
+	"github.com/quorate/quorate/internal/source/netports"
 )
 
 var (

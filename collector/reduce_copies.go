@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/quorate/quorate/internal/corosync"
+	"github.com/quorate/quorate/internal/source/corosync"
 )
 
 // A ring is what corosync on this node knows about the nodes of the cluster.

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/ceph"
-	"github.com/quorate/quorate/internal/corosync"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/corosync"
 )
 
 // sixNodes is a cluster with a guest on each node, as one node sees it.

@@ -1,6 +1,6 @@
 package dashboards
 
-import "github.com/quorate/quorate/internal/bootreason"
+import "github.com/quorate/quorate/internal/source/boot/bootreason"
 
 const lastBoots = `max by (cluster, node, reason, before, journal) (quorate_boot_timestamp_seconds{CLUSTER, node=~"$node"})`
 

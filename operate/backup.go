@@ -5,7 +5,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/quorate/quorate/internal/backup"
+	"github.com/quorate/quorate/internal/command/backup"
 )
 
 // A Backup is where the configuration of a cluster is saved, and who can read it.

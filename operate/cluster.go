@@ -3,8 +3,8 @@ package operate
 import (
 	"time"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/wait"
 )

@@ -3,7 +3,7 @@ package operate
 import (
 	"context"
 
-	"github.com/quorate/quorate/internal/drill"
+	"github.com/quorate/quorate/internal/command/drill"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/provision/engine"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/ui"

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/ui/progress"
 )
 
 // guestStartLimit is the time limit for the start of the guests of a node, with their delays.

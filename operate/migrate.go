@@ -3,7 +3,7 @@ package operate
 import (
 	"context"
 
-	"github.com/quorate/quorate/internal/migrate"
+	"github.com/quorate/quorate/internal/command/migrate"
 )
 
 // A Move is the migration of a guest.

@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/migrate"
+	"github.com/quorate/quorate/internal/command/migrate"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
-	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/provision/engine"
 )
 

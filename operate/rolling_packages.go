@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 // A Package is one that apt would install or update.

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/command/shutdown"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/progress"
-	"github.com/quorate/quorate/internal/pve/nodes"
-	"github.com/quorate/quorate/internal/shutdown"
+	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/internal/wait"
 )
 

@@ -3,7 +3,7 @@ package operate
 import (
 	"context"
 
-	"github.com/quorate/quorate/internal/shutdown"
+	"github.com/quorate/quorate/internal/command/shutdown"
 )
 
 // A Shutdown switches the whole cluster off. UndoShutdown starts it again.

@@ -8,10 +8,10 @@ import (
 
 	"github.com/quorate/quorate/internal/activealerts"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/parallel"
-	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 // A nodeReport is what the exporter and the pager of one node report.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/plaintext"
-	"github.com/quorate/quorate/internal/progress"
-	"github.com/quorate/quorate/internal/runner"
+	"github.com/quorate/quorate/internal/operation/runner"
+	"github.com/quorate/quorate/internal/text/plaintext"
+	"github.com/quorate/quorate/internal/ui/progress"
 )
 
 // A StatusOperation is a rolling update, a maintenance or a shutdown, and what it waits for.

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
+	"github.com/quorate/quorate/internal/ui/progress"
 )
 
 func TestStatusShowsAnOperationFirst(t *testing.T) {

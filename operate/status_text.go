@@ -7,8 +7,8 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/plaintext"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
 // How many tasks and risks the text contains, so that it fits on a screen. JSON contains all.

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/glob"
+	"github.com/quorate/quorate/internal/text/glob"
 )
 
 // Sums is the name of the file in a bundle with the checksums of its files, in the format of sha256sum. A file with its checksum can be

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/steps"

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
-	"github.com/quorate/quorate/internal/textfile"
+	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/preflight"
 	"github.com/quorate/quorate/provision/spec"

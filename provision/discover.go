@@ -16,10 +16,10 @@ import (
 
 	"golang.org/x/crypto/ssh/knownhosts"
 
-	"github.com/quorate/quorate/internal/corosync"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/provision/preflight"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"

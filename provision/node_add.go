@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/provision/preflight"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"

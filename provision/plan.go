@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/quorate/quorate/internal/plaintext"
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/provision/engine"
 )
 

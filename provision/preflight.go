@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/preflight"
 	"github.com/quorate/quorate/provision/spec"

@@ -11,8 +11,8 @@ import (
 	"io"
 	"time"
 
-	"github.com/quorate/quorate/internal/plaintext"
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
-	"github.com/quorate/quorate/internal/textfile"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/internal/ui"
 )
 

@@ -2,7 +2,7 @@
 name: goceph
 on:
   pull_request:
-    paths: [internal/ceph/**, go.mod]
+    paths: [internal/source/ceph/**, go.mod]
   push:
     branches: [main]
   workflow_dispatch:

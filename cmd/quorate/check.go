@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/common/promslog"
 	promslogflag "github.com/prometheus/common/promslog/flag"
 
-	"github.com/quorate/quorate/internal/check"
+	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"
 )

@@ -8,11 +8,11 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/quorate/quorate/internal/audit"
+	"github.com/quorate/quorate/internal/command/audit"
+	"github.com/quorate/quorate/internal/command/whatif"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
-	"github.com/quorate/quorate/internal/whatif"
 	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )

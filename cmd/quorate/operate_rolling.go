@@ -7,8 +7,8 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/quorate/quorate/internal/progress"
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )

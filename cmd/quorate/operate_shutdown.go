@@ -10,8 +10,8 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/quorate/quorate/internal/progress"
-	"github.com/quorate/quorate/internal/runner"
+	"github.com/quorate/quorate/internal/operation/runner"
+	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )

@@ -15,13 +15,13 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/parallel"
-	"github.com/quorate/quorate/internal/progress"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
-	"github.com/quorate/quorate/internal/runner"
 	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"

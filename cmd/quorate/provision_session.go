@@ -7,7 +7,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision"
 	"github.com/quorate/quorate/provision/engine"

@@ -12,12 +12,12 @@ import (
 	toolkit "github.com/prometheus/exporter-toolkit/web/kingpinflag"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/ceph"
-	"github.com/quorate/quorate/internal/corosync"
 	"github.com/quorate/quorate/internal/exporter"
-	"github.com/quorate/quorate/internal/linkprobe"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/qemu"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/corosync"
+	"github.com/quorate/quorate/internal/source/linkprobe"
+	"github.com/quorate/quorate/internal/source/qemu"
 )
 
 // newServeCommand also returns the program that the flags describe, for `quorate check`.

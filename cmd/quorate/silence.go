@@ -14,9 +14,9 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 	"github.com/prometheus/common/model"
 
+	"github.com/quorate/quorate/internal/command/silence"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/plaintext"
-	"github.com/quorate/quorate/internal/silence"
+	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/operate"

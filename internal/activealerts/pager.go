@@ -22,8 +22,8 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/docs/runbooks"
-	"github.com/quorate/quorate/internal/bootreason"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
 // maxAnswer limits the size of a list of alerts, in bytes.

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/quorate/quorate/internal/ceph/crush"
+	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
 // A Rebuild says whether the OSDs of a device class have room for the copies of lost OSDs.

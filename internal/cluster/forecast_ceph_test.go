@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/quorate/quorate/internal/ceph/crush"
+	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
 func ruleOf(item, domain string, num int) []crush.Step {

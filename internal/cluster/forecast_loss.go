@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/ceph/crush"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
 // A Failure is the loss of nodes and OSDs at the same time.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/bootreason"
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
 // Codes of the alerts about events. They are risks: nothing is broken now.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/bootreason"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
 func TestOnlyTheCurrentBootOfANodeIsShown(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/ceph/crush"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
 // A State is a cluster at one moment, as one node sees it. A part that could not be read is nil.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"github.com/quorate/quorate/internal/activealerts"
-	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/secure"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/activealerts"
-	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/secure"
 )
 

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/quorate/quorate/internal/bootwatch"
-	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/source/boot/bootwatch"
 )
 
 // bootHandler reads the journal in the background. A request only gets the result, and never starts journalctl.

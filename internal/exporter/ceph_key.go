@@ -3,9 +3,9 @@ package exporter
 import (
 	"context"
 
-	"github.com/quorate/quorate/internal/ceph"
-	"github.com/quorate/quorate/internal/ceph/cephconf"
-	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/ceph/cephconf"
 )
 
 // CephKeyType returns the type of the key with which the exporter logs in to Ceph.

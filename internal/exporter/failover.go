@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"

@@ -16,14 +16,14 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/ceph"
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/corosync"
-	"github.com/quorate/quorate/internal/linkprobe"
-	"github.com/quorate/quorate/internal/netports"
-	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/corosync"
+	"github.com/quorate/quorate/internal/source/linkprobe"
+	"github.com/quorate/quorate/internal/source/netports"
 	"github.com/quorate/quorate/internal/wait"
 )
 

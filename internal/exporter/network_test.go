@@ -8,9 +8,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/quorate/quorate/internal/ceph"
-	"github.com/quorate/quorate/internal/corosync"
-	"github.com/quorate/quorate/internal/netports"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/corosync"
+	"github.com/quorate/quorate/internal/source/netports"
 )
 
 func TestThePeersOfCephAreKnownWithoutCephAndStayWhenNothingCanBeRead(t *testing.T) {

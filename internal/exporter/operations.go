@@ -3,9 +3,9 @@ package exporter
 import (
 	"context"
 
-	"github.com/quorate/quorate/internal/privsep"
-	"github.com/quorate/quorate/internal/progress"
+	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/ui/progress"
 )
 
 // operationsHandler reads the records of long operations. The status page asks on each machine.

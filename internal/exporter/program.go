@@ -22,9 +22,9 @@ import (
 	"github.com/prometheus/exporter-toolkit/web"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/history"
-	"github.com/quorate/quorate/internal/privsep"
-	"github.com/quorate/quorate/internal/server"
+	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/exporter/server"
+	"github.com/quorate/quorate/internal/pager/history"
 )
 
 // HalfFlag is the hidden flag that says which of the two processes this one is.

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/exporter/server"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
-	"github.com/quorate/quorate/internal/server"
 	"github.com/quorate/quorate/internal/source"
-	"github.com/quorate/quorate/internal/textfile"
+	"github.com/quorate/quorate/internal/text/textfile"
 )
 
 type PVEConfig struct {

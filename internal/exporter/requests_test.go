@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/exporter/privsep"
 )
 
 func TestTheRequestsOfTheStatusPageHaveHandlersOnEachMachine(t *testing.T) {

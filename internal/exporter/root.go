@@ -17,18 +17,18 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/ceph"
-	"github.com/quorate/quorate/internal/corosync"
-	"github.com/quorate/quorate/internal/glob"
-	"github.com/quorate/quorate/internal/hardware"
-	"github.com/quorate/quorate/internal/linkprobe"
-	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/exporter/server"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
-	"github.com/quorate/quorate/internal/qemu"
-	"github.com/quorate/quorate/internal/server"
 	"github.com/quorate/quorate/internal/source"
-	"github.com/quorate/quorate/internal/textfile"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/corosync"
+	"github.com/quorate/quorate/internal/source/hardware"
+	"github.com/quorate/quorate/internal/source/linkprobe"
+	"github.com/quorate/quorate/internal/source/qemu"
+	"github.com/quorate/quorate/internal/text/glob"
+	"github.com/quorate/quorate/internal/text/textfile"
 )
 
 // The requests that the root process handles. The other process, or an attacker who controls it, gets nothing else.

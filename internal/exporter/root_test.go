@@ -23,14 +23,14 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/bootwatch"
-	"github.com/quorate/quorate/internal/ceph"
-	"github.com/quorate/quorate/internal/corosync"
-	"github.com/quorate/quorate/internal/hardware"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
-	"github.com/quorate/quorate/internal/qemu"
 	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/internal/source/boot/bootwatch"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/corosync"
+	"github.com/quorate/quorate/internal/source/hardware"
+	"github.com/quorate/quorate/internal/source/qemu"
 	"github.com/quorate/quorate/internal/test/exposition"
 )
 

@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/bootwatch"
-	"github.com/quorate/quorate/internal/ceph"
-	"github.com/quorate/quorate/internal/corosync"
-	"github.com/quorate/quorate/internal/hardware"
-	"github.com/quorate/quorate/internal/linkprobe"
-	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/boot/bootwatch"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/corosync"
+	"github.com/quorate/quorate/internal/source/hardware"
+	"github.com/quorate/quorate/internal/source/linkprobe"
 )
 
 type Config struct {

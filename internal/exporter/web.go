@@ -11,12 +11,12 @@ import (
 	"github.com/prometheus/exporter-toolkit/web"
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/quorate/quorate/internal/privsep"
+	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/exporter/webconfig"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/source"
-	"github.com/quorate/quorate/internal/textfile"
+	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/internal/wait"
-	"github.com/quorate/quorate/internal/webconfig"
 )
 
 // A webConfig reads the web configuration in the root process.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 )
 
 // Shortened output of `ceph osd ok-to-stop 0 1` in Ceph 16.2.15.

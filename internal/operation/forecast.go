@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/ceph"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/source/ceph"
 )
 
 // forecastLimit is the time limit for each part of what a forecast reads.

@@ -3,7 +3,7 @@ package operation
 import (
 	"context"
 
-	"github.com/quorate/quorate/internal/progress"
+	"github.com/quorate/quorate/internal/ui/progress"
 )
 
 // A Job connects an operation with the program that runs it. The zero value is a single call that publishes nothing.

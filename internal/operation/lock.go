@@ -6,7 +6,7 @@ import (
 	"errors"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/ui"
 )
 

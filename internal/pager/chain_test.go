@@ -21,7 +21,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/silence"
+	"github.com/quorate/quorate/internal/command/silence"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 

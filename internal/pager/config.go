@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/alertconfig"
+	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/packaging"
 )

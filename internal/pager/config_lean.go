@@ -9,7 +9,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/dashboards"
-	"github.com/quorate/quorate/internal/alertconfig"
+	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 )
 
 // readByCommands are the metrics that `quorate history`, the relay and the status page read, but no rule and no dashboard.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/alertconfig"
+	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 )
 
 func TestALargeClusterKeepsWhatIsRead(t *testing.T) {
@@ -37,7 +37,7 @@ func TestALargeClusterKeepsWhatIsRead(t *testing.T) {
 	}
 	// The commands have their queries in Go.
 	var source strings.Builder
-	for _, dir := range []string{"../history", "../activealerts", "../silence", "."} {
+	for _, dir := range []string{"history", "../activealerts", "../command/silence", "."} {
 		names, _ := filepath.Glob(dir + "/*.go") // the pattern is valid
 		for _, name := range names {
 			text, err := os.ReadFile(name)

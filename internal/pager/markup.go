@@ -10,7 +10,7 @@ import (
 	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/telegram"
 	"github.com/nicholas-fedor/shoutrrr/pkg/types"
 
-	"github.com/quorate/quorate/internal/plaintext"
+	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
 // The limits of the services, which docs/limits.md lists. A service refuses a longer message, or shows it as an attachment.

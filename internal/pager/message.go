@@ -14,7 +14,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/docs/runbooks"
-	"github.com/quorate/quorate/internal/plaintext"
+	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
 // A Message is a group of alerts, in the format of Alertmanager's webhooks.

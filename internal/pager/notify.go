@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/quorate/quorate/internal/textfile"
+	"github.com/quorate/quorate/internal/text/textfile"
 )
 
 // ParseNotify reads one address in each line: a URL of shoutrrr, or e-mail addresses with commas between them. It can follow

@@ -11,7 +11,7 @@ import (
 	"github.com/alecthomas/units"
 	"github.com/prometheus/common/model"
 
-	"github.com/quorate/quorate/internal/textfile"
+	"github.com/quorate/quorate/internal/text/textfile"
 )
 
 // SettingsFile has the Settings of a cluster. It is in /etc/pve, so a new pager gets them also if all old ones are lost.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/silence"
+	"github.com/quorate/quorate/internal/command/silence"
 )
 
 // Silences returns the client for the silences of the chain.

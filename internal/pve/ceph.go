@@ -13,7 +13,7 @@ import (
 
 	proxmox "github.com/luthermonson/go-proxmox"
 
-	"github.com/quorate/quorate/internal/ceph/cephconf"
+	"github.com/quorate/quorate/internal/source/ceph/cephconf"
 )
 
 // noCeph are the refusals of a node without a configured Ceph (PVE::Ceph::Tools).

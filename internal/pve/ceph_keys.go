@@ -1,6 +1,6 @@
 package pve
 
-import "github.com/quorate/quorate/internal/ceph/cephconf"
+import "github.com/quorate/quorate/internal/source/ceph/cephconf"
 
 // IsKeyTypeCheck reports whether a health check of Ceph only says that keys of the type aes are used or allowed. Ceph raises these
 // checks from 19.2.6 and 20.2.4 on, until an administrator has changed the keys. They say nothing about data or daemons, although two of

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/quorate/quorate/internal/glob"
+	"github.com/quorate/quorate/internal/text/glob"
 )
 
 // DefaultFilesRoot is the mount point of pmxcfs.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/quorate/quorate/internal/corosync/nodelist"
+	"github.com/quorate/quorate/internal/source/corosync/nodelist"
 )
 
 func ReadRing(ctx context.Context, api API) (map[string]nodelist.Node, error) {

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/internal/plaintext"
 	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
 // A Printer writes events for people. On a terminal, the last line shows the current state and is overwritten.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/quorate/quorate/internal/plaintext"
+	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
 // A Redactor removes secrets from everything that is shown or saved. It can be used by several goroutines.

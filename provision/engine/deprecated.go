@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/wait"
 )
 

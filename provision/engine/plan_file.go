@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/textfile"
+	"github.com/quorate/quorate/internal/text/textfile"
 )
 
 // ReadPlan reads a plan that this or an earlier version of quorate has saved. It refuses a file that was edited.

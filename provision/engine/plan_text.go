@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/quorate/quorate/internal/plaintext"
+	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
 // WriteText writes the plan for people.

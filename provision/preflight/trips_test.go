@@ -5,9 +5,9 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/quorate/quorate/internal/corosync"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/provision/spec"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/quorate/quorate/internal/textfile"
-	"github.com/quorate/quorate/internal/yamlfile"
+	"github.com/quorate/quorate/internal/text/textfile"
+	"github.com/quorate/quorate/internal/text/yamlfile"
 )
 
 // A decoder fills Go values from YAML. The YAML library could do this too, but its errors have no field names, and it stops

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 // NoCluster is the name in the file of a node that is not in a cluster.

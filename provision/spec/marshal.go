@@ -10,8 +10,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/quorate/quorate/internal/plaintext"
-	"github.com/quorate/quorate/internal/yamlfile"
+	"github.com/quorate/quorate/internal/text/plaintext"
+	"github.com/quorate/quorate/internal/text/yamlfile"
 )
 
 // sections returns the comments above parts of the file.

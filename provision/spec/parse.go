@@ -6,8 +6,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/quorate/quorate/internal/textfile"
-	"github.com/quorate/quorate/internal/yamlfile"
+	"github.com/quorate/quorate/internal/text/textfile"
+	"github.com/quorate/quorate/internal/text/yamlfile"
 )
 
 // maxSize is the maximum size of a cluster file in bytes.

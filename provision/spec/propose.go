@@ -9,8 +9,8 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/quorate/quorate/internal/plaintext"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
 //go:embed proposal.yaml

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"unicode"
 
-	"github.com/quorate/quorate/internal/textfile"
+	"github.com/quorate/quorate/internal/text/textfile"
 )
 
 type validator struct {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 // daemons returns the daemons of a kind (mon, mgr or mds) by name. There are none if Ceph is not installed.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/quorate/quorate/internal/ceph/cephconf"
-	"github.com/quorate/quorate/internal/ceph/copies"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/source/ceph/cephconf"
+	"github.com/quorate/quorate/internal/source/ceph/copies"
 	"github.com/quorate/quorate/provision/engine"
 )
 

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 func TestOnlyAWholeDiskOfAFormerClusterIsErased(t *testing.T) {

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/ceph/copies"
-	"github.com/quorate/quorate/internal/ceph/crush"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/source/ceph/copies"
+	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
 // A cephShell runs the program ceph on a node. The API of Proxmox VE shows no placement groups, and cannot remove the daemons of a

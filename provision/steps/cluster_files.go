@@ -4,7 +4,7 @@ import (
 	"errors"
 	"io/fs"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 )
 
 // sharedFile returns a file of /etc/pve as a member has it, or "" if it does not exist.

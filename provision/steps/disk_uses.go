@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/ceph/copies"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/source/ceph/copies"
 )
 
 // diskUses knows what is on the disks of a node. Advice to pull a disk needs it, and so does the refusal of a disk.

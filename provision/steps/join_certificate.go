@@ -4,8 +4,8 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 // fingerprint returns the fingerprint of the certificate of a member, or "" if the join information has none.

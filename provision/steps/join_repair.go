@@ -3,8 +3,8 @@ package steps
 import (
 	"fmt"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 // removeNode removes a node that did not finish its join. A node with guests was a member before, and is refused. The cluster

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/wait"
 )
 

@@ -3,8 +3,8 @@ package steps
 import (
 	"strings"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/provision/engine"
 )
 

@@ -3,7 +3,7 @@ package steps
 import (
 	"strings"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/provision/engine"
 )
 

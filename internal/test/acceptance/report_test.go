@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/command/report"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/postmortem"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/wait"
 )

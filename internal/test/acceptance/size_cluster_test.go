@@ -20,14 +20,14 @@ import (
 	versioncollector "github.com/prometheus/client_golang/prometheus/collectors/version"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/ceph"
-	"github.com/quorate/quorate/internal/corosync"
-	"github.com/quorate/quorate/internal/hardware"
+	"github.com/quorate/quorate/internal/exporter/server"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
-	"github.com/quorate/quorate/internal/server"
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/corosync"
+	"github.com/quorate/quorate/internal/source/hardware"
 )
 
 // A madeUpCluster is a healthy cluster of any size, as the real collectors export it. A node has 10 OSDs, 11 SATA disks, 2 links,

@@ -22,7 +22,7 @@ import (
 
 	"github.com/quorate/quorate/internal/test/lab"
 
-	"github.com/quorate/quorate/internal/ceph"
+	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/test/exposition"
 	"github.com/quorate/quorate/internal/test/testkit"
 )

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/operate"

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/test/lab"
 )
 

@@ -11,10 +11,10 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/ceph"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/ceph"
 )
 
 // An exporter is one process of `quorate serve`: the real collectors and watches, on the sources of the model.

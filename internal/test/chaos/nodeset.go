@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 // A nodeSet is the API and the shell of the nodes, as far as `quorate status` reads them. Other requests get the status 501.

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/activealerts"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 func (s *sequence) pager() activealerts.Pager {

@@ -12,10 +12,10 @@ import (
 	"github.com/prometheus/prometheus/promql"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/bootreason"
-	"github.com/quorate/quorate/internal/bootwatch"
-	"github.com/quorate/quorate/internal/history"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
+	"github.com/quorate/quorate/internal/source/boot/bootwatch"
 )
 
 const (

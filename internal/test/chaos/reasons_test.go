@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/history"
+	"github.com/quorate/quorate/internal/pager/history"
 )
 
 // The numbers are those of docs/dev/outages.md.

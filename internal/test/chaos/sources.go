@@ -10,10 +10,10 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/quorate/quorate/internal/ceph"
-	"github.com/quorate/quorate/internal/corosync"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/qemu"
+	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/corosync"
+	"github.com/quorate/quorate/internal/source/qemu"
 )
 
 // A viewpoint is the world as the daemons of one node report it, with the delays and the old values of the real ones.

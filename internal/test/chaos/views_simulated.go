@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/prometheus/promql"
 
 	"github.com/quorate/quorate/internal/activealerts"
-	"github.com/quorate/quorate/internal/history"
-	"github.com/quorate/quorate/internal/server"
+	"github.com/quorate/quorate/internal/exporter/server"
+	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/operate"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/linkprobe"
-	"github.com/quorate/quorate/internal/netports"
+	"github.com/quorate/quorate/internal/source/linkprobe"
+	"github.com/quorate/quorate/internal/source/netports"
 )
 
 // Ceph's network is a bond of two ports on each node, and one switch. Only sequences with its faults have the collector network. The

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/ceph"
+	"github.com/quorate/quorate/internal/source/ceph"
 )
 
 // Ceph returns what the Ceph collector exports of a cluster. A command without an answer costs only its series; an

@@ -1,4 +1,4 @@
-// Package journalsim plays the journal of a node for internal/bootwatch: its files, and the calls of journalctl that the watch makes.
+// Package journalsim plays the journal of a node for internal/source/boot/bootwatch: its files, and the calls of journalctl that the watch makes.
 // TestLabExporterNamesTheReasonForEachBoot runs the same code on a real journal.
 package journalsim
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/runner"
+	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/ui"
 )
 

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/command/shutdown"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/pve/nodes"
-	"github.com/quorate/quorate/internal/runner"
-	"github.com/quorate/quorate/internal/shutdown"
+	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/operate"
 )

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/progress"
-	"github.com/quorate/quorate/internal/pve/nodes"
-	"github.com/quorate/quorate/internal/runner"
+	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/operate"
 )
 

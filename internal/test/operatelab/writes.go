@@ -4,8 +4,8 @@ import (
 	"context"
 	"sync"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 // AfterWrites calls do after the k-th write through s.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/pve/nodes"
+	"github.com/quorate/quorate/internal/nodes"
 )
 
 // State is what a cluster is in the end, without what differs between two runs that are both right:

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 )
 
 // A request is one call of the API, with its parameters as text as the server reads them.

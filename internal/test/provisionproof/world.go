@@ -14,8 +14,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/pve/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"

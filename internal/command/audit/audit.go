@@ -1,0 +1,242 @@
+// Package audit is `quorate audit` and `quorate accept`. It lists the risks of a running cluster that can cause an outage or a loss
+// of data: those of internal/cluster, the preflight checks that apply to a running cluster, and those of its networks and nodes.
+//
+// Run reads everything first. The checks are functions of what was read.
+package audit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A Finding is one risk of one subject.
+type Finding struct {
+	Name        cluster.Code `json:"name"`
+	Subject     string       `json:"subject,omitempty"` // a node, a guest, a pool; "" for the cluster
+	Found       string       `json:"found"`
+	Consequence string       `json:"consequence"`
+	Repair      string       `json:"repair"`
+	Accepted    bool         `json:"accepted,omitempty"`
+	Comment     string       `json:"comment,omitempty"` // of the acceptance
+}
+
+// A Report has the risks of a cluster.
+type Report struct {
+	At       time.Time `json:"at"`
+	Cluster  string    `json:"cluster"`
+	Findings []Finding `json:"findings"`          // the accepted ones are last
+	NotRead  []string  `json:"notRead,omitempty"` // so these checks were not made
+	// Unused are acceptances that match no finding. They would hide the risk if it comes back.
+	Unused pve.Accepted `json:"unusedAcceptances,omitempty"`
+}
+
+// Open counts the findings that are not accepted.
+func (r *Report) Open() (n int) {
+	for _, f := range r.Findings {
+		if !f.Accepted {
+			n++
+		}
+	}
+	return n
+}
+
+// OK reports whether all checks were made, and all findings are accepted.
+func (r *Report) OK() bool { return r.Open() == 0 && len(r.NotRead) == 0 }
+
+func (r *Report) add(name cluster.Code, subject, format string, args ...any) {
+	r.addWithRepair(name, subject, fmt.Sprintf(format, args...), "")
+}
+
+// addWithRepair adds a finding. Without a repair, it has the usual one of its risk.
+func (r *Report) addWithRepair(name cluster.Code, subject, found, repair string) {
+	risk, _ := findRisk(name)
+	r.Findings = append(r.Findings, Finding{
+		Name:        name,
+		Subject:     subject,
+		Found:       found,
+		Consequence: risk.Consequence,
+		Repair:      cmp.Or(repair, risk.Repair),
+	})
+}
+
+func (r *Report) notRead(format string, args ...any) {
+	if text := fmt.Sprintf(format, args...); !slices.Contains(r.NotRead, text) {
+		r.NotRead = append(r.NotRead, text)
+	}
+}
+
+// Run audits a cluster. s is its state as `quorate status` reads it. Run changes nothing.
+func Run(ctx context.Context, c *operation.Cluster, s cluster.State) (*Report, error) {
+	if !s.HasQuorum() {
+		return nil, fmt.Errorf("%w; `quorate status` shows what is wrong", nodes.ErrNoQuorum)
+	}
+	r := &Report{At: s.At, Cluster: s.Name, Findings: []Finding{}}
+	var names []string
+	for _, n := range s.Nodes {
+		if slices.Contains(c.Names, n.Name) && slices.Contains(s.Answering(), n.Name) {
+			names = append(names, n.Name)
+		} else {
+			r.notRead("%s is offline, does not answer, or is not in the cluster file", n.Name)
+		}
+	}
+	inventory := nodes.TakeInventory(ctx, nodes.Targets(names, c.Nodes), nodes.Want{Now: c.Clock.Now})
+	r.checkState(s)
+	r.checkPreflight(ctx, c, inventory)
+	hosts := readHosts(ctx, c.Nodes, inventory)
+	r.checkCorosync(inventory, hosts, len(s.Nodes))
+	for _, h := range hosts {
+		r.checkHost(h, s.HA != nil && len(s.HA.Services) > 0)
+	}
+	r.checkHeartbeat(hosts)
+	if s.Failover != nil {
+		r.accept(s.Failover.Accepted)
+	}
+	return r, ctx.Err()
+}
+
+// accept marks the accepted findings, and puts them last.
+func (r *Report) accept(all pve.Accepted) {
+	for _, a := range all {
+		used := a.Risk == string(cluster.GuestsWithoutHA) // only `quorate status` shows it
+		for i, f := range r.Findings {
+			if a.Covers(string(f.Name), f.Subject) && canAccept(f.Name) {
+				r.Findings[i].Accepted = true
+				r.Findings[i].Comment = a.Comment
+				used = true
+			}
+		}
+		if !used && len(r.NotRead) == 0 {
+			r.Unused = append(r.Unused, a)
+		}
+	}
+	open := slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return f.Accepted })
+	r.Findings = append(open, slices.DeleteFunc(r.Findings, func(f Finding) bool { return !f.Accepted })...)
+}
+
+// checkState adds the forecast, and the other risks that `quorate status` shows.
+func (r *Report) checkState(s cluster.State) {
+	for _, l := range s.Losses() {
+		r.checkLoss(l)
+		if unknown := s.ClusterUnknown(l.Node); unknown != "" { // also beside findings, which can be accepted
+			r.notRead("whether the cluster tolerates the loss of a node: %s", unknown)
+		}
+	}
+	verdict := s.Verdict()
+	for _, p := range slices.Concat(verdict.Problems, verdict.Risks) {
+		if risk, known := findRisk(p.Code); known && risk.ofVerdict {
+			r.addWithRepair(p.Code, p.Subject, p.Text, p.Fix)
+		} else if p.Code == cluster.NotRead {
+			r.notRead("%s", p.Text)
+		}
+	}
+	for _, what := range s.Unchecked {
+		r.notRead("%s", what)
+	}
+	if s.Ceph.Runs() && (s.Ceph.Layout == nil || s.Ceph.Pools == nil) {
+		r.notRead("the pools and CRUSH rules of Ceph; `quorate status` shows why")
+	}
+}
+
+func (r *Report) checkLoss(l cluster.Loss) {
+	for _, g := range l.Guests {
+		for _, issue := range g.Reasons {
+			if g.HA && issue.IsOwn() {
+				r.addWithRepair(issue.Code, g.ID, fmt.Sprintf("%s on %s: %s", g.Guest, g.Node, issue.Text), issue.Fix)
+			}
+		}
+	}
+	for _, p := range l.Reasons {
+		switch p.Code {
+		case cluster.HAFailoverImpossible, cluster.NotEnoughMemory: // each guest has its finding
+		case cluster.CephSilent:
+			r.notRead("%s", p.Text)
+		default:
+			r.addWithRepair(p.Code, l.Node, "if "+l.Node+" fails, "+p.Text, p.Fix)
+		}
+	}
+}
+
+// Summary returns the number of risks as a sentence.
+func (r *Report) Summary() string {
+	text := fmt.Sprintf("Cluster %s has %d risks", r.Cluster, r.Open())
+	switch r.Open() {
+	case 0:
+		text = fmt.Sprintf("Cluster %s has no known risk", r.Cluster)
+	case 1:
+		text = strings.TrimSuffix(text, "s")
+	}
+	if accepted := len(r.Findings) - r.Open(); accepted > 0 {
+		text += fmt.Sprintf(", beside %d accepted", accepted)
+	}
+	if len(r.NotRead) > 0 {
+		text += "; some checks could not be made"
+	}
+	return text
+}
+
+// Text returns the report for people. Findings with the same name share their consequence.
+func (r *Report) Text() string {
+	var b strings.Builder
+	b.WriteString(r.Summary() + ".\n")
+	for _, group := range r.groups() {
+		writeGroup(&b, group)
+	}
+	if len(r.NotRead)+len(r.Unused) > 0 {
+		b.WriteString("\n")
+	}
+	for _, what := range r.NotRead {
+		fmt.Fprintf(&b, "not read: %s\n", what)
+	}
+	for _, a := range r.Unused {
+		fmt.Fprintf(&b, "accepted, but not found: `quorate accept --undo %s` removes it\n", strings.TrimSpace(a.Risk+" "+a.Subject))
+	}
+	if slices.ContainsFunc(r.Findings, func(f Finding) bool { return !f.Accepted && canAccept(f.Name) }) {
+		b.WriteString("\nIf a risk is wanted, accept it with `quorate accept NAME [SUBJECT]`.\n")
+	}
+	return b.String()
+}
+
+func (r *Report) groups() (all [][]Finding) {
+	for _, f := range r.Findings {
+		i := slices.IndexFunc(all, func(group []Finding) bool { return group[0].Name == f.Name && group[0].Accepted == f.Accepted })
+		if i < 0 {
+			i = len(all)
+			all = append(all, nil)
+		}
+		all[i] = append(all[i], f)
+	}
+	return all
+}
+
+func writeGroup(b *strings.Builder, group []Finding) {
+	first := group[0]
+	title := string(first.Name)
+	if first.Accepted {
+		title += " (accepted)"
+	}
+	fmt.Fprintf(b, "\n%s\n", title)
+	var repairs []string
+	for _, f := range group {
+		found := f.Found
+		if !strings.Contains(found, f.Subject) {
+			found = f.Subject + ": " + found
+		}
+		fmt.Fprintf(b, "  found:        %s%s\n", found, operation.Brackets(f.Comment))
+		if !slices.Contains(repairs, f.Repair) {
+			repairs = append(repairs, f.Repair)
+		}
+	}
+	fmt.Fprintf(b, "  consequence:  %s\n", first.Consequence)
+	for _, repair := range repairs {
+		fmt.Fprintf(b, "  repair:       %s\n", repair)
+	}
+}

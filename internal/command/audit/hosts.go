@@ -1,0 +1,212 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A host is what an audit reads of a node beside its inventory.
+type host struct {
+	name      string
+	network   pve.Network // nil if it was not read
+	hostsFile string
+	err       error // of the other values
+
+	units          map[string]nodes.Unit
+	pendingNetwork bool
+	journal        bool   // is persistent
+	nameRules      string // lines that give ports their names
+	bootStatus     string // of proxmox-boot-tool, "" if the node does not use it
+	unsafeBonds    map[string]string
+	pager          bool
+	heartbeat      bool
+}
+
+func timeUnits() []string {
+	return []string{"chrony", "systemd-timesyncd", "ntpsec", "ntp", "openntpd"}
+}
+
+func clusterUnits() []string { return []string{"corosync", "pve-cluster"} }
+
+func haUnits() []string { return []string{"pve-ha-crm", "pve-ha-lrm"} }
+
+func readHosts(ctx context.Context, set nodes.Set, inventory nodes.Inventory) []host {
+	all, _ := parallel.Map(inventory.Nodes, func(m nodes.Machine) (host, error) {
+		h := host{name: m.Name, network: m.Network.Or(nil), hostsFile: m.Hosts.Or(nodes.Hosts{}).Data}
+		h.err = errors.Join(m.Network.Err(), h.read(ctx, set.Shell(m.Name)))
+		return h, nil
+	})
+	return all
+}
+
+func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
+	if h.units, err = nodes.ReadUnits(ctx, shell, slices.Concat(timeUnits(), clusterUnits(), haUnits())...); err != nil {
+		return err
+	}
+	exist, err := nodes.PathsExist(ctx, shell,
+		"/etc/network/interfaces.new", "/var/log/journal", "/etc/kernel/proxmox-boot-uuids", pager.AlertmanagerUnitFile)
+	if err != nil {
+		return err
+	}
+	h.pendingNetwork = exist[0]
+	h.pager = exist[3]
+	storage, err := grep(ctx, shell, "^Storage=", "/etc/systemd/journald.conf", "/etc/systemd/journald.conf.d")
+	if err != nil {
+		return err
+	}
+	h.journal = isPersistent(storage, exist[1])
+	h.nameRules, err = grep(ctx, shell, `^Name=|^[^#]*NAME="|net\.naming.scheme=`,
+		"/etc/systemd/network", "/usr/local/lib/systemd/network", "/etc/udev/rules.d", "/proc/cmdline")
+	if err != nil {
+		return err
+	}
+	if exist[2] {
+		out, err := shell.Run(ctx, nodes.Query("proxmox-boot-tool", "status"))
+		if err != nil {
+			return err
+		}
+		h.bootStatus = out.Stdout + out.Stderr
+	}
+	if h.pager {
+		// Only the word, because the addresses are secret.
+		found, err := grep(ctx, shell, `^\s*heartbeat\s`, "--only-matching", pager.NotifyFile)
+		if err != nil {
+			return err
+		}
+		h.heartbeat = found != ""
+	}
+	return h.readBonds(ctx, shell)
+}
+
+// grep returns the lines that match a pattern. Files and directories need not exist.
+func grep(ctx context.Context, shell nodes.Shell, pattern string, args ...string) (string, error) {
+	out, err := shell.Run(ctx, nodes.Query(append([]string{"grep", "-RhsE", pattern}, args...)...))
+	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && (failed.Code == 1 || failed.Code == 2) && failed.Stderr == "" {
+		return out.Stdout, nil
+	}
+	return out.Stdout, err
+}
+
+// isPersistent reports whether the journal is on a disk. settings are the lines with Storage=, of which the last counts.
+func isPersistent(settings string, hasDirectory bool) bool {
+	lines := strings.Split(strings.TrimSpace(settings), "\n")
+	switch strings.TrimSpace(strings.TrimPrefix(lines[len(lines)-1], "Storage=")) {
+	case "persistent":
+		return true
+	case "volatile", "none":
+		return false
+	}
+	return hasDirectory
+}
+
+// readBonds reads the modes in the kernel, because the API does not show the rate of LACP.
+func (h *host) readBonds(ctx context.Context, shell nodes.Shell) error {
+	h.unsafeBonds = map[string]string{}
+	for name, i := range h.network {
+		if i.Kind != "bond" || i.Rest["active"] != "1" {
+			continue
+		}
+		dir := "/sys/class/net/" + name + "/bonding/"
+		out, err := shell.Run(ctx, nodes.Query("cat", dir+"mode", dir+"lacp_rate"))
+		if err != nil {
+			return err
+		}
+		switch words := strings.Fields(out.Stdout); {
+		case len(words) == 0:
+			return fmt.Errorf("%smode is empty", dir)
+		case strings.HasPrefix(words[0], "balance-"):
+			h.unsafeBonds[name] = "the mode " + words[0]
+		case words[0] == "802.3ad" && !slices.Contains(words, "fast"):
+			h.unsafeBonds[name] = "LACP at the slow rate, which needs 90 s to drop a port"
+		}
+	}
+	return nil
+}
+
+func (r *Report) checkHost(h host, usesHA bool) {
+	if h.err != nil {
+		first, _, _ := strings.Cut(h.err.Error(), "\n")
+		r.notRead("%s: its network, services and boot configuration: %s", h.name, first)
+		return
+	}
+	if ports := h.unpinnedPorts(); ports != nil {
+		r.add(PortNamesNotPinned, h.name, "the names of the ports %s of %s are not pinned", pve.FirstOf(ports), h.name)
+	}
+	if h.pendingNetwork {
+		r.add(NetworkChangePending, h.name, "%s has /etc/network/interfaces.new", h.name)
+	}
+	if stale := staleBoot(h.bootStatus); stale != "" {
+		r.add(BootPartitionStale, h.name, "on %s, %s", h.name, stale)
+	}
+	needed := clusterUnits()
+	if usesHA {
+		needed = append(needed, haUnits()...)
+	}
+	if disabled := slices.DeleteFunc(needed, func(unit string) bool { return h.units[unit].Enabled }); len(disabled) > 0 {
+		r.add(ServiceNotEnabled, h.name, "%s does not start %s at boot", h.name, strings.Join(disabled, ", "))
+	}
+	if !slices.ContainsFunc(timeUnits(), func(unit string) bool { return h.units[unit].Active }) {
+		r.add(NoTimeService, h.name, "no time service runs on %s", h.name)
+	}
+	if !h.journal {
+		r.add(JournalNotPersistent, h.name, "%s keeps its journal only in memory", h.name)
+	}
+}
+
+// automaticName matches the names that systemd and the kernel derive from slots, firmware or the order of drivers.
+var automaticName = regexp.MustCompile(`^(en[ospPdv]|eth|ib[sp]?)\d`)
+
+// unpinnedPorts returns the ports in use whose names can change.
+func (h host) unpinnedPorts() (ports []string) {
+	if strings.Contains(h.nameRules, "net.naming") {
+		return nil // the scheme of the names is fixed
+	}
+	for _, name := range h.network.Names() {
+		if len(h.network[name].Addresses()) == 0 && !strings.HasSuffix(strings.ToLower(h.network[name].Kind), "bridge") {
+			continue
+		}
+		for _, end := range below(h.network, name) {
+			for _, port := range append([]string{end}, h.network[end].Slaves...) {
+				pinned := strings.Contains(h.nameRules, "Name="+port+"\n") || strings.Contains(h.nameRules, `NAME="`+port+`"`)
+				if automaticName.MatchString(port) && !pinned {
+					ports = append(ports, port)
+				}
+			}
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(ports)))
+}
+
+// staleBoot says what is wrong in the output of `proxmox-boot-tool status`, "" if nothing is.
+func staleBoot(status string) string {
+	var contents []string
+	for line := range strings.Lines(status) {
+		if warning, is := strings.CutPrefix(line, "WARN: "); is {
+			warning, _, _ = strings.Cut(warning, " - ")
+			return strings.TrimSpace(warning)
+		}
+		if _, content, is := strings.Cut(line, " is configured with:"); is {
+			contents = append(contents, strings.TrimSpace(content))
+		}
+	}
+	if len(slices.Compact(contents)) > 1 {
+		return "the boot partitions have different kernels or boot loaders"
+	}
+	return ""
+}
+
+// checkHeartbeat checks the pager, if the cluster has one.
+func (r *Report) checkHeartbeat(hosts []host) {
+	if slices.ContainsFunc(hosts, func(h host) bool { return h.err == nil && h.pager && !h.heartbeat }) {
+		r.add(NoHeartbeat, "", "the pager has no heartbeat")
+	}
+}

@@ -1,0 +1,69 @@
+package audit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/provision/preflight"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// checkPreflight runs the preflight checks on the cluster file that `quorate provision import` would write.
+func (r *Report) checkPreflight(ctx context.Context, c *operation.Cluster, inventory nodes.Inventory) {
+	if err := inventory.Members.Err(); err != nil {
+		r.notRead("the nodes of the cluster: %v", err)
+		return
+	}
+	for _, err := range []error{inventory.Ring.Err(), inventory.Options.Err(), inventory.Ceph.Global.Err(), inventory.Ceph.Pools.Err()} {
+		if err != nil {
+			r.notRead("the configuration of corosync and Ceph: %v", err)
+			return
+		}
+	}
+	file := spec.FromInventory(inventory)
+	// Only large packets are tried. One measurement of the latency says little, and the exporter measures it all the time.
+	probes := slices.DeleteFunc(preflight.Probes(file), func(p nodes.Probe) bool { return p.MTU == 0 })
+	for i := range probes {
+		probes[i].Latency = false
+	}
+	inventory.Measure(ctx, c.Nodes, probes)
+	complete := len(r.NotRead) == 0
+	for _, check := range preflight.Checks() {
+		risk, known := findRisk(cluster.Code(check.Name))
+		// Without a node, its OSDs are missing in the file.
+		if !known || !risk.ofPreflight || check.Name == "MTUEqual" && len(probes) == 0 || check.Name == "PoolSize" && !complete {
+			continue
+		}
+		for _, f := range check.Findings(preflight.Input{Spec: file, Facts: &inventory, Now: r.At}) {
+			switch {
+			case f.Unknown:
+				r.notRead("%s", withNode(f.Node, f.Found))
+			case f.Level == preflight.Error || f.Level == preflight.Warning && !risk.onlyErrors:
+				r.add(risk.Name, subjectOf(f, file), "%s", withNode(f.Node, f.Found))
+			}
+		}
+	}
+}
+
+func withNode(node, text string) string {
+	if node == "" {
+		return text
+	}
+	return node + ": " + text
+}
+
+// subjectOf returns the node or the pool that a finding is about, "" for the cluster.
+func subjectOf(f preflight.Finding, file *spec.Cluster) string {
+	var i int
+	if _, err := fmt.Sscanf(f.Path, "spec.nodes[%d]", &i); err == nil {
+		return file.Spec.Nodes[i].Name
+	}
+	if _, err := fmt.Sscanf(f.Path, "spec.ceph.pools[%d]", &i); err == nil {
+		return "pool " + file.Spec.Ceph.Pools[i].Name
+	}
+	return f.Node
+}

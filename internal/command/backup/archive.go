@@ -1,0 +1,154 @@
+package backup
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/quorate/quorate/internal/text/plaintext"
+)
+
+// An archiveEntry is a file of an archive.
+type archiveEntry struct {
+	tar.Header
+	data []byte
+}
+
+// textFile returns an entry that only its owner can read.
+func textFile(name string, at time.Time, text string) archiveEntry {
+	header := tar.Header{Typeflag: tar.TypeReg, Name: name, Size: int64(len(text)), Mode: 0o600, ModTime: at}
+	return archiveEntry{Header: header, data: []byte(text)}
+}
+
+// writeArchive writes an encrypted archive into a temporary file, reads it back, and then renames it. So an archive with the
+// right name is complete and can be decrypted.
+func writeArchive(path string, files []archiveEntry, recipients []age.Recipient) (err error) {
+	f, err := os.CreateTemp(filepath.Dir(path), ".quorate-backup-*") // only its owner can read it
+	if err != nil {
+		return err
+	}
+	defer func() {
+		err = errors.Join(err, f.Close())
+		if err != nil {
+			_ = os.Remove(f.Name())
+		}
+	}()
+	// The keys of the recipients are not here, so a temporary one shows that the archive can be decrypted.
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		return err
+	}
+	encrypted, err := age.Encrypt(f, append(slices.Clone(recipients), key.Recipient())...)
+	if err != nil {
+		return err
+	}
+	compressed := gzip.NewWriter(encrypted)
+	out := tar.NewWriter(compressed)
+	for _, file := range files {
+		err := out.WriteHeader(&file.Header)
+		if err == nil {
+			_, err = out.Write(file.data)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", file.Name, err)
+		}
+	}
+	if err := errors.Join(out.Close(), compressed.Close(), encrypted.Close(), f.Sync()); err != nil {
+		return err
+	}
+	if _, err := f.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	if err := readArchive(f, []age.Identity{key}, func(*tar.Header, io.Reader) error { return nil }); err != nil {
+		return fmt.Errorf("the new archive cannot be read back: %w", err)
+	}
+	return os.Rename(f.Name(), path)
+}
+
+// readArchive calls do for each file. It fails if any byte of the archive has changed, or if its end is missing: age and gzip
+// have checksums.
+func readArchive(r io.Reader, identities []age.Identity, do func(*tar.Header, io.Reader) error) error {
+	decrypted, err := age.Decrypt(r, identities...)
+	if err != nil {
+		return err
+	}
+	data, err := gzip.NewReader(decrypted)
+	if err != nil {
+		return err
+	}
+	for files := tar.NewReader(data); ; {
+		h, err := files.Next()
+		if errors.Is(err, io.EOF) {
+			_, err = io.Copy(io.Discard, data) // the checksum is at the end
+			return err
+		} else if err != nil {
+			return err
+		}
+		if err := do(h, files); err != nil {
+			return fmt.Errorf("%s: %w", h.Name, err)
+		}
+	}
+}
+
+// openArchive is readArchive for a file of the user.
+func openArchive(name string, identities []age.Identity, do func(*tar.Header, io.Reader) error) error {
+	f, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	err = readArchive(f, identities, do)
+	var otherKey *age.NoIdentityMatchError
+	var file *fs.PathError // of a file that is written
+	switch {
+	case err == nil || errors.As(err, &file):
+		return err
+	case errors.Is(err, errTooManyFiles):
+		return fmt.Errorf("%s: %w", name, errTooManyFiles)
+	case errors.As(err, &otherKey):
+		return fmt.Errorf("%s was created for another key; use the key file whose public key was given with --for", name)
+	case strings.Contains(err.Error(), "age header"):
+		return fmt.Errorf("%s is not an archive of `quorate backup`, or it is damaged (%s)", name, plaintext.Cut(err.Error(), 200))
+	}
+	return fmt.Errorf("%s is damaged or incomplete; use another copy of it, or an older archive (%w)", name, err)
+}
+
+// unpack returns the files of a compressed tar, with dir before their names.
+func unpack(data, dir string) (out []archiveEntry, err error) {
+	uncompressed, err := gzip.NewReader(strings.NewReader(data))
+	if err != nil {
+		return nil, err
+	}
+	for r := tar.NewReader(uncompressed); ; {
+		h, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			return out, nil
+		} else if err != nil {
+			return nil, err
+		}
+		content, err := io.ReadAll(r)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", h.Name, err)
+		}
+		h.Name = path.Join(dir, h.Name)
+		h.Format = tar.FormatPAX
+		switch h.Typeflag {
+		case tar.TypeLink: // it contains the name of another file in the tar
+			h.Linkname = path.Join(dir, h.Linkname)
+		case tar.TypeDir:
+			h.Name += "/"
+		}
+		out = append(out, archiveEntry{*h, content})
+	}
+}

@@ -1,0 +1,146 @@
+package backup
+
+import (
+	"archive/tar"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+
+	"filippo.io/age"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// DefaultDir is the default directory for archives.
+const DefaultDir = "/var/backups/quorate"
+
+// A Backup is where the configuration of a cluster is saved, and who can read it.
+type Backup struct {
+	Dir        string
+	Keep       int // number of complete archives; 0 for all
+	Recipients []age.Recipient
+}
+
+// Parse checks the arguments of a backup. recipients are public keys: age1…
+func Parse(dir string, keep int, recipients []string) (Backup, error) {
+	b := Backup{Dir: dir, Keep: keep}
+	for _, text := range recipients {
+		r, err := age.ParseX25519Recipient(strings.TrimSpace(text))
+		switch {
+		case strings.HasPrefix(strings.ToUpper(text), "AGE-SECRET-KEY-"):
+			return b, &engine.UsageError{Text: "--for got a secret key; use the public key, which begins with age1"}
+		case err != nil:
+			return b, &engine.UsageError{Text: fmt.Sprintf("--for %q is not a public key; "+
+				"`quorate backup key FILE` creates a key and prints its public key, age1…", text)}
+		}
+		b.Recipients = append(b.Recipients, r)
+	}
+	if keep < 0 {
+		return b, &engine.UsageError{Text: fmt.Sprintf("--keep %d: use 0 to keep all archives, or a positive number", keep)}
+	}
+	return b, nil
+}
+
+// The name of an archive: quorate-lab1-20261218T030000Z.tar.gz.age. It is a compressed tar, encrypted by age, so that Debian's
+// `age -d -i KEY FILE | tar xz` can read it too.
+const (
+	archiveTime       = "20060102T150405Z"
+	archiveIncomplete = "-incomplete"
+	archiveSuffix     = ".tar.gz.age"
+)
+
+// Create saves the configuration of the cluster in one encrypted archive: /etc/pve, the files of each node, and the
+// configuration of Ceph. It works without quorum. If a part cannot be read, the archive is incomplete, and no older archive is
+// removed.
+func Create(ctx context.Context, c *operation.Cluster, b Backup) (*BackupReport, error) {
+	if err := os.MkdirAll(b.Dir, 0o755); err != nil {
+		return nil, err
+	}
+	at := c.Clock.Now().UTC()
+	parts := readParts(ctx, c)
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if len(parts.files) == 0 {
+		return nil, fmt.Errorf("no file could be read: %s", strings.Join(parts.missing, "; "))
+	}
+	r := &BackupReport{Cluster: c.Name, At: at, Missing: parts.missing, Files: 1} // manifest.json
+	for _, f := range parts.files {
+		if f.Typeflag != tar.TypeDir {
+			r.Files++
+		}
+	}
+	manifest, err := json.MarshalIndent(r, "", "  ")
+	if err != nil {
+		return nil, err
+	}
+	name := "quorate-" + c.Name + "-" + r.At.Format(archiveTime)
+	if !r.OK() {
+		name += archiveIncomplete
+	}
+	r.Archive = filepath.Join(b.Dir, name+archiveSuffix)
+	err = writeArchive(r.Archive, append([]archiveEntry{textFile("manifest.json", r.At, string(manifest))}, parts.files...), b.Recipients)
+	if err != nil {
+		if diskFull(err) {
+			return nil, fmt.Errorf("%s is full; free some space, or use another directory with --to (no older archive was removed)", b.Dir)
+		}
+		return nil, fmt.Errorf("cannot write %s: %w", r.Archive, err)
+	}
+	if info, err := os.Stat(r.Archive); err == nil {
+		r.Bytes = info.Size()
+	}
+	if !r.OK() {
+		return r, nil
+	}
+	if r.Removed, err = removeOld(b.Dir, c.Name, b.Keep); err != nil {
+		return r, err
+	}
+	r.Noted = slices.ContainsFunc(c.Names, func(n string) bool { // /etc/pve can be written only with quorum
+		return operation.Within(ctx, commandLimit, func(ctx context.Context) error {
+			return c.Run(ctx, n, nodes.NoteBackup(r.At)...)
+		}) == nil
+	})
+	return r, nil
+}
+
+// removeOld removes all but the newest complete archives of a cluster.
+func removeOld(dir, cluster string, keep int) (removed []string, err error) {
+	entries, err := os.ReadDir(dir) // sorted by name, and so by time
+	if err != nil {
+		return nil, err
+	}
+	ours := regexp.MustCompile(`^quorate-` + regexp.QuoteMeta(cluster) + `-\d{8}T\d{6}Z(` +
+		archiveIncomplete + `)?` + regexp.QuoteMeta(archiveSuffix) + `$`)
+	complete := 0
+	for _, e := range slices.Backward(entries) {
+		m := ours.FindStringSubmatch(e.Name())
+		if m == nil || !e.Type().IsRegular() {
+			continue
+		}
+		if m[1] == "" {
+			complete++
+			if keep == 0 || complete <= keep {
+				continue
+			}
+		}
+		if err := os.Remove(filepath.Join(dir, e.Name())); err != nil {
+			return removed, err
+		}
+		removed = append(removed, e.Name())
+	}
+	return removed, nil
+}
+
+// diskFull reports whether a write failed for lack of space. age keeps only the text of the error.
+func diskFull(err error) bool {
+	text := err.Error()
+	return strings.Contains(text, syscall.ENOSPC.Error()) || strings.Contains(text, syscall.EDQUOT.Error())
+}

@@ -1,0 +1,132 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+)
+
+// A collection has the files of an archive, and the parts that could not be read.
+type collection struct {
+	mu      sync.Mutex
+	files   []archiveEntry
+	missing []string
+}
+
+// add is safe for concurrent use.
+func (p *collection) add(files []archiveEntry, missing ...string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.files = append(p.files, files...)
+	p.missing = append(p.missing, missing...)
+}
+
+// readParts reads from all nodes at the same time.
+func readParts(ctx context.Context, c *operation.Cluster) *collection {
+	p := &collection{}
+	var wg sync.WaitGroup
+	wg.Go(func() { readClusterFiles(ctx, c, p) })
+	wg.Go(func() { readCephFiles(ctx, c, p) })
+	_ = parallel.Each(c.Names, func(node string) error {
+		readNodeFiles(ctx, c, p, node)
+		return nil // p has the errors
+	})
+	wg.Wait()
+	slices.Sort(p.missing)
+	return p
+}
+
+// readNodeFiles reads the files and the inventory of one node.
+func readNodeFiles(ctx context.Context, c *operation.Cluster, p *collection, node string) {
+	dir := "nodes/" + node
+	files, err := readTar(ctx, c, node, dir, nodes.PackNodeFiles())
+	if err != nil {
+		p.add(nil, node+": "+strings.TrimPrefix(err.Error(), node+": "))
+		return
+	}
+	p.add(files)
+	readOutputs(ctx, c, p, node, dir, nodes.NodeInventory())
+}
+
+// commandLimit is the time limit of a command on a node.
+const commandLimit = 2 * time.Minute
+
+// runCommand runs a command. If /etc/pve hangs, the command ends after some time, and the other parts are saved.
+func runCommand(ctx context.Context, c *operation.Cluster, node string, command nodes.Command) (out string, err error) {
+	err = operation.Within(ctx, commandLimit, func(ctx context.Context) error {
+		o, err := c.Nodes.Shell(node).Run(ctx, command)
+		out = o.Stdout
+		return err
+	})
+	return out, err
+}
+
+// readTar reads the files that tar writes on a node.
+func readTar(ctx context.Context, c *operation.Cluster, node, dir string, command nodes.Command) ([]archiveEntry, error) {
+	data, err := runCommand(ctx, c, node, command)
+	var ended *nodes.CommandError
+	if err != nil && !(errors.As(err, &ended) && ended.Code == 1) { // 1: a file changed while tar read it
+		return nil, err
+	}
+	return unpack(data, dir)
+}
+
+// readOutputs saves the output of commands as files.
+func readOutputs(ctx context.Context, c *operation.Cluster, p *collection, node, dir string, commands map[string]nodes.Command) {
+	for _, name := range slices.Sorted(maps.Keys(commands)) {
+		text, err := runCommand(ctx, c, node, commands[name])
+		if err != nil {
+			p.add(nil, fmt.Sprintf("%s/%s: %v", dir, name, err))
+			continue
+		}
+		p.add([]archiveEntry{textFile(dir+"/"+name, c.Clock.Now(), text)})
+	}
+}
+
+// readClusterFiles reads /etc/pve from the first node that has it. It is the same on all nodes.
+func readClusterFiles(ctx context.Context, c *operation.Cluster, p *collection) {
+	var errs []error
+	for _, n := range c.Names {
+		files, err := readTar(ctx, c, n, "", nodes.PackClusterFiles())
+		if err == nil {
+			p.add(files)
+			return
+		}
+		errs = append(errs, err)
+	}
+	p.add(nil, fmt.Sprintf("/etc/pve: %v", errors.Join(errs...)))
+}
+
+// readCephFiles reads from the first node on which Ceph answers. A cluster without Ceph misses nothing.
+func readCephFiles(ctx context.Context, c *operation.Cluster, p *collection) {
+	var missing []string
+	for _, n := range c.Names {
+		err := operation.Within(ctx, commandLimit, func(ctx context.Context) error {
+			_, err := nodes.ReadClusterFile(ctx, c.Nodes.Shell(n), nodes.CephConfigFile)
+			return err
+		})
+		if errors.Is(err, nodes.ErrNotMounted) && missing == nil {
+			missing = []string{fmt.Sprintf("ceph: %v", err)}
+		}
+		if err != nil {
+			continue
+		}
+		commands := nodes.CephInventory()
+		if _, err := runCommand(ctx, c, n, commands["versions.json"]); err == nil {
+			readOutputs(ctx, c, p, n, "ceph", commands)
+			return
+		} else if missing == nil {
+			missing = []string{fmt.Sprintf("ceph: %v", err)}
+		}
+	}
+	p.add(nil, missing...)
+}

@@ -1,0 +1,51 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"filippo.io/age"
+
+	"github.com/quorate/quorate/internal/text/textfile"
+)
+
+// NewKey writes a new key to a new file, and returns its public key.
+func NewKey(path string) (public string, err error) {
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		return "", err
+	}
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if errors.Is(err, os.ErrExist) {
+		return "", fmt.Errorf("%s already exists, and can be the only key to older archives; use another name", path)
+	}
+	if err != nil {
+		return "", err
+	}
+	public = key.Recipient().String()
+	_, err = fmt.Fprintf(f, "# public key: %s\n%s\n", public, key)
+	return public, errors.Join(err, f.Close())
+}
+
+// ReadKey reads a key file.
+func ReadKey(path string) ([]age.Identity, error) {
+	data, err := textfile.Read(path, textfile.MaxConfig)
+	if err != nil {
+		return nil, err
+	}
+	lines := textfile.Lines(data) // the key is often copied from a password manager or a mail
+	for i, line := range lines {
+		lines[i] = textfile.Unquote(line)
+		if cause := textfile.Cause(lines[i]); cause != "" {
+			return nil, fmt.Errorf("%s is not a key file: line %d %s", path, i+1, cause)
+		}
+	}
+	ids, err := age.ParseIdentities(strings.NewReader(strings.Join(lines, "\n")))
+	if err != nil {
+		// err contains the line, which can be a secret.
+		return nil, fmt.Errorf("%s is not a key file; create one with `quorate backup key` or age-keygen", path)
+	}
+	return ids, nil
+}

@@ -1,0 +1,45 @@
+package backup
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/plaintext"
+	"github.com/quorate/quorate/internal/ui"
+)
+
+// A BackupReport is the result of a Backup.
+type BackupReport struct {
+	Archive string    `json:"archive"`
+	Cluster string    `json:"cluster"`
+	At      time.Time `json:"at"`
+	Bytes   int64     `json:"bytes"`
+	Files   int       `json:"files"`
+	Missing []string  `json:"missing,omitempty"` // parts that could not be read, with the reason
+	Removed []string  `json:"removed,omitempty"` // older archives
+	Noted   bool      `json:"noted"`             // the exporters know the time of the backup
+}
+
+// OK reports whether there is no problem.
+func (r *BackupReport) OK() bool { return len(r.Missing) == 0 }
+
+// Text returns the report for people.
+func (r *BackupReport) Text() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "created %s: %s, %s, verified\n", r.Archive, ui.Count(r.Files, "file"), pve.Size(r.Bytes))
+	for _, m := range r.Missing {
+		fmt.Fprintf(&b, "MISSING: %s\n", plaintext.Line(m))
+	}
+	if !r.OK() {
+		b.WriteString("the archive is incomplete, so no older archive was removed\n")
+		b.WriteString("Next step: correct the cause, then run this command again\n")
+	} else if !r.Noted {
+		b.WriteString("WARNING: cannot write the time of this backup to /etc/pve, so the alert ClusterBackupOld can fire\n")
+	}
+	if len(r.Removed) > 0 {
+		fmt.Fprintf(&b, "removed old archives: %s\n", strings.Join(r.Removed, ", "))
+	}
+	return b.String()
+}

@@ -1,0 +1,88 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// The systemd units of the daily backup.
+const (
+	backupUnit  = "quorate-backup"
+	backupTimer = `[Unit]
+Description=Daily backup of the cluster configuration
+
+[Timer]
+OnCalendar=daily
+RandomizedDelaySec=1h
+Persistent=true
+
+[Install]
+WantedBy=timers.target
+`
+	backupService = `[Unit]
+Description=Backup of the cluster configuration
+Wants=network-online.target
+After=network-online.target pve-cluster.service
+
+[Service]
+Type=oneshot
+# Sets $HOME, where root's SSH keys are.
+User=root
+ExecStart=%s backup create --state-dir=/var/lib/quorate-backup%s
+StateDirectory=quorate-backup
+Nice=10
+`
+)
+
+// InstallTimer installs a timer on a node that creates an archive in b.Dir every day, and creates the first archive.
+func InstallTimer(ctx context.Context, c *operation.Cluster, node string, b Backup) error {
+	if !filepath.IsAbs(b.Dir) {
+		return &engine.UsageError{Text: fmt.Sprintf("--to %s: use an absolute path on %s", b.Dir, node)}
+	}
+	if !slices.Contains(c.Names, node) {
+		return &engine.UsageError{Text: operation.NoSuchNodeText(node, c.Names)}
+	}
+	program, err := findProgram(ctx, c, node)
+	if err != nil {
+		return err
+	}
+	args := []string{"--to=" + b.Dir, "--keep=" + strconv.Itoa(b.Keep)}
+	for _, r := range b.Recipients {
+		args = append(args, fmt.Sprintf("--for=%s", r))
+	}
+	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, `%`, `%%`, `$`, `$$`) // see systemd.service(5)
+	line := ""
+	for _, a := range args {
+		line += ` "` + escape.Replace(a) + `"`
+	}
+	commands := append([]nodes.Command{
+		nodes.WriteFile("/etc/systemd/system/"+backupUnit+".service", "0644", fmt.Appendf(nil, backupService, program, line)),
+		nodes.WriteFile("/etc/systemd/system/"+backupUnit+".timer", "0644", []byte(backupTimer)),
+	}, nodes.StartService(backupUnit+".timer")...)
+	c.Log("backup").Change(node, "create an archive in "+b.Dir+" now and every day")
+	return c.Run(ctx, node, append(commands, nodes.Change("systemctl", "start", backupUnit+".service"))...)
+}
+
+// findProgram returns the path of quorate on a node.
+func findProgram(ctx context.Context, c *operation.Cluster, node string) (string, error) {
+	var err error
+	for _, program := range nodes.ProgramPaths() {
+		if err = c.Run(ctx, node, nodes.Query(program, "--version")); err == nil {
+			return program, nil
+		}
+	}
+	var missing *nodes.CommandError
+	if !errors.As(err, &missing) { // the node does not answer
+		return "", err
+	}
+	return "", fmt.Errorf("quorate is not installed on %s; install it with `quorate setup`", node)
+}

@@ -1,0 +1,297 @@
+// Package check says what the exporter of this machine can read, and which command repairs what it cannot read. It judges the
+// scrape of the running exporter. What that one does not read, the same collectors try to read in this process.
+package check
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/ceph/cephconf"
+	"github.com/quorate/quorate/internal/text/plaintext"
+	"github.com/quorate/quorate/internal/ui"
+)
+
+type State string
+
+const (
+	OK      State = "ok"
+	Failed  State = "failed"
+	Absent  State = "absent"  // this machine does not have it
+	Unknown State = "unknown" // only root can read it
+)
+
+type Item struct {
+	Name   string `json:"name"`
+	State  State  `json:"state"`
+	Found  string `json:"found"`
+	Repair string `json:"repair,omitempty"` // a command
+}
+
+type Scrape struct {
+	collector.Facts
+	Errors map[string]error // by collector
+	Off    map[string]bool  // collectors that have nothing to read
+}
+
+// A Machine has an exporter, or should have one.
+type Machine struct {
+	Specs   []collector.Spec                                               // collectors that are on
+	Running *Scrape                                                        // of the running exporter, nil if there is none
+	Read    func(ctx context.Context, collectors []string) (Scrape, error) // reads with collectors in this process
+	Root    bool                                                           // this process has the rights of root
+	Node    bool                                                           // it is a node of Proxmox VE
+	CephKey cephconf.KeyType                                               // of the exporter's key, "" if it was not read
+}
+
+func (m Machine) Collectors(ctx context.Context) (items []Item) {
+	var missing []string // in the scrape of the running exporter
+	for _, c := range m.Specs {
+		if m.Running == nil || !m.Running.complete(c) {
+			missing = append(missing, c.Name)
+		}
+	}
+	var own Scrape
+	if missing != nil {
+		var err error
+		if own, err = m.Read(ctx, missing); err != nil {
+			return []Item{m.failed("exporter", "", fmt.Errorf("cannot start: %w", err))}
+		}
+	}
+	for _, c := range m.Specs {
+		if !slices.Contains(missing, c.Name) {
+			items = append(items, m.judge(*m.Running, c)...)
+			continue
+		}
+		found := m.judge(own, c)
+		if m.Running != nil && found[0].State == OK {
+			found = []Item{{title(c.Name), Failed, "available, but the running exporter does not read it", "systemctl restart quorate"}}
+		}
+		items = append(items, found...)
+	}
+	return items
+}
+
+// complete reports whether the scrape contains all that is needed to judge a collector.
+func (s Scrape) complete(c collector.Spec) bool {
+	if c.Name == "links" { // the running exporter uses its port, so no other program can probe
+		return len(s.Facts) > 0
+	}
+	return s.Errors[c.Name] == nil && !s.Off[c.Name] && s.has(c)
+}
+
+func (s Scrape) has(c collector.Spec) bool {
+	return slices.ContainsFunc(c.Families, func(f *collector.Family) bool { return s.count(f.Name) > 0 })
+}
+
+func (s Scrape) count(metric string) int { return len(s.Facts[metric].GetMetric()) }
+
+func (m Machine) judge(s Scrape, c collector.Spec) []Item {
+	name, absent := title(c.Name), "not found on this machine"
+	switch err := s.Errors[c.Name]; {
+	case err != nil:
+		return []Item{m.failed(name, c.Name, err)}
+	case s.Off[c.Name] && m.Node && c.Name == "pve":
+		return []Item{{name, Failed, "no API token", repair(c.Name, "token")}}
+	case c.Name == "links" && !s.Off[c.Name]:
+		return s.links()
+	case c.Name == "backup" && !s.Off[c.Name]:
+		absent = "no backup yet (see quorate backup --help)"
+	case c.Name == "pager" && !s.Off[c.Name]:
+		absent = "none from this node"
+	}
+	if s.Off[c.Name] || !s.has(c) || c.Name == "corosync" && s.count("corosync_quorate") == 0 {
+		return []Item{{name, Absent, absent, ""}}
+	}
+	items := []Item{{name, OK, s.summary(c.Name), ""}}
+	if c.Name == "ceph" {
+		items = append(items, m.cephKey(s)...)
+	}
+	return items
+}
+
+func (m Machine) failed(name, collector string, err error) Item {
+	first, _, _ := strings.Cut(strings.TrimSpace(err.Error()), "\n") // one fault can cause several errors
+	denied := slices.Contains([]string{"access", "denied"}, source.Reason(err)) || strings.Contains(err.Error(), "ermission denied")
+	if !m.Root && denied {
+		return Item{name, Unknown, first, "sudo quorate check"}
+	}
+	return Item{name, Failed, first, repairOf(collector, err)}
+}
+
+func (s Scrape) summary(collector string) string {
+	health, _ := s.One("ceph_health_status")
+	switch collector {
+	case "corosync":
+		quorum := "no quorum"
+		if s.Is("corosync_quorate", 1) {
+			quorum = "quorum"
+		}
+		return fmt.Sprintf("%s, %d of %d nodes", quorum, s.Sum("corosync_member_up"), s.count("corosync_member_up"))
+	case "ceph":
+		return []string{"HEALTH_OK", "HEALTH_WARN", "HEALTH_ERR"}[min(int(health), 2)]
+	case "pve":
+		return fmt.Sprintf("%d nodes, %d guests", s.count("pve_node_info"), s.count("pve_guest_info"))
+	}
+	return "readable"
+}
+
+// links has an item for each other node and link. A node that never answered is only in this metric.
+func (s Scrape) links() (items []Item) {
+	for l, sent := range s.Each("corosync_link_probe_sent_total") {
+		i := Item{fmt.Sprintf("link %s to %s", l.Label("link"), l.Label("peer")), OK, "measured", ""}
+		if sent == 0 {
+			i.State, i.Found, i.Repair = Failed, "no answer to the link probe", repair("links", "silent")
+		}
+		items = append(items, i)
+	}
+	if items == nil {
+		items = []Item{{title("links"), Absent, "no other nodes", ""}}
+	}
+	return items
+}
+
+// repairs are harmless commands by collector and by the reason of its error. "" is for all others.
+var repairs = map[string]map[string]string{
+	"corosync": {
+		"not_built": "install the Debian package of quorate (`make deb` builds it)",
+		"stopped":   "systemctl start corosync",
+		"access":    "systemctl restart quorate   # it must run as root",
+		"":          "journalctl -u corosync -n 50",
+	},
+	"links": {
+		"silent": "allow UDP port 9921 or ICMP between the ring addresses of the nodes; corosync-cfgtool -n shows the links",
+	},
+	"ceph": {
+		"not_built": "install the Debian package of quorate (`make deb` builds it)",
+		"keyring":   "quorate setup",
+		"refused":   "quorate setup   # if the key is not the cause: ceph auth caps client.quorate mon 'allow r' mgr 'allow r'",
+		"no_mgr":    "systemctl start ceph-mgr.target   # on a node with a manager",
+		"":          "ceph -s",
+	},
+	"pve": {"token": "quorate setup", "": "systemctl status pveproxy pvedaemon"},
+	"": {
+		"malformed":        "quorate setup",
+		"unauthorized":     "quorate setup --rotate-token",
+		"forbidden":        "quorate setup",
+		"refused":          "systemctl start pveproxy",
+		"tls":              "systemctl restart pveproxy   # if it still uses an old certificate; to trust another CA, set --pve.ca-file",
+		"node_unreachable": "pvecm status",
+		"no_quorum":        "pvecm status",
+		"not_mounted":      "systemctl start pve-cluster",
+		"":                 "journalctl -u quorate -n 50",
+	},
+}
+
+func title(collector string) string {
+	return cmp.Or(map[string]string{
+		"ceph": "Ceph", "ha": "HA manager", "pve": "Proxmox VE's API", "pve-node": "this node in /etc/pve", "tasks": "task log",
+		"backup": "configuration backup", "migration": "QEMU's monitors", "links": "link probe", "disk": "disks", "hwmon": "sensors",
+		"pools": "ZFS pools and thin pools", "schedules": "backup jobs", "updates": "list of updates", "forecast": "HA guests in /etc/pve",
+		"boot": "journal", "network": "ports", "pager": "sent messages",
+	}[collector], collector)
+}
+
+// renew renews a certificate that the CA of the cluster has issued.
+const renew = "pvecm updatecerts --force && systemctl restart pveproxy"
+
+func fromCluster(c *x509.Certificate) bool {
+	return slices.Contains(c.Issuer.Organization, "PVE Cluster Manager CA")
+}
+
+func renewal(c *x509.Certificate) string {
+	if fromCluster(c) {
+		return renew
+	}
+	return "pvenode acme cert renew   # or install a new certificate: pvenode cert set FILE KEY --force --restart"
+}
+
+func repairOf(collector string, err error) string {
+	if refused, ok := errors.AsType[*tls.CertificateVerificationError](err); ok && len(refused.UnverifiedCertificates) > 0 && fromCluster(refused.UnverifiedCertificates[0]) {
+		return renew
+	}
+	return repair(collector, source.Reason(err))
+}
+
+func repair(collector, reason string) string {
+	if reason == "" {
+		collector = ""
+	}
+	return cmp.Or(repairs[collector][reason], repairs[""][reason], repairs[collector][""], repairs[""][""])
+}
+
+type Report struct {
+	Machine string `json:"machine"`
+	Items   []Item `json:"items"`
+}
+
+// OK reports whether something can be read, and nothing has failed.
+func (r Report) OK() bool {
+	n := r.count()
+	return n[OK] > 0 && n[Failed]+n[Unknown] == 0
+}
+
+func (r Report) count() map[State]int {
+	n := map[State]int{}
+	for _, i := range r.Items {
+		n[i.State]++
+	}
+	return n
+}
+
+func (r Report) WriteText(w io.Writer) error {
+	var b strings.Builder
+	width := 0
+	for _, i := range r.Items {
+		width = max(width, len(i.Name))
+	}
+	marks := map[State]string{OK: "ok", Failed: "FAIL", Absent: "-", Unknown: "?"}
+	for _, i := range r.Items {
+		fmt.Fprintf(&b, "%-4s %-*s  %s\n", marks[i.State], width, plaintext.Line(i.Name), plaintext.Line(i.Found))
+		if i.Repair != "" {
+			fmt.Fprintf(&b, "     %-*s  repair: %s\n", width, "", plaintext.Line(i.Repair))
+		}
+	}
+	n := r.count()
+	fmt.Fprintf(&b, "%s: %d ok, %d failed", plaintext.Line(r.Machine), n[OK], n[Failed])
+	if n[Unknown] > 0 {
+		fmt.Fprintf(&b, ", %d unknown without root", n[Unknown])
+	}
+	b.WriteByte('\n')
+	if n[OK]+n[Failed]+n[Unknown] == 0 {
+		b.WriteString("This machine is not a cluster node. To install the exporter on all nodes, run `quorate setup` on one of them. To check a cluster from here, run `quorate check --host NODE`.\n")
+	}
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// WriteJSON writes the report as indented JSON.
+func (r Report) WriteJSON(w io.Writer) error { return ui.WriteJSON(w, r) }
+
+// Nodes runs `quorate check` on nodes, and returns their reports in the same order.
+func Nodes(ctx context.Context, names []string, set nodes.Set) []Report {
+	reports, _ := parallel.Map(names, func(node string) (Report, error) { // an error is an item of the report
+		r := Report{Machine: node}
+		out, err := set.Shell(node).Run(ctx, nodes.Change("quorate", "check", "--output=json"))
+		var found *nodes.CommandError // its exit code says that a check has failed
+		if err != nil && !errors.As(err, &found) {
+			r.Items = []Item{Machine{Root: true}.failed("node", "", err)}
+			r.Items[0].Repair = "quorate status"
+		} else if json.Unmarshal([]byte(out.Stdout), &r) != nil {
+			r.Items = []Item{{"exporter", Failed, "quorate is not installed or too old", "quorate setup"}}
+		}
+		return r, nil
+	})
+	return reports
+}

@@ -1,0 +1,283 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/exporter"
+	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/source/linkprobe"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+const (
+	exporterLimit = 12 * time.Second   // for the answer of the exporter on this machine
+	peerLimit     = 3 * time.Second    // for that of another node
+	sourceLimit   = 8 * time.Second    // for the connections of the collectors, and their first values
+	scrapeAge     = 5 * time.Minute    // maximum, of the last scrape by Prometheus
+	renewBefore   = 7 * 24 * time.Hour // the end of a certificate; Proxmox VE renews its own ones two weeks before
+)
+
+// ServiceFlags are the flags of the exporter's service, none if it does not run.
+func ServiceFlags(ctx context.Context) []string {
+	pid, err := exec.CommandContext(ctx, "systemctl", "show", "--property=MainPID", "--value", "quorate.service").Output()
+	if err != nil {
+		return nil
+	}
+	line, err := os.ReadFile("/proc/" + strings.TrimSpace(string(pid)) + "/cmdline")
+	words := strings.Split(strings.Trim(string(line), "\x00"), "\x00")
+	if err != nil || len(words) < 2 || words[1] != "serve" {
+		return nil
+	}
+	return slices.DeleteFunc(words[2:], func(w string) bool { return strings.HasPrefix(w, exporter.HalfFlag+"=") })
+}
+
+// Here checks this machine. p is the exporter with the flags of the service.
+func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
+	if r.Machine, err = p.Sources.PVE.NodeName(); err != nil {
+		return r, err
+	}
+	node := exporter.Exists(p.Sources.PVE.Etc)
+	address, port, err := ownAddress((*p.Web.WebListenAddresses)[0])
+	if err != nil {
+		return r, fmt.Errorf("--web.listen-address: %w", err)
+	}
+	exporters := Exporters{}
+	if *p.Web.WebConfigFile != "" {
+		// Without root's rights there is no login, and the report says so.
+		exporters.Login, _ = exporter.ReadLogin(*p.Web.WebConfigFile, p.Sources.Probe.Authkey)
+	}
+	running, items := exporters.Running(ctx, address, node)
+	r.Items = append(items, Pager(pager.UndeliveredFile)...)
+	if exporter.Exists(pager.AlertmanagerUnitFile) {
+		r.Items = append(r.Items, PagerHealth(ctx, pager.LocalChain(&http.Client{Transport: &http.Transport{}}, nil))...)
+	}
+
+	web, root, err := privsep.Pair()
+	if err != nil {
+		return r, err
+	}
+	client := privsep.NewClient(web)
+	log := slog.New(slog.DiscardHandler)
+	var served sync.WaitGroup
+	served.Go(func() { _ = p.Sources.ServeRoot(ctx, root, p.On, "", log) })
+	defer served.Wait()
+	defer client.Close()
+	m := Machine{
+		Specs:   slices.DeleteFunc(collector.Specs(), func(c collector.Spec) bool { return !p.On(c.Name) }),
+		Running: running, Root: os.Geteuid() == 0, Node: node,
+		Read: func(ctx context.Context, names []string) (Scrape, error) { return readOnce(ctx, p, client, names, log) },
+	}
+	if p.On("ceph") {
+		m.CephKey, _ = exporter.CephKeyType(ctx, client) // the collector reports that error
+	}
+	r.Items = slices.Concat(r.Items, m.Collectors(ctx), checkAPI(ctx, p, client, log), exporters.checkPeers(ctx, client, port))
+	return r, nil
+}
+
+// ownAddress returns where this machine reaches an exporter with the flag --web.listen-address.
+func ownAddress(listen string) (address, port string, err error) {
+	host, port, err := net.SplitHostPort(listen)
+	if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
+		host = "127.0.0.1"
+	}
+	return net.JoinHostPort(host, port), port, err
+}
+
+// checkAPI checks the exporter's token and the certificate of the API. If it does not answer, its collector reports that.
+func checkAPI(ctx context.Context, p exporter.Program, client *privsep.Client, log *slog.Logger) (items []Item) {
+	api, err := p.Sources.PVE.Client(ctx, client, log)
+	if err != nil || api == nil {
+		return nil
+	}
+	if missing, err := api.MissingRights(ctx); err == nil {
+		i := Item{"rights of the token", OK, "complete", ""}
+		if len(missing) > 0 {
+			i.State, i.Found, i.Repair = Failed, missing[len(missing)-1].String(), "quorate setup"
+		}
+		items = append(items, i)
+	}
+	if until, err := api.TokenExpiry(ctx); err == nil && !until.IsZero() {
+		items = append(items, expiry("API token", until, "quorate setup"))
+	}
+	for _, address := range p.Sources.PVE.Endpoints() {
+		if u, err := url.Parse(address); err == nil {
+			if c, err := nodes.CertificateShown(ctx, u.Host); err == nil {
+				items = append(items, expiry("certificate of the API", c.NotAfter, renewal(c)))
+			}
+		}
+	}
+	return items
+}
+
+// expiry checks that a certificate or token is valid for some more days.
+func expiry(name string, until time.Time, repair string) Item {
+	if time.Until(until) < renewBefore {
+		return Item{name, Failed, "expires on " + until.Format(time.DateOnly), repair}
+	}
+	return Item{name, OK, "valid until " + until.Format(time.DateOnly), ""}
+}
+
+// checkPeers checks that the exporters of the other nodes can be reached. The Prometheus of each node scrapes all of them.
+func (e Exporters) checkPeers(ctx context.Context, client *privsep.Client, port string) []Item {
+	known, err := exporter.Peers(ctx, client)
+	if err != nil {
+		return nil
+	}
+	items, _ := parallel.Map(known.Peers, func(p linkprobe.Peer) (Item, error) { return e.checkPeer(ctx, p, port), nil })
+	return slices.DeleteFunc(items, func(i Item) bool { return i.Name == "" })
+}
+
+// checkPeer returns an empty item for a node without an address.
+func (e Exporters) checkPeer(ctx context.Context, p linkprobe.Peer, port string) Item {
+	links := slices.Sorted(maps.Keys(p.Links))
+	if len(links) == 0 {
+		return Item{}
+	}
+	address := net.JoinHostPort(p.Links[links[0]].String(), port)
+	ctx, cancel := context.WithTimeout(ctx, peerLimit)
+	defer cancel()
+	_, _, err := e.fetch(ctx, address, "/-/healthy")
+	name := "exporter of " + p.Name
+	switch {
+	case err == nil || errors.Is(err, errLogin):
+		return Item{name, OK, "answers on " + address, ""}
+	case errors.Is(err, context.DeadlineExceeded) || errors.Is(err, syscall.EHOSTUNREACH):
+		return Item{name, Failed, address + " does not answer", "quorate status   # if " + p.Name + " is online, allow TCP port " + port + " on it"}
+	}
+	return Item{name, Failed, err.Error(), "quorate setup   # or allow TCP port " + port + " on " + p.Name}
+}
+
+// Running reads the scrape of the exporter on this machine. It is nil if there is none, or if the login is unknown.
+func (e Exporters) Running(ctx context.Context, address string, node bool) (*Scrape, []Item) {
+	text, cert, err := e.fetch(ctx, address, "/metrics")
+	item := Item{"exporter", OK, "answers on " + address, ""}
+	switch {
+	case err == nil:
+	case errors.Is(err, errLogin):
+		item.Found += ", but requires a login; the other checks do not use it"
+	case isUntrusted(err):
+		return nil, []Item{{item.Name, Failed, err.Error(), "quorate setup"}}
+	case errors.Is(err, syscall.ECONNREFUSED) && !node:
+		return nil, []Item{{item.Name, Absent, "not running", ""}}
+	case errors.Is(err, syscall.ECONNREFUSED):
+		return nil, []Item{{item.Name, Failed, "not running", "quorate setup"}}
+	default:
+		return nil, []Item{{item.Name, Failed, err.Error(), "systemctl restart quorate; journalctl -u quorate -n 50"}}
+	}
+	items := []Item{item}
+	if cert != nil {
+		items = append(items, expiry("certificate of the exporter", cert.NotAfter, e.renewal()))
+	}
+	if err != nil {
+		return nil, items
+	}
+	p := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := p.TextToMetricFamilies(strings.NewReader(text))
+	s := &Scrape{Facts: families, Errors: map[string]error{}}
+	const success = "quorate_scrape_collector_success"
+	if err != nil || s.count(success) == 0 {
+		return nil, []Item{{item.Name, Failed, "another program answers on " + address, "ss -ltnp   # shows the program; to use another port, set --web.listen-address in /etc/default/quorate"}}
+	}
+	for collector, ok := range s.By(success, "collector") {
+		if ok == 0 {
+			s.Errors[collector] = errors.New("the running exporter cannot read it")
+		}
+	}
+	return s, append(items, e.checkScraped(ctx, address))
+}
+
+func (e Exporters) checkScraped(ctx context.Context, address string) Item {
+	i := Item{Name: "Prometheus", State: Unknown}
+	text, _, err := e.fetch(ctx, address, "/-/scraped")
+	if err != nil {
+		i.Found = err.Error()
+		return i
+	}
+	at, by, _ := strings.Cut(strings.TrimSpace(text), " ")
+	last, err := time.Parse(time.RFC3339, at)
+	if err != nil {
+		i.State, i.Found, i.Repair = Failed, "no Prometheus has scraped this exporter since it started",
+			"quorate pager install   # not if the exporter is less than a minute old: then check again"
+		return i
+	}
+	age := time.Since(last)
+	i.State, i.Found = OK, fmt.Sprintf("last scrape %s ago, by %s", age.Round(time.Second), by)
+	if age > scrapeAge {
+		i.State, i.Repair = Failed, "open http://PROMETHEUS/targets, or run `quorate pager install`"
+	}
+	return i
+}
+
+// readOnce scrapes some collectors in this process. It repeats that until all succeed, or until the time limit.
+func readOnce(ctx context.Context, p exporter.Program, client *privsep.Client, names []string, log *slog.Logger) (s Scrape, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	src, err := p.Sources.Open(ctx, client, func(name string) bool { return slices.Contains(names, name) }, log)
+	if err != nil {
+		cancel(nil)
+		return s, err
+	}
+	finished := src.Start(ctx, func(error) {}) // the collectors report the same errors
+	defer func() {
+		cancel(nil)
+		<-finished
+	}()
+	p.Timeout = sourceLimit // Proxmox VE takes 3 s to refuse a token
+	p.Collectors = maps.Clone(p.Collectors)
+	for name, is := range p.Collectors {
+		p.Collectors[name] = &exporter.Switch{On: slices.Contains(names, name), Asked: is.Asked}
+	}
+	e, err := p.Exporter(src, log)
+	if err != nil {
+		return s, err
+	}
+	s.Off = map[string]bool{}
+	for _, name := range names {
+		s.Off[name] = !slices.Contains(e.Names(), name)
+	}
+	for began := time.Now(); ; _ = wait.Sleep(ctx, time.Second) {
+		scrape := e.Scrape(ctx, collector.Filter{})
+		families, err := scrape.Gather()
+		s.Facts, s.Errors = collector.NewFacts(families), scrape.Errors
+		took := time.Since(began) // links and migrations have no values at first, and no errors
+		if err != nil || ctx.Err() != nil || took > sourceLimit || len(s.Errors) == 0 && took > sourceLimit/2 {
+			return s, err
+		}
+	}
+}
+
+// Pager returns the receivers of alerts that get no messages, from the file of the pager.
+func Pager(file string) []Item {
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return nil
+	}
+	if len(text) == 0 {
+		return []Item{{Name: "pager", State: OK, Found: "all receivers of alerts accept messages"}}
+	}
+	var out []Item
+	for line := range strings.Lines(string(text)) {
+		out = append(out, Item{"pager", Failed, "no messages to " + strings.TrimSpace(line), "quorate pager test"})
+	}
+	return out
+}

@@ -1,0 +1,218 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// A failure is what a drill causes on a node, and how it ends it.
+type failure struct {
+	node string
+	text string // what happens: "reset the node"
+	// The last command causes the failure. The one before arms a timer that ends it if the drill cannot. There are none if a
+	// person causes the failure.
+	commands []nodes.Command
+	// The first command ends the failure, the others stop the timer. There are none if the drill cannot end it.
+	undo []nodes.Command
+}
+
+// A drill causes a failure, observes the cluster every second, and notes when each phase was first seen.
+type drill struct {
+	failure
+	c      *operation.Cluster
+	log    *operation.EventLog
+	report *DrillReport
+	guests []pve.Guest // HA guests that the failure affects
+	alerts *alertWatch // nil without a pager
+	writer *writer     // nil if writes are not measured
+
+	background sync.WaitGroup
+	result     chan error // of the command that causes the failure
+	began      time.Time  // the failure
+	observed   time.Time  // last time
+	last       view
+	running    map[string]Service // HA guests that run again, by SID
+	blind      time.Duration      // without an answer from any node
+	healthy    time.Time          // since when recovered has nothing to report
+}
+
+// A view is what a node reports about the cluster.
+type view struct {
+	pve.Members
+	ha   pve.HA
+	ceph *pve.CephStatus // nil if Ceph does not answer
+}
+
+// Time limits of drills.
+const (
+	effectLimit   = 2 * time.Minute
+	effectTime    = 15 * time.Second // a failure that the drill ends lasts so long after it was noticed, so that its effects are seen
+	recoveryTime  = 30 * time.Minute // servers boot slowly
+	peeringTime   = 12 * time.Second // for a moment after a change, placement groups are inactive; Ceph reports their state every 5 s
+	cephViewLimit = 3 * time.Second  // Ceph does not answer during an election; the rest of the view does not wait for it
+)
+
+// cause starts the failure. An error before d.started means that nothing was changed.
+func (d *drill) cause(ctx context.Context) error {
+	last := max(len(d.commands)-1, 0)
+	if err := d.c.Run(ctx, d.node, d.commands[:last]...); err != nil { // the timer may belong to another drill
+		return fmt.Errorf("%w; the drill did not start", err)
+	}
+	d.log.Change(d.node, d.text)
+	d.began = d.c.Clock.Now()
+	d.observed = d.began
+	d.report.At = d.began
+	d.running = map[string]Service{}
+	d.result = make(chan error, 1)
+	run := func() { d.result <- d.c.Run(ctx, d.node, d.commands[last]) }
+	switch {
+	case d.undo != nil:
+		run()
+		return <-d.result
+	case d.commands != nil: // it takes the node down, so its connection may hang
+		d.background.Go(run)
+	}
+	return nil
+}
+
+func (d *drill) started() bool { return !d.began.IsZero() }
+
+// end ends the failure. The first command is sent even if the run has lost the cluster lock. The others are not, because the
+// timer may then belong to another drill. If the failure cannot be ended, its timer has to stay, except with stopTimer.
+func (d *drill) end(ctx context.Context, stopTimer bool) (err error) {
+	set := d.c.Unguarded
+	for _, command := range d.undo {
+		if err == nil || stopTimer {
+			_, rerr := set.Shell(d.node).Run(ctx, command)
+			err = cmp.Or(err, rerr)
+		}
+		set = d.c.Nodes
+	}
+	return err
+}
+
+// until observes the cluster every second until done, or until the time limit. It fails if the failure could not be caused.
+func (d *drill) until(ctx context.Context, limit time.Duration, done func() bool) error {
+	p := wait.Poll{Clock: d.c.Clock, What: "the drill", Every: time.Second, Limit: limit}
+	err := p.Until(ctx, func(ctx context.Context) (bool, string, error) {
+		err := d.observe(ctx)
+		return err == nil && done(), "", err
+	})
+	if errors.Is(err, wait.ErrTimeout) {
+		return nil
+	}
+	return err
+}
+
+// observe notes what is new. It is no error if no node answers.
+func (d *drill) observe(ctx context.Context) error {
+	select {
+	case err := <-d.result:
+		var failed *nodes.CommandError
+		// Other errors come from the connection, which ends with the node. A shutdown can also end the command by a signal.
+		if errors.As(err, &failed) && failed.Code > 0 && failed.Code < 128 {
+			return err
+		}
+	default:
+	}
+	defer d.writer.keep(ctx) // after the phases, whose times it must not change
+	v, err := d.view(ctx)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	now := d.c.Clock.Now()
+	if d.alerts != nil {
+		d.alerts.observe(ctx, d, now)
+	}
+	before := d.observed
+	d.observed = now
+	if err != nil {
+		d.blind += now.Sub(before)
+		d.log.Progress("", "no node answers: "+err.Error())
+		return nil
+	}
+	d.last = v
+	d.observeGuests(ctx)
+	for i := range d.report.Phases {
+		p := &d.report.Phases[i]
+		if p.After == nil && p.seen(v) {
+			p.After = operation.SecondsOf(now.Sub(d.began))
+			p.Slow = p.limit > 0 && now.Sub(d.began) > p.limit
+			d.log.Change(d.node, fmt.Sprintf("after %s: %s (%s)", p.After, p.Text, p.Name))
+		}
+	}
+	return nil
+}
+
+// view reads from the last observer, or from another node if it does not answer.
+func (d *drill) view(ctx context.Context) (v view, err error) {
+	if d.report.Observer != "" {
+		if v, err = d.viewFrom(ctx, d.report.Observer); err == nil {
+			return v, nil
+		}
+	}
+	m, merr := d.c.Members(ctx, d.node)
+	if merr != nil {
+		return v, errors.Join(err, merr)
+	}
+	d.report.Observer = m.Node
+	return d.viewFrom(ctx, m.Node)
+}
+
+// viewWithCeph is view, and fails if Ceph does not answer.
+func (d *drill) viewWithCeph(ctx context.Context) (view, error) {
+	v, err := d.view(ctx)
+	if err == nil && v.ceph == nil {
+		err = errors.New("no answer from Ceph")
+	}
+	return v, err
+}
+
+func (d *drill) viewFrom(ctx context.Context, node string) (v view, err error) {
+	if v.Members, err = nodes.MembersAt(ctx, d.c.Nodes, node); err != nil {
+		return v, err
+	}
+	if !v.Quorate {
+		return v, fmt.Errorf("%s: %w", node, nodes.ErrNoQuorum)
+	}
+	if v.ha, err = d.c.StateReader().HA(ctx, node); err != nil {
+		return v, err
+	}
+	_ = operation.Within(ctx, cephViewLimit, func(ctx context.Context) error {
+		ceph, err := pve.ReadCephStatus(ctx, d.c.Nodes.API(node), node)
+		if err == nil {
+			v.ceph = &ceph
+		}
+		return err
+	})
+	return v, nil
+}
+
+// seen reports whether a phase has happened.
+func (d *drill) seen(phase string) bool { return d.report.after(phase) != nil }
+
+// finish adds to the report what was seen.
+func (d *drill) finish() {
+	r := d.report
+	r.end = operation.Seconds(d.observed.Sub(d.began).Seconds())
+	for _, p := range r.Phases {
+		switch {
+		case p.Needed && p.After == nil:
+			r.Failed = append(r.Failed, "did not happen: "+p.Text)
+		case p.Bad && p.After != nil:
+			r.Failed = append(r.Failed, fmt.Sprintf("after %s: %s", p.After, p.Text))
+		}
+	}
+	if d.blind > 0 {
+		r.Blind = operation.SecondsOf(d.blind)
+	}
+}

@@ -1,0 +1,425 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/command/migrate"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// Ways to take a node down.
+const (
+	WayHard     = "hard"     // reset, as in a crash; the node boots again
+	WayPowerOff = "poweroff" // a person has to turn the node on again
+	WayIsolate  = "isolate"  // block corosync, for 10 minutes at most
+	WayManual   = "manual"   // a person pulls the power plug
+
+	WayShutdown   = "shutdown"   // orderly; HA follows its shutdown policy, and a person has to turn the node on again
+	WayDisconnect = "disconnect" // block all networks, for 5 minutes at most
+	WayMigration  = "migration"  // reset while the test VM migrates away from the node
+)
+
+// Ways are all of them. The first one is the default.
+func Ways() []string {
+	return []string{WayHard, WayPowerOff, WayIsolate, WayManual, WayShutdown, WayDisconnect, WayMigration}
+}
+
+// Names in the Budget of a NodeDown, beside BudgetGap and BudgetPause.
+const (
+	BudgetRecovery = "recovery" // until all HA guests run again
+	BudgetBack     = "back"     // until the node is online again
+)
+
+// A NodeDown is a drill that takes a node down.
+type NodeDown struct {
+	Node       string
+	Understood string // the name of the node as a person confirmed it; if it is set, it must be Node
+	Way        string
+	Any        bool         // continue if no HA guest runs on the node
+	LoseGuests bool         // continue if guests without HA run on the node
+	Accept     []string     // risks, see Acceptable
+	VM         bool         // create a test VM, and remove it at the end
+	Golden     bool         // create the test VM on another node, and move it to the node
+	Pager      *pager.Chain // that has to send an alert; nil for the pager of the cluster, if there is one
+	Probe      operation.Prober
+	Budget     operation.Budget
+}
+
+// offlineLimit is how long a node may take to go offline, and plugLimit until a person has pulled its plug.
+const (
+	offlineLimit = 90 * time.Second
+	plugLimit    = 10 * time.Minute
+	bootIDLimit  = 30 * time.Second
+	restartLimit = 15 * time.Minute // of HA guests: fencing takes 2 minutes, and a start can be repeated
+	settledTime  = 20 * time.Second // two rounds of the HA manager, in which it can still move guests back
+)
+
+// nodeFailure is the failure for a way, and whether the node comes back by itself.
+func nodeFailure(node, way string) (f failure, returns bool) {
+	f.node = node
+	switch way {
+	case WayPowerOff:
+		f.text = "power off the node"
+		f.commands = []nodes.Command{nodes.Change("systemctl", "poweroff", "--force", "--force")}
+		return f, false
+	case WayShutdown:
+		f.text = "shut down the node"
+		f.commands = []nodes.Command{nodes.Change("systemctl", "poweroff")}
+		return f, false
+	case WayDisconnect:
+		f.text = "block all networks of the node, for 5 minutes at most"
+		f.commands = []nodes.Command{nodes.ArmReconnect(), nodes.Disconnect()}
+		return f, true
+	case WayManual:
+		f.text = "pull the power plug of the node now"
+		return f, false
+	case WayIsolate:
+		f.text = "block the corosync traffic of the node, for 10 minutes at most"
+		f.commands = []nodes.Command{nodes.ArmDrillUndo(nodes.MendCorosync()), nodes.CutCorosync()}
+		f.undo = []nodes.Command{nodes.MendCorosync(), nodes.DisarmDrillUndo()}
+		return f, true
+	}
+	f.text = "reset the node"
+	f.commands = []nodes.Command{nodes.ResetNode()}
+	return f, true
+}
+
+// A nodeDrill is a NodeDown that runs.
+type nodeDrill struct {
+	drill
+	NodeDown
+	returns bool // by itself
+	vm      *drillVM
+	missing []string // what has not recovered
+	bootID  string   // before the failure, if the drill needs the watchdog
+}
+
+// RunNodeDown takes a node down, and measures how the cluster recovers. The error is a *RefusedError if nothing was changed.
+func RunNodeDown(ctx context.Context, c *operation.Cluster, n NodeDown) (*DrillReport, error) {
+	n.Way = cmp.Or(n.Way, WayHard)
+	if !slices.Contains(Ways(), n.Way) {
+		return nil, &engine.UsageError{Text: fmt.Sprintf("unknown way %q; use one of %s", n.Way, strings.Join(Ways(), ", "))}
+	}
+	n.VM = n.VM || n.Golden || n.Way == WayMigration
+	log := c.Log("drill")
+	if n.Pager == nil {
+		if n.Pager = FindPager(ctx, c, n.Node); n.Pager == nil {
+			log.Progress("", "no pager found, so this drill does not check alerts; name one with --alertmanager and --prometheus")
+		}
+	}
+	c, s, unlock, err := c.Begin(ctx, "drill node-down "+n.Node, "take "+n.Node+" down")
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if _, err := checkNodeDown(ctx, c, s, n); err != nil {
+		return nil, err
+	}
+	d := &nodeDrill{
+		NodeDown: n,
+		drill:    drill{c: c, log: log, report: &DrillReport{Drill: "node-down", Cluster: c.Name, What: n.Node, Way: n.Way}},
+	}
+	d.failure, d.returns = nodeFailure(n.Node, n.Way)
+	if n.Golden {
+		d.report.Drill = "golden-path"
+	}
+	return d.recorded(ctx, func() (*DrillReport, error) { return d.run(ctx, s) })
+}
+
+// run prepares the drill, causes the failure, and removes the test VM.
+func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, error) {
+	defer func() { d.writer.abort(ctx) }()
+	if err := d.prepare(ctx, s); err != nil {
+		d.writer.abort(ctx)
+		return nil, discardVM(ctx, d.c, d.vm, d.log, err)
+	}
+	if d.Way == WayMigration {
+		if err := d.beginMigration(ctx); err != nil {
+			d.writer.abort(ctx)
+			return nil, discardVM(ctx, d.c, d.vm, d.log, err)
+		}
+	}
+	stop := operation.WatchProbe(ctx, d.Probe, &d.report.ProbeResult)
+	striking, cancel := context.WithCancel(ctx)
+	err := d.takeDown(striking)
+	cancel()
+	d.background.Wait()
+	stop()
+	if err != nil {
+		return nil, d.interrupted(ctx, err)
+	}
+	r := d.report
+	d.checkWatchdog(ctx)
+	d.finishMigration(ctx)
+	d.writer.finish(ctx, r)
+	if d.vm != nil {
+		same, err := removeVM(ctx, d.c, d.vm, d.log)
+		r.Image = d.vm.image
+		r.Same = same
+		if err != nil {
+			r.Failed = append(r.Failed, fmt.Sprintf("cannot remove the test VM %s: %v; the next drill removes it", d.vm.guest.SID(), err))
+		}
+		if same != nil && !*same {
+			r.Failed = append(r.Failed, "the data on "+r.Image+" has changed")
+		}
+	}
+	d.finish()
+	for _, g := range d.guests {
+		now, _ := d.last.ha.Service(g.SID())
+		s, runs := d.running[g.SID()]
+		if !runs {
+			s = Service{SID: g.SID(), Node: now.Node}
+		}
+		s.State = now.State
+		s.Now = now.Node
+		s.mayStayOff = d.mayStayOff(s.SID) || d.freezes()
+		r.Services = append(r.Services, s)
+	}
+	d.compareForecast()
+	switch {
+	case d.seen(phaseBack):
+		d.recovered()
+		for _, t := range d.missing {
+			r.Failed = append(r.Failed, "not recovered: "+t)
+		}
+	case d.returns:
+		r.Failed = append(r.Failed, d.Node+" did not come back; check its console")
+	default:
+		r.Left = append(r.Left, "turn on "+d.Node+", and wait until Ceph has recovered")
+	}
+	if d.alerts != nil {
+		d.alerts.finish(ctx, &d.drill)
+	}
+	r.Over = r.exceeded(d.Budget, map[string]*operation.Seconds{
+		BudgetRecovery:    r.after(phaseStarted),
+		BudgetBack:        r.after(phaseBack),
+		migrate.BudgetGap: r.Gap,
+	})
+	return r, ctx.Err()
+}
+
+// prepare creates the test VM, starts the writer, and repeats the checks because this takes time.
+func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
+	if err := removeOldVMs(ctx, d.c, s, d.log); err != nil {
+		return err
+	}
+	if d.VM {
+		if err := d.createVM(ctx, s); err != nil {
+			return err
+		}
+	}
+	if err := d.measureWrites(ctx, s, s.Ceph.UpOSDs(d.Node), d.Budget, false); err != nil {
+		return err
+	}
+	s, err := d.c.ReadState(ctx)
+	if err != nil {
+		return err
+	}
+	loss, err := checkNodeDown(ctx, d.c, s, d.NodeDown)
+	if err != nil {
+		return err
+	}
+	d.guests = slices.DeleteFunc(s.HAGuests(d.Node), isDrillVM)
+	if d.vm != nil {
+		d.guests = append(d.guests, d.vm.guest)
+	}
+	if d.needsWatchdog() {
+		if d.bootID, err = d.readBootID(ctx); err != nil {
+			return err
+		}
+	}
+	if d.Way == WayShutdown {
+		if d.report.Policy, err = shutdownPolicy(ctx, d.c, s); err != nil {
+			return err
+		}
+		d.log.Change(d.Node, "the shutdown policy of HA is "+d.report.Policy+": "+policyEffect(d.report.Policy))
+	}
+	if !d.freezes() {
+		d.showForecast(loss)
+	}
+	d.addPhases(offlineTime(ctx, d.c, s), len(s.Ceph.UpOSDs(d.Node)) > 0)
+	expected := nodeDownAlert
+	if d.Way == WayShutdown {
+		d.report.Phases = d.shutdownPhases(d.report.Phases)
+		expected = nodeAwayAlert
+	}
+	if d.Pager == nil {
+		return nil
+	}
+	if d.alerts, err = watchAlerts(ctx, *d.Pager, d.c.Name, d.Node, expected); err != nil {
+		return fmt.Errorf("cannot check the alerts: %w", err)
+	}
+	return nil
+}
+
+// createVM creates the test VM on the node, or creates it on another node and moves it.
+func (d *nodeDrill) createVM(ctx context.Context, s cluster.State) (err error) {
+	node := d.Node
+	if d.Golden {
+		i := slices.IndexFunc(s.Nodes, func(n cluster.Node) bool { return n.Name != d.Node && n.Usable() && s.Room(n) > drillMemory })
+		if i < 0 {
+			return errors.New("no other node has enough memory for the test VM")
+		}
+		node = s.Nodes[i].Name
+	}
+	began := d.c.Clock.Now()
+	if d.vm, err = createTestVM(ctx, d.c, s, node, d.Way == WayMigration, d.log); err != nil || !d.Golden {
+		return err
+	}
+	d.report.Made = operation.SecondsOf(d.c.Clock.Now().Sub(began))
+	d.report.Move, err = migrate.Run(ctx, d.c, migrate.Move{VMID: d.vm.guest.VMID, Target: d.Node})
+	d.vm.guest.Node = d.Node
+	return err
+}
+
+// takeDown causes the failure, and observes until the guests run again, the alert is active, and the node is back if it comes
+// back by itself.
+func (d *nodeDrill) takeDown(ctx context.Context) error {
+	if err := d.cause(ctx); err != nil {
+		return err
+	}
+	limit := offlineLimit
+	switch d.Way {
+	case WayManual:
+		limit = plugLimit
+	case WayShutdown:
+		limit = shutdownLimit
+	}
+	if err := d.until(ctx, limit, func() bool { return d.seen(phaseOffline) }); err != nil {
+		return err
+	}
+	if !d.seen(phaseOffline) {
+		return fmt.Errorf("%s did not go offline within %s", d.Node, limit)
+	}
+	d.checkMigrationWasCut(ctx)
+	if d.Way == WayManual { // it is unknown when the plug was pulled, so the times count from here
+		moved := d.report.after(phaseOffline).Duration()
+		d.began = d.began.Add(moved)
+		d.report.At = d.began
+		for i := range d.report.Phases {
+			if p := &d.report.Phases[i]; p.After != nil {
+				p.After = operation.SecondsOf(max(0, p.After.Duration()-moved))
+			}
+		}
+	}
+	if err := d.until(ctx, restartLimit, d.restarted); err != nil {
+		return err
+	}
+	if a := d.alerts; a != nil { // a node that is back early causes no alert
+		if err := d.until(ctx, a.delay+2*alertDelay, func() bool { return a.expected() || d.seen(phaseBack) }); err != nil {
+			return err
+		}
+	}
+	if !d.returns {
+		return nil
+	}
+	d.unblock(ctx)
+	return d.until(ctx, recoveryTime, func() bool { return d.recovered() || d.needsRepair() })
+}
+
+// needsRepair reports whether waiting cannot help: the node and Ceph are back, but HA has given up on a guest.
+func (d *nodeDrill) needsRepair() bool {
+	waits := func(p Phase) bool { return (p.Name == phaseBack || p.Name == phaseClean) && p.After == nil }
+	away := func(n pve.HANode) bool { return n.State != pve.HANodeOnline }
+	failed := func(s pve.HAService) bool { return s.State == pve.HAServiceError && !d.mayStayOff(s.SID) }
+	return !slices.ContainsFunc(d.report.Phases, waits) && !slices.ContainsFunc(d.last.ha.Nodes, away) && slices.ContainsFunc(d.services(), failed)
+}
+
+// unblock ends the failure of WayIsolate. The watchdog may have reset the node, which ends it too.
+func (d *nodeDrill) unblock(ctx context.Context) {
+	if err := d.end(ctx, true); err != nil {
+		d.log.Progress(d.Node, "cannot unblock the corosync traffic; the timer or the watchdog of the node does it: "+err.Error())
+	}
+}
+
+// restarted reports whether all HA guests run again, or cannot start.
+func (d *nodeDrill) restarted() bool {
+	return !slices.ContainsFunc(d.guests, func(g pve.Guest) bool {
+		s, _ := d.last.ha.Service(g.SID())
+		_, runs := d.running[g.SID()]
+		frozen := d.freezes() && s.State == pve.HAServiceFreeze
+		return !runs && !frozen && s.State != pve.HAServiceError && !d.isGivenUp(g.SID())
+	})
+}
+
+// recovered reports whether the cluster is as before. With HA guests, this must be true for some time, because the HA manager
+// can still move them back.
+func (d *nodeDrill) recovered() bool {
+	d.missing = nil
+	expect := func(ok bool, format string, args ...any) {
+		if !ok {
+			d.missing = append(d.missing, fmt.Sprintf(format, args...))
+		}
+	}
+	expect(d.seen(phaseBack), "%s is offline", d.Node)
+	for _, n := range d.last.ha.Nodes {
+		expect(n.State == pve.HANodeOnline, "the HA state of %s is %q", n.Name, n.State)
+	}
+	for _, s := range d.services() {
+		staysOff := s.State == pve.HAServiceError && d.mayStayOff(s.SID)
+		expect(staysOff || s.State == pve.HAServiceStarted && s.Running, "the HA state of %s is %q on %s", s.SID, s.State, s.Node)
+	}
+	if s := d.last.ceph; s != nil {
+		expect(s.StatusWithoutKeyTypes() == "HEALTH_OK", "Ceph is %s (%s)", s.Health.Status, strings.Join(s.Codes(), ", "))
+	} else {
+		expect(!slices.ContainsFunc(d.report.Phases, func(p Phase) bool { return p.Name == phaseClean }), "Ceph does not answer")
+	}
+	if d.alerts != nil {
+		active := d.alerts.active()
+		expect(active == nil, "alert %s is still active", strings.Join(active, ", "))
+	}
+	if d.missing != nil {
+		d.healthy = time.Time{}
+		return false
+	}
+	if d.healthy.IsZero() {
+		d.healthy = d.observed
+	}
+	return len(d.guests) == 0 || d.observed.Sub(d.healthy) >= settledTime
+}
+
+// interrupted ends the failure after an error, and removes the test VM.
+func (d *nodeDrill) interrupted(ctx context.Context, err error) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), vmCleanupLimit)
+	defer cancel()
+	if d.started() { // else the timer may belong to another drill
+		d.unblock(ctx)
+	}
+	state := d.Node + " did not go offline yet"
+	switch {
+	case !d.started():
+		state = d.Node + " was not changed"
+	case d.seen(phaseBack):
+		state = d.Node + " is back"
+	case d.Way == WayShutdown && !d.seen(phaseOffline):
+		state = d.Node + " may still shut down, after its guests have stopped or moved, and then stays off until you turn it on"
+	case d.Way == WayDisconnect:
+		state = fmt.Sprintf("%s may be without network, which ends without your help after %s at most", d.Node, nodes.DisconnectTime)
+	case d.seen(phaseOffline) && d.returns:
+		state = d.Node + " is offline and comes back without your help"
+	case d.seen(phaseOffline):
+		state = d.Node + " is offline until you turn it on"
+	}
+	next := "check `quorate status`"
+	if d.vm != nil {
+		rerr := errors.New("the HA manager fences the node") // and cannot stop the VM at the same time
+		if !d.seen(phaseOffline) || d.seen(phaseStarted) {
+			_, rerr = removeVM(ctx, d.c, d.vm, d.log)
+		}
+		if rerr != nil {
+			next += fmt.Sprintf("; the next drill removes the test VM %s, which still exists (%v)", d.vm.guest.SID(), rerr)
+		}
+	}
+	return operation.Unfinished(err, state, next)
+}

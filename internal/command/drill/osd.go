@@ -1,0 +1,143 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// OSDBudgets are the names in the Budget of OSDDown.
+func OSDBudgets() []string { return []string{phaseDown, phaseUp, phaseClean, BudgetPause} }
+
+// OSDDown stops an OSD, and starts it again. The error is a *RefusedError if nothing was changed.
+func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation.Budget, accept ...string) (*DrillReport, error) {
+	what := fmt.Sprintf("stop osd.%d", id)
+	c, s, unlock, err := c.Begin(ctx, fmt.Sprintf("drill osd %d", id), what)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	node, err := checkOSDDown(ctx, c, s, id, what, accept)
+	if err != nil {
+		return nil, err
+	}
+	d := &drill{c: c, log: c.Log("drill")}
+	d.failure = failure{
+		node:     node,
+		text:     fmt.Sprintf("stop osd.%d, for 10 minutes at most", id),
+		commands: []nodes.Command{nodes.ArmDrillUndo(nodes.StartOSD(id)), nodes.StopOSD(id)},
+		undo:     []nodes.Command{nodes.StartOSD(id), nodes.DisarmDrillUndo()},
+	}
+	d.report = &DrillReport{
+		Drill:    "osd",
+		Cluster:  c.Name,
+		What:     fmt.Sprintf("osd.%d of %s", id, node),
+		Observer: s.Ceph.Node,
+		Phases:   d.osdPhases(s.Ceph.Up),
+	}
+	return d.recorded(ctx, func() (*DrillReport, error) {
+		if err := d.measureWrites(ctx, s, []int{id}, budget, true); err != nil {
+			return nil, err
+		}
+		defer d.writer.abort(ctx)
+		if s, err = c.ReadState(ctx); err == nil { // the start of the writer has taken time
+			_, err = checkOSDDown(ctx, c, s, id, what, accept)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return d.runShort(ctx, budget)
+	})
+}
+
+// checkOSDDown returns the node of the OSD, and a *RefusedError if the drill must not start.
+func checkOSDDown(ctx context.Context, c *operation.Cluster, s cluster.State, id int, what string, accept []string) (node string, err error) {
+	i := slices.IndexFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.ID == id })
+	var reasons operation.Reasons
+	switch {
+	case s.Ceph.Absent:
+		reasons = operation.Because(operation.NoCeph, "the cluster has no Ceph")
+	case i < 0:
+		reasons = operation.Because(operation.NoSuchOSD, "Ceph has no osd.%d", id)
+	case !s.Ceph.OSDs[i].Up || !s.Ceph.OSDs[i].In:
+		reasons = operation.Because(operation.OSDDown, "osd.%d is not up and in; start it first", id)
+	default:
+		node = s.Ceph.OSDs[i].Node
+		reasons = append(operation.ProblemReasons(s, accept, operation.IsCeph), needSSH(ctx, c, node)...)
+		needed, unsure, err := c.OKToStop(ctx, s.Ceph.Node, []int{id})
+		if err != nil {
+			return "", err
+		}
+		if needed+unsure != "" {
+			reasons.Add(cluster.PGsWouldGoOffline, "Ceph cannot lose this OSD: %s", needed+unsure)
+		}
+	}
+	return node, operation.Refuse(what, reasons)
+}
+
+// osdPhases are the phases of an OSD that stops and starts again. up is the number of OSDs that were up before.
+func (d *drill) osdPhases(up int) []Phase {
+	ceph := func(is func(s *pve.CephStatus) bool) func(view) bool {
+		return func(v view) bool { return v.ceph != nil && is(v.ceph) }
+	}
+	var inactiveSince time.Time
+	staysInactive := func(s *pve.CephStatus) bool {
+		now := d.c.Clock.Now()
+		if !inactive(s) {
+			inactiveSince = time.Time{}
+		} else if inactiveSince.IsZero() {
+			inactiveSince = now
+		}
+		return !inactiveSince.IsZero() && now.Sub(inactiveSince) >= peeringTime
+	}
+	return []Phase{{
+		Name:     phaseDown,
+		Text:     "Ceph marks the OSD down",
+		Expected: "some seconds, or 25s if other OSDs must report it",
+		Needed:   true,
+		limit:    30 * time.Second,
+		seen:     ceph(func(s *pve.CephStatus) bool { return s.OSDMap.Up < up }),
+	}, {
+		Name: phaseDegraded,
+		Text: "placement groups are degraded",
+		seen: ceph(degraded),
+	}, {
+		Name: phaseInactive,
+		Text: "placement groups are inactive, so guests cannot use their data",
+		Bad:  true,
+		seen: ceph(staysInactive),
+	}, {
+		Name:   phaseUp,
+		Text:   "the OSD is up again",
+		Needed: true,
+		seen:   ceph(func(s *pve.CephStatus) bool { return d.seen(phaseDown) && s.OSDMap.Up >= up }),
+	}, {
+		Name:   phaseClean,
+		Text:   "all placement groups are active and clean",
+		Needed: true,
+		seen:   ceph(func(s *pve.CephStatus) bool { return d.seen(phaseUp) && !degraded(s) }),
+	}}
+}
+
+// degraded reports whether a placement group is not active and clean.
+func degraded(s *pve.CephStatus) bool {
+	n, _ := s.Dirty()
+	return n > 0
+}
+
+// inactive reports whether a placement group does not serve clients.
+func inactive(s *pve.CephStatus) bool {
+	for _, g := range s.PGMap.States {
+		if g.Count > 0 && !strings.Contains(g.Name, "active") {
+			return true
+		}
+	}
+	return false
+}

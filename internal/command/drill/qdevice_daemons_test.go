@@ -1,0 +1,62 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+func TestMain(m *testing.M) {
+	lab.Setup()
+	os.Exit(m.Run())
+}
+
+// awaitQuorum waits until a node has so many members and votes.
+func awaitQuorum(t *testing.T, l *lab.Lab, node, members, votes int) {
+	t.Helper()
+	began := time.Now()
+	what := fmt.Sprintf("pve%d to have %d members and %d votes", node, members, votes)
+	poll := wait.Poll{Clock: wait.WallClock{}, What: what, Every: time.Second, Limit: 2 * time.Minute}
+	err := poll.Until(t.Context(), func(ctx context.Context) (bool, string, error) {
+		q, err := l.Quorum(ctx, node)
+		return len(q.Members) == members && q.Total == votes && q.Quorate == (votes > 1), fmt.Sprintf("%+v %v", q, err), nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("waited %s for %s", time.Since(began).Round(time.Second), what)
+}
+
+// The faults are the firewall rules of the drills, on real corosync and qnetd. With a split, qnetd prefers pve1.
+func TestLabQuorumDeviceVotesForTheOtherNode(t *testing.T) {
+	l := lab.New(t, lab.Options{Nodes: 2, QDevice: true})
+	for _, tt := range []struct {
+		way         string
+		cut         nodes.Command
+		down, other int
+		soak        bool
+	}{
+		{WayIsolate, nodes.CutCorosync(), 1, 2, false},
+		{WayIsolate, nodes.CutCorosync(), 2, 1, true},
+		{WayDisconnect, nodes.Disconnect(), 1, 2, true},
+		{WayDisconnect, nodes.Disconnect(), 2, 1, true},
+	} {
+		t.Run(fmt.Sprint(tt.way, " ", lab.NodeName(tt.down)), func(t *testing.T) {
+			if tt.soak {
+				lab.Soak(t)
+			}
+			awaitQuorum(t, l, tt.down, 2, 3)
+			awaitQuorum(t, l, tt.other, 2, 3)
+			labShell{l, tt.down}.must(t, tt.cut)
+			defer labShell{l, tt.down}.must(t, nodes.Change("nft", "flush", "ruleset"))
+			awaitQuorum(t, l, tt.other, 1, 2)
+			awaitQuorum(t, l, tt.down, 1, 1)
+		})
+	}
+}

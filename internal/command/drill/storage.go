@@ -1,0 +1,273 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/command/drill/rbdwriter"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// Limits of the load.
+const (
+	maxLoadRate = 500 // MiB/s
+	minLoadTime = 5 * time.Second
+	maxLoadTime = 10 * time.Minute
+	loadSize    = 256 << 20
+	loadLease   = 15 * time.Second // the writer stops the load after this time without an order
+	blindLimit  = 10 * time.Second // the drill stops the load after this time without the state of the cluster
+)
+
+// StorageBudgets are the names in the Budget of a Storage.
+func StorageBudgets() []string { return []string{budgetLoad, budgetRest, BudgetPause} }
+
+// A Storage is a drill that measures the latency of a storage at rest, and under a limited load.
+type Storage struct {
+	Storage string        // "" for the first one of type rbd
+	Node    string        // that writes; "" for the first one with OSDs
+	Rate    int           // of the load, in MiB/s
+	Time    time.Duration // at rest, and again under load
+	Accept  []string      // risks, see Acceptable
+	Budget  operation.Budget
+}
+
+// Validate returns an error if the load is outside its limits.
+func (s Storage) Validate() error {
+	switch {
+	case s.Rate < 1 || s.Rate > maxLoadRate:
+		return &engine.UsageError{Text: fmt.Sprintf("--rate %d: give a number of MiB/s from 1 to %d", s.Rate, maxLoadRate)}
+	case s.Time < minLoadTime || s.Time > maxLoadTime:
+		return &engine.UsageError{Text: fmt.Sprintf("--time %s: give a time from %s to %s", s.Time, minLoadTime, maxLoadTime)}
+	}
+	return nil
+}
+
+// A LoadResult is the load of a Storage, as it was written.
+type LoadResult struct {
+	Limit   int64             `json:"limitBytesPerSecond"`
+	Size    int64             `json:"imageBytes"`
+	Bytes   int64             `json:"bytes"` // that Ceph has acknowledged
+	Seconds operation.Seconds `json:"seconds"`
+	Stopped string            `json:"stopped,omitempty"` // why it has ended early, or has not started
+}
+
+func (l *LoadResult) row() Row {
+	row := Row{Mark: "ok", Name: "rate", Took: &l.Seconds, Expected: fmt.Sprintf("%d MiB/s", l.Limit>>20)}
+	var rate float64
+	if l.Seconds > 0 {
+		rate = float64(l.Bytes) / float64(l.Seconds)
+	}
+	row.Text = fmt.Sprintf("the load wrote %.1f MiB/s to an image of %d MiB", rate/(1<<20), l.Size>>20)
+	switch {
+	case l.Stopped != "":
+		row.Mark = "FAIL"
+		row.Text += ", and was stopped"
+	case rate < 0.9*float64(l.Limit):
+		row.Mark = "slow"
+	}
+	return row
+}
+
+// A storageDrill is a Storage that runs.
+type storageDrill struct {
+	drill
+	Storage
+	before  view      // the drill stops if the cluster becomes worse than this
+	checked time.Time // when it was last seen not to be worse
+}
+
+// RunStorage measures the latency of a storage. The error is a *RefusedError if nothing was changed.
+func RunStorage(ctx context.Context, c *operation.Cluster, o Storage) (*DrillReport, error) {
+	if err := o.Validate(); err != nil {
+		return nil, err
+	}
+	const what = "measure the storage"
+	c, s, unlock, err := c.Begin(ctx, "drill storage", what)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	d := &storageDrill{Storage: o, drill: drill{c: c, log: c.Log("drill")}}
+	d.report = &DrillReport{
+		Drill:    "storage",
+		Cluster:  c.Name,
+		Observer: cmp.Or(s.Ceph.Node, s.Reader),
+		Phases:   []Phase{},
+		Load:     &LoadResult{Limit: int64(o.Rate) << 20, Size: loadSize},
+	}
+	if err := operation.Refuse(what, o.reasons(s)); err != nil {
+		return nil, err
+	}
+	refuse := func(err error) error {
+		if unavailable, ok := errors.AsType[*unavailableError](err); ok {
+			return operation.Refuse(what, operation.Because(operation.NoWriter, "%s", unavailable.why))
+		}
+		return err
+	}
+	pool, err := o.pool(ctx, c, s)
+	if err != nil {
+		return nil, refuse(err)
+	}
+	d.report.What = pool.Storage
+	return d.recorded(ctx, func() (*DrillReport, error) {
+		if err := d.start(ctx, s, pool); err != nil {
+			return nil, refuse(err)
+		}
+		defer d.writer.abort(ctx)
+		return d.run(ctx)
+	})
+}
+
+func (o Storage) reasons(s cluster.State) operation.Reasons {
+	if s.Ceph.Absent {
+		return operation.Because(operation.NoCeph, "the cluster has no Ceph, so nothing can be measured")
+	}
+	if o.Node != "" {
+		if reasons := operation.OfflineReasons(s, o.Node); reasons != nil {
+			return reasons
+		}
+	}
+	return operation.ProblemReasons(s, o.Accept, func(string) bool { return true })
+}
+
+// pool is that of the storage to measure.
+func (o Storage) pool(ctx context.Context, c *operation.Cluster, s cluster.State) (rbdwriter.Pool, error) {
+	pools, err := rbdPools(ctx, c, s)
+	if err != nil {
+		return rbdwriter.Pool{}, err
+	}
+	var names []string
+	for _, p := range pools {
+		if o.Storage == "" || o.Storage == p.Storage {
+			return p, nil
+		}
+		names = append(names, p.Storage)
+	}
+	return rbdwriter.Pool{}, &unavailableError{fmt.Sprintf("%s is no storage of type rbd on the Ceph of this cluster; use one of %s",
+		o.Storage, strings.Join(names, ", "))}
+}
+
+// start notes the state of the cluster, and starts the writer.
+func (d *storageDrill) start(ctx context.Context, s cluster.State, pool rbdwriter.Pool) (err error) {
+	if d.before, err = d.view(ctx); err != nil {
+		return err
+	}
+	if d.before.ceph == nil {
+		return &unavailableError{"Ceph does not answer; check `ceph status`"}
+	}
+	plan := rbdwriter.NewPlan([]rbdwriter.Pool{pool}, s.Ceph.Num)
+	plan.Load = &rbdwriter.Load{BytesPerSecond: d.report.Load.Limit, Size: loadSize, Seconds: d.Time.Seconds(), Lease: loadLease.Seconds()}
+	candidates := writerNodes(d.c, s)
+	if d.Node != "" {
+		candidates = []string{d.Node}
+	}
+	d.writer, err = startWriter(ctx, d.c, d.log, candidates, plan)
+	return err
+}
+
+func (d *storageDrill) run(ctx context.Context) (*DrillReport, error) {
+	r := d.report
+	r.At = d.c.Clock.Now()
+	d.checked = r.At
+	d.log.Change(d.writer.node, fmt.Sprintf("measure at rest for %s", d.Time))
+	err := d.watch(ctx, rbdwriter.OrderWrite, func() bool { return d.c.Clock.Now().Sub(r.At) >= d.Time })
+	if err == nil {
+		d.log.Change(d.writer.node, fmt.Sprintf("write %d MiB/s for %s to a second image of %d MiB", d.Rate, d.Time, loadSize>>20))
+		err = d.watch(ctx, rbdwriter.OrderLoad, func() bool { return d.writer.state.Load != nil && d.writer.state.Load.Stage == rbdwriter.LoadDone })
+	}
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	if err != nil {
+		r.Load.Stopped = err.Error()
+		r.Failed = append(r.Failed, "the drill has stopped early: "+err.Error())
+		d.log.Change(d.writer.node, "stop: "+err.Error())
+	}
+	d.writer.finish(ctx, r)
+	r.addLoad(d.writer.state)
+	if err == nil && r.Writes.Latency != nil && r.Writes.UnderLoad == nil {
+		r.Failed = append(r.Failed, "no write was measured under load")
+	}
+	r.Over = r.exceeded(d.Budget, nil)
+	return r, ctx.Err()
+}
+
+// addLoad adds the load from the last state of the writer.
+func (r *DrillReport) addLoad(s rbdwriter.State) {
+	load := s.Load
+	if load == nil {
+		return
+	}
+	r.Load.Bytes = load.Bytes
+	r.Load.Seconds = *operation.SecondsOf(time.Duration(load.Seconds * float64(time.Second)))
+	if load.Errors > 0 {
+		r.Failed = append(r.Failed, fmt.Sprintf("writes of the load that Ceph answered with an error: %d", load.Errors))
+	}
+	if load.Waiting > 0 && s.Result != nil { // only a writer with a result has waited for them
+		r.Failed = append(r.Failed, fmt.Sprintf("writes of the load that still hang: %d", load.Waiting))
+	}
+}
+
+// watch gives an order every second until done, but only after it has seen that the cluster is not worse than before. The error
+// says why the drill has to stop.
+func (d *storageDrill) watch(ctx context.Context, order rbdwriter.Order, done func() bool) error {
+	p := wait.Poll{Clock: d.c.Clock, What: "the writer", Every: time.Second, Limit: d.Time + time.Minute}
+	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
+		var v view
+		err := operation.Within(ctx, blindLimit, func(ctx context.Context) (err error) {
+			v, err = d.viewWithCeph(ctx)
+			return err
+		})
+		if err == nil {
+			if why := worse(d.before, v); why != "" {
+				return false, "", errors.New(why)
+			}
+			err = d.writer.tell(ctx, order)
+		}
+		switch state := d.writer.state; {
+		case err != nil && d.c.Clock.Now().Sub(d.checked) >= blindLimit:
+			return false, "", fmt.Errorf("the state of the cluster has been unknown for %s: %w", blindLimit, err)
+		case err != nil:
+			return false, err.Error(), nil
+		case state.Ended():
+			return false, "", d.writer.whyEnded()
+		case state.Load != nil && state.Load.Stage == rbdwriter.LoadStopped:
+			return false, "", fmt.Errorf("the writer has stopped the load, after an error or %s without an order", loadLease)
+		}
+		d.checked = d.c.Clock.Now()
+		return done(), "", nil
+	})
+}
+
+// worse says how the cluster has become less healthy, "" if it has not. Problems from before were accepted.
+func worse(before, now view) string {
+	for _, n := range before.Nodes {
+		if _, online := now.Has(n.Name); n.Online.V && !online {
+			return n.Name + " is offline"
+		}
+	}
+	added := slices.DeleteFunc(now.ceph.Codes(), func(code string) bool { return slices.Contains(before.ceph.Codes(), code) })
+	switch status := now.ceph.StatusWithoutKeyTypes(); {
+	case len(added) > 0 || status == "HEALTH_ERR" && before.ceph.StatusWithoutKeyTypes() != status:
+		return "Ceph is " + now.ceph.Health.Status + operation.Brackets(strings.Join(added, ", "))
+	case now.ceph.OSDMap.Up < before.ceph.OSDMap.Up:
+		return "an OSD is down"
+	case inactive(now.ceph) && !inactive(before.ceph):
+		return "placement groups are inactive"
+	}
+	for _, s := range now.ha.Services {
+		if was, _ := before.ha.Service(s.SID); s.State == pve.HAServiceError && was.State != s.State {
+			return "the HA state of " + s.SID + " is error"
+		}
+	}
+	return ""
+}

@@ -1,0 +1,243 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// The test VM, and its time limits.
+const (
+	drillVMName    = "quorate-drill" // name and tag of a test VM
+	drillMemory    = 512 << 20
+	drillData      = 1 << 20 // bytes on its disk, which have to be unchanged at the end
+	serviceLimit   = 3 * time.Minute
+	vmCleanupLimit = 10 * time.Minute
+)
+
+// isDrillVM reports whether a guest is a test VM, also one of another drill.
+func isDrillVM(g pve.Guest) bool {
+	tags := strings.FieldsFunc(g.Tags, func(r rune) bool { return r == ';' || r == ',' || r == ' ' })
+	return g.Kind == "qemu" && g.Name == drillVMName && slices.Contains(tags, drillVMName)
+}
+
+// A drillVM is a small VM under HA, without an operating system.
+type drillVM struct {
+	guest pve.Guest
+	image string // with its pool and namespace
+	sum   string // SHA-256 of the image, "" if there is no data to check
+}
+
+// createTestVM creates a test VM, and waits until the HA manager has started it. If it returns a VM with an error, the VM exists.
+// A slow VM needs some seconds to migrate, although it uses little memory.
+func createTestVM(
+	ctx context.Context, c *operation.Cluster, s cluster.State, node string, slow bool, log *operation.EventLog,
+) (vm *drillVM, err error) {
+	api := c.Nodes.API(s.Reader)
+	storage, place, err := c.RBDStorage(ctx, s.Reader)
+	if err != nil {
+		return nil, err
+	}
+	id, err := pve.Read[pve.Int](ctx, api, "/cluster/nextid")
+	if err != nil {
+		return nil, err
+	}
+	status, err := pve.Read[struct {
+		CPU struct {
+			HVM pve.Text `json:"hvm"` // "1" if the CPU supports virtualization, which that of a virtual node often does not
+		} `json:"cpuinfo"`
+	}](ctx, c.Nodes.API(node), "/nodes/"+node+"/status")
+	if err != nil {
+		return nil, err
+	}
+	vm = &drillVM{
+		guest: pve.Guest{VMID: int(id.V), Kind: "qemu", Name: drillVMName, Node: node, Memory: drillMemory, Tags: drillVMName},
+	}
+	sid := vm.guest.SID()
+	log.Change(node, fmt.Sprintf("create the test VM %s with a disk on %s", sid, storage))
+	p := pve.Params{
+		"vmid": id.V, "name": drillVMName, "tags": drillVMName, "memory": "512", "cores": 1,
+		"ostype": "l26", "scsihw": "virtio-scsi-single", "scsi0": storage + ":1",
+	}
+	if slow {
+		p["migrate_speed"] = 1 // MB/s
+	}
+	if status.CPU.HVM != "1" {
+		p["kvm"] = 0
+	}
+	if err := c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "POST", "/nodes/"+node+"/qemu", p, log.Reporter); err != nil {
+		return vm, fmt.Errorf("cannot create the test VM %s: %w", sid, err)
+	}
+	config, err := pve.Read[pve.Settings](ctx, api, fmt.Sprintf("/nodes/%s/qemu/%d/config", node, id.V))
+	if err != nil {
+		return vm, err
+	}
+	disk, _, _ := strings.Cut(config["scsi0"], ",")
+	_, name, _ := strings.Cut(disk, ":")
+	vm.image = place + "/" + name
+	if err := fillEmptyImage(ctx, c.Nodes.Shell(s.Ceph.Node), vm.image); err != nil {
+		return vm, err
+	}
+	if vm.sum, err = checksum(ctx, c, s.Ceph.Node, vm); err != nil {
+		return vm, err
+	}
+	resource := pve.Params{"sid": sid, "state": "started", "comment": drillVMName}
+	if err := api.Do(ctx, "POST", "/cluster/ha/resources", resource, nil); err != nil {
+		return vm, err
+	}
+	log.Progress(node, "waiting for the HA manager to start "+sid)
+	return vm, c.WaitService(ctx, sid, serviceLimit, func(ctx context.Context, v pve.HAService) (bool, error) {
+		if v.State == pve.HAServiceError {
+			return false, fmt.Errorf("the HA manager could not start %s%s", sid, startError(ctx, c, s.Reader, vm.guest))
+		}
+		return v.State == pve.HAServiceStarted && v.Running && v.Node == node, nil
+	})
+}
+
+// fillEmptyImage writes random data to an image that reads as zeros. An image with data can be the disk of another guest.
+func fillEmptyImage(ctx context.Context, shell nodes.Shell, image string) error {
+	out, err := shell.Run(ctx, nodes.ImageExtents(image))
+	if err != nil {
+		return fmt.Errorf("cannot read image %s: %w", image, err)
+	}
+	var extents []struct{}
+	if err := json.Unmarshal([]byte(out.Stdout), &extents); err != nil {
+		return fmt.Errorf("cannot read the extents of image %s: %w", image, err)
+	}
+	if len(extents) > 0 {
+		return fmt.Errorf("image %s already has data, so the drill does not write to it; check the pool and the namespace of the storage", image)
+	}
+	data := make([]byte, drillData)
+	_, _ = rand.Read(data) // never fails
+	if _, err := shell.Run(ctx, nodes.FillImage(image, data)); err != nil {
+		return fmt.Errorf("cannot write data to %s: %w", image, err)
+	}
+	return nil
+}
+
+// startError is the error of the last start of a guest, as the end of a sentence; "" if it is unknown.
+func startError(ctx context.Context, c *operation.Cluster, reader string, g pve.Guest) string {
+	all, _ := c.ClusterTasks(ctx, reader)
+	for _, t := range all {
+		if t.Type == "qmstart" && string(t.ID) == fmt.Sprint(g.VMID) && t.Failed() {
+			return fmt.Sprintf(": the start on %s ended with %q", t.Node, t.Status)
+		}
+	}
+	return ""
+}
+
+// noData is the SHA-256 of nothing. A failed export has it.
+const noData = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+
+// checksum is the SHA-256 of the image of a VM, which must not run.
+func checksum(ctx context.Context, c *operation.Cluster, node string, vm *drillVM) (string, error) {
+	out, err := c.Nodes.Shell(node).Run(ctx, nodes.SumImage(vm.image))
+	if err != nil {
+		return "", fmt.Errorf("cannot read image %s: %w", vm.image, err)
+	}
+	sum, _, _ := strings.Cut(out.Stdout, " ")
+	if len(sum) != len(noData) || sum == noData {
+		return "", fmt.Errorf("cannot read image %s: %s", vm.image, cmp.Or(strings.TrimSpace(out.Stderr), "no data"))
+	}
+	return sum, nil
+}
+
+// removeVM stops and removes a test VM. same is whether its data is unchanged, nil if that is unknown. A VM with changed data is
+// kept.
+func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *operation.EventLog) (same *bool, err error) {
+	s, err := c.ReadState(ctx)
+	if err != nil {
+		return nil, err
+	}
+	g, exists := s.Guest(vm.guest.VMID)
+	if !exists {
+		return nil, nil
+	}
+	sid := g.SID()
+	api := c.Nodes.API(s.Reader)
+	if !isDrillVM(g) && g.Name != "" { // a VM that could not be created completely may have no name
+		return nil, fmt.Errorf("%s has the name %q, so it is no test VM of a drill", sid, g.Name)
+	}
+	log.Change(g.Node, "remove the test VM "+sid)
+	if _, ha := s.HA.Service(sid); ha {
+		// The request "disabled" stops the VM, and also ends its HA state "error".
+		if err := api.Do(ctx, "PUT", "/cluster/ha/resources/"+sid, pve.Params{"state": "disabled"}, nil); err != nil {
+			return nil, err
+		}
+		stopped := func(_ context.Context, v pve.HAService) (bool, error) {
+			return v.State == pve.HAServiceStopped || !v.Known, nil
+		}
+		if err := c.WaitService(ctx, sid, serviceLimit, stopped); err != nil {
+			return nil, err
+		}
+		if err := api.Do(ctx, "DELETE", "/cluster/ha/resources/"+sid, nil, nil); err != nil {
+			return nil, err
+		}
+	} else if g.Status == "running" {
+		path := fmt.Sprintf("/nodes/%s/qemu/%d/status/stop", g.Node, g.VMID)
+		if err := c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "POST", path, nil, log.Reporter); err != nil {
+			return nil, err
+		}
+	}
+	if vm.sum != "" {
+		sum, err := checksum(ctx, c, s.Ceph.Node, vm)
+		if err != nil {
+			return nil, err
+		}
+		equal := sum == vm.sum
+		same = &equal
+		if !equal {
+			return same, errors.New("the data on its disk has changed, so the VM is kept")
+		}
+	}
+	now, err := c.FindGuest(ctx, g.VMID) // the HA manager can have moved it
+	if err != nil {
+		return same, err
+	}
+	if now.Lock == migrationLock { // the VM is off, so no migration runs
+		if err := c.Run(ctx, now.Node, nodes.UnlockVM(g.VMID)); err != nil {
+			return same, err
+		}
+	}
+	path := fmt.Sprintf("/nodes/%s/qemu/%d?purge=1", now.Node, g.VMID)
+	return same, c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "DELETE", path, nil, log.Reporter)
+}
+
+// discardVM removes a test VM after an error in the preparation of a drill. vm can be nil.
+func discardVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *operation.EventLog, err error) error {
+	if vm == nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), vmCleanupLimit)
+	defer cancel()
+	if _, rerr := removeVM(ctx, c, &drillVM{guest: vm.guest}, log); rerr != nil {
+		return operation.Unfinished(err, fmt.Sprintf("the test VM %s still exists (%v)", vm.guest.SID(), rerr),
+			"remove this VM, or start another drill, which removes it")
+	}
+	return fmt.Errorf("no node was taken down, and the test VM was removed: %w", err)
+}
+
+// removeOldVMs removes the test VMs of drills that were killed.
+func removeOldVMs(ctx context.Context, c *operation.Cluster, s cluster.State, log *operation.EventLog) error {
+	for _, g := range s.Guests {
+		if !isDrillVM(g) {
+			continue
+		}
+		log.Progress(g.Node, fmt.Sprintf("the test VM %s of an earlier drill still exists", g.SID()))
+		if _, err := removeVM(ctx, c, &drillVM{guest: g}, log); err != nil {
+			return fmt.Errorf("cannot remove the test VM %s of an earlier drill: %w", g.SID(), err)
+		}
+	}
+	return nil
+}

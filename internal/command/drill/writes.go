@@ -1,0 +1,197 @@
+package drill
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/command/drill/rbdwriter"
+	"github.com/quorate/quorate/internal/operation"
+)
+
+// Names in a Budget that are about the latency of writes.
+const (
+	BudgetPause = "pause" // the longest time that a write has waited
+	budgetRest  = "rest"  // the 99th percentile at rest
+	budgetLoad  = "load"  // the 99th percentile under load
+)
+
+// A Latency is a time in seconds, exact to a microsecond.
+type Latency float64
+
+func latencyOf(seconds float64) Latency { return Latency(Latency(seconds).Duration().Seconds()) }
+
+// Duration is l in microseconds.
+func (l Latency) Duration() time.Duration {
+	return time.Duration(float64(l) * float64(time.Second)).Round(time.Microsecond)
+}
+
+// String has about three digits.
+func (l Latency) String() string {
+	d, unit := l.Duration(), 10*time.Microsecond
+	for d >= 1000*unit && unit < time.Second {
+		unit *= 10
+	}
+	if d < time.Millisecond {
+		return fmt.Sprintf("%.2fms", d.Seconds()*1000)
+	}
+	return d.Round(unit).String()
+}
+
+// Latencies describe how long writes have waited. A write that still hangs at the end counts with its time until then.
+type Latencies struct {
+	Count  int     `json:"count"`
+	Median Latency `json:"medianSeconds"`
+	P99    Latency `json:"p99Seconds"`
+	Pause  Latency `json:"pauseSeconds"` // the longest one
+}
+
+func latenciesOf(s *rbdwriter.Series) *Latencies {
+	if s == nil {
+		return nil
+	}
+	return &Latencies{Count: s.Count, Median: latencyOf(s.Median), P99: latencyOf(s.P99), Pause: latencyOf(s.Longest)}
+}
+
+// Writes are what a client of Ceph has felt during a drill. Exactly one of NotMeasured, Error and Latency is set.
+type Writes struct {
+	NotMeasured string `json:"notMeasured,omitempty"` // why no writer could start
+	Error       string `json:"error,omitempty"`       // why the writer has no result; the drill has then failed
+
+	Node        string `json:"node,omitempty"`
+	Storage     string `json:"storage,omitempty"`
+	Image       string `json:"image,omitempty"`
+	PGs         int    `json:"pgs,omitempty"`         // with data of the image
+	AffectedPGs int    `json:"affectedPGs,omitempty"` // those of them on the OSDs that failed
+
+	Latency   *Latencies   `json:"latency,omitempty"`   // in the drill storage: at rest
+	UnderLoad *Latencies   `json:"underLoad,omitempty"` // only in the drill storage
+	Counts    *WriteCounts `json:"counts,omitempty"`
+}
+
+// WriteCounts say what became of the writes.
+type WriteCounts struct {
+	Acknowledged int `json:"acknowledged"` // with those of the warm-up, whose latency does not count
+	Hanging      int `json:"hanging"`      // without an answer at the end
+	Errors       int `json:"errors"`       // of writes and reads
+	Lost         int `json:"lost"`         // acknowledged, but a read returned other data
+	Unread       int `json:"unread"`       // acknowledged, but could not be read back
+}
+
+// newWrites converts the last state of a writer. err says why it has no result.
+func newWrites(node string, s rbdwriter.State, err error) *Writes {
+	w := &Writes{Node: node, Storage: s.Storage, Image: s.Image, PGs: s.PGs, AffectedPGs: s.AffectedPGs}
+	switch r := s.Result; {
+	case err != nil:
+		w.Error = err.Error()
+	case r.Rest == nil:
+		w.Error = "the writer has measured no write"
+	default:
+		w.Latency = latenciesOf(r.Rest)
+		w.UnderLoad = latenciesOf(r.Load)
+		w.Counts = &WriteCounts{Acknowledged: r.Acknowledged, Hanging: r.Hanging, Errors: r.Errors, Lost: r.Lost, Unread: r.Unread}
+	}
+	return w
+}
+
+// failures are the sentences for DrillReport.Failed.
+func (w *Writes) failures() (all []string) {
+	if w.Error != "" {
+		return []string{fmt.Sprintf("the writes from %s have no result: %s", w.Node, w.Error)}
+	}
+	add := func(count int, text string) {
+		if count > 0 {
+			all = append(all, fmt.Sprintf("%s: %d", text, count))
+		}
+	}
+	add(w.Counts.Lost, "Ceph has lost data; check `ceph health detail` and the write caches of the disks. Acknowledged writes that were read back with other data")
+	add(w.Counts.Hanging, "writes that still hang")
+	add(w.Counts.Errors, "requests that Ceph answered with an error")
+	add(w.Counts.Unread, "acknowledged writes that could not be read back")
+	return all
+}
+
+// latencies are the measured values, by their names in a Budget.
+func (w *Writes) latencies() map[string]Latency {
+	all := map[string]Latency{}
+	if w == nil || w.Latency == nil {
+		return all
+	}
+	all[budgetRest] = w.Latency.P99
+	all[BudgetPause] = w.Latency.Pause
+	if l := w.UnderLoad; l != nil {
+		all[budgetLoad] = l.P99
+		all[BudgetPause] = max(w.Latency.Pause, l.Pause)
+	}
+	return all
+}
+
+// exceeded is operation.Exceeded, and compares the latencies without rounding them to milliseconds.
+func (r *DrillReport) exceeded(b operation.Budget, measured map[string]*operation.Seconds) []string {
+	latencies := r.Writes.latencies()
+	others := operation.Budget{}
+	var over []string
+	for _, name := range slices.Sorted(maps.Keys(b)) {
+		switch took, known := latencies[name]; {
+		case !known:
+			others[name] = b[name]
+		case took.Duration() > b[name]:
+			r.slow = append(r.slow, name)
+			over = append(over, fmt.Sprintf("%s: %s, budget %s", name, took, b[name]))
+		}
+	}
+	return append(operation.Exceeded(others, measured), over...)
+}
+
+func markOf(ok bool) string {
+	if ok {
+		return "ok"
+	}
+	return "FAIL"
+}
+
+// writeRows are the lines of the report about the writes.
+func (r *DrillReport) writeRows() (rows []Row) {
+	w := r.Writes
+	switch {
+	case w == nil:
+		return nil
+	case w.NotMeasured != "":
+		return []Row{{Mark: "-", Name: "writes", Text: "not measured: " + w.NotMeasured, noTime: true}}
+	case w.Latency == nil || w.Counts == nil:
+		return []Row{{Mark: "FAIL", Name: "writes", Text: "no result: " + w.Error, noTime: true}}
+	}
+	n := w.Counts
+	latencyRow := func(name string, ok bool, l Latency, text string) {
+		mark := markOf(ok && !slices.Contains(r.slow, name))
+		rows = append(rows, Row{Mark: mark, Name: name, Took: operation.SecondsOf(l.Duration()), Text: text, latency: &l})
+	}
+	describe := func(l *Latencies) string {
+		return fmt.Sprintf("99th percentile of %d writes of 4 KiB from %s, median %s", l.Count, w.Node, l.Median)
+	}
+	if r.Load == nil {
+		latencyRow("writes", n.Errors == 0, w.Latency.P99, describe(w.Latency))
+	} else {
+		latencyRow(budgetRest, n.Errors == 0, w.Latency.P99, describe(w.Latency))
+		if w.UnderLoad != nil {
+			latencyRow(budgetLoad, n.Errors == 0 && r.Load.Stopped == "", w.UnderLoad.P99, describe(w.UnderLoad))
+		}
+		rows = append(rows, r.Load.row())
+	}
+	text := fmt.Sprintf("longest wait of a write; the test image on %s is in %d placement groups", w.Storage, w.PGs)
+	if w.AffectedPGs > 0 {
+		text += fmt.Sprintf(", %d of them on the tested OSDs", w.AffectedPGs)
+	}
+	if n.Hanging > 0 {
+		text = fmt.Sprintf("at least; writes that still hang: %d", n.Hanging)
+	}
+	latencyRow(BudgetPause, n.Hanging == 0, w.latencies()[BudgetPause], text)
+	var wrong string
+	if n.Lost > 0 || n.Unread > 0 {
+		wrong = fmt.Sprintf("of %d acknowledged writes, %d were LOST and %d could not be read", n.Acknowledged, n.Lost, n.Unread)
+	}
+	text = cmp.Or(wrong, fmt.Sprintf("all %d acknowledged writes were read back unchanged", n.Acknowledged))
+	return append(rows, Row{Mark: markOf(wrong == ""), Name: "read-back", Text: text, noTime: true})
+}

@@ -1,0 +1,125 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// A MigrationBench moves a VM back and forth between two nodes, while the VM writes to its memory.
+type MigrationBench struct {
+	VMID   int
+	Nodes  [2]string
+	Rounds int   // back and forth, for each rate
+	Rates  []int // MiB/s that the VM writes
+	Probe  operation.Prober
+	Accept []string
+}
+
+// loadLimit ends the memory load in the VM if this program cannot.
+const loadLimit = time.Hour
+
+// Bench measures live migrations. Ceph must be healthy, because its recovery would change the result. At the end the
+// VM is on its first node again.
+func Bench(ctx context.Context, c *operation.Cluster, b MigrationBench) (*BenchReport, error) {
+	if b.Rounds < 1 || b.Nodes[0] == b.Nodes[1] || slices.ContainsFunc(b.Rates, func(r int) bool { return r < 0 || r > 10000 }) {
+		return nil, &engine.UsageError{Text: "--bench needs two different nodes, one round or more, and --writes from 0 to 10000 MiB/s"}
+	}
+	what := fmt.Sprintf("migrate guest %d repeatedly between %s and %s", b.VMID, b.Nodes[0], b.Nodes[1])
+	c, s, unlock, err := c.Begin(ctx, what, what)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	g, reasons, err := benchReasons(ctx, c, s, b)
+	if err := cmp.Or(err, operation.Refuse(what, reasons)); err != nil {
+		return nil, err
+	}
+	r := &BenchReport{Guest: g.SID()}
+	for _, rate := range b.Rates {
+		if err = benchRate(ctx, c, b, rate, g, r); err != nil {
+			break
+		}
+	}
+	var unfinishedMove *operation.UnfinishedError
+	if len(r.Runs) > 0 && err != nil || errors.As(err, &unfinishedMove) {
+		all := 2 * b.Rounds * len(b.Rates)
+		state := fmt.Sprintf("%d of %d migrations are done; %s was on %s before the first one", len(r.Runs), all, g.SID(), g.Node)
+		err = operation.Unfinished(err, state, fmt.Sprintf("move the guest back with `quorate migrate %d %s`", g.VMID, g.Node))
+	}
+	return r, err
+}
+
+// benchRate adds the migrations with one memory load to r.
+func benchRate(ctx context.Context, c *operation.Cluster, b MigrationBench, rate int, g pve.Guest, r *BenchReport) error {
+	log := c.Log("bench")
+	at := g.Node
+	if rate > 0 {
+		if err := c.Run(ctx, at, nodes.WriteGuestMemory(b.VMID, rate, loadLimit)); err != nil {
+			return fmt.Errorf("cannot start the memory load in %s: %w", r.Guest, err)
+		}
+		defer func() {
+			ctx, cancel := operation.AfterEnd(ctx)
+			defer cancel()
+			if err := c.Run(ctx, at, nodes.StopWritingGuestMemory(b.VMID)); err != nil {
+				log.Warning(at, "",
+					fmt.Sprintf("cannot stop the memory load in %s, which ends within %s: %v", r.Guest, loadLimit, err), nil)
+			}
+		}()
+	}
+	for i := range 2 * b.Rounds {
+		to := b.Nodes[0]
+		if to == at {
+			to = b.Nodes[1]
+		}
+		log.Progress(at, fmt.Sprintf("migration %d of %d with a memory load of %d MiB/s", i+1, 2*b.Rounds, rate))
+		m, err := Run(ctx, c, Move{VMID: b.VMID, Target: to, Probe: b.Probe, Accept: b.Accept})
+		if err != nil {
+			return err
+		}
+		at = to
+		run := MigrationRun{Rate: rate, To: to, MoveReport: m}
+		if s := m.Duration.Duration().Seconds(); s > 0 {
+			run.Throughput = float64(m.Transferred) / s
+		}
+		r.Runs = append(r.Runs, run)
+	}
+	return nil
+}
+
+// benchReasons are the reasons why a bench cannot start.
+func benchReasons(
+	ctx context.Context, c *operation.Cluster, s cluster.State, b MigrationBench,
+) (_ pve.Guest, reasons operation.Reasons, err error) {
+	reasons = operation.ProblemReasons(s, b.Accept, operation.IsCeph)
+	listed, ok := s.Guest(b.VMID)
+	g := operation.GuestStatus{Guest: listed}
+	if listed.Kind == "qemu" {
+		g, err = c.GuestStatus(ctx, listed)
+	}
+	switch {
+	case !ok:
+		reasons.Add(operation.NoSuchGuest, "the cluster has no guest %d", b.VMID)
+	case g.Kind != "qemu" || g.Status != "running":
+		reasons.Add(operation.GuestNotRunning,
+			"%s is not a running VM, and only running VMs can move live; choose another guest, or start it", g.SID())
+	case !slices.Contains(b.Nodes[:], g.Node):
+		reasons.Add(operation.GuestOnOtherNode, "%s is on %s; give this node as one of the two nodes", g.SID(), g.Node)
+	case slices.ContainsFunc(b.Rates, func(r int) bool { return r > 0 }):
+		if err := c.Run(ctx, g.Node, nodes.AskGuestAgent(b.VMID)); err != nil {
+			reasons.Add(operation.GuestAgentSilent,
+				"the guest agent of %s does not answer, and --writes needs it; "+
+					"install qemu-guest-agent in the guest and enable it in the options of the VM, or omit --writes (%v)", g.SID(), err)
+		}
+	}
+	return g.Guest, reasons, err
+}

@@ -1,0 +1,143 @@
+package migrate
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// preconditions are the reply of GET /nodes/NODE/qemu/VMID/migrate.
+type preconditions struct {
+	Running pve.Bool                              `json:"running"`
+	Allowed *[]string                             `json:"allowed_nodes"` // before Proxmox VE 9 only for stopped guests
+	Refused map[string]map[string]json.RawMessage `json:"not_allowed_nodes"`
+	Disks   []localDisk                           `json:"local_disks"`
+	Local   []string                              `json:"local_resources"` // devices such as usb0; can include mapped ones
+	Mapped  map[string]struct {
+		Name string   `json:"name"`
+		Live pve.Bool `json:"live-migration"` // the VM can move while it runs
+	} `json:"mapped-resource-info"`
+}
+
+// A localDisk is a volume that exists only on the node of the guest.
+type localDisk struct {
+	VolID     string          `json:"volid"`
+	CDROM     pve.Bool        `json:"cdrom"`
+	CloudInit pve.Bool        `json:"is_cloudinit"`
+	TPM       pve.Bool        `json:"is_tpmstate"`
+	Unused    pve.Bool        `json:"is_unused"`
+	Attached  pve.Bool        `json:"is_attached"`
+	Snapshots json.RawMessage `json:"referenced_in_snapshot"`
+}
+
+// vmReasons follow PVE::QemuMigrate, prepare. The HA manager moves a VM also away from its replicas and devices.
+func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, ha bool) (reasons operation.Reasons, err error) {
+	api := c.Nodes.API(g.Node)
+	p, err := pve.Read[preconditions](ctx, api, fmt.Sprintf("/nodes/%s/qemu/%d/migrate?target=%s", g.Node, g.VMID, m.Target))
+	if err != nil {
+		return nil, err
+	}
+	for _, device := range p.Local {
+		if _, mapped := p.Mapped[device]; mapped {
+			continue
+		}
+		if ha {
+			reasons = append(reasons, operation.UnlessAccepted(m.Accept, operation.AcceptDevices,
+				operation.LocalDevice, "the VM uses the local device %s, which %s may not have", device, m.Target)...)
+		} else {
+			reasons.Add(operation.LocalDevice,
+				"the VM uses the local device %s, and Proxmox VE cannot move such a VM; remove the device first", device)
+		}
+	}
+	for _, device := range slices.Sorted(maps.Keys(p.Mapped)) {
+		if d := p.Mapped[device]; p.Running.V && !d.Live.V {
+			reasons.Add(operation.LocalDevice, "the VM uses %s (mapped device %s) and can move only while it is stopped", device, d.Name)
+		}
+	}
+	if p.Running.V {
+		if reasons, err = cpuReasons(ctx, c, g, m, reasons); err != nil {
+			return nil, err
+		}
+	}
+	var replicas []string // nodes to which storage replication copies the disks
+	if len(p.Disks) > 0 {
+		jobs, err := pve.Read[[]pve.ReplicationJob](ctx, api, "/cluster/replication")
+		if err != nil {
+			return nil, err
+		}
+		for _, j := range jobs {
+			if int(j.Guest.V) == g.VMID {
+				replicas = append(replicas, j.Target)
+			}
+		}
+	}
+	replicated := slices.Contains(replicas, m.Target)
+	if p.Running.V && !ha && !replicated && len(replicas) > 0 {
+		reasons.Add(operation.LocalVolume,
+			"the disks of the VM are replicated to %s, so it can move live only to that node", strings.Join(replicas, ", "))
+	}
+	for _, d := range p.Disks {
+		reasons = append(reasons, d.reason(p.Running.V, replicated, ha, m.Accept)...)
+	}
+	if p.Allowed != nil && !slices.Contains(*p.Allowed, m.Target) {
+		var why []string // storages or mapped devices that the target does not have, or services that must not be on the same node
+		for what, which := range p.Refused[m.Target] {
+			why = append(why, strings.ReplaceAll(what, "_", " ")+" "+strings.Trim(string(which), "[]"))
+		}
+		slices.Sort(why)
+		if why == nil {
+			why = []string{"no reason given"}
+		}
+		reasons.Add(operation.TargetNotAllowed, "Proxmox VE does not allow %s as the target: %s", m.Target, strings.Join(why, ", "))
+	}
+	return reasons, nil
+}
+
+// cpuReasons adds a reason if a running VM uses the CPU of its node as it is, and the target has another one. Proxmox VE moves such a
+// VM, and its programs can crash.
+func cpuReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, reasons operation.Reasons) (operation.Reasons, error) {
+	config, err := pve.VMConfig(g.Node, g.VMID).List(ctx, c.Nodes.API(g.Node))
+	if err != nil || len(config) == 0 || !slices.Contains([]string{"host", "max"}, config[0].CPU.First("cputype")) {
+		return reasons, err
+	}
+	from, err := nodes.ReadHardware(ctx, c.Nodes.API(g.Node), g.Node)
+	if err != nil {
+		return nil, err
+	}
+	to, err := nodes.ReadHardware(ctx, c.Nodes.API(g.Node), m.Target)
+	if err != nil {
+		return nil, err
+	}
+	if missing := from.Lacking(to); missing != "" {
+		reasons = append(reasons, operation.UnlessAccepted(m.Accept, operation.AcceptCPU, operation.OtherCPU,
+			"the VM has the CPU type host, and the CPU of %s (%s) has no %s; "+
+				"stop the VM before you move it, or give it a CPU type such as x86-64-v2-AES",
+			m.Target, to.CPUModel, missing)...)
+	}
+	return reasons, nil
+}
+
+// reason follows PVE::QemuMigrate, scan_local_volumes. The HA manager requests the copy of local disks.
+func (d localDisk) reason(running, replicated, ha bool, accept []string) operation.Reasons {
+	cloudInit := d.CloudInit.V || strings.Contains(d.VolID, "-cloudinit")
+	switch {
+	case d.CDROM.V && !cloudInit:
+		return operation.Because(operation.LocalVolume, "the CD image %s is on a local storage; remove it from the drive first", d.VolID)
+	case !running || replicated || cloudInit || d.TPM.V || d.Unused.V || d.Attached.Known && !d.Attached.V && d.Snapshots == nil:
+		return nil // Proxmox VE copies it, or creates it again
+	case d.Snapshots != nil:
+		return operation.Because(operation.LocalVolume,
+			"%s is on a local storage, and a snapshot uses it; remove the snapshot, or stop the VM before you move it", d.VolID)
+	case ha:
+		return nil
+	}
+	return operation.UnlessAccepted(accept, operation.AcceptLocalDisks, operation.LocalVolume,
+		"%s is on a local storage, so the migration would copy it; move it to a shared storage first", d.VolID)
+}

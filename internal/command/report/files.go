@@ -1,0 +1,147 @@
+package postmortem
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/command/report/scrub"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/secure"
+)
+
+const (
+	packedBytes   = 8 << 20
+	unpackedBytes = 32 << 20
+	cephConfig    = "/etc/pve/ceph.conf"
+	pagerLogin    = pager.Dir + "/exporters"
+	remoteLogin   = pager.Dir + "/remote-write"
+)
+
+// A file is a configuration file, or one with secrets.
+type file struct{ name, text string }
+
+// syntaxOf returns the syntax of the files that the report shows. It shows no others.
+func syntaxOf(name string) (syntax scrub.Syntax, shown bool) {
+	switch {
+	case name == cephConfig:
+		return scrub.INI, true
+	case matchesAny(name, "/etc/pve/storage.cfg", "/etc/pve/jobs.cfg", "/etc/pve/replication.cfg", "/etc/pve/notifications.cfg",
+		"/etc/pve/status.cfg", "/etc/pve/ha/resources.cfg", "/etc/pve/ha/groups.cfg", "/etc/pve/ha/rules.cfg"):
+		return scrub.Sections, true
+	}
+	return scrub.Settings, matchesAny(name, "/etc/pve/corosync.conf", "/etc/pve/datacenter.cfg", "/etc/pve/nodes/*/qemu-server/*.conf",
+		"/etc/pve/nodes/*/lxc/*.conf", "/etc/corosync/corosync.conf", "/etc/network/interfaces", "/etc/network/interfaces.d/*",
+		"/etc/hosts", "/etc/default/pve-ha-manager")
+}
+
+func matchesAny(name string, patterns ...string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		ok, _ := path.Match(pattern, name) // the patterns are valid
+		return ok
+	})
+}
+
+// readOwnFiles reads the files of the node, and its secrets. Those in /etc/pve are read on each node, because the copies
+// can differ without quorum. They are read apart, because /etc/pve can hang. Private keys are recognised by their form.
+func (n *node) readOwnFiles(ctx context.Context) {
+	const weaker = "Secrets from there were removed only if their form or their name shows them"
+	own, err := n.readFiles(ctx, "/etc/corosync/corosync.conf", "/etc/network/interfaces", "/etc/network/interfaces.d", "/etc/hosts",
+		"/etc/default/pve-ha-manager", "/etc/quorate/pve-token", secure.LoginFile, pager.NotifyFile, pagerLogin, remoteLogin)
+	if err != nil {
+		n.gap("files in /etc: %v. %s", err, weaker)
+	}
+	const priv = "/etc/pve/priv/"
+	private, err := n.readFiles(ctx, priv+"token.cfg", priv+"notifications.cfg", priv+"storage", priv+"ceph",
+		priv+"ceph.client.admin.keyring", priv+"ceph.mon.keyring", priv+"metricserver", priv+"realm", priv+"ldap", priv+"acme/plugins.cfg",
+		secure.PasswordFile, secure.SecretsFile, pager.SettingsFile)
+	if err != nil {
+		n.gap("/etc/pve/priv: %v. %s", err, weaker)
+	}
+	n.files = append(own, private...)
+}
+
+// readClusterFiles reads /etc/pve from the first node that has it. It returns nil if none has.
+func readClusterFiles(ctx context.Context, from []*node) []file {
+	from = from[:min(len(from), sharedTries)]
+	for i, n := range from {
+		files, err := n.readFiles(ctx, "--exclude=etc/pve/priv", "--exclude=*.key", "--exclude=etc/pve/.clusterlog", "--exclude=etc/pve/.rrd", "/etc/pve")
+		if err == nil {
+			n.files = append(n.files, files...)
+			return files
+		}
+		if i == len(from)-1 {
+			n.gap("configuration of the cluster: %v", err)
+		}
+	}
+	return nil
+}
+
+// readFiles reads files and directories. Those that do not exist are no error. It returns what it has read also beside an error.
+func (n *node) readFiles(ctx context.Context, args ...string) ([]file, error) {
+	argv := []string{"tar", "--create", "--gzip", "--ignore-failed-read", "--directory=/"}
+	for _, arg := range args {
+		argv = append(argv, strings.TrimPrefix(arg, "/"))
+	}
+	out, runErr := n.run(ctx, commandLimit, packedBytes, argv...)
+	files, err := unpack(out.Stdout)
+	if errors.Is(runErr, nodes.ErrNotMounted) || (err != nil && runErr != nil) {
+		return files, runErr
+	}
+	// The archive is whole. tar has warned of each file that is not in it, and its exit code is 1 if one has changed meanwhile.
+	for line := range strings.Lines(out.Stderr) {
+		if strings.Contains(line, "Cannot ") && !strings.Contains(line, "No such file") || strings.Contains(line, "Read error") {
+			return files, errors.New(strings.TrimSpace(line))
+		}
+	}
+	return files, err
+}
+
+func unpack(archive string) (files []file, err error) {
+	unzipped, err := gzip.NewReader(strings.NewReader(archive))
+	if err != nil {
+		return nil, fmt.Errorf("output of tar: %w", err)
+	}
+	limited := &io.LimitedReader{R: unzipped, N: unpackedBytes}
+	for r := tar.NewReader(limited); ; {
+		header, err := r.Next()
+		if limited.N == 0 {
+			return files, fmt.Errorf("%w: more than %d MiB", errCut, unpackedBytes>>20)
+		}
+		if errors.Is(err, io.EOF) {
+			return files, nil
+		}
+		var text []byte
+		if err == nil {
+			text, err = io.ReadAll(r)
+		}
+		if err != nil {
+			return files, fmt.Errorf("output of tar: %w", err)
+		}
+		if header.Typeflag == tar.TypeReg {
+			files = append(files, file{"/" + header.Name, string(text)})
+		}
+	}
+}
+
+// learnSecrets learns from the files of all nodes, because the secret of one can be in the journal of another.
+func (r *Report) learnSecrets() {
+	for _, n := range r.nodes {
+		for _, f := range n.files {
+			_, shown := syntaxOf(f.name)
+			switch {
+			case matchesAny(path.Base(f.name), "*.pw", "*.secret") || matchesAny(f.name, secure.PasswordFile, secure.LoginFile, pagerLogin, remoteLogin):
+				r.secrets.LearnFile(f.text)
+			case shown || !strings.HasPrefix(f.name, "/etc/pve/") || strings.HasPrefix(f.name, "/etc/pve/priv/") || matchesAny(f.name, "/etc/pve/sdn/*.cfg"):
+				r.secrets.Learn(f.text)
+			}
+		}
+	}
+}

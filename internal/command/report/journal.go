@@ -1,0 +1,111 @@
+package postmortem
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
+	"github.com/quorate/quorate/internal/source/boot/journal"
+)
+
+const (
+	journalLimit = time.Minute
+	bootBytes    = 4 << 20
+	// maxBoots limits the work for a node that resets again and again.
+	maxBoots = 10
+)
+
+// readEntries runs journalctl. It returns the entries that were read also beside an error.
+func (n *node) readEntries(ctx context.Context, limit time.Duration, bytes int, argv []string) ([]journal.Entry, error) {
+	out, err := n.run(ctx, limit, bytes, argv...)
+	entries, damaged := journal.Parse(wholeLines(out.Stdout, err))
+	if damaged > 0 {
+		n.gap("journal: %d lines of journalctl are not valid", damaged)
+	}
+	if warning := strings.TrimSpace(out.Stderr); err == nil && warning != "" { // it skips a damaged file
+		n.gap("journal: %s", warning)
+	}
+	return entries, err
+}
+
+// readJournal reads the period, newest first. If that reaches a limit, it reads at least the warnings of the rest.
+func (n *node) readJournal(ctx context.Context, p Period, bytes int) {
+	entries, err := n.readEntries(ctx, journalLimit, bytes, journal.Period(p.From, p.To, journal.Debug))
+	switch {
+	case errors.Is(err, errCut):
+		rest := Period{p.From, oldest(entries, p.To)}
+		n.gap("journal: %v. Before %s, the timeline has only warnings and errors: use --until for that time", err, stamp(rest.To))
+		warnings, err := n.readEntries(ctx, journalLimit, bytes/2, journal.Period(rest.From, rest.To, journal.Warning))
+		warnings = slices.DeleteFunc(warnings, func(e journal.Entry) bool { return !e.Time.Before(rest.To) })
+		if err != nil {
+			n.gap("journal: %v. Before %s, the timeline has nothing", err, stamp(oldest(warnings, rest.To)))
+		}
+		entries = append(entries, warnings...)
+	case err != nil:
+		n.gap("journal: %v", err)
+	}
+	slices.Reverse(entries)
+	n.entries = entries
+}
+
+// oldest returns the time of the last of the entries, which are newest first.
+func oldest(entries []journal.Entry, ifNone time.Time) time.Time {
+	if len(entries) == 0 {
+		return ifNone
+	}
+	return entries[len(entries)-1].Time
+}
+
+// A boot is a start of a node in the period.
+type boot struct {
+	at          time.Time
+	previousEnd time.Time
+	reason      bootreason.Reason
+	unread      bool // a part of the journal that could show the reason
+}
+
+// readBoots finds the boots of the period, and their reasons.
+func (n *node) readBoots(ctx context.Context, p Period) {
+	out, err := n.run(ctx, journalLimit, bootBytes, journal.ListBoots()...)
+	var all []journal.Boot
+	if err == nil {
+		all, err = journal.ParseBoots(out.Stdout)
+	}
+	if err != nil {
+		n.gap("boots: %v", err)
+		return
+	}
+	n.bootsAll = !all[0].First.After(p.From)
+	if !n.bootsAll {
+		n.gap("journal: it begins at %s. Older entries were removed, or the journal is not persistent: check that /var/log/journal exists", stamp(all[0].First))
+	}
+	for i := len(all) - 1; i > 0; i-- {
+		// A boot after the period counts if the one before it ended in the period.
+		if !p.contains(all[i].First) && !p.contains(all[i-1].Last) {
+			continue
+		}
+		if len(n.boots) == maxBoots {
+			n.gap("boots: only the last %d are explained: use --until for earlier ones", maxBoots)
+			n.bootsAll = false
+			break
+		}
+		n.boots = append(n.boots, n.explain(ctx, all[i-1], all[i]))
+	}
+	slices.Reverse(n.boots)
+}
+
+func (n *node) explain(ctx context.Context, previous, next journal.Boot) boot {
+	end, err := n.readEntries(ctx, commandLimit, bootBytes, journal.EndOfBoot(previous.ID, bootreason.EndEntries))
+	if err != nil {
+		n.gap("end of the journal before the boot at %s: %v", stamp(next.First), err)
+	}
+	slices.Reverse(end)
+	start, startErr := n.readEntries(ctx, commandLimit, bootBytes, journal.StartOfBoot(next.ID))
+	if startErr != nil {
+		n.gap("messages of the kernel in the boot at %s: %v", stamp(next.First), startErr)
+	}
+	return boot{at: next.First, previousEnd: previous.Last, reason: bootreason.Explain(end, start), unread: err != nil || startErr != nil}
+}

@@ -1,0 +1,206 @@
+package shutdown
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// findReader selects the node that answers for the cluster: one with quorum if there is one, and the own node if it can.
+func (s *session) findReader(ctx context.Context) {
+	read := func(node string) (pve.Members, error) {
+		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+		defer cancel()
+		m, err := nodes.MembersAt(ctx, s.Nodes, node)
+		if err != nil || m.Name == "" || s.Name != "" && m.Name != s.Name {
+			return pve.Members{}, err
+		}
+		return m, nil
+	}
+	var best pve.Members
+	others := s.answering()
+	first := s.reader()
+	if first == "" {
+		first = s.here
+	}
+	if first == "" && len(others) > 0 {
+		first = others[0]
+	}
+	if first != "" {
+		best, _ = read(first)
+	}
+	if !best.Quorate {
+		views, _ := parallel.Map(slices.DeleteFunc(others, func(n string) bool { return n == first }), read)
+		for _, m := range views {
+			if best.Node == "" || m.Quorate && !best.Quorate {
+				best = m
+			}
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.members = best
+}
+
+// view returns the members as the reader sees them. It is zero if the API of no node answers.
+func (s *session) view() pve.Members {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.members
+}
+
+func (s *session) reader() string { return s.view().Node }
+
+func (s *session) quorate() bool { return s.view().Quorate }
+
+// online reports whether a node is a member of the cluster with quorum.
+func (s *session) online(node string) bool {
+	m := s.view()
+	_, online := m.Has(node)
+	return m.Quorate && online
+}
+
+// A route is the way to a node that has worked last.
+type route struct {
+	index int
+	until time.Time // then the direct way is tried again
+}
+
+// A nodeAPI makes the calls about the guests, tasks and storages of a node. If the API of the node does not answer, it uses SSH,
+// and then the API of another node, which reaches it at its address in the cluster.
+type nodeAPI struct {
+	s    *session
+	node string
+}
+
+func (s *session) api(node string) pve.API { return nodeAPI{s, node} }
+
+// Do implements pve.API. A write can be carried out twice.
+func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out any) error {
+	limit := answerTimeout
+	if method != http.MethodGet { // with --transport ssh, the call ends with its task
+		limit = guestStartTimeout
+	}
+	return a.tryWays(ctx, limit, func(ctx context.Context, way pve.API) error { return way.Do(ctx, method, path, p, out) })
+}
+
+// tryWays calls do with one way to the node after the other, until one gets an answer.
+func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(context.Context, pve.API) error) (err error) {
+	s := a.s
+	ways := []pve.API{s.Nodes.API(a.node), nodes.DetachedAPI(s.Nodes.Shell(a.node))}
+	if reader := s.reader(); reader != "" && reader != a.node {
+		ways = append(ways, s.Nodes.API(reader))
+	}
+	s.mu.Lock()
+	last := s.routes[a.node]
+	s.mu.Unlock()
+	if s.Clock.Now().After(last.until) {
+		last.index = 0
+	}
+	for i := range ways {
+		index := (last.index + i) % len(ways)
+		var late bool
+		failed := operation.Within(ctx, limit, func(ctx context.Context) error {
+			defer func() { late = ctx.Err() != nil }()
+			return do(ctx, ways[index])
+		})
+		if failed == nil && i > 0 {
+			s.mu.Lock()
+			s.routes[a.node] = route{index, s.Clock.Now().Add(time.Minute)}
+			s.mu.Unlock()
+		}
+		if failed == nil || ctx.Err() != nil || !late && !unanswered(failed) {
+			return failed
+		}
+		if err == nil {
+			err = failed
+		}
+	}
+	return err
+}
+
+// unanswered reports whether a call has failed on its way to Proxmox VE, or on the way back.
+func unanswered(err error) bool {
+	if e, ok := errors.AsType[*pve.Error](err); ok && e.Kind == pve.Server {
+		return slices.Contains([]int{http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}, e.Status)
+	}
+	return nodes.Unreachable(err) || pve.IsKind(err, pve.Truncated)
+}
+
+// run runs short commands on a node.
+func (s *session) run(ctx context.Context, node string, commands ...nodes.Command) error {
+	return operation.Within(ctx, answerTimeout, func(ctx context.Context) error { return s.Run(ctx, node, commands...) })
+}
+
+// A nodeState is what runs on a node.
+type nodeState struct {
+	tasks  []pve.Task
+	guests []pve.Guest
+	err    error
+}
+
+// readNode reads the tasks first: a guest that runs and has no task to stop it then continues to run.
+func (s *session) readNode(ctx context.Context, node string) (n nodeState) {
+	if n.tasks, n.err = pve.RunningTasks(ctx, s.api(node), node); n.err == nil {
+		n.guests, n.err = pve.ReadNodeGuests(ctx, s.api(node), node)
+	}
+	return n
+}
+
+// readNodes reads nodes at the same time.
+func (s *session) readNodes(ctx context.Context, names []string) map[string]nodeState {
+	states, _ := parallel.Map(names, func(node string) (nodeState, error) { return s.readNode(ctx, node), nil })
+	all := map[string]nodeState{}
+	for i, name := range names {
+		all[name] = states[i]
+	}
+	return all
+}
+
+// task returns a running task of one of the types. With the VMID 0, it can be about any guest or none.
+func (n nodeState) task(vmid int, types ...string) (pve.Task, bool) {
+	for _, t := range n.tasks {
+		if slices.Contains(types, t.Type) && (vmid == 0 || string(t.ID) == strconv.Itoa(vmid)) {
+			return t, true
+		}
+	}
+	return pve.Task{}, false
+}
+
+// stopTask returns the running task that shuts a guest down or stops it.
+func (n nodeState) stopTask(vmid int) (pve.Task, bool) {
+	return n.task(vmid, "qmshutdown", "vzshutdown", "qmstop", "vzstop")
+}
+
+// guest returns a guest of the node. It is zero if the node does not have it.
+func (n nodeState) guest(vmid int) pve.Guest {
+	for _, g := range n.guests {
+		if g.VMID == vmid {
+			return g
+		}
+	}
+	return pve.Guest{}
+}
+
+// startedByBackup reports whether a VM that was off has a paused QEMU, which a backup has started to read its disks.
+func (s *session) startedByBackup(ctx context.Context, g pve.Guest) (bool, error) {
+	if g.Kind != "qemu" || g.Lock != "backup" {
+		return false, nil
+	}
+	status, err := pve.Read[struct {
+		QEMU string `json:"qmpstatus"`
+	}](ctx, s.api(g.Node), guestPath(g.Node, g.Kind, g.VMID, "status/current"))
+	return status.QEMU == "prelaunch", err
+}
+
+func guestPath(node, kind string, vmid int, below string) string {
+	return pve.NodePath(node, kind+"/"+strconv.Itoa(vmid)+"/"+below)
+}

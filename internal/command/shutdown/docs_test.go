@@ -1,0 +1,18 @@
+package shutdown
+
+import (
+	"testing"
+
+	"github.com/quorate/quorate/internal/test/operatelab"
+	"github.com/quorate/quorate/internal/test/pvesim"
+)
+
+func TestDocsShowThePlan(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V92, operatelab.Homelab)
+	l.Cluster.Name = "homelab"
+	r, err := Plan(t.Context(), l.Cluster, Shutdown{Here: "pve1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	operatelab.WantInDocs(t, "../../../docs/shutdown.md", r.Text())
+}

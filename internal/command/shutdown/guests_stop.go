@@ -1,0 +1,222 @@
+package shutdown
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/ui/progress"
+)
+
+// Times of a guest that shuts down.
+const (
+	lastCallTime = time.Minute      // each guest gets at least this time, whatever its order
+	shortestTime = 10 * time.Second // for a guest, even if the time limit has passed
+	askAgain     = 20 * time.Second
+)
+
+// lastCall is the time before the guests are stopped by force at which the order ends, and all that still run shut down.
+func lastCall(within time.Duration) time.Duration {
+	return min(lastCallTime, max(within-nodeTime(within)-killTime, 0)*2/3)
+}
+
+// A guestStop is the shutdown of one guest.
+type guestStop struct {
+	began  time.Time
+	asked  time.Time // last
+	killed time.Time
+
+	stopped bool
+}
+
+// stopGuests shuts down one group of the startup order after the other. Near the time limit, it no longer waits for a group.
+func (v *shutdownRun) stopGuests(ctx context.Context) error {
+	stops := map[int]*guestStop{}
+	began := v.Clock.Now()
+	for {
+		if err := v.refresh(ctx); err != nil {
+			return err
+		}
+		if err := v.check(ctx); err != nil {
+			return err
+		}
+		v.cancelLateBackups(ctx)
+		now := v.Clock.Now()
+		for vmid, s := range stops {
+			if !slices.ContainsFunc(v.running, func(g Guest) bool { return g.VMID == vmid }) {
+				s.stopped = true
+			} else if s.stopped && v.left() > killTime { // it was started again
+				delete(stops, vmid)
+			}
+		}
+		left := slices.DeleteFunc(slices.Clone(v.running), func(g Guest) bool {
+			s := stops[g.VMID]
+			return s != nil && !s.killed.IsZero() && now.Sub(s.killed) >= killTime
+		})
+		silent := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return v.nodes[n].err == nil })
+		patience := min(guestTimeout-now.Sub(began), v.left())
+		booting := v.mayBeBooting()
+		switch {
+		case len(left) > 0:
+			v.stopNext(ctx, left, stops)
+		case len(silent) > 0 && patience > 0:
+			v.waitFor(progress.Wait{For: strings.Join(silent, ", ") + " to answer", Until: now.Add(patience).Truncate(time.Minute), End: endByUndo})
+		case len(booting) > 0 && v.left() > 0:
+			v.waitFor(progress.Wait{For: strings.Join(booting, ", ") + " to boot, so that no guest starts there", Until: v.wanted().Since.Add(bootPatience), End: endByUndo})
+			v.exchange(ctx, booting, false)
+		default:
+			return v.reportRunning(silent)
+		}
+		if err := v.Clock.Sleep(ctx, round); err != nil {
+			return err
+		}
+	}
+}
+
+// bootPatience is how long a shutdown waits for nodes that may be booting.
+const bootPatience = time.Minute
+
+// mayBeBooting returns the nodes that are not back yet, if this shutdown has ended the start after an earlier one. A node that
+// gets no request would start its guests.
+func (v *shutdownRun) mayBeBooting() []string {
+	since := v.wanted().Since
+	if !v.state.Began.Before(since) || v.Clock.Now().Sub(since) >= bootPatience {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(v.state.Nodes), func(n string) bool { return slices.Contains(v.up, n) })
+}
+
+// reportRunning returns an error if guests can still run.
+func (v *shutdownRun) reportRunning(silent []string) (err error) {
+	for _, n := range silent {
+		v.report.Unstopped = append(v.report.Unstopped, "the guests of "+n)
+		err = errors.Join(err, fmt.Errorf("%s does not answer, and its guests can still run: %w", n, v.nodes[n].err))
+	}
+	for _, g := range v.running {
+		if !slices.Contains(silent, g.Node) {
+			v.report.Unstopped = append(v.report.Unstopped, g.String())
+			err = errors.Join(err, fmt.Errorf("%s on %s cannot be stopped", g, g.Node))
+		}
+	}
+	return err
+}
+
+// stopNext does one round for the guests that still run.
+func (v *shutdownRun) stopNext(ctx context.Context, left []Guest, stops map[int]*guestStop) {
+	n := firstGroup(left)
+	if v.left() <= killTime+lastCall(v.wanted().Within) {
+		n = len(left)
+	}
+	isNew := func(g Guest) bool { return stops[g.VMID] == nil }
+	if len(stops) > 0 && slices.ContainsFunc(left[:n], isNew) {
+		v.flushMounts(ctx) // one of them can be the server of a storage, or the router to it
+	}
+	now := v.Clock.Now()
+	var todo []func() error
+	var until time.Time
+	for i, g := range left {
+		if isNew(g) && i >= n {
+			continue
+		}
+		if isNew(g) {
+			stops[g.VMID] = &guestStop{began: now}
+			limit := min(g.timeout(), max(v.left()-killTime, shortestTime).Round(time.Second))
+			v.log.Change(g.Node, fmt.Sprintf("shut down %s, for at most %s", g, limit))
+		}
+		s := stops[g.VMID]
+		if end := s.began.Add(g.timeout()); end.After(until) {
+			until = end
+		}
+		if do := v.nextStep(ctx, g, s); do != nil {
+			todo = append(todo, do)
+		}
+	}
+	if r := v.wanted(); !r.End.IsZero() && r.End.Add(-nodeTime(r.Within)).Before(until) {
+		until = r.End.Add(-nodeTime(r.Within))
+	}
+	what := left[0].String()
+	if n > 1 {
+		what += " and " + ui.Count(n-1, "other guest")
+	}
+	v.waitFor(progress.Wait{For: what + " to shut down", Until: until, End: endByUndo})
+	if err := parallel.Each(todo, func(do func() error) error { return do() }); ctx.Err() == nil {
+		v.warn(err)
+	}
+}
+
+// nextStep returns what has to be done for a guest that shuts down, or nil.
+func (v *shutdownRun) nextStep(ctx context.Context, g Guest, s *guestStop) func() error {
+	now := v.Clock.Now()
+	node := v.nodes[g.Node]
+	waited := now.Sub(s.began)
+	task, hasTask := node.stopTask(g.VMID)
+	overdue := v.left() <= killTime && waited >= min(shortestTime, g.timeout())
+	if (overdue || waited >= g.timeout()) && node.err == nil && !v.idle[g.VMID] && !slices.Contains(v.report.Forced, g.String()) {
+		v.report.Forced = append(v.report.Forced, g.String())
+		v.log.Change(g.Node, "stop "+g.String()+", which does not react")
+	}
+	switch {
+	case !s.killed.IsZero():
+		return nil
+	case overdue, waited >= g.timeout()+killTime, waited >= g.timeout() && !hasTask && !s.asked.IsZero():
+		s.killed = now
+		if node.err != nil {
+			return nil
+		}
+		return func() error {
+			if hasTask { // it holds the lock of the guest
+				_ = v.cancel(ctx, task) // it may have ended
+			}
+			return v.run(ctx, g.Node, nodes.Detach(nodes.StopGuest(g.Kind, g.VMID)))
+		}
+	case node.err != nil, now.Sub(s.asked) < askAgain:
+		return nil
+	}
+	s.asked = now
+	if hasTask {
+		return func() error { return v.pressAgain(ctx, g) }
+	}
+	return func() error {
+		err := v.askGuest(ctx, g, max(g.timeout()-waited, time.Second))
+		if nodes.Passing(err) {
+			s.asked = now.Add(2*round - askAgain)
+		}
+		return err
+	}
+}
+
+// askGuest asks a guest to shut down. Proxmox VE gets the timeout of the guest, and not the time limit: the power can return.
+func (v *shutdownRun) askGuest(ctx context.Context, g Guest, timeout time.Duration) error {
+	api := v.api(g.Node)
+	p := pve.Params{"timeout": int(timeout.Seconds()), "forceStop": true}
+	if v.nodes[g.Node].guest(g.VMID).Lock != "" { // Proxmox VE would refuse the request
+		if g.Kind == "lxc" {
+			return v.run(ctx, g.Node, nodes.Change("lxc-stop", "--name", strconv.Itoa(g.VMID), "--nokill", "--nowait"))
+		}
+		p["skiplock"] = true
+		api = nodes.DetachedAPI(v.Nodes.Shell(g.Node)) // only root may do that
+	}
+	return operation.Within(ctx, timeout+2*killTime, func(ctx context.Context) error {
+		return api.Do(ctx, "POST", guestPath(g.Node, g.Kind, g.VMID, "status/shutdown"), p, nil)
+	})
+}
+
+// pressAgain presses the power button of a VM again. A VM that was still booting has not noticed the first request, and a
+// second task would wait for the first.
+func (s *session) pressAgain(ctx context.Context, g Guest) error {
+	if g.Kind == "qemu" {
+		_ = operation.Within(ctx, answerTimeout, func(ctx context.Context) error { // it fails if the VM has just stopped
+			return s.api(g.Node).Do(ctx, "POST", guestPath(g.Node, g.Kind, g.VMID, "monitor"), pve.Params{"command": "system_powerdown"}, nil)
+		})
+	}
+	return nil
+}

@@ -1,0 +1,278 @@
+package shutdown
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/ui/progress"
+)
+
+// usesHA returns whether the HA manager has anything to manage.
+func (v *shutdownRun) usesHA() bool { return v.seen.HA == nil || len(v.seen.HA.Services) > 0 }
+
+// disarmed is the resource mode in which HA is disarmed, "" if it is armed.
+func (s *session) disarmed(ctx context.Context) (string, error) {
+	if s.reader() == "" {
+		return "", nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	rows, err := pve.Read[[]struct {
+		Mode string `json:"resource_mode"`
+	}](ctx, s.Nodes.API(s.reader()), "/cluster/ha/status/current")
+	for _, r := range rows {
+		if r.Mode != "" {
+			return r.Mode, nil
+		}
+	}
+	return "", err
+}
+
+// readHA reads the state of HA from the reader.
+func (s *session) readHA(ctx context.Context) (pve.HA, error) {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	return s.StateReader().HA(ctx, s.reader())
+}
+
+// commandHA gives the HA manager a command: arm-ha, or with a resource mode disarm-ha. Commands wait in a queue.
+func (s *session) commandHA(ctx context.Context, mode string) error {
+	return operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
+		if mode == "" {
+			return s.Nodes.API(s.reader()).Do(ctx, "POST", "/cluster/ha/status/arm-ha", nil, nil)
+		}
+		return s.Nodes.API(s.reader()).Do(ctx, "POST", "/cluster/ha/status/disarm-ha", pve.Params{"resource-mode": mode}, nil)
+	})
+}
+
+// disarm releases the watchdogs, and makes the HA manager ignore its guests.
+func (v *shutdownRun) disarm(ctx context.Context) error {
+	if v.findReader(ctx); !v.usesHA() || !v.quorate() {
+		return nil
+	}
+	v.log.Change("", "disarm HA")
+	asked, old := false, false
+	began := v.Clock.Now()
+	err := v.poll(ctx, v.until("HA to be disarmed", min(haTimeout, v.left()/2)), func(ctx context.Context) (_ bool, _ string, err error) {
+		if v.findReader(ctx); !v.quorate() || v.Clock.Now().Sub(began) > v.left() {
+			return false, "", errors.New("the quorum is lost, or the time is over")
+		}
+		if !asked {
+			if err = v.rememberHA(ctx); err != nil {
+				return false, "", err
+			}
+			if old, err = v.askToDisarm(ctx); err != nil {
+				return false, "", err
+			}
+			asked = true
+		}
+		h, err := v.readHA(ctx)
+		if err == nil && v.state.Disarm == "freeze" {
+			if mode, err := v.disarmed(ctx); mode != "ignore" {
+				return false, "its guests are frozen", err
+			}
+		}
+		busy := v.stillManaged(h, old)
+		return busy == "", busy, err
+	})
+	if !old || err != nil { // only a running HA can stop the guests that it still manages
+		return err
+	}
+	v.warn(parallel.Each(v.answering(), func(n string) error { // else their watchdogs stay active for 10 minutes
+		return v.run(ctx, n, nodes.Change("systemctl", "stop", "--no-block", "pve-ha-lrm", "pve-ha-crm"))
+	}))
+	return nil
+}
+
+// rememberHA saves the states of the HA resources if the plan could not read them. Without them, a shutdown of an HA guest would
+// change its requested state for good.
+func (v *shutdownRun) rememberHA(ctx context.Context) error {
+	if v.seen.HA != nil {
+		return nil
+	}
+	h, err := v.readHA(ctx)
+	if err != nil {
+		return err
+	}
+	v.seen.HA = &h
+	v.state.addHA(h)
+	return v.save(ctx)
+}
+
+// askToDisarm sends the command. Proxmox VE before 9.2 does not have it, and each resource gets the state ignored instead.
+func (v *shutdownRun) askToDisarm(ctx context.Context) (old bool, err error) {
+	if v.state.Disarm == "freeze" { // in this mode, guests cannot be stopped
+		if err := v.commandHA(ctx, ""); err != nil {
+			return false, err
+		}
+	}
+	v.warn(v.releaseMaintenanceLRMs(ctx))
+	if err = v.commandHA(ctx, "ignore"); !pve.IsKind(err, pve.NotImplemented) {
+		return false, err
+	}
+	ignored := map[string]string{}
+	for sid := range v.state.HA {
+		ignored[sid] = "ignored"
+	}
+	return true, v.setHAStates(ctx, ignored)
+}
+
+// releaseMaintenanceLRMs gives the state ignored to the resources that run on a node whose LRM is in the state maintenance. With
+// such a resource, the LRM keeps this state after the maintenance, and its watchdog while HA is disarmed (PVE::HA::LRM). The node
+// would be reset when the others go off. A manager that is disarmed no longer notices the change.
+func (v *shutdownRun) releaseMaintenanceLRMs(ctx context.Context) error {
+	h, err := v.readHA(ctx)
+	if err != nil { // HA must be disarmed in any case
+		h = *v.seen.HA
+	}
+	ignored := map[string]string{}
+	for _, s := range h.Services {
+		held := slices.ContainsFunc(h.LRMs, func(l pve.HALRM) bool { return l.Node == s.Node && l.State == "maintenance" })
+		if held && s.State == pve.HAServiceStarted && v.online(s.Node) && v.state.HA[s.SID] != "" && v.state.Disarm == "" {
+			ignored[s.SID] = "ignored"
+		}
+	}
+	return v.setHAStates(ctx, ignored)
+}
+
+// stillManaged returns why HA could start a guest again or reset a node, or "".
+func (v *shutdownRun) stillManaged(h pve.HA, old bool) string {
+	for _, s := range h.Services {
+		if old && s.Known && v.state.HA[s.SID] != "" { // one in the state error cannot be changed, and HA does not start it
+			return "HA still manages " + s.SID
+		}
+	}
+	if old || h.Arming == pve.HADisarmed {
+		return ""
+	}
+	if h.Arming != pve.HADisarming {
+		return "it is " + h.Arming
+	}
+	for _, l := range h.LRMs {
+		if v.online(l.Node) && l.State != "wait_for_agent_lock" {
+			return fmt.Sprintf("the LRM of %s is %s", l.Node, l.State)
+		}
+	}
+	return "" // the master needs one more round to notice it
+}
+
+// endIdleLRMs ends the LRMs that are disarmed. Asked to stop, they would take their watchdogs again, and with the shutdown policy
+// freeze wait for ever for the manager. With migrate, their nodes would count as in maintenance if they stay off.
+func (v *shutdownRun) endIdleLRMs(ctx context.Context) {
+	if !v.usesHA() || v.reader() == "" {
+		return
+	}
+	h, err := v.readHA(ctx)
+	if err != nil || h.Arming != pve.HADisarmed && h.Arming != pve.HADisarming {
+		return
+	}
+	v.warn(parallel.Each(h.LRMs, func(l pve.HALRM) error {
+		if l.State != "wait_for_agent_lock" || !v.peer(l.Node).answers { // in all other states, it has the watchdog
+			return nil
+		}
+		err := v.run(ctx, l.Node, nodes.Change("systemctl", "kill", "--signal=KILL", "pve-ha-lrm"))
+		if _, ran := errors.AsType[*nodes.CommandError](err); ran { // it has ended already
+			return nil
+		}
+		return err
+	}))
+}
+
+// unfreeze lets HA recover the guests of nodes that have stayed off. An LRM that was stopped before its node went off has left
+// the mode "restart", in which the manager freezes its guests until the node is back.
+func (v *startRun) unfreeze(ctx context.Context, h pve.HA) error {
+	for _, l := range h.LRMs {
+		if l.Mode != "restart" || v.online(l.Node) || !slices.Contains(v.state.Nodes, l.Node) {
+			continue
+		}
+		err := operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
+			file := "/etc/pve/nodes/" + l.Node + "/lrm_status"
+			status, err := nodes.ReadClusterFile(ctx, v.Nodes.Shell(v.fileNode()), file)
+			if err != nil {
+				return err
+			}
+			status = strings.Replace(status, `"mode":"restart"`, `"mode":"shutdown"`, 1)
+			return v.onCluster(ctx, nodes.ReplaceClusterFile(file, []byte(status))...)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// setHAStates changes the requested states of HA resources.
+func (s *session) setHAStates(ctx context.Context, want map[string]string) (err error) {
+	for _, sid := range slices.Sorted(maps.Keys(want)) {
+		err = errors.Join(err, operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
+			return s.api(s.reader()).Do(ctx, "PUT", "/cluster/ha/resources/"+sid, pve.Params{"state": want[sid]}, nil)
+		}))
+	}
+	return err
+}
+
+// armHA makes the HA manager manage its guests again. They run already, so it does not start them. It waits for the result:
+// a shutdown that follows would take HA for disarmed on purpose.
+func (v *startRun) armHA(ctx context.Context) error {
+	asked := false
+	w := progress.Wait{For: "HA to be armed", Until: v.Clock.Now().Add(haTimeout), End: "`systemctl status pve-ha-crm` on the nodes shows why it takes long"}
+	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
+		if v.findReader(ctx); !v.quorate() {
+			return false, "", errQuorumLost
+		}
+		if !asked {
+			if err := v.askToArm(ctx); err != nil {
+				return false, "", err
+			}
+			asked = true
+		}
+		mode, err := v.disarmed(ctx)
+		return mode == v.state.Disarm || mode == "", "it is disarmed", err
+	})
+}
+
+func (v *startRun) askToArm(ctx context.Context) error {
+	ha, err := v.readHA(ctx)
+	if err != nil {
+		return err
+	}
+	if err := v.unfreeze(ctx, ha); err != nil {
+		return err
+	}
+	changed := map[string]string{}
+	for _, s := range ha.Services {
+		if want := v.state.HA[s.SID]; want != "" && want != s.Requested && s.State != pve.HAServiceError {
+			changed[s.SID] = want
+		}
+	}
+	if len(changed) > 0 {
+		v.log.Change("", "return "+ui.Count(len(changed), "guest")+" to HA")
+		if err := v.setHAStates(ctx, changed); err != nil {
+			return err
+		}
+	}
+	disarmed := ha.Arming == pve.HADisarmed || ha.Arming == pve.HADisarming
+	if v.state.Disarm == "ignore" || !disarmed && len(ha.Services) == 0 {
+		return nil
+	}
+	if disarmed {
+		v.log.Change("", "arm HA")
+	}
+	err = v.commandHA(ctx, "") // also if HA is armed: the command to disarm it can still be in the queue
+	if pve.IsKind(err, pve.NotImplemented) {
+		return nil
+	}
+	if err != nil || v.state.Disarm == "" {
+		return err
+	}
+	return v.commandHA(ctx, v.state.Disarm)
+}

@@ -1,0 +1,44 @@
+package shutdown
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+)
+
+// A localSet runs all commands on this machine.
+type localSet struct {
+	nodes.Set
+	shell nodes.Shell
+}
+
+// Shell implements nodes.Set.
+func (s localSet) Shell(string) nodes.Shell { return s.shell }
+
+// prepareHere prepares the node of this process for its next start, if its SSH does not answer: no worker can do that then. Without
+// a state that has the guests of the node, it stays as it is.
+func (v *shutdownRun) prepareHere(ctx context.Context) {
+	if v.local == nil || v.here == "" || v.peer(v.here).answers {
+		return
+	}
+	c := *v.Cluster
+	c.Nodes = localSet{c.Nodes, v.local}
+	isPrepared := func(ctx context.Context) error { return c.Run(ctx, v.here, nodes.ReadFile(startDropIn)) }
+	if operation.Within(ctx, answerTimeout, isPrepared) == nil { // before its SSH failed
+		return
+	}
+	state := v.state
+	text, err := json.Marshal(state)
+	own := string(text) != v.saved
+	if state.Began.IsZero() { // another process was the worker
+		own = false
+		state, err = readState(ctx, &c, v.here)
+	}
+	if err == nil && !state.Late && slices.Contains(state.Nodes, v.here) {
+		_, err = prepareNode(ctx, &c, state, v.here, own)
+	}
+	v.warn(err)
+}

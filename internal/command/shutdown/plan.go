@@ -1,0 +1,155 @@
+package shutdown
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+)
+
+// Plan returns what Run would do. It changes nothing.
+func Plan(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport, error) {
+	s := newSession(c, "shutdown", d.Here)
+	s.exchange(ctx, s.Names, false) // a new session has nothing to write
+	if len(s.answering()) == 0 {
+		return nil, s.whyNoAnswer(ctx)
+	}
+	s.findReader(ctx)
+	v := s.newShutdownRun(request{})
+	err := v.plan(ctx, d.request(s, c.Clock.Now()))
+	if err != nil && d.Within == 0 {
+		return nil, err
+	}
+	if err != nil {
+		v.report.Warnings = append(v.report.Warnings, strings.Split(err.Error(), "\n")...)
+	}
+	return v.report, nil
+}
+
+// plan reads the state of the cluster. After an error, the plan has what could be read.
+func (v *shutdownRun) plan(ctx context.Context, r request) error {
+	v.report.Planned = true
+	var readerErr error
+	v.state, _, v.stateErr = v.loadState(ctx)
+	v.mayBeOld = v.stateErr == nil && !v.quorate()
+	if m := v.view(); m.Node != "" {
+		reader := v.StateReader()
+		reader.Limit = readLimit(r)
+		v.seen = reader.Read(ctx, m)
+		v.warnOfProblems()
+	} else {
+		_, readerErr = v.Members(ctx)
+	}
+	v.findNodes()
+	old := v.state
+	v.renewState(ctx)
+	guestErr := v.readGuests(ctx)
+	v.addMovingHAGuests(ctx)
+	v.warnOfDropped(old)
+	v.report.fill(v, r)
+	missing := parallel.Each(v.up, func(n string) error {
+		if _, ran := errors.AsType[*nodes.CommandError](v.run(ctx, n, nodes.FindProgram())); ran {
+			return fmt.Errorf("quorate is not installed on %s, which therefore cannot continue the shutdown or lead the start; "+
+				"run `quorate setup`", n)
+		}
+		return nil
+	})
+	if missing != nil {
+		v.report.Warnings = append(v.report.Warnings, strings.Split(missing.Error(), "\n")...)
+	}
+	return errors.Join(v.stateErr, readerErr, guestErr)
+}
+
+// readLimit is the time for a read without which the shutdown can continue.
+func readLimit(r request) time.Duration {
+	if r.Within == 0 {
+		return answerTimeout
+	}
+	return min(max(r.Within/20, 5*time.Second), answerTimeout)
+}
+
+// warnOfDropped names the guests of an earlier state that the next start leaves off, although a boot can have stopped them.
+func (v *shutdownRun) warnOfDropped(old savedState) {
+	for _, g := range old.Guests {
+		if v.unsure(old, g) && slices.Contains(old.Nodes, g.Node) && v.state.index(g.VMID) < 0 {
+			v.report.Warnings = append(v.report.Warnings, g.String()+" stays off: "+whyUnsure)
+		}
+	}
+}
+
+func (v *shutdownRun) warnOfProblems() {
+	if !v.quorate() {
+		v.report.Warnings = append(v.report.Warnings,
+			"without quorum, HA cannot be disarmed, and only nodes that answer over SSH go off; a watchdog can reset a node with HA guests")
+		return
+	}
+	for _, err := range v.seen.Unread {
+		v.report.Warnings = append(v.report.Warnings, err.Error())
+	}
+	problems, _ := cluster.Sentences(v.seen.Problems())
+	v.report.Warnings = append(v.report.Warnings, problems...)
+}
+
+// findNodes sets the nodes that are on. One that has left the cluster can still run guests.
+func (v *shutdownRun) findNodes() {
+	v.up = slices.DeleteFunc(slices.Clone(v.Names), func(n string) bool { return !v.online(n) && !v.peer(n).answers })
+}
+
+// renewState makes the saved state that of this shutdown. It keeps what an earlier one has not started yet.
+func (v *shutdownRun) renewState(ctx context.Context) {
+	old := v.state
+	if old.Began.IsZero() || old.Late {
+		v.state = savedState{Began: v.Clock.Now(), Flags: old.Flags}
+		v.state.Nodes = slices.DeleteFunc(slices.Clone(old.Nodes), func(n string) bool { return !slices.Contains(v.Names, n) })
+		v.state.keepBoots(old, v.state.Nodes...)
+		var err error
+		if v.state.Disarm, err = v.disarmed(ctx); err != nil {
+			v.report.Warnings = append(v.report.Warnings, err.Error())
+		}
+	}
+	v.state.Guests = slices.DeleteFunc(slices.Clone(old.Guests), func(g Guest) bool { // those that run are added again
+		return v.started(old, g) || v.unsure(old, g) && slices.Contains(v.up, g.Node) || old.Late && !slices.Contains(old.Nodes, g.Node)
+	})
+	v.state.Started = nil
+	v.state.Missing = ""
+	v.state.Reported = time.Time{}
+	if v.state.HA == nil {
+		v.state.HA = map[string]string{}
+	}
+	if v.seen.HA != nil {
+		v.state.addHA(*v.seen.HA)
+	}
+	if ceph := v.seen.Ceph; ceph.Runs() {
+		v.state.Ceph = true
+		if !slices.Contains(ceph.Flags, noout) {
+			v.state.Flags = union(v.state.Flags, []string{noout})
+		}
+	}
+}
+
+// noBootID stands for the boot ID of a node that has not answered over SSH.
+const noBootID = "unknown"
+
+// bootOf returns the boot ID of a node, or noBootID.
+func (s *session) bootOf(node string) string { return cmp.Or(s.peer(node).boot, noBootID) }
+
+// started reports whether a guest is known to have run again since the last boot of its node.
+func (s *session) started(state savedState, g Guest) bool {
+	return state.Started[g.VMID] == s.bootOf(g.Node) && !s.unsure(state, g)
+}
+
+// unsure reports whether a guest has run again, and it is unknown whether its node has booted since. It is not started a second time.
+func (s *session) unsure(state savedState, g Guest) bool {
+	boot, ran := state.Started[g.VMID]
+	return ran && (boot == noBootID || s.bootOf(g.Node) == noBootID)
+}
+
+const whyUnsure = "it has run since the last shutdown, and it is unknown whether a person or a boot has stopped it; start it if it should run"

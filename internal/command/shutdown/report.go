@@ -1,0 +1,174 @@
+package shutdown
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/text/plaintext"
+	"github.com/quorate/quorate/internal/ui"
+)
+
+// A ShutdownReport is the result or the plan of a Shutdown.
+type ShutdownReport struct {
+	Cluster   string             `json:"cluster"`
+	Planned   bool               `json:"planned"` // it is a plan
+	Guests    []Guest            `json:"guests"`  // in the order in which they stop
+	Tasks     []string           `json:"tasks,omitempty"`
+	Flags     []string           `json:"osdFlags,omitempty"`
+	Nodes     []string           `json:"nodes"` // in the order in which they go off
+	AtMost    *operation.Seconds `json:"atMostSeconds"`
+	Within    *operation.Seconds `json:"withinSeconds,omitempty"`
+	Share     float64            `json:"guestTimeShare"`      // part of the sum of their timeouts that the guests have; 1 if that is all
+	AtOnce    bool               `json:"allAtOnce,omitempty"` // there is no time for the startup order
+	Cancelled []string           `json:"cancelledTasks,omitempty"`
+	Forced    []string           `json:"forcedGuests,omitempty"`     // that did not react in time
+	Unstopped []string           `json:"guestsNotStopped,omitempty"` // that can still run when their nodes go off
+	StayOn    []string           `json:"nodesThatStayOn,omitempty"`
+	Warnings  []string           `json:"warnings,omitempty"`
+	Duration  *operation.Seconds `json:"durationSeconds,omitempty"`
+
+	usesHA bool
+}
+
+// fill adds what will be done.
+func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
+	r.Guests = slices.DeleteFunc(slices.Clone(v.running), func(g Guest) bool { return v.idle[g.VMID] })
+	r.Flags = v.flagsToSet()
+	r.Nodes = v.offOrder(wanted.Stay)
+	r.StayOn = wanted.Stay
+	r.usesHA = v.usesHA() && v.quorate()
+	r.Share = 1
+	for _, t := range v.busyTasks() {
+		r.Tasks = append(r.Tasks, t.String())
+	}
+	r.AtMost = operation.SecondsOf(guestTime(r.Guests) + disarmTimeout + powerOffTimeout)
+	if wanted.Within == 0 {
+		return
+	}
+	r.Within = operation.SecondsOf(wanted.Within)
+	left := wanted.Within - nodeTime(wanted.Within)
+	if r.usesHA {
+		left -= min(usualDisarmTime, left/2)
+	}
+	if len(r.Guests) > 0 {
+		r.Share = min(1, float64(left)/float64(guestTime(r.Guests)))
+	}
+	r.AtOnce = firstGroup(r.Guests) < len(r.Guests) && left <= killTime+lastCall(wanted.Within)
+}
+
+// OK reports whether there is no problem.
+func (r *ShutdownReport) OK() bool { return true }
+
+// Text returns the report for people.
+func (r *ShutdownReport) Text() string {
+	var b strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintln(&b, plaintext.Line(fmt.Sprintf(format, args...))) }
+	list := func(head string, all []string) {
+		if len(all) > 0 {
+			line("%s", head)
+		}
+		for _, t := range all {
+			line("  %s", t)
+		}
+	}
+	if !r.Planned {
+		switch {
+		case r.Duration == nil:
+			line("%s: the shutdown has ended before all nodes were off", r.Cluster)
+		case len(r.Unstopped) > 0:
+			line("%s: the nodes that answer are off or going off, but not all guests are stopped (%s)", r.Cluster, r.Duration)
+		default:
+			line("%s: all guests are stopped, and the nodes are off or going off (%s)", r.Cluster, r.Duration)
+		}
+		list("Cancelled tasks:", r.Cancelled)
+		list("Guests that did not react and were stopped:", r.Forced)
+		list("Guests that can still run:", r.Unstopped)
+		list("Warnings:", r.Warnings)
+		return b.String()
+	}
+	line("Shutdown of %s, which takes at most %s:", r.Cluster, r.AtMost)
+	step := 0
+	next := func(format string, args ...any) {
+		step++
+		line("%d. "+format, append([]any{step}, args...)...)
+	}
+	if len(r.Tasks) > 0 {
+		next("wait for running tasks, or cancel them: %s", strings.Join(r.Tasks, "; "))
+	}
+	if r.usesHA {
+		next("disarm HA")
+	}
+	if len(r.Guests) > 0 {
+		next("shut down %s:", ui.Count(len(r.Guests), "guest"))
+	}
+	for rest := r.Guests; len(rest) > 0; {
+		n := firstGroup(rest)
+		order := fmt.Sprintf("order %d", rest[0].Order)
+		longest := 0
+		if rest[0].Order == noOrder {
+			order = "without order"
+		}
+		if r.AtOnce {
+			n = len(rest)
+			order = "at the same time"
+		}
+		var names []string
+		for _, g := range rest[:n] {
+			names = append(names, g.String()+" on "+g.Node)
+			longest = max(longest, g.Down)
+		}
+		line("     %s, up to %s: %s", order, r.limit(longest), strings.Join(names, ", "))
+		rest = rest[n:]
+	}
+	if len(r.Flags) > 0 {
+		next("set the OSD flag %s", strings.Join(r.Flags, ", "))
+	}
+	if off := slices.DeleteFunc(slices.Clone(r.Nodes), func(n string) bool { return slices.Contains(r.StayOn, n) }); len(off) > 0 {
+		next("switch off %s", strings.Join(off, ", "))
+	}
+	if r.Within != nil && r.Share < 1 {
+		within := r.Within.Duration()
+		force := max(within-nodeTime(within)-killTime, 0)
+		line("%s is too short if all guests need their whole timeout: after %s, all that still run shut down at the same time, "+
+			"and after %s they are stopped like by a power failure", r.Within, (force - lastCall(within)).Round(time.Second), force.Round(time.Second))
+	}
+	list("Warnings:", r.Warnings)
+	return b.String()
+}
+
+// limit is the longest time that a guest with this timeout in seconds can get.
+func (r *ShutdownReport) limit(down int) time.Duration {
+	limit := time.Duration(down) * time.Second
+	if r.Within != nil {
+		within := r.Within.Duration()
+		limit = min(limit, max(within-nodeTime(within)-killTime, shortestTime).Round(time.Second))
+	}
+	return limit
+}
+
+// A StartReport is the result of Undo.
+type StartReport struct {
+	Cluster  string             `json:"cluster"`
+	Started  bool               `json:"started"` // false if there was no shutdown, or if another node has ended it
+	Guests   int                `json:"guests"`  // that run again
+	Missing  []string           `json:"missing,omitempty"`
+	Duration *operation.Seconds `json:"durationSeconds,omitempty"`
+}
+
+// OK reports whether there is no problem.
+func (r *StartReport) OK() bool { return len(r.Missing) == 0 }
+
+// Text returns the report for people.
+func (r *StartReport) Text() string {
+	if !r.Started {
+		return fmt.Sprintf("%s is not switched off; nothing was changed\n", r.Cluster)
+	}
+	text := fmt.Sprintf("%s runs again after %s, with %s\n", r.Cluster, r.Duration, ui.Count(r.Guests, "guest"))
+	for _, m := range r.Missing {
+		text += "  ! " + plaintext.Line(m) + "\n"
+	}
+	return text
+}

@@ -1,0 +1,126 @@
+package shutdown
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+)
+
+// save writes the state to the cluster, and prepares each node for its next start. It writes only what has changed.
+// Without quorum, each node keeps its part of the state.
+func (v *shutdownRun) save(ctx context.Context) error {
+	if v.mayBeOld && v.quorate() {
+		v.addClusterState(ctx)
+	}
+	v.state.Nodes = union(v.state.Nodes, v.up)
+	text, err := json.Marshal(v.state)
+	if err != nil {
+		return err
+	}
+	if v.stateErr != nil && !errors.Is(v.stateErr, errDamaged) {
+		err = v.stateErr
+	} else if string(text) != v.saved {
+		err = v.writeState(ctx, v.state)
+	}
+	switch {
+	case err == nil:
+		v.saved = string(text)
+	case len(v.prepared) == 0 && v.quorate() && !v.limited():
+		return err
+	case v.quorate():
+		v.warn(fmt.Errorf("each node keeps its part of the state: %w", err))
+	}
+	own := err != nil
+	names := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return !v.peer(n).answers })
+	prepared, err := parallel.Map(names, func(n string) (string, error) { return v.prepare(ctx, n, own) })
+	for i, n := range names {
+		v.prepared[n] = prepared[i]
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	v.warn(err)
+	return nil
+}
+
+// addClusterState adds what the cluster has saved, when the quorum has come during the shutdown. After an error, the next save
+// tries again.
+func (v *shutdownRun) addClusterState(ctx context.Context) {
+	var saved savedState
+	if saved, v.stateErr = v.clusterState(ctx); v.stateErr != nil {
+		return
+	}
+	v.mayBeOld = false
+	if saved.Began.IsZero() {
+		return
+	}
+	for _, n := range v.up {
+		saved.merge(n, v.state)
+	}
+	if !saved.Late {
+		v.state = saved
+		v.renewState(ctx)
+	}
+}
+
+// prepare calls prepareNode if something has changed for the node. The result stands for what the node has now.
+func (v *shutdownRun) prepare(ctx context.Context, node string, own bool) (string, error) {
+	text, err := script(v.state, node)
+	if err != nil {
+		return "", err
+	}
+	has := fmt.Sprint(v.bootOf(node), own, v.state.Boots[node], string(text))
+	if v.prepared[node] == has {
+		return has, nil
+	}
+	written, err := prepareNode(ctx, v.Cluster, v.state, node, own)
+	if !written {
+		return "", err
+	}
+	return has, err
+}
+
+// prepareNode writes the files of a node, and starts its unit. With own, the node also gets its part of the state.
+func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, node string, own bool) (written bool, err error) {
+	run := func(commands ...nodes.Command) error {
+		return operation.Within(ctx, answerTimeout, func(ctx context.Context) error { return c.Run(ctx, node, commands...) })
+	}
+	state.Guests = state.on(node)
+	part, err := json.Marshal(state)
+	text, scriptErr := script(state, node)
+	if err = errors.Join(err, scriptErr); err != nil {
+		return false, err
+	}
+	ownState := []nodes.Command{nodes.RemoveFile(nodeStateFile)}
+	if own {
+		ownState = nodes.ReplaceFile(nodeStateFile, "0600", part)
+	}
+	commands := []nodes.Command{
+		nodes.WriteFile(MetricsFile, "0644", stateMetric("off", "", state.Began)),
+		nodes.WriteFile(scriptFile, "0644", text),
+		nodes.WriteFile(unitFile, "0644", []byte(unitText)),
+	}
+	commands = append(commands, ownState...)
+	commands = append(commands,
+		nodes.Change("sync", scriptFile, unitFile), // the power can fail at any time
+		nodes.WriteFile(startDropIn, "0644", []byte(dropInText)),
+		nodes.Change("sync", startDropIn),
+	)
+	if err := run(commands...); err != nil {
+		return false, fmt.Errorf("%s starts its guests as usual at its next boot: %w", node, err)
+	}
+	start := nodes.Change("systemctl", "start", "--no-block", unitName)
+	if err = run(start); err != nil { // systemd can still have the unit of the last shutdown, without its file
+		err = run(nodes.Change("systemctl", "daemon-reload"), start)
+	}
+	if err != nil {
+		return true, fmt.Errorf("%s cannot continue the shutdown if this command ends: %w", node, err)
+	}
+	return true, nil
+}

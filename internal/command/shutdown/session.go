@@ -1,0 +1,277 @@
+package shutdown
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/ui/progress"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// Times of the processes that take part in a shutdown or start.
+const (
+	round         = 2 * time.Second  // between two looks at the cluster
+	heartbeat     = 5 * time.Second  // how often the worker reports that it is alive
+	workerSilence = 20 * time.Second // until another process takes over
+	peerTimeout   = 8 * time.Second  // for the files of a node
+	peerRetry     = 30 * time.Second // until a node that is offline and did not answer is asked again
+	answerTimeout = 15 * time.Second // for other short calls
+)
+
+// Reasons for which a worker ends early.
+var (
+	errReplaced = errors.New("another process continues the work")
+	errUndone   = errors.New("`quorate shutdown --undo` was started, and starts everything again")
+	errHeld     = errors.New("the shutdown was stopped by Ctrl-C in another terminal, or by an error on another node")
+	errStopped  = errors.New("`quorate shutdown` was started, and switches the cluster off")
+	errNoNode   = errors.New("no node answers")
+)
+
+// A session is one process that takes part in a shutdown or start.
+type session struct {
+	*operation.Cluster
+	log  *operation.EventLog
+	id   string
+	here string // its node, "" for another machine
+
+	local nodes.Shell // of its node, without SSH; may be nil
+
+	waiting progress.Wait
+	endWait func()
+	unlock  func() // of the cluster lock; nil without it
+
+	exchanging chan struct{} // has an element during an exchange
+
+	mu         sync.Mutex
+	known      nodeCopy  // the newest request and worker
+	workerSeen time.Time // when the record of the worker last changed
+	exchanged  time.Time
+	peers      map[string]peer
+	members    pve.Members // as the reader sees them
+	routes     map[string]route
+}
+
+// A peer is a node as the last exchange has found it.
+type peer struct {
+	answers bool // over SSH
+	retry   time.Time
+	boot    string // its boot ID, "" if it has never answered
+	off     bool   // it has a request to go off, and has not booted since
+}
+
+func newSession(c *operation.Cluster, step, here string) *session {
+	return &session{
+		Cluster:    c,
+		log:        c.Log(step),
+		id:         rand.Text(),
+		here:       cmp.Or(here, c.OwnNode),
+		exchanging: make(chan struct{}, 1),
+		peers:      map[string]peer{},
+		routes:     map[string]route{},
+	}
+}
+
+// close ends the wait that is shown, and gives the cluster lock back.
+func (s *session) close() {
+	s.waitFor(progress.Wait{})
+	s.releaseLock()
+}
+
+// peer returns what is known about a node.
+func (s *session) peer(node string) peer {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.peers[node]
+}
+
+// answering are the nodes that answer over SSH.
+func (s *session) answering() []string {
+	return slices.DeleteFunc(slices.Clone(s.Names), func(n string) bool { return !s.peer(n).answers })
+}
+
+// worker returns the newest worker, and how long its record has not changed.
+func (s *session) worker() (w worker, silent time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.known.Worker, s.Clock.Now().Sub(s.workerSeen)
+}
+
+// otherWorks returns the worker, and whether that is another process that is alive.
+func (s *session) otherWorks() (worker, bool) {
+	w, silent := s.worker()
+	return w, w.ID != "" && w.ID != s.id && !w.Ended && silent < workerSilence
+}
+
+// editWorker changes the record of the worker, if this process is the worker.
+func (s *session) editWorker(change func(*worker)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.known.Worker.ID == s.id {
+		change(&s.known.Worker)
+	}
+}
+
+// work calls do as the worker. The context of do ends when it has to stop, and the reason is then the error.
+func (s *session) work(ctx context.Context, off bool, do func(context.Context) error) error {
+	s.mu.Lock()
+	s.known.Worker = worker{ID: s.id, Node: s.here, Off: off, Since: after(s.known.Worker.Since, s.Clock.Now())}
+	s.mu.Unlock()
+	working, stop := context.WithCancelCause(ctx)
+	var beats sync.WaitGroup
+	beats.Go(func() { s.keepAlive(working, stop) })
+	err := s.check(working)
+	if err == nil {
+		err = do(working)
+	}
+	if err != nil && working.Err() != nil && ctx.Err() == nil {
+		err = context.Cause(working)
+	}
+	stop(nil)
+	beats.Wait()
+	s.close()
+	if w, _ := s.worker(); w.ID == s.id {
+		ctx, cancel := operation.AfterEnd(ctx)
+		defer cancel()
+		s.editWorker(func(w *worker) { w.Ended = true })
+		s.exchange(ctx, s.answering(), false)
+	}
+	return err
+}
+
+// keepAlive does the checks of a worker that waits for an answer. It uses the real time: a call does not move the Clock.
+func (s *session) keepAlive(ctx context.Context, stop func(error)) {
+	for wait.Sleep(ctx, round) == nil {
+		s.mu.Lock()
+		recent := s.Clock.Now().Sub(s.exchanged) < round
+		s.mu.Unlock()
+		if recent {
+			continue
+		}
+		if err := s.check(ctx); err != nil {
+			stop(err)
+		}
+	}
+}
+
+// check reports that the worker is alive. It returns an error if the worker has to stop.
+func (s *session) check(ctx context.Context) error {
+	s.sync(ctx)
+	w, _ := s.worker()
+	r := s.wanted()
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case w.ID == s.id && w.Final:
+		return nil
+	case w.ID != s.id:
+		return errReplaced
+	case s.here == "" && len(s.answering()) == 0:
+		return errNoNode
+	case !w.Off && r.Off:
+		return errStopped
+	case w.Off && !r.Off:
+		return errUndone
+	case w.Off && r.Phase == held:
+		return errHeld
+	case w.Off && r.Phase == done:
+		return errReplaced
+	}
+	return nil
+}
+
+// mustEnd reports whether an error of a step ends the work, also if a time limit makes other errors warnings.
+func mustEnd(ctx context.Context, err error) bool {
+	reasons := []error{errReplaced, errUndone, errHeld, errStopped, errNoNode}
+	return err != nil && ctx.Err() != nil || slices.ContainsFunc(reasons, func(r error) bool { return errors.Is(err, r) })
+}
+
+// poll is wait.Poll for the worker. It publishes the wait, and repeats read after errors that can pass.
+func (s *session) poll(ctx context.Context, w progress.Wait, read func(context.Context) (done bool, state string, err error)) error {
+	p := wait.Poll{Clock: s.Clock, What: w.For, Every: heartbeat, Limit: max(w.Until.Sub(s.Clock.Now()), 0).Round(time.Second)}
+	if s.wanted().Off { // a battery can be running down
+		p.Every = round
+	}
+	p.Again = func(err error) bool { return !mustEnd(ctx, err) && (operation.Passing(err) || nodes.Unreachable(err)) }
+	p.Report = func(string) { s.waitFor(w) }
+	defer s.waitFor(progress.Wait{})
+	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
+		if err := s.check(ctx); err != nil {
+			return false, "", err
+		}
+		return read(ctx)
+	})
+}
+
+// waitFor shows what this process waits for. The zero value ends that.
+func (s *session) waitFor(w progress.Wait) {
+	if w == s.waiting {
+		return
+	}
+	if s.endWait != nil {
+		s.endWait()
+	}
+	s.waiting = w
+	s.endWait = nil
+	s.editWorker(func(own *worker) { own.Wait = w.For })
+	if w.For != "" {
+		s.endWait = s.Waiting(w)
+		s.log.Progress("", "waiting for "+w.For)
+	}
+}
+
+// follow waits for one round in which another process works.
+func (s *session) follow(ctx context.Context) error {
+	w, works := s.otherWorks()
+	if works {
+		text := "quorate on " + cmp.Or(w.Node, "another machine")
+		if w.Wait != "" {
+			text += ", which waits for " + w.Wait
+		}
+		s.waitFor(progress.Wait{For: text})
+	}
+	if err := s.Clock.Sleep(ctx, round); err != nil {
+		return err
+	}
+	if _, silent := s.worker(); works && s.peer(s.here).answers && silent < workerSilence/2 { // the worker writes to all nodes
+		s.exchange(ctx, []string{s.here}, false)
+	} else {
+		s.sync(ctx)
+	}
+	return ctx.Err()
+}
+
+// takeLock takes the cluster lock from another operation, which then ends before its next change. The worker does not depend on
+// the lock: it needs quorum, and after a power failure it would belong to a process that is gone.
+func (s *session) takeLock(ctx context.Context, command string) {
+	if s.unlock == nil && s.quorate() {
+		limited, cancel := context.WithTimeout(ctx, answerTimeout)
+		defer cancel()
+		c := *s.Cluster
+		c.Names = union([]string{s.fileNode()}, s.answering())
+		c.Job = operation.Job{}
+		_, unlock, err := c.Lock(limited, command, nodes.LockRequest{For: command + " (" + s.id[:6] + ")", TakeOver: true})
+		if err != nil && ctx.Err() == nil {
+			s.log.Progress("", fmt.Sprintf("continue without the cluster lock: %v", err))
+		}
+		s.unlock = unlock
+	}
+	if s.quorate() {
+		_ = operation.Within(ctx, answerTimeout, s.Announce) // it is only for `quorate status`
+	}
+}
+
+func (s *session) releaseLock() {
+	if s.unlock != nil {
+		s.unlock()
+		s.unlock = nil
+	}
+}

@@ -1,0 +1,267 @@
+package shutdown
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/ui/progress"
+)
+
+// Time limits of a start, from the time at which the cluster has quorum.
+const (
+	orderTimeout   = time.Minute      // a guest waits for an earlier one whose node is not back
+	stopTimeout    = 3 * time.Minute  // a guest waits for an earlier one that still shuts down
+	nodeTimeout    = 3 * time.Minute  // HA stays disarmed for a node that is not back
+	storageTimeout = 10 * time.Minute // until the message names the guests that wait for their storage
+)
+
+// wakeEvery is how often nodes that are off get a packet for Wake-on-LAN. The first one is late, too: a UPS may be about to cut
+// the power.
+const wakeEvery = time.Minute
+
+// How a person ends a wait of the start.
+const endBySkip = "`quorate shutdown --undo --skip-missing`"
+
+var errQuorumLost = errors.New("the cluster has lost its quorum")
+
+// StartOptions are the options of Start.
+type StartOptions struct {
+	Here        string // the node that runs the command, "" if that is another machine
+	SkipMissing bool   // do not wait for nodes and storages that are missing; their guests start when they are back
+}
+
+// Undo is Start without options.
+func Undo(ctx context.Context, c *operation.Cluster) (*StartReport, error) {
+	return Start(ctx, c, StartOptions{})
+}
+
+// Start ends a shutdown that is running, and starts everything that it has stopped. It waits for quorum.
+func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (*StartReport, error) {
+	began := c.Clock.Now()
+	s := newSession(c, "start", o.Here)
+	defer s.close()
+	report := &StartReport{Cluster: c.Name}
+	for {
+		err := s.ask(ctx, request{At: began, SkipMissing: o.SkipMissing})
+		if err == nil {
+			break
+		}
+		s.waitFor(progress.Wait{For: "a node to answer"})
+		if sleepErr := s.Clock.Sleep(ctx, operation.PollEvery); sleepErr != nil {
+			return report, errors.Join(sleepErr, err)
+		}
+	}
+	before, _ := s.worker()
+	wake := s.waker()
+	for {
+		w, works := s.otherWorks()
+		switch {
+		case s.wanted().Off:
+			return report, operation.Unfinished(errStopped, "the cluster goes off", "nothing; run this command again to start it")
+		case w.Ended && w.Start != nil && !(before.Ended && w.Since.Equal(before.Since)):
+			return w.Start, nil
+		case !works && s.hasQuorum(ctx, wake):
+			r, err := s.start(ctx)
+			if r != nil {
+				report = r
+			}
+			if !errors.Is(err, errReplaced) && !errors.Is(err, errStopped) && !errors.Is(err, errQuorumLost) {
+				if report.Started {
+					report.Duration = operation.SecondsOf(c.Clock.Now().Sub(began))
+				}
+				return report, partlyStarted(err)
+			}
+		}
+		if err := s.follow(ctx); err != nil {
+			return report, partlyStarted(fmt.Errorf("while waiting for %s: %w", s.waiting.For, err))
+		}
+	}
+}
+
+func partlyStarted(err error) error {
+	if err == nil {
+		return nil
+	}
+	return operation.Unfinished(err, "the cluster is partly started, and the nodes continue by themselves",
+		"run `quorate status`, and correct what it shows")
+}
+
+// hasQuorum reports whether the cluster has quorum. If not, it shows that, and calls wake with the nodes that are missing.
+func (s *session) hasQuorum(ctx context.Context, wake func(context.Context, []string)) bool {
+	if s.findReader(ctx); s.quorate() {
+		return true
+	}
+	off := slices.DeleteFunc(slices.Clone(s.Names), func(n string) bool { return s.peer(n).answers })
+	what := "quorum"
+	if len(off) > 0 {
+		what += ": switch on " + strings.Join(off, ", ")
+	}
+	s.waitFor(progress.Wait{For: what})
+	if state, _, _ := s.loadState(ctx); !state.Late {
+		wake(ctx, slices.DeleteFunc(off, func(n string) bool { return !slices.Contains(state.Nodes, n) }))
+	}
+	return false
+}
+
+// waker returns a function that wakes nodes, if it has not done so for a while.
+func (s *session) waker() func(context.Context, []string) {
+	var last time.Time
+	return func(ctx context.Context, names []string) {
+		now := s.Clock.Now()
+		if last.IsZero() { // a unit has made this function at the beginning of the shutdown
+			last = now
+		}
+		if len(names) == 0 || s.fileNode() == "" || now.Sub(last) < wakeEvery || now.Sub(s.wanted().At) < wakeEvery {
+			return
+		}
+		last = now
+		_ = parallel.Each(names, func(n string) error { // it fails for a node without the setting wakeonlan
+			return s.run(ctx, s.fileNode(), nodes.Change("pvenode", "wakeonlan", n))
+		})
+	}
+}
+
+// A startRun is the work of starting the cluster.
+type startRun struct {
+	*session
+	began  time.Time
+	state  savedState
+	saved  string // the state as it was last saved
+	report *StartReport
+	wake   func(context.Context, []string)
+
+	ready  map[string]string // nodes that can start guests, with their boot IDs
+	uptime map[string]time.Duration
+	guests map[int]*guestStart
+	ceph   cephView
+
+	markedDown []string // IDs of OSDs
+}
+
+// start starts the cluster as the worker, if a shutdown has left something to start.
+func (s *session) start(ctx context.Context) (*StartReport, error) {
+	v := &startRun{
+		session: s,
+		began:   s.Clock.Now(),
+		report:  &StartReport{Cluster: s.Name},
+		wake:    s.waker(),
+		ready:   map[string]string{},
+		guests:  map[int]*guestStart{},
+	}
+	return v.report, s.work(ctx, false, func(ctx context.Context) (err error) {
+		var own []string
+		if v.state, own, err = s.loadState(ctx); err != nil {
+			return err
+		}
+		if v.state.Began.IsZero() {
+			return nil
+		}
+		if err := v.adopt(ctx, own); err != nil {
+			return err
+		}
+		if !v.state.Late {
+			s.takeLock(ctx, "shutdown --undo")
+		}
+		for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.settle, v.finish} {
+			if err := step(ctx); err != nil {
+				return err
+			}
+		}
+		v.report.Started = true
+		v.report.Duration = operation.SecondsOf(s.Clock.Now().Sub(v.began))
+		report := *v.report
+		s.editWorker(func(w *worker) { w.Start = &report })
+		return nil
+	})
+}
+
+// adopt saves the state, which now has those that nodes have kept without quorum, and removes them there.
+func (v *startRun) adopt(ctx context.Context, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	if err := v.save(ctx); err != nil {
+		return err
+	}
+	return parallel.Each(names, func(n string) error { return v.run(ctx, n, nodes.RemoveFile(nodeStateFile)) })
+}
+
+// save writes the state if it has changed.
+func (v *startRun) save(ctx context.Context) error {
+	text, err := json.Marshal(v.state)
+	if err != nil || string(text) == v.saved {
+		return err
+	}
+	if err := v.check(ctx); err != nil {
+		return err
+	}
+	if err := v.writeState(ctx, v.state); err != nil {
+		return err
+	}
+	v.saved = string(text)
+	return nil
+}
+
+// awayNodes are the nodes of the state that cannot start guests.
+func (v *startRun) awayNodes() []string {
+	return slices.DeleteFunc(slices.Clone(v.state.Nodes), func(n string) bool { return v.ready[n] != "" })
+}
+
+// readyNodes are the others.
+func (v *startRun) readyNodes() []string {
+	return slices.DeleteFunc(slices.Clone(v.state.Nodes), func(n string) bool { return v.ready[n] == "" })
+}
+
+// findNodes notes the nodes that are back. One that has not gone off gets the services that the shutdown has stopped.
+func (v *startRun) findNodes(ctx context.Context) error {
+	v.state.Nodes = slices.DeleteFunc(v.state.Nodes, func(n string) bool { return !slices.Contains(v.Names, n) })
+	var fresh []string
+	for _, n := range v.Names {
+		switch {
+		case !v.online(n):
+			delete(v.ready, n)
+		case v.ready[n] != v.bootOf(n):
+			delete(v.ready, n)
+			fresh = append(fresh, n)
+		}
+	}
+	back, _ := parallel.Map(fresh, func(n string) (bool, error) {
+		if !v.peer(n).answers { // the API can still work
+			return true, nil
+		}
+		if state, _ := v.systemState(ctx, n); state == "stopping" {
+			return false, nil
+		}
+		if slices.Contains(v.state.Nodes, n) { // finish tries it again, and reports the error
+			_ = v.run(ctx, n, startServices("pve-ha-crm", "pve-ha-lrm", "pvestatd"))
+		}
+		return true, nil
+	})
+	var asked []string
+	for i, n := range fresh {
+		if back[i] {
+			v.ready[n] = v.bootOf(n)
+			if v.peer(n).answers {
+				asked = append(asked, n)
+			}
+		}
+	}
+	own, unread := v.mergeNodeStates(ctx, &v.state, asked)
+	for n := range unread { // its guests are unknown, so the next round reads it again
+		delete(v.ready, n)
+	}
+	return v.adopt(ctx, own)
+}
+
+// startServices does not wait: at a boot, pvescheduler starts only after the unit that runs this command.
+func startServices(names ...string) nodes.Command {
+	return nodes.Change(append([]string{"systemctl", "start", "--no-block"}, names...)...)
+}

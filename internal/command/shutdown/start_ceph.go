@@ -1,0 +1,231 @@
+package shutdown
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// Times of Ceph during a start.
+const (
+	osdStartTimeout = 2 * time.Minute // for the remaining OSDs, while the guests already run
+	// staleReportTime is how long Ceph can show the states from before the shutdown. A manager that is gone counts as active
+	// for 30 s (mon_mgr_beacon_grace), and a new one sends its first report after up to 20 s (four times mgr_stats_period).
+	staleReportTime = 45 * time.Second
+)
+
+// A cephView is Ceph as the start has last seen it.
+type cephView struct {
+	ceph       *cluster.Ceph // nil if it does not answer
+	manager    string
+	managerErr error
+	waits      string // why guests cannot use it yet, "" if they can
+	pgs        pgWatch
+}
+
+// watchCeph reads Ceph. The guests need only active placement groups, and do not wait for single OSDs.
+func (v *startRun) watchCeph(ctx context.Context) {
+	c := &v.ceph
+	var err error
+	if c.ceph, err = v.readCeph(ctx); err != nil {
+		*c = cephView{waits: err.Error()} // the daemons may restart
+		return
+	}
+	c.waits = ""
+	if c.ceph.Absent {
+		return
+	}
+	// The state of an earlier release has more flags. With nodown, Ceph would not notice the OSDs that have not started.
+	if err := v.removeFlags(ctx, slices.DeleteFunc(slices.Clone(v.state.Flags), func(f string) bool { return f == noout })); err != nil {
+		c.waits = err.Error()
+		return
+	}
+	v.markLostOSDs(ctx)
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	if c.manager, c.managerErr = v.activeManager(ctx, c.ceph.Node); c.managerErr != nil {
+		c.waits = "its managers cannot be read: " + c.managerErr.Error()
+		return
+	}
+	if v.state.Late && len(v.state.Flags) == 0 || v.keptRunning(c.ceph.MonNodes) {
+		c.pgs.sawInactive = true
+	}
+	online := slices.DeleteFunc(slices.Clone(v.Names), func(n string) bool { return !v.online(n) })
+	c.waits = c.pgs.missing(c.ceph, c.manager, online, v.Clock.Now())
+}
+
+// markLostOSDs marks the OSDs of nodes that are off as down. They can still count as up from before the shutdown, and Ceph can need
+// minutes to notice it. No placement group becomes active until then. An OSD that does run marks itself up again, but it ends if
+// that happens too often, so each one is marked once.
+func (v *startRun) markLostOSDs(ctx context.Context) {
+	var ids []string
+	for _, o := range v.ceph.ceph.OSDs {
+		off := slices.Contains(v.state.Nodes, o.Node) && !v.online(o.Node) && !v.peer(o.Node).answers
+		if id := strconv.Itoa(o.ID); o.Up && off && !v.state.Late && !slices.Contains(v.markedDown, id) {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) == 0 {
+		return
+	}
+	v.markedDown = append(v.markedDown, ids...)
+	v.log.Change("", "mark the OSDs "+strings.Join(ids, ", ")+" as down, because their nodes are off")
+	if err := v.run(ctx, v.ceph.ceph.Node, nodes.Change(append([]string{"ceph", "osd", "down"}, ids...)...)); err != nil && ctx.Err() == nil {
+		v.log.Warning("", "", err.Error(), nil)
+	}
+}
+
+// keptRunning reports whether none of the nodes has booted since the shutdown began.
+func (v *startRun) keptRunning(names []string) bool {
+	for _, n := range names {
+		if v.uptime[n] <= v.Clock.Now().Sub(v.state.Began)+cephReadTimeout {
+			return false
+		}
+	}
+	return len(names) > 0
+}
+
+// cephProblems is what Ceph lacks. With names, it leaves out the OSDs of other nodes.
+func (v *startRun) cephProblems(names []string) []string {
+	c := v.ceph
+	switch {
+	case c.ceph == nil && v.state.hasCeph():
+		return []string{c.waits}
+	case c.ceph == nil || c.ceph.Absent:
+		return nil
+	}
+	missing := slices.Concat(downOSDs(c.ceph, names), inactivePGs(c.ceph))
+	if names == nil && c.managerErr != nil {
+		missing = append(missing, c.waits)
+	} else if names == nil && c.manager == "" {
+		missing = append(missing, noManager)
+	}
+	return missing
+}
+
+const cephReadTimeout = 30 * time.Second
+
+// readCeph reads the state of Ceph from one of the nodes that have started.
+func (v *startRun) readCeph(ctx context.Context) (*cluster.Ceph, error) {
+	ctx, cancel := context.WithTimeout(ctx, cephReadTimeout)
+	defer cancel()
+	s := cluster.State{Reader: v.reader()}
+	for _, n := range v.Names {
+		s.Nodes = append(s.Nodes, cluster.Node{Name: n, Online: v.online(n) && v.peer(n).answers})
+	}
+	if err := v.StateReader().ReadCeph(ctx, &s); err != nil {
+		return nil, err
+	}
+	if s.Ceph.Absent && v.state.hasCeph() && len(v.awayNodes()) > 0 {
+		return nil, errors.New("none of its nodes is on")
+	}
+	return s.Ceph, nil
+}
+
+// activeManager returns the name of the active manager of Ceph, "" if there is none.
+func (v *startRun) activeManager(ctx context.Context, node string) (string, error) {
+	managers, err := pve.ReadCephDaemons(ctx, v.Nodes.API(node), node, "mgr")
+	if err != nil {
+		return "", err
+	}
+	for _, m := range managers {
+		if m.State == "active" {
+			return m.Name, nil
+		}
+	}
+	return "", nil
+}
+
+// removeFlags removes OSD flags, also from the state.
+func (v *startRun) removeFlags(ctx context.Context, flags []string) error {
+	if len(flags) == 0 {
+		return nil
+	}
+	if !v.ceph.ceph.Absent {
+		if err := v.check(ctx); err != nil {
+			return err
+		}
+		v.log.Change("", "remove the OSD flags "+strings.Join(flags, ", "))
+		if err := setOSDFlags(ctx, v.api(v.ceph.ceph.Node), flags, false); err != nil {
+			return err
+		}
+	}
+	v.state.Ceph = true
+	v.state.Flags = slices.DeleteFunc(v.state.Flags, func(f string) bool { return slices.Contains(flags, f) })
+	return nil
+}
+
+// noManager is the state without an active manager.
+const noManager = "no manager is active, so the state of the placement groups is unknown"
+
+// A pgWatch decides whether the placement groups are active. After a start, the monitors first show the last report from before
+// the shutdown, in which all of them can be active although no OSD runs.
+type pgWatch struct {
+	manager     string    // that is active
+	since       time.Time // when that manager was first seen
+	sawInactive bool      // so a report in which all are active is a new one
+}
+
+// missing returns what the guests still have to wait for, "" if they can start. online are the nodes that have started.
+func (w *pgWatch) missing(ceph *cluster.Ceph, manager string, online []string, now time.Time) string {
+	if w.since.IsZero() || manager != w.manager {
+		w.manager = manager
+		w.since = now
+	}
+	settled := now.Sub(w.since) >= staleReportTime
+	if manager == "" { // no report will come, for example because the only manager is on a node that is off
+		if !settled {
+			return noManager
+		}
+		return strings.Join(slices.Concat(downOSDs(ceph, online), lostOSDs(ceph, online)), ", ")
+	}
+	if inactive := inactivePGs(ceph); len(inactive) > 0 {
+		w.sawInactive = true
+		return strings.Join(inactive, ", ")
+	}
+	if !w.sawInactive && !settled {
+		return "the state of the placement groups can be from before the shutdown"
+	}
+	return ""
+}
+
+// inactivePGs lists the states of placement groups that do not serve their data. Copies that are out of date are recovered later.
+func inactivePGs(ceph *cluster.Ceph) []string {
+	var out []string
+	for _, s := range ceph.States {
+		if !strings.Contains(s, "active") || strings.Contains(s, "stale") {
+			out = append(out, "placement groups: "+s)
+		}
+	}
+	return out
+}
+
+// downOSDs lists the OSDs of some nodes that are in and down. With nil, it lists those of all nodes.
+func downOSDs(ceph *cluster.Ceph, nodes []string) []string {
+	var out []string
+	for _, o := range ceph.OSDs {
+		if o.In && !o.Up && (nodes == nil || slices.Contains(nodes, o.Node)) {
+			out = append(out, fmt.Sprintf("osd.%d on %s is down", o.ID, o.Node))
+		}
+	}
+	return out
+}
+
+// lostOSDs lists the OSDs that count as up although their node is off. Their placement groups cannot become active yet.
+func lostOSDs(ceph *cluster.Ceph, online []string) []string {
+	var out []string
+	for _, o := range ceph.OSDs {
+		if o.Up && !slices.Contains(online, o.Node) {
+			out = append(out, fmt.Sprintf("osd.%d on %s still counts as up", o.ID, o.Node))
+		}
+	}
+	return out
+}

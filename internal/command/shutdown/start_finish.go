@@ -1,0 +1,208 @@
+package shutdown
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/ui/progress"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// errPending is part of the error of a start that has to be continued, because the cluster and not quorate has a fault.
+var errPending = errors.New("the start is not complete")
+
+// restoreHA arms HA, unless its guests wait for Ceph or for a backup: HA would try to start them, and then give up for good.
+func (v *startRun) restoreHA(ctx context.Context) error {
+	if v.state.Late {
+		return nil
+	}
+	for _, g := range v.state.Guests {
+		switch s := v.guests[g.VMID]; {
+		case v.state.HA[g.sid()] == "" || v.skips():
+		case s.needsCeph():
+			return v.pending(ctx, errors.New("HA stays disarmed until Ceph works"))
+		case s.state == guestBlocked && s.locked:
+			return v.pending(ctx, fmt.Errorf("HA stays disarmed until the backup of %s has ended", g))
+		}
+	}
+	err := v.armHA(ctx)
+	if err == nil || mustEnd(ctx, err) || errors.Is(err, errQuorumLost) {
+		return err
+	}
+	return v.pending(ctx, fmt.Errorf("HA is not armed: %w", err))
+}
+
+// pending reports what is missing, and returns an error that says so.
+func (v *startRun) pending(ctx context.Context, why error) error {
+	v.sumUp(why.Error())
+	v.publish(ctx)
+	return errors.Join(fmt.Errorf("%w: %w", errPending, why), v.save(ctx))
+}
+
+// settle gives slow OSDs and the guests that HA starts some more time, and removes the flag noout.
+func (v *startRun) settle(ctx context.Context) error {
+	ready := v.readyNodes()
+	w := progress.Wait{For: "the remaining OSDs and HA guests", Until: v.Clock.Now().Add(osdStartTimeout), End: endBySkip}
+	err := v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
+		if err := v.round(ctx); err != nil {
+			return false, "", err
+		}
+		_, busy := v.find(guestReady, guestStarting, guestRetry)
+		ofHA := slices.ContainsFunc(v.state.Guests, func(g Guest) bool { return v.guests[g.VMID].state == guestOfHA && v.ready[g.Node] != "" })
+		missing := v.cephProblems(append([]string{}, ready...))
+		silent := slices.ContainsFunc(v.awayNodes(), v.online) // one read that fails must not put a node into the message
+		return len(ready) == 0 || busy == nil && (v.skips() || !ofHA && !silent && len(missing) == 0), strings.Join(missing, ", "), nil
+	})
+	if err != nil && !errors.Is(err, wait.ErrTimeout) {
+		return err
+	}
+	if v.ceph.ceph == nil { // the flags stay in the state
+		return nil
+	}
+	if err = v.removeFlags(ctx, slices.Clone(v.state.Flags)); err != nil && !mustEnd(ctx, err) {
+		v.log.Warning("", "", err.Error(), nil)
+		return nil
+	}
+	return err
+}
+
+// sumUp puts what runs and what is missing into the report.
+func (v *startRun) sumUp(more ...string) {
+	var missing []string
+	for _, n := range v.awayNodes() {
+		if v.online(n) {
+			missing = append(missing, n+" does not answer")
+		} else {
+			missing = append(missing, n+" is off")
+		}
+	}
+	for _, n := range v.readyNodes() {
+		switch v.state.Boots[n] {
+		case bootInterrupted:
+			missing = append(missing, `the guests with "Start at boot" of `+n+" cannot be read")
+		case bootUnknown:
+			missing = append(missing, n+` may have been booting during the shutdown: check its guests with "Start at boot"`)
+		}
+		if !v.peer(n).answers {
+			missing = append(missing, n+" does not answer over SSH: until it does, it keeps the files of the shutdown, "+
+				"and a reboot can leave its guests off")
+		}
+	}
+	v.report.Guests = 0
+	for _, g := range v.state.Guests {
+		text := fmt.Sprintf("%s does not run on %s", g, g.Node)
+		switch s := v.guests[g.VMID]; {
+		case s.state == guestDone:
+			v.report.Guests++
+			continue
+		case s.state == guestBlocked && !s.needsCeph():
+			text += ", and waits for " + s.why
+		case s.state == guestOfHA:
+			text += ", and HA has to start it"
+		case s.state == guestFailed && v.unsure(v.state, g):
+			text += ": " + whyUnsure
+		case s.state == guestFailed && s.tries > 0:
+			text += ": its start fails"
+		}
+		missing = append(missing, text)
+	}
+	if problems := v.cephProblems(nil); len(problems) > 0 {
+		missing = append(missing, "Ceph: "+strings.Join(problems, ", "))
+	}
+	v.report.Missing = append(missing, more...)
+	for _, text := range v.report.Missing {
+		v.log.Warning("", "", text, nil)
+	}
+}
+
+// publish writes the metric for the message of the pager. The same result keeps its time, so that it makes one message.
+func (v *startRun) publish(ctx context.Context) {
+	if missing := strings.Join(v.report.Missing, "; "); v.state.Reported.IsZero() || missing != v.state.Missing {
+		v.state.Missing = missing
+		v.state.Reported = v.Clock.Now()
+	}
+	metric := stateMetric("back", v.state.Missing, v.state.Reported)
+	if err := parallel.Each(v.answering(), func(n string) error { return v.run(ctx, n, nodes.WriteFile(MetricsFile, "0644", metric)) }); err != nil {
+		v.log.Warning("", "", err.Error(), nil)
+	}
+}
+
+// finish reports the result, and removes the files of the nodes that are back. The state stays for the others.
+func (v *startRun) finish(ctx context.Context) error {
+	var flags []string
+	if len(v.state.Flags) > 0 {
+		flags = []string{"the OSD flags " + strings.Join(v.state.Flags, ", ") + " are still set"}
+	}
+	v.sumUp(flags...)
+	v.state.Late = true
+	v.state.HA = nil
+	if err := v.save(ctx); err != nil {
+		return err
+	}
+	v.publish(ctx)
+	if err := v.check(ctx); err != nil {
+		return err
+	}
+	ready := v.readyNodes()
+	clean, err := parallel.Map(ready, func(n string) (bool, error) {
+		// Without its files, a node that still boots could start guests that were off, or would not start the unit that its
+		// waiting guests need. That unit cleans up later.
+		if unit, _ := v.guestsUnitState(ctx, n); unit == "inactive" || unit != "" && v.guestsWait(n) {
+			return false, nil
+		}
+		err := v.cleanUp(ctx, n)
+		return err == nil, err
+	})
+	if err != nil {
+		v.log.Warning("", "", err.Error(), nil)
+	}
+	v.state.Nodes = slices.DeleteFunc(v.state.Nodes, func(n string) bool {
+		i := slices.Index(ready, n)
+		return i >= 0 && clean[i] && !v.guestsWait(n) && len(v.state.Flags) == 0
+	})
+	maps.DeleteFunc(v.state.Boots, func(n string, _ bootState) bool { return !slices.Contains(v.state.Nodes, n) })
+	if len(v.state.Nodes) > 0 {
+		return v.save(ctx)
+	}
+	if err := v.check(ctx); err != nil {
+		return err
+	}
+	return v.onCluster(ctx, nodes.RemoveFile(stateFile, oldUndoFile))
+}
+
+// guestsWait reports whether a later start still has to start guests of a node.
+func (v *startRun) guestsWait(node string) bool {
+	return v.state.Boots[node] == bootInterrupted || slices.ContainsFunc(v.state.on(node), func(g Guest) bool {
+		return !slices.Contains([]guestState{guestDone, guestFailed, guestOfHA}, v.guests[g.VMID].state)
+	})
+}
+
+// guestsUnitState returns the state of pve-guests.service on a node that is booting. It is "" for other nodes, and if it is not known.
+func (s *session) guestsUnitState(ctx context.Context, node string) (unit string, known bool) {
+	if state, _ := s.systemState(ctx, node); state != "initializing" && state != "starting" {
+		return "", state != ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+	defer cancel()
+	out, _ := s.Nodes.Shell(node).Run(ctx, nodes.Query("systemctl", "is-active", "pve-guests.service")) // it fails unless that is active
+	unit = strings.TrimSpace(out.Stdout)
+	return unit, unit != ""
+}
+
+// cleanUp makes a node as it was before the shutdown. systemd is not reloaded: a node that is still booting would start its
+// guests as usual, also those that were off.
+func (s *session) cleanUp(ctx context.Context, node string) error {
+	err := s.run(ctx, node, startServices("pve-ha-crm", "pve-ha-lrm", "pvestatd", "pvescheduler"))
+	if _, ran := errors.AsType[*nodes.CommandError](err); ran { // one is masked, and systemctl has started the others
+		s.log.Warning(node, "", err.Error(), nil)
+	} else if err != nil {
+		return err
+	}
+	return s.run(ctx, node, nodes.RemoveFile(nodeFiles()...))
+}

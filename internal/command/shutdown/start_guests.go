@@ -1,0 +1,447 @@
+package shutdown
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/ui/progress"
+)
+
+// Limits for the start of one guest.
+const (
+	guestStartTimeout = 30 * time.Minute // for a group of guests, with the pauses of their order
+	startTries        = 4
+	startPause        = 20 * time.Second // before the second try; each further pause is longer by this
+	readPatience      = 5 * time.Minute  // for a cluster with quorum whose guests cannot be listed
+)
+
+// A guestState says what a guest waits for.
+type guestState int
+
+const (
+	guestDone     guestState = iota // it runs, has run, or is no longer the job of the start
+	guestAway                       // its node is not back
+	guestBlocked                    // its storage does not work
+	guestStopping                   // a task of the shutdown has not ended
+	guestReady
+	guestStarting
+	guestRetry // its start has failed, and is tried again
+	guestFailed
+	guestOfHA // HA is armed, and starts it
+)
+
+// A guestStart is the start of one guest.
+type guestStart struct {
+	state    guestState
+	why      string // for guestBlocked and guestFailed
+	storages []pve.Storage
+	read     bool // storages
+	boot     string
+	tries    int
+	tried    time.Time
+	refused  int       // tries whose request has failed; they do not show that the guest cannot start
+	refusal  error     // of the last of them
+	forced   bool      // it was tried although Ceph is not complete
+	locked   bool      // it is off, and a backup has its lock
+	pressed  time.Time // its power button, in the state guestStopping
+}
+
+// needsCeph reports whether the guest waits for the Ceph of this cluster.
+func (g *guestStart) needsCeph() bool {
+	return g.state == guestBlocked && slices.ContainsFunc(g.storages, pve.Storage.InOwnCeph)
+}
+
+// startGuests starts each guest as soon as its node and its storages work. It ends when the others have had their time.
+func (v *startRun) startGuests(ctx context.Context) error {
+	read := v.Clock.Now()
+	for {
+		err := v.round(ctx)
+		switch {
+		case mustEnd(ctx, err), err == errQuorumLost:
+			return err
+		case err != nil && v.Clock.Now().Sub(read) > readPatience:
+			return err
+		case err != nil:
+			v.log.Progress("", err.Error())
+		default:
+			read = v.Clock.Now()
+			w := v.nextWait()
+			if v.waitFor(w); w.For == "" {
+				return nil
+			}
+		}
+		if err := v.Clock.Sleep(ctx, v.pause()); err != nil {
+			return err
+		}
+	}
+}
+
+// pause is the time between two rounds. It is short only while guests start: the nodes are busy after their boot.
+func (v *startRun) pause() time.Duration {
+	if _, s := v.find(guestReady, guestStarting); s != nil {
+		return round
+	}
+	if v.Clock.Now().Sub(v.began) > nodeTimeout {
+		return 2 * operation.PollEvery
+	}
+	return operation.PollEvery
+}
+
+// round reads the cluster once, and starts the guests whose turn it is.
+func (v *startRun) round(ctx context.Context) error {
+	if err := v.check(ctx); err != nil {
+		return err
+	}
+	if v.findReader(ctx); !v.quorate() {
+		return errQuorumLost
+	}
+	if err := v.findNodes(ctx); err != nil {
+		return err
+	}
+	if !v.state.Late {
+		v.wake(ctx, v.awayNodes())
+	}
+	now, err := v.readCluster(ctx)
+	if err != nil {
+		return err
+	}
+	v.readBootGuests(ctx, now.nodes)
+	v.judge(ctx, now)
+	if err := v.launch(ctx); err != nil { // before Ceph is read: that takes long while its monitors are silent
+		return err
+	}
+	v.finishStops(ctx)
+	v.watchCeph(ctx)
+	return v.save(ctx)
+}
+
+// finishStops asks the guests again whose task of the shutdown has not ended. That task would kill a VM that has missed the first
+// request. It is not cancelled, because a guest that has begun to shut down would then go off unnoticed.
+func (v *startRun) finishStops(ctx context.Context) {
+	var due []Guest
+	for _, g := range v.state.Guests {
+		if s := v.guests[g.VMID]; s.state == guestStopping && v.Clock.Now().Sub(s.pressed) >= askAgain {
+			s.pressed = v.Clock.Now()
+			due = append(due, g)
+		}
+	}
+	_ = parallel.Each(due, func(g Guest) error { return v.pressAgain(ctx, g) }) // it reports no error
+}
+
+// A clusterNow is what one round has read.
+type clusterNow struct {
+	guests   map[int]pve.Guest // up to 10 s old, except for their nodes
+	nodes    map[string]nodeState
+	managed  map[string]string // requested states of the guests that HA manages now
+	storages map[string]pve.Storage
+}
+
+func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) {
+	err = operation.Within(ctx, 2*answerTimeout, func(ctx context.Context) error {
+		api := v.Nodes.API(v.reader())
+		rows, err := pve.Read[[]pve.Resource](ctx, api, "/cluster/resources")
+		if err != nil {
+			return err
+		}
+		now.guests = map[int]pve.Guest{}
+		for _, g := range pve.Guests(rows) {
+			now.guests[g.VMID] = g
+		}
+		v.uptime = map[string]time.Duration{}
+		for _, r := range rows {
+			if r.Type == "node" {
+				v.uptime[r.Node] = time.Duration(r.Uptime.V) * time.Second
+			}
+		}
+		if len(v.uptime) < len(v.view().Nodes) { // as while pmxcfs restarts; the guests would count as removed
+			return fmt.Errorf("the API of %s does not list all nodes", v.reader())
+		}
+		now.storages, err = pve.Storages().ByName(ctx, api)
+		return err
+	})
+	if err != nil {
+		return now, err
+	}
+	if now.managed, err = v.managed(ctx); err != nil {
+		return now, err
+	}
+	now.nodes = v.readNodes(ctx, slices.Sorted(maps.Keys(v.ready)))
+	for name, n := range now.nodes {
+		if n.err != nil {
+			delete(v.ready, name)
+		}
+	}
+	return now, nil
+}
+
+// managed returns the requested states of the guests that HA manages now.
+func (v *startRun) managed(ctx context.Context) (map[string]string, error) {
+	if mode, err := v.disarmed(ctx); err != nil || mode == "ignore" {
+		return nil, err
+	}
+	ha, err := v.readHA(ctx)
+	all := map[string]string{}
+	for _, s := range ha.Services {
+		if s.Requested != "" && s.Requested != "ignored" {
+			all[s.SID] = s.Requested
+		}
+	}
+	return all, err
+}
+
+// judge sets the state of each guest.
+func (v *startRun) judge(ctx context.Context, now clusterNow) {
+	v.state.Guests = slices.DeleteFunc(v.state.Guests, func(g Guest) bool { return now.guests[g.VMID].Kind != g.Kind }) // removed
+	if v.state.Started == nil {
+		v.state.Started = map[int]string{}
+	}
+	var waiting []Guest
+	for i := range v.state.Guests {
+		g := &v.state.Guests[i]
+		from := g.Node
+		g.Node = now.guests[g.VMID].Node
+		s := v.guests[g.VMID]
+		if s == nil || s.boot != v.bootOf(g.Node) {
+			s = &guestStart{boot: v.bootOf(g.Node)}
+			v.guests[g.VMID] = s
+		}
+		if _, ran := v.state.Started[g.VMID]; ran && from != g.Node {
+			v.state.Started[g.VMID] = v.bootOf(g.Node)
+		}
+		if s.state = v.stateOf(ctx, *g, s, now); s.state == guestReady {
+			waiting = append(waiting, *g)
+		}
+	}
+	v.checkStorages(ctx, waiting, now.storages)
+}
+
+// stateOf returns the state of a guest, without a look at its storages.
+func (v *startRun) stateOf(ctx context.Context, g Guest, s *guestStart, now clusterNow) guestState {
+	node := now.nodes[g.Node]
+	_, ran := v.state.Started[g.VMID]
+	listed := slices.Contains(v.state.Nodes, g.Node)
+	requested, managed := now.managed[g.sid()]
+	_, stopping := node.stopTask(g.VMID)
+	_, starting := node.task(0, "startall")
+	since := v.Clock.Now().Sub(s.tried)
+	starting = starting && s.tries > 0 && since < guestStartTimeout && s.state == guestStarting
+	switch {
+	case ran && v.state.Late && !listed, v.state.Late && managed && requested != "started":
+		return guestDone
+	case v.ready[g.Node] == "" && managed:
+		return guestOfHA
+	case v.ready[g.Node] == "":
+		return guestAway
+	case starting: // also for the pause after it
+		return guestStarting
+	case v.started(v.state, g):
+		return guestDone
+	case stopping && !v.unsure(v.state, g):
+		return guestStopping
+	}
+	if is := node.guest(g.VMID); is.Status == "running" {
+		if idle, _ := v.startedByBackup(ctx, is); idle {
+			s.why = "its backup"
+			return guestBlocked
+		}
+		if _, begins := node.task(g.VMID, "qmstart", "vzstart"); begins || s.state == guestStopping {
+			return guestStarting // it can still fail or stop
+		}
+		if !managed || v.state.Late || requested == "started" {
+			v.state.Started[g.VMID] = v.bootOf(g.Node)
+		}
+		return guestDone
+	}
+	_, backsUp := node.task(0, "vzdump")
+	s.locked = backsUp && node.guest(g.VMID).Lock == "backup"
+	switch {
+	case managed:
+		return guestOfHA
+	case v.unsure(v.state, g):
+		return guestFailed
+	case s.locked:
+		s.why = "its backup"
+		return guestBlocked
+	case v.state.Late && !listed, s.tries-s.refused >= startTries && since >= startPause:
+		return guestFailed
+	case s.tries > 0 && since < 2*round: // the task may not be listed yet
+		return guestStarting
+	case since >= time.Duration(min(s.tries, startTries-1))*startPause:
+		return guestReady
+	case s.refused >= startTries:
+		s.why = "a request to start it that succeeds: " + s.refusal.Error()
+		return guestBlocked
+	}
+	return guestRetry
+}
+
+// checkStorages holds back the guests whose storages do not work yet. Local storages are not checked.
+func (v *startRun) checkStorages(ctx context.Context, guests []Guest, storages map[string]pve.Storage) {
+	_, _ = parallel.MapLimit(guests, 8, func(g Guest) (struct{}, error) {
+		s := v.guests[g.VMID]
+		if s.read {
+			return struct{}{}, nil
+		}
+		config, err := pve.Read[pve.Settings](ctx, v.api(g.Node), guestPath(g.Node, g.Kind, g.VMID, "config"))
+		if err != nil {
+			s.state = guestBlocked
+			s.why = "its configuration: " + err.Error()
+			return struct{}{}, nil
+		}
+		s.read = true
+		for _, need := range pve.NeedsOf(g.Kind, g.Node, config).Needs {
+			if storage := (pve.FailoverConfig{Storages: storages}).StorageOf(need); storage.IsShared() {
+				s.storages = append(s.storages, storage)
+			}
+		}
+		return struct{}{}, nil
+	})
+	type place struct{ node, storage string }
+	var places []place
+	for _, g := range guests {
+		s := v.guests[g.VMID]
+		if slices.ContainsFunc(s.storages, pve.Storage.InOwnCeph) && !v.mayUseCeph(s) {
+			s.state = guestBlocked
+			s.why = "Ceph: " + cmp.Or(v.ceph.waits, "it was not read yet")
+			continue
+		}
+		for _, storage := range s.storages {
+			if p := (place{g.Node, storage.ID}); !(storage.InOwnCeph() && storage.Type == "rbd") && !slices.Contains(places, p) {
+				places = append(places, p)
+			}
+		}
+	}
+	active, _ := parallel.Map(places, func(p place) (bool, error) { // the call also mounts the storage
+		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+		defer cancel()
+		status, err := pve.Read[struct {
+			Active pve.Bool `json:"active"`
+		}](ctx, v.api(p.node), pve.NodePath(p.node, "storage/"+p.storage+"/status"))
+		return err == nil && status.Active.V, err
+	})
+	for _, g := range guests {
+		s := v.guests[g.VMID]
+		for _, storage := range s.storages {
+			if i := slices.Index(places, place{g.Node, storage.ID}); i >= 0 && !active[i] && s.state == guestReady {
+				s.state = guestBlocked
+				s.why = "the storage " + storage.ID + " on " + g.Node
+			}
+		}
+	}
+}
+
+// mayUseCeph reports whether a guest in Ceph can be started. At the end of the wait, it gets one try if the monitors answer: the
+// placement groups that are not active can be those of another pool.
+func (v *startRun) mayUseCeph(s *guestStart) bool {
+	if v.ceph.ceph == nil {
+		return false
+	}
+	return v.ceph.waits == "" || !s.forced && v.waited(storageTimeout)
+}
+
+// waited reports whether a time limit of the start is over.
+func (v *startRun) waited(limit time.Duration) bool {
+	return v.skips() || v.Clock.Now().Sub(v.began) >= limit
+}
+
+// skips reports whether a person has ended the waits of this start.
+func (v *startRun) skips() bool {
+	r := v.wanted()
+	return r.SkipMissing && r.At.After(v.began.Add(-time.Minute))
+}
+
+// launch starts the guests that are ready, unless an earlier one of the startup order is about to start. Proxmox VE does it for
+// each node, with the pauses of the order.
+func (v *startRun) launch(ctx context.Context) error {
+	order := noOrder
+	for _, g := range v.state.Guests {
+		s := v.guests[g.VMID]
+		holds := s.state == guestStopping && !v.waited(stopTimeout) ||
+			s.state == guestStarting && s.tries <= 1 || s.state == guestReady && s.tries == 0 ||
+			s.state == guestAway && !v.state.Late && !v.waited(orderTimeout) ||
+			s.needsCeph() && v.ceph.ceph == nil && v.ceph.waits == "" // Ceph was not read yet
+		if holds {
+			order = min(order, g.Order)
+		}
+	}
+	ids := map[string][]string{}
+	asked := map[string][]*guestStart{}
+	for _, g := range v.state.Guests {
+		if s := v.guests[g.VMID]; s.state == guestReady && g.Order <= order {
+			s.state = guestStarting
+			s.tries++
+			s.tried = v.Clock.Now()
+			s.forced = v.ceph.waits != ""
+			ids[g.Node] = append(ids[g.Node], strconv.Itoa(g.VMID))
+			asked[g.Node] = append(asked[g.Node], s)
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	if err := v.check(ctx); err != nil {
+		return err
+	}
+	names := slices.Sorted(maps.Keys(ids))
+	for _, node := range names {
+		v.log.Change(node, "start "+strings.Join(ids[node], ", "))
+	}
+	err := parallel.Each(names, func(node string) error {
+		err := v.api(node).Do(ctx, "POST", pve.NodePath(node, "startall"), pve.Params{"vms": strings.Join(ids[node], ","), "force": true}, nil)
+		if unanswered(err) || operation.Passing(err) {
+			for _, s := range asked[node] {
+				s.refused++
+				s.refusal = err
+			}
+		}
+		return err
+	})
+	if err != nil && ctx.Err() == nil {
+		v.log.Warning("", "", err.Error(), nil)
+	}
+	return ctx.Err()
+}
+
+// find returns the first guest in one of the states.
+func (v *startRun) find(states ...guestState) (Guest, *guestStart) {
+	for _, g := range v.state.Guests {
+		if s := v.guests[g.VMID]; s != nil && slices.Contains(states, s.state) {
+			return g, s
+		}
+	}
+	return Guest{}, nil
+}
+
+// nextWait returns what the start waits for. It is zero if the start is over.
+func (v *startRun) nextWait() progress.Wait {
+	away := v.awayNodes()
+	if g, s := v.find(guestStarting); s != nil {
+		return progress.Wait{For: g.String() + " to start", End: "stop the task on " + g.Node}
+	}
+	if g, s := v.find(guestStopping); s != nil {
+		return progress.Wait{For: g.String() + " to shut down, before it starts again", End: "stop the guest"}
+	}
+	_, blocked := v.find(guestBlocked)
+	lastTry := blocked != nil && blocked.needsCeph() && v.mayUseCeph(blocked)
+	switch {
+	case blocked != nil && (lastTry || !v.waited(storageTimeout)):
+		return progress.Wait{For: blocked.why, Until: v.began.Add(storageTimeout), End: endBySkip}
+	case len(away) > 0 && !v.waited(nodeTimeout) && (!v.state.Late || slices.Contains(away, v.here)):
+		return progress.Wait{For: strings.Join(away, ", ") + " to start", Until: v.began.Add(nodeTimeout), End: endBySkip}
+	case v.state.hasCeph() && v.ceph.ceph == nil && !v.waited(storageTimeout) && (!v.state.Late || len(v.state.Flags) > 0):
+		return progress.Wait{For: "Ceph: " + v.ceph.waits, Until: v.began.Add(storageTimeout), End: endBySkip}
+	}
+	if g, s := v.find(guestReady, guestRetry); s != nil {
+		return progress.Wait{For: fmt.Sprintf("the next try to start %s", g), End: "it ends after " + strconv.Itoa(startTries) + " tries"}
+	}
+	return progress.Wait{}
+}

@@ -1,0 +1,255 @@
+package shutdown
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A savedState is what the start needs. It is in the cluster file system from before the first change until everything
+// runs again, so a command that was killed at any point can be repeated or taken back.
+type savedState struct {
+	Began  time.Time         `json:"began"`
+	Nodes  []string          `json:"nodes"`            // that were on
+	Guests []Guest           `json:"guests"`           // that ran
+	Disarm string            `json:"disarm,omitempty"` // resource mode in which HA was already disarmed, "" if it was armed
+	HA     map[string]string `json:"ha,omitempty"`     // requested states of the HA resources
+	Ceph   bool              `json:"ceph,omitempty"`   // it ran at the shutdown
+	Flags  []string          `json:"flags,omitempty"`  // OSD flags that were not set before; the start removes them
+	Late   bool              `json:"late,omitempty"`   // the cluster runs again, and Nodes are those that still have to start guests
+
+	// Boots has the nodes whose guests with "Start at boot" are not in Guests yet.
+	Boots map[string]bootState `json:"boots,omitempty"`
+	// Started has the guests that have run again, with the boot ID of their node. A person can stop them after that.
+	Started map[int]string `json:"started,omitempty"`
+	// The last message about the start, and its time.
+	Missing  string    `json:"missing,omitempty"`
+	Reported time.Time `json:"reported,omitzero"`
+}
+
+// A Guest is a running guest.
+type Guest struct {
+	VMID  int    `json:"vmid"`
+	Kind  string `json:"kind"` // qemu or lxc
+	Name  string `json:"name,omitempty"`
+	Node  string `json:"node"`
+	Order int    `json:"order"` // guests with a higher one stop earlier and start later
+	Down  int    `json:"downSeconds"`
+}
+
+// String is the ID and the name of the guest.
+func (g Guest) String() string {
+	return pve.Guest{VMID: g.VMID, Kind: g.Kind, Name: g.Name}.String()
+}
+
+func (g Guest) sid() string { return pve.Guest{VMID: g.VMID, Kind: g.Kind}.SID() }
+
+// timeout is the time that the guest has to shut down.
+func (g Guest) timeout() time.Duration { return time.Duration(g.Down) * time.Second }
+
+// noOrder is the order of guests without one.
+const noOrder = math.MaxInt32
+
+// Files with the state of a shutdown.
+const (
+	stateFile = "/etc/pve/priv/quorate-shutdown.json"
+	// nodeStateFile has the state with the guests of one node, if there was no quorum. The start moves it into stateFile.
+	nodeStateFile = "/var/lib/quorate/shutdown.json"
+	oldUndoFile   = "/etc/pve/priv/quorate-shutdown-stop" // of an earlier release
+)
+
+// readState reads the state of a shutdown from a node. Without one, it is zero.
+func readState(ctx context.Context, c *operation.Cluster, node string) (savedState, error) {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	text, err := nodes.ReadClusterFile(ctx, c.Nodes.Shell(node), stateFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return savedState{}, nil
+	}
+	if err != nil {
+		return savedState{}, err
+	}
+	return parseState(node, stateFile, text)
+}
+
+// readNodeState reads the state that a node has saved without quorum. Without one, it is zero.
+func readNodeState(ctx context.Context, c *operation.Cluster, node string) (savedState, error) {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	out, err := c.Nodes.Shell(node).Run(ctx, nodes.ReadFile(nodeStateFile))
+	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && strings.Contains(failed.Stderr, "No such file") {
+		return savedState{}, nil
+	}
+	if err != nil {
+		return savedState{}, err
+	}
+	return parseState(node, nodeStateFile, out.Stdout)
+}
+
+func parseState(node, file, text string) (s savedState, err error) {
+	if err := json.Unmarshal([]byte(text), &s); err != nil {
+		return savedState{}, fmt.Errorf("%s: %s is %w: %w", node, file, errDamaged, err)
+	}
+	return s, nil
+}
+
+var errDamaged = errors.New("damaged")
+
+// writeState replaces the state as a whole, so that an interrupt cannot leave half of it.
+func (s *session) writeState(ctx context.Context, state savedState) error {
+	text, err := json.Marshal(state)
+	if err != nil {
+		return err
+	}
+	return s.onCluster(ctx, nodes.ReplaceClusterFile(stateFile, text)...)
+}
+
+// addHA adds the requested states of the resources that HA manages.
+func (s *savedState) addHA(h pve.HA) {
+	for _, v := range h.Services {
+		if s.HA[v.SID] == "" && v.Requested != "" && v.Requested != "ignored" && v.State != pve.HAServiceError {
+			s.HA[v.SID] = v.Requested
+		}
+	}
+}
+
+// hasCeph reports whether Ceph must answer after the start. An earlier release saved only the flags.
+func (s savedState) hasCeph() bool { return s.Ceph || len(s.Flags) > 0 }
+
+// index is the place of a guest, or -1.
+func (s savedState) index(vmid int) int {
+	return slices.IndexFunc(s.Guests, func(g Guest) bool { return g.VMID == vmid })
+}
+
+// put adds a guest that has to start, or replaces it.
+func (s *savedState) put(g Guest) {
+	delete(s.Started, g.VMID)
+	if i := s.index(g.VMID); i >= 0 {
+		s.Guests[i] = g
+	} else {
+		s.Guests = append(s.Guests, g)
+	}
+}
+
+// on returns the guests of a node.
+func (s savedState) on(node string) []Guest {
+	return slices.DeleteFunc(slices.Clone(s.Guests), func(g Guest) bool { return g.Node != node })
+}
+
+// merge adds the state that a node has saved without quorum. It removes no guest that still has to start: the node may not have
+// been able to read the state of the cluster.
+func (s *savedState) merge(node string, o savedState) {
+	if s.Began.IsZero() || s.Late && o.Began.After(s.Began) { // a new shutdown
+		late := *s
+		*s = savedState{Began: o.Began, Disarm: o.Disarm, Nodes: late.Nodes, Flags: late.Flags}
+		s.keepBoots(late, late.Nodes...)
+		for _, g := range late.Guests {
+			if _, ran := late.Started[g.VMID]; !ran && slices.Contains(late.Nodes, g.Node) {
+				s.put(g)
+			}
+		}
+	}
+	if !s.Late {
+		s.Nodes = union(s.Nodes, o.Nodes)
+		s.Flags = union(s.Flags, o.Flags)
+		s.Ceph = s.Ceph || o.Ceph
+		states := map[string]string{}
+		maps.Copy(states, o.HA)
+		maps.Copy(states, s.HA)
+		s.HA = states
+	}
+	s.Nodes = union(s.Nodes, []string{node})
+	s.keepBoots(o, node)
+	for _, g := range o.Guests {
+		s.put(g)
+	}
+}
+
+// fileNode returns the node through which the cluster file system is read and written: the reader, unless its SSH does not
+// answer. It is "" if no node with the reader's view answers.
+func (s *session) fileNode() string {
+	if reader := s.reader(); s.peer(reader).answers {
+		return reader
+	}
+	for _, n := range s.answering() {
+		if s.online(n) || !s.quorate() {
+			return n
+		}
+	}
+	return ""
+}
+
+var errNoFileNode = errors.New("no node with quorum answers over SSH")
+
+// clusterState reads the state in the cluster file system.
+func (s *session) clusterState(ctx context.Context) (savedState, error) {
+	node := s.fileNode()
+	if node == "" {
+		return savedState{}, errNoFileNode
+	}
+	return readState(ctx, s.Cluster, node)
+}
+
+// onCluster runs commands that change the cluster file system.
+func (s *session) onCluster(ctx context.Context, commands ...nodes.Command) error {
+	switch node := s.fileNode(); {
+	case !s.quorate():
+		return nodes.ErrNoQuorum
+	case node == "":
+		return errNoFileNode
+	default:
+		return s.run(ctx, node, commands...)
+	}
+}
+
+// loadState reads the state of the cluster, and adds those of the nodes. It returns the nodes that have one. That of the own
+// node must be readable: the files of this node are removed if it has no guests to start.
+func (s *session) loadState(ctx context.Context) (state savedState, own []string, err error) {
+	state, err = s.clusterState(ctx)
+	own, unread := s.mergeNodeStates(ctx, &state, s.answering())
+	return state, own, errors.Join(err, unread[s.here])
+}
+
+// mergeNodeStates adds the states of nodes, and returns the nodes that have one, and the errors by node.
+func (s *session) mergeNodeStates(ctx context.Context, state *savedState, names []string) (own []string, unread map[string]error) {
+	type result struct {
+		state savedState
+		err   error
+	}
+	all, _ := parallel.Map(names, func(n string) (r result, _ error) {
+		r.state, r.err = readNodeState(ctx, s.Cluster, n)
+		return r, nil
+	})
+	unread = map[string]error{}
+	for i, r := range all {
+		switch {
+		case r.err != nil:
+			unread[names[i]] = r.err
+		case !r.state.Began.IsZero():
+			state.merge(names[i], r.state)
+			own = append(own, names[i])
+		}
+	}
+	return own, unread
+}
+
+// Began returns the start of a shutdown after which the guests have not been started. It is zero if there is none.
+func Began(ctx context.Context, c *operation.Cluster, node string) (time.Time, error) {
+	s, err := readState(ctx, c, node)
+	if err != nil || s.Late {
+		return time.Time{}, err
+	}
+	return s.Began, nil
+}

@@ -1,0 +1,95 @@
+package shutdown
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// busyTasks are the tasks that would be cut off.
+func (v *shutdownRun) busyTasks() (busy []pve.Task) {
+	for _, node := range v.up {
+		for _, t := range v.nodes[node].tasks {
+			stops := strings.HasSuffix(t.Type, "shutdown") || strings.HasSuffix(t.Type, "stop") || t.Type == "stopall"
+			if !operation.IsHarmless(t) && !stops {
+				busy = append(busy, t)
+			}
+		}
+	}
+	return busy
+}
+
+// endTasks waits for backups, migrations and other tasks as long as there is time, and then cancels them. It also stops the
+// scheduler, which would start new ones.
+func (v *shutdownRun) endTasks(ctx context.Context) error {
+	for _, t := range v.busyTasks() {
+		if t.Type == "startall" { // of a start that this shutdown has ended
+			v.warn(v.cancel(ctx, t))
+		}
+	}
+	spare := func() time.Duration { return v.left() - guestTime(v.running) - disarmTimeout }
+	err := v.awaitTasks(ctx, min(taskTimeout, spare()), func() bool { return spare() <= 0 })
+	if err != nil && !errors.Is(err, wait.ErrTimeout) {
+		return err
+	}
+	v.warn(parallel.Each(v.answering(), func(n string) error {
+		return v.run(ctx, n, nodes.Change("systemctl", "stop", "--no-block", "pvescheduler"))
+	}))
+	v.cancelAll(ctx, v.busyTasks())
+	// They unlock their guests when they end.
+	if err = v.awaitTasks(ctx, min(killTime, v.left()/4), func() bool { return false }); errors.Is(err, wait.ErrTimeout) {
+		v.warn(err)
+		return nil
+	}
+	return err
+}
+
+// cancelAll cancels tasks, and adds them to the report.
+func (v *shutdownRun) cancelAll(ctx context.Context, tasks []pve.Task) {
+	for _, t := range tasks {
+		v.log.Change(t.Node, "cancel "+t.String())
+		v.report.Cancelled = append(v.report.Cancelled, t.String())
+		v.cancelled = append(v.cancelled, t.UPID)
+	}
+	v.warn(parallel.Each(tasks, func(t pve.Task) error { return v.cancel(ctx, t) }))
+}
+
+// cancelLateBackups cancels the backups that have begun just before the scheduler stopped. Their locks would keep the guests from
+// starting if the power returns.
+func (v *shutdownRun) cancelLateBackups(ctx context.Context) {
+	v.cancelAll(ctx, slices.DeleteFunc(v.busyTasks(), func(t pve.Task) bool {
+		return t.Type != "vzdump" || slices.Contains(v.cancelled, t.UPID)
+	}))
+}
+
+// awaitTasks waits until no task runs, or until giveUp returns true.
+func (v *shutdownRun) awaitTasks(ctx context.Context, limit time.Duration, giveUp func() bool) error {
+	tasks := v.busyTasks()
+	if len(tasks) == 0 || giveUp() {
+		return nil
+	}
+	return v.poll(ctx, v.until("running tasks, such as "+tasks[0].String(), limit), func(ctx context.Context) (bool, string, error) {
+		if err := v.refresh(ctx); err != nil {
+			return false, "", err
+		}
+		if tasks := v.busyTasks(); len(tasks) > 0 {
+			return giveUp(), tasks[0].String(), nil
+		}
+		return true, "", nil
+	})
+}
+
+// cancel ends a task.
+func (v *shutdownRun) cancel(ctx context.Context, t pve.Task) error {
+	return operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
+		return v.api(t.Node).Do(ctx, "DELETE", pve.NodePath(t.Node, "tasks/"+t.UPID), nil, nil)
+	})
+}

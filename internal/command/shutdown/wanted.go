@@ -1,0 +1,277 @@
+package shutdown
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+)
+
+// Each node has a copy of the newest request, and of the record of the worker.
+const (
+	requestFile = "/run/quorate-shutdown/request.json"
+	workerFile  = "/run/quorate-shutdown/worker.json"
+	bootIDFile  = "/proc/sys/kernel/random/boot_id"
+)
+
+// A request is the wanted state of the cluster. The zero value is on.
+type request struct {
+	ID    string    `json:"id"` // of the process that made it
+	At    time.Time `json:"at"`
+	Off   bool      `json:"off"`
+	Phase phase     `json:"phase,omitempty"`
+	Since time.Time `json:"since,omitzero"` // the cluster was wanted on until then; zero after a shutdown that was held or done
+
+	End    time.Time     `json:"end,omitzero"`     // by which all nodes must be off; zero without a limit
+	Within time.Duration `json:"within,omitempty"` // from the request to End
+	Stay   []string      `json:"stay,omitempty"`   // nodes that stay on
+
+	SkipMissing bool `json:"skipMissing,omitempty"` // the start does not wait for nodes and storages
+}
+
+// A phase says why a request to go off is not being carried out.
+type phase string
+
+const (
+	held phase = "held" // a person or an error has stopped the shutdown
+	done phase = "done" // the nodes were told to go off
+)
+
+// stops reports whether a shutdown has to run.
+func (r request) stops() bool { return r.Off && r.Phase == "" }
+
+// with returns the request with the time limit of another one if that is earlier, and with the nodes that stay on for both.
+func (r request) with(o request) request {
+	if !o.End.IsZero() && (r.End.IsZero() || o.End.Before(r.End)) {
+		r.End = o.End
+		r.Within = o.Within
+	}
+	r.Stay = union(r.Stay, o.Stay)
+	return r
+}
+
+// union returns a and the elements of b that a does not have.
+func union(a, b []string) []string {
+	out := slices.Clone(a)
+	for _, s := range b {
+		if !slices.Contains(out, s) {
+			out = append(out, s)
+		}
+	}
+	return out
+}
+
+// A worker is the process that carries out the wanted state.
+type worker struct {
+	ID    string    `json:"id"`
+	Node  string    `json:"node,omitempty"` // "" for another machine
+	Since time.Time `json:"since"`          // of two workers, the newer one continues
+	Alive time.Time `json:"alive"`
+	Off   bool      `json:"stops,omitempty"`
+	Final bool      `json:"final,omitempty"` // nodes go off, so the shutdown can no longer be ended
+	Wait  string    `json:"wait,omitempty"`
+	Ended bool      `json:"ended,omitempty"`
+
+	Stop  *ShutdownReport `json:"stop,omitempty"`  // if Final
+	Start *StartReport    `json:"start,omitempty"` // if Ended
+}
+
+// newer reports whether w replaces o.
+func (w worker) newer(o worker) bool {
+	switch {
+	case !w.Since.Equal(o.Since):
+		return w.Since.After(o.Since)
+	case w.ID != o.ID:
+		return w.ID > o.ID
+	}
+	return w.Alive.After(o.Alive)
+}
+
+// sameAs reports whether o is a recent copy of w.
+func (w worker) sameAs(o worker) bool {
+	return w.ID == o.ID && w.Since.Equal(o.Since) && w.Final == o.Final && w.Ended == o.Ended && w.Alive.Sub(o.Alive) < heartbeat
+}
+
+// A nodeCopy is what one node has. Each of its files is such an object with one field.
+type nodeCopy struct {
+	Request request `json:"request,omitzero"`
+	Worker  worker  `json:"worker,omitzero"`
+	boot    string
+}
+
+// readCopy reads the files of a node. A file that is missing, or is being replaced, counts as empty.
+func (s *session) readCopy(ctx context.Context, node string) (c nodeCopy, err error) {
+	out, err := s.Nodes.Shell(node).Run(ctx, nodes.Query("cat", bootIDFile, requestFile, workerFile))
+	if _, ran := errors.AsType[*nodes.CommandError](err); err != nil && !ran {
+		return c, err
+	}
+	boot, files, _ := strings.Cut(out.Stdout, "\n")
+	c.boot = boot
+	for line := range strings.Lines(files) {
+		_ = json.Unmarshal([]byte(line), &c) // half a line changes nothing
+	}
+	return c, nil
+}
+
+// writeCopy writes one of the files of a node. The next exchange repeats a write that has failed.
+func (s *session) writeCopy(ctx context.Context, node, file string, c nodeCopy) {
+	if text, err := json.Marshal(c); err == nil {
+		_ = s.Run(ctx, node, nodes.WriteFile(file, "0600", append(text, '\n')))
+	}
+}
+
+// exchange reads the copies of nodes, keeps the newest request and worker, and writes those of this process where they are
+// missing. A request whose phase is done is written only with announceDone, or to a node that has an earlier phase of it: a node
+// that has booted since must not go off again.
+func (s *session) exchange(ctx context.Context, names []string, announceDone bool) {
+	select {
+	case s.exchanging <- struct{}{}:
+		defer func() { <-s.exchanging }()
+	case <-ctx.Done():
+		return
+	}
+	known := s.beat()
+	copies, _ := parallel.Map(names, func(node string) (*nodeCopy, error) {
+		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+		defer cancel()
+		c, err := s.readCopy(ctx, node)
+		if err != nil {
+			return nil, err
+		}
+		if known.Worker.ID == s.id && known.Worker.newer(c.Worker) && !known.Worker.sameAs(c.Worker) {
+			s.writeCopy(ctx, node, workerFile, nodeCopy{Worker: known.Worker})
+		}
+		if known.Request.At.After(c.Request.At) && (known.Request.Phase != done || announceDone || c.Request.ID == known.Request.ID) {
+			s.writeCopy(ctx, node, requestFile, nodeCopy{Request: known.Request})
+			c.Request = known.Request
+		}
+		return &c, nil
+	})
+	if ctx.Err() == nil {
+		s.keep(names, copies)
+	}
+}
+
+// beat returns the request and the worker. If this process is the worker, its record gets the current time.
+func (s *session) beat() nodeCopy {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.known.Worker.ID == s.id {
+		s.known.Worker.Alive = after(s.known.Worker.Alive, s.Clock.Now())
+	}
+	return s.known
+}
+
+// after returns now, or the first time after last if a clock is behind.
+func after(last, now time.Time) time.Time {
+	if now.After(last) {
+		return now.Round(0)
+	}
+	return last.Add(time.Nanosecond)
+}
+
+// keep takes over what the nodes have. The copy of a node that did not answer is nil.
+func (s *session) keep(names []string, copies []*nodeCopy) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.Clock.Now()
+	s.exchanged = now
+	for i, c := range copies {
+		if c == nil {
+			last := s.peers[names[i]]
+			off := last.off && names[i] == s.here // the node of this process has not booted
+			s.peers[names[i]] = peer{retry: now.Add(peerRetry), boot: last.boot, off: off}
+			continue
+		}
+		s.peers[names[i]] = peer{answers: true, boot: c.boot, off: c.Request.Off}
+		if c.Request.At.After(s.known.Request.At) {
+			s.known.Request = c.Request
+		}
+		if c.Worker.newer(s.known.Worker) {
+			s.known.Worker = c.Worker
+			s.workerSeen = now
+			if now.Sub(c.Worker.Alive) > 3*workerSilence { // more than clocks differ
+				s.workerSeen = c.Worker.Alive
+			}
+		}
+	}
+}
+
+// sync exchanges the copies with all nodes. One that did not answer is asked less often, because that takes seconds.
+func (s *session) sync(ctx context.Context) {
+	s.mu.Lock()
+	var names []string
+	for _, n := range s.Names {
+		if _, online := s.members.Has(n); online || n == s.here || !s.Clock.Now().Before(s.peers[n].retry) {
+			names = append(names, n)
+		}
+	}
+	s.mu.Unlock()
+	s.exchange(ctx, names, false)
+}
+
+// wanted returns the newest request that this process has seen.
+func (s *session) wanted() request {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.known.Request
+}
+
+// ask records a request that was made at r.At, unless an opposite one was made since.
+func (s *session) ask(ctx context.Context, r request) error {
+	s.sync(ctx)
+	if len(s.answering()) == 0 {
+		s.exchange(ctx, s.Names, false) // the first connection can be slow
+	}
+	if len(s.answering()) == 0 {
+		return s.whyNoAnswer(ctx)
+	}
+	s.mu.Lock()
+	last := s.known.Request
+	now := s.Clock.Now()
+	if last.stops() && r.Off && (last.End.IsZero() || last.End.After(now)) {
+		r = r.with(last)
+	}
+	switch {
+	case r.Off && !last.Off:
+		r.Since = r.At
+	case r.Off && last.stops():
+		r.Since = last.Since
+	}
+	if lost := last.Off != r.Off && last.At.After(r.At) && !last.At.After(now); !lost {
+		r.ID = s.id
+		r.At = after(last.At, r.At)
+		s.known.Request = r
+	}
+	s.mu.Unlock()
+	s.sync(ctx)
+	return ctx.Err()
+}
+
+// whyNoAnswer is the error if no node answers.
+func (s *session) whyNoAnswer(ctx context.Context) error {
+	return errors.Join(errNoNode, parallel.Each(s.Names, func(n string) error {
+		return operation.Within(ctx, peerTimeout, func(ctx context.Context) error { return s.Run(ctx, n, nodes.BootID()) })
+	}))
+}
+
+// amend changes the newest request on all nodes, if change returns true. It stays older than any request that follows it.
+func (s *session) amend(ctx context.Context, change func(*request) bool) {
+	s.mu.Lock()
+	r := s.known.Request
+	changed := change(&r)
+	if changed {
+		r.At = r.At.Add(time.Nanosecond)
+		s.known.Request = r
+	}
+	s.mu.Unlock()
+	if changed {
+		s.exchange(ctx, s.answering(), true)
+	}
+}

@@ -1,0 +1,98 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	_ "embed"
+	"encoding/base64"
+	"html/template"
+	"net/http"
+	"net/url"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/activealerts"
+	"github.com/quorate/quorate/internal/pager/history"
+)
+
+//go:embed home.html
+var homeText string
+
+//go:embed home.css
+var homeStyle string
+
+//go:embed home.js
+var homeScript string
+
+// home is the status page at /.
+type home struct {
+	cfg    Config
+	page   *template.Template
+	policy string // lets the browser load and run only what is in the page
+}
+
+func newHome(cfg Config) (home, error) {
+	page, err := template.New("home").Funcs(template.FuncMap{
+		"style":  func() template.CSS { return template.CSS(homeStyle) },
+		"script": func() template.JS { return template.JS(homeScript) },
+	}).Parse(homeText)
+	if err != nil {
+		return home{}, err
+	}
+	sum := sha256.Sum256([]byte(homeScript))
+	policy := "default-src 'none'; connect-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'self'; script-src 'sha256-" +
+		base64.StdEncoding.EncodeToString(sum[:]) + "'"
+	return home{cfg, page, policy}, nil
+}
+
+func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {
+	return "", func(ctx context.Context) http.Handler {
+		var known remembered
+		var day history.Day
+		var err error
+		var wg sync.WaitGroup
+		if h.cfg.Alerts != nil {
+			wg.Go(func() { known.pager, known.pagerErr = h.cfg.Alerts.Read(ctx) })
+		}
+		wg.Go(func() { day, err = h.cfg.History.Read(ctx) })
+		var running operations
+		wg.Go(func() { running = h.readOperations(ctx) })
+		scrape := h.cfg.Scraper.Scrape(ctx, collector.Filter{})
+		wg.Wait()
+		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			families, _ := scrape.Gather() // it never fails
+			known.latest = day.Latest
+			known.guests = h.cfg.Scraper.LastSeen()
+			known.failover = scrape.Failover()
+			v := newView(collector.NewFacts(families), time.Now(), known)
+			v.Version = h.cfg.Version
+			v.Operations = running
+			v.addHistory(day, err)
+			h.write(w, v)
+		})
+	}, nil
+}
+
+func (h home) write(w http.ResponseWriter, v view) {
+	var b bytes.Buffer
+	if err := h.page.Execute(&b, v); err != nil {
+		http.Error(w, err.Error(), http.StatusInternalServerError)
+		return
+	}
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Content-Security-Policy", h.policy)
+	w.Header().Set("Cache-Control", "no-store")
+	_, _ = w.Write(b.Bytes()) // to memory
+}
+
+// alertsPage has the alerts of this node's pager, for the status pages of nodes without one.
+type alertsPage struct{ finder *activealerts.Finder }
+
+func (p alertsPage) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {
+	return "", func(ctx context.Context) http.Handler {
+		pager, err := p.finder.ReadLocal(ctx)
+		return activealerts.Answer(pager, err)
+	}, nil
+}

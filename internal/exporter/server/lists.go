@@ -1,0 +1,222 @@
+package server
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// lists returns the tables of what the cluster has now. Their states agree with the problems.
+func lists(f collector.Facts, s cluster.State, verdict cluster.Verdict, guests []cluster.GuestCondition, load loads, latest history.Latest) []table {
+	all := []table{
+		nodeTable(s, verdict, load, latest),
+		guestTable(guests, f.States("pve_ha_state"), load, latest, s.At),
+		storageTable(s, latest),
+		osdTable(f, s),
+		alertTable(s),
+	}
+	all = slices.DeleteFunc(all, func(t table) bool { return len(t.Rows) == 0 && t.Note == "" })
+	for i := range all {
+		all[i].faultsFirst()
+		all[i].dropEmptyColumns()
+	}
+	return all
+}
+
+// loads has what nodes and guests use, by ID.
+type loads struct{ cpu, cpus, memory, memorySize, disk, diskSize, uptime map[string]float64 }
+
+func newLoads(f collector.Facts) loads {
+	return loads{
+		cpu:        f.By("pve_cpu_usage_ratio", "id"),
+		cpus:       f.By("pve_cpu_usage_limit", "id"),
+		memory:     f.By("pve_memory_usage_bytes", "id"),
+		memorySize: f.By("pve_memory_size_bytes", "id"),
+		disk:       f.By("pve_disk_usage_bytes", "id"),
+		diskSize:   f.By("pve_disk_size_bytes", "id"),
+		uptime:     f.By("pve_uptime_seconds", "id"),
+	}
+}
+
+// areCurrent reports whether there are values, and the state says that they are current: Proxmox VE repeats the last ones for five
+// minutes.
+func (l loads) areCurrent(id string, state cluster.Condition) bool {
+	_, known := l.cpu[id]
+	return known && state.Severity != cluster.Critical && state.Severity != cluster.Unknown
+}
+
+func (l loads) cpuCell(id string) cell {
+	note := ""
+	if n := l.cpus[id]; n == 1 {
+		note = "of 1 CPU"
+	} else if n > 0 {
+		note = "of " + strconv.FormatFloat(n, 'g', -1, 64) + " CPUs"
+	}
+	return share(l.cpu[id], 1, note)
+}
+
+// ofNode returns empty cells unless the values are current.
+func (l loads) ofNode(name string, state cluster.Condition) (cpu, memory cell) {
+	id := "node/" + name
+	if !l.areCurrent(id, state) {
+		return cell{}, cell{}
+	}
+	return l.cpuCell(id), fullness(l.memory[id], l.memorySize[id])
+}
+
+func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest history.Latest) table {
+	t := table{
+		Title:   "Nodes",
+		Columns: []string{"Node", "State", "CPU", "Memory", "Root disk", "Running guests", "Temperature", "Updates", "Up for"},
+		Filters: []string{"State"},
+	}
+	byName := func(a, b cluster.Node) int { return compareNames(a.Name, b.Name) }
+	for _, n := range slices.SortedFunc(slices.Values(s.Nodes), byName) {
+		state := s.NodeCondition(n)
+		cpu, memory := load.ofNode(n.Name, state)
+		var root, running, uptime cell
+		if n.Online {
+			root = fullness(float64(n.RootUsed), float64(n.RootSize))
+			root.Severity = verdict.RootSeverity(n.Name)
+			uptime = lasted(float64(n.Uptime))
+		}
+		if b, known := s.LastBoot(n); known {
+			uptime.Note = "last boot: " + b.Why.Sentence()
+		}
+		if n.Online && !n.Silent && s.HasQuorum() && s.Guests != nil {
+			running = number(strconv.Itoa(n.Running), float64(n.Running))
+		}
+		t.Rows = append(t.Rows, []cell{
+			{Text: n.Name, Node: n.Name},
+			condition(state),
+			cpu,
+			memory,
+			root,
+			running,
+			formatted(latest.Temperature, n.Name, "%.0f °C"),
+			formatted(latest.Updates, n.Name, "%.0f"),
+			uptime,
+		})
+	}
+	return t
+}
+
+func guestName(g pve.Guest) string { return strings.TrimSpace(strconv.Itoa(g.VMID) + " " + g.Name) }
+
+// guestTable has the guests, grouped by node. ha are their HA states by ID.
+func guestTable(guests []cluster.GuestCondition, ha map[string]string, load loads, latest history.Latest, now time.Time) table {
+	t := table{
+		Title:   "Guests",
+		Columns: []string{"Guest", "Type", "Node", "State", "CPU", "Memory", "Disk", "Up for", "HA", "Last backup task", "Tags"},
+		Filters: []string{"Type", "Node", "State", "HA"},
+	}
+	byNode := func(a, b cluster.GuestCondition) int { return compareNames(a.Node, b.Node) }
+	for _, g := range slices.SortedStableFunc(slices.Values(guests), byNode) {
+		id := g.Kind + "/" + strconv.Itoa(g.VMID)
+		kind := "VM"
+		if g.Kind == "lxc" {
+			kind = "CT"
+		}
+		var cpu, memory, uptime, backup cell
+		disk := size(load.diskSize[id])
+		if g.Status == "running" && load.areCurrent(id, g.Condition) {
+			cpu = load.cpuCell(id)
+			memory = amount(load.memory[id], load.memorySize[id])
+			uptime = lasted(load.uptime[id])
+			if used := load.disk[id]; used > 0 { // Proxmox VE does not read the file systems of VMs
+				disk.Note = pve.Size(used) + " used"
+			}
+		}
+		if at, known := latest.Backup[id]; known {
+			backup = lasted(max(float64(now.Unix())-at, 1))
+			backup.Text += " ago"
+		}
+		t.Rows = append(t.Rows, []cell{
+			plain(guestName(g.Guest)),
+			plain(kind),
+			plain(g.Node),
+			condition(g.Condition),
+			cpu,
+			memory,
+			disk,
+			uptime,
+			plain(ha[id]),
+			backup,
+			plain(strings.ReplaceAll(g.Tags, ";", " ")),
+		})
+	}
+	return t
+}
+
+// compareNames puts pve2 before pve10.
+func compareNames(a, b string) int {
+	const digits = "0123456789"
+	return cmp.Or(cmp.Compare(strings.TrimRight(a, digits), strings.TrimRight(b, digits)), len(a)-len(b), cmp.Compare(a, b))
+}
+
+func storageTable(s cluster.State, latest history.Latest) table {
+	t := table{
+		Title:   "Storages",
+		Columns: []string{"Storage", "Type", "Node", "State", "Used", "Free", "Full in"},
+		Filters: []string{"Type", "Node", "State"},
+	}
+	for _, v := range s.StorageConditions() {
+		used := fullness(float64(v.Used), float64(v.Size))
+		var free cell
+		if used.Bar {
+			left := float64(max(v.Size-v.Used, 0))
+			free = number(pve.Size(left), left)
+		}
+		if isFault(v.Severity) {
+			used.Severity = v.Severity
+		}
+		t.Rows = append(t.Rows, []cell{
+			plain(v.Name),
+			plain(v.Type),
+			plain(cmp.Or(v.Node, "all")),
+			condition(v.Condition),
+			used,
+			free,
+			lasted(latest.Full[v.Node+"/"+v.Name]),
+		})
+	}
+	return t
+}
+
+// osdsByID returns the OSDs, or nil if Ceph does not answer.
+func osdsByID(s cluster.State) []pve.OSD {
+	if !s.Ceph.Runs() {
+		return nil
+	}
+	return slices.SortedFunc(slices.Values(s.Ceph.OSDs), func(a, b pve.OSD) int { return a.ID - b.ID })
+}
+
+func osdName(o pve.OSD) string { return "osd." + strconv.Itoa(o.ID) }
+
+// cephIsUnknown reports whether the cluster may have daemons of Ceph whose state was not read.
+func cephIsUnknown(s cluster.State) bool { return s.Ceph == nil || s.Ceph.Silent }
+
+func osdTable(f collector.Facts, s cluster.State) table {
+	t := table{Title: "OSDs", Columns: []string{"OSD", "Class", "Node", "State", "Used"}, Filters: []string{"Class", "Node", "State"}}
+	if cephIsUnknown(s) {
+		t.Note = "Unknown: the state of Ceph cannot be read."
+		t.Unknown = true
+	}
+	used, total := f.By("ceph_osd_stat_bytes_used", "ceph_daemon"), f.By("ceph_osd_stat_bytes", "ceph_daemon")
+	classes := map[string]string{}
+	for m := range f.Each("ceph_osd_metadata") {
+		classes[m.Label("ceph_daemon")] = m.Label("device_class")
+	}
+	for _, o := range osdsByID(s) {
+		name := osdName(o)
+		t.Rows = append(t.Rows, []cell{plain(name), plain(classes[name]), plain(o.Node), condition(s.OSDCondition(o)), fullness(used[name], total[name])})
+	}
+	return t
+}

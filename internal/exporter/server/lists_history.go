@@ -1,0 +1,81 @@
+package server
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+)
+
+// shownEvents is the number of rows of the history before the fold.
+const shownEvents = 15
+
+// historyTable has a row for each event that is no effect, newest first. events are in the order of history.Read, and err is its error.
+func historyTable(events []history.Event, err error, now time.Time) table {
+	t := table{
+		Title:   "History",
+		Note:    "The last 24 hours, newest first.",
+		Columns: []string{"Time", "Duration", "Kind", "Alert", "Event"},
+		Filters: []string{"Kind", "Alert"},
+		Shown:   shownEvents,
+	}
+	switch {
+	case errors.Is(err, history.ErrNoPrometheus):
+		t.Note = "Events and charts need the pager on this node. Open this page on a node with the pager, or run `quorate pager install`."
+	case err != nil:
+		t.Note = err.Error()
+		t.Unknown = true
+	case len(events) == 0:
+		t.Note = "Nothing has happened in the last 24 hours."
+	}
+	for len(events) > 0 {
+		end := 1
+		for end < len(events) && events[end].Effect {
+			end++
+		}
+		t.Rows = append(t.Rows, eventRow(events[:end], now))
+		events = events[end:]
+	}
+	slices.Reverse(t.Rows)
+	t.dropEmptyColumns()
+	return t
+}
+
+// eventRow is the row of an event that is followed by its effects.
+func eventRow(events []history.Event, now time.Time) []cell {
+	cause, effects := events[0], events[1:]
+	text := plain(cause.Text)
+	var alert cell
+	for _, e := range events {
+		text.Lasts = text.Lasts || e.Lasts
+		if severity := cluster.Severity(e.Severity); urgency(severity) < urgency(alert.Severity) {
+			alert = condition(cluster.Condition{Severity: severity, Text: e.Severity})
+		}
+	}
+	if len(effects) > 0 {
+		text.Note = fmt.Sprintf("effects: %d", len(effects))
+		text.Folded = &folded{ID: fmt.Sprintf("%d-%s", cause.Start.Unix(), strings.ReplaceAll(cause.Text, " ", "-"))}
+		for _, e := range effects {
+			when := e.When(now)
+			if duration := e.Lasted(now); duration != "" {
+				when += " (" + duration + ")"
+			}
+			text.Folded.Lines = append(text.Folded.Lines, when+" "+e.Text)
+		}
+	}
+	end := now
+	if cause.End != nil {
+		end = *cause.End
+	}
+	return []cell{
+		number(strings.TrimSpace(cause.When(now)), float64(cause.Start.Unix())),
+		number(cause.Lasted(now), end.Sub(cause.Start).Seconds()),
+		plain(cause.Kind),
+		alert,
+		text,
+	}
+}

@@ -1,0 +1,207 @@
+package server
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A view is the cluster as the page at / shows it.
+type view struct {
+	Node, Cluster string
+	At            time.Time
+	Version       string
+	Operations    operations
+	Problems      []cluster.Problem
+	Risks         []cluster.Problem // without those that follow from how the cluster was built
+	Sections      []section
+	Diagram       diagram
+	Charts        []history.Chart
+	Lists         []table
+}
+
+func (v view) Worst() cluster.Severity {
+	worst := cluster.OK
+	for _, p := range v.Problems {
+		worst = cluster.Worst(worst, p.Severity)
+	}
+	return worst
+}
+
+type section struct {
+	cluster.Section
+	Migrations []migration
+}
+
+// A migration is a live migration that runs. Done is in percent.
+type migration struct {
+	cluster.Line
+	Done int
+}
+
+// remembered is what the page has beside the scrape: from earlier scrapes, and from the pager.
+type remembered struct {
+	guests   []cluster.LastSeen
+	failover *pve.Failover
+	latest   history.Latest
+	pager    *cluster.Pager
+	pagerErr error
+}
+
+// newView makes the page of one scrape.
+func newView(f collector.Facts, now time.Time, known remembered) view {
+	s := f.ClusterState(now)
+	s.LastSeen = known.guests
+	s.Failover = known.failover
+	s.SetPager(known.pager)
+	s.Unread[cluster.PartPager] = known.pagerErr
+	verdict := s.Verdict()
+	v := view{Node: s.Reader, Cluster: s.Name, At: now, Problems: verdict.Problems}
+	for _, p := range verdict.Risks {
+		if p.Severity != cluster.Info {
+			v.Risks = append(v.Risks, p)
+		}
+	}
+	for _, c := range append(s.Sections(), failovers(f), backups(f, s.Guests), disks(s.Disks), sensors(f), unread(f)) {
+		if c.Title == "Nodes" { // the diagram has the nodes that are online
+			c.Lines = slices.DeleteFunc(c.Lines, func(l cluster.Line) bool { return l.Severity == cluster.OK })
+		}
+		if c.Text != "" {
+			v.Sections = append(v.Sections, section{Section: c})
+		}
+	}
+	if m := migrations(f); m.Migrations != nil {
+		v.Sections = append(v.Sections, m)
+	}
+	guests := s.GuestConditions(v.Problems)
+	load := newLoads(f)
+	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
+	v.Lists = lists(f, s, verdict, guests, load, known.latest)
+	return v
+}
+
+// addHistory adds the events and charts of the last 24 hours, or the reason why they are missing.
+func (v *view) addHistory(day history.Day, err error) {
+	v.Charts = day.Charts
+	v.Lists = append(v.Lists, historyTable(day.Events, err, v.At))
+}
+
+func migrations(f collector.Facts) section {
+	c := section{Section: cluster.Section{Title: "Live migrations", Severity: cluster.Info}}
+	total, left := f.By("qemu_migration_ram_total_bytes", "vmid"), f.By("qemu_migration_ram_remaining_bytes", "vmid")
+	throughput := f.By("qemu_migration_throughput_bytes_per_second", "vmid")
+	converging := f.By("qemu_migration_converging", "vmid")
+	for vmid, active := range f.By("qemu_migration_active", "vmid") {
+		if active != 1 {
+			continue
+		}
+		m := migration{Line: cluster.Line{Severity: cluster.Info, Name: "VM " + vmid, Text: pve.Size(left[vmid]) + " still to send"}}
+		if total[vmid] > 0 {
+			m.Done = min(max(int(100*(1-left[vmid]/total[vmid])), 0), 100)
+		}
+		if c, known := converging[vmid]; known && c == 0 {
+			reason := "the guest changes its memory as fast as the network sends it"
+			if rate, known := throughput[vmid]; known && rate == 0 {
+				reason = "no progress: nothing is sent"
+			}
+			m.Severity = cluster.Warning
+			m.Text += "; " + reason
+		}
+		c.Severity, c.Migrations = cluster.Worst(c.Severity, m.Severity), append(c.Migrations, m)
+	}
+	slices.SortFunc(c.Migrations, func(a, b migration) int { return cmp.Compare(a.Name, b.Name) })
+	c.Text = fmt.Sprintf("%d from this node to others", len(c.Migrations))
+	return c
+}
+
+func failovers(f collector.Facts) cluster.Section {
+	c := cluster.Section{Title: "Failovers since the exporter started", Severity: cluster.Info}
+	if n := f.Sum("pve_ha_fence_total"); n > 0 {
+		c.Text = fmt.Sprintf("nodes fenced: %d, guests failed over: %d, failed or late: %d", n, f.Sum("pve_ha_failover_total"), f.Sum("pve_ha_failover_failed_total"))
+	}
+	return c
+}
+
+// backups leaves out templates, which do not change.
+func backups(f collector.Facts, guests []pve.Guest) cluster.Section {
+	if _, known := f.One("pve_not_backed_up_total"); !known {
+		return cluster.Section{}
+	}
+	c := cluster.Section{Title: "Backups", Severity: cluster.OK, Text: "every guest has a backup job"}
+	without := f.By("pve_not_backed_up_info", "id")
+	for _, g := range guests {
+		if without[fmt.Sprintf("%s/%d", g.Kind, g.VMID)] == 1 && !g.Template {
+			c.Lines = append(c.Lines, cluster.Line{Severity: cluster.Warning, Name: g.SID(), Text: g.Name})
+		}
+	}
+	if n := len(c.Lines); n > 0 {
+		c.Severity, c.Text = cluster.Warning, fmt.Sprintf("guests without a backup job: %d", n)
+	}
+	return c
+}
+
+func disks(all []cluster.Disk) cluster.Section {
+	c := cluster.Section{Title: "Disks of this node", Severity: cluster.OK}
+	for _, d := range all {
+		l := cluster.Line{Severity: cluster.OK, Name: d.Device, Text: d.Model}
+		if d.Use != "" {
+			l.Text = d.Use + ", " + l.Text
+		}
+		if d.Celsius.Known {
+			l.Text += fmt.Sprintf(", %.0f °C", d.Celsius.V)
+		}
+		if d.Wear.Known {
+			l.Text += fmt.Sprintf(", %.0f %% worn", 100*d.Wear.V)
+		}
+		if d.Failing {
+			l.Text += ", reports a failure"
+		}
+		if d.Lost {
+			l.Severity = cluster.Warning
+			l.Text += ", missing or not readable"
+		}
+		for _, risk := range d.Risks() {
+			l.Severity = cluster.Worst(l.Severity, risk.Severity)
+		}
+		c.Severity = cluster.Worst(c.Severity, l.Severity)
+		c.Lines = append(c.Lines, l)
+		c.Text = fmt.Sprintf("%d disks", len(c.Lines))
+	}
+	return c
+}
+
+func sensors(f collector.Facts) cluster.Section {
+	c := cluster.Section{Title: "Temperatures of this node", Severity: cluster.Info}
+	names := map[string]string{}
+	for s := range f.Each("node_hwmon_sensor_label") {
+		names[s.Label("chip")+" "+s.Label("sensor")] = s.Label("label")
+	}
+	highest := 0.0
+	for s, v := range f.Each("node_hwmon_temp_celsius") {
+		id := s.Label("chip") + " " + s.Label("sensor")
+		c.Lines = append(c.Lines, cluster.Line{Severity: cluster.Info, Name: cmp.Or(names[id], id), Text: fmt.Sprintf("%.0f °C", v)})
+		highest = max(highest, v)
+		c.Text = fmt.Sprintf("at most %.0f °C", highest)
+	}
+	return c
+}
+
+// unread names what the exporter cannot read now. What matters for the state of the cluster is a problem as well.
+func unread(f collector.Facts) cluster.Section {
+	var names []string
+	for _, metric := range [][2]string{{"quorate_source_up", "source"}, {"quorate_scrape_collector_success", "collector"}} {
+		for s, up := range f.Each(metric[0]) {
+			if up != 1 {
+				names = append(names, metric[1]+" "+s.Label(metric[1]))
+			}
+		}
+	}
+	return cluster.Section{Title: "Not read completely", Severity: cluster.Unknown, Text: strings.Join(names, ", ")}
+}

@@ -1,0 +1,197 @@
+package server
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/yamlfile"
+)
+
+// Modules are the sections of a pve.yml by name.
+type Modules map[string]Module
+
+// A Module is the login and the certificate check for a cluster.
+type Module struct {
+	Auth     pve.Auth
+	Insecure bool          // accept any certificate (verify_ssl is false)
+	CAFile   string        // CAs to use instead of those of the system (verify_ssl is a path)
+	Port     uint16        // of targets without a port; 0 means pve.DefaultPort
+	Timeout  time.Duration // 0 means pve.DefaultTimeout
+}
+
+// Load returns the module of the environment if it has PVE_USER, else the modules of a pve.yml. prometheus-pve-exporter
+// does the same.
+func Load(file string, text []byte, env func(string) (string, bool)) (Modules, error) {
+	if _, ok := env("PVE_USER"); !ok {
+		return Parse(file, text)
+	}
+	get := func(name string) string {
+		v, _ := env(name)
+		return v
+	}
+	auth, err := credentials{get("PVE_USER"), get("PVE_PASSWORD"), get("PVE_TOKEN_NAME"), get("PVE_TOKEN_VALUE")}.auth()
+	if err != nil {
+		return nil, fmt.Errorf("environment PVE_*: %w", err)
+	}
+	verify := strings.ToLower(get("PVE_VERIFY_SSL"))
+	return Modules{cmp.Or(get("PVE_MODULE"), defaultModule): {Auth: auth, Insecure: verify == "false" || verify == "0"}}, nil
+}
+
+const defaultModule = "default"
+
+type credentials struct{ user, password, tokenName, tokenValue string }
+
+func (c credentials) auth() (pve.Auth, error) {
+	switch {
+	case c.user == "":
+		return pve.Auth{}, errors.New("user is missing: set USER@REALM")
+	case !strings.Contains(c.user, "@"):
+		return pve.Auth{}, fmt.Errorf("user %q has no realm: set USER@REALM", c.user)
+	case c.tokenName != "" && c.tokenValue == "":
+		return pve.Auth{}, errors.New("token_value is missing")
+	case c.tokenName == "" && c.tokenValue != "":
+		return pve.Auth{}, errors.New("token_name is missing")
+	case c.tokenName != "": // wins over a password
+		if strings.ContainsAny(c.user+c.tokenName, "!= \r\n\t") {
+			return pve.Auth{}, errors.New("user or token_name has an invalid character; token_name is the part after the ! of the token ID")
+		}
+		return pve.Auth{TokenID: c.user + "!" + c.tokenName, TokenSecret: pve.NewSecret(c.tokenValue)}, nil
+	case c.password == "":
+		return pve.Auth{}, errors.New("no secret given: set token_name and token_value, or password")
+	}
+	return pve.Auth{User: c.user, Password: pve.NewSecret(c.password)}, nil
+}
+
+// maxConfig is the maximum size of a pve.yml in bytes.
+const maxConfig = 1 << 20
+
+// Parse reads a pve.yml. Its errors have the file and the line, but no value, because a value can be a secret.
+func Parse(file string, text []byte) (Modules, error) {
+	if len(text) > maxConfig {
+		return nil, fmt.Errorf("%s: the file is larger than %d bytes", file, maxConfig)
+	}
+	docs, invalid := yamlfile.Documents(text, "password")
+	switch {
+	case invalid != nil:
+		return nil, fmt.Errorf("%s:%d: invalid YAML: %s", file, invalid.Line, invalid.WithoutValues())
+	case len(docs) == 0:
+		return nil, fmt.Errorf("%s: the file is empty: add a section for each module", file)
+	case len(docs) > 1:
+		return nil, fmt.Errorf("%s: the file has more than one YAML document", file)
+	}
+	root, invalid := yamlfile.Flatten(docs[0])
+	if invalid != nil {
+		return nil, fmt.Errorf("%s:%d: %s", file, invalid.Line, invalid.Text)
+	}
+	p := parser{file}
+	sections, err := p.mapping(root, "a section for each module")
+	if err != nil {
+		return nil, err
+	}
+	all := Modules{}
+	for _, s := range sections {
+		if all[s.key.Value], err = p.module(s); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+type parser struct{ file string }
+
+func (p parser) at(n *yaml.Node, format string, args ...any) error {
+	return fmt.Errorf("%s:%d: %s", p.file, n.Line, fmt.Sprintf(format, args...))
+}
+
+// An entry is a key of a mapping and its value.
+type entry struct{ key, value *yaml.Node }
+
+func (p parser) mapping(n *yaml.Node, want string) ([]entry, error) {
+	switch {
+	case n.Kind != yaml.MappingNode:
+		return nil, p.at(n, "expected %s", want)
+	case len(n.Content) == 0:
+		return nil, p.at(n, "empty section: expected %s", want)
+	}
+	var all []entry
+	seen := map[string]bool{}
+	for i := 0; i < len(n.Content); i += 2 {
+		key := n.Content[i]
+		if key.Kind != yaml.ScalarNode {
+			return nil, p.at(key, "a key must be a string")
+		}
+		if seen[key.Value] {
+			return nil, p.at(key, "duplicate key %q", shown(key.Value))
+		}
+		seen[key.Value] = true
+		all = append(all, entry{key, n.Content[i+1]})
+	}
+	return all, nil
+}
+
+func shown(s string) string {
+	if len(s) > 40 {
+		return s[:40] + "…"
+	}
+	return s
+}
+
+func (p parser) module(section entry) (m Module, err error) {
+	settings, err := p.mapping(section.value, "user with token_name and token_value, or with password")
+	if err != nil {
+		return m, err
+	}
+	var c credentials
+	texts := map[string]*string{"user": &c.user, "password": &c.password, "token_name": &c.tokenName, "token_value": &c.tokenValue}
+	for _, s := range settings {
+		key, value, problem := s.key.Value, s.value.Value, ""
+		switch key { // other settings of proxmoxer have no meaning here
+		case "user", "password", "token_name", "token_value":
+			_, err := strconv.ParseUint(value, 10, 63)
+			number := err == nil && (value == "0" || value[0] != '0') // of which YAML does not change the digits
+			if *texts[key] = value; s.value.Kind != yaml.ScalarNode || s.value.ShortTag() != "!!str" && !number {
+				problem = "expected a string: put the value in quotes"
+			}
+		case "verify_ssl":
+			switch strings.ToLower(value) { // the truth values of YAML 1.1
+			case "true", "yes", "on", "1":
+			case "false", "no", "off", "0":
+				m.Insecure = true
+			default:
+				if m.CAFile = value; s.value.Kind != yaml.ScalarNode || !strings.HasPrefix(value, "/") {
+					problem = "verify_ssl: expected true, false or the path of a file with CA certificates"
+				}
+			}
+		case "port":
+			n, err := strconv.ParseUint(value, 10, 16)
+			if m.Port = uint16(n); err != nil || n == 0 {
+				problem = "port: expected a number from 1 to 65535"
+			}
+		case "timeout":
+			seconds, err := strconv.ParseFloat(value, 64)
+			if m.Timeout = time.Duration(seconds * float64(time.Second)); err != nil || !(seconds > 0 && seconds <= 3600) {
+				problem = "timeout: expected a number of seconds up to 3600"
+			}
+		case "backend", "service":
+			if only := map[string]string{"backend": "https", "service": "PVE"}[key]; value != only {
+				problem = "only " + only + " is supported"
+			}
+		default:
+			return m, p.at(s.key, "module %q: unknown key %q", shown(section.key.Value), shown(key))
+		}
+		if problem != "" {
+			return m, p.at(s.value, "%s", problem)
+		}
+	}
+	if m.Auth, err = c.auth(); err != nil {
+		return m, p.at(section.key, "module %q: %v", shown(section.key.Value), err)
+	}
+	return m, nil
+}

@@ -1,0 +1,230 @@
+// Package webconfig reads the web configuration of the exporter: TLS and passwords. exporter-toolkit gets a changed copy of the file,
+// so its errors would have the lines of that copy. This package finds the mistakes in the user's file.
+package webconfig
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/prometheus/exporter-toolkit/web"
+	"go.yaml.in/yaml/v3"
+	"golang.org/x/crypto/bcrypt"
+
+	"github.com/quorate/quorate/internal/text/textfile"
+	"github.com/quorate/quorate/internal/text/yamlfile"
+)
+
+// The sections of the file that Quorate reads itself.
+const (
+	tlsSection   = "tls_server_config"
+	usersSection = "basic_auth_users"
+)
+
+// A File is a web configuration with valid YAML.
+type File struct {
+	name string
+	root *yaml.Node // a mapping without aliases
+}
+
+// Parse reads a web configuration. Errors begin with name and the line, and contain no password.
+func Parse(name string, data []byte) (*File, error) {
+	f := &File{name: name, root: &yaml.Node{Kind: yaml.MappingNode, Line: 1}}
+	docs, invalid := yamlfile.Documents(data)
+	if invalid == nil && len(docs) > 0 {
+		f.root, invalid = yamlfile.Flatten(docs[0])
+	}
+	switch {
+	case invalid != nil:
+		return nil, f.errorAt(lineOfHtpasswd(data, invalid))
+	case len(docs) > 1 && docs[1].Kind == yaml.MappingNode && f.lacksPartOf(docs[1]):
+		return nil, f.errorAt(docs[1].Line, "a second YAML document begins here, which would be ignored: remove the --- above")
+	case f.root.Kind != yaml.MappingNode:
+		return nil, f.errorAt(f.root.Line, "expected the sections "+tlsSection+": and "+usersSection+":")
+	}
+	return f, nil
+}
+
+// lacksPartOf returns whether another document has a section that f has not.
+func (f *File) lacksPartOf(other *yaml.Node) bool {
+	for i := 0; i < len(other.Content); i += 2 {
+		if key, _ := entry(f.root, other.Content[i].Value); key == nil {
+			return true
+		}
+	}
+	return false
+}
+
+const afterColon = "write USER: HASH, with a space after the colon"
+
+// lineOfHtpasswd returns the line and the text of an error. The output of htpasswd beside other users is not valid YAML.
+func lineOfHtpasswd(data []byte, invalid *yamlfile.Error) (int, string) {
+	if invalid.Vague {
+		for i, line := range textfile.Lines(data) {
+			if strings.Contains(line, ":$") {
+				return i + 1, afterColon
+			}
+		}
+	}
+	return invalid.Line, invalid.WithoutValues()
+}
+
+func (f *File) errorAt(line int, text string) error {
+	return fmt.Errorf("web configuration %s, line %d: %s", f.name, line, text)
+}
+
+// entry returns a key of a mapping and its value, or nil.
+func entry(mapping *yaml.Node, name string) (key, value *yaml.Node) {
+	if mapping == nil || mapping.Kind != yaml.MappingNode {
+		return nil, nil
+	}
+	for i := 0; i < len(mapping.Content); i += 2 {
+		if mapping.Content[i].Value == name {
+			return mapping.Content[i], mapping.Content[i+1]
+		}
+	}
+	return nil, nil
+}
+
+// HasTLS returns whether the exporter uses HTTPS.
+func (f *File) HasTLS() bool {
+	_, section := entry(f.root, tlsSection)
+	return section != nil && len(section.Content) > 0
+}
+
+// HasUsers returns whether the exporter requires a login.
+func (f *File) HasUsers() bool {
+	_, section := entry(f.root, usersSection)
+	return section != nil && len(section.Content) > 0
+}
+
+// Unfinished returns an error for a valid file that looks as if its users were lost: it is empty, or nothing follows
+// basic_auth_users. The value {} says that there are no users on purpose.
+func (f *File) Unfinished() error {
+	if len(f.root.Content) == 0 && f.root.Style&yaml.FlowStyle == 0 {
+		return f.errorAt(1, "the file is empty, which means no TLS and no login: write {} if you want that")
+	}
+	if key, value := entry(f.root, usersSection); key != nil && yamlfile.IsNull(value) {
+		return f.errorAt(key.Line, usersSection+" has no user, which means no login: add a user, or remove the line")
+	}
+	return nil
+}
+
+// Check returns the first mistake in the keys and values. It replaces yes, no, on and off by true and false.
+func (f *File) Check() error {
+	if err := f.checkUsers(); err != nil {
+		return err
+	}
+	return f.checkSection(f.root, reflect.TypeFor[web.Config]())
+}
+
+func (f *File) checkUsers() error {
+	_, users := entry(f.root, usersSection)
+	if users == nil || yamlfile.IsNull(users) {
+		return nil
+	}
+	if users.Kind != yaml.MappingNode {
+		return f.errorAt(users.Line, afterColon+", and without a dash before it")
+	}
+	if err := f.checkDuplicates(users); err != nil {
+		return err
+	}
+	for i := 0; i < len(users.Content); i += 2 {
+		user, hash := users.Content[i], users.Content[i+1]
+		if cause := textfile.Cause(hash.Value); cause != "" {
+			return f.errorAt(hash.Line, "the line "+cause)
+		}
+		if _, err := bcrypt.Cost([]byte(hash.Value)); err != nil || len(hash.Value) < bcryptLength {
+			return f.errorAt(user.Line, "the password is not a complete bcrypt hash: create one with `htpasswd -nB USER`")
+		}
+	}
+	return nil
+}
+
+// bcryptLength is the length of a hash that begins with $2y$. The library accepts a shorter one, which no password matches.
+const bcryptLength = 60
+
+func (f *File) checkDuplicates(mapping *yaml.Node) error {
+	lines := map[string]int{}
+	for i := 0; i < len(mapping.Content); i += 2 {
+		key := mapping.Content[i]
+		if first, twice := lines[key.Value]; twice {
+			return f.errorAt(key.Line, fmt.Sprintf("the key is already in line %d: remove one of them", first))
+		}
+		lines[key.Value] = key.Line
+	}
+	return nil
+}
+
+// checkSection compares a mapping with a struct of exporter-toolkit.
+func (f *File) checkSection(section *yaml.Node, t reflect.Type) error {
+	var known []string
+	for field := range t.Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("yaml"), ",")
+		known = append(known, name)
+	}
+	if section.Kind != yaml.MappingNode {
+		return f.errorAt(section.Line, "expected KEY: VALUE, with a space after the colon; the keys are "+strings.Join(known, ", "))
+	}
+	if err := f.checkDuplicates(section); err != nil {
+		return err
+	}
+	for i := 0; i < len(section.Content); i += 2 {
+		key, value := section.Content[i], section.Content[i+1]
+		at := slices.Index(known, key.Value)
+		if at < 0 {
+			return f.errorAt(key.Line, fmt.Sprintf("unknown key %.40q: check its indentation, or use one of %s", key.Value, strings.Join(known, ", ")))
+		}
+		if err := f.checkValue(key, value, t.Field(at).Type); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *File) checkValue(key, value *yaml.Node, t reflect.Type) error {
+	if yamlfile.IsNull(value) {
+		return nil
+	}
+	if t.Kind() == reflect.Struct {
+		return f.checkSection(value, t)
+	}
+	if t == reflect.TypeFor[time.Duration]() && value.ShortTag() == "!!int" { // exporter-toolkit takes it for nanoseconds
+		return nil
+	}
+	var on bool
+	if t.Kind() == reflect.Bool && value.Decode(&on) == nil { // Inline would write yes and off as texts
+		value.Tag = "!!bool"
+		value.Style = 0
+		value.Value = strconv.FormatBool(on)
+	}
+	err := value.Decode(reflect.New(t).Interface())
+	if _, wrongType := errors.AsType[*yaml.TypeError](err); wrongType { // its text quotes the value, which can be a private key
+		return f.errorAt(value.Line, key.Value+": expected "+kindOf(t))
+	}
+	if err != nil {
+		return f.errorAt(value.Line, key.Value+": "+err.Error())
+	}
+	return nil
+}
+
+// kindOf describes the values of a type.
+func kindOf(t reflect.Type) string {
+	switch t.Kind() {
+	case reflect.Bool:
+		return "true or false"
+	case reflect.Int:
+		return "a whole number"
+	case reflect.Int64:
+		return "a duration such as 1s"
+	case reflect.Slice:
+		return "a list"
+	case reflect.Map:
+		return "lines with KEY: VALUE"
+	}
+	return "a text"
+}

@@ -1,0 +1,109 @@
+package nodes
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/textfile"
+)
+
+const apiDial = 5 * time.Second
+
+type nodeAPI struct {
+	f      *Fleet
+	host   Host
+	client func() (*pve.Client, error) // is created at the first use
+
+	learning sync.Mutex // held while the certificates are read
+	reads    atomic.Int64
+}
+
+func (a *nodeAPI) open() (*pve.Client, error) {
+	c := a.f.cfg
+	trust, err := a.tlsConfig()
+	if err != nil {
+		return nil, err
+	}
+	auth := pve.Auth{User: c.User, Password: c.Password, SecondFactor: "use --transport ssh, which logs in over SSH as root", Ticket: func(ctx context.Context) (pve.Secret, error) {
+		out, err := a.f.Shell(a.host.Name).Run(ctx, makeTicket(c.User))
+		return pve.NewSecret(strings.TrimSpace(out.Stdout)), err
+	}}
+	switch {
+	case c.TokenID != "":
+		auth = pve.Auth{TokenID: c.TokenID, TokenSecret: c.Token}
+	case c.Tickets:
+		auth.Password = pve.Secret{}
+	}
+	return pve.New(pve.Config{Endpoints: []string{"https://" + a.host.API}, Auth: auth, TLS: trust, Dial: a.dial, Timeout: c.Timeout, Log: c.Log, Now: c.Now})
+}
+
+// dial connects to the API, through SSH if SSH needs a jump host. A name can be one that only SSH knows.
+func (a *nodeAPI) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if s, ok := a.f.Shell(a.host.Name).(*sshShell); ok {
+		name, jumps := s.route(ctx)
+		if jumps {
+			return a.f.Dial(ctx, a.host.Name, address)
+		}
+		if host, port, _ := net.SplitHostPort(address); host == a.host.SSH && name != "" {
+			address = net.JoinHostPort(name, port)
+		}
+	}
+	return (&net.Dialer{Timeout: apiDial}).DialContext(ctx, network, address)
+}
+
+func (a *nodeAPI) tlsConfig() (pve.TLSConfig, error) {
+	known := func(s tls.ConnectionState) error { return a.f.cfg.Certificates.verify(a.host.Name, s) }
+	switch a.f.cfg.Pin {
+	case PinCA:
+		ca, err := textfile.ReadText(a.f.cfg.CAFile)
+		return pve.TLSConfig{ReadTrusted: pve.Trusted{CAs: ca}.Read}, err
+	case PinFingerprint:
+		pin, err := pve.ParseFingerprint(a.host.Fingerprint)
+		if err != nil {
+			return pve.TLSConfig{}, fmt.Errorf("no valid fingerprint of its certificate in the file: `pvenode cert info` on the node shows it")
+		}
+		return pve.TLSConfig{Verify: func(s tls.ConnectionState) error {
+			if pve.CheckPin(s, pin) == nil {
+				return nil
+			}
+			return known(s) // after a join, the node has another certificate
+		}}, nil
+	}
+	return pve.TLSConfig{Verify: known}, nil
+}
+
+func (a *nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out any) error {
+	c, err := a.client()
+	if err != nil {
+		return fmt.Errorf("%s: %w", a.host.Name, err)
+	}
+	reads := a.reads.Load()
+	err = c.Do(ctx, method, path, p, out)
+	if pve.IsKind(err, pve.TLS) && a.f.cfg.Pin != PinCA && ctx.Err() == nil {
+		// Nothing was sent. The node is unknown, or has a new certificate.
+		if err := a.learnCertificates(ctx, reads); err != nil {
+			return err
+		}
+		err = c.Do(ctx, method, path, p, out)
+	}
+	if method != http.MethodGet && pve.IsKind(err, pve.Unauthorized) && ctx.Err() == nil {
+		// The write was not carried out, because its ticket was too old, or the node has joined a cluster with another key.
+		// The client logs in again, but repeats only reads.
+		err = c.Do(ctx, method, path, p, out)
+	}
+	if id := a.f.cfg.TokenID; id != "" && pve.IsKind(err, pve.Forbidden) {
+		err = fmt.Errorf("%w (the API token %s does not have this right; to create a cluster, join nodes or create OSDs, set spec.access.api.password instead)", err, id)
+	}
+	if err != nil {
+		err = fmt.Errorf("%s: %w", a.host.Name, err)
+	}
+	return err
+}

@@ -1,0 +1,370 @@
+package nodes
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/corosync/nodelist"
+)
+
+var ErrNotRead = errors.New("no data was read")
+
+// Known is a value, or the error that prevented reading it. The zero value has ErrNotRead.
+type Known[T any] struct {
+	value T
+	ok    bool
+	err   error
+}
+
+func Is[T any](value T) Known[T] { return Known[T]{value: value, ok: true} }
+
+func Unknown[T any](reason error) Known[T] { return Known[T]{err: reason} }
+
+// Get returns the value. ok is false if it is not known.
+func (k Known[T]) Get() (value T, ok bool) { return k.value, k.ok }
+
+// Or returns the value, or instead if it is not known.
+func (k Known[T]) Or(instead T) T {
+	if k.ok {
+		return k.value
+	}
+	return instead
+}
+
+// Err returns nil for a known value.
+func (k Known[T]) Err() error {
+	if !k.ok && k.err == nil {
+		return ErrNotRead
+	}
+	return k.err
+}
+
+func known[T any](value T, err error) Known[T] {
+	if err != nil {
+		return Unknown[T](err)
+	}
+	return Is(value)
+}
+
+func only[T any](all []T, err error) Known[T] {
+	if err != nil {
+		return Unknown[T](err)
+	}
+	return Is(all[0])
+}
+
+// An Inventory describes a cluster, or machines that will become one.
+type Inventory struct {
+	Nodes  []Machine // in the order of the request
+	Reader string    // the node from which the following values were read; "" if none answered
+
+	Members Known[pve.Members]
+	Ring    Known[map[string]nodelist.Node] // by name; empty outside of a cluster, as Totem and QDevice
+	Totem   Known[pve.Totem]
+	QDevice Known[pve.Settings]
+	Options Known[pve.Options]
+
+	Ceph     CephFound
+	Storages Known[[]pve.Storage]
+
+	HAResources Known[[]pve.HAResource]
+	HAGroups    Known[[]pve.HAGroup] // of Proxmox VE 8; on 9 there are none
+	HARules     Known[[]pve.HARule]  // of 9; on 8 there are none
+
+	Guests     Known[[]pve.Guest]
+	VMs        map[int]Known[pve.VM] // by VMID, if Want.VMs requests them
+	BackupJobs Known[[]pve.BackupJob]
+	Users      Known[[]pve.User]
+}
+
+// A CephFound describes Ceph. Without Ceph, all values are known and empty.
+type CephFound struct {
+	Global           Known[map[string]string] // of ceph.conf
+	Mons, Mgrs, MDSs Known[[]pve.CephDaemon]
+	Pools            Known[[]pve.Pool]
+	Config           Known[[]pve.CephSetting]
+	Filesystems      Known[[]pve.Filesystem]
+}
+
+func (i Inventory) Node(name string) (Machine, bool) {
+	for _, m := range i.Nodes {
+		if m.Name == name {
+			return m, true
+		}
+	}
+	return Machine{}, false
+}
+
+// AllVMs are for Want.VMs.
+func AllVMs(int) bool { return true }
+
+// A Target is a node to read. Shell may be nil.
+type Target struct {
+	Name  string
+	API   pve.API
+	Shell Shell
+}
+
+func Targets(names []string, nodes Set) []Target {
+	var out []Target
+	for _, n := range names {
+		out = append(out, Target{n, nodes.API(n), nodes.Shell(n)})
+	}
+	return out
+}
+
+type Want struct {
+	// VMs selects the VMs whose configuration is read, with one request each; nil selects none.
+	VMs func(vmid int) bool
+	// Probes are measured over SSH on their From nodes.
+	Probes []Probe
+	// Parallel is the number of nodes that are read at the same time; 0 means 4.
+	Parallel int
+	// Now is the clock with which those of the nodes are compared; nil compares none.
+	Now func() time.Time
+}
+
+// limit returns how many nodes or guests are read at the same time.
+func (w Want) limit() int { return cmp.Or(w.Parallel, 4) }
+
+// TakeInventory reads the nodes, and then the cluster from one of them.
+func TakeInventory(ctx context.Context, targets []Target, want Want) Inventory {
+	var i Inventory
+	i.Nodes, _ = parallel.MapLimit(targets, want.limit(), func(t Target) (Machine, error) {
+		return readMachine(ctx, t, want), nil // each fact carries its own error
+	})
+	reader, ok := pickReader(ctx, targets, i.Nodes)
+	if !ok {
+		i.Members = Unknown[pve.Members](errors.New("no node answers"))
+		return i
+	}
+	i.Reader = reader.Name
+	i.read(ctx, reader)
+	i.readCeph(ctx, reader, targets)
+	if want.VMs != nil {
+		i.readVMs(ctx, reader, want)
+	}
+	return i
+}
+
+// pickReader prefers a node with quorum, then one in a cluster, then any node that answers.
+func pickReader(ctx context.Context, targets []Target, machines []Machine) (Target, bool) {
+	var names []string
+	for _, t := range targets {
+		names = append(names, t.Name)
+	}
+	f := cluster.Find(ctx, "", names, func(_ context.Context, n string) (pve.Members, error) {
+		m := machines[slices.Index(names, n)].Members
+		return m.Or(pve.Members{}), m.Err()
+	})
+	for _, m := range slices.Concat([]pve.Members{f.Quorate}, f.Without, f.Others) {
+		if i := slices.Index(names, m.Node); i >= 0 {
+			return targets[i], true
+		}
+	}
+	return Target{}, false
+}
+
+func (i *Inventory) read(ctx context.Context, t Target) {
+	api := t.API
+	m, _ := i.Node(t.Name)
+	i.Members = m.Members
+	if i.Members.Or(pve.Members{}).Name == "" {
+		// A standalone node has no corosync.conf, and refuses some of these requests.
+		i.Ring, i.Totem, i.QDevice = Is(map[string]nodelist.Node{}), Is(pve.Totem{}), Is(pve.Settings{})
+	} else {
+		i.Ring = known(pve.ReadRing(ctx, api))
+		i.Totem = known(pve.ReadTotem(ctx, api))
+		i.QDevice = known(pve.ReadQDevice(ctx, api))
+	}
+	i.Options = only(pve.ClusterOptions().List(ctx, api))
+	i.Storages = known(pve.Storages().List(ctx, api))
+	i.HAResources = known(pve.HAResources().List(ctx, api))
+	i.HAGroups = known(pve.HAGroups().List(ctx, api))
+	if pve.Says(i.HAGroups.Err(), "migrated to rules") {
+		i.HAGroups = Is([]pve.HAGroup{})
+	}
+	i.HARules = Is([]pve.HARule{})
+	if major, _ := m.Version.Or(pve.Version{}).Numbers(); major != 8 {
+		i.HARules = known(pve.HARules().List(ctx, api))
+	}
+	i.Guests = known(pve.ReadGuests(ctx, api))
+	i.BackupJobs = known(pve.BackupJobs().List(ctx, api))
+	i.Users = known(pve.Read[[]pve.User](ctx, api, "/access/users?full=1"))
+}
+
+// readCeph reads Ceph from a member that has it, which not every node needs.
+func (i *Inventory) readCeph(ctx context.Context, reader Target, all []Target) {
+	var from Target
+	for _, t := range append([]Target{reader}, all...) {
+		m, _ := i.Node(t.Name)
+		cluster := m.Members.Or(pve.Members{}).Name
+		if t.Name != reader.Name && (cluster == "" || cluster != i.Members.Or(pve.Members{}).Name) {
+			continue
+		}
+		if _, err := pve.ReadCephStatus(ctx, t.API, t.Name); !pve.CephAbsent(err) {
+			from = t
+			break
+		}
+	}
+	if from.API == nil {
+		i.Ceph = CephFound{Is(map[string]string{}), Is([]pve.CephDaemon{}), Is([]pve.CephDaemon{}), Is([]pve.CephDaemon{}), Is([]pve.Pool{}), Is([]pve.CephSetting{}), Is([]pve.Filesystem{})}
+		return
+	}
+	i.Ceph = CephFound{
+		Global:      known(pve.ReadCephConf(ctx, from.API, from.Name)),
+		Mons:        known(pve.ReadCephDaemons(ctx, from.API, from.Name, "mon")),
+		Mgrs:        known(pve.ReadCephDaemons(ctx, from.API, from.Name, "mgr")),
+		MDSs:        known(pve.ReadCephDaemons(ctx, from.API, from.Name, "mds")),
+		Pools:       known(pve.ReadCeph[[]pve.Pool](ctx, from.API, from.Name, "pool")),
+		Config:      known(pve.ReadCeph[[]pve.CephSetting](ctx, from.API, from.Name, "cfg/db")),
+		Filesystems: known(pve.ReadCeph[[]pve.Filesystem](ctx, from.API, from.Name, "fs")),
+	}
+}
+
+func (i *Inventory) readVMs(ctx context.Context, t Target, want Want) {
+	vms := slices.DeleteFunc(slices.Clone(i.Guests.Or(nil)), func(g pve.Guest) bool { return g.Kind != "qemu" || !want.VMs(g.VMID) })
+	configs, _ := parallel.MapLimit(vms, want.limit(), func(g pve.Guest) (Known[pve.VM], error) {
+		return only(pve.VMConfig(g.Node, g.VMID).List(ctx, t.API)), nil // Known carries the error
+	})
+	i.VMs = map[int]Known[pve.VM]{}
+	for n, g := range vms {
+		i.VMs[g.VMID] = configs[n]
+	}
+}
+
+type Machine struct {
+	Name string
+
+	Version      Known[pve.Version]
+	Members      Known[pve.Members]
+	Hardware     Known[Hardware]
+	Network      Known[pve.Network]
+	Disks        Known[[]pve.Disk] // and their partitions
+	Hosts        Known[Hosts]
+	Repositories Known[Repositories]
+	Guests       Known[[]pve.Guest] // on it
+	Running      Known[[]pve.Task]
+
+	Host System
+}
+
+func readMachine(ctx context.Context, t Target, want Want) Machine {
+	m := Machine{Name: t.Name, Version: known(pve.Read[pve.Version](ctx, t.API, "/version")), Members: known(pve.ReadMembers(ctx, t.API))}
+	if why := m.Version.Err(); why != nil && m.Members.Err() != nil {
+		// The other requests would have the same timeout.
+		m.Hardware, m.Network, m.Disks, m.Hosts = Unknown[Hardware](why), Unknown[pve.Network](why), Unknown[[]pve.Disk](why), Unknown[Hosts](why)
+		m.Repositories, m.Guests, m.Running = Unknown[Repositories](why), Unknown[[]pve.Guest](why), Unknown[[]pve.Task](why)
+		return m
+	}
+	m.Hardware = known(ReadHardware(ctx, t.API, t.Name))
+	m.Network = known[pve.Network](pve.Interfaces(t.Name).ByName(ctx, t.API))
+	m.Disks = known(pve.Read[[]pve.Disk](ctx, t.API, pve.NodePath(t.Name, "disks/list?include-partitions=1")))
+	m.Hosts = known(pve.Read[Hosts](ctx, t.API, pve.NodePath(t.Name, "hosts")))
+	m.Repositories = known(pve.Read[Repositories](ctx, t.API, pve.NodePath(t.Name, "apt/repositories")))
+	m.Guests = known(pve.ReadNodeGuests(ctx, t.API, t.Name))
+	m.Running = known(pve.RunningTasks(ctx, t.API, t.Name))
+	if t.Shell != nil {
+		m.Host = readSystem(ctx, t, m.Network, want)
+	}
+	return m
+}
+
+type Hardware struct {
+	CPUs             int // threads
+	CPUModel, Vendor string
+	CPUFlags         []string // as in /proc/cpuinfo
+	Memory           int64    // bytes
+}
+
+// instructions matches the CPU flags that programs use. Others also depend on the version of the kernel.
+var instructions = regexp.MustCompile(`^(sse|ssse|avx|amx|fma|bmi|f16c|aes|vaes|pclmul|vpclmul|sha_ni|adx|movbe|popcnt|rdrand|rdseed|gfni)`)
+
+// Lacking returns what programs can use on the CPU of h, and not on that of the other node.
+func (h Hardware) Lacking(other Hardware) string {
+	var missing []string
+	switch {
+	case h.CPUModel == other.CPUModel:
+	case h.Vendor != other.Vendor:
+		return "features of " + cmp.Or(h.Vendor, h.CPUModel)
+	default:
+		for _, f := range h.CPUFlags {
+			if instructions.MatchString(f) && !slices.Contains(other.CPUFlags, f) {
+				missing = append(missing, f)
+			}
+		}
+	}
+	return strings.Join(missing, ", ")
+}
+
+func ReadHardware(ctx context.Context, api pve.API, node string) (Hardware, error) {
+	r, err := pve.Read[struct {
+		CPU struct {
+			CPUs          pve.Int
+			Model, Vendor pve.Text
+			Flags         pve.Text
+		} `json:"cpuinfo"`
+		Memory struct{ Total pve.Int } `json:"memory"`
+	}](ctx, api, pve.NodePath(node, "status"))
+	h := Hardware{CPUs: int(r.CPU.CPUs.V), CPUModel: string(r.CPU.Model), Vendor: string(r.CPU.Vendor), CPUFlags: strings.Fields(string(r.CPU.Flags)), Memory: r.Memory.Total.V}
+	if h.Vendor == "" {
+		// In Proxmox VE 8, only the name of the model has the vendor.
+		for name, vendor := range map[string]string{"Intel": "GenuineIntel", "AMD": "AuthenticAMD"} {
+			if strings.Contains(h.CPUModel, name) {
+				h.Vendor = vendor
+			}
+		}
+	}
+	return h, err
+}
+
+type Hosts struct {
+	Data   string `json:"data"`
+	Digest string `json:"digest"`
+}
+
+type Repositories struct {
+	Standard []struct {
+		Handle string   `json:"handle"` // no-subscription, ceph-squid-enterprise, …
+		Status pve.Bool `json:"status"` // unknown if it is not configured
+	} `json:"standard-repos"`
+	Files []RepositoryFile `json:"files"`
+}
+
+// A RepositoryFile is a file below /etc/apt.
+type RepositoryFile struct {
+	Path         string       `json:"path"`
+	Repositories []Repository `json:"repositories"`
+}
+
+// A Repository is an entry of a RepositoryFile.
+type Repository struct {
+	Enabled    pve.Bool `json:"Enabled"`
+	URIs       []string `json:"URIs"`
+	Components []string `json:"Components"`
+}
+
+// Enterprise returns whether the repository needs a subscription. Without one, it answers 401.
+func (r Repository) Enterprise() bool {
+	return slices.ContainsFunc(r.URIs, func(u string) bool { return strings.Contains(u, "://enterprise.proxmox.com/") })
+}
+
+func (r Repositories) On() []Repository {
+	var out []Repository
+	for _, f := range r.Files {
+		for _, e := range f.Repositories {
+			if e.Enabled.V {
+				out = append(out, e)
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,153 @@
+package runner
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/ui/progress"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// Times of a Follower.
+const (
+	followEvery   = 500 * time.Millisecond
+	checkEvery    = 5 * time.Second // whether the unit runs
+	deadChecks    = 3               // in a row, because systemd starts a unit some time after the request
+	noAnswerLimit = 2 * time.Minute // of a node whose operation does not continue after a boot
+)
+
+// A Follower shows the progress of a unit.
+type Follower struct {
+	ID      string
+	Kind    progress.Kind
+	AtBoot  bool // wait for the node if it does not answer
+	Node    string
+	Shell   nodes.Shell     // of that node
+	Cluster nodes.Shell     // reaches the cluster file system
+	Stop    <-chan struct{} // is closed to stop the operation
+	OnEvent func(ui.Event)
+}
+
+// A following is a Follower at work.
+type following struct {
+	Follower
+	dir     directory
+	offset  int       // in the file of events
+	checked time.Time // the unit
+	dead    int       // checks in a row
+}
+
+// Follow passes on all events of the operation, and returns its result. If ctx ends, the operation continues.
+func (f Follower) Follow(ctx context.Context) (Result, error) {
+	v := &following{Follower: f, dir: directory{f.Shell, f.ID}}
+	limit := noAnswerLimit
+	if f.AtBoot {
+		limit = rebootLimit
+	}
+	answered := time.Now()
+	asked := false
+	for {
+		select {
+		case <-f.Stop:
+			asked = asked || v.askToStop(ctx) == nil
+		default:
+		}
+		result, ended, err := v.poll(ctx)
+		switch {
+		case ended:
+			_ = v.dir.create(ctx, seenFile) // else `quorate status` shows the result for a day
+			return result, nil
+		case ctx.Err() != nil:
+			return Result{}, v.left(ctx, asked)
+		case err == nil && v.dead >= deadChecks:
+			return Result{}, operation.Unfinished(fmt.Errorf("the operation on %s has ended without a result", f.Node),
+				fmt.Sprintf("`quorate status` shows what it has left, and `journalctl -u %s` on %s why it ended", v.dir.unit(), f.Node),
+				operation.RunAgain)
+		case err == nil:
+			answered = time.Now()
+		case time.Since(answered) > limit:
+			return Result{}, operation.Unfinished(fmt.Errorf("no answer for %s from %s, which runs the operation: %w", limit, f.Node, err),
+				"it is unknown whether the operation still runs", "run `quorate status`")
+		default:
+			f.OnEvent(ui.Event{Time: time.Now(), Step: string(f.Kind), Node: f.Node, Event: ui.EventProgress,
+				Seconds: time.Since(answered).Seconds(), Text: "waiting for this node, which runs the operation"})
+			_ = wait.Sleep(ctx, checkEvery)
+		}
+		_ = wait.Sleep(ctx, followEvery) // the next poll fails if ctx has ended
+	}
+}
+
+// left is the error of a command that ends before its operation.
+func (v *following) left(ctx context.Context, asked bool) error {
+	state := "the operation continues on " + v.Node
+	if asked {
+		state = "the operation on " + v.Node + " was asked to stop, and has not stopped yet"
+	}
+	return operation.Unfinished(ctx.Err(), state, "`quorate operation follow` shows it, and `quorate operation stop` stops it")
+}
+
+func (v *following) askToStop(ctx context.Context) error {
+	if v.dir.create(ctx, stopFile) == nil {
+		return nil
+	}
+	return askToStop(ctx, v.Cluster, v.Kind, v.ID)
+}
+
+// poll reads the result before the events, so that no event is missing at the end.
+func (v *following) poll(ctx context.Context) (result Result, ended bool, err error) {
+	if time.Since(v.checked) >= checkEvery {
+		if err := v.checkUnit(ctx); err != nil {
+			return result, false, err
+		}
+	}
+	if ended, err = v.dir.read(ctx, resultFile, &result); err != nil {
+		return result, false, err
+	}
+	return result, ended, v.readEvents(ctx)
+}
+
+// checkUnit counts how often the unit neither runs nor waits for its start.
+func (v *following) checkUnit(ctx context.Context) error {
+	var states []string
+	for _, c := range []nodes.Command{nodes.SystemState(), nodes.Query("systemctl", "is-active", v.dir.unit())} {
+		state, err := run(ctx, v.Shell, c)
+		if _, ran := errors.AsType[*nodes.CommandError](err); err != nil && !ran {
+			return err
+		}
+		states = append(states, strings.TrimSpace(state))
+	}
+	v.checked = time.Now()
+	v.dead++
+	if slices.Contains([]string{"initializing", "starting", "stopping"}, states[0]) || states[1] != "inactive" && states[1] != "failed" {
+		v.dead = 0
+	}
+	return nil
+}
+
+func (v *following) readEvents(ctx context.Context) error {
+	text, err := run(ctx, v.Shell, nodes.Query("tail", "-c", "+"+strconv.Itoa(v.offset+1), v.dir.path(eventsFile)))
+	if isMissing(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	text = text[:strings.LastIndexByte(text, '\n')+1]
+	v.offset += len(text)
+	for line := range strings.Lines(text) {
+		var e ui.Event
+		if json.Unmarshal([]byte(line), &e) == nil {
+			v.OnEvent(e)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,72 @@
+package runner
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/ui/progress"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// A Request is a confirmed operation. It has no secrets: the unit logs in to the nodes with the SSH key of root.
+type Request struct {
+	ID        string          `json:"id"`
+	Kind      progress.Kind   `json:"kind"`
+	Name      string          `json:"name"`    // of the function that does the work
+	Command   string          `json:"command"` // for people: maintenance enable pve2
+	Options   json.RawMessage `json:"options"`
+	Nodes     []string        `json:"nodes"` // in the order of the cluster file
+	Transport string          `json:"transport"`
+	Who       string          `json:"who,omitempty"`
+	Wait      bool            `json:"wait,omitempty"`   // for another run that has the lock
+	AtBoot    bool            `json:"atBoot,omitempty"` // continue after a boot of the node
+	Made      time.Time       `json:"made"`             // set by Start, by the clock of the node
+	Timeout   time.Duration   `json:"timeout"`
+}
+
+// NewID returns an ID for a request.
+func NewID(now time.Time) string {
+	return now.UTC().Format("20060102-150405-") + strings.ToLower(rand.Text()[:4])
+}
+
+// A Report is the result of an operation.
+type Report interface {
+	Text() string
+	OK() bool
+}
+
+// Work is an operation. It can return a nil report.
+type Work func(ctx context.Context, job operation.Job, onEvent func(ui.Event)) (Report, error)
+
+// A Result is what the command prints at the end, in each format, and its exit code.
+type Result struct {
+	Text     string `json:"text,omitempty"`
+	JSON     string `json:"json,omitempty"`
+	JSONLine string `json:"jsonLine,omitempty"`
+	Exit     int    `json:"exit"`
+	Error    string `json:"error,omitempty"`
+}
+
+func resultOf(report Report, err error, redact *ui.Redactor) Result {
+	var r Result
+	if report != nil {
+		var indented, line strings.Builder
+		err = errors.Join(err, ui.WriteJSON(&indented, report), ui.WriteJSONLine(&line, report))
+		r = Result{Text: report.Text(), JSON: indented.String(), JSONLine: line.String()}
+	}
+	switch {
+	case err != nil:
+		r.Exit = operation.ExitCode(err, nodes.Unreachable)
+		r.Error = ui.PlainError(redact.Clean(err.Error()))
+	case report != nil && !report.OK():
+		r.Exit = engine.ExitVerify
+	}
+	return r
+}

@@ -1,0 +1,148 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+)
+
+// A Host is a node that can run the unit.
+type Host struct {
+	Node    string
+	Shell   nodes.Shell
+	Program string // path of quorate on the node
+}
+
+// systemdMark exists if systemd runs (sd_booted(3)).
+const systemdMark = "/run/systemd/system"
+
+// ReadyText is the output of `quorate operation check` on a node that can log in to the others.
+func ReadyText(version string) string { return "ready: " + version + "\n" }
+
+// FindHost returns the first of the nodes that has one of the programs in this version, and that can log in to the other nodes
+// without a person. The error is the reason of the first node.
+func FindHost(ctx context.Context, set nodes.Set, names, programs []string, version string) (Host, error) {
+	first := errors.New("no node is online")
+	for i, node := range names {
+		h := Host{Node: node, Shell: set.Shell(node)}
+		var err error
+		if h.Program, err = h.findProgram(ctx, programs, version); err == nil {
+			return h, nil
+		}
+		if i == 0 {
+			first = err
+		}
+	}
+	return Host{}, first
+}
+
+func (h Host) findProgram(ctx context.Context, programs []string, version string) (string, error) {
+	limited, cancel := context.WithTimeout(ctx, commandLimit)
+	defer cancel()
+	exist, err := nodes.PathsExist(limited, h.Shell, append([]string{systemdMark}, programs...)...)
+	if err != nil {
+		return "", err
+	}
+	if !exist[0] {
+		return "", fmt.Errorf("systemd does not run on %s", h.Node)
+	}
+	i := slices.Index(exist[1:], true)
+	if i < 0 {
+		return "", fmt.Errorf("quorate is not installed on %s; `quorate setup` installs it", h.Node)
+	}
+	out, err := run(ctx, h.Shell, nodes.Query(programs[i], "operation", "check"))
+	failed, ran := errors.AsType[*nodes.CommandError](err)
+	switch {
+	case err == nil && out == ReadyText(version):
+		return programs[i], nil
+	case ran && failed.Code == ExitNotReady:
+		return "", fmt.Errorf("%s cannot log in to the nodes: %s", h.Node, strings.TrimPrefix(strings.TrimSpace(failed.Stderr), "quorate: "))
+	case err == nil || ran:
+		return "", fmt.Errorf("%s has another version of quorate; `quorate setup` installs this one", h.Node)
+	}
+	return "", err
+}
+
+// ExitNotReady is the exit code of `quorate operation check` if a login fails.
+const ExitNotReady = 3
+
+// unitText has no text of a user. systemd stops a unit before those in After, so the operation can publish that its node reboots.
+const unitText = `# Written by quorate, which removes this file when the operation has ended.
+[Unit]
+Description=Quorate operation %[1]s
+After=network-online.target pve-cluster.service corosync.service pveproxy.service ssh.service
+Wants=network-online.target
+ConditionPathExists=%[2]s
+StartLimitIntervalSec=600
+StartLimitBurst=20
+
+[Service]
+Type=exec
+Environment=HOME=/root
+ExecStart=%[2]s operation run %[3]s
+Restart=on-failure
+RestartSec=5
+KillMode=mixed
+TimeoutStopSec=45
+
+[Install]
+WantedBy=multi-user.target
+`
+
+// unitFile is in /run if the operation must not continue after a boot.
+func (d directory) unitFile(r Request) string {
+	if r.AtBoot {
+		return "/etc/systemd/system/" + d.unit()
+	}
+	return systemdMark + "/" + d.unit()
+}
+
+// Start starts the unit of a request. After an error, the operation does not run.
+func Start(ctx context.Context, h Host, r Request) error {
+	d := directory{h.Shell, r.ID}
+	var err error
+	if r.Made, err = nodeTime(ctx, h.Shell); err == nil {
+		err = d.write(ctx, requestFile, r)
+	}
+	if err == nil {
+		_, err = run(ctx, h.Shell, d.installCommands(h.Program, r)...)
+	}
+	if err == nil {
+		// From here on, the unit can run although the reply is lost. Follow finds that out.
+		_, err = run(ctx, h.Shell, nodes.Change("systemctl", "start", "--no-block", d.unit()))
+		if _, refused := errors.AsType[*nodes.CommandError](err); !refused {
+			return nil
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commandLimit)
+	defer cancel()
+	_ = d.removeUnit(ctx, r)
+	_, _ = run(ctx, h.Shell, nodes.RemoveTree(d.path(""))) // the first error is the cause
+	return fmt.Errorf("cannot start a unit on %s: %w", h.Node, err)
+}
+
+func (d directory) installCommands(program string, r Request) []nodes.Command {
+	var commands []nodes.Command
+	written := []string{d.unitFile(r)}
+	if !slices.Contains(nodes.ProgramPaths(), program) { // a file in /tmp is gone after a boot
+		commands = append(commands, nodes.Change("cp", "--preserve", program, d.path(programFile)))
+		program = d.path(programFile)
+		written = append(written, program)
+	}
+	commands = append(commands, nodes.WriteFile(d.unitFile(r), "0644", fmt.Appendf(nil, unitText, r.Kind, program, r.ID)))
+	if !r.AtBoot {
+		return commands
+	}
+	return append(commands, nodes.Change("systemctl", "enable", d.unit()),
+		nodes.Change(append([]string{"sync", "/etc/systemd/system/multi-user.target.wants"}, written...)...))
+}
+
+func (d directory) removeUnit(ctx context.Context, r Request) error {
+	link := "/etc/systemd/system/multi-user.target.wants/" + d.unit()
+	_, err := run(ctx, d.shell, nodes.RemoveFile(link, d.unitFile(r), d.path(programFile)), nodes.Change("systemctl", "daemon-reload"))
+	return err
+}

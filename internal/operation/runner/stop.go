@@ -1,0 +1,64 @@
+package runner
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/ui/progress"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+func askToStop(ctx context.Context, cluster nodes.Shell, k progress.Kind, id string) error {
+	_, err := run(ctx, cluster, nodes.ReplaceClusterFile(stopRequestFile(k), []byte(id+"\n"))...)
+	return err
+}
+
+// Choose returns the record that a person most likely means: one that runs, else one that has not ended, else the newest.
+func Choose(records []progress.Record, now time.Time) (_ progress.Record, found bool) {
+	for _, state := range []progress.State{progress.Running, progress.Rebooting, progress.Silent} {
+		if i := slices.IndexFunc(records, func(r progress.Record) bool { return r.State(now) == state }); i >= 0 {
+			return records[i], true
+		}
+	}
+	if len(records) == 0 {
+		return progress.Record{}, false
+	}
+	return slices.MaxFunc(records, func(a, b progress.Record) int { return a.Alive.Compare(b.Alive) }), true
+}
+
+// Stop asks an operation to stop. One that does not report is given up: it does not continue if its node comes back.
+func Stop(ctx context.Context, set nodes.Set, cluster nodes.Shell, r progress.Record, now time.Time) error {
+	err := askToStop(ctx, cluster, r.Kind, r.ID)
+	if err != nil && r.Unit != "" && (directory{set.Shell(r.Host), r.ID}).create(ctx, stopFile) == nil { // this needs no quorum
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("cannot ask `quorate %s` to stop: %w", r.Command, err)
+	}
+	if r.State(now) != progress.Silent {
+		return nil
+	}
+	r.Ended = true
+	r.Exit = engine.ExitInterrupted
+	return MarkSeen(ctx, cluster, r)
+}
+
+// MarkSeen ends the display of a result in `quorate status`, unless a newer operation has replaced the record.
+func MarkSeen(ctx context.Context, cluster nodes.Shell, r progress.Record) error {
+	records, _, err := ReadRecords(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(records, func(current progress.Record) bool { return current.ID == r.ID })
+	if i < 0 || records[i].Seen {
+		return nil
+	}
+	if records[i].Ended {
+		r = records[i]
+	}
+	r.Seen = true
+	return writeRecord(ctx, cluster, r)
+}

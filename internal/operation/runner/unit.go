@@ -1,0 +1,261 @@
+package runner
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// Limits of a unit.
+const (
+	maxStarts       = 10               // after crashes and boots; then it gives up
+	firstStartLimit = 10 * time.Minute // after the request
+	rebootLimit     = 20 * time.Minute // for its node
+	resumeLimit     = 30 * time.Minute // until a resumed operation has the lock again
+	resumePause     = 10 * time.Second
+	pauseLimit      = 10 * time.Second // for the operation to release the lock when the node shuts down
+	finishLimit     = 10 * time.Second // for the last record
+	seenLimit       = 3 * time.Second  // for the command to read the result
+)
+
+// A Unit is the process that systemd runs for an operation.
+type Unit struct {
+	ID     string
+	Node   string
+	Shell  nodes.Shell // of this node
+	Redact *ui.Redactor
+	// Work returns the operation of a request. It is called again for each attempt.
+	Work    func(Request) Work
+	OnEvent func(ui.Event) // for the journal
+}
+
+// starts is what a unit knows about its earlier starts.
+type starts struct {
+	Count     int  `json:"count"`
+	Announced bool `json:"announced"` // it has had the lock, so it may have changed the cluster
+	Published bool `json:"published"`
+}
+
+// A unitRun is one start of a Unit.
+type unitRun struct {
+	Unit
+	dir       directory
+	request   Request
+	starts    starts
+	publisher *publisher
+	paused    atomic.Bool // the node shuts down
+}
+
+// Serve runs the operation, or continues it. ctx ends when systemd stops the unit. After an error, systemd starts the unit again.
+func (u Unit) Serve(ctx context.Context) error {
+	terminated := ctx.Done()
+	ctx = context.WithoutCancel(ctx)
+	v := &unitRun{Unit: u, dir: directory{u.Shell, u.ID}}
+	if ended, err := v.load(ctx); ended || err != nil {
+		return err
+	}
+	work, cancel := context.WithDeadline(ctx, v.request.Made.Add(v.request.Timeout))
+	defer cancel()
+	v.publisher = newPublisher(u.Shell, v.request, u.Node, v.dir.unit(), u.Redact, cancel)
+	v.publisher.resumes = v.starts.Published
+	endPublishing := v.publisher.start(ctx)
+	defer endPublishing()
+	stopIfAsked := func(ctx context.Context) {
+		if v.dir.has(ctx, stopFile) {
+			cancel()
+		}
+	}
+	stopIfAsked(ctx)
+	defer every(ctx, time.Second, stopIfAsked)()
+
+	results := make(chan Result, 1)
+	go func() {
+		report, err := v.attempts(work)
+		results <- resultOf(report, err, u.Redact)
+	}()
+	select {
+	case <-terminated:
+	case result := <-results:
+		endPublishing()
+		if result.Error != "" && v.continuesAtBoot(ctx) { // other services have stopped before this one
+			v.pause(ctx)
+			return nil
+		}
+		return v.finish(ctx, result)
+	}
+	if v.continuesAtBoot(ctx) {
+		v.pause(ctx)
+		cancel()
+		select {
+		case <-results:
+		case <-time.After(pauseLimit):
+		}
+		return nil
+	}
+	_ = v.dir.create(ctx, stopFile) // for the next boot, if systemd kills this process before it has a result
+	cancel()
+	result := <-results
+	endPublishing()
+	return v.finish(ctx, result)
+}
+
+// load reads the request, and counts this start.
+func (v *unitRun) load(ctx context.Context) (ended bool, err error) {
+	found, err := v.dir.read(ctx, requestFile, &v.request)
+	if err != nil {
+		return false, err
+	}
+	if !found || v.dir.has(ctx, resultFile) {
+		return true, v.dir.removeUnit(ctx, Request{AtBoot: v.request.AtBoot || !found})
+	}
+	if _, err := v.dir.read(ctx, startsFile, &v.starts); err != nil {
+		return false, err
+	}
+	v.starts.Count++
+	return false, v.dir.write(ctx, startsFile, v.starts)
+}
+
+// continuesAtBoot reports whether the node shuts down, and the operation continues afterwards.
+func (v *unitRun) continuesAtBoot(ctx context.Context) bool {
+	state, _ := run(ctx, v.Shell, nodes.SystemState()) // it fails for each state but running
+	return v.request.AtBoot && strings.TrimSpace(state) == "stopping"
+}
+
+// pause publishes that the node reboots.
+func (v *unitRun) pause(ctx context.Context) {
+	v.send(ui.Event{Time: time.Now(), Step: string(v.request.Kind), Node: v.Node, Event: ui.EventChange,
+		Text: "the node shuts down; the operation continues after its boot, and `quorate operation follow` shows it"})
+	v.paused.Store(true)
+	v.publisher.update(func() { v.publisher.record.Back = time.Now().Add(rebootLimit) })
+	ctx, cancel := context.WithTimeout(ctx, finishLimit)
+	defer cancel()
+	v.publisher.publish(ctx)
+}
+
+// send adds an event to the file that the command reads. An event that cannot be written is still in the journal.
+func (v *unitRun) send(e ui.Event) {
+	if v.paused.Load() {
+		return
+	}
+	e = v.Redact.CleanEvent(e)
+	v.OnEvent(e)
+	if line, err := json.Marshal(e); err == nil { // a power cut can leave half a line before it
+		_, _ = run(context.Background(), v.Shell, nodes.AppendFile(v.dir.path(eventsFile), fmt.Appendf(nil, "\n%s\n", line)))
+	}
+}
+
+// attempts calls the operation. It calls it again if it has lost the lock, which a shutdown of the cluster takes, and while a
+// resumed one does not get the lock.
+func (v *unitRun) attempts(ctx context.Context) (Report, error) {
+	resumed := v.starts.Count > 1
+	if v.starts.Count > maxStarts {
+		return nil, v.unfinished(fmt.Errorf("the operation was started %d times and never ended; see `journalctl -u %s` on %s",
+			maxStarts, v.dir.unit(), v.Node))
+	}
+	if !resumed && time.Since(v.request.Made) > firstStartLimit { // the command was killed, and a boot has started the unit
+		return nil, errors.New("the operation did not start in time; nothing was changed")
+	}
+	limit := time.Now().Add(resumeLimit)
+	for ctx.Err() == nil {
+		report, locked, err := v.attempt(ctx, resumed)
+		switch {
+		case err == nil:
+			return report, nil
+		case ctx.Err() != nil, errors.Is(err, errReplaced), errors.Is(err, context.Canceled):
+			return report, v.unfinishedIf(resumed, err)
+		case v.request.AtBoot && errors.Is(err, nodes.ErrLockLost):
+			limit = time.Now().Add(resumeLimit)
+		case !resumed || locked || time.Now().After(limit):
+			return report, v.unfinishedIf(resumed, err)
+		}
+		resumed = true
+		cause, _, _ := strings.Cut(err.Error(), "\n  Current state")
+		v.send(ui.Event{Time: time.Now(), Step: string(v.request.Kind), Event: ui.EventRetry, Text: cause})
+		_ = wait.Sleep(ctx, resumePause)
+	}
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return nil, v.unfinished(fmt.Errorf("the operation has reached its --timeout of %s", v.request.Timeout.Round(time.Minute)))
+	}
+	return nil, v.unfinished(ctx.Err())
+}
+
+// attempt calls the operation once. locked reports whether it has got the lock.
+func (v *unitRun) attempt(ctx context.Context, resumed bool) (_ Report, locked bool, _ error) {
+	job := operation.Job{
+		ID:      v.ID,
+		Who:     v.request.Who,
+		AtBoot:  v.request.AtBoot,
+		Resumed: resumed,
+		Waiting: v.publisher.waiting,
+	}
+	job.Announce = func(ctx context.Context) error {
+		if locked {
+			return nil
+		}
+		if err := v.publisher.announce(ctx, v.starts.Published); err != nil {
+			return err
+		}
+		locked = true
+		v.starts.Announced = true
+		v.starts.Published = v.starts.Published || v.publisher.isPlaced()
+		_ = v.dir.write(ctx, startsFile, v.starts) // without it, a resumed operation checks less
+		return nil
+	}
+	report, err := v.Work(v.request)(ctx, job, func(e ui.Event) {
+		v.publisher.observe(e)
+		v.send(e)
+	})
+	return report, locked, err
+}
+
+func (v *unitRun) unfinishedIf(resumed bool, err error) error {
+	if _, has := errors.AsType[*operation.UnfinishedError](err); has || !resumed {
+		return err
+	}
+	return v.unfinished(err)
+}
+
+// unfinished says that an earlier start may have changed the cluster, although this one has not.
+func (v *unitRun) unfinished(err error) error {
+	if !v.starts.Announced {
+		return err
+	}
+	next := "run this command again to continue"
+	if errors.Is(err, errReplaced) {
+		next = "see `quorate operation follow` for the newer command"
+	}
+	return operation.Unfinished(err, "the operation is not finished; `quorate status` shows what it has left", next)
+}
+
+// finish delivers the result, and removes the unit.
+func (v *unitRun) finish(ctx context.Context, result Result) error {
+	publish := func(seen bool) {
+		ctx, cancel := context.WithTimeout(ctx, finishLimit)
+		defer cancel()
+		v.publisher.finish(ctx, result, seen)
+	}
+	publish(false)
+	// Without a result, another start would repeat the operation. So no error is returned from here on.
+	errs := []error{v.dir.write(ctx, resultFile, result), v.dir.removeUnit(ctx, v.request)}
+	seen := wait.Poll{Every: 250 * time.Millisecond, Limit: seenLimit}.Until(ctx, func(ctx context.Context) (bool, string, error) {
+		return v.dir.has(ctx, seenFile), "", nil
+	})
+	if seen == nil {
+		publish(true)
+	}
+	_, err := run(ctx, v.Shell, nodes.Change("find", operationsDir, "-mindepth", "1", "-maxdepth", "1", "-mtime", "+90", "-exec", "rm", "-rf", "{}", "+"))
+	errs = append(errs, err)
+	if err := errors.Join(errs...); err != nil {
+		v.OnEvent(ui.Event{Time: time.Now(), Node: v.Node, Event: ui.EventWarning, Text: v.Redact.Clean(err.Error())})
+	}
+	return nil
+}

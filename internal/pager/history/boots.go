@@ -1,0 +1,66 @@
+package history
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
+)
+
+// boots reports each boot with its reason, also that of a node that was back before the cluster missed it.
+func (b *builder) boots() {
+	type boot struct {
+		cluster, node string
+		number        float64
+	}
+	const labels = "max by (cluster, node, reason, before, journal) "
+	times := b.queryNodes(labels + "(quorate_boot_timestamp_seconds)")
+	reported := map[boot]int{} // index in b.events
+	for _, s := range b.queryNodes(labels + "(quorate_boot_id)") {
+		// The time changes if the clock is set, so the last one is the best.
+		var at time.Time
+		for _, t := range times {
+			if t.labels.Equal(s.labels) && t.overlaps(s) {
+				at = time.Unix(int64(t.value), 0)
+			}
+		}
+		why := bootreason.SummaryOf(s.label("reason"), s.label("before"), s.label("journal"))
+		if at.Before(b.from) || !why.Valid() {
+			continue
+		}
+		e := Event{Start: at, Kind: "boot", Cluster: s.label("cluster"), Text: s.label("node") + " booted: " + why.Sentence(), node: s.label("node"), alone: true}
+		key := boot{e.Cluster, e.node, s.value}
+		if i, known := reported[key]; !known {
+			reported[key] = len(b.events)
+			b.events = append(b.events, e)
+		} else if why.Journal == bootreason.JournalRead { // it was unreadable at first
+			b.events[i] = e
+		}
+	}
+}
+
+// incidents reports near resets by the watchdog, and guests that the kernel has killed.
+func (b *builder) incidents() {
+	for _, s := range b.moments("max by (cluster, node) (quorate_watchdog_near_miss_timestamp_seconds)") {
+		b.addMoment("boot", s, "the HA watchdog of "+s.label("node")+" nearly expired")
+	}
+	for _, s := range b.moments("max by (cluster, node, id) (quorate_guest_oom_kill_timestamp_seconds)") {
+		b.addMoment("guest", s, "the kernel of "+s.label("node")+" killed "+b.nameOf(s.label("id"), s)+" for lack of memory")
+	}
+}
+
+// moments returns the values of timestamps in the period, each once. They can differ by a second if the clock is adjusted.
+func (b *builder) moments(expr string) (all []span) {
+	for _, s := range b.queryNodes(expr) {
+		s.from = time.Unix(int64(s.value), 0)
+		known := slices.ContainsFunc(all, func(o span) bool { return o.labels.Equal(s.labels) && o.around(s.from, 2*time.Second) })
+		if !known && !s.from.Before(b.from) {
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+func (b *builder) addMoment(kind string, s span, text string) {
+	b.events = append(b.events, Event{Start: s.from, Kind: kind, Cluster: s.label("cluster"), Text: text, node: s.label("node"), alone: true})
+}

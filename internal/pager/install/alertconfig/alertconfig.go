@@ -1,0 +1,184 @@
+// Package alertconfig reads the file in which users switch alerts off, change their limits and add rules, and applies it to the
+// shipped rules.
+package alertconfig
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/prometheus/common/model"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/text/textfile"
+	"github.com/quorate/quorate/internal/text/yamlfile"
+)
+
+// Path is the file of a cluster. It is in /etc/pve, so each node has it, and no upgrade changes it.
+const Path = "/etc/pve/quorate-alerts.yaml"
+
+// MaxSize is the limit of pmxcfs for a file, in bytes.
+const MaxSize = 1 << 20
+
+// A Config is the content of the file. The zero value changes nothing.
+type Config struct {
+	changes []change
+	groups  *yaml.Node // of the user's own rules; nil if there are none
+}
+
+// A change is about all rules of one alert.
+type change struct {
+	alert     string
+	line      int
+	off       bool
+	threshold *float64
+	hold      string // the new "for"
+}
+
+func errorAt(line int, format string, args ...any) error {
+	return fmt.Errorf("%s, line %d: %s", Path, line, fmt.Sprintf(format, args...))
+}
+
+// Parse reads the file. Apply checks the names of the alerts, and only Prometheus can check the user's expressions.
+func Parse(data []byte) (c Config, err error) {
+	if len(data) > MaxSize {
+		return c, fmt.Errorf("%s is larger than 1 MiB", Path)
+	}
+	docs, invalid := yamlfile.Documents(data)
+	var root *yaml.Node
+	if invalid == nil && len(docs) > 0 {
+		root, invalid = yamlfile.Flatten(docs[0])
+	}
+	switch {
+	case invalid != nil:
+		return c, errorAt(invalid.Line, "%s", invalid.Text)
+	case len(docs) == 0:
+		return c, nil
+	case len(docs) > 1:
+		return c, errorAt(docs[1].Line, "a second YAML document begins here: remove the --- above")
+	}
+	err = eachKey(root, "the sections alerts: and groups:", func(key, value *yaml.Node) error {
+		switch key.Value {
+		case "alerts":
+			return eachKey(value, "the name of an alert, and a colon", c.readChange)
+		case "groups":
+			return c.readGroups(value)
+		}
+		return unknownKey(key, "alerts, groups")
+	})
+	return c, err
+}
+
+// eachKey calls read for each entry of a mapping that has a value.
+func eachKey(mapping *yaml.Node, expected string, read func(key, value *yaml.Node) error) error {
+	if mapping.Kind != yaml.MappingNode {
+		return errorAt(mapping.Line, "expected %s", expected)
+	}
+	lines := map[string]int{}
+	for i := 0; i < len(mapping.Content); i += 2 {
+		key, value := mapping.Content[i], mapping.Content[i+1]
+		if first, twice := lines[key.Value]; twice {
+			return errorAt(key.Line, "%.40q is already in line %d: remove one of them", key.Value, first)
+		}
+		lines[key.Value] = key.Line
+		if yamlfile.IsNull(value) && slices.Contains([]string{"alerts", "groups"}, key.Value) {
+			continue
+		}
+		if err := read(key, value); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func unknownKey(key *yaml.Node, known string) error {
+	if cause := textfile.Cause(key.Value); cause != "" {
+		return errorAt(key.Line, "the line %s", cause)
+	}
+	return errorAt(key.Line, "unknown key %.40q: check its indentation, or use one of %s", key.Value, known)
+}
+
+func (c *Config) readChange(name, settings *yaml.Node) error {
+	one := change{alert: name.Value, line: name.Line}
+	const keys = "enabled, threshold, for"
+	err := eachKey(settings, "an indented line below the alert, with one of "+keys, func(key, value *yaml.Node) error {
+		switch key.Value {
+		case "enabled":
+			var enabled bool
+			if yamlfile.IsNull(value) || value.Decode(&enabled) != nil {
+				return errorAt(value.Line, "enabled: expected true or false")
+			}
+			one.off = !enabled
+		case "threshold":
+			number, err := strconv.ParseFloat(value.Value, 64)
+			if err != nil || math.IsNaN(number) {
+				return errorAt(value.Line, "threshold: expected a number without a unit, such as 95 or 2.5")
+			}
+			one.threshold = &number
+		case "for":
+			if _, err := model.ParseDuration(value.Value); err != nil {
+				return errorAt(value.Line, "for: expected a duration such as 30m, 12h or 2d")
+			}
+			one.hold = value.Value
+		default:
+			return unknownKey(key, keys)
+		}
+		return nil
+	})
+	c.changes = append(c.changes, one)
+	return err
+}
+
+// readGroups checks what Prometheus does not: Alertmanager chooses the receiver by the label severity.
+func (c *Config) readGroups(groups *yaml.Node) error {
+	if groups.Kind != yaml.SequenceNode {
+		return errorAt(groups.Line, "groups: expected a list of rule groups, as in a rule file of Prometheus")
+	}
+	for _, g := range groups.Content {
+		var group struct{ Rules []yaml.Node }
+		if g.Decode(&group) != nil {
+			return errorAt(g.Line, "expected a group with name: and a list rules:")
+		}
+		for _, r := range group.Rules {
+			var rule struct {
+				Alert  string
+				Labels map[string]string
+			}
+			if r.Decode(&rule) != nil {
+				return errorAt(r.Line, "expected a rule with alert: or record:, expr: and labels:")
+			}
+			if rule.Alert != "" && !slices.Contains([]string{"critical", "warning", "info"}, rule.Labels["severity"]) {
+				return errorAt(r.Line, "the alert %.40q needs the label severity, with the value critical, warning or info", rule.Alert)
+			}
+		}
+	}
+	c.groups = groups
+	return nil
+}
+
+// HasOwnRules reports whether the user has added rules.
+func (c Config) HasOwnRules() bool { return c.groups != nil }
+
+// Summary says what the file changes, or returns "".
+func (c Config) Summary() string {
+	var off, changed, parts []string
+	for _, one := range c.changes {
+		if one.off {
+			off = append(off, one.alert)
+		} else if one.threshold != nil || one.hold != "" {
+			changed = append(changed, one.alert)
+		}
+	}
+	if off != nil {
+		parts = append(parts, "switches off "+strings.Join(off, ", "))
+	}
+	if changed != nil {
+		parts = append(parts, "changes "+strings.Join(changed, ", "))
+	}
+	if c.HasOwnRules() {
+		parts = append(parts, "adds rules")
+	}
+	return strings.Join(parts, "; ")
+}

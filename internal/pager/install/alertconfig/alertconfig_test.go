@@ -1,0 +1,164 @@
+package alertconfig
+
+import (
+	"fmt"
+	"io/fs"
+	"math/rand/v2"
+	"os"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+func shipped(t *testing.T) map[string][]byte {
+	t.Helper()
+	names, err := fs.Glob(alerts.Rules(), "*.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string][]byte{"pager.yaml": []byte("groups: [{name: p, rules: [{alert: Heartbeat, expr: vector(1)}]}]")}
+	for _, name := range names {
+		if all[name], err = fs.ReadFile(alerts.Rules(), name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return all
+}
+
+// applied returns the text of each rule by its name.
+func applied(t *testing.T, text []byte) (map[string]string, error) {
+	t.Helper()
+	c, err := Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	files, err := c.Apply(shipped(t))
+	if err != nil {
+		return nil, err
+	}
+	dir := fstest.MapFS{}
+	for name, data := range files {
+		dir[name] = &fstest.MapFile{Data: data}
+	}
+	groups, err := alerts.Load(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rules := map[string]string{}
+	for _, g := range groups {
+		for _, r := range g.Rules {
+			rules[r.Alert+r.Record] += fmt.Sprint(r)
+		}
+	}
+	return rules, nil
+}
+
+// example returns the example of the documentation.
+func example(t *testing.T) string {
+	t.Helper()
+	page, err := os.ReadFile("../../../../docs/alerts.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, text, found := strings.Cut(string(page), "# "+Path+"\n")
+	if !found {
+		t.Fatal("docs/alerts.md has no example")
+	}
+	for _, one := range Thresholds() {
+		if row := fmt.Sprintf("| `%s` | %s | %g |\n", one.Alert, one.Meaning, one.Default); !strings.Contains(text, row) {
+			t.Errorf("docs/alerts.md lacks %s", row)
+		}
+	}
+	text, _, _ = strings.Cut(text, "```")
+	return text
+}
+
+func TestTheExampleChangesOnlyWhatItNames(t *testing.T) {
+	before, err := applied(t, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := map[string]string{}
+	for name, text := range before {
+		want[name] = text
+	}
+	delete(want, "GuestNotBackedUp")
+	want["StorageNearFull"] = strings.NewReplacer("> 0.9\n", "> 0.95\n", " 6h ", " 12h ").Replace(before["StorageNearFull"])
+	want["StorageGrowth"] = strings.ReplaceAll(before["StorageGrowth"], "> 0.9", "> 0.95") // it ends where the other one begins
+	for name, data := range testkit.Saved(example(t)) {
+		got, err := applied(t, data)
+		if err != nil || !strings.Contains(got["NodeMemoryHigh"], "pve_memory_usage_bytes") {
+			t.Fatalf("%s: %v, the own rule is %q", name, err, got["NodeMemoryHigh"])
+		}
+		delete(got, "NodeMemoryHigh")
+		if d := cmp.Diff(want, got); d != "" {
+			t.Fatalf("%s: %s", name, d)
+		}
+	}
+}
+
+func TestEachThresholdIsInTheRules(t *testing.T) {
+	before, err := applied(t, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, one := range Thresholds() {
+		after, err := applied(t, fmt.Appendf(nil, "alerts: {%s: {threshold: %g}}", one.Alert, one.Max))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, p := range one.places {
+			if !strings.Contains(fmt.Sprint(before), p.with(one.Default)) || !strings.Contains(fmt.Sprint(after), p.with(one.Max)) {
+				t.Errorf("%s: the rules lack %q", one.Alert, p.with(one.Default))
+			}
+		}
+	}
+}
+
+func TestANewThresholdCanBeTheDefaultOfAnother(t *testing.T) {
+	got, err := applied(t, []byte("alerts: {StorageNearFull: {threshold: 98}, StorageFull: {threshold: 99.5}}"))
+	if err != nil || !strings.Contains(got["StorageNearFull"], "ratio > 0.98\n") || !strings.Contains(got["StorageFull"], "ratio > 0.995\n") {
+		t.Error(err, got["StorageNearFull"], got["StorageFull"])
+	}
+}
+
+func TestMistakesAreNamedWithTheirLine(t *testing.T) {
+	for text, want := range map[string]string{
+		"alert:\n  NodeDown: {enabled: false}":                   `line 1: unknown key "alert"`,
+		"alerts:\n  nodedown: {enabled: false}":                  `line 2: there is no alert "nodedown": write NodeDown`,
+		"alerts:\n  NodeDown: {enabled: false}":                  "line 2: NodeDown cannot be switched off",
+		"alerts:\n  NodeDown: off":                               "line 2: expected an indented line below the alert",
+		"alerts:\n  NodeDown:\n    enabled:":                     "line 3: enabled: expected true or false",
+		"alerts:\n  NodeDown: {threshold: 3}":                    "line 2: NodeDown has no threshold",
+		"alerts:\n  Heartbeat: {enabled: false}":                 "line 2: the pager needs the alert Heartbeat",
+		"alerts:\n  StorageNearFull:\n    threshold: 0.95":       "line 2: the threshold of StorageNearFull is the used space, in percent: expected 10 to 99.9",
+		"alerts:\n  StorageNearFull:\n    threshold: 95 %":       "line 3: threshold: expected a number",
+		"alerts:\n  StorageNearFull:\n    for: 10":               "line 3: for: expected a duration",
+		"alerts:\n  NodeDown: {for: 1m}\n  NodeDown: {for: 2m}":  `line 3: "NodeDown" is already in line 2`,
+		"groups:\n- name: a\n  rules:\n  - {alert: A, expr: up}": `line 4: the alert "A" needs the label severity`,
+		"alerts:\n---\ngroups: []":                               "line 3: a second YAML document",
+	} {
+		if _, err := applied(t, []byte(text)); !strings.HasPrefix(fmt.Sprint(err), Path+", "+want) {
+			t.Errorf("%q: %v, want %s", text, err, want)
+		}
+	}
+}
+
+// A file with a random mistake is read, or the error has its line.
+func TestDamagedFilesGiveALine(t *testing.T) {
+	text := example(t)
+	random := rand.New(rand.NewPCG(1, 2))
+	for range 2000 {
+		from := random.IntN(len(text))
+		to := min(from+random.IntN(12), len(text))
+		damaged := text[:from] + []string{"", ":", "\n", "- ", "[", "*a", "\t", "~"}[random.IntN(8)] + text[to:]
+		if _, err := Parse([]byte(damaged)); err != nil && !strings.HasPrefix(err.Error(), Path+", line ") {
+			t.Fatalf("%q: %v", damaged, err)
+		}
+	}
+}

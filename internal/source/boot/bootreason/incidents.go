@@ -1,0 +1,36 @@
+package bootreason
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/quorate/quorate/internal/source/boot/journal"
+)
+
+// IsNearMiss reports whether an HA daemon has updated the watchdog in the last 10 s before it expired.
+func IsNearMiss(e journal.Entry) bool { return fromWatchdog(e, "updated before expiring") }
+
+// The summary of a kill by the kernel has the cgroup and the name of the process. A VM is in /qemu.slice/VMID.scope. A container
+// ends only with its first process.
+var (
+	killedVM        = regexp.MustCompile(`^oom-kill:.*?,task_memcg=/qemu\.slice/(\d{1,9})\.scope(?:/[^,]*)?,task=kvm,`)
+	killedContainer = regexp.MustCompile(`^oom-kill:.*?,task_memcg=/lxc/(\d{1,9})/ns(?:/init\.scope)?,task=(?:systemd|init),`)
+	scopeOfVM       = regexp.MustCompile(`^(\d{1,9})\.scope$`)
+)
+
+// KilledGuest returns the guest that the kernel has killed for lack of memory, such as qemu/100, or "".
+func KilledGuest(e journal.Entry) string {
+	if e.Kernel && strings.Count(e.Message, ",task_memcg=") == 1 { // a container chooses the names of its cgroups
+		if found := killedVM.FindStringSubmatch(e.Message); found != nil {
+			return "qemu/" + found[1]
+		}
+		if found := killedContainer.FindStringSubmatch(e.Message); found != nil {
+			return "lxc/" + found[1]
+		}
+	}
+	// The kernel limits the rate of its summaries. systemd reports each kill in a unit.
+	if found := scopeOfVM.FindStringSubmatch(e.Unit); found != nil && fromSystemd(e) && strings.Contains(e.Message, "killed by the OOM killer") {
+		return "qemu/" + found[1]
+	}
+	return ""
+}

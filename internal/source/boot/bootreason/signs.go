@@ -1,0 +1,94 @@
+package bootreason
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/source/boot/journal"
+)
+
+// A Sign is a fault that was logged shortly before a boot ended. It need not be the cause.
+type Sign struct {
+	Fault Fault
+	What  string        // a fixed text, such as "a corosync link went down"
+	Entry journal.Entry // the last line that shows it
+}
+
+// signsWithin covers the 60 s of the HA watchdog, and the timeouts of corosync and pmxcfs before them.
+const signsWithin = 3 * time.Minute
+
+// A Fault is a kind of Sign, as a label of a metric.
+type Fault string
+
+type knownSign struct {
+	fault   Fault
+	what    string
+	program string
+	line    *regexp.Regexp
+	except  *regexp.Regexp
+}
+
+// knownSigns has causes before their effects.
+var knownSigns = []knownSign{
+	{"hardware_error", "the kernel logged a hardware error", "kernel", regexp.MustCompile(`\[Hardware Error\]`), nil},
+	{"network_driver", "a network driver hung", "kernel", regexp.MustCompile(`Detected Hardware Unit Hang|NETDEV WATCHDOG`), nil},
+	{"out_of_memory", "the kernel killed a process for lack of memory", "kernel", regexp.MustCompile(`(?i)out of memory: Kill`), regexp.MustCompile(`^Memory cgroup`)},
+	{"disk_errors", "a disk had I/O errors", "kernel", regexp.MustCompile(`I/O error`), nil},
+	{"hung_task", "a CPU or a task hung", "kernel", regexp.MustCompile(`soft lockup|hard LOCKUP|blocked for more than|detected stall`), nil},
+	{"shutdown_begun", "a shutdown had begun", "systemd", regexp.MustCompile(`^Stopped target (multi-user\.target|Multi-User System)`), nil},
+	{"corosync_stalled", "corosync got no CPU time", "corosync", regexp.MustCompile(`not scheduled`), nil},
+	{"port_down", "a network port lost its link", "kernel", regexp.MustCompile(`(?i)link is down|link down|link status definitely down`), regexp.MustCompile(`^ata\d`)},
+	{"ha_daemon_died", "an HA daemon ended without closing its watchdog", "watchdog-mux", regexp.MustCompile(`did not stop watchdog`), nil},
+	{"corosync_no_link", "corosync had no link to a node", "corosync", regexp.MustCompile(`has no active links`), nil},
+	{"corosync_link_down", "a corosync link went down", "corosync", regexp.MustCompile(`link: \d+ is down`), nil},
+	{"corosync_token_lost", "corosync lost its token", "corosync", regexp.MustCompile(`Token has not been received|A processor failed`), nil},
+	{"quorum_lost", "the node lost quorum", "pmxcfs", regexp.MustCompile(`node lost quorum`), nil},
+}
+
+// Faults returns all kinds of signs, causes before their effects.
+func Faults() (all []Fault) {
+	for _, s := range knownSigns {
+		all = append(all, s.fault)
+	}
+	return all
+}
+
+// Sentence returns the fault for people, or "" if it is not one of Faults.
+func (f Fault) Sentence() string {
+	for _, s := range knownSigns {
+		if s.fault == f {
+			return s.what
+		}
+	}
+	return ""
+}
+
+func (s knownSign) isIn(e journal.Entry) bool {
+	return sender(e) == s.program && s.line.MatchString(e.Message) && (s.except == nil || !s.except.MatchString(e.Message))
+}
+
+// signs returns each kind of fault once.
+func signs(end []journal.Entry) []Sign {
+	var found []Sign
+	for _, e := range within(end, signsWithin) {
+		for _, s := range knownSigns {
+			if s.isIn(e) {
+				found = slices.DeleteFunc(found, func(old Sign) bool { return old.Fault == s.fault })
+				found = append(found, Sign{Fault: s.fault, What: s.what, Entry: e})
+			}
+		}
+	}
+	return found
+}
+
+// sender returns the name of the program, or "" if any user could have written the entry.
+func sender(e journal.Entry) string {
+	switch {
+	case e.Kernel:
+		return "kernel"
+	case e.Root && e.Program != "kernel":
+		return e.Program
+	}
+	return ""
+}

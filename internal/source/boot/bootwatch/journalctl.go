@@ -1,0 +1,142 @@
+package bootwatch
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/source/boot/journal"
+)
+
+// The limits of one run of journalctl. The output is read line by line, and only the entries that matter are kept.
+const (
+	commandLimit = 30 * time.Second
+	outputLimit  = 4 << 20
+	lineLimit    = 512 << 10 // a record of pstore is one line
+	keptLimit    = 1000      // entries
+)
+
+// A Runner runs journalctl, and calls read with its output. read may return before the end.
+type Runner func(ctx context.Context, argv []string, read func(io.Reader) error) error
+
+// Journalctl is the Runner for the program of this machine.
+func Journalctl(ctx context.Context, argv []string, read func(io.Reader) error) error {
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	cmd.WaitDelay = time.Second
+	var stderr firstBytes
+	cmd.Stderr = &stderr
+	stdout, err := cmd.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	readErr := read(stdout)
+	_, rest := stdout.Read(make([]byte, 1))
+	if rest == nil { // the reader has enough
+		_ = cmd.Process.Kill()
+	}
+	err = cmd.Wait()
+	switch {
+	case ctx.Err() != nil:
+		return fmt.Errorf("journalctl did not end in time: %w", ctx.Err())
+	case err != nil && rest != nil:
+		return fmt.Errorf("journalctl: %w: %s", err, strings.Join(strings.Fields(string(stderr.text)), " "))
+	}
+	return readErr
+}
+
+// firstBytes keeps the start of an error message.
+type firstBytes struct{ text []byte }
+
+func (f *firstBytes) Write(p []byte) (int, error) {
+	const most = 300
+	f.text = append(f.text, p[:min(len(p), most-len(f.text))]...)
+	return len(p), nil
+}
+
+// An output is what one run of journalctl has written.
+type output struct {
+	text    string
+	entries []journal.Entry // those that were kept
+	cursor  string          // of the last entry that was read, kept or not; "" if there was none
+	latest  time.Duration   // the highest uptime
+}
+
+// run runs journalctl. It starts no second one while one hangs on a disk.
+func (w *Watch) run(ctx context.Context, argv []string, read func(io.Reader, *output) error) (output, error) {
+	started := false
+	out, err := w.flight.Do(ctx, func() (out output, err error) {
+		started = true
+		limited, cancel := context.WithTimeout(ctx, commandLimit)
+		defer cancel()
+		err = w.config.Journalctl(limited, argv, func(r io.Reader) error { return read(r, &out) })
+		return out, err
+	})
+	if err == nil && !started {
+		return output{}, errors.New("an earlier journalctl has just ended")
+	}
+	return out, err
+}
+
+func (w *Watch) readText(ctx context.Context, argv []string) (string, error) {
+	out, err := w.run(ctx, argv, func(r io.Reader, out *output) error {
+		text, err := io.ReadAll(io.LimitReader(r, lineLimit))
+		out.text = strings.TrimSpace(string(text))
+		return err
+	})
+	return out.text, err
+}
+
+// readEntries returns the entries for which keep is true, as far as the limits allow.
+func (w *Watch) readEntries(ctx context.Context, argv []string, keep func(journal.Entry) bool) (output, error) {
+	return w.run(ctx, argv, func(r io.Reader, out *output) error {
+		lines := bufio.NewReader(io.LimitReader(r, outputLimit))
+		for len(out.entries) < keptLimit {
+			line, err := readLine(lines)
+			if errors.Is(err, io.EOF) {
+				return nil
+			}
+			if err != nil {
+				return err
+			}
+			e, ok := journal.ParseLine(line)
+			if !ok {
+				continue
+			}
+			out.cursor = e.Cursor
+			out.latest = max(out.latest, e.Uptime)
+			if keep(e) {
+				out.entries = append(out.entries, e)
+			}
+		}
+		return nil
+	})
+}
+
+// readLine returns the next whole line. It is empty if it is too long, and valid until the next call.
+func readLine(r *bufio.Reader) ([]byte, error) {
+	var long []byte
+	for {
+		part, err := r.ReadSlice('\n')
+		if long == nil && err == nil {
+			return part, nil
+		}
+		if len(long) <= lineLimit {
+			long = append(long, part...)
+		}
+		switch {
+		case errors.Is(err, bufio.ErrBufferFull):
+		case len(long) > lineLimit:
+			return nil, err
+		default:
+			return long, err
+		}
+	}
+}

@@ -1,0 +1,185 @@
+package bootwatch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"regexp"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
+	"github.com/quorate/quorate/internal/source/boot/journal"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+const (
+	// Every is the time between two reads of the current boot's journal.
+	Every = 30 * time.Second
+	// longestPause limits the pause between two attempts to read the previous boot's journal. It doubles after each failure.
+	longestPause = 15 * time.Minute
+	// firstEntries is how far a new exporter looks back in the current boot.
+	firstEntries = 3000
+	// killLasts is the time for which a kill stays in the View.
+	killLasts = 24 * time.Hour
+)
+
+// A View is what the journal shows about the current boot.
+type View struct {
+	Node   string
+	Number uint32    // from the ID of the boot
+	Booted time.Time // zero before the first read
+	Why    bootreason.Summary
+
+	NearMiss time.Time            // the last one; zero if there was none
+	Killed   map[string]time.Time // the last kill for lack of memory, by guest such as qemu/100
+}
+
+// A Config says what a Watch reads.
+type Config struct {
+	Node       string
+	Root       fs.FS // the file system, from "/"
+	Journalctl Runner
+	StateFile  string // keeps the reason for later processes; may be ""
+	Now        func() time.Time
+	Log        *slog.Logger
+}
+
+// A Watch reads the journal. View is safe for concurrent use, and Update is not.
+type Watch struct {
+	config Config
+	flight *source.Flight[output]
+	last   atomic.Pointer[result]
+
+	why      bootreason.Summary
+	whyErr   error
+	pause    time.Duration
+	retryAt  time.Time
+	cursor   string
+	nearMiss time.Duration // times since the boot, which stay right if the clock is set
+	killed   map[string]time.Duration
+}
+
+type result struct {
+	view View
+	err  error
+}
+
+// New returns a Watch that has read nothing yet.
+func New(c Config) *Watch {
+	w := &Watch{config: c, killed: map[string]time.Duration{}}
+	w.flight = source.NewFlight[output](source.NewStats("journalctl", nil), commandLimit+commandLimit/2)
+	w.last.Store(&result{view: View{Node: c.Node}})
+	return w
+}
+
+// View returns the result of the last Update. Beside an error, it has what could be read.
+func (w *Watch) View(context.Context) (View, error) {
+	last := w.last.Load()
+	return last.view, last.err
+}
+
+// Run calls Update until ctx ends.
+func (w *Watch) Run(ctx context.Context) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, Every) {
+		w.Update(ctx)
+	}
+}
+
+// Update reads what is new in the journal, and the reason for the boot if that is not known yet.
+func (w *Watch) Update(ctx context.Context) {
+	b, err := readCurrentBoot(w.config.Root)
+	if err != nil {
+		w.last.Store(&result{view: View{Node: w.config.Node}, err: err})
+		return
+	}
+	if now := w.config.Now(); w.why.Journal == "" || w.whyErr != nil && !now.Before(w.retryAt) {
+		w.why, w.whyErr = w.readReason(ctx, b)
+		w.pause = min(max(2*w.pause, Every), longestPause)
+		w.retryAt = now.Add(w.pause)
+	}
+	err = errors.Join(w.whyErr, w.readIncidents(ctx, b))
+	w.last.Store(&result{view: w.view(b), err: err})
+}
+
+func (w *Watch) view(b boot) View {
+	v := View{Node: w.config.Node, Number: b.number, Booted: b.at, Why: w.why, Killed: map[string]time.Time{}}
+	if w.nearMiss > 0 {
+		v.NearMiss = b.at.Add(w.nearMiss)
+	}
+	maps.DeleteFunc(w.killed, func(_ string, at time.Duration) bool { return w.config.Now().Sub(b.at.Add(at)) > killLasts })
+	for id, at := range w.killed {
+		v.Killed[id] = b.at.Add(at)
+	}
+	return v
+}
+
+// readIncidents continues where the last call has ended, also if that was at the limit of the size.
+func (w *Watch) readIncidents(ctx context.Context, b boot) error {
+	isIncident := func(e journal.Entry) bool { return bootreason.IsNearMiss(e) || bootreason.KilledGuest(e) != "" }
+	out, err := w.readEntries(ctx, journal.Incidents(b.id, w.cursor, firstEntries), isIncident)
+	if err != nil {
+		w.cursor = "" // it may be the cause
+		return fmt.Errorf("read the journal of this boot: %w", err)
+	}
+	for _, e := range out.entries {
+		if id := bootreason.KilledGuest(e); id != "" {
+			w.killed[id] = max(w.killed[id], e.Uptime)
+		} else {
+			w.nearMiss = max(w.nearMiss, e.Uptime)
+		}
+	}
+	if out.cursor != "" {
+		w.cursor = out.cursor
+	}
+	return nil
+}
+
+// A boot is the current boot, as the kernel has it.
+type boot struct {
+	id     string
+	number uint32
+	at     time.Time // follows the clock if that is set
+}
+
+var (
+	hexID    = regexp.MustCompile(`^[0-9a-f]{32}$`)
+	bootTime = regexp.MustCompile(`(?m)^btime (\d+)$`)
+)
+
+func readCurrentBoot(root fs.FS) (boot, error) {
+	id, err := readID(root, "proc/sys/kernel/random/boot_id")
+	if err != nil {
+		return boot{}, err
+	}
+	number, _ := strconv.ParseUint(id[:8], 16, 32) // readID has checked it
+	stat, err := fs.ReadFile(root, "proc/stat")
+	if err != nil {
+		return boot{}, err
+	}
+	found := bootTime.FindSubmatch(stat)
+	if found == nil {
+		return boot{}, errors.New("/proc/stat has no time of the boot")
+	}
+	seconds, err := strconv.ParseInt(string(found[1]), 10, 64)
+	return boot{id: id, number: uint32(number), at: time.Unix(seconds, 0)}, err
+}
+
+// readID reads the ID of a boot or a machine, in the form of the journal.
+func readID(root fs.FS, name string) (string, error) {
+	text, err := fs.ReadFile(root, name)
+	if err != nil {
+		return "", err
+	}
+	id := strings.ReplaceAll(strings.TrimSpace(string(text)), "-", "")
+	if !hexID.MatchString(id) {
+		return "", fmt.Errorf("/%s has no valid ID", name)
+	}
+	return id, nil
+}

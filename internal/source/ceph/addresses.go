@@ -1,0 +1,118 @@
+package ceph
+
+import (
+	"maps"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/source/ceph/cephconf"
+)
+
+// HostAddrs are the addresses of one daemon of a host. Cluster is zero if it has no OSD on a separate cluster network.
+type HostAddrs struct{ Public, Cluster netip.AddrPort }
+
+// Networks is what ceph.conf says about the networks.
+type Networks struct {
+	Public, Cluster []netip.Prefix
+	Monitors        map[string]netip.AddrPort // by name, which in Proxmox VE is that of the node
+}
+
+// monitorPort is the port of the protocol msgr2.
+const monitorPort = 3300
+
+var listSeparator = regexp.MustCompile(`[,;\s]+`)
+
+// ParseNetworks reads the text of ceph.conf.
+func ParseNetworks(text []byte) (Networks, error) {
+	conf, err := cephconf.Parse(text)
+	if err != nil {
+		return Networks{}, err
+	}
+	prefixes := func(key string) (all []netip.Prefix) {
+		for _, word := range listSeparator.Split(conf["global"][key], -1) {
+			if p, err := netip.ParsePrefix(word); err == nil {
+				all = append(all, p.Masked())
+			}
+		}
+		return all
+	}
+	n := Networks{Public: prefixes("public_network"), Cluster: prefixes("cluster_network"), Monitors: map[string]netip.AddrPort{}}
+	for section, options := range conf {
+		name, isMonitor := strings.CutPrefix(section, "mon.")
+		if addr := cephconf.Address(options["public_addr"]); isMonitor && addr.IsValid() {
+			n.Monitors[name] = netip.AddrPortFrom(addr, monitorPort)
+		}
+	}
+	return n, nil
+}
+
+// Hosts returns the addresses of each host with a monitor or an OSD, by its short name. It is nil if the maps were not read.
+func (s Snapshot) Hosts() map[string]HostAddrs {
+	if !s.HasMon || s.Mon.OSDMap == nil || s.Mon.MonMap == nil {
+		return nil
+	}
+	all := map[string]HostAddrs{}
+	// An OSD that is down can have an address of the past, so the others come last and replace it.
+	s.addOSDs(all, false)
+	for _, m := range s.Mon.MonMap.Mons {
+		if host, addr := shortName(s.Mon.MonMap.Daemons[m.Name].Hostname), daemonAddr(m.Addr); host != "" && addr.IsValid() {
+			all[host] = HostAddrs{Public: addr, Cluster: all[host].Cluster}
+		}
+	}
+	s.addOSDs(all, true)
+	return all
+}
+
+func (s Snapshot) addOSDs(all map[string]HostAddrs, up Flag) {
+	for _, o := range slices.Backward(s.Mon.OSDMap.OSDs) {
+		host := shortName(s.Mon.OSDMap.Metadata[o.ID].Hostname)
+		addrs := HostAddrs{Public: daemonAddr(o.PublicAddr), Cluster: daemonAddr(o.ClusterAddr)}
+		if addrs.Cluster.Addr() == addrs.Public.Addr() {
+			addrs.Cluster = netip.AddrPort{}
+		}
+		if o.Up == up && host != "" && addrs.Public.IsValid() {
+			all[host] = addrs
+		}
+	}
+}
+
+// Hosts returns the addresses of the hosts that are in the networks. fromMaps is the result of Snapshot.Hosts. Without it, the
+// monitors in ceph.conf are used.
+func (n Networks) Hosts(fromMaps map[string]HostAddrs) map[string]HostAddrs {
+	all := maps.Clone(fromMaps)
+	if all == nil {
+		all = map[string]HostAddrs{}
+		for name, addr := range n.Monitors {
+			all[name] = HostAddrs{Public: addr}
+		}
+	}
+	for name, h := range all {
+		all[name] = HostAddrs{Public: within(h.Public, n.Public), Cluster: within(h.Cluster, n.Cluster)}
+	}
+	return all
+}
+
+// within returns zero if an address is in none of the networks. These can also be in the database of the monitors, and so unknown.
+func within(addr netip.AddrPort, networks []netip.Prefix) netip.AddrPort {
+	if networks == nil || slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(addr.Addr()) }) {
+		return addr
+	}
+	return netip.AddrPort{}
+}
+
+// daemonAddr reads an address such as 10.0.0.1:6801/4711. It is zero for an OSD that has never started.
+func daemonAddr(text string) netip.AddrPort {
+	text, _, _ = strings.Cut(strings.TrimPrefix(strings.TrimPrefix(text, "v1:"), "v2:"), "/")
+	addr, err := netip.ParseAddrPort(text)
+	if err != nil || addr.Addr().IsUnspecified() || addr.Port() == 0 {
+		return netip.AddrPort{}
+	}
+	return addr
+}
+
+func shortName(host string) string {
+	name, _, _ := strings.Cut(host, ".")
+	return name
+}

@@ -1,0 +1,218 @@
+package copies
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/source/ceph/crush"
+)
+
+// A PG is a placement group.
+type PG struct {
+	ID    string `json:"pgid"` // POOL.NUMBER
+	State string `json:"state"`
+	// Acting are the OSDs that serve it. An OSD that a backfill still fills is not among them, but one in log-based recovery is.
+	Acting []int `json:"acting"`
+}
+
+// ParsePGs reads the output of `ceph pg dump pgs_brief --format json`.
+func ParsePGs(text []byte) ([]PG, error) {
+	var dump struct {
+		Ready bool `json:"pg_ready"`
+		PGs   []PG `json:"pg_stats"`
+	}
+	if err := json.Unmarshal(text, &dump); err != nil {
+		return nil, fmt.Errorf("the placement groups of Ceph: %w", err)
+	}
+	if !dump.Ready {
+		return nil, ErrNoReports
+	}
+	return dump.PGs, nil
+}
+
+// ErrNoReports means that the manager has just started, or that OSDs have not reported to it.
+var ErrNoReports = errors.New("the manager of Ceph has no reports of all OSDs yet")
+
+func (p PG) is(states ...string) bool {
+	return slices.ContainsFunc(strings.Split(p.State, "+"), func(s string) bool { return slices.Contains(states, s) })
+}
+
+func (p PG) pool() int {
+	pool, _, _ := strings.Cut(p.ID, ".")
+	id, err := strconv.Atoi(pool)
+	if err != nil {
+		return -1
+	}
+	return id
+}
+
+func (p PG) damaged() bool {
+	return p.is("down", "incomplete", "inconsistent", "failed_repair", "recovery_unfound", "backfill_unfound", "snaptrim_error")
+}
+
+// settled reports whether each OSD in Acting has all objects.
+func (p PG) settled() bool {
+	return p.is("active") && !p.is("stale", "repair", "recovering", "recovery_wait", "recovery_toofull", "laggy", "wait")
+}
+
+func (p PG) clean() bool { return p.settled() && p.is("clean") }
+
+// A Cluster is what Ceph reports at one moment.
+type Cluster struct {
+	Map
+	PGs []PG
+}
+
+// A Verdict says whether OSDs can be destroyed. Its fields are sentences, or "" if there is no such reason.
+type Verdict struct {
+	Damaged   string // data is damaged or unavailable
+	Lacking   string // data would have too few copies
+	Unsettled string // it is not known yet which copies are complete
+}
+
+// Reason returns the most important reason against the destruction, or "".
+func (v Verdict) Reason() string {
+	for _, reason := range []string{v.Damaged, v.Lacking} {
+		if reason != "" {
+			return reason
+		}
+	}
+	return v.Unsettled
+}
+
+// Without judges the data as it is if only the copies on the OSDs in running count, and none on those in leaving.
+//
+// The states of placement groups can be seconds older than running. A clean placement group on other OSDs needs no spare copy, so a
+// pool with a single copy elsewhere is no reason.
+func (c Cluster) Without(leaving, running []int) Verdict {
+	var v Verdict
+	for _, pool := range c.Pools {
+		needed, err := c.needed(pool)
+		if err != nil {
+			return Verdict{Damaged: err.Error()}
+		}
+		listed := false
+		for _, p := range c.PGs {
+			if p.pool() == pool.ID {
+				listed = true
+				v.add(p, pool.Name, needed, p.copies(leaving, running))
+			}
+		}
+		if !listed && v.Unsettled == "" {
+			v.Unsettled = "Ceph reports no placement group of pool " + pool.Name
+		}
+	}
+	return v
+}
+
+// copies counts the OSDs of a placement group that run and stay.
+func (p PG) copies(leaving, running []int) int {
+	n := 0
+	for _, id := range p.Acting {
+		if slices.Contains(running, id) && !slices.Contains(leaving, id) {
+			n++
+		}
+	}
+	return n
+}
+
+// add keeps the first reason of each kind.
+func (v *Verdict) add(p PG, pool string, needed, copies int) {
+	name := "placement group " + p.ID + " of pool " + pool
+	switch {
+	case p.damaged():
+		if v.Damaged == "" {
+			v.Damaged = name + " is " + p.State
+		}
+	case p.clean() && copies == len(p.Acting) && copies > 0:
+	case p.is("active", "peered") && copies < needed:
+		if v.Lacking == "" {
+			v.Lacking = fmt.Sprintf("%s has %d of the %d complete copies that it needs on other OSDs", name, copies, needed)
+		}
+	case !p.settled() && v.Unsettled == "":
+		v.Unsettled = name + " is " + p.State
+	}
+}
+
+// Serves reports whether an OSD has a complete copy of a placement group.
+func (c Cluster) Serves(id int) bool {
+	return slices.ContainsFunc(c.PGs, func(p PG) bool { return p.settled() && slices.Contains(p.Acting, id) })
+}
+
+// A Progress counts placement groups while data moves.
+type Progress struct {
+	All     int
+	Unclean int
+	Moving  int // Ceph works on them, or will do so
+	TooFull int // their new OSD has no room
+}
+
+// Progress returns how far Ceph is from clean placement groups.
+func (c Cluster) Progress() Progress {
+	out := Progress{All: len(c.PGs)}
+	for _, p := range c.PGs {
+		if p.clean() {
+			continue
+		}
+		out.Unclean++
+		if p.is("backfill_toofull", "recovery_toofull") {
+			out.TooFull++
+		} else if p.is("backfilling", "backfill_wait", "recovering", "recovery_wait") {
+			out.Moving++
+		}
+	}
+	return out
+}
+
+func (p Progress) String() string {
+	text := fmt.Sprintf("%d of %d placement groups are not active and clean", p.Unclean, p.All)
+	if p.TooFull > 0 {
+		text += fmt.Sprintf(", and %d of them wait for room on an OSD", p.TooFull)
+	}
+	return text
+}
+
+// Homeless returns the pools that can use one of the OSDs in leaving, and have too few failure domains for their copies without
+// them. Unlike the estimate of a rebuild, it also works for OSDs that are out already.
+func Homeless(l *crush.Layout, leaving []int) []string {
+	var names []string
+	for _, pool := range l.Pools {
+		if slices.ContainsFunc(pool.Parts, func(p crush.Part) bool { return uses(l, p, leaving) && places(l, p, leaving) < p.Copies }) {
+			names = append(names, pool.Name)
+		}
+	}
+	return names
+}
+
+func uses(l *crush.Layout, p crush.Part, ids []int) bool {
+	return slices.ContainsFunc(l.OSDs, func(o crush.OSD) bool {
+		o.Weight = 1 // as before it was out
+		return slices.Contains(ids, o.ID) && p.Takes(o)
+	})
+}
+
+// places returns how many copies a part of a rule can put on OSDs that are up and stay.
+func places(l *crush.Layout, p crush.Part, leaving []int) int {
+	bucket := func(o crush.OSD, kind string) string {
+		if kind == crush.OSDDomain {
+			return strconv.Itoa(o.ID)
+		}
+		return o.In(kind)
+	}
+	leaves := map[string][]string{} // by failure domain
+	for _, o := range l.OSDs {
+		domain, leaf := bucket(o, p.Domain), bucket(o, p.Leaf)
+		if o.Up && p.Takes(o) && !slices.Contains(leaving, o.ID) && domain != "" && !slices.Contains(leaves[domain], leaf) {
+			leaves[domain] = append(leaves[domain], leaf)
+		}
+	}
+	n := 0
+	for _, all := range leaves {
+		n += min(len(all), p.PerDomain)
+	}
+	return n
+}

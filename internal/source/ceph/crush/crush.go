@@ -1,0 +1,110 @@
+// Package crush describes where the CRUSH rules of a Ceph cluster can put the copies of its data. It is plain data without cgo:
+// internal/source/ceph reads it, and internal/cluster judges it.
+package crush
+
+import "strings"
+
+// Types of buckets that every cluster has.
+const (
+	OSDDomain  = "osd"
+	HostDomain = "host"
+)
+
+// A Layout is the OSDs and pools of a cluster.
+type Layout struct {
+	OSDs         []OSD
+	Pools        []Pool
+	BackfillFull float64 // used share of an OSD above which Ceph moves no data to it
+}
+
+// An OSD is a disk with its place in the hierarchy.
+type OSD struct {
+	ID      int
+	Class   string
+	Buckets []Bucket // that contain it, from its host to its root
+	Up      bool
+	Weight  float64 // its CRUSH weight, multiplied by its reweight; 0 if it is out
+	Size    float64 // bytes, as Used
+	Used    float64
+}
+
+// A Bucket is a host, a rack, a root or another part of the hierarchy.
+type Bucket struct{ Type, Name string }
+
+// In returns the name of the bucket of a type that contains the OSD, "" if there is none.
+func (o OSD) In(kind string) string {
+	for _, b := range o.Buckets {
+		if b.Type == kind {
+			return b.Name
+		}
+	}
+	return ""
+}
+
+// A Pool is a pool with the parts of its rule.
+type Pool struct {
+	Name  string
+	Used  float64 // raw bytes, with all copies
+	Parts []Part
+}
+
+// A Part is what a rule does from a step "take" to the next step "emit". Most rules have one.
+type Part struct {
+	Root      string // the bucket below which it chooses
+	Class     string // "" for all
+	Copies    int
+	Domain    string // type of the buckets that it chooses first
+	PerDomain int    // copies in each of them
+	Leaf      string // type of the buckets that it chooses last; each gets one copy
+}
+
+// Takes reports whether the part can put copies on an OSD.
+func (p Part) Takes(o OSD) bool {
+	if o.Weight <= 0 || p.Class != "" && p.Class != o.Class {
+		return false
+	}
+	for _, b := range o.Buckets {
+		if b.Name == p.Root {
+			return true
+		}
+	}
+	return false
+}
+
+// A Step is a step of a rule, as `ceph osd crush rule dump` shows it.
+type Step struct {
+	Op   string
+	Item string `json:"item_name"` // of take: ROOT or ROOT~CLASS
+	Num  int    // of choose: 0 means as many as the pool has copies, and a negative number so many less
+	Type string
+}
+
+// Parts returns the parts of a rule for a pool with a number of copies. Ceph ignores what a rule chooses beyond that number.
+func Parts(steps []Step, size int) (all []Part) {
+	var p Part
+	left := size
+	for _, s := range steps {
+		switch {
+		case s.Op == "take":
+			p = Part{Copies: 1, PerDomain: 1}
+			p.Root, p.Class, _ = strings.Cut(s.Item, "~")
+		case strings.HasPrefix(s.Op, "choose"):
+			n := s.Num
+			if n <= 0 {
+				n += size
+			}
+			p.Copies *= max(n, 0)
+			p.Leaf = s.Type
+			if p.Domain == "" {
+				p.Domain = s.Type
+			} else {
+				p.PerDomain *= max(n, 1)
+			}
+		case s.Op == "emit" && min(p.Copies, left) > 0:
+			p.Copies = min(p.Copies, left)
+			left -= p.Copies
+			all = append(all, p)
+		}
+	}
+	return all
+}

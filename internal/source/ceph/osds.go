@@ -1,0 +1,180 @@
+package ceph
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/internal/source/ceph/crush"
+)
+
+// OSDMap is the answer to `osd dump`.
+type OSDMap struct {
+	Flags             []string                     `json:"flags_set"`
+	FullRatio         float64                      `json:"full_ratio"`
+	NearfullRatio     float64                      `json:"nearfull_ratio"`
+	BackfillFullRatio float64                      `json:"backfillfull_ratio"`
+	Blocklist         map[string]any               // by address
+	Profiles          map[string]map[string]string `json:"erasure_code_profiles"`
+	OSDs              []OSD
+	Pools             []Pool
+
+	Metadata map[int]OSDMetadata  `json:"-"` // by ID of the OSD
+	Tree     Tree                 `json:"-"` // nil if it could not be read
+	Domains  map[int]string       `json:"-"` // failure domain of each CRUSH rule, nil if it could not be read
+	Rules    map[int][]crush.Step `json:"-"` // nil if they could not be read
+}
+
+type OSD struct {
+	ID          int `json:"osd"`
+	Up, In      Flag
+	Weight      float64 // reweight, from 0 to 1
+	PublicAddr  string  `json:"public_addr"`
+	ClusterAddr string  `json:"cluster_addr"`
+}
+
+// A Flag is 0 or 1 in JSON.
+type Flag bool
+
+func (f *Flag) UnmarshalJSON(text []byte) error {
+	*f = string(text) == "1"
+	return nil
+}
+
+func OSDName(id int) string { return fmt.Sprintf("osd.%d", id) }
+
+type Pool struct {
+	ID      int64  `json:"pool"`
+	Name    string `json:"pool_name"`
+	Type    int    // 1 replicated, 3 erasure-coded
+	Size    int
+	MinSize int    `json:"min_size"`
+	Rule    int    `json:"crush_rule"`
+	PGNum   int    `json:"pg_num"`
+	Profile string `json:"erasure_code_profile"`
+	Options struct {
+		Compression string `json:"compression_mode"`
+	}
+	Applications map[string]any `json:"application_metadata"`
+}
+
+// OSDMetadata is what an OSD reported at its start.
+type OSDMetadata struct {
+	ID         int
+	Hostname   string
+	Version    string `json:"ceph_version"`
+	Store      string `json:"osd_objectstore"`
+	FrontIface string `json:"front_iface"`
+	BackIface  string `json:"back_iface"`
+	Devices    string
+	DeviceIDs  string `json:"device_ids"`
+	Data       string `json:"bluestore_bdev_dev_node"`
+	WAL        string `json:"bluefs_wal_dev_node"`
+	DB         string `json:"bluefs_db_dev_node"`
+	Filestore  string `json:"backend_filestore_dev_node"` // until Ceph 17
+	Journal    string `json:"osd_journal"`
+}
+
+// BlockDevices returns the devices of the data, of the database and of the journal. data is "" if it is unknown.
+func (m OSDMetadata) BlockDevices() (data, db, wal string) {
+	data, db, wal = m.Data, m.DB, m.WAL
+	if m.Store == "filestore" {
+		data, db, wal = m.Filestore, "", m.Journal
+	}
+	if data == "unknown" {
+		data = ""
+	}
+	return data, db, wal
+}
+
+// A Tree has the OSDs and the buckets of the CRUSH hierarchy by ID.
+type Tree map[int]*Bucket
+
+// A Bucket is an OSD, or a part of the CRUSH hierarchy that contains OSDs.
+type Bucket struct {
+	ID          int
+	Name        string
+	Type        string  // osd, host, rack, …
+	DeviceClass string  `json:"device_class"`
+	Weight      float64 `json:"crush_weight"` // of an OSD
+	Children    []int
+	parent      *Bucket
+}
+
+const (
+	osdDomain  = "osd"
+	hostDomain = "host"
+)
+
+// above returns the bucket of a type that contains an OSD, or the OSD itself for the type "osd". It may be nil.
+func (t Tree) above(osd int, kind string) *Bucket {
+	b := t[osd]
+	for b != nil && b.Type != kind {
+		b = b.parent
+	}
+	return b
+}
+
+func readOSDMap(r *reading) *OSDMap {
+	m := get[OSDMap](r, Command{Prefix: "osd dump"})
+	if m == nil {
+		return nil
+	}
+	m.Metadata = map[int]OSDMetadata{}
+	if list := get[[]OSDMetadata](r, Command{Prefix: "osd metadata"}); list != nil {
+		for _, d := range *list {
+			m.Metadata[d.ID] = d
+		}
+	}
+	m.readCrush(r)
+	return m
+}
+
+// readCrush reads the hierarchy and the rules.
+func (m *OSDMap) readCrush(r *reading) {
+	if tree := get[struct{ Nodes []*Bucket }](r, Command{Prefix: "osd tree"}); tree != nil {
+		m.Tree = Tree{}
+		for _, b := range tree.Nodes {
+			m.Tree[b.ID] = b
+		}
+		for _, b := range tree.Nodes {
+			for _, id := range b.Children {
+				if child := m.Tree[id]; child != nil {
+					child.parent = b
+				}
+			}
+		}
+	}
+	if rules := get[[]rule](r, Command{Prefix: "osd crush rule dump"}); rules != nil {
+		m.Domains = map[int]string{}
+		m.Rules = map[int][]crush.Step{}
+		for _, r := range *rules {
+			m.Domains[r.ID] = r.domain()
+			m.Rules[r.ID] = r.Steps
+		}
+	}
+}
+
+type rule struct {
+	ID    int `json:"rule_id"`
+	Steps []crush.Step
+}
+
+// domain returns the type of bucket that has at most one copy of each PG. The last choice decides: "choose 2 datacenter,
+// chooseleaf 2 host" separates hosts, "choose 3 host, choose 2 osd" puts two copies on each host. A rule that takes twice,
+// such as once for each device class, chooses each time without regard to the other copies.
+func (r rule) domain() string {
+	domain := osdDomain
+	takes := 0
+	for _, s := range r.Steps {
+		if s.Op == "take" {
+			takes++
+		}
+		if strings.HasPrefix(s.Op, "choose") && s.Type != "" {
+			domain = s.Type
+		}
+	}
+	if takes > 1 {
+		return osdDomain
+	}
+	return domain
+}

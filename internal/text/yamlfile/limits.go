@@ -1,0 +1,94 @@
+package yamlfile
+
+import (
+	"fmt"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/text/textfile"
+)
+
+// docs/limits.md lists these limits.
+const (
+	// maxDepth is much more than a real file needs. The time of the parser grows with the square of the depth.
+	maxDepth = 200
+	// maxValues limits the keys and values of a file. It allows 5,000 guests with several disks each.
+	maxValues = 1_000_000
+	// maxAliased limits the keys and values that aliases stand for. A few lines of nested aliases can stand for billions.
+	maxAliased = 300_000
+	// maxText limits the bytes in all keys and values, where each alias counts as what it stands for.
+	maxText = textfile.MaxCluster
+)
+
+// checkLimits refuses a text that would cost the parser too much time or memory. It estimates the depth by open brackets and by
+// dashes at the beginning of a line, and the number of values by the characters that begin one.
+func checkLimits(text string) *Error {
+	number, open, values := 0, 0, 0
+	for line := range strings.Lines(text) {
+		number++
+		indent := line[:len(line)-len(strings.TrimLeft(line, " -?"))]
+		dashes := len(indent) - strings.Count(indent, " ")
+		depth := dashes
+		values += dashes
+		for i := len(indent); i < len(line); i++ {
+			switch line[i] {
+			case '[', '{':
+				open++
+				values++
+				depth = max(depth, open)
+			case ']', '}':
+				open = max(open-1, 0)
+			case ',', ':':
+				values++
+			}
+		}
+		if depth > maxDepth {
+			return &Error{Line: number, Text: fmt.Sprintf("the file is nested too deeply: the maximum is %d levels", maxDepth)}
+		}
+		if values > maxValues {
+			return &Error{Line: number, Text: fmt.Sprintf("the file has more than %d values", maxValues)}
+		}
+	}
+	return nil
+}
+
+// A measure is the size that a tree has after its aliases are replaced. Measuring needs no memory.
+type measure struct{ values, aliased, bytes int }
+
+// add adds a tree, and stops at the first limit. aliasLine is the line of the outermost alias that leads to n, or 0.
+func (m *measure) add(n *yaml.Node, depth, aliasLine int) *Error {
+	if n.Kind == yaml.AliasNode {
+		if aliasLine == 0 {
+			aliasLine = n.Line
+		}
+		n = n.Alias
+	}
+	line := n.Line
+	m.values++
+	m.bytes += len(n.Value)
+	if aliasLine != 0 {
+		line = aliasLine
+		m.aliased++
+	}
+	exceeded := ""
+	switch {
+	case depth > maxDepth && len(n.Content) > 0: // an alias can contain itself
+		exceeded = fmt.Sprintf("%d levels", maxDepth)
+	case m.aliased > maxAliased:
+		exceeded = fmt.Sprintf("%d values from aliases", maxAliased)
+	case m.values > maxValues:
+		exceeded = fmt.Sprintf("%d values", maxValues)
+	case m.bytes > maxText:
+		exceeded = fmt.Sprintf("%d MiB of text", maxText>>20)
+	}
+	if exceeded != "" {
+		return &Error{Line: max(line, 1), Text: "the file has more than " + exceeded + " after all aliases are replaced"}
+	}
+	for _, child := range n.Content {
+		if err := m.add(child, depth+1, aliasLine); err != nil {
+			return err
+		}
+	}
+	return nil
+}

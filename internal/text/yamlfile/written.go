@@ -1,0 +1,103 @@
+package yamlfile
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/text/textfile"
+)
+
+// An original finds a place of the clean text in the text as it was written. The clean text has the same characters in the same
+// order, except that some are missing, and that each kind of line end is \n. An original only moves forward.
+type original struct {
+	written, clean string // from the current place on
+	line, column   int    // of this place in the clean text
+	secrets        []string
+}
+
+// restore gives values in straight quotes, and the values of secrets, the characters that textfile.Clean has removed.
+func (o *original) restore(n *yaml.Node) {
+	for i, child := range n.Content {
+		switch {
+		case child.Kind != yaml.ScalarNode:
+			o.restore(child)
+		case n.Kind == yaml.MappingNode && i%2 == 0: // a key
+		case IsQuoted(child):
+			o.restoreQuoted(child)
+		case n.Kind == yaml.MappingNode && child.Style == 0 && slices.Contains(o.secrets, n.Content[i-1].Value):
+			o.restorePlain(child)
+		}
+	}
+}
+
+// IsQuoted returns whether a value is in quotes.
+func IsQuoted(n *yaml.Node) bool { return n.Style&(yaml.SingleQuotedStyle|yaml.DoubleQuotedStyle) != 0 }
+
+var quotedValue = regexp.MustCompile(`^(?s:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*')`)
+
+func (o *original) restoreQuoted(n *yaml.Node) {
+	o.moveTo(n)
+	start := strings.IndexAny(o.written, `"'`) // an anchor can come first
+	quoted := quotedValue.FindString(o.written[max(start, 0):])
+	var value string
+	if strings.ContainsFunc(quoted, isHidden) && yaml.Unmarshal([]byte(quoted), &value) == nil {
+		n.Value = value
+	}
+}
+
+func (o *original) restorePlain(n *yaml.Node) {
+	o.moveTo(n)
+	for n.Anchor != "" && o.line == n.Line && o.clean != "" && o.column < n.Column+len("& ")+len(n.Anchor) {
+		o.step()
+	}
+	if n.Value == "" || !strings.HasPrefix(o.clean, n.Value) { // it has several lines
+		return
+	}
+	from := o.written
+	for range n.Value {
+		o.step()
+	}
+	o.skipRemoved()
+	value := strings.TrimRight(from[:len(from)-len(o.written)], " ")
+	if strings.ContainsFunc(value, func(r rune) bool { return r >= utf8.RuneSelf }) {
+		n.SetString(strings.ToValidUTF8(value, "\ufffd"))
+		n.Style = yaml.DoubleQuotedStyle // so that curly quotes and odd spaces stay
+	}
+}
+
+// moveTo moves to the beginning of a node, before the characters that were removed there.
+func (o *original) moveTo(n *yaml.Node) {
+	for o.clean != "" && (o.line < n.Line || o.line == n.Line && o.column < n.Column) {
+		o.step()
+	}
+}
+
+// step moves behind the next character of the clean text.
+func (o *original) step() {
+	o.skipRemoved()
+	_, size := utf8.DecodeRuneInString(o.written)
+	o.written = o.written[size:]
+	r, size := utf8.DecodeRuneInString(o.clean)
+	o.clean = o.clean[size:]
+	o.column++
+	if r == '\n' {
+		o.line++
+		o.column = 1
+	}
+}
+
+// skipRemoved moves behind the characters that only the written text has at this place.
+func (o *original) skipRemoved() {
+	next, _ := utf8.DecodeRuneInString(o.clean)
+	for o.written != "" {
+		r, size := utf8.DecodeRuneInString(o.written)
+		if r == next || textfile.IsLineEnd(r) {
+			return
+		}
+		o.written = o.written[size:]
+	}
+}

@@ -1,0 +1,174 @@
+package steps
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// A Job is a change of a running cluster that no cluster file describes, such as the replacement of a disk. One Job belongs to one
+// command: it remembers what its plan has shown.
+type Job interface {
+	// Steps returns the steps in their order.
+	Steps(*Env) []engine.Step
+	// Next lists what the user has to do after a successful run.
+	Next() []string
+	// Faults lists what does not work after the run, although all changes were made.
+	Faults() []string
+}
+
+// A job destroys facts that its later steps need, such as the serial number of a disk. So it first writes a record into /etc/pve,
+// and removes it last. A second run reads the cluster to find what is left to do.
+
+func recordPath(name string) string { return pve.DefaultFilesRoot + "/priv/quorate-" + name + ".json" }
+
+// quorateMember returns the cluster as a node with quorum sees it.
+func (o *Op) quorateMember() (pve.Members, error) {
+	m, err := o.cluster()
+	switch {
+	case err != nil:
+		return m, err
+	case m.Name == "":
+		return m, fmt.Errorf("%s is not in a cluster, and this command works only in a cluster", m.Node)
+	case !m.Quorate:
+		return m, fmt.Errorf("%w on %s; `pvecm status` on this node shows which votes are missing", nodes.ErrNoQuorum, m.Node)
+	}
+	return m, nil
+}
+
+// readRecord returns the record of a job, or nil if there is none.
+func readRecord[T any](o *Op, member, name string) (*T, error) {
+	text, err := o.sharedFile(member, recordPath(name))
+	if err != nil || text == "" {
+		return nil, err
+	}
+	record := new(T)
+	if err := json.Unmarshal([]byte(text), record); err != nil {
+		return nil, fmt.Errorf("%s is damaged: %w (correct the file; docs/replace.md describes it)", recordPath(name), err)
+	}
+	return record, nil
+}
+
+func writeRecord[T any](o *Op, name string, record T) error {
+	m, err := o.quorateMember()
+	if err != nil {
+		return err
+	}
+	text, err := json.MarshalIndent(record, "", "  ")
+	if err != nil {
+		return err
+	}
+	return o.replaceSharedFile(m.Node, recordPath(name), string(text)+"\n")
+}
+
+func (o *Op) removeRecord(name string) error {
+	m, err := o.quorateMember()
+	if err != nil {
+		return err
+	}
+	return o.run(m.Node, nodes.RemoveFile(recordPath(name)))
+}
+
+// A sharedView is what all steps of a job read. One plan reads it once, because each command of Ceph takes a second.
+type sharedView[V any] struct {
+	read func(*Op) (V, error)
+
+	mu    sync.Mutex
+	value V
+	err   error
+	until time.Time
+}
+
+// viewLife is shorter than the pause between two attempts of the engine, so that each attempt reads again.
+const viewLife = time.Second
+
+func (s *sharedView[V]) get(o *Op) (V, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !o.Clock.Now().Before(s.until) {
+		s.value, s.err = s.read(o)
+		s.until = o.Clock.Now().Add(viewLife)
+	}
+	return s.value, s.err
+}
+
+func (s *sharedView[V]) forget() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.until = time.Time{}
+}
+
+// step returns a step whose changes depend on the view. A change that destroys something must read again by itself.
+func (s *sharedView[V]) step(e *Env, step engine.Step, plan func(*Op, V) ([]engine.Change, error)) engine.Step {
+	step.Plan = e.plan(func(o *Op) ([]engine.Change, error) {
+		view, err := s.get(o)
+		if err != nil {
+			return nil, err
+		}
+		return plan(o, view)
+	})
+	return s.around(e, step)
+}
+
+// around makes the view read again after each change and each wait of a step.
+func (s *sharedView[V]) around(e *Env, step engine.Step) engine.Step {
+	plan := step.Plan
+	step.Plan = e.plan(func(o *Op) ([]engine.Change, error) {
+		changes, err := plan(o.ctx)
+		for i := range changes {
+			changes[i].Do = s.thenForget(changes[i].Do)
+		}
+		return changes, err
+	})
+	step.Resume = s.thenForget(step.Resume)
+	step.Wait = s.thenForget(step.Wait)
+	return step
+}
+
+func (s *sharedView[V]) thenForget(do action) action {
+	if do == nil {
+		return nil
+	}
+	return func(ctx context.Context, report engine.Reporter) error {
+		defer s.forget()
+		return do(ctx, report)
+	}
+}
+
+// An action is a change, or a wait of a step.
+type action = func(context.Context, engine.Reporter) error
+
+// inOrder makes each step need the one before it, so that nothing runs after a failure.
+func inOrder(all ...engine.Step) []engine.Step {
+	for i := range all {
+		all[i].Needs = nil
+		if i > 0 {
+			all[i].Needs = []string{all[i-1].Name}
+		}
+	}
+	return all
+}
+
+// remark returns a line of a plan that only informs.
+func remark(node, path, text string) engine.Change {
+	return engine.Change{Node: node, Path: path, Action: engine.Noop, Text: text}
+}
+
+// interrupted returns an error if the user has asked to stop. A wait of hours checks it, because the engine stops only between changes.
+func (e *Env) interrupted() error {
+	select {
+	case <-e.Stop:
+		return engine.ErrInterrupted
+	default:
+		return nil
+	}
+}
+
+var errNoCeph = errors.New("no online node of the cluster has Ceph")

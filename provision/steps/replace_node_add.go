@@ -1,0 +1,314 @@
+package steps
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// A NodeAddition is the Job of `quorate node add`. The cluster file of its steps describes the members and, as its last node, the new
+// machine.
+//
+// If the cluster has an offline member with the name of the machine, this is its new installation. The old one is removed first, but
+// its OSDs, its guests and the settings that name it stay.
+type NodeAddition struct {
+	departure
+}
+
+// NewNodeAddition prepares the join of a node. staysOff and asks are as in NewNodeRemoval.
+func NewNodeAddition(n spec.Node, staysOff string, asks bool) *NodeAddition {
+	a := &NodeAddition{departure{node: n.Name, record: "add-" + n.Name, staysOff: staysOff, asks: asks}}
+	a.reused = append(a.reused, n.Management)
+	for _, nic := range n.NICs {
+		a.reused = append(a.reused, nic.Address)
+	}
+	return a
+}
+
+// ConfirmDead asks for the name of the node if the plan replaces its old installation.
+func (a *NodeAddition) ConfirmDead(ask func(question string) (string, error)) error {
+	if v := a.shown(); !a.replaces(v) || !a.isDead(v) || a.staysOff == a.node {
+		return nil
+	}
+	return a.confirm(ask)
+}
+
+// replaces returns whether the name still belongs to an old installation.
+func (a *NodeAddition) replaces(v nodeView) bool {
+	if v.saved {
+		return v.OldSystem
+	}
+	return a.isDead(v)
+}
+
+// joins returns whether there is work. A member that is online is only brought up to date.
+func (a *NodeAddition) joins(v nodeView) bool { return v.saved || !v.online }
+
+// Steps implements Job. The machine gets its network before the cluster is changed.
+func (a *NodeAddition) Steps(e *Env) []engine.Step {
+	view := &sharedView[nodeView]{read: a.read}
+	step := func(name, title string, plan func(*Op, nodeView) ([]engine.Change, error)) engine.Step {
+		return view.step(e, engine.Step{Name: name, Title: title}, plan)
+	}
+	ofOld := func(name, title string, plan func(*Op, nodeView) ([]engine.Change, error)) engine.Step {
+		return step(name, title, func(o *Op, v nodeView) ([]engine.Change, error) {
+			if !a.replaces(v) {
+				return nil, nil
+			}
+			return plan(o, v)
+		})
+	}
+	repos := repositories(e)
+	repos.Plan = e.planEach([]string{a.node}, (*Op).planRepositories)
+	activate := engine.Step{Name: "ceph-osds", Title: "OSDs on the disks of " + a.node, Wait: e.waitUntilNone("the OSDs", cephLimit, "", a.osdsDown)}
+	daemons := engine.Step{Name: "ceph-daemons", Title: "daemons of Ceph", Resume: e.resume("cephcreatemon", "cephcreatemgr", "cephcreatemds")}
+	return inOrder(slices.Concat([]engine.Step{
+		step("check", "state of "+a.node, a.planBegin),
+		repos, hosts(e), network(e),
+		ofOld("old-daemons", "daemons of Ceph of the old installation", a.planDaemonRemoval),
+		ofOld("old-member", "membership of the old installation", a.planMembership),
+		ofOld("old-keys", "keys of the old installation", a.planOldKeys),
+		step("qdevice-remove", "quorum device (QDevice)", a.planQDevicePause),
+		view.step(e, join(e), a.planJoin),
+		step("qdevice", "quorum device (QDevice)", a.planQDevice),
+		view.around(e, installCeph(e, []string{a.node})),
+		view.step(e, activate, a.planOSDs),
+		step("ceph-noout", "flag noout", a.planNoout),
+		view.step(e, daemons, a.planDaemons),
+		step("ha-resume", "guests that HA ignores since an interrupted removal", a.planHAResume),
+		step("guests-start", "guests of "+a.node, a.planStarts),
+	}, monitoringSteps(e), []engine.Step{step("finish", "end of the addition", a.planEnd)})...)
+}
+
+func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
+	c := engine.Change{Path: "node/" + a.node, From: "new", To: "noted", Action: engine.Create, Text: "add " + a.node}
+	if !a.joins(v) {
+		return []engine.Change{remark("", c.Path, a.node+" is in the cluster already")}, nil
+	}
+	if a.replaces(v) {
+		why, err := a.whyNotGone(o, v, true)
+		if why = cmp.Or(why, v.ceph.whyMonitorsStay(0)); err != nil || why != "" {
+			return []engine.Change{forbidden(c, why)}, err
+		}
+	}
+	if v.saved {
+		return nil, a.remarkLocalDisksAgain(o, v)
+	}
+	c.Text = "note what " + a.node + " gets, for a run after an interruption"
+	if v.OldSystem = a.replaces(v); v.OldSystem {
+		c.From = "dead"
+		c.Text = "save the configuration below " + backupDir + ", because " + a.node + " was installed again"
+	}
+	removal, err := readRecord[nodeRecord](o, v.state.Reader, "remove-"+a.node)
+	if err != nil {
+		return nil, err
+	}
+	if removal != nil {
+		v.Suspended = removal.Suspended
+		v.Start = removal.Start
+		v.Replicated = removal.Replicated
+	}
+	for _, g := range v.guests(a.node) {
+		s, err := o.readStranded(v.state.Reader, g)
+		switch {
+		case err != nil:
+			return nil, err
+		case s.movedTo != "":
+			a.remarkMove(g, s.movedTo)
+		case len(s.local) > 0:
+			if err := a.remarkLocalDisks(o, v, g, s); err != nil {
+				return nil, err
+			}
+		case len(s.devices) > 0:
+			a.remark("check that " + strings.Join(s.devices, ", ") + " is still what " + g.String() + " needs, then start it")
+		case s.onBoot && !v.state.UnderHA(g) && v.Suspended[g.SID()] == "" && !slices.Contains(v.Start, g.VMID):
+			v.Start = append(v.Start, g.VMID)
+		}
+	}
+	if len(v.Start) > 0 {
+		c.Note = "its guests that start at boot are started at the end"
+	}
+	c.Do = o.do(func(o *Op) (err error) {
+		if v.OldSystem {
+			if v.Backup, err = o.saveConfiguration(a.node, v); err != nil {
+				return err
+			}
+		}
+		if err := o.removeRecord("remove-" + a.node); err != nil {
+			return err
+		}
+		return writeRecord(o, a.record, v.nodeRecord)
+	})
+	return []engine.Change{c}, nil
+}
+
+// planOldKeys ends the old installation. The join makes new keys. A certificate from another CA stays.
+func (a *NodeAddition) planOldKeys(o *Op, v nodeView) ([]engine.Change, error) {
+	changes, err := a.planKeys(o, v)
+	dir := nodeDir(a.node)
+	return append(changes, o.remove("", dir, "its old certificate and host key from "+dir, func(o *Op) error {
+		if v.listed {
+			return errors.New("the old installation is still a member")
+		}
+		if err := o.run(v.state.Reader, nodes.RemoveFile(dir+"/pve-ssl.key", dir+"/pve-ssl.pem", dir+"/ssh_known_hosts")); err != nil {
+			return err
+		}
+		return a.editRecord(o, func(r *nodeRecord) { r.OldSystem = false })
+	})), err
+}
+
+// planQDevicePause removes the quorum device before the join, as Proxmox VE requires.
+func (a *NodeAddition) planQDevicePause(o *Op, v nodeView) ([]engine.Change, error) {
+	if v.listed && !a.replaces(v) {
+		return nil, nil
+	}
+	if a.evenAfterwards(o) {
+		return a.planQDeviceRemoval(o, v, "it is added again after the join")
+	}
+	return a.planQDeviceRemoval(o, v, engine.Count(len(o.names()), "node")+" need none")
+}
+
+func (a *NodeAddition) evenAfterwards(o *Op) bool { return len(o.names())%2 == 0 }
+
+func (a *NodeAddition) planQDevice(o *Op, v nodeView) ([]engine.Change, error) {
+	if !a.joins(v) || v.QDevice == "" || !a.evenAfterwards(o) {
+		return nil, nil
+	}
+	if host, err := o.qdeviceHost(v.state.Reader); err != nil || host != "" && v.online {
+		return nil, err
+	}
+	return []engine.Change{{
+		Text: "add the quorum device " + v.QDevice, Path: "qdevice", To: v.QDevice, Action: engine.Create, Risk: engine.Low,
+		Do: o.do(func(o *Op) error { return o.addQDevice(v.state.Reader, v.QDevice) }),
+	}}, nil
+}
+
+func (a *NodeAddition) planJoin(o *Op, v nodeView) ([]engine.Change, error) {
+	if !a.replaces(v) {
+		return o.planMembers()
+	}
+	m, err := o.cluster()
+	if err != nil {
+		return nil, err
+	}
+	n, _ := o.Spec.Node(a.node)
+	return o.planJoin(m, n, false) // the steps before remove the member with this name
+}
+
+// ownOSDs reads the disks of the machine.
+func (a *NodeAddition) ownOSDs(o *Op) (foundOSDs, error) {
+	disks, err := read[[]pve.Disk](o, a.node, "/nodes/"+a.node+"/disks/list?skipsmart=1")
+	if err != nil {
+		return foundOSDs{}, err
+	}
+	return o.findOSDs(a.node, disks)
+}
+
+// present returns the OSDs of this Ceph whose data is on the disks.
+func (f foundOSDs) present() []int {
+	var ids []int
+	for _, v := range f.volumes {
+		if osd, ours := f.osds.WithUUID(v.UUID); ours && v.Kind == "block" {
+			ids = append(ids, osd.ID)
+		}
+	}
+	return ids
+}
+
+func (a *NodeAddition) planOSDs(o *Op, v nodeView) ([]engine.Change, error) {
+	if v.ceph.via == "" {
+		return nil, nil
+	}
+	found, err := a.ownOSDs(o)
+	if err != nil {
+		return nil, err
+	}
+	changes, err := o.planActivation(found)
+	for _, id := range v.ceph.osds {
+		if osd, _ := v.ceph.data.OSD(id); !slices.Contains(found.present(), id) && !osd.Up() {
+			changes = append(changes, remark(a.node, osdName(id), "no disk has the data of "+osdName(id)))
+			a.remark(osdName(id) + " stays down: connect its disk and run this command again, or run `quorate osd replace`")
+		}
+	}
+	if len(v.ceph.osds)+len(found.present()) == 0 {
+		a.remark(a.node + " has no OSDs, and " + found.emptyDisks() + ". To create one, run `pveceph osd create DEVICE` there, or add it to the cluster file")
+	}
+	return changes, err
+}
+
+// osdsDown lists the OSDs on the disks that are not up.
+func (a *NodeAddition) osdsDown(o *Op) ([]string, error) {
+	if len(o.Spec.CephNodes()) == 0 || !a.joins(a.shown()) {
+		return nil, nil
+	}
+	found, err := a.ownOSDs(o)
+	var down []string
+	for _, id := range found.present() {
+		if osd, _ := found.osds.OSD(id); !osd.Up() {
+			down = append(down, osdName(id)+" is down")
+		}
+	}
+	return down, err
+}
+
+// planNoout removes the flag with which the user has kept the OSDs in while the node was installed.
+func (a *NodeAddition) planNoout(o *Op, v nodeView) ([]engine.Change, error) {
+	if !a.joins(v) || !slices.Contains(v.ceph.data.HostFlags[a.node], "noout") {
+		return nil, nil
+	}
+	return []engine.Change{o.remove("", "crush/"+a.node+"/noout", "the flag noout of the host "+a.node, func(o *Op) error {
+		return cephShell{o, v.ceph.via}.change("osd", "unset-group", "noout", a.node)
+	})}, nil
+}
+
+// planDaemons creates the daemons that the node had, and a monitor and a manager if the cluster has fewer than three.
+func (a *NodeAddition) planDaemons(o *Op, v nodeView) ([]engine.Change, error) {
+	if v.ceph.via == "" || !a.joins(v) {
+		return nil, nil
+	}
+	var changes []engine.Change
+	for _, k := range daemonKinds() {
+		few := k.kind != "mds" && max(len(v.ceph.elsewhere[k.kind]), len(v.ceph.elsewhere["mon"])) < wantedDaemons
+		exists := len(v.ceph.own[k.kind]) > 0 && !a.replaces(v)
+		if (few || len(v.Daemons[k.kind]) > 0) && !exists {
+			changes = append(changes, o.planDaemon(k, a.node))
+		}
+	}
+	return changes, nil
+}
+
+func (a *NodeAddition) planEnd(o *Op, v nodeView) ([]engine.Change, error) {
+	if !a.joins(v) {
+		return nil, nil
+	}
+	return []engine.Change{o.remove("", "node/"+a.node+"/record", "the record of this command", func(o *Op) error {
+		if err := a.remarkStoppedHA(o, v); err != nil {
+			return err
+		}
+		if err := a.remarkRecoveries(o); err != nil {
+			return err
+		}
+		return o.removeRecord(a.record)
+	})}, nil
+}
+
+// remarkRecoveries names the guests that are still off. The addition can be faster than the failover of the old installation.
+func (a *NodeAddition) remarkRecoveries(o *Op) error {
+	s, err := o.operation().ReadState(o.ctx)
+	if err != nil {
+		return err
+	}
+	for _, g := range s.Guests {
+		if service, _ := s.HA.Service(g.SID()); service.State == pve.HAServiceFence || service.State == pve.HAServiceRecovery {
+			a.remark(fmt.Sprintf("check that HA starts %s: it is in the state %q; see `ha-manager status`", g, service.State))
+		}
+	}
+	return nil
+}

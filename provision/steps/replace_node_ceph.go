@@ -1,0 +1,320 @@
+package steps
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephconf"
+	"github.com/quorate/quorate/internal/source/ceph/copies"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// nodeCeph is what Ceph has of one node. It is empty in a cluster without Ceph.
+type nodeCeph struct {
+	via       string // another node, which runs the commands
+	data      copies.Cluster
+	osds      []int
+	bucket    bool                // the CRUSH map has a host with its name
+	own       map[string][]string // its daemons that Ceph still knows, by kind
+	elsewhere map[string][]string // the other nodes with a daemon, by kind
+	addresses []netip.Addr        // of its monitors and OSDs
+	osdHosts  []string            // all nodes with OSDs
+	monitors  []string
+	quorum    []string
+}
+
+// daemonKinds are in the order in which daemons are created.
+func daemonKinds() []daemonSet {
+	return []daemonSet{{kind: "mon", title: "monitor", active: 1}, {kind: "mgr", title: "manager"}, {kind: "mds", title: "metadata server"}}
+}
+
+// wantedDaemons is the number of daemons of a kind that these commands keep, if there are enough nodes.
+const wantedDaemons = 3
+
+func (c nodeCeph) counts() map[string]int {
+	counts := map[string]int{}
+	for _, k := range daemonKinds() {
+		counts[k.kind] = len(c.own[k.kind]) + len(c.elsewhere[k.kind])
+	}
+	return counts
+}
+
+func (o *Op) readNodeCeph(node string, v nodeView) (c nodeCeph, err error) {
+	if !v.state.Ceph.Runs() {
+		return c, nil
+	}
+	if c.via = v.state.Ceph.Node; c.via == node {
+		return c, errors.New("only " + node + " has Ceph: first install Ceph on another node, or remove Ceph")
+	}
+	ceph := cephShell{o, c.via}
+	if err := c.readOSDs(ceph, node); err != nil {
+		return c, err
+	}
+	err = c.readDaemons(ceph, node, v.Daemons)
+	return c, err
+}
+
+// readOSDs finds the OSDs that are in the host of the node, or have last run on it: a CRUSH map can have other buckets for it.
+func (c *nodeCeph) readOSDs(ceph cephShell, node string) error {
+	type bucket struct {
+		Name, Type string
+		Children   []int
+	}
+	tree, err := askCeph[struct{ Nodes []bucket }](ceph, "osd", "tree")
+	if err != nil {
+		return err
+	}
+	byHost, err := askCeph[map[string][]int](ceph, "node", "ls", "osd")
+	if err != nil {
+		return err
+	}
+	if c.data, err = ceph.data(); err != nil {
+		return err
+	}
+	for host, ids := range byHost {
+		short, _, _ := strings.Cut(host, ".")
+		c.osdHosts = append(c.osdHosts, short)
+		if short == node {
+			c.osds = append(c.osds, ids...)
+		}
+	}
+	for _, b := range tree.Nodes {
+		if b.Type == "host" && b.Name == node {
+			c.bucket = true
+			c.osds = append(c.osds, b.Children...)
+		}
+	}
+	c.osds = slices.DeleteFunc(c.osds, func(id int) bool { _, exists := c.data.OSD(id); return !exists })
+	slices.Sort(c.osds)
+	c.osds = slices.Compact(c.osds)
+	for _, id := range c.osds {
+		osd, _ := c.data.OSD(id)
+		for _, text := range []string{osd.PublicAddr, osd.ClusterAddr} {
+			if a := cephconf.Address(text); a.IsValid() && !a.IsUnspecified() { // an OSD that has never run has none
+				c.addresses = append(c.addresses, a)
+			}
+		}
+	}
+	return nil
+}
+
+// readDaemons asks Ceph itself which daemons of the node exist. The API also lists those that a dead node has reported last.
+func (c *nodeCeph) readDaemons(ceph cephShell, node string, recorded map[string][]string) error {
+	status, err := askCeph[struct {
+		Quorum []string `json:"quorum_names"`
+		Map    struct {
+			Monitors []struct {
+				Name      string
+				Addresses struct {
+					All []struct{ Addr string } `json:"addrvec"`
+				} `json:"public_addrs"`
+			} `json:"mons"`
+		} `json:"monmap"`
+	}](ceph, "quorum_status")
+	if err != nil {
+		return err
+	}
+	c.quorum = status.Quorum
+	for _, m := range status.Map.Monitors {
+		c.monitors = append(c.monitors, m.Name)
+	}
+	c.own, c.elsewhere = map[string][]string{}, map[string][]string{}
+	for _, k := range daemonKinds() {
+		if err := c.readKind(ceph, node, k.kind, recorded[k.kind]); err != nil {
+			return err
+		}
+	}
+	for _, m := range status.Map.Monitors {
+		for _, a := range m.Addresses.All {
+			if address := cephconf.Address(a.Addr); address.IsValid() && slices.Contains(c.own["mon"], m.Name) {
+				c.addresses = append(c.addresses, address)
+			}
+		}
+	}
+	return nil
+}
+
+func (c *nodeCeph) readKind(ceph cephShell, node, kind string, recorded []string) error {
+	listed, err := pve.ReadCephDaemons(ceph.o.ctx, ceph.o.Nodes.API(c.via), c.via, kind)
+	if err != nil {
+		return err
+	}
+	names := append([]string{node}, recorded...)
+	for _, d := range listed {
+		if d.Host == node || d.Name == node {
+			names = append(names, d.Name)
+		} else if kind != "mon" || slices.Contains(c.monitors, d.Name) {
+			c.elsewhere[kind] = append(c.elsewhere[kind], d.Host)
+		}
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		exists := slices.Contains(c.monitors, name)
+		if kind != "mon" {
+			if exists, err = ceph.agrees([]string{"auth", "get", kind + "." + name}, cephNotFound); err != nil {
+				return err
+			}
+		}
+		if exists {
+			c.own[kind] = append(c.own[kind], name)
+		}
+	}
+	return nil
+}
+
+// whyMonitorsStay returns why the monitors of the node cannot be removed, or "". coming is the number of those that are created first.
+func (c nodeCeph) whyMonitorsStay(coming int) string {
+	isOwn := func(name string) bool { return slices.Contains(c.own["mon"], name) }
+	left := len(slices.DeleteFunc(slices.Clone(c.monitors), isOwn)) + coming
+	running := len(slices.DeleteFunc(slices.Clone(c.quorum), isOwn)) + coming
+	if len(c.own["mon"]) == 0 || 2*running > left {
+		return ""
+	}
+	return fmt.Sprintf("without its Ceph monitor, %d of %d monitors run, which is no quorum; start or create monitors on other nodes", running, left)
+}
+
+// planDaemonRemoval removes the monitor, the manager and the metadata server of the node, and their lines in ceph.conf.
+func (d *departure) planDaemonRemoval(o *Op, v nodeView) ([]engine.Change, error) {
+	var changes []engine.Change
+	var sections []string
+	for _, k := range slices.Backward(daemonKinds()) {
+		for _, name := range append([]string{d.node}, v.Daemons[k.kind]...) {
+			sections = append(sections, k.kind+"."+name)
+		}
+		for _, name := range v.ceph.own[k.kind] {
+			changes = append(changes, engine.Change{
+				Text: "remove the Ceph " + k.title + " " + name, Path: k.kind + "/" + name, From: "there", To: "removed",
+				Action: engine.Update, Risk: engine.Low, Do: o.do(func(o *Op) error { return d.removeDaemon(o, k.kind, name) }),
+			})
+		}
+	}
+	if v.ceph.via == "" {
+		return changes, nil
+	}
+	without := func(text string) string { return cephconf.Without(text, sections, v.Addresses) }
+	conf, err := o.planSharedFile(v.state.Reader, cephConfPath, "remove "+d.node+" from ceph.conf", without)
+	return append(changes, conf...), err
+}
+
+// planSharedFile plans the edit of a file below /etc/pve, which need not exist.
+func (o *Op) planSharedFile(member, path, text string, edit func(string) string) ([]engine.Change, error) {
+	have, err := o.sharedFile(member, path)
+	if err != nil || edit(have) == have {
+		return nil, err
+	}
+	return []engine.Change{{
+		Text: text, Path: path, From: "there", To: "removed", Action: engine.Update,
+		Do: o.do(func(o *Op) error {
+			have, err := nodes.ReadClusterFile(o.ctx, o.Nodes.Shell(member), path)
+			if err != nil {
+				return err
+			}
+			return o.replaceSharedFile(member, path, edit(have))
+		}),
+	}}, nil
+}
+
+func (d *departure) removeDaemon(o *Op, kind, name string) error {
+	v, err := d.read(o)
+	if err == nil && (!v.online || !d.shown().online) { // also if a dead node has come back
+		v, err = d.checkGone(o)
+	}
+	if err != nil {
+		return err
+	}
+	ceph := cephShell{o, v.ceph.via}
+	stop := func() error {
+		if !v.online {
+			return nil
+		}
+		return o.run(d.node, nodes.Change("systemctl", "disable", "--now", "ceph-"+kind+"@"+name))
+	}
+	if kind != "mon" {
+		if err := stop(); err != nil {
+			return err
+		}
+		return ceph.change("auth", "rm", kind+"."+name)
+	}
+	if why := v.ceph.whyMonitorsStay(0); why != "" {
+		return errors.New(why)
+	}
+	// The monitor has to vote for its own removal if it is one of two. It ends by itself then.
+	if err := ceph.change("mon", "remove", name); err != nil {
+		return err
+	}
+	return stop()
+}
+
+// planSuccessors creates daemons on other nodes for those of the node.
+func (d *departure) planSuccessors(o *Op, v nodeView) ([]engine.Change, error) {
+	var changes []engine.Change
+	for _, k := range daemonKinds() {
+		missing := min(v.Counts[k.kind], wantedDaemons) - len(v.ceph.elsewhere[k.kind])
+		if len(v.Daemons[k.kind]) == 0 || missing <= 0 {
+			continue
+		}
+		free, err := o.nodesForDaemon(v, k.kind)
+		if err != nil {
+			return nil, err
+		}
+		for _, node := range free[:min(missing, len(free))] {
+			changes = append(changes, o.planDaemon(k, node))
+		}
+		if left := len(v.ceph.elsewhere[k.kind]) + len(free); len(free) < missing && k.kind == "mon" {
+			text := "Ceph keeps only " + engine.Count(left, "monitor") + ", so it stops if one fails"
+			changes = append(changes, remark("", "mon", text+": no other online node has Ceph"))
+			d.remark(text + ": add a node with `quorate node add`")
+		}
+	}
+	return changes, nil
+}
+
+func (e *Env) planDaemon(k daemonSet, node string) engine.Change {
+	k.nodes = []string{node}
+	return engine.Change{
+		Node: node, Text: "create a Ceph " + k.title, Path: k.kind + "/" + node, To: "running", Action: engine.Create, Risk: engine.Low,
+		Do: e.do(func(o *Op) error {
+			if err := o.createDaemon(k, node); err != nil {
+				return err
+			}
+			return o.waitForDaemons(k)
+		}),
+	}
+}
+
+// nodesForDaemon returns the online nodes that have Ceph and no daemon of a kind. Those with a monitor come first.
+func (o *Op) nodesForDaemon(v nodeView, kind string) ([]string, error) {
+	conf, err := ofNode(o, v.ceph.via, pve.ReadCephConf)
+	if err != nil {
+		return nil, err
+	}
+	without := slices.DeleteFunc(slices.Clone(v.others), func(n string) bool { return slices.Contains(v.ceph.elsewhere[kind], n) })
+	free, err := onNodes(o, without, func(o *Op, node string) ([]string, error) {
+		if version, err := o.cephPackage(node); err != nil || version == "" {
+			return nil, err
+		}
+		public := pve.ParseNetworks(conf["public_network"])
+		for _, subnet := range public {
+			if addresses, err := o.addressesIn(node, subnet); err != nil || len(addresses) > 0 {
+				return []string{node}, err
+			}
+		}
+		if len(public) > 0 {
+			return nil, nil
+		}
+		return []string{node}, nil
+	})
+	rank := func(node string) int {
+		if slices.Contains(v.ceph.elsewhere["mon"], node) {
+			return 0
+		}
+		return 1
+	}
+	slices.SortStableFunc(free, func(a, b string) int { return rank(a) - rank(b) })
+	return free, err
+}

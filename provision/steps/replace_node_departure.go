@@ -1,0 +1,377 @@
+package steps
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// A departure ends the membership of a system: of a node that leaves for good, or of the old installation of one that joins again.
+type departure struct {
+	node     string
+	record   string       // its name
+	staysOff string       // the node of which the user has said that its old system never starts again
+	asks     bool         // the user can be asked for this
+	reused   []netip.Addr // addresses of the old system that the new one has
+
+	mu       sync.Mutex
+	first    *nodeView // what the plan has shown
+	faults   []string
+	remarks  []string // for Next
+	retiring *osdDecision
+}
+
+// A nodeRecord is what is needed of a node when the cluster does not know it any more.
+type nodeRecord struct {
+	Addresses []netip.Addr        `json:"addresses,omitempty"`
+	Daemons   map[string][]string `json:"daemons,omitempty"` // names on the node, by kind: mon, mgr, mds
+	Counts    map[string]int      `json:"counts,omitempty"`  // daemons in the cluster, by kind
+	QDevice   string              `json:"qdevice,omitempty"`
+	Backup    string              `json:"backup,omitempty"`    // NODE:DIRECTORY
+	Start     []int               `json:"start,omitempty"`     // guests that are still to be started
+	Suspended map[string]string   `json:"suspended,omitempty"` // the HA states to request again, by SID
+
+	Replicated map[int][]string `json:"replicated,omitempty"` // by VMID: the nodes to which the removed jobs of a guest have copied it
+
+	SwitchedOff bool `json:"switchedOff,omitempty"` // by this command, after it has removed the key of corosync
+	OldSystem   bool `json:"oldSystem,omitempty"`   // the name still belongs to the old installation
+}
+
+// A nodeView is the state of a departure.
+type nodeView struct {
+	nodeRecord
+	saved          bool
+	state          cluster.State
+	listed, online bool
+	others         []string // online members
+	ceph           nodeCeph
+}
+
+// guests returns the guests whose configuration belongs to a node.
+func (v nodeView) guests(node string) []pve.Guest {
+	return slices.DeleteFunc(slices.Clone(v.state.Guests), func(g pve.Guest) bool { return g.Node != node })
+}
+
+// operation returns the cluster for the code of operations. The lock of this run is also theirs.
+func (o *Op) operation() *operation.Cluster {
+	return &operation.Cluster{Name: o.name(), Names: o.names(), Nodes: o.Nodes, Unguarded: o.Nodes, Clock: o.Clock, OnEvent: o.progressOf}
+}
+
+// progressOf shows the events of an operation as the progress of the current change.
+func (o *Op) progressOf(e engine.Event) {
+	if o.report.Send != nil && e.Text != "" {
+		o.report.Progress(e.Node, e.Text)
+	}
+}
+
+// read returns the view. Without a record, it makes one that is not saved yet.
+func (d *departure) read(o *Op) (v nodeView, err error) {
+	if v.state, err = o.operation().ReadState(o.ctx, d.node); err != nil {
+		return v, err
+	}
+	for _, n := range v.state.Nodes {
+		if n.Name == d.node {
+			v.listed, v.online = true, n.Online
+		} else if _, known := o.Spec.Node(n.Name); !known {
+			return v, fmt.Errorf("%s is in the cluster, but not in the cluster file: add it, or run the command without the file", n.Name)
+		} else if n.Online {
+			v.others = append(v.others, n.Name)
+		}
+	}
+	record, err := readRecord[nodeRecord](o, v.state.Reader, d.record)
+	if err != nil {
+		return v, err
+	}
+	if v.saved = record != nil; v.saved {
+		v.nodeRecord = *record
+	}
+	if v.ceph, err = o.readNodeCeph(d.node, v); err != nil {
+		return v, err
+	}
+	if !v.saved {
+		if v.nodeRecord, err = d.describe(o, v); err != nil {
+			return v, err
+		}
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.first == nil {
+		d.first = new(v)
+	}
+	return v, nil
+}
+
+// describe makes the record.
+func (d *departure) describe(o *Op, v nodeView) (r nodeRecord, err error) {
+	r.Daemons, r.Counts = v.ceph.own, v.ceph.counts()
+	m, err := o.clusterAt(v.state.Reader)
+	if err != nil {
+		return r, err
+	}
+	ring, err := from(o, m.Node, pve.ReadRing)
+	if err != nil {
+		return r, err
+	}
+	texts := slices.Collect(maps.Values(ring[d.node].Rings))
+	for _, n := range m.Nodes {
+		if n.Name == d.node {
+			texts = append(texts, n.IP)
+		}
+	}
+	r.Addresses = slices.Clone(v.ceph.addresses)
+	for _, text := range texts {
+		if a, err := netip.ParseAddr(text); err == nil { // a link can have a host name, whose address is in the list of members
+			r.Addresses = append(r.Addresses, a)
+		}
+	}
+	slices.SortFunc(r.Addresses, netip.Addr.Compare)
+	r.Addresses = slices.Compact(r.Addresses)
+	r.QDevice, err = o.qdeviceHost(m.Node)
+	return r, err
+}
+
+// editRecord changes the saved record.
+func (d *departure) editRecord(o *Op, edit func(*nodeRecord)) error {
+	m, err := o.quorateMember()
+	if err != nil {
+		return err
+	}
+	record, err := readRecord[nodeRecord](o, m.Node, d.record)
+	if err != nil || record == nil {
+		return cmp.Or(err, fmt.Errorf("%s was removed while this command ran", recordPath(d.record)))
+	}
+	edit(record)
+	return writeRecord(o, d.record, record)
+}
+
+// signsOfLife lists what of a node still answers. Its corosync can be dead while its guests and OSDs run.
+func (d *departure) signsOfLife(o *Op, v nodeView) ([]string, error) {
+	var signs []string
+	if v.online {
+		signs = append(signs, "corosync reports it online")
+	}
+	for _, id := range v.ceph.osds {
+		if osd, _ := v.ceph.data.OSD(id); osd.Up() {
+			signs = append(signs, osdName(id)+" is up")
+		}
+	}
+	for _, name := range v.ceph.own["mon"] {
+		if slices.Contains(v.ceph.quorum, name) {
+			signs = append(signs, "its Ceph monitor is in quorum")
+		}
+	}
+	var addresses []string
+	for _, a := range v.Addresses {
+		if v.listed && !slices.Contains(d.reused, a) { // later, another machine may get the address
+			addresses = append(addresses, a.String())
+		}
+	}
+	answers, err := onNodes(o, addresses, func(o *Op, address string) ([]string, error) {
+		for _, witness := range v.witnesses() {
+			answer, err := o.answerAt(witness, netip.MustParseAddr(address))
+			if err != nil {
+				return nil, err
+			}
+			if answer != "" {
+				return []string{address + " answers " + answer}, nil
+			}
+		}
+		return nil, nil
+	})
+	return append(signs, answers...), err
+}
+
+// witnesses returns the nodes that try the addresses of a dead one. Only a node with OSDs is sure to be in both networks of Ceph.
+func (v nodeView) witnesses() []string {
+	if !slices.Contains(v.ceph.osdHosts, v.state.Reader) {
+		for _, node := range v.others {
+			if slices.Contains(v.ceph.osdHosts, node) {
+				return []string{v.state.Reader, node}
+			}
+		}
+	}
+	return []string{v.state.Reader}
+}
+
+// AnswerAt returns how a machine at an address answers a node, such as "a ping", or "" if there is none.
+func (e *Env) AnswerAt(ctx context.Context, node string, address netip.Addr) (string, error) {
+	return (&Op{Env: e, ctx: ctx}).answerAt(node, address)
+}
+
+// answerAt also tries SSH and the API, because a firewall can drop pings.
+func (o *Op) answerAt(node string, address netip.Addr) (string, error) {
+	if pings, err := o.pings(node, address); err != nil || pings {
+		return "a ping", err
+	}
+	open, err := nodes.OpenPorts(o.ctx, o.Nodes.Shell(node), address, 22, 8006)
+	if err != nil || len(open) == 0 {
+		return "", err
+	}
+	return fmt.Sprintf("on port %d", open[0]), nil
+}
+
+// isDead returns whether the user has to confirm that the old system stays off.
+func (d *departure) isDead(v nodeView) bool {
+	hasParts := v.listed || len(v.ceph.osds)+len(v.ceph.own)+len(v.guests(d.node)) > 0
+	return hasParts && !v.online && !v.SwitchedOff
+}
+
+// whyNotGone returns why a node that is not online cannot be treated as dead, or "".
+func (d *departure) whyNotGone(o *Op, v nodeView, planning bool) (string, error) {
+	signs, err := d.signsOfLife(o, v)
+	if err != nil {
+		return "", err
+	}
+	if len(signs) > 0 {
+		return d.node + " still answers: " + strings.Join(signs, ", ") + "; switch it off, or repair its connection to the cluster", nil
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.isDead(v) && d.staysOff != d.node && !(planning && d.asks) {
+		return d.node + " is not online; if its old system is off and never starts again, confirm this with --stays-off " + d.node, nil
+	}
+	return "", nil
+}
+
+// checkGone reads the cluster again, and returns an error unless the old system is off for good.
+func (d *departure) checkGone(o *Op) (nodeView, error) {
+	v, err := d.read(o)
+	if err != nil {
+		return v, err
+	}
+	why, err := d.whyNotGone(o, v, false)
+	if err == nil && why != "" {
+		err = errors.New(why)
+	}
+	return v, err
+}
+
+// confirm asks for the name of a dead node.
+func (d *departure) confirm(ask func(question string) (string, error)) error {
+	answer, err := ask("The old system of " + d.node + " must never start again, because it would damage the cluster. " +
+		"If it is off and stays off, type its name")
+	if err != nil {
+		return err
+	}
+	if answer != d.node {
+		return errors.New("not confirmed: nothing was changed")
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.staysOff = answer
+	return nil
+}
+
+// planMembership removes the node from corosync.
+func (d *departure) planMembership(o *Op, v nodeView) ([]engine.Change, error) {
+	if !v.listed {
+		return nil, nil
+	}
+	return []engine.Change{{
+		Text: "remove " + d.node + " from the members of the cluster", Path: "member/" + d.node, From: "listed", To: "removed",
+		Action: engine.Update, Risk: engine.Medium,
+		Do: o.do(func(o *Op) error {
+			v, err := d.checkGone(o)
+			if err != nil {
+				return err
+			}
+			ring, err := from(o, v.state.Reader, pve.ReadRing)
+			if err != nil {
+				return err
+			}
+			if ring[d.node].Name != "" { // else an interrupted run has sent this, and a second request would fail
+				if err := o.send(v.state.Reader, "DELETE", "/cluster/config/nodes/"+d.node, nil); err != nil {
+					return err
+				}
+			}
+			return d.waitUntilUnlisted(o, v.others)
+		}),
+	}}, nil
+}
+
+// waitUntilUnlisted is needed because the API only writes corosync.conf. Each member reloads it later.
+func (d *departure) waitUntilUnlisted(o *Op, members []string) error {
+	return o.wait("corosync to drop "+d.node, quorumLimit, func(o *Op) (bool, string, error) {
+		behind, err := onNodes(o, members, func(o *Op, member string) ([]string, error) {
+			m, err := o.clusterAt(member)
+			if listed, _ := m.Has(d.node); listed {
+				return []string{member}, err
+			}
+			return nil, err
+		})
+		return len(behind) == 0, "it is still listed on " + strings.Join(behind, ", "), err
+	})
+}
+
+// planQDeviceRemoval removes the quorum device. Proxmox VE refuses that while a member is offline, so it comes after the membership.
+func (d *departure) planQDeviceRemoval(o *Op, v nodeView, why string) ([]engine.Change, error) {
+	host, err := o.qdeviceHost(v.state.Reader)
+	if err != nil || host == "" {
+		return nil, err
+	}
+	if offline := d.offline(v); len(offline) > 0 {
+		d.remark("run `pvecm qdevice remove` when all members are online")
+		return []engine.Change{remark("", "qdevice", "the quorum device stays, because "+strings.Join(offline, ", ")+" is offline")}, nil
+	}
+	return []engine.Change{{
+		Text: "remove the quorum device " + host, Path: "qdevice", From: host, To: "none", Action: engine.Update, Risk: engine.Low, Note: why,
+		Do: o.do(func(o *Op) error { return o.run(v.state.Reader, nodes.Change("pvecm", "qdevice", "remove")) }),
+	}}, nil
+}
+
+// offline returns the other members that are offline.
+func (d *departure) offline(v nodeView) []string {
+	return slices.DeleteFunc(v.state.NodeNames(), func(n string) bool { return n == d.node || slices.Contains(v.others, n) })
+}
+
+// remark adds something that the user has to do afterwards.
+func (d *departure) remark(text string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !slices.Contains(d.remarks, text) {
+		d.remarks = append(d.remarks, text)
+	}
+}
+
+// fault adds something that does not work after the command, but does not stop it.
+func (d *departure) fault(text string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.faults = append(d.faults, text)
+}
+
+// Next implements Job.
+func (d *departure) Next() []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Sorted(slices.Values(d.remarks)) // steps are planned at the same time
+}
+
+// Faults implements Job.
+func (d *departure) Faults() []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Clone(d.faults)
+}
+
+// shown returns the view of the first plan. It is empty if there was none.
+func (d *departure) shown() nodeView {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.first == nil {
+		return nodeView{}
+	}
+	return *d.first
+}

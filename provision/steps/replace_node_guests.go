@@ -1,0 +1,350 @@
+package steps
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/command/migrate"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// The guests of a node that leaves.
+
+// failoverLimit is longer than HA needs to fence a node, also if it was the master.
+const failoverLimit = 10 * time.Minute
+
+func (r *NodeRemoval) planGuests(o *Op, v nodeView) ([]engine.Change, error) {
+	var changes []engine.Change
+	for _, g := range v.guests(r.Node) {
+		plan := r.planRescue
+		if v.online {
+			plan = r.planMigration
+		}
+		c, err := plan(o, v, g)
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, c)
+	}
+	return changes, nil
+}
+
+func guestChange(g pve.Guest) engine.Change {
+	return engine.Change{Path: "guest/" + g.SID(), From: g.Node, To: "another node", Action: engine.Update, Risk: engine.Medium}
+}
+
+// isMoving returns whether a migration of an interrupted run, or of the HA manager, has begun.
+func isMoving(s cluster.State, g pve.Guest) bool {
+	service, _ := s.HA.Service(g.SID())
+	return g.Lock == "migrate" || service.Target != ""
+}
+
+func (r *NodeRemoval) planMigration(o *Op, v nodeView, g pve.Guest) (engine.Change, error) {
+	c := guestChange(g)
+	c.Text = "migrate " + g.String() + " to another node"
+	c.Do = o.do(func(o *Op) error { return r.migrate(o, g) })
+	if g.Kind == "lxc" && g.Status == "running" {
+		c.Note = "the container restarts"
+	}
+	if service, _ := v.state.HA.Service(g.SID()); service.State == pve.HAServiceError { // it may still run, so the user decides
+		return forbidden(c, "its HA state is \"error\"; run `ha-manager set "+g.SID()+" --state disabled`, which also stops it"), nil
+	}
+	rules, err := migrate.ReadHARules(o.ctx, o.operation(), v.state.Reader)
+	if err != nil {
+		return c, err
+	}
+	held := slices.ContainsFunc(rules, func(rule pve.HARule) bool {
+		_, names := rule.Nodes[r.Node]
+		return names && slices.Contains(rule.Resources, g.SID())
+	})
+	if held || isMoving(v.state, g) { // the step before changes the rule, and this step is planned again then
+		return c, nil
+	}
+	_, why, err := migrate.FindTarget(o.ctx, o.operation(), v.state, g, r.Accept)
+	if why != "" {
+		c = forbidden(c, why)
+	}
+	return c, err
+}
+
+func (r *NodeRemoval) migrate(o *Op, g pve.Guest) error {
+	c := o.operation()
+	p := wait.Poll{Clock: o.Clock, What: g.SID() + " to leave " + r.Node, Limit: dataLimit, Again: operation.Passing}
+	tries := 0
+	return p.Until(o.ctx, func(ctx context.Context) (bool, string, error) {
+		s, err := c.ReadState(ctx, r.Node)
+		if err != nil {
+			return false, "", err
+		}
+		now, exists := s.Guest(g.VMID)
+		switch {
+		case !exists || now.Node != r.Node:
+			return true, "", nil
+		case isMoving(s, now):
+			return false, "it migrates", o.interrupted()
+		case tries == 2:
+			return false, "", fmt.Errorf("%s is still on %s after two migrations; see its tasks", g, r.Node)
+		}
+		target, why, err := migrate.FindTarget(ctx, c, s, now, r.Accept)
+		if err != nil || why != "" {
+			return false, "", cmp.Or(err, errors.New(why))
+		}
+		tries++
+		_, err = migrate.Run(ctx, c, migrate.Move{VMID: g.VMID, Target: target, Accept: r.Accept})
+		return false, "it has migrated", err
+	})
+}
+
+func guestFile(node string, g pve.Guest) string {
+	return fmt.Sprintf("%s/%s/%d.conf", pve.DefaultFilesRoot, pve.GuestDir(node, g.Kind), g.VMID)
+}
+
+// A strandedGuest is the configuration of a guest on a dead node.
+type strandedGuest struct {
+	onBoot   bool
+	storages []pve.Storage // with its disks
+	local    []string      // those that only the dead node has
+	volumes  []localVolume // on these
+	devices  []string      // paths and devices of the dead node; another node can have something else under their names
+	movedTo  string        // the node that has got the guest since the guests were listed; nothing else is set then
+}
+
+// newNodeOf returns the node of a guest if that has changed, else "".
+func (o *Op) newNodeOf(member string, g pve.Guest) (string, error) {
+	rows, err := read[[]pve.Resource](o, member, "/cluster/resources")
+	if err != nil {
+		return "", err
+	}
+	for _, now := range pve.Guests(rows) {
+		if now.VMID == g.VMID && now.Node != g.Node {
+			return now.Node, nil
+		}
+	}
+	return "", nil
+}
+
+func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err error) {
+	text, err := nodes.ReadClusterFile(o.ctx, o.Nodes.Shell(member), guestFile(g.Node, g))
+	if errors.Is(err, fs.ErrNotExist) {
+		node, listErr := o.newNodeOf(member, g)
+		if node != "" {
+			return strandedGuest{movedTo: node}, nil
+		}
+		err = errors.Join(err, listErr)
+	}
+	if err != nil {
+		return s, err
+	}
+	storages, err := from(o, member, pve.Storages().ByName)
+	if err != nil {
+		return s, err
+	}
+	config := pve.ParseGuestFile(text)
+	s.onBoot = pve.On(config["onboot"]) && !g.Template
+	for _, need := range pve.NeedsOf(g.Kind, g.Node, config).Needs {
+		if need.Kind == pve.NeedPath && !need.Shared || need.Kind == pve.NeedPCI || need.Kind == pve.NeedUSB {
+			s.devices = append(s.devices, need.Name)
+		}
+		if need.Kind != pve.NeedVolume {
+			continue
+		}
+		storage := storages[need.Storage()]
+		if storage.IsShared() {
+			s.storages = append(s.storages, storage)
+			continue
+		}
+		s.volumes = append(s.volumes, localVolumeOf(need, storage))
+		if !slices.Contains(s.local, need.Storage()) {
+			s.local = append(s.local, need.Storage())
+		}
+	}
+	return s, nil
+}
+
+// remarkMove names a guest that HA or a person has moved during the command, which therefore does not start it.
+func (d *departure) remarkMove(g pve.Guest, node string) {
+	d.remark("check that " + g.String() + " runs on " + node + ": it has moved there during this command")
+}
+
+// planRescue gives a guest of a dead node to another node. Only its configuration moves.
+func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change, error) {
+	haState, left := v.Suspended[g.SID()], haLeaves(v.state, g)
+	if v.state.UnderHA(g) && haState == "" && left == "" { // if its file were moved too, the guest could run twice
+		return remark("", "guest/"+g.SID(), "HA moves "+g.String()+" to another node; the command waits for that"), nil
+	}
+	c := guestChange(g)
+	s, err := o.readStranded(v.state.Reader, g)
+	if err != nil {
+		return c, err
+	}
+	if s.movedTo != "" {
+		r.remarkMove(g, s.movedTo)
+		return remark("", c.Path, g.String()+" has moved to "+s.movedTo), nil
+	}
+	replicas, err := r.readReplicas(o, v, g, s)
+	if err != nil {
+		return c, err
+	}
+	target := rescuer(v, s, replicas)
+	place := "another node" // it is chosen at the move, when the guests before it have taken their memory
+	if len(replicas.found) > 0 {
+		place = target
+	}
+	c.Text = "move the configuration of " + g.String() + " to " + place
+	complete := len(s.local) == 0 && len(s.devices) == 0
+	if service, _ := v.state.HA.Service(g.SID()); haState == "" && left != "" {
+		haState = haStateAfterMove(service, complete)
+		c.Text += fmt.Sprintf(" (HA does not move it in the state %q)", left)
+	}
+	start := s.onBoot && complete && haState == ""
+	switch {
+	case len(replicas.unread) > 0:
+		return forbidden(c, "its newest replica is not known: "+replicas.String()+replicas.unreadAdvice(v, g)), nil
+	case target == "":
+		return forbidden(c, "no online node has all its storages; enable them on another node"), nil
+	case len(replicas.found) > 0:
+		c.Note = "it stays off, because later writes are lost: " + replicas.String()
+		r.remark(replicas.startAdvice(g))
+	case len(s.local) > 0:
+		c.Note = "it stays off: its disks on " + strings.Join(s.local, ", ") + " are on the dead node"
+		r.remark(s.restoreAdvice(g))
+	case len(s.devices) > 0:
+		c.Note = "it stays off: it uses " + strings.Join(s.devices, ", ") + " of the dead node"
+		r.remark("correct the paths and devices of " + g.String() + ", then start it")
+	case haState == "started":
+		c.Note = "HA starts it there"
+	case haState != "":
+		c.Note = "it stays off, in the HA state " + strconv.Quote(haState)
+		r.remark("run `ha-manager set " + g.SID() + " --state started` if " + g.String() + " should run")
+	case start:
+		c.Text += ", and start it"
+	default:
+		c.Note = "it stays off, because it does not start at boot"
+		r.remark("start " + g.String() + " if it ran before")
+	}
+	c.Do = o.do(func(o *Op) error {
+		if haState != "" {
+			if _, err := r.checkGone(o); err != nil {
+				return err
+			}
+			if err := r.suspendHA(o, g, haState); err != nil {
+				return err
+			}
+		}
+		return r.rescue(o, g, s, replicas, start)
+	})
+	return c, nil
+}
+
+// rescuer returns the node with the best replica of the guest, or else the one with its storages and the most free memory.
+func rescuer(v nodeView, s strandedGuest, replicas guestReplicas) (target string) {
+	if len(replicas.found) > 0 {
+		return replicas.found[0].node
+	}
+	room := map[string]int64{}
+	for _, n := range v.state.Nodes {
+		if slices.Contains(v.others, n.Name) && !slices.ContainsFunc(s.storages, func(s pve.Storage) bool { return !s.EnabledOn(n.Name) }) {
+			room[n.Name] = v.state.Room(n)
+		}
+	}
+	for _, other := range v.state.Guests {
+		if _, fits := room[other.Node]; fits && slices.Contains(v.Start, other.VMID) {
+			room[other.Node] -= other.Memory // it was moved, and starts later
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(room)) {
+		if target == "" || room[name] > room[target] {
+			target = name
+		}
+	}
+	return target
+}
+
+func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, replicas guestReplicas, start bool) error {
+	v, err := r.checkGone(o)
+	if err != nil {
+		return err
+	}
+	if now, exists := v.state.Guest(g.VMID); now.Node != r.Node { // HA or a person was faster
+		if exists {
+			r.remarkMove(g, now.Node)
+		}
+		return nil
+	}
+	target := rescuer(v, s, replicas)
+	if target == "" {
+		return errors.New("no online node has the storages of " + g.String())
+	}
+	if err := o.checkNoJobs(v, g); err != nil {
+		return err
+	}
+	if start && !slices.Contains(v.Start, g.VMID) {
+		if err := r.editRecord(o, func(record *nodeRecord) { record.Start = append(record.Start, g.VMID) }); err != nil {
+			return err
+		}
+	}
+	return o.run(v.state.Reader, nodes.Change("mv", "-f", guestFile(r.Node, g), guestFile(target, g)))
+}
+
+// waitForFailover returns when HA has no guest on a dead node.
+func (r *NodeRemoval) waitForFailover(o *Op) error {
+	err := o.wait("HA to move its guests", failoverLimit, func(o *Op) (bool, string, error) {
+		s, err := o.operation().ReadState(o.ctx, r.Node)
+		var left []string
+		for _, g := range s.Guests {
+			if service, _ := s.HA.Service(g.SID()); g.Node == r.Node {
+				left = append(left, fmt.Sprintf("%s is on %s in the HA state %q", g.SID(), r.Node, service.State))
+			}
+		}
+		return len(left) == 0, strings.Join(left, ", "), cmp.Or(err, o.interrupted())
+	})
+	if errors.Is(err, wait.ErrTimeout) {
+		return advise(err, "", "see `ha-manager status`; after `ha-manager remove SID`, this command moves the guest")
+	}
+	return err
+}
+
+// planStarts starts the guests in the record, once.
+func (d *departure) planStarts(o *Op, v nodeView) ([]engine.Change, error) {
+	var changes []engine.Change
+	for _, vmid := range v.Start {
+		g, exists := v.state.Guest(vmid)
+		changes = append(changes, engine.Change{
+			Text: "start guest " + strconv.Itoa(vmid), Path: "guest/" + strconv.Itoa(vmid), To: "running", Action: engine.Update, Risk: engine.Low,
+			Do: o.do(func(o *Op) error {
+				if exists {
+					if err := d.startGuest(o, g); err != nil {
+						return err
+					}
+				}
+				return d.editRecord(o, func(r *nodeRecord) { r.Start = slices.DeleteFunc(r.Start, func(id int) bool { return id == vmid }) })
+			}),
+		})
+	}
+	return changes, nil
+}
+
+// startGuest reports a guest that does not start as a fault. The repair of the cluster goes on.
+func (d *departure) startGuest(o *Op, g pve.Guest) error {
+	if err := o.start(g.Node, "POST", "/nodes/"+g.Node+"/startall", pve.Params{"vms": strconv.Itoa(g.VMID)}); err != nil {
+		return err
+	}
+	status, err := o.operation().GuestStatus(o.ctx, g)
+	if err == nil && status.Status != "running" {
+		d.fault(fmt.Sprintf("%s did not start on %s; see its tasks", g, g.Node))
+	}
+	return err
+}

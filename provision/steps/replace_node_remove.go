@@ -1,0 +1,309 @@
+package steps
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// A NodeRemoval is the Job of `quorate node remove`. The cluster file of its steps must not have the node, but their connections must.
+type NodeRemoval struct {
+	Node   string
+	Accept []string // risks of migrations
+
+	departure
+}
+
+// NewNodeRemoval prepares the removal of a node. staysOff is the name of the node if the user has confirmed that it is off for good.
+// asks says that ConfirmDead is called before the first change.
+func NewNodeRemoval(node, staysOff string, asks bool) *NodeRemoval {
+	return &NodeRemoval{Node: node, departure: departure{node: node, record: "remove-" + node, staysOff: staysOff, asks: asks}}
+}
+
+// ConfirmDead asks for the name of the node if the plan treats it as dead.
+func (r *NodeRemoval) ConfirmDead(ask func(question string) (string, error)) error {
+	if !r.isDead(r.shown()) || r.staysOff == r.Node {
+		return nil
+	}
+	return r.confirm(ask)
+}
+
+// Steps implements Job. What restores redundancy comes before the OSDs, whose data can move for hours.
+func (r *NodeRemoval) Steps(e *Env) []engine.Step {
+	view := &sharedView[nodeView]{read: r.read}
+	step := func(name, title string, plan func(*Op, nodeView) ([]engine.Change, error)) engine.Step {
+		return view.step(e, engine.Step{Name: name, Title: title}, plan)
+	}
+	successors := func(name string, online bool) engine.Step {
+		s := engine.Step{Name: name, Title: "daemons of Ceph on other nodes", Resume: e.resume("cephcreatemon", "cephcreatemgr", "cephcreatemds")}
+		return view.step(e, s, func(o *Op, v nodeView) ([]engine.Change, error) {
+			if v.online != online {
+				return nil, nil
+			}
+			return r.planSuccessors(o, v)
+		})
+	}
+	drained := e.do(func(o *Op) error {
+		v, err := view.get(o)
+		if err != nil {
+			return err
+		}
+		return r.waitForOSDDrain(o, v)
+	})
+	moved := e.do(func(o *Op) error {
+		if err := r.waitForFailover(o); err != nil {
+			return err
+		}
+		return r.remarkReplicas(o)
+	})
+	work := []engine.Step{
+		step("replication-before", "replication jobs of a dead node", r.planJobsOfDeadNode), // before a rule lets HA move a guest
+		step("ha-rules", "HA rules without "+r.Node, r.planRules),
+		view.step(e, engine.Step{Name: "guests", Title: "guests of " + r.Node, Wait: moved}, r.planGuests),
+		step("ha-resume", "guests that HA ignored during their move", r.planHAResume),
+		step("guests-start", "guests that were moved", r.planStarts),
+		step("replication", "replication jobs", r.planJobsOfLivingNode),
+		successors("ceph-before", true), // a living node helps to keep the quorum until its successor is there
+		step("ceph-daemons", "daemons of Ceph on "+r.Node, r.planDaemonRemoval),
+		successors("ceph-after", false),
+		view.step(e, engine.Step{Name: "ceph-drain", Title: "new copies of the data", Wait: drained}, r.planOSDDrain),
+		step("ceph-osds", "OSDs of "+r.Node, r.planOSDRemoval),
+		step("power-off", "end of "+r.Node, r.planPowerOff),
+		step("member", "membership", r.planLastMembership),
+		step("qdevice", "quorum device (QDevice)", r.planQDevice),
+		step("keys", "SSH keys", r.planKeys),
+		step("directories", "files of "+r.Node+" in /etc/pve", r.planDirectories),
+		step("storages", "storages", r.planStorages),
+		step("hosts", "name of "+r.Node+" in /etc/hosts", r.planHostNames),
+	}
+	begin := step("check", "state of "+r.Node+", and a copy of the configuration", r.planBegin)
+	end := step("finish", "end of the removal", r.planEnd)
+	return inOrder(slices.Concat([]engine.Step{begin}, work, monitoringSteps(e), []engine.Step{end})...)
+}
+
+// monitoringSteps are those of `quorate setup`. They are unused if the file has no monitoring.
+func monitoringSteps(e *Env) []engine.Step {
+	return []engine.Step{access(e), exporter(e), installPager(e)}
+}
+
+// hasRemains returns whether the cluster has more of the node than names in files.
+func (r *NodeRemoval) hasRemains(o *Op, v nodeView) (bool, error) {
+	if v.saved || v.listed || r.isDead(v) || v.ceph.bucket {
+		return true, nil
+	}
+	directories, err := r.planDirectories(o, v)
+	return len(directories) > 0, err
+}
+
+// planBegin has the reasons against the removal, and saves the configuration.
+func (r *NodeRemoval) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
+	if remains, err := r.hasRemains(o, v); err != nil || !remains {
+		members := strings.Join(v.state.NodeNames(), ", ")
+		return []engine.Change{remark("", "node/"+r.Node, r.Node+" is not in the cluster, whose members are "+members)}, err
+	}
+	c := engine.Change{Path: "node/" + r.Node, From: "dead", To: "saved", Action: engine.Create}
+	if v.online {
+		c.From = "online"
+	}
+	why, err := r.refusal(o, v)
+	if err != nil {
+		return nil, err
+	}
+	if why != "" {
+		c.Text = "remove " + r.Node
+		return []engine.Change{forbidden(c, why)}, nil
+	}
+	if v.saved {
+		return []engine.Change{remark("", c.Path, "an earlier run has saved the configuration in "+v.Backup)}, nil
+	}
+	c.Text = "save /etc/pve and the maps of Ceph below " + backupDir + " on another node"
+	c.Do = o.do(func(o *Op) (err error) {
+		if v.Backup, err = o.saveConfiguration(r.Node, v); err != nil {
+			return err
+		}
+		r.remark("the configuration from before the removal is in " + v.Backup + "; it contains keys, so remove it when all works")
+		if err := o.removeRecord("add-" + r.Node); err != nil {
+			return err
+		}
+		return writeRecord(o, r.record, v.nodeRecord)
+	})
+	return []engine.Change{c}, nil
+}
+
+// refusal returns why the node cannot be removed, or "".
+func (r *NodeRemoval) refusal(o *Op, v nodeView) (string, error) {
+	if !v.online && !v.SwitchedOff {
+		if why, err := r.whyNotGone(o, v, true); err != nil || why != "" {
+			return why, err
+		}
+	}
+	coming := 0
+	if v.online {
+		this, err := o.Program()
+		if err != nil {
+			return "", err
+		}
+		if host, _, _ := strings.Cut(this.Host, "."); host == r.Node {
+			return "this command runs on it, and would switch it off; run the command on another node", nil
+		}
+		if why := r.whyVoteIsNeeded(v); why != "" {
+			return why, nil
+		}
+		successors, err := r.planSuccessors(o, v)
+		if err != nil {
+			return "", err
+		}
+		if slices.ContainsFunc(successors, func(c engine.Change) bool { return strings.HasPrefix(c.Path, "mon/") }) {
+			coming = 1
+		}
+	}
+	why, err := r.whyOSDsStay(o, v)
+	return cmp.Or(why, v.ceph.whyMonitorsStay(coming)), err
+}
+
+// whyVoteIsNeeded returns why the cluster would lose its quorum when the node is switched off, or "".
+func (r *NodeRemoval) whyVoteIsNeeded(v nodeView) string {
+	votes := v.state.Votes
+	if left := votes.Present - votes.Of[r.Node]; left < votes.Majority {
+		return fmt.Sprintf("without it the cluster has %d of the %d votes for quorum; start the nodes that are offline, or add a quorum device",
+			left, votes.Majority)
+	}
+	return ""
+}
+
+// backupDir is also the default directory of `quorate backup`.
+const backupDir = "/var/backups/quorate"
+
+// saveConfiguration writes a copy of the configuration on a node, which has all its secrets anyway. It returns NODE:DIRECTORY.
+func (o *Op) saveConfiguration(node string, v nodeView) (string, error) {
+	member := v.state.Reader
+	dir := path.Join(backupDir, "before-removing-"+node+"-"+o.Clock.Now().UTC().Format("20060102T150405Z"))
+	archive, err := o.output(member, nodes.PackClusterFiles())
+	if err != nil && !exitedWith(err, 1) { // 1: a file has changed while tar read it
+		return "", err
+	}
+	files := map[string]string{"etc-pve.tar.gz": archive}
+	for name, command := range nodes.CephInventory() {
+		if v.ceph.via == "" {
+			break
+		}
+		if files[name], err = (cephShell{o, v.ceph.via}).output(command); err != nil {
+			return "", err
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if err := o.run(member, nodes.WriteFile(path.Join(dir, name), "0600", []byte(files[name]))); err != nil {
+			return "", err
+		}
+	}
+	return member + ":" + dir, nil
+}
+
+// powerOffLimit is how long a server may need to shut down.
+const powerOffLimit = 15 * time.Minute
+
+func (r *NodeRemoval) planPowerOff(o *Op, v nodeView) ([]engine.Change, error) {
+	if !v.online {
+		return nil, nil
+	}
+	r.remark("erase the disks of " + r.Node + " before you use the machine again: they have keys and data of the cluster. " +
+		"First copy what you need from its local storages, such as backups")
+	return []engine.Change{{
+		Node: r.Node, Text: "remove its key of corosync, and switch it off", Path: "power", From: "on", To: "off",
+		Action: engine.Update, Risk: engine.Medium, Note: "its local storages are not erased", Do: o.do(r.powerOff),
+	}}, nil
+}
+
+func (r *NodeRemoval) powerOff(o *Op) error {
+	v, err := r.read(o)
+	if err != nil {
+		return err
+	}
+	if err := r.stillUsed(v); err != nil {
+		return err
+	}
+	if why := r.whyVoteIsNeeded(v); why != "" && v.online {
+		return errors.New(why)
+	}
+	if !v.SwitchedOff {
+		// Without the key, its corosync does not start at the next boot. Its pager would send alerts about the old cluster.
+		if err := o.run(r.Node, nodes.RemoveFile("/etc/corosync/authkey")); err != nil {
+			return err
+		}
+		pager, err := o.removePager(r.Node)
+		for _, c := range pager {
+			err = cmp.Or(err, c.Do(o.ctx, o.report))
+		}
+		if err != nil {
+			return err
+		}
+		if err := r.editRecord(o, func(record *nodeRecord) { record.SwitchedOff = true }); err != nil {
+			return err
+		}
+	}
+	// The connection can end before the answer arrives. The wait shows whether the node is off.
+	if err := o.run(r.Node, nodes.Change("systemctl", "poweroff")); err != nil && !nodes.Unreachable(err) && !exitedWith(err, -1) && !v.SwitchedOff {
+		return err
+	}
+	return r.waitUntilOff(o)
+}
+
+func (r *NodeRemoval) waitUntilOff(o *Op) error {
+	return o.wait(r.Node+" to be off", powerOffLimit, func(o *Op) (bool, string, error) {
+		v, err := r.read(o)
+		if err != nil {
+			return false, "", err
+		}
+		signs, err := r.signsOfLife(o, v)
+		return len(signs) == 0, strings.Join(signs, ", "), err
+	})
+}
+
+// planLastMembership is planMembership for a node that must be empty. A node that shuts down answers longer than its corosync.
+func (r *NodeRemoval) planLastMembership(o *Op, v nodeView) ([]engine.Change, error) {
+	changes, err := r.planMembership(o, v)
+	for i, c := range changes {
+		changes[i].Do = o.do(func(o *Op) error {
+			if v.SwitchedOff {
+				if err := r.waitUntilOff(o); err != nil {
+					return err
+				}
+			}
+			if err := r.stillUsed(v); err != nil {
+				return err
+			}
+			return c.Do(o.ctx, o.report)
+		})
+	}
+	return changes, err
+}
+
+// planQDevice removes the quorum device if an odd number of nodes is left. With it, they would tolerate fewer failures.
+func (r *NodeRemoval) planQDevice(o *Op, v nodeView) ([]engine.Change, error) {
+	left := len(v.others) + len(r.offline(v))
+	switch {
+	case !v.listed && !v.saved:
+		return nil, nil
+	case left == 2 && v.QDevice == "":
+		r.remark("the cluster has no quorum if one of its two nodes fails: add a node or a quorum device")
+		return nil, nil
+	case left%2 == 0:
+		return nil, nil
+	}
+	return r.planQDeviceRemoval(o, v, engine.Count(left, "node")+" need none")
+}
+
+func (r *NodeRemoval) planEnd(o *Op, v nodeView) ([]engine.Change, error) {
+	if remains, err := r.hasRemains(o, v); err != nil || !remains {
+		return nil, err
+	}
+	return []engine.Change{o.remove("", "node/"+r.Node+"/record", "the record of this command", func(o *Op) error { return o.removeRecord(r.record) })}, nil
+}

@@ -1,0 +1,353 @@
+package steps
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/copies"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// An OSDReplacement is the Job of `quorate osd replace`.
+//
+// It destroys the old OSD, but keeps its ID and its place in the CRUSH map until the new disk is there. So no data moves twice,
+// and the alert about the OSD does not end before the repair.
+type OSDReplacement struct {
+	ID     int
+	Disk   string // serial number or path of the new disk; "" if it is not there yet
+	DBDisk string // replaces the disk for the DB of the old OSD, and for its WAL if that was on the same disk
+	Again  string // the command without Disk, for Next
+
+	mu       sync.Mutex
+	decision *osdDecision
+	accepted *pve.Disk // the new disk, since the first read that had no reason against it
+	last     osdView   // the latest one of the old OSD
+	file     *spec.Cluster
+}
+
+// An osdDecision is made once, so that a run does what its plan has shown.
+type osdDecision struct {
+	retirement
+	noRoom   string // why the data cannot move to the other OSDs, or ""
+	newFirst bool   // the new OSD is created first, and gets the data
+}
+
+// moves returns whether all data gets a new copy before the old OSD is destroyed.
+func (d osdDecision) moves() bool { return d.noRoom == "" || d.newFirst }
+
+// An osdView is the state of a replacement.
+type osdView struct {
+	osdDecision
+	osdRecord
+	saved bool   // the record is in /etc/pve
+	done  string // why there is nothing to replace, or ""
+	data  copies.Cluster
+	disks nodeDisks
+	uses  diskUses
+
+	old         *copies.OSD // nil after its destruction
+	placeholder bool        // the ID is still that of the destroyed OSD
+	target      newDisk
+}
+
+// Steps implements Job.
+func (r *OSDReplacement) Steps(e *Env) []engine.Step {
+	view := &sharedView[osdView]{read: r.read}
+	resume := e.do(func(o *Op) error {
+		v, err := view.get(o)
+		if err != nil || v.done != "" {
+			return err
+		}
+		return o.tasks().Resume(o.ctx, []string{v.Node}, o.report, "cephcreateosd")
+	})
+	moved := e.do(func(o *Op) error {
+		v, err := view.get(o)
+		if err != nil || v.old == nil || !v.moves() {
+			return err
+		}
+		return v.waitUntilEmpty(o)
+	})
+	return inOrder(
+		view.step(e, engine.Step{Name: "osd-record", Title: "disk and settings of " + osdName(r.ID)}, r.planRecord),
+		view.step(e, engine.Step{Name: "osd-add", Title: "new OSD beside the old one", Resume: resume}, r.planNewFirst),
+		view.step(e, engine.Step{Name: "osd-drain", Title: "new copies of the data", Wait: moved}, r.planDrain),
+		view.step(e, engine.Step{Name: "osd-destroy", Title: "old OSD"}, r.planDestroy),
+		view.step(e, engine.Step{Name: "osd-erase", Title: "volumes of the old OSD"}, r.planErase),
+		view.step(e, engine.Step{Name: "osd-create", Title: "new OSD"}, r.planCreate),
+		view.step(e, engine.Step{Name: "osd-fill", Title: "data on the new OSD"}, r.planFill),
+	)
+}
+
+func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
+	m, err := o.quorateMember()
+	if err != nil {
+		return v, err
+	}
+	ceph := cephShell{o: o}
+	if ceph.node, err = o.findCeph(m, ""); err != nil || ceph.node == "" {
+		return v, cmp.Or(err, errNoCeph)
+	}
+	record, err := readRecord[osdRecord](o, m.Node, osdRecordName(r.ID))
+	if err != nil {
+		return v, err
+	}
+	if v.data, err = ceph.data(); err != nil {
+		return v, err
+	}
+	if v.saved = record != nil; v.saved {
+		v.osdRecord = *record
+		v.disks, err = o.disksOfMember(m, v.Node)
+	} else {
+		err = r.readWithoutRecord(ceph, m, &v)
+	}
+	if err != nil || v.done != "" {
+		return v, err
+	}
+	if osd, exists := v.data.WithUUID(v.UUID); exists {
+		v.old = &osd
+	}
+	osd, _ := v.data.OSD(r.ID)
+	v.placeholder = osd.Destroyed()
+	if v.uses, err = o.readDiskUses(v.disks, v.data.Map); err != nil {
+		return v, err
+	}
+	if v.target, err = r.findNewDisk(o, v); err != nil {
+		return v, err
+	}
+	if err := r.checkStillUsable(v); err != nil {
+		return v, err
+	}
+	err = r.decide(ceph, &v)
+	return v, err
+}
+
+func (o *Op) disksOfMember(m pve.Members, node string) (nodeDisks, error) {
+	if _, online := m.Has(node); !online {
+		return nodeDisks{}, fmt.Errorf("the OSD is on %s, which is not online; start the node, or see `quorate node --help` if it is dead", node)
+	}
+	return o.readDisks(node)
+}
+
+// readWithoutRecord reads an OSD whose replacement has not begun, or finds that it has ended.
+func (r *OSDReplacement) readWithoutRecord(ceph cephShell, m pve.Members, v *osdView) error {
+	osd, exists := v.data.OSD(r.ID)
+	if !exists {
+		return r.findFinished(ceph.o, m, v)
+	}
+	if osd.Destroyed() {
+		return fmt.Errorf("%s was destroyed by hand, so its settings are not known; docs/disaster.md shows how to create the new OSD", osdName(r.ID))
+	}
+	meta, err := ceph.osdMetadata(r.ID)
+	if err != nil {
+		return err
+	}
+	if v.disks, err = ceph.o.disksOfMember(m, meta.Host); err != nil {
+		return err
+	}
+	if v.osdRecord, err = ceph.describeOSD(osd, meta, v.disks); err != nil {
+		return err
+	}
+	// The new OSD usually has the ID of the old one. The same command must not destroy it too.
+	if disk, why := v.disks.named(r.Disk); why == "" && v.disks.stableName(disk) == v.Data.Name {
+		v.done = fmt.Sprintf("%s is on the disk %s already; to create it again on the same disk, first run the command without --disk", osdName(r.ID), r.Disk)
+	}
+	return nil
+}
+
+// findFinished looks for the new disk of an OSD that does not exist any more.
+func (r *OSDReplacement) findFinished(o *Op, m pve.Members, v *osdView) error {
+	for _, node := range o.names() {
+		if _, online := m.Has(node); !online || r.Disk == "" {
+			continue
+		}
+		disks, err := o.readDisks(node)
+		if err != nil {
+			return err
+		}
+		disk, _ := disks.named(r.Disk)
+		for _, volume := range disks.volumesOn(disk) {
+			if osd, ours := v.data.WithUUID(volume.UUID); ours {
+				v.done = fmt.Sprintf("%s does not exist any more, and the disk %s of %s has %s", osdName(r.ID), r.Disk, node, osdName(osd.ID))
+				return nil
+			}
+		}
+	}
+	return fmt.Errorf("there is no %s; `ceph osd tree` lists the OSDs", osdName(r.ID))
+}
+
+// decide chooses the way at the first read.
+func (r *OSDReplacement) decide(ceph cephShell, v *osdView) (err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.decision == nil {
+		var leaving []int
+		if v.old != nil || v.placeholder { // else the ID can be that of the new OSD
+			leaving = []int{r.ID}
+		}
+		d := osdDecision{retirement: newRetirement(ceph.node, leaving, v.data.Map)}
+		if v.old != nil {
+			if d.noRoom, err = d.whyNoRoom(ceph.o, v.data); err != nil {
+				return err
+			}
+			// A disk for DBs seldom has room for one more.
+			d.newFirst = d.noRoom != "" && v.old.Up() && v.target.free() && v.DB == nil && v.WAL == nil || v.target.creating
+		}
+		r.decision = &d
+	}
+	v.osdDecision = *r.decision
+	if r.last.UUID == "" || r.last.UUID == v.UUID { // at the end, the ID is that of the new OSD
+		r.last = *v
+	}
+	r.file = ceph.o.Spec
+	return nil
+}
+
+// planRecord names the disk, and has all reasons against the replacement.
+func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
+	name := osdName(r.ID)
+	if v.done != "" {
+		return []engine.Change{remark("", name, v.done)}, nil
+	}
+	changes := []engine.Change{remark(v.Node, name+"/disk", "the old disk of "+name+": "+v.Data.String()+r.whereIs(v))}
+	if uses := v.uses.besideOSD(v.osdRecord); len(uses) > 0 {
+		changes = append(changes, remark(v.Node, name+"/others", "the disk also has "+strings.Join(uses, ", ")+"; that is not changed"))
+	}
+	if v.Data.Partition != "" {
+		changes = append(changes, remark(v.Node, name+"/partition", name+" is on a partition, but the new OSD needs a whole empty disk"))
+	}
+	if v.target.osd != nil {
+		changes = append(changes, remark(v.Node, name+"/new", "the new disk has "+osdName(v.target.osd.ID)+" already, so no OSD is created"))
+	}
+	c := engine.Change{Node: v.Node, Path: name + "/record", From: v.UUID, To: v.settings(), Action: engine.Create}
+	c.Text = "save the settings of " + name + " (" + v.settings() + ")"
+	c.Do = o.do(func(o *Op) error { return writeRecord(o, osdRecordName(r.ID), v.osdRecord) })
+	why := v.target.refusal
+	if why == "" && (v.old != nil || len(v.disks.volumesOf(v.UUID)) > 0) {
+		why = v.refusal(v.data, v.old != nil && v.moves())
+	}
+	if why == "" {
+		why = r.whyNoDB(v)
+	}
+	if why != "" {
+		c.Text = "replace " + name
+		return append(changes, forbidden(c, why)), nil
+	}
+	if !v.saved {
+		changes = append(changes, c)
+	}
+	return changes, nil
+}
+
+func (r *OSDReplacement) whereIs(v osdView) string {
+	if disk, why := v.disks.named(v.Data.Name); why == "" {
+		return "; it is " + disk.Dev + " now"
+	}
+	return "; the node does not see it any more"
+}
+
+// keepOldDisk returns why the old disk must stay in the node, or "" if it can be pulled.
+func (v osdView) keepOldDisk() string {
+	uses := v.uses.besideOSD(v.osdRecord)
+	if len(uses) == 0 {
+		return ""
+	}
+	return "do not pull the old disk: it also has " + strings.Join(uses, ", ")
+}
+
+func (r *OSDReplacement) planDrain(o *Op, v osdView) ([]engine.Change, error) {
+	name := osdName(r.ID)
+	switch {
+	case v.old == nil:
+		return nil, nil
+	case !v.moves():
+		c := remark("", name+"/data", "the data cannot move first: "+v.noRoom)
+		c.Note = "it has one copy less until the new OSD is filled"
+		return []engine.Change{c}, nil
+	case v.old.In == 0:
+		return []engine.Change{remark("", name+"/data", name+" is out; it is destroyed when all its data has new copies")}, nil
+	}
+	return []engine.Change{{
+		Text: "mark " + name + " out, and wait until all its data has new copies", Path: name + "/data", From: "in", To: "out",
+		Action: engine.Update, Risk: engine.Medium, Note: "this can take hours", Do: o.do(v.markOut),
+	}}, nil
+}
+
+func (r *OSDReplacement) planDestroy(o *Op, v osdView) ([]engine.Change, error) {
+	if v.old == nil {
+		return nil, nil
+	}
+	return []engine.Change{{
+		Node: v.Node, Text: "stop and destroy " + osdName(r.ID), Path: osdName(r.ID), From: v.UUID, To: "destroyed",
+		Action: engine.Update, Risk: engine.High, Note: "only if all data has enough complete copies on other OSDs then",
+		Do: o.do(func(o *Op) error { return r.destroy(o, v) }),
+	}}, nil
+}
+
+func (r *OSDReplacement) destroy(o *Op, v osdView) error {
+	ceph := cephShell{o, v.cephNode}
+	if err := v.stopAndCheck(o, v.Node, r.checkNewDisks); err != nil {
+		return err
+	}
+	if !v.moves() { // else Ceph marks the OSD out after ten minutes, and fills the other OSDs of the node
+		if err := ceph.change("osd", "add-noout", osdName(r.ID)); err != nil {
+			return err
+		}
+	}
+	m, err := ceph.osdMap()
+	if err != nil {
+		return err
+	}
+	if osd, _ := m.OSD(r.ID); osd.UUID != v.UUID {
+		return errors.New(osdName(r.ID) + " is not the OSD of the plan any more")
+	}
+	if err := v.secondFault(m.Up()); err != nil {
+		return err
+	}
+	return ceph.change("osd", "destroy", strconv.Itoa(r.ID), "--yes-i-really-mean-it")
+}
+
+func (r *OSDReplacement) planErase(o *Op, v osdView) ([]engine.Change, error) {
+	var places []string
+	for _, volume := range v.disks.volumesOf(v.UUID) {
+		place := volume.Kind + " on " + strings.Join(volume.Devices, ", ")
+		if disk, _, found := v.disks.under(volume); found {
+			place = volume.Kind + " on " + v.disks.stableName(disk)
+		}
+		places = append(places, place)
+	}
+	if len(places) == 0 || v.done != "" {
+		return nil, nil
+	}
+	slices.Sort(places)
+	return []engine.Change{{
+		Node: v.Node, Text: "erase the volumes of " + osdName(r.ID) + " (" + strings.Join(places, "; ") + ")", Path: osdName(r.ID) + "/volumes",
+		From: strings.Join(places, "; "), To: "erased", Action: engine.Update, Risk: engine.High,
+		Do: o.do(func(o *Op) error { return r.erase(o, v) }),
+	}}, nil
+}
+
+// erase selects the volumes by the UUID of the OSD, so the names of disks do not matter.
+func (r *OSDReplacement) erase(o *Op, v osdView) error {
+	if v.old != nil {
+		return errors.New(osdName(r.ID) + " is not destroyed yet")
+	}
+	if err := v.checkCopies(o); err != nil {
+		return err
+	}
+	err := o.run(v.Node, nodes.EraseOSD(v.UUID))
+	if !commandFailed(err) {
+		return err
+	}
+	if keep := v.keepOldDisk(); keep != "" {
+		return advise(err, v.Node, "look for errors of the disk with `dmesg -T`, but %s", keep)
+	}
+	return advise(err, v.Node, "if the old disk cannot be written, pull it (%s) and run the command again", v.Data)
+}

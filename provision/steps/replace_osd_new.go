@@ -1,0 +1,352 @@
+package steps
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/copies"
+	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/provision/spec"
+)
+
+// A newDisk is the disk that the user has named for the new OSD.
+type newDisk struct {
+	pve.Disk
+	name     string      // see nodeDisks.stableName; "" if the user has named none
+	osd      *copies.OSD // that it has already
+	creating bool        // a task of an interrupted run creates the OSD
+	refusal  string      // why it cannot be used, and what to do
+}
+
+// free returns whether an OSD can be created on the disk now.
+func (d newDisk) free() bool { return d.name != "" && d.refusal == "" && d.Empty() }
+
+func (r *OSDReplacement) findNewDisk(o *Op, v osdView) (d newDisk, err error) {
+	if r.Disk == "" {
+		return d, nil
+	}
+	if d.Disk, d.refusal = v.disks.named(r.Disk); d.refusal != "" {
+		return d, nil
+	}
+	d.name = v.disks.stableName(d.Disk)
+	tasks, err := ofNode(o, v.Node, pve.RunningTasks)
+	if err != nil {
+		return d, err
+	}
+	d.creating = slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Type == "cephcreateosd" && "/dev/"+string(t.ID) == d.Dev })
+	volumes := v.disks.volumesOn(d.Disk)
+	for _, volume := range volumes {
+		if osd, ours := v.data.WithUUID(volume.UUID); ours && volume.UUID != v.UUID && !slices.Contains(v.Earlier, volume.UUID) {
+			d.osd = &osd
+			return d, nil
+		}
+	}
+	uses := v.uses.of(d.Disk)
+	onlyOld := len(uses) == 1 && len(volumes) == 1 && volumes[0].UUID == v.UUID && v.Data.Partition == "" // it is empty when its turn comes
+	if !d.Empty() && !onlyOld && !d.creating {
+		d.refusal = fmt.Sprintf("the new disk (%s) is not empty: it has %s; name another disk of the node; %s",
+			diskText(d.Disk), cmp.Or(strings.Join(uses, ", "), string(d.Used)), v.disks.emptyDisks())
+		return d, nil
+	}
+	if d.Size.V < v.Data.Bytes-v.Data.Bytes/10 { // disks of the same nominal size differ by some percent
+		d.refusal = fmt.Sprintf("the new disk has %d GB, but the old OSD had %d GB; use a disk of about this size or a larger one",
+			d.Size.V/1e9, v.Data.Bytes/1e9)
+		return d, nil
+	}
+	_, d.refusal = r.createParams(v.osdRecord, v.disks, d.Disk)
+	return d, nil
+}
+
+// checkStillUsable makes the refusal of a disk that was accepted before an error of the view, and so of each step. If the disk was never
+// accepted, planRecord has the refusal, and no step runs.
+func (r *OSDReplacement) checkStillUsable(v osdView) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	why := v.target.refusal
+	switch {
+	case r.accepted == nil && why == "":
+		r.accepted = &v.target.Disk
+		return nil
+	case r.accepted == nil:
+		return nil
+	case why == "" && serialOf(v.target.Disk) == serialOf(*r.accepted) && v.target.WWN == r.accepted.WWN:
+		return nil
+	case why == "":
+		why = r.Disk + " is another disk now (" + diskText(v.target.Disk) + ")"
+	}
+	return advise(errors.New("the new OSD cannot be created any more: "+why), v.Node, "check the disks of the node, and run the command again")
+}
+
+// checkNewDisks reads the node again, and returns an error unless the new OSD runs or can be created. The data can move for hours
+// between the plan and the destruction of the old OSD.
+func (r *OSDReplacement) checkNewDisks(o *Op) error {
+	v, err := r.read(o)
+	if err != nil {
+		return err
+	}
+	if osd := v.target.osd; osd != nil && !osd.Up() {
+		return advise(errors.New(osdName(osd.ID)+" on the new disk is down"), v.Node, "check `journalctl -u %s` on this node", osdUnit(osd.ID))
+	}
+	if why := r.whyNoDB(v); why != "" {
+		return errors.New(why)
+	}
+	return nil
+}
+
+// createParams returns the request for the new OSD, with the names that the disks have now. why says why there is none.
+func (r *OSDReplacement) createParams(record osdRecord, disks nodeDisks, data pve.Disk) (p pve.Params, why string) {
+	p = pve.Params{"dev": data.Dev}
+	addOptional(p, "crush-device-class", record.Class)
+	addOptional(p, "encrypted", record.Encrypted)
+	if record.DB == nil && r.DBDisk != "" {
+		return nil, "the old OSD had no disk for its DB; leave out --db-disk"
+	}
+	var used []string
+	for _, part := range []struct {
+		param  string
+		device *osdDevice
+		minGiB float64
+	}{{"db_dev", record.DB, 1}, {"wal_dev", record.WAL, 0.5}} {
+		if part.device == nil {
+			continue
+		}
+		name, partition := r.placeOf(part.device, record)
+		disk, why := disks.named(name)
+		if why != "" {
+			return nil, fmt.Sprintf("the disk for the DB or WAL (%s) is not there; name a disk for the DB with --db-disk: %s", part.device, why)
+		}
+		if disk.Dev == data.Dev {
+			return nil, "the new disk is also the disk for the DB or WAL; name another"
+		}
+		if slices.Contains(used, disk.Dev+partition) {
+			continue // Proxmox VE refuses one device for both, and Ceph then keeps the WAL in the DB
+		}
+		used = append(used, disk.Dev+partition)
+		p[part.param] = disk.Dev + partition
+		p[part.param+"_size"] = max(math.Floor(float64(part.device.Bytes)/(1<<30)*100)/100, part.minGiB)
+	}
+	return p, ""
+}
+
+func (r *OSDReplacement) planNewFirst(o *Op, v osdView) ([]engine.Change, error) {
+	if v.old == nil || !v.newFirst || v.target.osd != nil {
+		return nil, nil
+	}
+	c := r.newOSD(o, v)
+	c.Note = "first, because " + cmp.Or(v.noRoom, "an earlier run has begun it") + "; it gets another ID"
+	return []engine.Change{c}, nil
+}
+
+func (r *OSDReplacement) planCreate(o *Op, v osdView) ([]engine.Change, error) {
+	if v.done != "" || v.target.refusal != "" || r.Disk == "" {
+		return nil, nil
+	}
+	var changes []engine.Change
+	if v.old != nil || v.placeholder {
+		changes = append(changes, engine.Change{
+			Node: v.Node, Text: "remove the destroyed " + osdName(r.ID) + " from the CRUSH map", Path: osdName(r.ID) + "/id", From: "destroyed", To: "free",
+			Action: engine.Update, Risk: engine.Medium, Do: o.do(func(o *Op) error { return r.freeID(o, v) }),
+		})
+	}
+	if v.target.osd == nil && (v.old == nil || !v.newFirst) {
+		changes = append(changes, r.newOSD(o, v))
+	}
+	return changes, nil
+}
+
+// freeID removes what is left of the destroyed OSD. Proxmox VE gives a new OSD the lowest free ID.
+func (r *OSDReplacement) freeID(o *Op, v osdView) error {
+	ceph := cephShell{o, v.cephNode}
+	// A service that has crashed several times does not start again, also not for a new OSD with its ID.
+	if err := o.run(v.Node, nodes.Change("systemctl", "disable", osdUnit(r.ID))); err != nil {
+		return err
+	}
+	if err := o.run(v.Node, nodes.Change("systemctl", "reset-failed", osdUnit(r.ID))); err != nil && !strings.Contains(stderrOf(err), "not loaded") {
+		return err
+	}
+	m, err := ceph.osdMap()
+	if err != nil {
+		return err
+	}
+	if osd, _ := m.OSD(r.ID); !osd.Destroyed() {
+		return errors.New(osdName(r.ID) + " is not a destroyed OSD")
+	}
+	return ceph.change("osd", "purge", strconv.Itoa(r.ID), "--yes-i-really-mean-it")
+}
+
+func (r *OSDReplacement) newOSD(o *Op, v osdView) engine.Change {
+	return engine.Change{
+		Node: v.Node, Text: "create an OSD on the new disk (" + diskText(v.target.Disk) + "; " + v.settings() + ")", Path: "osd/" + v.target.name,
+		To: v.settings(), Action: engine.Create, Risk: engine.Medium, Do: o.do(func(o *Op) error { return r.create(o, v) }),
+	}
+}
+
+// create finds the disks again by their serial numbers. Proxmox VE refuses a disk that is not empty.
+func (r *OSDReplacement) create(o *Op, v osdView) error {
+	disks, err := o.readDisks(v.Node)
+	if err != nil {
+		return err
+	}
+	disk, why := disks.named(v.target.name)
+	if why != "" {
+		return errors.New(why)
+	}
+	p, why := r.createParams(v.osdRecord, disks, disk)
+	if why != "" {
+		return errors.New(why)
+	}
+	if err := o.start(v.Node, "POST", "/nodes/"+v.Node+"/ceph/osd", p); err != nil {
+		return err
+	}
+	_, err = r.waitForNewOSD(o, v)
+	return err
+}
+
+// waitForNewOSD returns the OSD on the new disk, when it is up and in.
+func (r *OSDReplacement) waitForNewOSD(o *Op, v osdView) (osd copies.OSD, err error) {
+	disks, err := o.readDisks(v.Node)
+	if err != nil {
+		return osd, err
+	}
+	disk, _ := disks.named(v.target.name)
+	volumes := disks.volumesOn(disk)
+	if len(volumes) == 0 {
+		return osd, fmt.Errorf("the new disk %s has no OSD", v.target.name)
+	}
+	err = o.wait("the new OSD to be up and in", cephLimit, func(o *Op) (bool, string, error) {
+		if err := o.interrupted(); err != nil {
+			return false, "", err
+		}
+		m, err := cephShell{o, v.cephNode}.osdMap()
+		osd, _ = m.WithUUID(volumes[0].UUID)
+		return osd.Up() && osd.In == 1, osdName(volumes[0].OSD) + " is down or out", err
+	})
+	return osd, advise(err, v.Node, "check `journalctl -u %s` on this node", osdUnit(volumes[0].OSD))
+}
+
+// replacedByHand returns whether another OSD has the ID, although this command was given no new disk.
+func (r *OSDReplacement) replacedByHand(v osdView) bool {
+	_, exists := v.data.OSD(r.ID)
+	return r.Disk == "" && v.old == nil && exists && !v.placeholder
+}
+
+func (r *OSDReplacement) planFill(o *Op, v osdView) ([]engine.Change, error) {
+	c := engine.Change{Path: osdName(r.ID) + "/record", From: "open", To: "finished", Action: engine.Update}
+	switch {
+	case v.done != "" || v.target.refusal != "":
+		return nil, nil
+	case r.replacedByHand(v):
+		c.Text = "remove the record of an earlier replacement, because another OSD is " + osdName(r.ID) + " now"
+		c.Do = o.do(func(o *Op) error { return o.removeRecord(osdRecordName(r.ID)) })
+	case r.Disk == "":
+		return []engine.Change{remark("", osdName(r.ID)+"/record", "the new OSD is created by a later run with --disk")}, nil
+	default:
+		c.Text = "wait until Ceph has filled the new OSD"
+		c.Note = "this can take hours; Ceph continues if you stop the command then"
+		c.Do = o.do(func(o *Op) error { return r.finish(o, v) })
+	}
+	return []engine.Change{c}, nil
+}
+
+func (r *OSDReplacement) finish(o *Op, v osdView) error {
+	osd, err := r.waitForNewOSD(o, v)
+	if err != nil {
+		return err
+	}
+	v.others = append(slices.Clone(v.others), osd.ID)
+	filled := func(data copies.Cluster) (bool, error) {
+		if len(missingOSDs(data.Map)) > 0 { // the placement groups cannot become clean
+			return data.Serves(osd.ID) && data.Progress().Moving == 0, nil
+		}
+		return data.Progress().Unclean == 0, nil
+	}
+	if err := v.waitForData(o, "Ceph to fill "+osdName(osd.ID), filled); err != nil {
+		return err
+	}
+	return o.removeRecord(osdRecordName(r.ID))
+}
+
+// missingOSDs returns the OSDs that should have data, and are down.
+func missingOSDs(m copies.Map) []int {
+	var ids []int
+	for _, osd := range m.OSDs {
+		if osd.In == 1 && !osd.Up() {
+			ids = append(ids, osd.ID)
+		}
+	}
+	return ids
+}
+
+// Next implements Job.
+func (r *OSDReplacement) Next() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	v := r.last
+	if v.UUID == "" {
+		return nil
+	}
+	if r.replacedByHand(v) {
+		return []string{"`" + r.Again + "` replaces the OSD that is " + osdName(r.ID) + " now"}
+	}
+	var next []string
+	old, gone := v.disks.named(v.Data.Name)
+	if r.Disk == "" || gone == "" && old.Dev != v.target.Dev {
+		next = append(next, cmp.Or(v.keepOldDisk(), "pull the old disk of "+v.Node+" ("+v.Data.String()+")"))
+	}
+	if r.Disk == "" {
+		next = append(next, "put in the new disk, and run `"+r.Again+" --disk SERIAL` with its serial number")
+	} else if edit := fileEditForDisk(r.file, v); edit != "" {
+		next = append(next, edit)
+	}
+	if down := slices.DeleteFunc(missingOSDs(v.data.Map), func(id int) bool { return id == r.ID }); len(down) > 0 {
+		next = append(next, osdNames(down)+" is still down, so some data has too few copies: repair or replace that too")
+	}
+	return next
+}
+
+// Faults implements Job. Each fault ends a replacement.
+func (*OSDReplacement) Faults() []string { return nil }
+
+// fileEditForDisk returns the change that a cluster file needs for the new disk, or "".
+func fileEditForDisk(file *spec.Cluster, v osdView) string {
+	node, listed := file.Node(v.Node)
+	if file.File() == "" || !listed {
+		return ""
+	}
+	old := pve.Disk{Dev: v.Data.Dev, Serial: pve.Text(v.Data.Serial)}
+	if disk, why := v.disks.named(v.Data.Name); why == "" {
+		old = disk
+	}
+	entry := diskEntry(v.target.Disk)
+	where := "in " + file.File() + ", under osds: of node " + v.Node + ", "
+	for _, want := range node.OSDs {
+		if found, _ := want.Choose([]pve.Disk{v.target.Disk}, map[string]bool{}); len(found) > 0 {
+			return "" // the file selects the new disk
+		}
+	}
+	for _, want := range node.OSDs {
+		if found, _ := want.Choose([]pve.Disk{old}, map[string]bool{}); len(found) > 0 && want.Match == nil {
+			return where + "replace `" + entryOf(want) + "` with `" + entry + "`"
+		}
+	}
+	return where + "replace the old disk (" + v.Data.String() + ") with `" + entry + "`"
+}
+
+// diskEntry returns how a cluster file names a disk.
+func diskEntry(d pve.Disk) string {
+	return entryOf(spec.OSD{Dev: d.Dev, ByID: strings.TrimPrefix(d.ByID, byIDFolder)})
+}
+
+func entryOf(o spec.OSD) string {
+	if o.ByID != "" {
+		return "byId: " + o.ByID
+	}
+	return "dev: " + o.Dev
+}

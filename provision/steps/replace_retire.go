@@ -1,0 +1,222 @@
+package steps
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/source/ceph/copies"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// A retirement takes OSDs out of service without the loss of data. `osd replace` and `node remove` share it.
+type retirement struct {
+	cephNode string
+	ids      []int
+	others   []int // OSDs that were up when the command started
+}
+
+const (
+	// roomMargin is the distance to the fill level at which Ceph stops a backfill. CRUSH fills OSDs unevenly.
+	roomMargin = 0.05
+
+	dataEvery   = 5 * time.Second
+	dataLimit   = 30 * 24 * time.Hour // only --timeout ends the wait while data moves
+	stallLimit  = 5 * time.Minute     // placement groups that are not clean, while none of them moves
+	settleLimit = 5 * time.Minute     // peering, and the recovery of the last writes
+)
+
+func newRetirement(cephNode string, ids []int, m copies.Map) retirement {
+	others := slices.DeleteFunc(m.Up(), func(id int) bool { return slices.Contains(ids, id) })
+	return retirement{cephNode: cephNode, ids: ids, others: others}
+}
+
+// whyNoRoom returns why the data of the OSDs cannot move to other OSDs, or "" if it can.
+func (r retirement) whyNoRoom(o *Op, data copies.Cluster) (string, error) {
+	layout, err := cephShell{o, r.cephNode}.layout()
+	if err != nil {
+		return "", err
+	}
+	if pools := copies.Homeless(layout, r.ids); len(pools) > 0 {
+		return "the rule of pool " + strings.Join(pools, ", ") + " has no other place for a copy", nil
+	}
+	if full := data.Progress().TooFull; full > 0 {
+		return engine.Count(full, "placement group") + " cannot move because an OSD is too full", nil
+	}
+	if len(r.stillIn(data.Map)) == 0 {
+		return "", nil // the data moves already, and Ceph reports no lack of room
+	}
+	if fill := cluster.FillWithout(layout, r.ids); fill > layout.BackfillFull-roomMargin {
+		return fmt.Sprintf("other OSDs would be %.0f %% full", 100*fill), nil
+	}
+	return "", nil
+}
+
+func (r retirement) stillIn(m copies.Map) []int {
+	return slices.DeleteFunc(slices.Clone(r.ids), func(id int) bool {
+		osd, exists := m.OSD(id)
+		return !exists || osd.In == 0
+	})
+}
+
+// refusal returns why the OSDs must stay, and what to do; or "". With moves, their data gets new copies first.
+func (r retirement) refusal(data copies.Cluster, moves bool) string {
+	if flags := data.Hindrances(); len(flags) > 0 {
+		return "Ceph has the flag " + strings.Join(flags, ", ") + "; remove it with `ceph osd unset " + flags[0] + "`"
+	}
+	v := data.Without(r.ids, data.Up())
+	switch {
+	case v.Damaged != "":
+		return v.Damaged + "; repair that first, see `ceph health detail`"
+	case v.Lacking != "" && !moves:
+		return v.Lacking + "; " + lackAdvice
+	}
+	return ""
+}
+
+const lackAdvice = "start the OSDs that are down and still work (`ceph osd tree down`), or add an OSD, and wait for the recovery"
+
+// secondFault returns an error if another OSD has failed since the command started.
+func (r retirement) secondFault(running []int) error {
+	lost := slices.DeleteFunc(slices.Clone(r.others), func(id int) bool { return slices.Contains(running, id) })
+	if len(lost) == 0 {
+		return nil
+	}
+	return advise(fmt.Errorf("%s failed while this command ran", osdNames(lost)), "", "check `ceph health detail`, and repair that first")
+}
+
+// markOut makes Ceph move the data of the OSDs.
+func (r retirement) markOut(o *Op) error {
+	ceph := cephShell{o, r.cephNode}
+	m, err := ceph.osdMap()
+	if err != nil {
+		return err
+	}
+	if err := r.secondFault(m.Up()); err != nil {
+		return err
+	}
+	return ceph.change(append([]string{"osd", "out"}, numbers(r.ids)...)...)
+}
+
+// waitUntilEmpty returns when all data of the OSDs has new copies.
+func (r retirement) waitUntilEmpty(o *Op) error {
+	return r.waitForData(o, "the data of "+osdNames(r.ids)+" to move", func(copies.Cluster) (bool, error) {
+		return cephShell{o, r.cephNode}.safeToDestroy(r.ids)
+	})
+}
+
+// waitForData waits as long as Ceph moves data, until done returns true. It stops at a second fault.
+func (r retirement) waitForData(o *Op, what string, done func(copies.Cluster) (bool, error)) error {
+	moved := o.Clock.Now()
+	p := wait.Poll{Clock: o.Clock, What: what, Every: dataEvery, Limit: dataLimit, Again: nodes.Passing}
+	p.Report = func(state string) { o.report.Progress("", "waiting for "+what+": "+state) }
+	return p.Until(o.ctx, func(context.Context) (bool, string, error) {
+		if err := o.interrupted(); err != nil {
+			return false, "", err
+		}
+		data, err := cephShell{o, r.cephNode}.data()
+		if err != nil {
+			return false, "", err
+		}
+		if err := r.secondFault(data.Up()); err != nil {
+			return false, "", err
+		}
+		progress := data.Progress()
+		if finished, err := done(data); err != nil || finished {
+			return finished, "", err
+		}
+		if progress.Moving > 0 {
+			moved = o.Clock.Now()
+		}
+		if o.Clock.Now().Sub(moved) > stallLimit {
+			return false, "", advise(fmt.Errorf("no data has moved for %s: %s", stallLimit, progress), "", "check `ceph health detail`")
+		}
+		return false, progress.String(), nil
+	})
+}
+
+// checkCopies returns nil if all data has enough complete copies on other OSDs that answer. It is the last thing before each command
+// that destroys an OSD or its data, and no flag skips it.
+func (r retirement) checkCopies(o *Op) error {
+	ceph := cephShell{o, r.cephNode}
+	p := wait.Poll{Clock: o.Clock, What: "complete copies on other OSDs", Limit: settleLimit}
+	p.Report = func(state string) { o.report.Progress("", "waiting for "+p.What+": "+state) }
+	return p.Until(o.ctx, func(context.Context) (bool, string, error) {
+		data, err := ceph.data()
+		if err != nil {
+			return false, "", err
+		}
+		if err := r.secondFault(data.Up()); err != nil {
+			return false, "", err
+		}
+		if why := r.refusal(data, false); why != "" {
+			return false, "", errors.New(why)
+		}
+		if why := data.Without(r.ids, data.Up()).Reason(); why != "" {
+			return false, why, nil
+		}
+		answering, err := ceph.answering()
+		if err != nil {
+			return false, "", err
+		}
+		if err := r.secondFault(answering); err != nil {
+			return false, "", err
+		}
+		why := data.Without(r.ids, answering).Reason()
+		return why == "", why, nil
+	})
+}
+
+// stopAndCheck stops the OSDs on their node, and makes checkCopies and the other checks before and after that. If one fails then, it
+// starts those again that were up, because their copies may be needed now.
+func (r retirement) stopAndCheck(o *Op, node string, others ...func(*Op) error) error {
+	check := func() error {
+		err := r.checkCopies(o) // first, because it can wait for minutes
+		for _, other := range others {
+			if err == nil {
+				err = other(o)
+			}
+		}
+		return err
+	}
+	if err := check(); err != nil {
+		return err
+	}
+	ceph := cephShell{o, r.cephNode}
+	before, err := ceph.osdMap()
+	if err != nil {
+		return err
+	}
+	if err = r.stop(o, node); err == nil {
+		err = check()
+	}
+	if err == nil {
+		return nil
+	}
+	for _, id := range r.ids {
+		if slices.Contains(before.Up(), id) && o.ctx.Err() == nil {
+			o.report.Progress(node, "starting "+osdName(id)+" again")
+			err = errors.Join(err, o.run(node, nodes.Change("systemctl", "start", osdUnit(id))))
+		}
+	}
+	return err
+}
+
+func (r retirement) stop(o *Op, node string) error {
+	for _, id := range r.ids {
+		if err := o.run(node, nodes.Change("systemctl", "stop", osdUnit(id))); err != nil {
+			return err
+		}
+	}
+	return o.wait(osdNames(r.ids)+" to be down", answerLimit, func(o *Op) (bool, string, error) {
+		m, err := cephShell{o, r.cephNode}.osdMap()
+		up := slices.DeleteFunc(m.Up(), func(id int) bool { return !slices.Contains(r.ids, id) })
+		return len(up) == 0, osdNames(up) + " is up", err
+	})
+}

@@ -1,0 +1,229 @@
+package steps
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/packaging"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// exporter installs quorate with its API token and its Ceph user, on one node after the other. An exporter that does not start ends
+// the step, so a faulty version reaches only one node. The step also writes the list of targets for Prometheus.
+func exporter(e *Env) engine.Step {
+	m := e.want().Monitoring
+	s := engine.Step{
+		Name:   "exporter",
+		Title:  "program, API token and service on every node",
+		Needs:  []string{"monitoring", "ceph-mgrs"},
+		Unused: !m.Exporter.Install && m.Cephx.Name == "" && m.Targets == "",
+		Plan:   e.plan((*Op).planExporters),
+	}
+	if m.Exporter.Install {
+		hint := "check `journalctl -u " + exporterUnit + "` on "
+		s.Wait = e.waitUntilNone("the exporter to run on all nodes", answerLimit, hint, (*Op).exportersDown)
+	}
+	return s
+}
+
+const (
+	exporterUnit  = "quorate" // also the name of the Debian package
+	exporterToken = "/etc/quorate/pve-token"
+
+	programPath  = "/usr/local/bin/quorate"
+	packagedPath = packaging.PackagedProgram
+	unitPath     = "/etc/systemd/system/quorate.service"
+	dropInPath   = "/etc/systemd/system/quorate.service.d/cluster.conf"
+
+	// The Debian package is uploaded to packageUpload, and moved to packagePath after its installation.
+	packageUpload = "/var/cache/quorate/upload/quorate.deb"
+	packagePath   = "/var/cache/quorate/quorate.deb"
+
+	// header is the first line of files that quorate can remove.
+	header = "# Written by `quorate provision apply`.\n"
+
+	// Default values of `quorate serve`.
+	servePort    = 9921
+	serveUser    = "client.quorate"
+	serveKeyring = "/etc/ceph/ceph.client.quorate.keyring"
+)
+
+// exportersDown lists the nodes on which the exporter does not run.
+func (o *Op) exportersDown() ([]string, error) {
+	return onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
+		if active, err := o.isActive(node, exporterUnit); err != nil || active {
+			return nil, err
+		}
+		return []string{node}, nil
+	})
+}
+
+// An exporterInstall is what the service of the exporter needs on every node.
+type exporterInstall struct {
+	files  []file
+	token  string // "" if it does not exist yet
+	rotate bool   // the step before creates the token again
+
+	security security
+}
+
+func (o *Op) readExporterInstall() (want exporterInstall, err error) {
+	if want.rotate, err = o.tokenToRotate(); err != nil {
+		return want, err
+	}
+	if want.security, err = o.readSecurity(); err != nil {
+		return want, err
+	}
+	if want.files, err = o.exporterFiles(want.security.on); err != nil {
+		return want, err
+	}
+	want.token, err = o.knownToken()
+	return want, err
+}
+
+func (o *Op) planExporters() (changes []engine.Change, err error) {
+	m := o.want().Monitoring
+	var want exporterInstall
+	if m.Exporter.Install {
+		if want, err = o.readExporterInstall(); err != nil {
+			return nil, err
+		}
+		if changes, err = o.planSecrets(want.security); err != nil {
+			return nil, err
+		}
+		ca, err := o.planCA(want.security)
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, ca...)
+	}
+	keyring := ""
+	if m.Cephx.Name != "" {
+		if keyring, err = o.cephKeyring(); err != nil {
+			return nil, err
+		}
+		if keyring == "" {
+			changes = append(changes, o.planCephUser())
+		}
+		keyType, err := o.planKeyType(keyring)
+		if err != nil {
+			return nil, err
+		}
+		changes = append(changes, keyType...)
+	}
+	ofNodes, err := onNodes(o, o.names(), func(o *Op, node string) ([]engine.Change, error) {
+		key, err := o.planKeyring(node, keyring)
+		if err != nil || !m.Exporter.Install {
+			return key, err
+		}
+		service, err := o.planExporter(node, want)
+		return append(key, service...), err
+	})
+	if err != nil {
+		return nil, err
+	}
+	targets, err := o.planTargets()
+	if err != nil {
+		return nil, err
+	}
+	nodesChange := len(ofNodes) > 0
+	return slices.Concat(changes, ofNodes, o.planOpening(want.security, nodesChange), o.unlimitedCANote(want.security, nodesChange), targets), nil
+}
+
+// replace plans the change of a file. have is its old content or sum, or "".
+func (e *Env) replace(node, text, path, have, to string, do func(*Op) error) engine.Change {
+	c := engine.Change{Node: node, Text: text, Path: path, To: to, Action: engine.Create, Do: e.do(do)}
+	if have != "" {
+		c.From = "another"
+		c.Action = engine.Update
+	}
+	return c
+}
+
+// planExporter plans the files and the service of one node.
+func (o *Op) planExporter(node string, want exporterInstall) ([]engine.Change, error) {
+	active, err := o.isActive(node, exporterUnit)
+	if err != nil {
+		return nil, err
+	}
+	// An interrupted upgrade leaves the exporter stopped, and the next run starts it with all new files.
+	var stop []nodes.Command
+	if active {
+		stop = []nodes.Command{nodes.Change("systemctl", "stop", exporterUnit)}
+	}
+	// An exporter whose flags name the certificate does not start without it. The installation of the package starts it.
+	before, after, err := o.planCertificate(node, want.security, stop)
+	if err != nil {
+		return nil, err
+	}
+	files, err := o.planExporterFiles(node, want.files, stop)
+	if err != nil {
+		return nil, err
+	}
+	changes := slices.Concat(before, files, after)
+	have, err := o.readFile(node, exporterToken)
+	if err != nil {
+		return nil, err
+	}
+	isNew := want.token == "" && have == "" || want.rotate // an earlier step creates the token
+	if isNew || want.token != "" && have != want.token {
+		to := "as in " + o.want().Monitoring.Token.SecretOut
+		write := func(o *Op) error { return o.writeToken(node, stop) }
+		changes = append(changes, o.replace(node, "write the API token to "+exporterToken, "token"+exporterToken, have, to, write))
+	}
+	if !active || len(changes) > 0 {
+		changes = append(changes, engine.Change{
+			Node: node, Text: "start the service " + exporterUnit, Path: "service/" + exporterUnit, To: "running", Action: engine.Create,
+			Do: o.do(func(o *Op) error { return o.run(node, nodes.StartService(exporterUnit)...) }),
+		})
+	}
+	return changes, nil
+}
+
+// writeToken copies the saved token to a node, after the commands that stop the exporter.
+func (o *Op) writeToken(node string, stop []nodes.Command) error {
+	path := o.want().Monitoring.Token.SecretOut
+	token, err := o.knownToken()
+	if err != nil {
+		return err
+	}
+	if token == "" {
+		return advise(fmt.Errorf("neither %s nor a node has the secret of the API token", path), node, "create a new secret with --rotate-token")
+	}
+	if err := o.run(node, stop...); err != nil {
+		return err
+	}
+	return o.run(node, nodes.WriteFile(exporterToken, "0600", []byte(token)))
+}
+
+// planTargets plans the list of targets on this machine.
+func (e *Env) planTargets() ([]engine.Change, error) {
+	path := e.want().Monitoring.Targets
+	if path == "" {
+		return nil, nil
+	}
+	want := e.targets()
+	have, err := e.localFile(path)
+	if err != nil || have == want {
+		return nil, err
+	}
+	to := fmt.Sprintf("%d targets", len(e.names()))
+	write := func(*Op) error { return e.Files.Write(path, []byte(want), 0o644) }
+	return []engine.Change{e.replace("", "write the list of "+to+" for Prometheus to "+path, "targets/"+path, have, to, write)}, nil
+}
+
+// targets returns the file for file_sd_configs of Prometheus. The targets are host names, because the alerts show them.
+func (e *Env) targets() string {
+	type group struct {
+		Targets []string          `json:"targets"`
+		Labels  map[string]string `json:"labels"`
+	}
+	g := group{Labels: map[string]string{"cluster": e.name()}}
+	for _, n := range e.names() {
+		g.Targets = append(g.Targets, fmt.Sprintf("%s:%d", n, e.want().Monitoring.Exporter.Port))
+	}
+	b, _ := json.MarshalIndent([]group{g}, "", "  ") // there are only strings, so this cannot fail
+	return string(b) + "\n"
+}

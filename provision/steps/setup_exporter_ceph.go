@@ -1,0 +1,118 @@
+package steps
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/source/ceph/cephconf"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// cephCaps are the rights of the exporter's Ceph user. With fewer rights, commands to managers hang.
+var cephCaps = []string{"mon", "allow r", "mgr", "allow r"}
+
+// cephKeyring returns the keyring of the exporter's Ceph user, or "" if the user does not exist yet.
+func (o *Op) cephKeyring() (string, error) {
+	node, monitors, err := o.cephNode()
+	if err != nil || len(monitors) == 0 {
+		return "", err
+	}
+	return o.cephKeyringAt(node)
+}
+
+// cephKeyringAt is cephKeyring from a node that has Ceph.
+func (o *Op) cephKeyringAt(node string) (string, error) {
+	keyring, err := o.output(node, nodes.ShowCephClient(o.want().Monitoring.Cephx.Name))
+	if exitedWith(err, 2) { // the user does not exist
+		return "", nil
+	}
+	o.Redact.Add(keyOf(keyring))
+	return keyring, err
+}
+
+func (e *Env) planCephUser() engine.Change {
+	name := e.want().Monitoring.Cephx.Name
+	caps := strings.Join(cephCaps, " ")
+	return engine.Change{
+		Text: fmt.Sprintf("create the Ceph user %s (%s)", name, caps), Path: "cephx/" + name, To: caps, Action: engine.Create,
+		Do: e.do(func(o *Op) error {
+			if _, err := o.createCephUser(); err != nil {
+				return err
+			}
+			return o.rotateOldKey() // an updated cluster still creates keys of the old type
+		}),
+	}
+}
+
+// createCephUser returns the keyring of the exporter's Ceph user. It creates the user if it does not exist.
+func (o *Op) createCephUser() (string, error) {
+	keyring, err := o.runOnCeph(nodes.CreateCephClient(o.want().Monitoring.Cephx.Name, cephCaps...))
+	o.Redact.Add(keyOf(keyring))
+	return keyring, err
+}
+
+// planKeyring plans the keyring of the exporter on a node. keyring is "" if the Ceph user does not exist yet.
+func (o *Op) planKeyring(node, keyring string) ([]engine.Change, error) {
+	want := o.want().Monitoring.Cephx
+	if want.Name == "" {
+		return nil, nil
+	}
+	have, err := o.readFile(node, want.Keyring)
+	if err != nil {
+		return nil, err
+	}
+	o.Redact.Add(keyOf(have))
+	if keyring != "" && keyOf(have) == keyOf(keyring) {
+		return nil, nil
+	}
+	text := "write the key of " + want.Name + " to " + want.Keyring
+	c := o.replace(node, text, "keyring"+want.Keyring, have, "key of "+want.Name, func(o *Op) error { return o.writeKeyring(node) })
+	if cephconf.TypeOf(keyOf(keyring)) == cephconf.AES256K {
+		c.Note, err = o.oldLibrados(node)
+	}
+	return []engine.Change{c}, err
+}
+
+// writeKeyring writes the key that Ceph has to a node. An exporter that runs with another key is restarted: it keeps its key, and it can
+// still have a librados from before an update. After an interruption it is stopped, and the next run starts it.
+func (o *Op) writeKeyring(node string) error {
+	m := o.want().Monitoring
+	keyring, err := o.createCephUser()
+	if err != nil {
+		return err
+	}
+	have, err := o.readFile(node, m.Cephx.Keyring)
+	if err != nil {
+		return err
+	}
+	o.Redact.Add(keyOf(have))
+	if have != "" && keyOf(have) == keyOf(keyring) {
+		return nil
+	}
+	write := nodes.WriteFile(m.Cephx.Keyring, "0600", []byte(keyring))
+	if have == "" || !m.Exporter.Install {
+		return o.run(node, write)
+	}
+	active, err := o.isActive(node, exporterUnit)
+	if err != nil {
+		return err
+	}
+	if !active {
+		return o.run(node, write)
+	}
+	if err := o.run(node, nodes.Change("systemctl", "stop", exporterUnit), write); err != nil {
+		return err
+	}
+	return o.run(node, nodes.StartService(exporterUnit)...)
+}
+
+// keyOf returns the key in a keyring, or "".
+func keyOf(keyring string) string {
+	for line := range strings.Lines(keyring) {
+		if name, key, ok := strings.Cut(line, "="); ok && strings.TrimSpace(name) == "key" {
+			return strings.TrimSpace(key)
+		}
+	}
+	return ""
+}

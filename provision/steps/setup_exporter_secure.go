@@ -1,0 +1,201 @@
+package steps
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/packaging"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// security is what the cluster has of `quorate setup --secure`.
+type security struct {
+	on       bool           // after this run
+	stored   []string       // the files of the cluster that exist
+	secrets  secure.Secrets // empty if they do not exist yet
+	password string         // "" if it does not exist yet
+	ownTLS   []string       // nodes with a web configuration of the user
+}
+
+// IsSecure reports whether the exporters require TLS and a login after this run.
+func (e *Env) IsSecure(ctx context.Context) (bool, error) {
+	s, err := (&Op{Env: e, ctx: ctx}).readSecurity()
+	return s.on, err
+}
+
+// readSecurity takes a cluster for secure if it has the secrets, or if one node uses them. So only --no-secure opens the exporters,
+// and not a file that was lost.
+func (o *Op) readSecurity() (s security, err error) {
+	secrets, err := o.readClusterFile(secure.SecretsFile)
+	if err != nil {
+		return s, err
+	}
+	password, err := o.readClusterFile(secure.PasswordFile)
+	if err != nil {
+		return s, err
+	}
+	o.Redact.Add(password)
+	if secrets != "" {
+		s.stored = append(s.stored, secure.SecretsFile)
+	}
+	if password != "" {
+		s.stored = append(s.stored, secure.PasswordFile)
+	}
+	secured, err := o.nodesWith(dropInPath, func(text string) bool { return strings.Contains(text, secure.Flag) })
+	if err != nil {
+		return s, err
+	}
+	if s.ownTLS, err = o.nodesWith(packaging.FlagsFile, webConfigFlag.MatchString); err != nil {
+		return s, err
+	}
+	s.on = secrets != "" || len(secured) > 0
+	if o.Secure != nil {
+		s.on = *o.Secure
+	}
+	if s.on && secrets != "" {
+		if s.secrets, err = secure.ParseSecrets(secrets); err != nil {
+			return s, advise(err, "", "remove the file, and run `quorate setup --secure` to make new certificates")
+		}
+		o.Redact.Add(s.secrets.Login)
+		o.Redact.Add(s.secrets.CAKey)
+	}
+	if s.on && password != "" {
+		s.password, err = secure.ParsePassword([]byte(password))
+	}
+	return s, err
+}
+
+// nodesWith returns the nodes on which the content of a file matches.
+func (o *Op) nodesWith(path string, matches func(text string) bool) ([]string, error) {
+	return onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
+		text, err := o.readFile(node, path)
+		if err != nil || !matches(text) {
+			return nil, err
+		}
+		return []string{node}, nil
+	})
+}
+
+// planSecrets plans the CA and the password of the cluster.
+func (o *Op) planSecrets(s security) (changes []engine.Change, err error) {
+	if !s.on {
+		return nil, nil
+	}
+	if len(s.ownTLS) > 0 {
+		c := engine.Change{Node: s.ownTLS[0], Path: "secure", To: "on", Text: "turn on TLS and the login"}
+		return []engine.Change{forbidden(c, "the exporter has your own web configuration: remove --web.config.file from "+
+			packaging.FlagsFile+" on "+strings.Join(s.ownTLS, ", ")+", or use --no-secure")}, nil
+	}
+	if o.SomeNodes && (s.secrets.CA == "" || s.password == "") {
+		c := engine.Change{Path: "secure", To: "on", Text: "create a new CA and password"}
+		return []engine.Change{forbidden(c, "all nodes need them: run `quorate setup` without --nodes")}, nil
+	}
+	create := func(path, text string, content func(*Op) ([]byte, error)) engine.Change {
+		return engine.Change{Text: text + " in " + path, Path: "files" + path, To: "exists", Action: engine.Create, Do: o.do(func(o *Op) error {
+			data, err := content(o)
+			if err != nil {
+				return err
+			}
+			return o.writeClusterFile(path, data)
+		})}
+	}
+	if s.password == "" {
+		changes = append(changes, create(secure.PasswordFile, "create a password for the user "+secure.User, func(o *Op) ([]byte, error) {
+			password := secure.NewPassword()
+			o.Redact.Add(password)
+			return []byte(password + "\n"), nil
+		}))
+	}
+	if s.secrets.CA == "" {
+		changes = append(changes, create(secure.SecretsFile, "create a CA for the exporters", func(o *Op) ([]byte, error) {
+			secrets, err := secure.NewSecrets(o.name(), o.certificateOwners(), o.Clock.Now())
+			o.Redact.Add(secrets.Login)
+			o.Redact.Add(secrets.CAKey)
+			return secrets.Text(), err
+		}))
+	}
+	return changes, nil
+}
+
+// planCertificate plans the files of one node: their creation before the flags of the exporter change, or their removal after it.
+func (o *Op) planCertificate(node string, s security, stop []nodes.Command) (before, after []engine.Change, err error) {
+	found, err := o.existing(node, secure.Paths()...)
+	if err != nil || !s.on && len(found) == 0 {
+		return nil, nil, err
+	}
+	const path = "files" + secure.Dir
+	if !s.on {
+		remove := func(o *Op) error { return o.run(node, append(slices.Clone(stop), nodes.RemoveTree(secure.Dir))...) }
+		return nil, []engine.Change{o.remove(node, path, "the certificate and the login of the exporter", remove)}, nil
+	}
+	outdated, err := o.outdatedSecureFiles(node, s)
+	if err != nil || len(outdated) == 0 {
+		return nil, nil, err
+	}
+	write := func(o *Op) error { return o.writeCertificate(node) }
+	return []engine.Change{o.replace(node, "write the certificate and the login of the exporter to "+secure.Dir, path, strings.Join(found, " "), "current", write)}, nil, nil
+}
+
+// outdatedSecureFiles lists the files in secure.Dir that a node must get.
+func (o *Op) outdatedSecureFiles(node string, s security) (paths []string, err error) {
+	if s.secrets.CA == "" {
+		return secure.Paths(), nil
+	}
+	have := map[string]string{}
+	for _, path := range secure.Paths() {
+		if have[path], err = o.readFile(node, path); err != nil {
+			return nil, err
+		}
+	}
+	return s.secrets.Outdated(have, o.certificateOwner(node), s.password, o.Clock.Now()), nil
+}
+
+// writeCertificate reads the secrets again, because an earlier change can have created them. A valid certificate stays, because the
+// user's clients may not trust a new CA yet. The exporter is not stopped: it reads these files again by itself.
+func (o *Op) writeCertificate(node string) error {
+	s, err := o.readSecurity()
+	if err != nil {
+		return err
+	}
+	if s.secrets.CA == "" || s.password == "" {
+		return advise(errors.New("the cluster has no CA or no password for the exporters"), node, "run `quorate setup --secure` without --nodes")
+	}
+	outdated, err := o.outdatedSecureFiles(node, s)
+	if err != nil {
+		return err
+	}
+	files, err := s.secrets.Files(o.certificateOwner(node), s.password, o.Clock.Now())
+	if err != nil {
+		return err
+	}
+	files = slices.DeleteFunc(files, func(f secure.File) bool { return !slices.Contains(outdated, f.Path) })
+	return o.replaceFiles(node, files...)
+}
+
+// planOpening says that the exporters have no login, and removes the secrets after the nodes have stopped using them.
+func (o *Op) planOpening(s security, nodesChange bool) (changes []engine.Change) {
+	if s.on || !o.want().Monitoring.Exporter.Install {
+		return nil
+	}
+	if o.Secure != nil && len(s.stored) > 0 {
+		changes = append(changes, o.remove("", "files"+secure.SecretsFile, "the CA and the password of the exporters", func(o *Op) error {
+			m, err := o.cluster()
+			if err != nil {
+				return err
+			}
+			return o.run(m.Node, nodes.RemoveFile(s.stored...))
+		}))
+	}
+	if nodesChange && len(s.ownTLS) < len(o.names()) {
+		changes = append(changes, engine.Change{
+			Path: "secure", Action: engine.Noop,
+			Text: "the status page and the metrics are open: each machine that reaches a node can read the names and states of nodes, guests and disks",
+			Note: "`quorate setup --secure` turns on TLS and a login",
+		})
+	}
+	return changes
+}

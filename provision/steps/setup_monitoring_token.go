@@ -1,0 +1,246 @@
+package steps
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	proxmox "github.com/luthermonson/go-proxmox"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// tokenOf returns the token with an ID, or nil.
+func tokenOf(u pve.User, id string) *pve.Token {
+	if i := slices.IndexFunc(u.Tokens, func(t pve.Token) bool { return t.ID == id }); i >= 0 {
+		return &u.Tokens[i]
+	}
+	return nil
+}
+
+// tokenID returns the full name of the token of the exporter: USER@REALM!ID.
+func (e *Env) tokenID() string { return e.want().Monitoring.User + "!" + e.want().Monitoring.Token.ID }
+
+// tokenPath returns the path of that token in the API.
+func (e *Env) tokenPath() string {
+	m := e.want().Monitoring
+	return "/access/users/" + url.PathEscape(m.User) + "/token/" + url.PathEscape(m.Token.ID)
+}
+
+// unsaved is a file that exists while the token is created. If it is found later, the secret was lost.
+func (e *Env) unsaved() string { return e.want().Monitoring.Token.SecretOut + ".pending" }
+
+// tokenToRotate returns whether this run must still create the token again: with --rotate-token, or if less than a third of its
+// lifetime is left.
+func (o *Op) tokenToRotate() (bool, error) {
+	if rotated := o.rotated.Load(); rotated || o.RotateToken {
+		return !rotated, nil
+	}
+	user, err := o.readAccount()
+	if err != nil {
+		return false, err
+	}
+	old := tokenOf(user, o.want().Monitoring.Token.ID)
+	if old == nil || old.Expire.V == 0 {
+		return false, nil
+	}
+	options, err := from(o, "", pve.ClusterOptions().ByName)
+	if err != nil {
+		return false, err
+	}
+	now := o.Clock.Now()
+	lifetime := max(0, options[""].TokenExpiry(now)-now.Unix())
+	return old.Expire.V-now.Unix() < lifetime/3, nil
+}
+
+// planToken plans the token of the exporter. old is nil if it does not exist.
+func (o *Op) planToken(acl []proxmox.ACL, old *pve.Token) ([]engine.Change, error) {
+	want := o.want().Monitoring.Token
+	options, err := from(o, "", pve.ClusterOptions().ByName)
+	if err != nil {
+		return nil, err
+	}
+	saved, err := o.localFile(want.SecretOut)
+	if err != nil {
+		return nil, err
+	}
+	if old == nil {
+		return []engine.Change{o.planNewToken(options[""])}, nil
+	}
+	rotate, err := o.tokenToRotate()
+	if err != nil {
+		return nil, err
+	}
+	if !rotate && saved == "" {
+		pending, err := o.localFile(o.unsaved())
+		if err != nil {
+			return nil, err
+		}
+		rotate = pending != ""
+	}
+	id := o.tokenID()
+	switch {
+	case rotate:
+		expiry := options[""].TokenExpiry(o.Clock.Now())
+		return []engine.Change{{
+			Text: "create the API token " + id + " again and save the new secret in " + want.SecretOut, Path: "token/" + id,
+			From: "another secret", To: "new secret to " + want.SecretOut, Action: engine.Update, Risk: engine.Low,
+			Do: o.do(func(o *Op) error { return o.rotateToken(acl, *old, expiry) }),
+		}}, nil
+	case saved == "":
+		installed, err := o.knownToken()
+		if err != nil {
+			return nil, err
+		}
+		c := engine.Change{
+			Text: "the API token " + id + " exists, but its secret is not in " + want.SecretOut, Path: "token/" + id,
+			From: "exists", Action: engine.Noop, Note: "create a new secret with --rotate-token",
+		}
+		if installed != "" {
+			c.Note = "the exporters get it from a node; if you need it in this file, create a new one with --rotate-token"
+			return []engine.Change{c}, nil
+		}
+		lacking, err := o.exportersWithoutToken()
+		if len(lacking) > 0 {
+			c.Text = "write the API token " + id + " to " + strings.Join(lacking, ", ")
+			c = forbidden(c, "neither "+want.SecretOut+" nor a node has its secret; create a new one with --rotate-token")
+		}
+		return []engine.Change{c}, err
+	}
+	return nil, nil
+}
+
+// exportersWithoutToken lists the nodes that are to have an exporter, and have no file with a token.
+func (o *Op) exportersWithoutToken() ([]string, error) {
+	if !o.want().Monitoring.Exporter.Install {
+		return nil, nil
+	}
+	return onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
+		if text, err := o.readFile(node, exporterToken); err != nil || text != "" {
+			return nil, err
+		}
+		return []string{node}, nil
+	})
+}
+
+func (e *Env) planNewToken(options pve.Options) engine.Change {
+	want := e.want().Monitoring.Token
+	c := engine.Change{Path: "token/" + e.tokenID(), Text: "create the API token " + e.tokenID()}
+	if !want.PrivSep && options.TokenPolicy["require-privilege-separation"] == "1" {
+		c.To = "exists"
+		c.Text += " with all rights of its user"
+		return forbidden(c, "the token policy of the cluster requires privilege separation: set privsep: true")
+	}
+	expiry := options.TokenExpiry(e.Clock.Now())
+	c.Action = engine.Create
+	c.To = "secret to " + want.SecretOut
+	c.Text += " and save its secret in " + want.SecretOut
+	c.Do = e.do(func(o *Op) error {
+		return o.createToken(pve.Params{"privsep": want.PrivSep, "comment": tokenComment}, expiry)
+	})
+	return c
+}
+
+// rotateToken creates a token again, with the settings and the rights of the old one.
+func (o *Op) rotateToken(acl []proxmox.ACL, old pve.Token, expiry int64) error {
+	if err := o.send("", "DELETE", o.tokenPath(), nil); err != nil {
+		return err
+	}
+	p := pve.Params{"privsep": old.PrivSep.V || o.want().Monitoring.Token.PrivSep} // a policy can require it
+	addOptional(p, "comment", old.Comment)
+	if expiry == 0 && old.Expire.V > o.Clock.Now().Unix() {
+		expiry = old.Expire.V
+	}
+	if err := o.createToken(p, expiry); err != nil {
+		return err
+	}
+	for _, r := range acl { // Proxmox VE removes them together with the token
+		if r.UGID != o.tokenID() {
+			continue
+		}
+		right := pve.Params{"path": r.Path, "roles": r.RoleID, "tokens": r.UGID, "propagate": bool(r.Propagate)}
+		if err := o.send("", "PUT", "/access/acl", right); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// createToken creates the token and saves its secret. expiry is in seconds since 1970, or 0.
+func (o *Op) createToken(p pve.Params, expiry int64) error {
+	addOptional(p, "expire", expiry)
+	if err := o.Files.Write(o.unsaved(), []byte("the API token is being created\n"), 0o600); err != nil {
+		return err
+	}
+	type newToken struct {
+		Value string `json:"value"`
+	}
+	reply, err := call[newToken](o, "", "POST", o.tokenPath(), p)
+	if err != nil {
+		return err
+	}
+	o.Redact.Add(reply.Value)
+	o.rotated.Store(true)
+	if err := o.Files.Write(o.want().Monitoring.Token.SecretOut, []byte(o.tokenID()+"="+reply.Value+"\n"), 0o600); err != nil {
+		return err
+	}
+	return o.Files.Remove(o.unsaved())
+}
+
+// knownToken returns the token with its secret, or "". It is in a file on this machine, or on the nodes that have an exporter. If
+// these differ, because a run on another machine has created the token again, it returns the one that Proxmox VE has.
+func (o *Op) knownToken() (string, error) {
+	local, err := o.localFile(o.want().Monitoring.Token.SecretOut)
+	if err != nil {
+		return "", err
+	}
+	var installed []string
+	if o.want().Monitoring.Exporter.Install {
+		installed, err = onNodes(o, o.names(), func(o *Op, node string) ([]string, error) {
+			text, err := o.readFile(node, exporterToken)
+			return []string{text}, err
+		})
+		if err != nil {
+			return "", err
+		}
+	}
+	var candidates []string
+	if local != "" {
+		candidates = append(candidates, local)
+	}
+	for _, text := range installed {
+		if strings.HasPrefix(text, o.tokenID()+"=") && !slices.Contains(candidates, text) {
+			candidates = append(candidates, text)
+		}
+	}
+	for _, text := range candidates {
+		o.Redact.Add(secretOf(text))
+	}
+	if len(candidates) == 0 {
+		return "", nil
+	}
+	if len(candidates) == 1 {
+		return candidates[0], nil
+	}
+	m, err := o.cluster()
+	if err != nil {
+		return "", err
+	}
+	for _, text := range candidates {
+		switch err := o.run(m.Node, nodes.HasToken(o.tokenID(), secretOf(text))); {
+		case err == nil:
+			return text, nil
+		case !exitedWith(err, 1) && !nodes.MissingInCluster(err):
+			return "", err
+		}
+	}
+	return candidates[0], nil
+}
+
+// secretOf returns the secret in the text of a token file.
+func secretOf(token string) string {
+	_, secret, _ := strings.Cut(strings.TrimSpace(token), "=")
+	return secret
+}

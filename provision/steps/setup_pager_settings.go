@@ -1,0 +1,123 @@
+package steps
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// readPagerInputs reads what the cluster knows for its pagers: its size, the settings, and the user's changes of the alerts.
+func (o *Op) readPagerInputs(c *pager.Config) (err error) {
+	if c.Members, err = o.cluster(); err != nil {
+		return err
+	}
+	guests, err := read[[]pve.Resource](o, "", "/cluster/resources")
+	if err != nil {
+		return err
+	}
+	for _, g := range guests {
+		if g.Type == "qemu" || g.Type == "lxc" {
+			c.Guests++
+		}
+	}
+	c.Guests = max(c.Guests, len(o.want().Guests))
+	stored, err := o.storedPagerSettings()
+	if err != nil {
+		return err
+	}
+	if c.Settings, err = stored.With(pager.SettingFlags(o.Pager), o.Files.Read); err != nil {
+		return err
+	}
+	for _, secret := range append(stored.Secrets(), c.Settings.Secrets()...) {
+		o.Redact.Add(secret)
+	}
+	text, err := o.sharedFile(c.Members.Node, alertconfig.Path)
+	if err != nil {
+		return err
+	}
+	c.Alerts, err = alertconfig.Parse([]byte(text))
+	return err
+}
+
+func (o *Op) storedPagerSettings() (pager.Settings, error) {
+	text, err := o.readClusterFile(pager.SettingsFile)
+	if err != nil {
+		return pager.Settings{}, err
+	}
+	return pager.ParseSettings(text)
+}
+
+// planPagerSettings stores the settings before a pager gets them, so that the run after an interrupted one needs no flags.
+func (o *Op) planPagerSettings(want pager.Settings) ([]engine.Change, error) {
+	stored, err := o.storedPagerSettings()
+	if err != nil || stored == want {
+		return nil, err
+	}
+	return []engine.Change{{
+		Text: "save the settings of the pager in " + pager.SettingsFile, Path: "files" + pager.SettingsFile, To: "the flags", Action: engine.Create,
+		Do: o.do(func(o *Op) error { return o.writeClusterFile(pager.SettingsFile, want.Text()) }),
+	}}, nil
+}
+
+// pagerDisk reads how much room the pager of a node has.
+func (o *Op) pagerDisk(node string) (d pager.Disk, err error) {
+	text, err := o.output(node, nodes.Query("df", "--block-size=1", "--output=avail", "/var/lib"))
+	if err != nil {
+		return d, err
+	}
+	_, free, _ := strings.Cut(text, "\n")
+	if d.Free, err = strconv.ParseInt(strings.TrimSpace(free), 10, 64); err != nil {
+		return d, fmt.Errorf("df on %s prints no free space: %q", node, text)
+	}
+	d.Free = max(d.Free, 1) // a full disk is not an unknown one
+	// The directory is missing on a new pager, and Prometheus can remove a file while du runs.
+	text, err = o.output(node, nodes.Query("du", "--summarize", "--block-size=1", pager.DataDir))
+	if err != nil && !strings.Contains(stderrOf(err), noSuchFile) {
+		return d, err
+	}
+	if used, _, found := strings.Cut(text, "\t"); found {
+		if d.Used, err = strconv.ParseInt(used, 10, 64); err != nil {
+			return d, fmt.Errorf("du on %s prints no size: %q", node, text)
+		}
+	}
+	unit, err := o.readFile(node, pager.PrometheusUnitFile)
+	d.Limit = pager.InstalledDiskLimit(unit)
+	return d, err
+}
+
+// limitNotes returns the limits of a pager, and what the user must know about them.
+func limitNotes(c pager.Config, n pager.Node) []engine.Change {
+	limits := c.Limits(n.Disk)
+	note := engine.Change{Node: n.Name, Path: "limits", Action: engine.Noop, Text: limits.String()}
+	switch lacking := pager.Lacking(limits.Kept()); {
+	case !n.Disk.Fits(limits.Disk):
+		note.Note = fmt.Sprintf("the root disk has only %s free, so the data can fill it: make room, or lower --disk-limit", pve.Size(n.Disk.Free))
+	case len(lacking) > 0:
+		note.Note = "this is too short for the alerts " + strings.Join(lacking, ", ") + ": raise --disk-limit or --retention of `quorate pager install`"
+	case limits.Kept() < time.Duration(limits.Retention):
+		note.Note = "to keep more, raise --disk-limit of `quorate pager install`"
+	}
+	return []engine.Change{note}
+}
+
+// contentNotes says what the pagers leave out, and what the user has changed.
+func contentNotes(c pager.Config) (notes []engine.Change) {
+	if c.Limits(pager.Disk{}).Lean {
+		notes = append(notes, engine.Change{
+			Path: "series", Action: engine.Noop,
+			Text: "the cluster is large, so the pagers store only the metrics that a rule, a dashboard or a command reads",
+			Note: "`quorate pager install --keep-all-series` also stores the others, such as smartctl_*",
+		})
+	}
+	if summary := c.Alerts.Summary(); summary != "" {
+		notes = append(notes, engine.Change{Path: "alerts", Action: engine.Noop, Text: alertconfig.Path + " " + summary})
+	}
+	return notes
+}

@@ -1,0 +1,68 @@
+package steps
+
+import (
+	"context"
+	"errors"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// RunAgainLater marks what cannot be removed now, because a node does not answer or the cluster has no quorum.
+const RunAgainLater = "later"
+
+// Undo returns the steps that remove the pager and what `quorate setup` has installed. They also work if nodes do not answer or the
+// cluster has no quorum. Objects that others use or have created stay.
+func Undo(e *Env) []engine.Step { return []engine.Step{undoPager(e), undoExporter(e), undoAccess(e)} }
+
+// UndoPager returns the steps that remove the pager. The Debian packages stay installed.
+func UndoPager(e *Env) []engine.Step { return []engine.Step{undoPager(e)} }
+
+// later returns a line that says that an object cannot be removed now, because of err.
+func later(node, path, text string, err error) []engine.Change {
+	return []engine.Change{{
+		Node: node, Text: text + " cannot be removed now", Path: path, To: RunAgainLater, Action: engine.Noop, Note: err.Error(),
+	}}
+}
+
+// remove plans the removal of an object.
+func (e *Env) remove(node, path, text string, do func(*Op) error) engine.Change {
+	return engine.Change{Node: node, Text: "remove " + text, Path: path, From: "there", Action: engine.Update, Do: e.do(do)}
+}
+
+// planRemoval returns a function that plans the removal of an object from all nodes. A node that cannot be read does not stop the
+// others.
+func (e *Env) planRemoval(path string, f func(o *Op, node string) ([]engine.Change, error)) func(context.Context) ([]engine.Change, error) {
+	return e.planEach(e.names(), func(o *Op, node string) ([]engine.Change, error) {
+		changes, err := f(o, node)
+		if err != nil {
+			return later(node, path, "the "+path, err), nil
+		}
+		return changes, nil
+	})
+}
+
+// withClusterFiles adds the removal of files in /etc/pve to a plan for all nodes. With --nodes, the other nodes still need them.
+func (e *Env) withClusterFiles(ofNodes func(context.Context) ([]engine.Change, error), text string, paths ...string) func(context.Context) ([]engine.Change, error) {
+	return e.plan(func(o *Op) ([]engine.Change, error) {
+		changes, err := ofNodes(o.ctx)
+		if err != nil || e.SomeNodes {
+			return changes, err
+		}
+		path := "files" + paths[0]
+		m, err := o.cluster()
+		var found []string
+		if err == nil {
+			found, err = o.existing(m.Node, paths...)
+		}
+		switch {
+		case err != nil:
+			return append(changes, later("", path, text, err)...), nil
+		case len(found) == 0:
+			return changes, nil
+		case !m.Serves():
+			return append(changes, later("", path, text, errors.New("the cluster has no quorum"))...), nil
+		}
+		return append(changes, o.remove("", path, text, func(o *Op) error { return o.run(m.Node, nodes.RemoveFile(found...)) })), nil
+	})
+}

@@ -1,0 +1,68 @@
+package steps
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// undoExporter removes the exporter that quorate has installed.
+func undoExporter(e *Env) engine.Step {
+	return engine.Step{
+		Name:    "exporter",
+		Title:   "remove the exporter from every node",
+		Needs:   []string{"pager"},
+		Spread:  -1,
+		CarryOn: true,
+		Plan:    e.withClusterFiles(e.planRemoval("exporter", (*Op).removeExporter), "the CA and the password of the exporters", secure.SecretsFile, secure.PasswordFile),
+	}
+}
+
+func (o *Op) removeExporter(node string) ([]engine.Change, error) {
+	keyring := o.want().Monitoring.Cephx.Keyring
+	found, err := o.existing(node, append([]string{unitPath, dropInPath, programPath, exporterToken, keyring, packagePath}, secure.Paths()...)...)
+	if err != nil {
+		return nil, err
+	}
+	packaged, err := o.hasPackage(node, exporterUnit)
+	if err != nil {
+		return nil, err
+	}
+	unit, err := o.readFile(node, unitPath)
+	if err != nil {
+		return nil, err
+	}
+	this, err := o.Program()
+	if err != nil {
+		return nil, err
+	}
+	own := slices.Contains(found, packagePath) // quorate has installed the package
+	var kept []string
+	if packaged && !own {
+		kept = append(kept, exporterToken, keyring) // the package uses them
+	}
+	if unit == "" && !own || this.Path == programPath && this.Host == node {
+		kept = append(kept, programPath) // the user has put it there
+	}
+	files := slices.DeleteFunc(found, func(f string) bool { return slices.Contains(kept, f) })
+	if len(files) == 0 {
+		return nil, nil
+	}
+	if unit != "" && !strings.HasPrefix(unit, header) {
+		text := "the exporter is kept, because " + unitPath + " was not written by quorate"
+		return []engine.Change{{Node: node, Path: "exporter", Action: engine.Noop, Text: text}}, nil
+	}
+	var commands []nodes.Command
+	if unit != "" {
+		commands = append(commands, nodes.Change("systemctl", "disable", "--now", exporterUnit))
+	}
+	if packaged && own {
+		commands = append(commands, nodes.PurgePackage(exporterUnit))
+	}
+	commands = append(commands, nodes.RemoveFile(files...), nodes.Change("systemctl", "daemon-reload"))
+	text := "the exporter (" + strings.Join(files, ", ") + ")"
+	return []engine.Change{o.remove(node, "exporter", text, func(o *Op) error { return o.run(node, commands...) })}, nil
+}

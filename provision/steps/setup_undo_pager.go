@@ -1,0 +1,43 @@
+package steps
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/provision/engine"
+)
+
+// undoPager removes the services, files and data of the pager.
+func undoPager(e *Env) engine.Step {
+	return engine.Step{
+		Name:    "pager",
+		Title:   "remove the pager",
+		Spread:  -1,
+		CarryOn: true,
+		Plan:    e.withClusterFiles(e.planRemoval("pager", (*Op).removePager), "the settings of the pager", pager.SettingsFile),
+	}
+}
+
+func (o *Op) removePager(node string) ([]engine.Change, error) {
+	var units []string
+	for _, u := range pager.Units() {
+		units = append(units, unitFile(u))
+	}
+	found, err := o.existing(node, append([]string{pager.NotifyFile}, units...)...)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	var commands []nodes.Command
+	for _, u := range slices.Backward(pager.Units()) {
+		if slices.Contains(found, unitFile(u)) {
+			commands = append(commands, nodes.Change("systemctl", "disable", "--now", u))
+		}
+	}
+	commands = append(commands,
+		nodes.RemoveTree(pager.Dirs()...),
+		nodes.RemoveFile(slices.Concat(units, []string{pager.TargetsUnitFile}, pager.GrafanaProvisioning())...),
+		nodes.Change("systemctl", "daemon-reload"),
+	)
+	return []engine.Change{o.remove(node, "pager", "the pager", func(o *Op) error { return o.run(node, commands...) })}, nil
+}
