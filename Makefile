@@ -17,7 +17,7 @@ BUILD        = env GOGC=400 $(GO) build $(COMPILE) -ldflags '$(LDFLAGS)' -o bin/
 TIED        := $(if $(filter 0,$(MAKELEVEL)),.ci/tied)
 
 .DEFAULT_GOAL := help
-.PHONY: recordings help build deb release check test test-all stages lint vet staticcheck short main-labs static long other-labs rest race goceph test-on chaos fuzz soak bench demo demo-empty demo-down docs dashboards dashboards-table pictures clean
+.PHONY: recordings help build deb release check test test-all stages lint vet staticcheck python short main-labs static long other-labs rest race goceph test-on chaos fuzz soak bench demo demo-empty demo-down docs dashboards dashboards-table pictures clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | column -t -s "$$(printf '\t')"
@@ -34,7 +34,7 @@ release: ## write a release into dist/: a Debian package for Proxmox VE 8 and 9,
 	@.ci/release '$(VERSION)' '$(REVISION)'
 
 # Tests, and the programs that they build, use the packages that `make demo` and `make build` have compiled.
-stages lint vet staticcheck api short static long main-labs other-labs race: export GOFLAGS = $(TESTFLAGS)
+stages lint vet staticcheck api short static long main-labs other-labs race mutants: export GOFLAGS = $(TESTFLAGS)
 TESTFLAGS   := $(filter-out $(COMPILE),$(shell $(GO) env GOFLAGS 2>/dev/null)) $(COMPILE)
 
 # Runs targets one after the other, so that no lab shares the cores with other tests. Beside a lab, only the next one links its programs.
@@ -52,7 +52,7 @@ test: ## run lint, the quick tests, and then the main job on real daemons
 	$(call STAGES,vet short main-labs)
 
 test-all: test ## run `make test`, staticcheck, and all other tests, also on real daemons
-	$(call STAGES,staticcheck static long other-labs)
+	$(call STAGES,staticcheck python static long other-labs)
 
 rest:
 	$(call STAGES,long main-labs other-labs)
@@ -61,7 +61,7 @@ check: ## run lint, and the tests that need no daemons
 	@.ci/deps build
 	$(call STAGES,lint short)
 
-lint: vet staticcheck ## run gofmt, go vet and staticcheck, and compare the Go API with the released one
+lint: vet staticcheck python ## run gofmt, go vet, staticcheck, pyflakes and mypy, and compare the Go API with the released one
 
 vet: api
 	@out=$$(gofmt -l $$(git ls-files -co --exclude-standard '*.go')); [ -z "$$out" ] || { echo "gofmt -w needed: $$out"; exit 1; }
@@ -69,6 +69,17 @@ vet: api
 
 staticcheck:
 	$(GO) run $(STATICCHECK) ./...
+
+# The writer of the drills is checked when it has changed. The modules of Ceph have no types.
+WRITER      := internal/command/drill/rbdwriter/writer.py
+
+python: bin/.writer-checked
+
+bin/.writer-checked: $(WRITER) Makefile
+	@.ci/deps python
+	pyflakes3 $(WRITER)
+	/usr/bin/mypy --check-untyped-defs --no-strict-optional --ignore-missing-imports --cache-dir=/dev/null $(WRITER)
+	@mkdir -p bin && touch $@
 
 .PHONY: api api-snapshot
 APITEST     := GOGC=400 $(GO) test -vet=off -count=1 ./internal/test/goapi -run '^TestTheReleasedAPIStillWorks$$'
@@ -145,10 +156,17 @@ CHAOS        = @$(TIED) $(GO) test -vet=off -count=1 -timeout 0 $(1) -run '^Test
 chaos: $(addprefix chaos-,$(or $(PART),alerts operations)) ## test with random faults: make chaos SEED=1 RUNS=100 [PART=alerts|operations] (docs/dev/chaos.md)
 
 chaos-alerts:
-	$(call CHAOS,./internal/test/chaos) $(if $(filter no,$(VIEWS)),-skip-views)
+	$(call CHAOS,-v ./internal/test/chaos) -scrape '$(or $(SCRAPE),15s)' $(if $(filter no,$(VIEWS)),-skip-views) $(if $(filter yes,$(KNOWN)),-known)
 
 chaos-operations:
 	$(call CHAOS,-v ./internal/test/opchaos)
+
+.PHONY: mutants
+
+# Without a package among its arguments, go test prints each line at once.
+mutants: ## plant faults one at a time, and list which of them the random-fault test finds: make mutants [ONLY=regexp] SEED=1 RUNS=40 JOBS=1
+	@$(TIED) $(GO) test -C internal/test/mutants -vet=off -timeout 0 -run '^TestMutants$$' -plant -only '$(value ONLY)' \
+	  -seed '$(or $(SEED),1)' -runs '$(or $(RUNS),40)' -jobs '$(or $(JOBS),1)'
 
 fuzz: ## run each fuzz target for FUZZTIME (default 5s)
 	@$(TIED) bash .ci/fuzz $(FUZZTIME)

@@ -30,7 +30,7 @@ type failover struct {
 
 func (s *scenario) expectCounts() *haCounts {
 	c := &haCounts{scenario: s, fences: map[string][]int64{}}
-	first := s.steps[max(0, slices.IndexFunc(s.steps, haStep.answered))].T // what happened before is not counted
+	first := s.steps[max(0, slices.IndexFunc(s.steps, haStep.Answered))].T // what happened before is not counted
 	for _, f := range s.Fenced {
 		if f.From >= first && !s.fencedBefore(f) {
 			c.fences[f.Value] = append(c.fences[f.Value], f.From)

@@ -20,6 +20,7 @@ import (
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/exposition"
+	"github.com/quorate/quorate/internal/test/pvesim/hascenario"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -307,7 +308,7 @@ func scrapes(t *testing.T, steps []haStep) map[string]string {
 	t.Helper()
 	exporter, all := newHAExporter(t), map[string][]string{}
 	start := int64(0)
-	if i := slices.IndexFunc(steps, haStep.answered); i >= 0 {
+	if i := slices.IndexFunc(steps, haStep.Answered); i >= 0 {
 		start = steps[i].ha.At.Unix() - steps[i].T
 	}
 	skip := int(steps[0].T / resolution)
@@ -346,7 +347,7 @@ func held(steps []haStep, end int64) []haStep {
 	for steps[len(steps)-1].T < end {
 		s := steps[len(steps)-1]
 		s.T += resolution
-		if s.answered() {
+		if s.Answered() {
 			before, writes := s.ha.At, s.ha.Quorate // without quorum no node writes
 			s.ha.At = before.Add(resolution * time.Second)
 			alive := func(at time.Time) bool { return !at.IsZero() && before.Sub(at) <= 30*time.Second }
@@ -377,7 +378,7 @@ func everyStep(recorded []pve.HA) (steps []haStep) {
 		}
 		h := recorded[i-1]
 		h.At = now
-		steps = append(steps, haStep{T: t, Current: []byte("[]"), ha: h})
+		steps = append(steps, haStep{Step: hascenario.Step{T: t, Current: []byte("[]")}, ha: h})
 	}
 	return steps
 }

@@ -1,17 +1,11 @@
 package alerts_test
 
 import (
-	"bytes"
-	"cmp"
-	"compress/gzip"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
-	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -23,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/test/exposition"
+	"github.com/quorate/quorate/internal/test/pvesim/hascenario"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -47,11 +42,11 @@ func TestAScenarioThatWentOtherwiseDiffers(t *testing.T) {
 		"fences of node3: 1, want 0":                                     func(s *scenario) { s.Fenced = nil },
 		"failovers from node3: 1, want 0 to 0":                           func(s *scenario) { s.Recoveries = nil },
 		"took 138 s, want 60":                                            func(s *scenario) { fast := int64(60); s.Recoveries[0].Seconds = &fast },
-		"failed failovers: 0, want 1":                                    func(s *scenario) { s.Services["vm:102"] = []interval{{"error", 300, 720}} },
-		`pve_ha_manager_info{node="node1"} is 1, want none`:              func(s *scenario) { s.Masters = []interval{{"node2", 40, 720}} },
-		`pve_ha_state{id="node/node1",state="maintenance"} is 0, want 1`: func(s *scenario) { s.Nodes["node1"] = []interval{{"maintenance", 40, 720}} },
-		"pve_ha_armed is 1, want 0":                                      func(s *scenario) { s.Armed = []interval{{"disarmed", 40, 720}} },
-		"vm:101 runs on node2, pve_ha_service_node_info has node1":       func(s *scenario) { s.Running["vm:101"] = []interval{{"node2", 40, 720}} },
+		"failed failovers: 0, want 1":                                    func(s *scenario) { s.Services["vm:102"] = []interval{{Value: "error", From: 300, To: 720}} },
+		`pve_ha_manager_info{node="node1"} is 1, want none`:              func(s *scenario) { s.Masters = []interval{{Value: "node2", From: 40, To: 720}} },
+		`pve_ha_state{id="node/node1",state="maintenance"} is 0, want 1`: func(s *scenario) { s.Nodes["node1"] = []interval{{Value: "maintenance", From: 40, To: 720}} },
+		"pve_ha_armed is 1, want 0":                                      func(s *scenario) { s.Armed = []interval{{Value: "disarmed", From: 40, To: 720}} },
+		"vm:101 runs on node2, pve_ha_service_node_info has node1":       func(s *scenario) { s.Running["vm:101"] = []interval{{Value: "node2", From: 40, To: 720}} },
 		"the files of /etc/pve have":                                     func(s *scenario) { s.steps[0].Resources["vm:102"] = haResource{State: "stopped"} },
 	} {
 		i := slices.IndexFunc(all, func(s *scenario) bool { return s.name == "test-basic1" })
@@ -70,7 +65,7 @@ func TestRecordedHAScenariosAreNeverCountedTwice(t *testing.T) {
 	counts := func(steps []haStep) [3]uint64 {
 		tracker := watch.NewHATracker()
 		for _, s := range steps {
-			if s.answered() {
+			if s.Answered() {
 				tracker.Observe(s.ha)
 			}
 		}
@@ -105,90 +100,27 @@ func TestRecordedHAScenariosAreNeverCountedTwice(t *testing.T) {
 	}
 }
 
-// resolution is the time between two steps, in seconds.
-const resolution = 20
+const resolution = hascenario.Resolution
+
+type (
+	interval   = hascenario.Interval
+	recovery   = hascenario.Recovery
+	haResource = hascenario.Resource
+)
 
 type scenario struct {
-	name       string
-	Commands   []interval            `json:"commands"`
-	Fenced     []interval            `json:"fence_ack"`
-	Recoveries []recovery            `json:"recoveries"`
-	Recovering map[string][]interval `json:"recovery_spans"`
-	Fencing    map[string][]interval `json:"fence_spans"`
-	Verdict    string                `json:"verdict"`
-	Nodes      map[string][]interval `json:"node_state_intervals"`
-	Services   map[string][]interval `json:"service_state_intervals"`
-	Masters    []interval            `json:"master_intervals"`
-	Quorate    []interval            `json:"quorate_intervals"` // "1" or "0"
-	Armed      []interval            `json:"armed_intervals"`
-	Running    map[string][]interval `json:"running_intervals"`
-	steps      []haStep
+	hascenario.Scenario
+	name  string
+	steps []haStep
 }
 
-// recovery is a guest that the HA manager gave to another node.
-type recovery struct {
-	SID, From, To string
-	Recovered     int64  `json:"recover_t"`
-	Running       *int64 `json:"running_t"` // nil if it did not run there
-	Seconds       *int64 // from the loss of the node until it ran, nil if unknown
-}
+func at(list []interval, t int64) string { return hascenario.At(list, t) }
 
-// interval is a value from one step to another, both included, in seconds since the start.
-type interval struct {
-	Value    string
-	From, To int64
-}
-
-// UnmarshalJSON reads [VALUE, FROM, TO], [FROM, TO] and [TIME, VALUE].
-func (i *interval) UnmarshalJSON(text []byte) error {
-	var all []any
-	if err := json.Unmarshal(text, &all); err != nil {
-		return err
-	}
-	var times []int64
-	for _, v := range all {
-		if n, ok := v.(float64); ok {
-			times = append(times, int64(n))
-		} else {
-			i.Value, _ = v.(string)
-		}
-	}
-	if len(times) == 3 {
-		i.Value, times = fmt.Sprint(times[0]), times[1:]
-	}
-	if len(times) == 0 {
-		return fmt.Errorf("%s has no time", text)
-	}
-	i.From, i.To = times[0], times[len(times)-1]
-	return nil
-}
-
-// at returns the value at t, "" if there is none.
-func at(list []interval, t int64) string {
-	for _, i := range list {
-		if i.From <= t && t <= i.To {
-			return i.Value
-		}
-	}
-	return ""
-}
-
-// haStep is the state after a step.
+// haStep is a step with its parsed answers.
 type haStep struct {
-	T, Time   int64
-	Current   json.RawMessage
-	Status    json.RawMessage       `json:"manager_status"`
-	Resources map[string]haResource // if they changed
-	Quorate   int
-
+	hascenario.Step
 	ha   pve.HA
 	rows []haRow
-}
-
-type haResource struct {
-	State       string
-	MaxRestart  int `json:"max_restart"`
-	MaxRelocate int `json:"max_relocate"`
 }
 
 // haRow is a row of /cluster/ha/status/current.
@@ -199,52 +131,22 @@ type haRow struct {
 	Timestamp       int64
 }
 
-// answered reports whether a node was there to answer.
-func (s haStep) answered() bool { return len(s.Current) > 0 && string(s.Current) != "null" }
-
 func readScenarios(t *testing.T, dir string) (all []*scenario) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(dir, "index.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var index map[string]*scenario
-	if err := json.Unmarshal(text, &index); err != nil || len(index) == 0 {
-		t.Fatalf("%s/index.json has %d scenarios, %v", dir, len(index), err)
-	}
-	for _, name := range slices.Sorted(maps.Keys(index)) {
-		s := index[name]
-		s.name = name
-		text, err := os.ReadFile(filepath.Join(dir, name+".jsonl.gz"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		unpacked, err := gzip.NewReader(bytes.NewReader(text))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for values := json.NewDecoder(unpacked); ; {
-			var step haStep
-			if err = values.Decode(&step); err != nil {
-				break
-			}
-			if step.answered() {
+	for _, recorded := range hascenario.Read(t, dir) {
+		s := &scenario{Scenario: recorded, name: recorded.Name}
+		for _, raw := range recorded.Steps {
+			step := haStep{Step: raw}
+			if step.Answered() {
+				var err error
 				if step.ha, err = pve.ParseHAReplies(step.Current, step.Status, time.Unix(step.Time, 0)); err == nil {
 					err = json.Unmarshal(step.Current, &step.rows)
 				}
-			}
-			if err != nil {
-				break
+				if err != nil {
+					t.Fatalf("%s, step %d: %v", s.name, len(s.steps)+1, err)
+				}
 			}
 			s.steps = append(s.steps, step)
-		}
-		if !errors.Is(err, io.EOF) || len(s.steps) == 0 {
-			t.Fatalf("%s, step %d: %v", name, len(s.steps)+1, err)
-		}
-		for _, lists := range []map[string][]interval{s.Nodes, s.Services, s.Running} {
-			for _, list := range lists {
-				slices.SortFunc(list, func(a, b interval) int { return cmp.Compare(a.From, b.From) })
-			}
 		}
 		all = append(all, s)
 	}
@@ -269,7 +171,7 @@ func newHAExporter(t *testing.T) *haExporter {
 }
 
 func (e *haExporter) HA(context.Context) (watch.HAView, error) {
-	if !e.step.answered() {
+	if !e.step.Answered() {
 		counts := e.tracker.Counts()
 		counts.InProgress = nil // as pve.HAWatch does
 		return watch.HAView{Counts: counts}, errors.New("no node answers")
@@ -282,7 +184,7 @@ func (e *haExporter) scrape(t *testing.T, step haStep) exposition.Metrics {
 	t.Helper()
 	e.step = step
 	m, err := exposition.Gather(t, e.collect)
-	if (err == nil) != step.answered() {
+	if (err == nil) != step.Answered() {
 		t.Fatalf("t=%d: the collector returned %v", step.T, err)
 	}
 	return m
@@ -312,7 +214,7 @@ func (s *scenario) compare(t *testing.T) (differences []string) {
 			}
 		}
 		before = now
-		if !step.answered() {
+		if !step.Answered() {
 			for series := range got.Series {
 				if !slices.Contains(countFamilies, exposition.Family(series)) {
 					differ("%s is exported although no node answers", series)

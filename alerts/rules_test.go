@@ -388,6 +388,37 @@ func TestRulesNameLabelsThatTheAlertHas(t *testing.T) {
 	}
 }
 
+// Labels have qemu/100, lxc/101 or a VMID. A message has vm:100 (mail), or vm:100.
+func TestMessagesNameGuestsInOneForm(t *testing.T) {
+	var (
+		printsID   = regexp.MustCompile(`\{\{-? [$.\w]*(?i:labels)\.(?:id|vmid)\b[^}]*\}\}|\{\{[^}]*label "(?:id|vmid)"[^}]*\}\}`)
+		convertsID = regexp.MustCompile(`\{\{-? [$.\w]+\.id \| reReplaceAll "qemu/" "vm:" \| reReplaceAll "lxc/" "ct:" \}\}|vm:\{\{ \$labels\.vmid \}\}`)
+		printsName = regexp.MustCompile(`\{\{[^}]*(?:\.name\b|label "name")[^}]*\}\}`)
+		// The name follows the ID in brackets, from a label or from a query. Proxmox VE reports VM 100 or CT101 for a guest without one.
+		realName  = regexp.QuoteMeta(` | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }})`)
+		idAndName = regexp.MustCompile(`GUEST ?\{\{-? with (?:[$.\w]+\.name` + realName + `|` +
+			`printf "pve_guest_info[^|]*\| query \}\} \{\{- with \. \| first \| label "name"` + realName + `|` +
+			`printf "pve_guest_info[^|]*name!~'\|\(VM \|CT\)\[1-9\]\[0-9\]\[0-9\]\+'.*?query \}\} \(\{\{ \. \| first \| label "name" \}\}\))`)
+	)
+	for _, a := range alertRules(t) {
+		if a.Alert == "ReplicationFailed" { // its label id is a job, such as 100-0
+			continue
+		}
+		for name, text := range a.Annotations {
+			text = convertsID.ReplaceAllString(text, "GUEST")
+			if found := printsID.FindString(text); found != "" {
+				t.Errorf("%s: the %s has %s, which is not in the form vm:100", a.Alert, name, found)
+			}
+			if !strings.Contains(text, "GUEST") {
+				continue
+			}
+			if found := printsName.FindString(idAndName.ReplaceAllString(text, "")); found != "" {
+				t.Errorf("%s: the %s has %s, which is not in the form vm:100 (mail)", a.Alert, name, found)
+			}
+		}
+	}
+}
+
 var runbookSections = []string{"Meaning", "Confirm", "Likely causes", "What to do", "Never", "Over when"}
 
 func TestRulesHaveRunbooks(t *testing.T) {

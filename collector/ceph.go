@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph"
 )
 
@@ -100,9 +101,9 @@ func addCephHealth(m *Metrics, mon ceph.MonPart) {
 			if !o.Up {
 				continue
 			}
-			addSlow(ceph.OSDName(o.ID))
+			addSlow(pve.OSDID(o.ID).String())
 			if !pending { // else it is unknown which OSDs are late
-				m.Add(cephDaemonHealth, 0, "PENDING_CREATING_PGS", ceph.OSDName(o.ID))
+				m.Add(cephDaemonHealth, 0, "PENDING_CREATING_PGS", pve.OSDID(o.ID).String())
 			}
 		}
 	}

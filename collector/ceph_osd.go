@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph"
 )
 
@@ -73,7 +74,7 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 	m.Add(cephBlocklist, float64(len(osds.Blocklist)))
 	onDisk := map[[2]string][]string{} // OSDs by block device and host
 	for _, o := range osds.OSDs {
-		name := ceph.OSDName(o.ID)
+		name := pve.OSDID(o.ID).String()
 		m.Add(cephOSDUp, boolean(o.Up), name)
 		m.Add(cephOSDIn, boolean(o.In), name)
 		m.Add(cephOSDWeight, o.Weight, name)
@@ -100,14 +101,14 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 
 func addCephOSDUsage(m *Metrics, mgr ceph.MgrPart) {
 	for _, l := range mgr.Latencies {
-		m.Add(cephOSDApply, l.Stats.ApplyMS, ceph.OSDName(l.ID))
-		m.Add(cephOSDCommit, l.Stats.CommitMS, ceph.OSDName(l.ID))
+		m.Add(cephOSDApply, l.Stats.ApplyMS, pve.OSDID(l.ID).String())
+		m.Add(cephOSDCommit, l.Stats.CommitMS, pve.OSDID(l.ID).String())
 	}
 	for _, u := range mgr.OSDUsage {
 		if u.Status == "up" {
-			m.Add(cephOSDBytes, u.KB*1024, ceph.OSDName(u.ID))
-			m.Add(cephOSDBytesUsed, u.KBUsed*1024, ceph.OSDName(u.ID))
-			m.Add(cephOSDNumPG, float64(u.PGs), ceph.OSDName(u.ID))
+			m.Add(cephOSDBytes, u.KB*1024, pve.OSDID(u.ID).String())
+			m.Add(cephOSDBytesUsed, u.KBUsed*1024, pve.OSDID(u.ID).String())
+			m.Add(cephOSDNumPG, float64(u.PGs), pve.OSDID(u.ID).String())
 		}
 	}
 }

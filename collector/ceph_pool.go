@@ -146,9 +146,9 @@ func addCephPoolMetadata(m *Metrics, mon ceph.MonPart) {
 	for _, p := range mon.OSDMap.Pools {
 		kind, description := "unknown", "unknown"
 		switch p.Type {
-		case 1:
+		case ceph.Replicated:
 			kind, description = "replicated", fmt.Sprintf("replica:%d", p.Size)
-		case 3:
+		case ceph.ErasureCoded:
 			kind, description = "erasure", "ec:unknown"
 			if profile := mon.OSDMap.Profiles[p.Profile]; profile["k"] != "" {
 				description = "ec:" + profile["k"] + "+" + profile["m"]

@@ -171,11 +171,10 @@ func (r *stateReader) readHA() {
 	for m := range r.Each("pve_ha_service_node_info") {
 		nodes[m.Label("id")] = m.Label("node")
 	}
-	sid := strings.NewReplacer("qemu/", "vm:", "lxc/", "ct:") // in metrics, guests have the IDs of the API
 	failed := r.By("pve_ha_service_failed_starts", "id")
 	for _, id := range slices.Sorted(maps.Keys(requested)) {
 		r.HA.Services = append(r.HA.Services, pve.HAService{
-			SID:         sid.Replace(id),
+			SID:         pve.SIDOfLabel(id),
 			Known:       states[id] != "",
 			State:       states[id],
 			Node:        nodes[id],
@@ -200,10 +199,18 @@ func (r *stateReader) readGuests() {
 	size, locks := r.By("pve_memory_size_bytes", "id"), r.States("pve_lock_state")
 	for g := range r.Each("pve_guest_info") {
 		id := g.Label("id")
-		kind, number, _ := strings.Cut(id, "/")
-		vmid, _ := strconv.Atoi(number)
-		guest := pve.Guest{VMID: vmid, Kind: kind, Name: g.Label("name"), Node: g.Label("node"), Memory: int64(size[id]), Status: "stopped", Template: g.Label("template") == "1",
-			Lock: locks[id], Tags: g.Label("tags")}
+		guestID, _ := pve.ParseGuestID(id)
+		guest := pve.Guest{
+			VMID:     guestID.VMID,
+			Kind:     guestID.Kind,
+			Name:     g.Label("name"),
+			Node:     g.Label("node"),
+			Memory:   int64(size[id]),
+			Status:   "stopped",
+			Template: g.Label("template") == "1",
+			Lock:     locks[id],
+			Tags:     g.Label("tags"),
+		}
 		_, reports := r.uptime[id]
 		if up, known := r.up[id]; !known || up == 0 && !reports && forgotten[guest.Node] {
 			guest.Status = "unknown"
@@ -245,7 +252,7 @@ func (r *stateReader) readStoppedGuests() {
 	}
 	for _, g := range r.Guests {
 		if g.Status == "stopped" {
-			id := pve.GuestRef{Type: g.Kind, VMID: int64(g.VMID)}.String()
+			id := g.ID().Label()
 			r.AddCrashed(g, onBoot[id] == 1, time.Unix(int64(started[id]), 0), time.Unix(int64(stopped[id]), 0))
 		}
 	}
@@ -433,8 +440,8 @@ func (r *stateReader) readDaemons(c *cluster.Ceph) {
 	in := r.By("ceph_osd_in", "ceph_daemon")
 	for o, up := range r.Each("ceph_osd_up") {
 		daemon := o.Label("ceph_daemon")
-		id, _ := strconv.Atoi(strings.TrimPrefix(daemon, "osd."))
-		osds = append(osds, pve.OSD{ID: id, Node: hosts[daemon], Up: up == 1, In: in[daemon] == 1})
+		id, _ := pve.ParseOSDID(daemon)
+		osds = append(osds, pve.OSD{ID: int(id), Node: hosts[daemon], Up: up == 1, In: in[daemon] == 1})
 	}
 	c.SetOSDs(osds)
 }

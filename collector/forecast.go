@@ -36,7 +36,7 @@ func ForecastSpec() Spec {
 			}
 			for guest, storages := range m.failover.DisksOn {
 				for _, name := range storages {
-					m.Add(guestStorage, 1, guest.String(), name)
+					m.Add(guestStorage, 1, guest.Label(), name)
 				}
 			}
 			for _, a := range m.failover.Accepted {

@@ -31,6 +31,8 @@ var (
 	portMissing = NewGauge("quorate_network_port_missing",
 		"1 for each port that /etc/network/interfaces names, and that does not exist. Label of is the bridge, bond or VLAN that names it.",
 		"node", "device", "of")
+	missingPortInfo = NewGauge("quorate_network_missing_port_info",
+		"1 for each port that is configured below the address of a network, and that does not exist.", "node", "network", "device")
 	cephPeer = NewGauge("quorate_ceph_network_peer_state",
 		"Which packets the peer answers on a network of Ceph. 0: none. 1: also those of the size of the MTU. 2: only TCP, because a firewall "+
 			"blocks ICMP. 3: only small ones. Absent if that is not known.", "node", "network", "peer")
@@ -67,7 +69,7 @@ func NetworkSpec() Spec {
 			"[network.md](network.md). The metrics `node_*` have the names of node_exporter.",
 		Families: []*Family{
 			networkRead, networkInfo, networkUp, networkFault, networkMTU, portInfo, portUp, portDirect, portMissing,
-			cephPeer, cephProbesSent, cephProbesLost,
+			missingPortInfo, cephPeer, cephProbesSent, cephProbesLost,
 			portCarrier, portCarrierChanges, portSpeed, portMTU, portReceiveErrors, portTransmitErrors, portCRCErrors, bondPorts, bondActive,
 		},
 		Has:   func(s Sources) bool { return s.Network != nil },
@@ -103,6 +105,9 @@ func (m *Metrics) addNetworks(node string, all []netports.Network) {
 		}
 		for _, port := range n.Ports {
 			m.Add(portInfo, 1, node, n.Name, port)
+		}
+		for _, port := range n.Missing {
+			m.Add(missingPortInfo, 1, node, n.Name, port)
 		}
 	}
 }
@@ -152,6 +157,11 @@ func (f Facts) ClusterNetworks() (all []cluster.Network) {
 		for s := range f.Each(portInfo.Name) {
 			if s.Label("network") == n.Name {
 				n.Ports = append(n.Ports, s.Label("device"))
+			}
+		}
+		for s := range f.Each(missingPortInfo.Name) {
+			if s.Label("network") == n.Name {
+				n.Missing = append(n.Missing, s.Label("device"))
 			}
 		}
 		for s, reach := range f.Each(cephPeer.Name) {

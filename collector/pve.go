@@ -66,10 +66,10 @@ func (s *PVESource) collect(ctx context.Context, m *Metrics) error {
 }
 
 type PVENodeSource struct {
-	Members func(context.Context) (pve.Members, error)           // with the name of this node
-	Guests  func(context.Context) (map[pve.GuestRef]bool, error) // of this node: whether they start when it boots
-	API     PVEAPI                                               // nil without an API token
-	Facts   *PVEFacts                                            // nil without an API token
+	Members func(context.Context) (pve.Members, error)          // with the name of this node
+	Guests  func(context.Context) (map[pve.GuestID]bool, error) // of this node: whether they start when it boots
+	API     PVEAPI                                              // nil without an API token
+	Facts   *PVEFacts                                           // nil without an API token
 }
 
 func PVENodeSpec() Spec {
@@ -89,7 +89,7 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 		return fmt.Errorf("read members: %w", err)
 	}
 	var d pveData
-	var guests map[pve.GuestRef]bool
+	var guests map[pve.GuestID]bool
 	var replicationErr error
 	reads := map[string]func() error{
 		"configurations of the guests": func() (err error) { guests, err = s.Guests(ctx); return err },
@@ -108,8 +108,8 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 	}
 	kinds := map[int64]string{}
 	for g, onBoot := range guests {
-		kinds[g.VMID] = g.Type
-		m.Add(pveOnBoot, boolean(onBoot), g.String(), members.Node, g.Type)
+		kinds[int64(g.VMID)] = g.Kind
+		m.Add(pveOnBoot, boolean(onBoot), g.Label(), members.Node, g.Kind)
 	}
 	m.addPVENode(members.Node, d, kinds)
 	for _, j := range d.replication {

@@ -147,7 +147,7 @@ func (m *Metrics) addPVE(d pveData) {
 	}
 	if d.notBackedUp != nil {
 		for _, g := range *d.notBackedUp {
-			m.Add(pveNotBackedUpInfo, 1, g.Type+"/"+numberText(g.VMID))
+			m.Add(pveNotBackedUpInfo, 1, pve.GuestID{Kind: g.Type, VMID: int(g.VMID.V)}.Label())
 		}
 		if cluster == "" && len(d.status.Nodes) == 1 {
 			cluster = "cluster/" + d.status.Nodes[0].Name // as prometheus-pve-exporter does
@@ -169,7 +169,7 @@ func (d pveData) silent() map[string]bool {
 	return nodes
 }
 
-func isGuest(r *pve.Resource) bool { return r.Type == "qemu" || r.Type == "lxc" }
+func isGuest(r *pve.Resource) bool { return r.Type == pve.KindVM || r.Type == pve.KindContainer }
 
 func (m *Metrics) addPVEResource(r *pve.Resource, d *pveData) {
 	pveNumbers.add(m, r, r.ID)
@@ -201,7 +201,7 @@ func (m *Metrics) addPVENode(node string, d pveData, kinds map[int64]string) {
 	for _, j := range d.replication {
 		guest := numberText(j.Guest)
 		if kind := kinds[j.Guest.V]; kind != "" {
-			guest = kind + "/" + guest
+			guest = pve.GuestID{Kind: kind, VMID: int(j.Guest.V)}.Label()
 		}
 		m.Add(pveReplicationInfo, 1, j.ID, j.Type, "node/"+j.Source, "node/"+j.Target, guest)
 		pveReplication.add(m, j, j.ID)

@@ -13,14 +13,14 @@ import (
 type PVEPageAPI interface {
 	PVEAPI
 	// OnBoot returns the setting onboot of all guests of a node.
-	OnBoot(ctx context.Context, node string) (map[pve.GuestRef]pve.Bool, error)
+	OnBoot(ctx context.Context, node string) (map[pve.GuestID]pve.Bool, error)
 }
 
 // A PVEPage has the answers for a page that replaces the one of prometheus-pve-exporter.
 type PVEPage struct {
 	pveData
 	ofCluster bool
-	onBoot    map[pve.GuestRef]pve.Bool
+	onBoot    map[pve.GuestID]pve.Bool
 }
 
 // ReadPVEPage reads the values about the cluster, and about the node that answers. With an error, it returns what could be
@@ -58,9 +58,9 @@ func (d *PVEPage) Gather(s source.Status) ([]*dto.MetricFamily, error) {
 	}
 	kinds := map[int64]string{}
 	for g, on := range d.onBoot {
-		kinds[g.VMID] = g.Type
+		kinds[int64(g.VMID)] = g.Kind
 		if on.Known {
-			m.Add(pveOnBoot, boolean(on.V), g.String(), d.status.Node, g.Type)
+			m.Add(pveOnBoot, boolean(on.V), g.Label(), d.status.Node, g.Kind)
 		}
 	}
 	m.addPVENode(d.status.Node, d.pveData, kinds)

@@ -17,8 +17,8 @@ type pvePageFake struct {
 	err error
 }
 
-func (f pvePageFake) OnBoot(context.Context, string) (map[pve.GuestRef]pve.Bool, error) {
-	return map[pve.GuestRef]pve.Bool{{Type: "qemu", VMID: 100}: {V: true, Known: true}, {Type: "lxc", VMID: 102}: {}}, f.err
+func (f pvePageFake) OnBoot(context.Context, string) (map[pve.GuestID]pve.Bool, error) {
+	return map[pve.GuestID]pve.Bool{{Kind: "qemu", VMID: 100}: {V: true, Known: true}, {Kind: "lxc", VMID: 102}: {}}, f.err
 }
 
 func aPage(t *testing.T, replies map[string]string) pvePageFake {

@@ -268,7 +268,7 @@ func TestPVEFactsAreReadOnceAMinuteAndNeverOld(t *testing.T) {
 type pveNodeFake struct {
 	PVEAPI
 	members pve.Members
-	guests  map[pve.GuestRef]bool
+	guests  map[pve.GuestID]bool
 	jobs    []pve.ReplicationJob
 	err     error
 	asked   []string
@@ -287,7 +287,7 @@ func known(n int64) pve.Int { return pve.Int{V: n, Known: true} }
 func aNode() *pveNodeFake {
 	return &pveNodeFake{
 		members: pve.Members{Node: "pve1", Name: "lab", Quorate: true},
-		guests:  map[pve.GuestRef]bool{{Type: "qemu", VMID: 100}: true, {Type: "lxc", VMID: 101}: false},
+		guests:  map[pve.GuestID]bool{{Kind: "qemu", VMID: 100}: true, {Kind: "lxc", VMID: 101}: false},
 		jobs: []pve.ReplicationJob{
 			{ID: "100-0", Type: "local", Source: "pve1", Target: "pve2", Guest: known(100), Duration: pve.Float{V: 3.5, Known: true},
 				LastSync: known(1700000000), LastTry: known(1700000600), NextSync: known(1700000900), FailCount: known(1)},
@@ -299,7 +299,7 @@ func aNode() *pveNodeFake {
 func pveNodeText(t *testing.T, f *pveNodeFake) (string, error) {
 	t.Helper()
 	members := func(context.Context) (pve.Members, error) { return f.members, nil }
-	guests := func(context.Context) (map[pve.GuestRef]bool, error) { return f.guests, nil }
+	guests := func(context.Context) (map[pve.GuestID]bool, error) { return f.guests, nil }
 	facts := NewPVEFacts(&pveFactsFake{}, members)
 	facts.read(t.Context())
 	return pveText(t, built(t, PVENodeSpec(), Sources{PVENode: &PVENodeSource{Members: members, Guests: guests, API: f, Facts: facts}}))

@@ -10,6 +10,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // A Reduction leaves out series that a Prometheus with all exporters of a cluster does not need from this one. The zero value
@@ -77,8 +79,8 @@ func (s *Scrape) Reduced(ctx context.Context, r Reduction) prometheus.Gatherer {
 }
 
 func (s Series) isOfGuest() bool {
-	id := s.Label("id")
-	return strings.HasPrefix(id, "qemu/") || strings.HasPrefix(id, "lxc/")
+	id, ok := pve.ParseGuestID(s.Label("id"))
+	return ok && id.Kind != ""
 }
 
 // omit removes the series of a family for which unwanted is true.

@@ -44,9 +44,9 @@ label_replace(min by (cluster) (quorate:node_up{CLUSTER}), "node", "all nodes", 
 // problemTable shows critical problems first, with those whose alert is about to fire.
 func problemTable() Panel {
 	return table("What is wrong", "All alerts that fire, and what is down now. Problems that are only effects of another one are left out.",
-		problemKeys(), Column{Title: "Since", Expr: `quorate:problem{CLUSTER} * 1000`, Unit: "dateTimeFromNow"},
-		Column{Title: "Guests off", Expr: guestsOffByProblem},
-		Column{Title: "What happens next", Expr: outlookExpr(), Words: outlookWords(), Plain: true}).
+		problemKeys(), Column{Title: "Since", Expr: namingGuests(`quorate:problem{CLUSTER} * 1000`), Unit: "dateTimeFromNow"},
+		Column{Title: "Guests off", Expr: namingGuests(guestsOffByProblem)},
+		Column{Title: "What happens next", Expr: namingGuests(outlookExpr()), Words: outlookWords(), Plain: true}).
 		none("no problem is reported, or the rules give no data").size(24, 6).sorted("Severity", false).shows(WhileAlerting)
 }
 
@@ -60,7 +60,11 @@ or 0 * quorate:problem{CLUSTER}`
 
 func guestsOffTable() Panel {
 	const about = "Guests that are off or do not answer, although nobody has stopped them. The time until HA restarts one is an estimate."
-	keys := []Key{{Label: "name", Title: "Guest"}, {Label: "id", Title: "ID", Width: 80}, {Label: "node", Title: "Node", Link: uidGuests, Width: 70}}
+	keys := []Key{
+		{Label: "name", Title: "Guest"},
+		{Label: "id", Title: "ID", Width: 80, guest: true},
+		{Label: "node", Title: "Node", Link: uidGuests, Width: 70},
+	}
 	return table("Guests that are off", about, keys,
 		Column{Title: "Since", Expr: `quorate:guest_off{CLUSTER} * 1000`, Unit: "dateTimeFromNow"},
 		Column{
@@ -76,8 +80,9 @@ func pastTable() Panel {
 	const long = `
   and count_over_time(quorate:problem{CLUSTER}[$__range]) > 9`
 	return table("Problems in this time range", "All problems that existed for more than 45 seconds in the selected time range, the newest first.",
-		problemKeys(), Column{Title: "Last start", Expr: `max_over_time(quorate:problem{CLUSTER}[$__range]) * 1000` + long, Unit: "time:MM-DD HH:mm"},
-		Column{Title: "Times", Expr: `changes(quorate:problem{CLUSTER}[$__range]) + 1` + long}).
+		problemKeys(),
+		Column{Title: "Last start", Expr: namingGuests(`max_over_time(quorate:problem{CLUSTER}[$__range]) * 1000` + long), Unit: "time:MM-DD HH:mm"},
+		Column{Title: "Times", Expr: namingGuests(`changes(quorate:problem{CLUSTER}[$__range]) + 1` + long)}).
 		none("no problem is reported, or the rules give no data").sorted("Last start", true).shows(WhileAlerting)
 }
 

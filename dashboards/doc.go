@@ -8,6 +8,8 @@
 //	json/UID.json            what is shipped; `make dashboards` writes it, a test compares it
 //	provisioning/            the files that make Grafana load the dashboards from a folder
 //
+// The program imports only the packages json and provisioning, so that it does not compile the SDK.
+//
 // The tests of this package require of a panel:
 //   - a title, of a tile short enough for small screens, a description, a unit and a text for no value;
 //   - queries that keep to the chosen clusters (CLUSTER in a selector; the label may be absent), that

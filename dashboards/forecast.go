@@ -9,7 +9,7 @@ func forecastTable() Panel {
   or 3 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="stays-off"}
 )`
 	return table("If its node fails", "Whether each HA guest starts on another node, and one reason if not. `quorate what-if` shows all reasons.",
-		[]Key{{Label: "id", Title: "Guest", Width: 110}, {Label: "target", Title: "HA chooses", Width: 110}, {Label: "text", Title: "Reason"}},
+		[]Key{{Label: "id", Title: "Guest", Width: 110, guest: true}, {Label: "target", Title: "HA chooses", Width: 110}, {Label: "text", Title: "Reason"}},
 		Column{Title: "Forecast", Expr: outcome, Words: forecastWords()},
 		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, target) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}))`},
 		Column{Expr: `topk by (cluster, id) (1, max by (cluster, id, text) (quorate_guest_failover_issue{CLUSTER, id=~"$guest"}))

@@ -35,7 +35,7 @@ func TestDashboardsAreGenerated(t *testing.T) {
 			}
 		}
 	}
-	have, err := os.ReadDir("json")
+	have, err := fs.ReadDir(Files(), ".")
 	if err != nil {
 		t.Fatal(err)
 	}

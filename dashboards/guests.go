@@ -28,18 +28,18 @@ func guestsAndNodes() Dashboard {
 			}},
 			{Title: "Guests", Panels: []Panel{
 				guestTable(),
-				graph("CPU of guests", "Number of used CPUs, for the five guests that use the most.", "none", line(
-					`topk(5, `+guestLoad("pve_cpu_usage_ratio")+` * on (cluster, id) `+guestFact("pve_cpu_usage_limit")+`)`, "{{id}}")),
-				graph("Memory of guests", "Used memory, for the five guests that use the most.", "bytes", line(`topk(5, `+guestLoad("pve_memory_usage_bytes")+`)`, "{{id}}")),
-				graph("Network of guests", "Received and sent data, for the five guests with the most traffic.", "Bps", line(
-					`topk(5, `+guestRate("pve_network_receive_bytes_total")+` + `+guestRate("pve_network_transmit_bytes_total")+`)`, "{{id}}")),
-				graph("Disks of guests", "Read and written data, for the five guests with the most traffic.", "Bps", line(
-					`topk(5, `+guestRate("pve_disk_read_bytes_total")+` + `+guestRate("pve_disk_written_bytes_total")+`)`, "{{id}}")),
+				graph("CPU of guests", "Number of used CPUs, for the five guests that use the most.", "none",
+					topGuests(guestLoad("pve_cpu_usage_ratio")+` * on (cluster, id) `+guestFact("pve_cpu_usage_limit"))),
+				graph("Memory of guests", "Used memory, for the five guests that use the most.", "bytes", topGuests(guestLoad("pve_memory_usage_bytes"))),
+				graph("Network of guests", "Received and sent data, for the five guests with the most traffic.", "Bps",
+					topGuests(guestRate("pve_network_receive_bytes_total")+` + `+guestRate("pve_network_transmit_bytes_total"))),
+				graph("Disks of guests", "Read and written data, for the five guests with the most traffic.", "Bps",
+					topGuests(guestRate("pve_disk_read_bytes_total")+` + `+guestRate("pve_disk_written_bytes_total"))),
 			}},
 			{Title: "Storages and backups", Panels: []Panel{
 				storageTable(),
 				table("Guests without a backup", "Guests that are in no enabled backup job. Templates are not listed.",
-					[]Key{{Label: "id", Title: "Guest", Width: 100}, {Label: "name", Title: "Name"}},
+					[]Key{{Label: "id", Title: "Guest", Width: 100, guest: true}, {Label: "name", Title: "Name"}},
 					Column{Expr: `max by (cluster, id, name) (pve_guest_info{CLUSTER, template="0"} and on (cluster, id) (pve_not_backed_up_info == 1 or quorate_guest_backup_jobs == 0))`}).
 					size(10, 8).runbooks("GuestNotBackedUp", "GuestBackupOld", "StorageUnavailable", "StorageFull", "StorageNearFull", "StorageGrowth"),
 			}},
@@ -52,6 +52,9 @@ func guestsAndNodes() Dashboard {
 		},
 	}
 }
+
+// topGuests has a line for each of the five guests with the largest values.
+func topGuests(expr string) Query { return line(namingGuests(`topk(5, `+expr+`)`), "{{what}}") }
 
 func guestTiles() []Panel {
 	return []Panel{
@@ -83,7 +86,7 @@ func guestRate(counter string) string {
 
 func guestTable() Panel {
 	return table("Guests", "All guests with their resource usage. Proxmox VE does not know how full the disks of a VM are.",
-		[]Key{{Label: "id", Title: "Guest", Width: 100}, {Label: "name", Title: "Name"}, {Label: "node", Title: "Node", Link: uidGuests, Width: 90}},
+		[]Key{{Label: "id", Title: "Guest", Width: 100, guest: true}, {Label: "name", Title: "Name"}, {Label: "node", Title: "Node", Link: uidGuests, Width: 90}},
 		Column{Title: "State", Expr: `max by (cluster, id) (` + guestFact("pve_up") + ` unless on (cluster, id) ` + onLostNode + ` or on (cluster, id) ` + onLostNode + ` * 0 + 2 or on (cluster, id) ` + withoutQuorum + ` * 0 + 3)`,
 			Words: []Word{{0, "stopped", grey, ""}, {1, "running", green, ""}, {2, "node is down", red, "NodeDown"}, {3, "unknown", purple, ""}}},
 		Column{Title: "CPU", Expr: guestLoad("pve_cpu_usage_ratio"), Unit: "percentunit", Bar: true},
@@ -160,7 +163,7 @@ func storageTable() Panel {
 func replicationTable() Panel {
 	job := func(expr string) string { return `max by (cluster, id) (` + expr + `)` }
 	return table("Replication", "Jobs that copy local disks to another node. After a failover, the changes since the last copy are lost.",
-		[]Key{{Label: "id", Title: "Job", Width: 70}, {Label: "guest", Title: "Guest"}, {Label: "source", Title: "From", Width: 70}, {Label: "target", Title: "To", Width: 70}},
+		[]Key{{Label: "id", Title: "Job", Width: 70}, {Label: "guest", Title: "Guest", guest: true}, {Label: "source", Title: "From", Width: 70}, {Label: "target", Title: "To", Width: 70}},
 		Column{Title: "Age", Expr: job(`time() - (pve_replication_last_sync_timestamp_seconds{CLUSTER} > 0)`), Unit: "s"},
 		Column{Title: "Failures", Expr: job(`pve_replication_failed_syncs{CLUSTER}`), Steps: []Step{from(2, orange, "ReplicationFailed")}},
 		Column{Expr: `max by (cluster, id, guest, source, target) (pve_replication_info{CLUSTER})`},

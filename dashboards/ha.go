@@ -14,7 +14,7 @@ func ha() Dashboard {
 			{Title: "Selected time range", Panels: haRangeTiles()},
 			{Title: "History", Panels: []Panel{
 				timeline("Guests", "HA state of each guest. A gap means that the cluster had no quorum.",
-					`(`+haGuests+`) and on (cluster, id) pve_ha_service_node_info{id=~"$guest"}`, "{{id}}", haWords()...).
+					namingGuests(`(`+haGuests+`) and on (cluster, id) pve_ha_service_node_info{id=~"$guest"}`), "{{what}}", haWords()...).
 					size(24, 8).runbooks("HARecoveryStuck", "HAServiceFrozenOnDeadNode"),
 				timeline("Nodes", "HA state of each node. The HA manager starts to fence a lost node after 60 s.",
 					coded("cluster_node_state:pve_ha_state:max", "node", "", `state="online"`, `state="maintenance"`, `state="unknown"`, `state="fence"`, `state="gone"`),
@@ -83,7 +83,7 @@ func haTable() Panel {
 		return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"$guest"} and on (cluster, job, instance) (pve_ha_quorate == 1))`
 	}
 	return table("HA guests", "State and settings of each HA guest.",
-		[]Key{{Label: "id", Title: "Guest"}, {Label: "node", Title: "Node", Link: uidGuests, Width: 90}, {Label: "state", Title: "Requested", Width: 90}},
+		[]Key{{Label: "id", Title: "Guest", guest: true}, {Label: "node", Title: "Node", Link: uidGuests, Width: 90}, {Label: "state", Title: "Requested", Width: 90}},
 		Column{Title: "State", Expr: `(` + haGuests + `) and on (cluster, id) pve_ha_service_node_info{id=~"$guest"}`, Words: haWords()},
 		Column{Expr: `max by (cluster, id, node) (cluster_id_node:pve_ha_service_node_info:topk{CLUSTER, id=~"$guest"})`},
 		Column{Expr: `max by (cluster, id, state) ((pve_ha_requested_state{CLUSTER, id=~"$guest"} == 1) and on (cluster, job, instance) (pve_ha_quorate == 1))`},

@@ -26,9 +26,9 @@ func migration() Dashboard {
 					coloured(grey, meanOf("pve_vm_migrate_downtime_seconds"), "downtime in the task log {{cluster}}")).
 					steps(from(2.5, orange, "MigrationLongPause")).points().shows(AfterMigration),
 				graph("Memory left to send", "Falls to zero when the migration succeeds. If it rises and falls again and again, the guest changes its memory as fast as the network can copy it.", "bytes",
-					line(vm("qemu_migration_ram_remaining_bytes"), "VM {{vmid}}")).shows(WhileMigrating),
+					line(vm("qemu_migration_ram_remaining_bytes"), "vm:{{vmid}}")).shows(WhileMigrating),
 				graph("Memory changed minus memory sent", "Above zero, the guest changes its memory faster than the network can copy it. The migration then makes no progress.", "Bps",
-					line(vm("qemu_migration_dirty_bytes_per_second")+` - `+vm("qemu_migration_throughput_bytes_per_second"), "VM {{vmid}}")).
+					line(vm("qemu_migration_dirty_bytes_per_second")+` - `+vm("qemu_migration_throughput_bytes_per_second"), "vm:{{vmid}}")).
 					runbooks("MigrationNotConverging").shows(WhileMigrating),
 			}},
 		},
@@ -82,7 +82,7 @@ func migrationRangeTiles() []Panel {
 func migrationTable() Panel {
 	return table("Running now", "All running migrations. The progress can go back if the guest changes its memory. Pause if now: the estimate of QEMU for the pause if the migration ended now.",
 		[]Key{
-			{Label: "vmid", Title: "VM", Width: 70}, {Label: "name", Title: "Name"}, {Label: "node", Title: "From", Link: uidGuests, Width: 75},
+			{Label: "vmid", Title: "VM", Width: 70, guest: true}, {Label: "name", Title: "Name"}, {Label: "node", Title: "From", Link: uidGuests, Width: 75},
 			{Label: "target", Title: "To", Width: 75}, {Label: "status", Title: "Status"},
 		},
 		Column{Title: "Sent", Expr: `1 - ` + vm("qemu_migration_ram_remaining_bytes") + ` / ` + vm("qemu_migration_ram_total_bytes"), Unit: "percentunit", Bar: true},

@@ -91,6 +91,8 @@ type Key struct {
 	Texts        func() map[string]string // shown in place of the values; may be nil
 	Colours      map[string]string        // of the cell, by value; may be nil
 	Width        int                      // pixels; 0: what is left
+
+	guest bool // the label is the ID of a guest, which is shown as vm:100
 }
 
 // A Column is a query's value in a table.
@@ -171,11 +173,15 @@ type Annotation struct {
 // Annotations are the same on every page, and few: marks bury the data. The steps of their queries are of a minute, so events are
 // looked for in two.
 func Annotations() []Annotation {
+	const failovers = `max by (cluster, id) (pve_ha_failover_in_progress_seconds{CLUSTER} and on (cluster, job, instance) (pve_ha_quorate == 1))`
+	problems := func(severity string) string {
+		return `max by (cluster, alertname, what) (` + namingGuests(`quorate:problem{CLUSTER, severity="`+severity+`"}`) + `)`
+	}
 	return []Annotation{
 		{"Fenced nodes", yellow, `max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[2m])) > 0`, "{{node}} was fenced", "", AfterFailover, false},
-		{"Critical problems", red, `max by (cluster, alertname, what) (quorate:problem{CLUSTER, severity="critical"})`, "{{alertname}}", "{{what}}", WhilePaging, true},
-		{"Failovers", blue, `max by (cluster, id) (pve_ha_failover_in_progress_seconds{CLUSTER} and on (cluster, job, instance) (pve_ha_quorate == 1))`, "failover of {{id}}", "", WhileFailingOver, false},
-		{"Warnings", orange, `max by (cluster, alertname, what) (quorate:problem{CLUSTER, severity="warning"})`, "{{alertname}}", "{{what}}", WhileAlerting, false},
+		{"Critical problems", red, problems("critical"), "{{alertname}}", "{{what}}", WhilePaging, true},
+		{"Failovers", blue, namingGuests(failovers), "failover of {{what}}", "", WhileFailingOver, false},
+		{"Warnings", orange, problems("warning"), "{{alertname}}", "{{what}}", WhileAlerting, false},
 	}
 }
 

@@ -162,3 +162,19 @@ func coded(metric, label, and string, states ...string) string {
 	}
 	return "max by (cluster, " + label + ") (\n" + strings.Join(all, "\n  or\n") + "\n)"
 }
+
+// namingGuests sets the label what of a guest's series to the form that all other output has: vm:100 (mail), or vm:100 if the
+// series has no label name. Other series keep their label what.
+func namingGuests(expr string) string {
+	expr = `label_join(` + expr + `, "what", ";", "id", "name", "what")`
+	for _, r := range []struct{ from, to string }{
+		{`qemu/([^;]+);;.*`, "vm:$1"},
+		{`lxc/([^;]+);;.*`, "ct:$1"},
+		{`qemu/([^;]+);([^;]+);.*`, "vm:$1 ($2)"},
+		{`lxc/([^;]+);([^;]+);.*`, "ct:$1 ($2)"},
+		{`[^;]*;[^;]*;(.*)`, "$1"},
+	} {
+		expr = fmt.Sprintf("label_replace(%s,\n"+`  "what", %q, "what", %q)`, expr, r.to, r.from)
+	}
+	return expr
+}

@@ -126,7 +126,23 @@ func (k Key) properties() []property {
 	if len(results) > 0 {
 		all = append(all, property{Id: "mappings", Value: valueMap(results)})
 	}
+	if k.guest {
+		all = append(all, property{Id: "mappings", Value: k.guestMappings()})
+	}
 	return all
+}
+
+// guestMappings show the ID of a guest as all other output does. The label vmid has only the number of a VM.
+func (k Key) guestMappings() []dashboard.ValueMapping {
+	if k.Label == "vmid" {
+		return []dashboard.ValueMapping{regexMap(`(\d+)`, "vm:$1")}
+	}
+	return []dashboard.ValueMapping{regexMap(`qemu/(\d+)`, "vm:$1"), regexMap(`lxc/(\d+)`, "ct:$1")}
+}
+
+func regexMap(pattern, text string) dashboard.ValueMapping {
+	options := dashboard.DashboardRegexMapOptions{Pattern: pattern, Result: dashboard.ValueMappingResult{Text: new(text)}}
+	return dashboard.ValueMapping{RegexMap: &dashboard.RegexMap{Type: dashboard.MappingTypeRegexToText, Options: options}}
 }
 
 func (c Column) properties() []property {

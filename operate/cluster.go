@@ -35,10 +35,13 @@ type Cluster struct {
 
 // core returns the cluster as the packages below internal/ use it.
 func (c *Cluster) core() *operation.Cluster {
-	return &operation.Cluster{
-		Name: c.Name, Names: c.Names, Nodes: c.Nodes, Clock: c.Clock, OnEvent: c.onEvent(), Wait: c.Wait, Limit: c.Limit,
-		OwnNode: c.Here, Job: c.Job,
-	}
+	core := operation.NewCluster(c.Name, c.Names, c.Nodes, c.Clock)
+	core.OnEvent = c.onEvent()
+	core.Wait = c.Wait
+	core.Limit = c.Limit
+	core.OwnNode = c.Here
+	core.Job = c.Job
+	return core
 }
 
 // Names of risks that people can accept, beside those of the state of the cluster and the codes of Ceph's health checks.

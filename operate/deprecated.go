@@ -40,27 +40,3 @@ func (c *Cluster) onEvent() func(ui.Event) {
 	}
 	return c.Tell
 }
-
-// WriteText writes the result of Text.
-//
-// Deprecated: Use Text.
-func (r *Status) WriteText(w io.Writer) error {
-	_, err := io.WriteString(w, r.Text())
-	return err
-}
-
-// WriteText writes the result of Text.
-//
-// Deprecated: Use Text.
-func (r *MaintenanceReport) WriteText(w io.Writer) error {
-	_, err := io.WriteString(w, r.Text())
-	return err
-}
-
-// WriteText writes the result of Text.
-//
-// Deprecated: Use Text.
-func (r *RollingReport) WriteText(w io.Writer) error {
-	_, err := io.WriteString(w, r.Text())
-	return err
-}

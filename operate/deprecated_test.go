@@ -64,7 +64,7 @@ func TestOldFieldsOfACluster(t *testing.T) {
 		t.Errorf("event %q, limit %s", got, limit)
 	}
 	_, err := c.NodeDown(t.Context(), NodeDown{Node: "pve1", Understood: "pve2"})
-	if _, ok := errors.AsType[*engine.UsageError](err); !ok {
+	if _, ok := errors.AsType[*operation.UsageError](err); !ok {
 		t.Errorf("a drill of another node than the confirmed one: %v", err)
 	}
 }

@@ -5,8 +5,8 @@
 // An operation that was interrupted can be started again, because it reads the cluster anew: from the API of a node with quorum,
 // and over SSH where Proxmox VE has no API. internal/cluster judges what was read.
 //
-// Status, the maintenance mode and rolling updates are in this package. Migrations, drills, the shutdown and the backup have
-// packages below internal/, and this package has their exported names. internal/operation has what all of them share.
+// This package has only the exported names. Each command has a package below internal/command, and internal/operation has what
+// all of them share.
 //
 // Status reads from nodes in goroutines that end before it does. The measurements of a drill and of a migration end with
 // them.

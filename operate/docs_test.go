@@ -41,3 +41,17 @@ func TestDocsShowTheOutput(t *testing.T) {
 	shows("operate.md", "quorate: "+err.Error()+"\n")
 	shows("operate.md", report(l.DisableMaintenance(t.Context(), Maintenance{Node: "pve2"})))
 }
+
+const newKernel = "6.14.11-3-pve"
+
+// newRollingLab returns a lab with updates on all nodes, and a new kernel on pve1 and pve2.
+func newRollingLab(t *testing.T, v pvesim.Version, change ...func(*pvesim.Options)) *lab {
+	t.Helper()
+	l := newLab(t, v, change...)
+	manager := pvesim.Update{Package: "pve-manager", From: "9.2.11", To: "9.2.12"}
+	kernel := pvesim.Update{Package: "proxmox-kernel-" + newKernel + "-signed", To: "6.14.11-3"}
+	l.fake.SetUpdates(1, manager, kernel)
+	l.fake.SetUpdates(2, manager, kernel)
+	l.fake.SetUpdates(3, manager)
+	return l
+}

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/quorate/quorate/internal/command/drill"
-	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pager/client"
 )
 
 // A NodeDown is a drill that takes a node down.
@@ -78,7 +78,7 @@ func LinkBudgets() []string { return drill.LinkBudgets() }
 // NodeDown takes a node down, and measures how the cluster recovers. The error is a *RefusedError if nothing was changed.
 func (c *Cluster) NodeDown(ctx context.Context, n NodeDown) (*DrillReport, error) {
 	if n.Understood != "" && n.Understood != n.Node {
-		return nil, &engine.UsageError{Text: "the drill takes " + n.Node + " down, but " + n.Understood + " was confirmed"}
+		return nil, &operation.UsageError{Text: "the drill takes " + n.Node + " down, but " + n.Understood + " was confirmed"}
 	}
 	return drill.RunNodeDown(ctx, c.core(), n)
 }
@@ -100,6 +100,6 @@ func (c *Cluster) DrillStorage(ctx context.Context, s StorageDrill) (*DrillRepor
 }
 
 // FindPager returns the pager of a node that stays online, or nil if there is none.
-func (c *Cluster) FindPager(ctx context.Context, except string) *pager.Chain {
-	return drill.FindPager(ctx, c.core(), except)
+func (c *Cluster) FindPager(ctx context.Context, except string) *client.Pager {
+	return drill.PagerBeside(ctx, c.core(), except)
 }

@@ -1,29 +1,25 @@
 package operate
 
 import (
-	"context"
 	"testing"
 
-	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/operatelab"
-	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
 // A lab is a simulated cluster, see operatelab.New, with the exported API in front of it.
 type lab struct {
 	*Cluster
-	t     *testing.T
-	sim   *operatelab.Lab
-	fake  *pvesim.Cluster
-	world *provisionproof.World
+	t    *testing.T
+	sim  *operatelab.Lab
+	fake *pvesim.Cluster
 }
 
 func newLab(t *testing.T, v pvesim.Version, change ...func(*pvesim.Options)) *lab {
 	t.Helper()
 	sim := operatelab.New(t, v, change...)
-	return &lab{Cluster: exported(sim.Cluster), t: t, sim: sim, fake: sim.Fake, world: sim.World}
+	return &lab{Cluster: exported(sim.Cluster), t: t, sim: sim, fake: sim.Fake}
 }
 
 // exported returns a cluster as a user of this package creates it.
@@ -38,27 +34,8 @@ func (l *lab) start() {
 	l.Cluster = exported(l.sim.Cluster)
 }
 
-func (l *lab) reported(text string) bool { return l.sim.Reported(text) }
-
-// state reads the state of the cluster.
-func (l *lab) state() cluster.State {
-	l.t.Helper()
-	s, err := l.core().ReadState(context.Background())
-	if err != nil {
-		l.t.Fatal(err)
-	}
-	return s
-}
-
-// writes are the requests and commands that change something.
-func (l *lab) writes() []string { return l.world.Writes() }
-
 func down(node int) func(*testing.T, *lab) {
 	return func(_ *testing.T, l *lab) { l.sim.LoseNode(node) }
-}
-
-func flag(name string) func(*testing.T, *lab) {
-	return func(_ *testing.T, l *lab) { l.sim.SetOSDFlags(name) }
 }
 
 // A guestLab is a simulated cluster, see operatelab.NewWithGuestsOnPve1, with the exported API in front of it.

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/ui"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func TestMigrate(t *testing.T) {
@@ -67,7 +67,7 @@ func TestMigrateReportsProgress(t *testing.T) {
 	if _, err := w.c.Migrate(t.Context(), Move{VMID: 101, Target: "pve3"}); err != nil {
 		t.Fatal(err)
 	}
-	for _, text := range []string{"move vm:101 to pve3 (live migration)", ":hamigrate:101:", ":qmigrate:101:", "migration active, transferred "} {
+	for _, text := range []string{"move vm:101 (web) to pve3 (live migration)", ":hamigrate:101:", ":qmigrate:101:", "migration active, transferred "} {
 		if !w.Reported(text) {
 			t.Errorf("no event contains %q", text)
 		}
@@ -93,14 +93,14 @@ func TestMigrateIsRefused(t *testing.T) {
 		{"a locked guest", 200, "pve2", func(t *testing.T, w *guestLab) Prober {
 			w.Fake.SetLock(200, "backup")
 			return nil
-		}, "vm:200 is locked (backup)"},
+		}, "vm:200 (mail) is locked (backup)"},
 		{"not enough memory", 202, "pve2", func(t *testing.T, w *guestLab) Prober {
-			if err := w.Fake.AddVM(pvesim.Guest{VMID: 202, Node: 1, MemoryBytes: 1 << 40}); err != nil {
+			if err := w.Fake.AddVM(pvesim.Guest{VMID: 202, Node: 1, Name: "big", MemoryBytes: 1 << 40}); err != nil {
 				t.Fatal(err)
 			}
 			w.Fake.Advance(20 * time.Second)
 			return nil
-		}, "vm:202 can use 1.0 TiB of memory, but pve2 has only "},
+		}, "vm:202 (big) can use 1.0 TiB of memory, but pve2 has only "},
 		{"a local device", 200, "pve2", func(t *testing.T, w *guestLab) Prober {
 			w.preconditions(`{"data":{"running":1,"local_disks":[{"volid":"local-lvm:vm-200-disk-1"}],"local_resources":["hostpci0"],"allowed_nodes":["pve2"]}}`)
 			return nil
@@ -122,7 +122,7 @@ func TestMigrateIsRefused(t *testing.T) {
 			w.Fake.KillGuest(101)
 			w.Fake.Advance(5 * time.Minute)
 			return nil
-		}, `the HA state of vm:101 is "error"`},
+		}, `the HA state of vm:101 (web) is "error"`},
 		{"no quorum", 200, "pve2", func(t *testing.T, w *guestLab) Prober { w.down(t, 2); return w.down(t, 3) }, "no quorum"},
 		{"a guest that does not answer the probe", 200, "pve2", func(*testing.T, *guestLab) Prober {
 			return &operatelab.FakeProbe{Err: errors.New("connection refused")}
@@ -137,7 +137,7 @@ func TestMigrateIsRefused(t *testing.T) {
 			before := len(w.Writes())
 			_, err := w.c.Migrate(t.Context(), m)
 			var refused *RefusedError
-			if !errors.As(err, &refused) || !strings.Contains(err.Error(), tt.why) || ExitCode(err, nil) != engine.ExitPreflight {
+			if !errors.As(err, &refused) || !strings.Contains(err.Error(), tt.why) || ExitCode(err, nil) != operation.ExitPreflight {
 				t.Errorf("%v; want a refusal with %q", err, tt.why)
 			}
 			if n := len(w.Writes()) - before; n > 0 {
@@ -308,14 +308,14 @@ func TestFailedMigrationShowsTheState(t *testing.T) {
 	}{
 		{"the task fails", 200, func(_ *testing.T, w *guestLab) {
 			w.Fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskStatus: "migration aborted"})
-		}, []string{"UPID:pve1:", "migration aborted", "vm:200 is running on pve1", "run this command again"}, "pve1"},
+		}, []string{"UPID:pve1:", "migration aborted", "vm:200 (mail) is running on pve1", "run this command again"}, "pve1"},
 		{"the task of the HA manager fails", 101, func(_ *testing.T, w *guestLab) {
 			w.Fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskStatus: "migration aborted"})
-		}, []string{":qmigrate:101:", "migration aborted", "vm:101 is running on pve1"}, "pve1"},
+		}, []string{":qmigrate:101:", "migration aborted", "vm:101 (web) is running on pve1"}, "pve1"},
 		{"the target fails", 200, func(t *testing.T, w *guestLab) { w.failAtTask(t, "qmigrate", 2) },
-			[]string{"mtunnel", "vm:200 is running on pve1"}, "pve1"},
+			[]string{"mtunnel", "vm:200 (mail) is running on pve1"}, "pve1"},
 		{"the target fails, HA guest", 101, func(t *testing.T, w *guestLab) { w.failAtTask(t, "qmigrate", 2) },
-			[]string{"mtunnel", "vm:101 is running on pve1"}, "pve1"},
+			[]string{"mtunnel", "vm:101 (web) is running on pve1"}, "pve1"},
 		{"the guest stays locked", 200, func(_ *testing.T, w *guestLab) {
 			w.Fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskStatus: "migration problems"})
 			w.onEvent("migration problems", func() { w.Fake.SetLock(200, "migrate") })
@@ -325,20 +325,20 @@ func TestFailedMigrationShowsTheState(t *testing.T) {
 			w.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/*/qemu/200/status/current", Status: 200, Body: `{"data":{"status":"running","qmpstatus":"postmigrate"}}`})
 		}, []string{"its QEMU state is postmigrate", "that the guest runs on no other node, then run `qm resume 200` on pve1"}, "pve1"},
 		{"the HA rules prefer the source", 100, func(*testing.T, *guestLab) {},
-			[]string{"moves vm:100 back to pve1", "failback"}, ""},
+			[]string{"moves vm:100 (dns) back to pve1", "failback"}, ""},
 		{"the HA manager uses another node", 101, func(_ *testing.T, w *guestLab) {
 			w.onEvent(":hamigrate:101:", func() { w.Fake.SetMaintenance(2, true) })
-		}, []string{"moved vm:101 to pve3 instead", "vm:101 is running on pve3"}, "pve3"},
+		}, []string{"moved vm:101 (web) to pve3 instead", "vm:101 (web) is running on pve3"}, "pve3"},
 		{"the HA manager ignores the request", 101, func(_ *testing.T, w *guestLab) {
 			w.Fake.Inject(pvesim.Rule{TaskType: "hamigrate", TaskStatus: "OK"}) // and without effect
-		}, []string{"did not start the migration within", "vm:101 is running on pve1"}, "pve1"},
+		}, []string{"did not start the migration within", "vm:101 (web) is running on pve1"}, "pve1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			onSampledReleases(t, func(t *testing.T, w *guestLab) {
 				tt.do(t, w)
 				_, err := w.c.Migrate(t.Context(), Move{VMID: tt.vmid, Target: "pve2"})
 				var unfinished *UnfinishedError
-				if !errors.As(err, &unfinished) || ExitCode(err, nil) != engine.ExitPartial {
+				if !errors.As(err, &unfinished) || ExitCode(err, nil) != operation.ExitPartial {
 					t.Fatalf("%v; want an unfinished one", err)
 				}
 				for _, text := range tt.want {
@@ -389,7 +389,7 @@ func TestInterruptedMigration(t *testing.T) {
 		defer cancel()
 		w.onEvent(":qmigrate:200:", cancel)
 		_, err := w.c.Migrate(ctx, Move{VMID: 200, Target: "pve2"})
-		if err == nil || ExitCode(err, nil) != engine.ExitInterrupted || !strings.Contains(err.Error(), "UPID:pve1:") || !strings.Contains(err.Error(), "continues in the cluster") {
+		if err == nil || ExitCode(err, nil) != operation.ExitInterrupted || !strings.Contains(err.Error(), "UPID:pve1:") || !strings.Contains(err.Error(), "continues in the cluster") {
 			t.Errorf("%v, exit code %d", err, ExitCode(err, nil))
 		}
 		w.Fake.Advance(time.Minute)
@@ -427,7 +427,7 @@ func TestMigrateBudget(t *testing.T) {
 		})
 	}
 	for _, text := range []string{"downtime", "downtime=x", "speed=1s", "downtime=-1s", "downtime=0s"} {
-		var usage *engine.UsageError
+		var usage *operation.UsageError
 		if _, err := ParseBudget(text, BudgetDowntime); !errors.As(err, &usage) {
 			t.Errorf("%q: %v", text, err)
 		}
@@ -447,10 +447,10 @@ func TestInterruptedBench(t *testing.T) {
 		}
 	}
 	r, err := w.c.BenchMigration(ctx, MigrationBench{VMID: 200, Nodes: [2]string{"pve1", "pve2"}, Rounds: 2, Rates: []int{0}})
-	if err == nil || r == nil || len(r.Runs) != 1 || ExitCode(err, func(error) bool { return false }) != engine.ExitInterrupted {
+	if err == nil || r == nil || len(r.Runs) != 1 || ExitCode(err, func(error) bool { return false }) != operation.ExitInterrupted {
 		t.Fatalf("%+v, %v", r, err)
 	}
-	for _, want := range []string{"continues in the cluster", "1 of 4 migrations are done; vm:200 was on pve1 before the first one", "move the guest back with `quorate migrate 200 pve1`"} {
+	for _, want := range []string{"continues in the cluster", "1 of 4 migrations are done; vm:200 (mail) was on pve1 before the first one", "move the guest back with `quorate migrate 200 pve1`"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q is missing in %v", want, err)
 		}
@@ -475,10 +475,10 @@ func TestBench(t *testing.T) {
 		w.WantGuestOn(400, "pve1")
 
 		for want, b := range map[string]MigrationBench{
-			"guest agent":               {VMID: 200, Nodes: b.Nodes, Rounds: 1, Rates: []int{10}},
-			"not a running VM":          {VMID: 201, Nodes: b.Nodes, Rounds: 1, Rates: []int{0}},
-			"vm:400 is on pve1; give ":  {VMID: 400, Nodes: [2]string{"pve2", "pve3"}, Rounds: 1, Rates: []int{0}},
-			"needs two different nodes": {VMID: 400, Nodes: [2]string{"pve1", "pve1"}, Rounds: 1, Rates: []int{0}},
+			"guest agent":                     {VMID: 200, Nodes: b.Nodes, Rounds: 1, Rates: []int{10}},
+			"not a running VM":                {VMID: 201, Nodes: b.Nodes, Rounds: 1, Rates: []int{0}},
+			"vm:400 (busy) is on pve1; give ": {VMID: 400, Nodes: [2]string{"pve2", "pve3"}, Rounds: 1, Rates: []int{0}},
+			"needs two different nodes":       {VMID: 400, Nodes: [2]string{"pve1", "pve1"}, Rounds: 1, Rates: []int{0}},
 		} {
 			if _, err := w.c.BenchMigration(t.Context(), b); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%v, want %q", err, want)

@@ -1,292 +1,40 @@
 package operate
 
 import (
-	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"slices"
-	"strings"
-	"time"
 
-	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/command/rolling"
 )
 
 // When a node reboots after its update.
 const (
-	RebootAuto   = "auto" // if that starts another kernel
-	RebootAlways = "always"
-	RebootNever  = "never"
+	RebootAuto   = rolling.RebootAuto // if that starts another kernel
+	RebootAlways = rolling.RebootAlways
+	RebootNever  = rolling.RebootNever
 )
 
 // A RollingUpdate updates the nodes one after the other.
-type RollingUpdate struct {
-	Nodes  []string // empty for all
-	Reboot string   // RebootAuto, RebootAlways or RebootNever
-	Leave  []int    // VMIDs of guests without HA that stay on their node, and stop when it reboots
-	Accept []string // risks, see Acceptable
-	// Confirm gets the plan before anything is changed. With nil, the update starts without confirmation.
-	Confirm func(*RollingReport) (bool, error)
-}
+type RollingUpdate = rolling.Update
 
-// nodes are the nodes to update, in the order of the cluster file.
-func (u RollingUpdate) nodes(c *operation.Cluster) ([]string, error) {
-	for _, n := range u.Nodes {
-		if !slices.Contains(c.Names, n) {
-			return nil, &engine.UsageError{Text: operation.NoSuchNodeText(n, c.Names)}
-		}
-	}
-	return slices.DeleteFunc(slices.Clone(c.Names), func(n string) bool { return len(u.Nodes) > 0 && !slices.Contains(u.Nodes, n) }), nil
-}
+// A RollingReport is the result or the plan of a RollingUpdate.
+type RollingReport = rolling.Report
 
-// reboots reports whether a node with these kernels reboots. An interrupted run can have rebooted it already.
-func (u RollingUpdate) reboots(h Host, resumed bool) bool {
-	if u.Reboot == RebootAlways {
-		rebooted := resumed && h.started != "" && h.started != h.bootID
-		return !rebooted || h.Kernel != h.Boots
-	}
-	return u.Reboot != RebootNever && h.Kernel != h.Boots
-}
+// A NodeUpdate is the result or the plan for one node.
+type NodeUpdate = rolling.NodeUpdate
 
-// willReboot reports whether a node probably reboots. Only the installation shows it for certain.
-func (u RollingUpdate) willReboot(h Host, resumed bool) bool {
-	return u.reboots(h, resumed) || u.Reboot != RebootNever && h.newKernel()
-}
+// A Host are the packages and kernels of a node.
+type Host = rolling.Host
 
-// nextNode is the next node to update. The first one is a node that an interrupted run has left unfinished or in maintenance mode. The
-// last one is the node that runs the update. Before it comes the node with the active HA manager, because another node takes over when it
-// goes into maintenance mode.
-func nextNode(
-	ctx context.Context, c *operation.Cluster, s cluster.State, left []string, unfinished string,
-) (node string, resumed bool, err error) {
-	m, err := readHAManager(ctx, c, s.Reader)
-	if err != nil {
-		return "", false, err
-	}
-	if i := slices.IndexFunc(left, func(n string) bool { return m.maintenance(n) || n == unfinished }); i >= 0 {
-		return left[i], true, nil
-	}
-	if len(left) > 1 {
-		left = without(left, c.OwnNode)
-	}
-	i := slices.IndexFunc(left, func(n string) bool { return n != s.HA.Master })
-	return left[max(i, 0)], false, nil
-}
-
-// without returns a copy of all without one.
-func without(all []string, one string) []string {
-	return slices.DeleteFunc(slices.Clone(all), func(n string) bool { return n == one })
-}
+// A Package is one that apt would install or update.
+type Package = rolling.Package
 
 // PlanRollingUpdate returns what RollingUpdate would do, from the current package lists. It changes nothing.
 func (c *Cluster) PlanRollingUpdate(ctx context.Context, u RollingUpdate) (*RollingReport, error) {
-	return planRollingUpdate(ctx, c.core(), u)
-}
-
-// planRollingUpdate implements Cluster.PlanRollingUpdate.
-func planRollingUpdate(ctx context.Context, c *operation.Cluster, u RollingUpdate) (*RollingReport, error) {
-	left, err := u.nodes(c)
-	if err != nil {
-		return nil, err
-	}
-	s, err := c.ReadState(ctx)
-	if err != nil {
-		return nil, err
-	}
-	saved, _, err := readSavedUpdate(ctx, c)
-	if err != nil {
-		return nil, err
-	}
-	r, err := planNodes(ctx, c, u, s, left, saved.unfinishedNode(c.Clock.Now()))
-	if err != nil {
-		return nil, err
-	}
-	return r, nil
+	return rolling.Plan(ctx, c.core(), u)
 }
 
 // RollingUpdate updates the nodes. It checks all of them before its first change, and stops at the first one that fails.
 // Another run continues with this node.
 func (c *Cluster) RollingUpdate(ctx context.Context, u RollingUpdate) (*RollingReport, error) {
-	return rollingUpdate(ctx, c.core(), u)
+	return rolling.Run(ctx, c.core(), u)
 }
-
-// rollingUpdate implements Cluster.RollingUpdate.
-func rollingUpdate(ctx context.Context, c *operation.Cluster, u RollingUpdate) (*RollingReport, error) {
-	left, err := u.nodes(c)
-	if err != nil {
-		return nil, err
-	}
-	if u.Confirm != nil {
-		plan, err := planRollingUpdate(ctx, c, u)
-		if err != nil {
-			return nil, err
-		}
-		if yes, err := u.Confirm(plan); err != nil || !yes {
-			return nil, cmp.Or(err, ErrNotConfirmed)
-		}
-	}
-	c, _, unlock, err := begin(ctx, c, "rolling-update", "update "+strings.Join(left, ", "))
-	if err != nil {
-		return nil, err
-	}
-	defer unlock()
-	r := &rollingRun{c: c, update: u, left: left, all: len(left), report: &RollingReport{Cluster: c.Name}}
-	if r.saved, r.sameJob, err = readSavedUpdate(ctx, c); err != nil {
-		return nil, err
-	}
-	for _, n := range r.saved.Done {
-		r.report.Nodes = append(r.report.Nodes, n)
-		r.left = without(r.left, n.Node)
-	}
-	if err = r.run(ctx); err == nil {
-		return r.report, nil
-	}
-	return r.report, r.stopped(ctx, err)
-}
-
-// A rollingRun is one call of a rolling update.
-type rollingRun struct {
-	c       *operation.Cluster
-	update  RollingUpdate
-	left    []string // nodes
-	all     int
-	saved   *savedUpdate
-	sameJob bool           // an earlier call of this job has saved it
-	plan    *RollingReport // of checkAll; nil before it
-	report  *RollingReport
-}
-
-func (r *rollingRun) run(ctx context.Context) error {
-	if err := waitReturn(ctx, r.c, checkLimit, nil, func(cluster.State) {}); err != nil {
-		return err
-	}
-	for len(r.left) > 0 {
-		if err := r.updateNext(ctx); err != nil {
-			return err
-		}
-	}
-	var err error
-	if r.report.NotRunning, err = waitRunning(ctx, r.c, r.saved.Ran); err != nil {
-		return err
-	}
-	if err := r.finish(ctx); err != nil {
-		return err
-	}
-	r.report.Duration = operation.SecondsOf(r.c.Clock.Now().Sub(r.saved.Began))
-	return nil
-}
-
-// finish removes the saved state. A job keeps its results, so that it does not begin again if it is resumed now.
-func (r *rollingRun) finish(ctx context.Context) error {
-	switch {
-	case !r.changed() && len(r.saved.Ran) == 0, r.saved.Current != nil && r.report.unchanged():
-		return nil
-	case r.saved.ID == "" && r.saved.Current == nil:
-		return removeSaved(ctx, r.c, rollingFile)
-	}
-	r.saved.Ran = nil
-	return r.saved.save(ctx, r.c)
-}
-
-// changed reports whether this job has changed a node.
-func (r *rollingRun) changed() bool { return r.sameJob || !r.report.unchanged() }
-
-// updateNext updates the next node, and adds the result to the report. A node that an earlier run has left is finished before the
-// others are checked, because their guests need it.
-func (r *rollingRun) updateNext(ctx context.Context) error {
-	s, err := steadyState(ctx, r.c)
-	if err != nil {
-		return err
-	}
-	node, resumed, err := nextNode(ctx, r.c, s, r.left, r.saved.unfinishedNode(r.c.Clock.Now()))
-	if err != nil {
-		return err
-	}
-	v := &nodeRun{NodeUpdate: &NodeUpdate{Node: node, Resumed: resumed}, c: r.c, update: r.update, saved: r.saved, touched: resumed}
-	if !resumed && r.plan == nil {
-		if err := r.checkAll(ctx); err != nil {
-			return err
-		}
-	}
-	v.log = r.c.Log("rolling-update")
-	v.log.Percent = 100 * (r.all - len(r.left)) / r.all
-	v.fresh = !resumed && r.report.unchanged()
-	if r.changed() || resumed {
-		v.checkLimit = checkLimit
-	}
-	if n := r.saved.Current; n != nil && n.Node == node {
-		v.earlier = n
-		v.sameJob = r.sameJob
-	}
-	err = v.run(ctx)
-	r.report.Nodes = append(r.report.Nodes, *v.NodeUpdate)
-	if err != nil {
-		return err
-	}
-	r.left = without(r.left, node)
-	r.saved.Done = r.report.Nodes
-	if v.Skipped && v.earlier == nil {
-		return nil
-	}
-	r.saved.Current = nil
-	if err := r.saved.save(ctx, r.c); err != nil {
-		return err
-	}
-	if len(v.notStarted) > 0 && len(r.left) > 0 { // the same can happen on the other nodes
-		return fmt.Errorf("after the update of %s: %s", node, strings.Join(v.notStarted, "; "))
-	}
-	return nil
-}
-
-// stopped adds the guests that do not run to the report, and the nodes that were updated to an error.
-func (r *rollingRun) stopped(ctx context.Context, err error) error {
-	ctx, cancel := operation.AfterEnd(ctx)
-	defer cancel()
-	if len(r.saved.Ran) > 0 {
-		if s, err := r.c.ReadState(ctx); err == nil { // the update has failed anyway
-			r.report.NotRunning, _ = notRunning(ctx, r.c, s, r.saved.Ran)
-		}
-	}
-	var done []string
-	for _, n := range r.report.Nodes {
-		if n.Done && !n.Skipped {
-			done = append(done, n.Node)
-		}
-	}
-	var already *UnfinishedError
-	if errors.As(err, &already) || done == nil {
-		return err
-	}
-	state := "updated: " + strings.Join(done, ", ")
-	if len(r.left) > 0 {
-		state += "; not updated yet: " + strings.Join(r.left, ", ")
-	}
-	return operation.Unfinished(err, state, "run this command again to continue")
-}
-
-// steadyState reads the state, and waits for nodes that restart their API.
-func steadyState(ctx context.Context, c *operation.Cluster) (cluster.State, error) {
-	return readStateWithin(ctx, c, steadyLimit)
-}
-
-func readStateWithin(ctx context.Context, c *operation.Cluster, limit time.Duration) (s cluster.State, err error) {
-	keep := func(_ context.Context, now cluster.State) (bool, string, error) {
-		s = now
-		return true, "", nil
-	}
-	err = c.WaitState(ctx, "the cluster to answer", operation.PollEvery, limit, keep)
-	return s, err
-}
-
-// Time limits of a rolling update.
-const (
-	steadyLimit   = 2 * time.Minute
-	checkLimit    = 15 * time.Minute // until the checks succeed after the update of another node
-	rebootLimit   = 20 * time.Minute
-	answerLimit   = 15 * time.Second // of a node that reboots
-	recoveryEvery = 15 * time.Second
-	recoveryLimit = time.Hour // of Ceph
-	upgradeLimit  = time.Hour
-)

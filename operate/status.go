@@ -2,221 +2,33 @@ package operate
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"slices"
-	"strings"
-	"time"
 
-	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/command/shutdown"
-	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/parallel"
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/command/status"
 )
 
-// Time limits of Status, because people wait for it.
-const (
-	nodeLimit = 10 * time.Second // for the answer of one node
-	partLimit = 20 * time.Second // for one part of the state
-)
+// A Status is the current state of a cluster. Values that could not be read are missing.
+type Status = status.Report
+
+// A StatusHA is the state of the HA manager.
+type StatusHA = status.HA
+
+// A StatusTask is a task of Proxmox VE.
+type StatusTask = status.Task
+
+// A Loss says whether the cluster tolerates the loss of a node.
+type Loss = status.Loss
+
+// A StatusDrill has the last run of one kind of drill, and the last one that has passed.
+type StatusDrill = status.Drill
+
+// A DrillRun is one run of a drill.
+type DrillRun = status.DrillRun
+
+// A StatusOperation is a rolling update, a maintenance or a shutdown, and what it waits for.
+type StatusOperation = status.Operation
 
 // Status reads the state of the cluster. It fails only if no node answers, or if the nodes belong to another cluster. The Ceph
 // health checks in accept are no problem.
 func (c *Cluster) Status(ctx context.Context, accept ...string) (*Status, error) {
-	return readStatus(ctx, c.core(), accept...)
-}
-
-// readStatus implements Cluster.Status.
-func readStatus(ctx context.Context, c *operation.Cluster, accept ...string) (*Status, error) {
-	r := &Status{At: c.Clock.Now(), Cluster: c.Name, Answers: make([]cluster.Answer, len(c.Names))}
-	members := make([]pve.Members, len(c.Names))
-	errs := make([]error, len(c.Names))
-	_ = parallel.Each(c.Names, func(node string) error {
-		i := slices.Index(c.Names, node)
-		r.Answers[i], members[i], errs[i] = askNode(ctx, c, node)
-		return nil // a node that does not answer is part of the status
-	})
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
-	found := cluster.Find(ctx, c.Name, c.Names, func(_ context.Context, n string) (pve.Members, error) {
-		i := slices.Index(c.Names, n)
-		return members[i], errs[i]
-	})
-	if !slices.ContainsFunc(r.Answers, func(a cluster.Answer) bool { return a.SSH || a.API && a.Cluster == c.Name }) {
-		return nil, c.NotFound(found)
-	}
-	// A wrong login is no problem of the cluster.
-	refused := slices.IndexFunc(errs, func(err error) bool { return pve.IsKind(err, pve.Unauthorized) || pve.IsKind(err, pve.Forbidden) })
-	if refused >= 0 && !slices.ContainsFunc(r.Answers, func(a cluster.Answer) bool { return a.API }) {
-		return nil, fmt.Errorf("the API refuses the login: %w", errs[refused])
-	}
-	r.Reader = found.Quorate.Node
-	if r.Reader != "" {
-		readWithQuorum(ctx, c, r, found.Quorate)
-	} else {
-		readWithoutQuorum(ctx, c, r)
-	}
-	r.state.Answers = r.Answers
-	readOperations(ctx, c, r)
-	readFromNodes(ctx, c, r)
-	r.read(ctx, "why guests did not start", func(ctx context.Context) error { return readFailedStarts(ctx, c, &r.state) })
-	var unread []string
-	if r.Reader != "" && r.state.HA != nil && r.state.Guests != nil && r.state.Ceph != nil {
-		unread = readRisks(ctx, c, &r.state)
-	}
-	r.fill(accept)
-	r.Next = append(r.Next, unread...)
-	return r, ctx.Err()
-}
-
-// askNode asks a node which members it sees. If its API does not answer, it reads over SSH whether the node has quorum.
-func askNode(ctx context.Context, c *operation.Cluster, node string) (a cluster.Answer, m pve.Members, err error) {
-	a.Node = node
-	err = operation.Within(ctx, nodeLimit, func(ctx context.Context) (err error) {
-		m, err = nodes.MembersAt(ctx, c.Nodes, node)
-		return err
-	})
-	if err == nil {
-		a.API = true
-		a.Quorate = &m.Quorate
-		a.Cluster = m.Name
-		for _, n := range m.Nodes {
-			if n.Online.V {
-				a.Reaches = append(a.Reaches, n.Name)
-			}
-		}
-		slices.Sort(a.Reaches)
-		return a, m, nil
-	}
-	a.Error = err.Error()
-	serr := operation.Within(ctx, nodeLimit, func(ctx context.Context) error {
-		out, err := c.Nodes.Shell(node).Run(ctx, nodes.QuorumStatus())
-		a.SSH = err == nil
-		a.Quorate = parseQuorate(out.Stdout)
-		return err
-	})
-	return a, m, errors.Join(err, serr)
-}
-
-// parseQuorate reads the line "Quorate: Yes" of pvecm status. It returns nil if there is none.
-func parseQuorate(text string) *bool {
-	for line := range strings.Lines(text) {
-		if value, ok := strings.CutPrefix(line, "Quorate:"); ok {
-			yes := strings.TrimSpace(value) == "Yes"
-			return &yes
-		}
-	}
-	return nil
-}
-
-// read reads a value that the health does not depend on.
-func (r *Status) read(ctx context.Context, what string, do func(context.Context) error) {
-	if err := operation.Within(ctx, partLimit, do); err != nil {
-		r.NotRead = append(r.NotRead, what+": "+err.Error())
-	}
-}
-
-// readWithQuorum reads all parts of the state from a node with quorum.
-func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Status, m pve.Members) {
-	reader := c.StateReader()
-	reader.Limit = partLimit
-	r.state = reader.Read(ctx, m)
-	r.state.Answers = r.Answers
-	r.read(ctx, "tasks", func(ctx context.Context) error { return readTasks(ctx, c, r) })
-	r.state.Unread[cluster.PartStopped] = operation.Within(ctx, partLimit, func(ctx context.Context) error {
-		return readCrashed(ctx, c, &r.state)
-	})
-	r.read(ctx, "names of guests", func(ctx context.Context) error { return readNames(ctx, c, &r.state, r.Reader) })
-	r.read(ctx, "the state of `quorate shutdown`", func(ctx context.Context) (err error) {
-		r.state.Shutdown, err = shutdown.Began(ctx, c, r.Reader)
-		return err
-	})
-	r.read(ctx, "the last drills", func(ctx context.Context) error { return readDrills(ctx, c, r) })
-	r.read(ctx, "corosync links", func(ctx context.Context) error {
-		links, err := c.ReadLinks(ctx, r.Reader)
-		for _, l := range links {
-			if !l.Connected {
-				r.state.Links = append(r.state.Links, l.Link)
-			}
-		}
-		return err
-	})
-	c.ReadAllNeeded(ctx, r.state)
-}
-
-// readWithoutQuorum reads what the nodes know about themselves, and Ceph. What they report about HA and about other nodes is
-// from the time when quorum was lost.
-func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Status) {
-	r.state = cluster.State{At: r.At, Name: c.Name, Unread: map[cluster.Part]error{cluster.PartCeph: errors.New("no API answers")}}
-	if !slices.ContainsFunc(r.Answers, func(a cluster.Answer) bool { return a.Quorate != nil && *a.Quorate }) {
-		r.state.Quorate = new(bool)
-	}
-	for i := range r.Answers {
-		a := &r.Answers[i]
-		if !a.API || a.Cluster != c.Name {
-			continue
-		}
-		r.read(ctx, "guests of "+a.Node, func(ctx context.Context) error {
-			guests, err := c.RunningOn(ctx, a.Node, a.Node)
-			if n := len(guests); err == nil {
-				a.Guests = &n
-			}
-			return err
-		})
-		if r.state.Guests == nil { // to name those of the nodes that do not answer
-			r.read(ctx, "guests of the cluster", func(ctx context.Context) error {
-				guests, err := pve.ReadGuests(ctx, c.Nodes.API(a.Node))
-				if err != nil {
-					return err
-				}
-				r.state.SetGuests(guests)
-				return readNames(ctx, c, &r.state, a.Node)
-			})
-		}
-		if r.state.Ceph == nil || r.state.Ceph.Silent {
-			r.state.Reader = a.Node
-			r.state.Unread[cluster.PartCeph] = operation.Within(ctx, partLimit, func(ctx context.Context) error {
-				return c.StateReader().ReadCeph(ctx, &r.state)
-			})
-			r.state.Reader = ""
-		}
-	}
-}
-
-// readTasks reads the tasks that run, and those that have failed in the last 24 hours.
-func readTasks(ctx context.Context, c *operation.Cluster, r *Status) error {
-	rows, err := c.ClusterTasks(ctx, r.Reader)
-	for _, t := range rows {
-		row := StatusTask{
-			UPID:   t.UPID,
-			Node:   t.Node,
-			Type:   t.Type,
-			ID:     string(t.ID),
-			Start:  time.Unix(t.StartTime.V, 0),
-			Status: string(t.Status),
-		}
-		switch {
-		case t.Runs():
-			r.Running = append(r.Running, row)
-		case t.Failed() && r.At.Sub(row.Start) < 24*time.Hour:
-			r.Failed = append(r.Failed, row)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	r.state.Locking = map[string]pve.LockingTasks{}
-	for _, n := range r.state.Nodes {
-		var tasks pve.LockingTasks
-		for _, t := range r.Running {
-			if t.Node == n.Name {
-				tasks.Add(t.Type)
-			}
-		}
-		r.state.Locking[n.Name] = tasks
-	}
-	return nil
+	return status.Read(ctx, c.core(), accept...)
 }

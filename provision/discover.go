@@ -50,7 +50,7 @@ func FileFromNode(ctx context.Context, host string, r spec.Resolver, redact *eng
 		return nil, err
 	}
 	c, err = FileFromCluster(ctx, func(ctx context.Context, name string) ([]byte, error) {
-		text, err := nodes.ReadClusterFile(ctx, fleet.Shell(host), filepath.Join(pve.DefaultFilesRoot, name))
+		text, err := nodes.Read(ctx, fleet.Shell(host), filepath.Join(pve.DefaultFilesRoot, name))
 		return []byte(text), err
 	}, connection.StateDir)
 	if err == nil && len(c.Spec.Nodes) == 1 && !c.Spec.Nodes[0].Management.IsValid() {

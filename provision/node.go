@@ -49,7 +49,7 @@ func (s *Session) runNodeJob(ctx context.Context, c NodeChange, j *job, confirmD
 
 // members returns the cluster as a node with quorum sees it. It does not ask the node in except.
 func (s *Session) members(ctx context.Context, except string) (pve.Members, error) {
-	c := operation.Cluster{Name: s.Spec.Metadata.Name, Names: s.Spec.NodeNames(), Nodes: s.nodes()}
+	c := operation.NewCluster(s.Spec.Metadata.Name, s.Spec.NodeNames(), s.nodes(), s.Clock)
 	return c.Members(ctx, except)
 }
 

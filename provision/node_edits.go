@@ -34,7 +34,7 @@ func (s *Session) editsAfterRemoval(ctx context.Context, file *spec.Cluster, nod
 	}
 	for _, g := range file.Spec.Guests {
 		if g.Node == node {
-			edits = append(edits, fmt.Sprintf("guest %d: write another node", g.VMID))
+			edits = append(edits, pve.IDOfVM(g.VMID).Named(g.Name)+": write another node")
 		}
 	}
 	return editsOf(file, append(edits, s.editsOfLists(ctx, file, node)...))

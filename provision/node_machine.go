@@ -48,7 +48,7 @@ func (s *Session) FindMachine(ctx context.Context, address string, how Connectio
 	if err != nil {
 		return machine, err
 	}
-	members, err := nodes.ReadClusterFile(ctx, fleet.Shell(machine.Name), pve.DefaultFilesRoot+"/.members")
+	members, err := nodes.Read(ctx, fleet.Shell(machine.Name), pve.DefaultFilesRoot+"/.members")
 	if err := errors.Join(err, fleet.Close()); err != nil {
 		return machine, err
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/preflight"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -56,5 +56,5 @@ type PreflightError struct{ Names []string }
 
 func (e *PreflightError) Error() string {
 	return fmt.Sprintf("%s failed, nothing was changed (correct the errors above, or ignore them with --ignore-preflight=%s)",
-		engine.Count(len(e.Names), "preflight check"), strings.Join(e.Names, ","))
+		human.Count(len(e.Names), "preflight check"), strings.Join(e.Names, ","))
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/remote"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/spec"
@@ -106,7 +107,7 @@ func (s *Session) fillUp(pagers []string) []string {
 func (s *Session) installedPagers(ctx context.Context) ([]string, error) {
 	names := s.Spec.NodeNames()
 	programs, err := parallel.Map(names, func(node string) (string, error) {
-		program, err := pager.ProgramOf(ctx, s.Nodes.Shell(node))
+		program, err := remote.ProgramOf(ctx, s.Nodes.Shell(node))
 		if err != nil {
 			return "", fmt.Errorf("find out whether %s has a pager: %w (all nodes must be online)", node, err)
 		}

@@ -107,8 +107,12 @@ groups:
           severity: warning
           subject: backups
         annotations:
-          summary: 'Guest {{ $labels.id }} is in no {{ if gt $value 1.0 }}enabled {{ end }}backup job{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: '{{ $labels.id }} runs, but has not been in {{ if gt $value 1.0 }}an enabled{{ else }}a{{ end }} backup job for a day. If its data is lost, you cannot restore it.'
+          summary: >-
+            Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is in no
+            {{ if gt $value 1.0 }}enabled {{ end }}backup job{{ with $labels.cluster }} ({{ . }}){{ end }}
+          description: >-
+            {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} runs, but has not been in
+            {{ if gt $value 1.0 }}an enabled{{ else }}a{{ end }} backup job for a day. If its data is lost, you cannot restore it.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
 
       # Guests that a scheduled run has not saved. The value is the age of the last backup task, or 0 if there is none. A guest without
@@ -174,11 +178,16 @@ groups:
           severity: warning
           subject: backups
         annotations:
-          summary: 'The last backup of guest {{ $labels.id }}{{ with $labels.storage }} on {{ . }}{{ end }} is {{ if and $labels.storage (not $value) }}missing or {{ end }}too old{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: >-
+            The last backup of guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $labels.storage }} on {{ . }}{{ end }} is {{ if and $labels.storage (not $value) }}missing or {{ end }}too old
+            {{- with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            {{ if $labels.storage }}A scheduled run of its backup job has not saved {{ $labels.id }} to {{ $labels.storage }}.
+            {{ if $labels.storage }}A scheduled run of its backup job has not saved
+            {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} to {{ $labels.storage }}.
             {{- with $value }} The last backup task that did is {{ . | humanizeDuration }} old.{{ end }}
-            {{- else }}The last successful backup of {{ $labels.id }} is {{ with $value }}{{ . | humanizeDuration }}{{ else }}more than two days{{ end }}
+            {{- else }}The last successful backup of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is
+            {{ with $value }}{{ . | humanizeDuration }}{{ else }}more than two days{{ end }}
             old, which is longer than its usual interval.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
 
@@ -405,7 +414,8 @@ groups:
             {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }}
             {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }}
             {{- range $i, $g := printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }}{{ if $i }},{{ else }}:{{ end }}
-            {{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.
+            {{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
 
       - alert: StorageUnavailable

@@ -72,7 +72,8 @@ groups:
             {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
             {{- $guests := printf "quorate:guest_storage_not_up{%s} and on (cluster, storage) pve_storage_info{plugintype='rbd'}" $in }}
             {{- with printf "group by (id, name) (%s)" $guests | query | sortByLabel "id" }} Guests with disks in Ceph:
-            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.{{ end }}
+            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNodeCutOff.md
 
       # Monitors are missing, and the others are exactly the majority. It does not begin during a maintenance (noout).

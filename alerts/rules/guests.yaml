@@ -233,7 +233,9 @@ groups:
           severity: critical
           subject: guests
         annotations:
-          summary: 'Guest {{ $labels.id }}{{ with $labels.name }} {{ . }}{{ end }} does not run{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: >-
+            Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} does not run{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
             {{ if printf "quorate_shutdown_timestamp_seconds{cluster=%q, state='off'}" (or $labels.cluster "") | query -}}
             `quorate shutdown` has stopped it, and the start of the cluster is not complete. `quorate status` shows what is missing.
@@ -261,7 +263,10 @@ groups:
           severity: warning
           subject: guests
         annotations:
-          summary: 'Guest {{ $labels.id }}{{ with $labels.name }} {{ . }}{{ end }} is still off after the failure of {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: >-
+            Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} is still off after the failure of {{ $labels.node }}
+            {{- with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
             It ran when the node failed. The node is back, but the guest does not start at boot.
             {{- with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }}
@@ -281,9 +286,9 @@ groups:
           subject: guests
         annotations:
           summary: >-
-            HA guest {{ $labels.id }}
-            {{- with printf "pve_guest_info{cluster=%q, id=%q, name!=''}" (or $labels.cluster "") $labels.id | query }}
-            {{ . | first | label "name" }}{{ end }} ends again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
+            HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.id | query }}
+            ({{ . | first | label "name" }}){{ end }} ends again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
             It has ended at least {{ $value }} times in 30 minutes, although no task has stopped it. HA started it again each time.
             {{- with printf "quorate_guest_oom_kill_timestamp_seconds{cluster=%q, id=%q} > time() - 1800" (or $labels.cluster "") $labels.id | query }}

@@ -70,10 +70,13 @@ groups:
           severity: warning
           subject: ha
         annotations:
-          summary: 'Guest {{ $labels.id }} may not start on another node{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: >-
+            Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} may not start on another node
+            {{- with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            If the node of {{ $labels.id }}
-            {{- with printf "pve_guest_info{cluster=%q,id=%q,name!=''}" $labels.cluster $labels.id | query }} {{ . | first | label "name" }}{{ end }}
+            If the node of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with printf "pve_guest_info{cluster=%q,id=%q,name!~'|(VM |CT)[1-9][0-9][0-9]+'}" $labels.cluster $labels.id | query }}
+            ({{ . | first | label "name" }}){{ end }}
             fails, HA cannot be relied on to start it
             {{- range printf "quorate:failover_issue{cluster=%q,id=%q}" $labels.cluster $labels.id | query | sortByLabel "reason" }}: {{ .Labels.text }} ({{ .Labels.reason }}){{ end }}.
             `quorate what-if` shows the forecast.

@@ -84,12 +84,13 @@ groups:
           subject: ha
         annotations:
           summary: >-
-            HA guest {{ $labels.id }}
+            HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
             {{- with printf "pve_guest_info{cluster=%q, id=%q, name!=''}" (or $labels.cluster "") $labels.id | query }}
-            {{ . | first | label "name" }} on {{ . | first | label "node" }}{{ end }} is in state error{{ with $labels.cluster }} ({{ . }}){{ end }}
+            {{- with . | first | label "name" | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} on {{ . | first | label "node" }}{{ end }} is in state error
+            {{- with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            The HA manager could not start, stop or move {{ $labels.id }}, and has given up. It ignores this guest until
-            you disable it and start it again.
+            The HA manager could not start, stop or move {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}, and
+            has given up. It ignores this guest until you disable it and start it again.
             {{- with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }}
             {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory.
             {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}{{ end }}
@@ -106,10 +107,11 @@ groups:
           subject: ha
         annotations:
           summary: >-
-            HA guest {{ $labels.id }} is off: no other node may run it{{ with $labels.cluster }} ({{ . }}){{ end }}
+            HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is off:
+            no other node may run it{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            Node {{ $labels.node }} was lost, and HA finds no online node that may run its guest {{ $labels.id }}. The
-            guest stays off until there is one.
+            Node {{ $labels.node }} was lost, and HA finds no online node that may run its guest
+            {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}. The guest stays off until there is one.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HARecoveryStuck.md
 
       - alert: HAFenceNotConfirmed
@@ -150,10 +152,11 @@ groups:
           subject: ha
         annotations:
           summary: >-
-            HA guest {{ $labels.id }} is off because HA is disarmed{{ with $labels.cluster }} ({{ . }}){{ end }}
+            HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is off because HA is disarmed
+            {{- with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            The node of {{ $labels.id }} was lost, and HA was disarmed before the guest ran on another node. The guest
-            stays off until you run "ha-manager crm-command arm-ha".
+            The node of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} was lost, and HA was disarmed before
+            the guest ran on another node. The guest stays off until you run "ha-manager crm-command arm-ha".
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverDisarmed.md
 
       # pve_ha_failover_in_progress_seconds has no series for guests that are frozen because their node reboots or
@@ -182,11 +185,12 @@ groups:
           subject: ha
         annotations:
           summary: >-
-            HA guest {{ $labels.id }} is stuck on the offline node {{ $labels.node }}{{ with $labels.cluster }}
-            ({{ . }}){{ end }}
+            HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is stuck on the offline node
+            {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
             {{ $labels.node }} has been offline{{ with $value }} for {{ . | humanizeDuration }}{{ end }}, and the HA
-            manager does not start {{ $labels.id }} on another node. It will not do this later either: you must act.
+            manager does not start {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} on another node.
+            It will not do this later either: you must act.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceFrozenOnDeadNode.md
 
       - alert: HAManagerDead
@@ -271,10 +275,11 @@ groups:
           subject: ha
         annotations:
           summary: >-
-            Failover of HA guest {{ $labels.id }} takes longer than 4 minutes{{ with $labels.cluster }} ({{ . }}){{ end }}
+            Failover of HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} takes longer than 4 minutes
+            {{- with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            The node of {{ $labels.id }} was lost{{ with $value }} {{ . | humanizeDuration }} ago{{ end }}, and the guest
-            does not run on another node yet.
+            The node of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} was lost
+            {{- with $value }} {{ . | humanizeDuration }} ago{{ end }}, and the guest does not run on another node yet.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverSlow.md
 
       # Records failovers that failed without a critical alert. It looks for critical alerts
@@ -323,8 +328,7 @@ groups:
           subject: ha
         annotations:
           summary: >-
-            Node {{ $labels.node }} has been in HA maintenance for over 8 hours{{ with $labels.cluster }}
-            ({{ . }}){{ end }}
+            Node {{ $labels.node }} has been in HA maintenance for over 8 hours{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
             No HA guest runs on {{ $labels.node }} during maintenance. If another node fails, there is less room for its
             guests.

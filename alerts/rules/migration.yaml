@@ -19,8 +19,10 @@ groups:
             Failed migrations in the last 10 minutes: {{ $value | printf "%.0f" }}
             {{- $cluster := or $labels.cluster "" }}
             {{- $failed := printf "group by (id) (quorate_guest_migration_failed_timestamp_seconds{cluster=%q, node=%q})" $cluster $labels.node }}
-            {{- range $i, $guest := $failed | query | sortByLabel "id" }}{{ if $i }},{{ else }}, of{{ end }} {{ .Labels.id }}
-            {{- with printf "pve_guest_info{cluster=%q, id=%q, name!=''}" $cluster .Labels.id | query }} {{ . | first | label "name" }}{{ end }}
+            {{- range $i, $guest := $failed | query | sortByLabel "id" }}
+            {{- if $i }},{{ else }}, of{{ end }} {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+'}" $cluster .Labels.id | query }}
+            ({{ . | first | label "name" }}){{ end }}
             {{- end }}. The guests usually still run on {{ $labels.node }}. HA does not report this error.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
 
@@ -76,10 +78,10 @@ groups:
           subject: migration
         annotations:
           summary: >-
-            VM {{ $labels.vmid }}
-            {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!=''}" (or $labels.cluster "") $labels.vmid | query }}
-            {{ . | first | label "name" }}{{ end }} has been paused since its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: 'VM {{ $labels.vmid }} has not answered for {{ with $value }}{{ . | humanizeDuration }}{{ else }}some time{{ end }}, although Proxmox VE shows it as running. Do not stop it: you can resume it without data loss.'
+            vm:{{ $labels.vmid }}
+            {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }}
+            ({{ . | first | label "name" }}){{ end }} has been paused since its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
+          description: 'vm:{{ $labels.vmid }} has not answered for {{ with $value }}{{ . | humanizeDuration }}{{ else }}some time{{ end }}, although Proxmox VE shows it as running. Do not stop it: you can resume it without data loss.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
 
       # Without a fault, QEMU stops a VM only on request. Then the status is paused or suspended. A QEMU that hangs
@@ -98,10 +100,10 @@ groups:
           subject: migration
         annotations:
           summary: >-
-            VM {{ $labels.vmid }}
-            {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!=''}" (or $labels.cluster "") $labels.vmid | query }}
-            {{ . | first | label "name" }}{{ end }} {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: '{{ if eq $labels.status "no-answer" }}The QEMU monitor of VM {{ $labels.vmid }} has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.{{ else }}QEMU has stopped VM {{ $labels.vmid }} with the status {{ $labels.status }}{{ if eq $labels.status "io-error" }}, because it could not write to a disk. Usually the storage is full{{ end }}. The VM does not answer, although Proxmox VE shows it as running.{{ end }}'
+            vm:{{ $labels.vmid }}
+            {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }}
+            ({{ . | first | label "name" }}){{ end }} {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+          description: '{{ if eq $labels.status "no-answer" }}The QEMU monitor of vm:{{ $labels.vmid }} has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.{{ else }}QEMU has stopped vm:{{ $labels.vmid }} with the status {{ $labels.status }}{{ if eq $labels.status "io-error" }}, because it could not write to a disk. Usually the storage is full{{ end }}. The VM does not answer, although Proxmox VE shows it as running.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
 
       # An average, because such a migration looks good for some seconds now and then.
@@ -114,8 +116,8 @@ groups:
           severity: warning
           subject: migration
         annotations:
-          summary: 'VM {{ $labels.vmid }} can freeze for a long time at the end of its migration{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'VM {{ $labels.vmid }} writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
+          summary: 'vm:{{ $labels.vmid }} can freeze for a long time at the end of its migration{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: 'vm:{{ $labels.vmid }} writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
 
       # Both nodes export the time for 10 minutes after the migration. If the old node fails, Prometheus still has its time. If its
@@ -135,6 +137,6 @@ groups:
           severity: warning
           subject: migration
         annotations:
-          summary: 'VM {{ $labels.vmid }} was paused for more than 2.5 s by its migration{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'VM {{ $labels.vmid }} did not answer for {{ $value | humanizeDuration }} while it migrated. It runs again, but clients may have lost their connections.'
+          summary: 'vm:{{ $labels.vmid }} was paused for more than 2.5 s by its migration{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: 'vm:{{ $labels.vmid }} did not answer for {{ $value | humanizeDuration }} while it migrated. It runs again, but clients may have lost their connections.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md

@@ -67,7 +67,8 @@ groups:
             {{- with query $silent | sortByLabel "node" }}Nodes that do not answer:
             {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}.
             {{ with printf "quorate:guest_ran and on (cluster, node) (%s)" $silent | query | sortByLabel "id" }}Their guests are probably off:
-            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.
+            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.
             {{ end }}Guests on other nodes run while they can use their disks{{ else }}Guests continue to run{{ end }}, but you cannot
             start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.
             {{- $faults := printf "group by (node, text) (quorate_network_fault_info{cluster=%q, network=~'corosync.+'})" (or $labels.cluster "") }}
@@ -590,7 +591,14 @@ groups:
           subject: quorum
         annotations:
           summary: 'Node {{ $labels.node }} is {{ if eq $value 1.0 }}cut off from the cluster{{ else }}down{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: '{{ if eq $value 1.0 }}{{ $labels.node }} still answers Prometheus, but the other nodes do not reach it. Its guests may still run, so do not reset it. Check its corosync network.{{ else }}The cluster lost contact with {{ $labels.node }} more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless {{ $labels.node }} still runs.{{ with printf "quorate:guest_lost{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }} Guests without HA: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.{{ end }}{{ end }}'
+          description: >-
+            {{ if eq $value 1.0 }}{{ $labels.node }} still answers Prometheus, but the other nodes do not reach it.
+            Its guests may still run, so do not reset it. Check its corosync network.
+            {{- else }}The cluster lost contact with {{ $labels.node }} more than 2 minutes ago. HA starts its HA guests on other nodes.
+            Its other guests are off, unless {{ $labels.node }} still runs.
+            {{- with printf "quorate:guest_lost{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }} Guests without HA:
+            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
       - alert: NodeDown
@@ -614,16 +622,20 @@ groups:
             {{- else if printf "pve_ha_manager_info{%s, node=%q}" $in $labels.node | query }}Another node becomes HA master. About 3
             minutes after the loss, HA restarts{{ else }}About 2 minutes after the loss, HA restarts{{ end }}
             {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}:
-            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.{{ end }}
+            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}
             {{- with printf "%s and on (cluster, id) (pve_ha_requested_state{state='started'} == 1) and on (cluster, id, node) quorate:guest_stays_off" $ran | query | sortByLabel "id" }}
             {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node:
-            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.{{ end }}
+            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}
             {{- with printf "%s and on (cluster, id) (pve_ha_requested_state{state='started'} == 1) and on (cluster, id, node) quorate:guest_may_stay_off unless on (cluster, id, node) quorate:guest_stays_off" $ran | query | sortByLabel "id" }}
             {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node:
-            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.{{ end }}
+            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}
             {{- with printf "%s unless on (cluster, id) (pve_ha_requested_state{state='started'} == 1)" $ran | query | sortByLabel "id" }}
             {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off:
-            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.{{ end }}
+            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}
             {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s, node=%q}[1m])" $in $labels.node | query }} Ceph has no place for a third copy
             until the node is back.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
@@ -643,7 +655,9 @@ groups:
             {{ $ran := printf "quorate:guest_ran{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node -}}
             {{ $labels.node }} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it.
             {{- with printf "%s unless on (cluster, id) (quorate:guest_up_without_quorum == 0)" $ran | query | sortByLabel "id" }}
-            Its guests are probably off: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.name }} ({{ $g.Labels.id }}){{ end }}.
+            Its guests are probably off:
+            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.
             {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 

@@ -41,16 +41,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100', storage: 'pbs'}
             exp_annotations:
-              summary: 'The last backup of guest qemu/100 on pbs is too old'
-              description: 'A scheduled run of its backup job has not saved qemu/100 to pbs. The last backup task that did is 1d 0h 0m 0s old.'
+              summary: 'The last backup of guest vm:100 on pbs is too old'
+              description: 'A scheduled run of its backup job has not saved vm:100 to pbs. The last backup task that did is 1d 0h 0m 0s old.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
       - eval_time: 140m
         alertname: GuestBackupOld
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100', storage: 'pbs'}
             exp_annotations:
-              summary: 'The last backup of guest qemu/100 on pbs is missing or too old'
-              description: 'A scheduled run of its backup job has not saved qemu/100 to pbs.'
+              summary: 'The last backup of guest vm:100 on pbs is missing or too old'
+              description: 'A scheduled run of its backup job has not saved vm:100 to pbs.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
       - {eval_time: 160m, alertname: GuestBackupOld, exp_alerts: []}
 
@@ -86,13 +86,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100', storage: 'pbs'}
             exp_annotations:
-              summary: 'The last backup of guest qemu/100 on pbs is missing or too old'
-              description: 'A scheduled run of its backup job has not saved qemu/100 to pbs.'
+              summary: 'The last backup of guest vm:100 on pbs is missing or too old'
+              description: 'A scheduled run of its backup job has not saved vm:100 to pbs.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/102', storage: 'pbs'}
             exp_annotations:
-              summary: 'The last backup of guest qemu/102 on pbs is missing or too old'
-              description: 'A scheduled run of its backup job has not saved qemu/102 to pbs.'
+              summary: 'The last backup of guest vm:102 on pbs is missing or too old'
+              description: 'A scheduled run of its backup job has not saved vm:102 to pbs.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
     promql_expr_test:
       - {expr: 'quorate:guest_backup_timestamp_seconds:max', eval_time: 2h, exp_samples: []}
@@ -121,8 +121,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/101', storage: 'nas'}
             exp_annotations:
-              summary: 'The last backup of guest qemu/101 on nas is missing or too old'
-              description: 'A scheduled run of its backup job has not saved qemu/101 to nas.'
+              summary: 'The last backup of guest vm:101 on nas is missing or too old'
+              description: 'A scheduled run of its backup job has not saved vm:101 to nas.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
       - {eval_time: 2h, alertname: GuestBackupOld, exp_alerts: []}
 
@@ -141,7 +141,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100'}
             exp_annotations:
-              summary: 'Guest qemu/100 is in no enabled backup job'
-              description: 'qemu/100 runs, but has not been in an enabled backup job for a day. If its data is lost, you cannot restore it.'
+              summary: 'Guest vm:100 is in no enabled backup job'
+              description: 'vm:100 runs, but has not been in an enabled backup job for a day. If its data is lost, you cannot restore it.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
       - {eval_time: 1510m, alertname: GuestNotBackedUp, exp_alerts: []}

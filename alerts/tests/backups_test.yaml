@@ -46,8 +46,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, cluster: east, id: 'qemu/100'}
             exp_annotations:
-              summary: 'Guest qemu/100 is in no backup job (east)'
-              description: 'qemu/100 runs, but has not been in a backup job for a day. If its data is lost, you cannot restore it.'
+              summary: 'Guest vm:100 is in no backup job (east)'
+              description: 'vm:100 runs, but has not been in a backup job for a day. If its data is lost, you cannot restore it.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
 
   - name: a guest that was put into a job within the day
@@ -117,8 +117,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, id: 'qemu/100'}
             exp_annotations:
-              summary: 'Guest qemu/100 is in no backup job'
-              description: 'qemu/100 runs, but has not been in a backup job for a day. If its data is lost, you cannot restore it.'
+              summary: 'Guest vm:100 is in no backup job'
+              description: 'vm:100 runs, but has not been in a backup job for a day. If its data is lost, you cannot restore it.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
 
   - name: storages that are away on some nodes, and those of nodes that are off
@@ -222,6 +222,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: backups, cluster: east, id: 'qemu/100'}
             exp_annotations:
-              summary: 'The last backup of guest qemu/100 is too old (east)'
-              description: 'The last successful backup of qemu/100 is 2d 2h 0m 0s old, which is longer than its usual interval.'
+              summary: 'The last backup of guest vm:100 is too old (east)'
+              description: 'The last successful backup of vm:100 is 2d 2h 0m 0s old, which is longer than its usual interval.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md

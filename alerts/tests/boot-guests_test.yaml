@@ -15,7 +15,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              summary: 'Guest qemu/100 web does not run (a)'
+              summary: 'Guest vm:100 (web) does not run (a)'
               description: 'It should run on pve1, and no task has stopped it. The kernel of pve1 killed it for lack of memory.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
@@ -34,7 +34,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              summary: 'Guest qemu/100 web does not run (a)'
+              summary: 'Guest vm:100 (web) does not run (a)'
               description: 'It should run on pve1, and no task has stopped it. Its start on pve1 failed, class of the error: memory. `quorate status` shows the error.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
@@ -52,7 +52,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              summary: 'Guest qemu/100 web does not run (a)'
+              summary: 'Guest vm:100 (web) does not run (a)'
               description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
@@ -71,9 +71,41 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, node: pve1, name: web, severity: critical, subject: guests}
             exp_annotations:
-              summary: 'Guest qemu/100 web does not run (a)'
+              summary: 'Guest vm:100 (web) does not run (a)'
               description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
+
+  - name: a guest without a name has only its ID
+    interval: 1m
+    input_series:
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2",name="VM 100",type="qemu",template="0"}', values: '1x40'}
+      - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
+      - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",state="error"}', values: '0 1x40'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: HAServiceError
+        exp_alerts:
+          - exp_labels: {cluster: a, id: qemu/100, severity: critical, subject: ha}
+            exp_annotations:
+              summary: 'HA guest vm:100 on pve2 is in state error (a)'
+              description: 'The HA manager could not start, stop or move vm:100, and has given up. It ignores this guest until you disable it and start it again.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
+
+  - name: a container can have the name CT01, which has no VMID
+    interval: 1m
+    input_series:
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="lxc/101",node="pve2",name="CT01",type="lxc",template="0"}', values: '1x40'}
+      - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
+      - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1:9921",id="lxc/101",state="error"}', values: '0 1x40'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: HAServiceError
+        exp_alerts:
+          - exp_labels: {cluster: a, id: lxc/101, severity: critical, subject: ha}
+            exp_annotations:
+              summary: 'HA guest ct:101 (CT01) on pve2 is in state error (a)'
+              description: 'The HA manager could not start, stop or move ct:101, and has given up. It ignores this guest until you disable it and start it again.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
 
   - name: HA has moved a guest away from its disk, and has given up
     interval: 1m
@@ -91,8 +123,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, severity: critical, subject: ha}
             exp_annotations:
-              summary: 'HA guest qemu/100 web on pve2 is in state error (a)'
-              description: 'The HA manager could not start, stop or move qemu/100, and has given up. It ignores this guest until you disable it and start it again. Its start on pve2 failed, class of the error: storage. `quorate status` shows the error.'
+              summary: 'HA guest vm:100 (web) on pve2 is in state error (a)'
+              description: 'The HA manager could not start, stop or move vm:100, and has given up. It ignores this guest until you disable it and start it again. Its start on pve2 failed, class of the error: storage. `quorate status` shows the error.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
 
   - name: the kernel kills an HA guest again and again
@@ -109,7 +141,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, severity: warning, subject: guests}
             exp_annotations:
-              summary: 'HA guest qemu/100 web ends again and again (a)'
+              summary: 'HA guest vm:100 (web) ends again and again (a)'
               description: 'It has ended at least 3 times in 30 minutes, although no task has stopped it. HA started it again each time. The kernel of pve1 killed it for lack of memory.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md
 

@@ -19,7 +19,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/100, severity: warning, subject: guests}
             exp_annotations:
-              summary: 'HA guest qemu/100 mail ends again and again (a)'
+              summary: 'HA guest vm:100 (mail) ends again and again (a)'
               description: 'It has ended at least 3 times in 30 minutes, although no task has stopped it. HA started it again each time.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md
       - {eval_time: 35m, alertname: GuestRestartLoop}

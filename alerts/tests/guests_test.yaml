@@ -34,7 +34,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: guests, cluster: east, id: 'qemu/100', node: pve1, name: mail}
             exp_annotations:
-              summary: 'Guest qemu/100 mail does not run (east)'
+              summary: 'Guest vm:100 (mail) does not run (east)'
               description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
@@ -54,7 +54,7 @@ tests:
         exp_alerts: &mail
           - exp_labels: {severity: critical, subject: guests, id: 'qemu/100', node: pve1, name: mail}
             exp_annotations:
-              summary: 'Guest qemu/100 mail does not run'
+              summary: 'Guest vm:100 (mail) does not run'
               description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
       - {eval_time: 10m, alertname: GuestDown, exp_alerts: *mail}
@@ -79,7 +79,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: guests, id: 'qemu/100', node: pve1, name: mail}
             exp_annotations:
-              summary: 'Guest qemu/100 mail does not run'
+              summary: 'Guest vm:100 (mail) does not run'
               description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
@@ -105,7 +105,7 @@ tests:
           - exp_labels: {severity: critical, subject: quorum, cluster: east, node: pve2, guests: 'off'}
             exp_annotations:
               summary: 'Node pve2 is down (east)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: web (qemu/101). 1 guest without HA stays off: mail (qemu/100).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a guest that does not start at boot is still off after the failure of its node, and after a gap in the data
@@ -129,7 +129,7 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/105, node: pve3, name: ci, severity: warning, subject: guests}
             exp_annotations:
-              summary: 'Guest qemu/105 ci is still off after the failure of pve3 (a)'
+              summary: 'Guest vm:105 (ci) is still off after the failure of pve3 (a)'
               description: 'It ran when the node failed. The node is back, but the guest does not start at boot.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStillDown.md
 
@@ -175,6 +175,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: guests, cluster: a, id: 'qemu/100', node: pve1, name: mail}
             exp_annotations:
-              summary: 'Guest qemu/100 mail does not run (a)'
+              summary: 'Guest vm:100 (mail) does not run (a)'
               description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md

@@ -18,8 +18,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest qemu/300 may not start on another node (a)
-              description: 'If the node of qemu/300 wiki fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
+              summary: Guest vm:300 may not start on another node (a)
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
       - {eval_time: 16m, alertname: HAFailoverImpossible}
 
@@ -37,8 +37,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest qemu/300 may not start on another node (a)
-              description: 'If the node of qemu/300 wiki fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
+              summary: Guest vm:300 may not start on another node (a)
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
       - {eval_time: 13m, alertname: HAFailoverImpossible}
       - {eval_time: 30m, alertname: HAFailoverImpossible}
@@ -70,8 +70,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest qemu/300 may not start on another node (a)
-              description: 'If the node of qemu/300 wiki fails, HA cannot be relied on to start it. `quorate what-if` shows the forecast.'
+              summary: Guest vm:300 may not start on another node (a)
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it. `quorate what-if` shows the forecast.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
 
   - name: the loss of the node of the guest does not end the alert
@@ -88,8 +88,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest qemu/300 may not start on another node (a)
-              description: 'If the node of qemu/300 wiki fails, HA cannot be relied on to start it. `quorate what-if` shows the forecast.'
+              summary: Guest vm:300 may not start on another node (a)
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it. `quorate what-if` shows the forecast.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
 
   - name: it ends if the guest is no longer under HA
@@ -106,8 +106,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest qemu/300 may not start on another node (a)
-              description: 'If the node of qemu/300 wiki fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
+              summary: Guest vm:300 may not start on another node (a)
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
       - {eval_time: 12m, alertname: HAFailoverImpossible}
 
@@ -126,8 +126,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest qemu/300 may not start on another node (a)
-              description: 'If the node of qemu/300 wiki fails, HA cannot be relied on to start it: local:snippets/hook.sh (hookscript) does not exist on pve1 (FileMissing). `quorate what-if` shows the forecast.'
+              summary: Guest vm:300 may not start on another node (a)
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: local:snippets/hook.sh (hookscript) does not exist on pve1 (FileMissing). `quorate what-if` shows the forecast.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
 
   - name: memory that is short during a maintenance is reported only after it
@@ -146,8 +146,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest qemu/300 may not start on another node (a)
-              description: 'If the node of qemu/300 wiki fails, HA cannot be relied on to start it: HA chooses pve1, which does not have 8.0 GiB of free memory (NotEnoughMemory). `quorate what-if` shows the forecast.'
+              summary: Guest vm:300 may not start on another node (a)
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: HA chooses pve1, which does not have 8.0 GiB of free memory (NotEnoughMemory). `quorate what-if` shows the forecast.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
 
   - name: an offline node does not hide a local disk
@@ -165,6 +165,6 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, id: qemu/300, severity: warning, subject: ha}
             exp_annotations:
-              summary: Guest qemu/300 may not start on another node (a)
-              description: 'If the node of qemu/300 wiki fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
+              summary: Guest vm:300 may not start on another node (a)
+              description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md

@@ -33,16 +33,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, cluster: east, id: 'qemu/100'}
             exp_annotations:
-              summary: 'HA guest qemu/100 is in state error (east)'
-              description: 'The HA manager could not start, stop or move qemu/100, and has given up. It ignores this guest until you disable it and start it again.'
+              summary: 'HA guest vm:100 is in state error (east)'
+              description: 'The HA manager could not start, stop or move vm:100, and has given up. It ignores this guest until you disable it and start it again.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
       - eval_time: 10m
         alertname: HAServiceError
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, cluster: east, id: 'qemu/100'}
             exp_annotations:
-              summary: 'HA guest qemu/100 is in state error (east)'
-              description: 'The HA manager could not start, stop or move qemu/100, and has given up. It ignores this guest until you disable it and start it again.'
+              summary: 'HA guest vm:100 is in state error (east)'
+              description: 'The HA manager could not start, stop or move vm:100, and has given up. It ignores this guest until you disable it and start it again.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
 
   - name: one exporter without a label cluster pages the same, and no more when the guest was disabled
@@ -57,8 +57,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, id: 'lxc/101'}
             exp_annotations:
-              summary: 'HA guest lxc/101 is in state error'
-              description: 'The HA manager could not start, stop or move lxc/101, and has given up. It ignores this guest until you disable it and start it again.'
+              summary: 'HA guest ct:101 is in state error'
+              description: 'The HA manager could not start, stop or move ct:101, and has given up. It ignores this guest until you disable it and start it again.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
       - {eval_time: 1m, alertname: HAServiceError, exp_alerts: []}
 
@@ -205,8 +205,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, cluster: east, id: 'qemu/103', node: pve3}
             exp_annotations:
-              summary: 'HA guest qemu/103 is off: no other node may run it (east)'
-              description: 'Node pve3 was lost, and HA finds no online node that may run its guest qemu/103. The guest stays off until there is one.'
+              summary: 'HA guest vm:103 is off: no other node may run it (east)'
+              description: 'Node pve3 was lost, and HA finds no online node that may run its guest vm:103. The guest stays off until there is one.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HARecoveryStuck.md
 
   - name: two exporters that see a guest on two nodes for a moment do not break the rule
@@ -224,8 +224,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, id: 'qemu/103', node: pve3}
             exp_annotations:
-              summary: 'HA guest qemu/103 is off: no other node may run it'
-              description: 'Node pve3 was lost, and HA finds no online node that may run its guest qemu/103. The guest stays off until there is one.'
+              summary: 'HA guest vm:103 is off: no other node may run it'
+              description: 'Node pve3 was lost, and HA finds no online node that may run its guest vm:103. The guest stays off until there is one.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HARecoveryStuck.md
 
   - name: nodes without quorum do not know where a guest is
@@ -244,8 +244,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, id: 'qemu/103', node: pve5}
             exp_annotations:
-              summary: 'HA guest qemu/103 is off: no other node may run it'
-              description: 'Node pve5 was lost, and HA finds no online node that may run its guest qemu/103. The guest stays off until there is one.'
+              summary: 'HA guest vm:103 is off: no other node may run it'
+              description: 'Node pve5 was lost, and HA finds no online node that may run its guest vm:103. The guest stays off until there is one.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HARecoveryStuck.md
 
   - name: a round in recovery is no page
@@ -345,8 +345,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, cluster: east, id: 'qemu/102', node: pve3}
             exp_annotations:
-              summary: 'HA guest qemu/102 is stuck on the offline node pve3 (east)'
-              description: 'pve3 has been offline for 3m 45s, and the HA manager does not start qemu/102 on another node. It will not do this later either: you must act.'
+              summary: 'HA guest vm:102 is stuck on the offline node pve3 (east)'
+              description: 'pve3 has been offline for 3m 45s, and the HA manager does not start vm:102 on another node. It will not do this later either: you must act.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceFrozenOnDeadNode.md
 
   - name: so does one that the manager still takes for started on a node that is gone
@@ -363,8 +363,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, id: 'qemu/102', node: pve3}
             exp_annotations:
-              summary: 'HA guest qemu/102 is stuck on the offline node pve3'
-              description: 'pve3 has been offline for 3m 0s, and the HA manager does not start qemu/102 on another node. It will not do this later either: you must act.'
+              summary: 'HA guest vm:102 is stuck on the offline node pve3'
+              description: 'pve3 has been offline for 3m 0s, and the HA manager does not start vm:102 on another node. It will not do this later either: you must act.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceFrozenOnDeadNode.md
 
   - name: frozen for a reboot, waiting for a slow start elsewhere, or still to be fenced is not deserted
@@ -586,8 +586,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: ha, cluster: east, id: 'qemu/103'}
             exp_annotations:
-              summary: 'Failover of HA guest qemu/103 takes longer than 4 minutes (east)'
-              description: 'The node of qemu/103 was lost 4m 15s ago, and the guest does not run on another node yet.'
+              summary: 'Failover of HA guest vm:103 takes longer than 4 minutes (east)'
+              description: 'The node of vm:103 was lost 4m 15s ago, and the guest does not run on another node yet.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverSlow.md
 
   - name: failed failovers are told for a quarter of an hour, and a restart of the exporter is none
@@ -623,8 +623,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, cluster: east, id: qemu/102}
             exp_annotations:
-              summary: 'HA guest qemu/102 is in state error (east)'
-              description: 'The HA manager could not start, stop or move qemu/102, and has given up. It ignores this guest until you disable it and start it again.'
+              summary: 'HA guest vm:102 is in state error (east)'
+              description: 'The HA manager could not start, stop or move vm:102, and has given up. It ignores this guest until you disable it and start it again.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
       - {eval_time: 8m, alertname: HAServiceError, exp_alerts: []}
       - {eval_time: 6m30s, alertname: HAFailoverFailed, exp_alerts: []}

@@ -15,8 +15,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: migration, vmid: '100', status: no-answer}
             exp_annotations:
-              summary: 'VM 100 seems to hang'
-              description: 'The QEMU monitor of VM 100 has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.'
+              summary: 'vm:100 seems to hang'
+              description: 'The QEMU monitor of vm:100 has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
       - {eval_time: 22m, alertname: VMStoppedByError}
 

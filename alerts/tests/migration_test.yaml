@@ -37,7 +37,7 @@ tests:
           - exp_labels: {severity: warning, subject: migration, cluster: east, node: pve1}
             exp_annotations:
               summary: 'A migration away from node pve1 failed (east)'
-              description: 'Failed migrations in the last 10 minutes: 2, of lxc/101, qemu/100 mail. The guests usually still run on pve1. HA does not report this error.'
+              description: 'Failed migrations in the last 10 minutes: 2, of ct:101, vm:100 (mail). The guests usually still run on pve1. HA does not report this error.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
 
   - name: without a label cluster, and asked of two exporters, it is the same one alert
@@ -94,8 +94,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: migration, cluster: east, vmid: '100', status: io-error}
             exp_annotations:
-              summary: 'VM 100 was stopped by an error (east)'
-              description: 'QEMU has stopped VM 100 with the status io-error, because it could not write to a disk. Usually the storage is full. The VM does not answer, although Proxmox VE shows it as running.'
+              summary: 'vm:100 was stopped by an error (east)'
+              description: 'QEMU has stopped vm:100 with the status io-error, because it could not write to a disk. Usually the storage is full. The VM does not answer, although Proxmox VE shows it as running.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
       - {eval_time: 18m, alertname: VMStoppedByError, exp_alerts: []}
 
@@ -112,16 +112,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: migration, cluster: east, vmid: '100'}
             exp_annotations:
-              summary: 'VM 100 has been paused since its migration (east)'
-              description: 'VM 100 has not answered for 45s, although Proxmox VE shows it as running. Do not stop it: you can resume it without data loss.'
+              summary: 'vm:100 has been paused since its migration (east)'
+              description: 'vm:100 has not answered for 45s, although Proxmox VE shows it as running. Do not stop it: you can resume it without data loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
       - eval_time: 10m
         alertname: VMPausedAfterMigration
         exp_alerts:
           - exp_labels: {severity: critical, subject: migration, cluster: east, vmid: '100'}
             exp_annotations:
-              summary: 'VM 100 has been paused since its migration (east)'
-              description: 'VM 100 has not answered for 9m 15s, although Proxmox VE shows it as running. Do not stop it: you can resume it without data loss.'
+              summary: 'vm:100 has been paused since its migration (east)'
+              description: 'vm:100 has not answered for 9m 15s, although Proxmox VE shows it as running. Do not stop it: you can resume it without data loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
 
   - name: a guest that stood still for as long as the end of a migration takes, and a source that ends late
@@ -161,8 +161,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, cluster: east, vmid: '100'}
             exp_annotations:
-              summary: 'VM 100 can freeze for a long time at the end of its migration (east)'
-              description: 'VM 100 writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
+              summary: 'vm:100 can freeze for a long time at the end of its migration (east)'
+              description: 'vm:100 writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
       - {eval_time: 10m15s, alertname: MigrationNotConverging, exp_alerts: []}
 
@@ -190,8 +190,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, subject: migration, cluster: east, vmid: '100'}
             exp_annotations:
-              summary: 'VM 100 was paused for more than 2.5 s by its migration (east)'
-              description: 'VM 100 did not answer for 4s while it migrated. It runs again, but clients may have lost their connections.'
+              summary: 'vm:100 was paused for more than 2.5 s by its migration (east)'
+              description: 'vm:100 did not answer for 4s while it migrated. It runs again, but clients may have lost their connections.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
       - {eval_time: 12m, alertname: MigrationLongPause, exp_alerts: []}
 

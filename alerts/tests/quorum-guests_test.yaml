@@ -34,7 +34,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: web (qemu/101). 1 guest without HA stays off: mail (qemu/100). Ceph has no place for a third copy until the node is back.'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off: vm:100 (mail). Ceph has no place for a third copy until the node is back.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: the node was the HA master
@@ -58,7 +58,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. Another node becomes HA master. About 3 minutes after the loss, HA restarts 1 guest: web (qemu/101).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. Another node becomes HA master. About 3 minutes after the loss, HA restarts 1 guest: vm:101 (web).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: HA is disarmed
@@ -82,7 +82,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. HA is disarmed, and does not restart 1 guest: web (qemu/101).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. HA is disarmed, and does not restart 1 guest: vm:101 (web).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: the names stay when Proxmox VE forgets them, and there is no second alert
@@ -107,7 +107,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 2 guests without HA stay off: ci (lxc/103), mail (qemu/100).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 2 guests without HA stay off: ct:103 (ci), vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a node that is shut down in good order gives no alert, also if its guests still seem to run
@@ -162,7 +162,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off: mail (qemu/100).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a node that dies while Prometheus restarts does not count with its old values
@@ -186,7 +186,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off: mail (qemu/100).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: the alert about quorum names the nodes that do not answer, and their guests
@@ -210,7 +210,7 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'The cluster has no quorum (a)'
-              description: 'Nodes that do not answer: pve2, pve3. Their guests are probably off: mail (qemu/100). Guests on other nodes run while they can use their disks, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.'
+              description: 'Nodes that do not answer: pve2, pve3. Their guests are probably off: vm:100 (mail). Guests on other nodes run while they can use their disks, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
   - name: nor does a node whose corosync crashes then

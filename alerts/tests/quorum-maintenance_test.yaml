@@ -26,7 +26,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is down (a)'
-              description: 'The cluster lost contact with pve3, and it does not answer Prometheus. 1 guest without HA stays off: mail (qemu/100).'
+              description: 'The cluster lost contact with pve3, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
       - eval_time: 19m
         alertname: NodeDown
@@ -34,7 +34,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is down (a)'
-              description: 'The cluster lost contact with pve3, and it does not answer Prometheus. 1 guest without HA stays off: mail (qemu/100).'
+              description: 'The cluster lost contact with pve3, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: it loses power after its last guest was stopped

@@ -148,8 +148,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, id: 'qemu/100'}
             exp_annotations:
-              summary: 'HA guest qemu/100 is off because HA is disarmed'
-              description: 'The node of qemu/100 was lost, and HA was disarmed before the guest ran on another node. The guest stays off until you run "ha-manager crm-command arm-ha".'
+              summary: 'HA guest vm:100 is off because HA is disarmed'
+              description: 'The node of vm:100 was lost, and HA was disarmed before the guest ran on another node. The guest stays off until you run "ha-manager crm-command arm-ha".'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverDisarmed.md
 
   - name: 'the same, and Proxmox VE still takes the guest of the lost node for running'

@@ -11,7 +11,8 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/quorate/quorate/dashboards"
+	dashboardjson "github.com/quorate/quorate/dashboards/json"
+	"github.com/quorate/quorate/dashboards/provisioning"
 	"github.com/quorate/quorate/internal/test/lab"
 )
 
@@ -41,7 +42,7 @@ func (p *program) demo(app *kingpin.Application) {
 			o.Program = filepath.Join(filepath.Dir(self), "quorate")
 		}
 		o.Dir, o.Log, o.Pace = p.dir, p.log(), lab.Pace(*pace)
-		o.Dashboards, o.Provisioning = dashboards.Files(), dashboards.Provisioning()
+		o.Dashboards, o.Provisioning = dashboardjson.Files(), provisioning.Files()
 		l, err := lab.Demo(ctx, o, os.Stdout)
 		if err != nil {
 			return err

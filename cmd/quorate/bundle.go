@@ -9,7 +9,8 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/dashboards"
+	dashboardjson "github.com/quorate/quorate/dashboards/json"
+	"github.com/quorate/quorate/dashboards/provisioning"
 	"github.com/quorate/quorate/docs/runbooks"
 	"github.com/quorate/quorate/packaging"
 )
@@ -29,9 +30,9 @@ func writeBundle(stdout io.Writer, dir string, force, compose bool) error {
 	parts := []packaging.Part{
 		{Dir: "rules", Files: alerts.Rules(), Pattern: "*.yaml"},
 		{Dir: "runbooks", Files: runbooks.Pages(), Pattern: "*.md"},
-		{Dir: "dashboards", Files: dashboards.Files(), Pattern: "*.json"},
-		{Dir: "provisioning/dashboards", Files: dashboards.Provisioning(), Pattern: "dashboards/*.yaml"},
-		{Dir: "provisioning/datasources", Files: dashboards.Provisioning(), Pattern: "datasources/*.yaml"},
+		{Dir: "dashboards", Files: dashboardjson.Files(), Pattern: "*.json"},
+		{Dir: "provisioning/dashboards", Files: provisioning.Files(), Pattern: "dashboards/*.yaml"},
+		{Dir: "provisioning/datasources", Files: provisioning.Files(), Pattern: "datasources/*.yaml"},
 		{Dir: "examples", Files: packaging.Examples(), Pattern: "*/*.yml"},
 	}
 	_, missing := os.Stat(filepath.Join(dir, "compose.yaml"))

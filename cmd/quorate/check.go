@@ -22,7 +22,7 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		if *all || *f.host != "" || *f.file != defaultFile {
 			return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
-				return report(stdout, *f.format, check.Nodes(ctx, l.spec.NodeNames(), l.fleet)...)
+				return writeChecks(stdout, *f.format, check.Nodes(ctx, l.spec.NodeNames(), l.fleet)...)
 			})
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
@@ -41,11 +41,11 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 		if err != nil {
 			return exitFailed, err
 		}
-		return report(stdout, *f.format, r)
+		return writeChecks(stdout, *f.format, r)
 	}}
 }
 
-func report(w io.Writer, format string, all ...check.Report) (int, error) {
+func writeChecks(w io.Writer, format string, all ...check.Report) (int, error) {
 	code := 0
 	for _, r := range all {
 		err := error(nil)

@@ -37,7 +37,7 @@ func newConnectionFlags(c *kingpin.CmdClause, formats ...string) *connectionFlag
 		file:    specFlag(c),
 		via:     c.Flag("transport", "How to reach the Proxmox VE API: api (HTTPS) or ssh (pvesh over SSH). Without a password or token in the cluster file, api logs in with SSH as root.").Default(nodes.ViaAPI).Enum(nodes.ViaAPI, nodes.ViaSSH),
 		state:   c.Flag("state-dir", "Directory for the records of runs (default ~/.local/state/quorate).").PlaceHolder("DIR").String(),
-		timeout: c.Flag("timeout", "Stop the command after this time.").Default("60m").Duration(),
+		timeout: durationFlag(c.Flag("timeout", "Stop the command after this time.").Default("60m")),
 		accept:  c.Flag("accept-new-host-keys", "Accept the SSH host keys of new machines without asking. A changed key is still refused.").Bool(),
 		plain:   c.Flag("no-color", "Do not use colors. The environment variable NO_COLOR does the same.").Bool(),
 		verbose: c.Flag("verbose", "Also show tasks and their progress.").Short('v').Bool(),

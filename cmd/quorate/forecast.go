@@ -23,7 +23,13 @@ func newForecastCommands(app *kingpin.Application) []subcommand {
 
 // operationOf returns a cluster as the packages below internal/ use it.
 func operationOf(c *operate.Cluster) *operation.Cluster {
-	return &operation.Cluster{Name: c.Name, Names: c.Names, Nodes: c.Nodes, Clock: c.Clock, OnEvent: c.OnEvent, Wait: c.Wait}
+	core := operation.NewCluster(c.Name, c.Names, c.Nodes, c.Clock)
+	core.OnEvent = c.OnEvent
+	core.Wait = c.Wait
+	core.Limit = c.Limit
+	core.OwnNode = c.Here
+	core.Job = c.Job
+	return core
 }
 
 func newWhatIfCommand(app *kingpin.Application) subcommand {

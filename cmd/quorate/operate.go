@@ -13,6 +13,7 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/wait"
@@ -84,7 +85,7 @@ func withDisplay(f *connectionFlags, stdout, stderr io.Writer, do func(context.C
 		name, names := l.spec.Metadata.Name, l.spec.NodeNames()
 		cluster := &operate.Cluster{
 			Name: name, Names: names, Nodes: l.fleet, Clock: wait.WallClock{}, OnEvent: onEvent, Wait: f.wait != nil && *f.wait,
-			Here: ownNode(ctx, name, names),
+			Here: runner.OwnNode(ctx, localMembers, name, names),
 		}
 		return do(ctx, &display{connection: l, cluster: cluster, interruptible: interruptible, printer: printer, stdout: stdout, format: *f.format})
 	})

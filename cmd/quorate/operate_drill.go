@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
@@ -53,7 +53,8 @@ func nodeDown(c *kingpin.CmdClause, d operate.NodeDown) subcommand {
 			return exitSyntax, errors.New("give both --alertmanager and --prometheus, or none of them")
 		}
 		if *alertmanager != "" {
-			d.Pager = &pager.Chain{Alertmanager: strings.TrimSuffix(*alertmanager, "/"), Prometheus: strings.TrimSuffix(*prometheus, "/"), Client: &http.Client{Transport: &http.Transport{}}}
+			own := client.Direct(strings.TrimSuffix(*prometheus, "/"), strings.TrimSuffix(*alertmanager, "/"))
+			d.Pager = &own
 		}
 		d.Probe, d.Accept = prober(*probe), list(*accept)
 		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.DrillReport, error) {
@@ -75,11 +76,18 @@ func prober(address string) operate.Prober {
 
 func newDrillOSD(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("osd", "Stop an OSD and measure the recovery. Shows how long the detection and the recovery take and how long writes wait, and starts the OSD again.")
-	id := numberArg(c, "id", "Number of the OSD.")
+	osd := c.Arg("id", "OSD to stop: osd.3 or 3.").Required().String()
+	var id pve.OSDID
 	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: down, up and clean (since the OSD was stopped), pause (the longest wait of a write).").PlaceHolder("clean=120s,…").String()
-	return smallDrill(c, budget, operate.OSDBudgets(), func(ctx context.Context, cluster *operate.Cluster, b operate.Budget, accept []string) (*operate.DrillReport, error) {
-		return cluster.OSDDown(ctx, *id, b, accept...)
+	drill := smallDrill(c, budget, operate.OSDBudgets(), func(ctx context.Context, cluster *operate.Cluster, b operate.Budget, accept []string) (*operate.DrillReport, error) {
+		return cluster.OSDDown(ctx, int(id), b, accept...)
 	})
+	return subcommand{c, func(stdout, stderr io.Writer) (_ int, err error) {
+		if id, err = pve.ParseOSDID(*osd); err != nil {
+			return exitSyntax, err
+		}
+		return drill.run(stdout, stderr)
+	}}
 }
 
 func newDrillNetwork(parent *kingpin.CmdClause) subcommand {
@@ -98,7 +106,7 @@ func newDrillStorage(parent *kingpin.CmdClause) subcommand {
 	c.Flag("storage", "Storage of type rbd. Default: the first one by name.").PlaceHolder("NAME").StringVar(&d.Storage)
 	c.Flag("node", "Node that writes. Default: the first one with OSDs.").PlaceHolder("NODE").StringVar(&d.Node)
 	c.Flag("rate", "MiB that the load writes in a second, from 1 to 500. It overwrites an image of 256 MiB.").Default("20").IntVar(&d.Rate)
-	c.Flag("time", "How long to measure at rest, and then under load; from 5s to 10m.").Default("30s").DurationVar(&d.Time)
+	durationVar(c.Flag("time", "How long to measure at rest, and then under load; from 5s to 10m.").Default("30s"), &d.Time)
 	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: rest and load (the 99th percentile of each), pause (the longest wait of a write).").PlaceHolder("load=50ms,…").String()
 	drill := smallDrill(c, budget, operate.StorageBudgets(), func(ctx context.Context, cluster *operate.Cluster, b operate.Budget, accept []string) (*operate.DrillReport, error) {
 		d.Budget = b

@@ -7,11 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"os/signal"
-	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -20,7 +17,6 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/operation/runner"
-	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/ui/progress"
@@ -75,8 +71,10 @@ func reportOf[R interface {
 
 // A longRequest is one call of a longOperation.
 type longRequest[O any] struct {
-	command  string // for people, without "quorate"
-	options  O
+	command string // for people, without "quorate"
+	options O
+	// prepare returns command and options if they depend on the cluster. It may be nil.
+	prepare  func(context.Context, *operate.Cluster) (command string, options O, err error)
 	confirm  func(context.Context, *operate.Cluster) error // shows the plan and asks; may be nil
 	attached bool                                          // run it in this process
 	avoid    string                                        // a node that should not run it
@@ -84,13 +82,20 @@ type longRequest[O any] struct {
 
 // run asks for the confirmation, starts the operation, shows its progress and writes its report.
 func (o longOperation[O]) run(f *connectionFlags, stdout, stderr io.Writer, call longRequest[O]) (int, error) {
-	options, err := json.Marshal(call.options)
-	if err != nil {
-		return exitFailed, err
-	}
 	return withDisplay(f, stdout, stderr, func(ctx context.Context, d *display) (int, error) {
+		command, options := call.command, call.options
+		if call.prepare != nil {
+			var err error
+			if command, options, err = call.prepare(d.interruptible, d.cluster); err != nil {
+				return d.fail(err)
+			}
+		}
+		encoded, err := json.Marshal(options)
+		if err != nil {
+			return d.fail(err)
+		}
 		r := runner.Request{
-			ID: runner.NewID(time.Now()), Kind: o.kind, Name: o.name, Command: call.command, Options: options,
+			ID: runner.NewID(time.Now()), Kind: o.kind, Name: o.name, Command: command, Options: encoded,
 			Nodes: d.cluster.Names, Transport: *f.via, Who: caller(), Wait: d.cluster.Wait, AtBoot: o.atBoot,
 		}
 		var host runner.Host
@@ -101,7 +106,7 @@ func (o longOperation[O]) run(f *connectionFlags, stdout, stderr io.Writer, call
 		warn := func(why error) {
 			fmt.Fprintf(stderr, "quorate: this operation ends if the terminal is closed: %s\n", plaintext.Line(d.redact.Clean(plain(why))))
 		}
-		if noHost != nil && d.interruptible.Err() == nil && !errors.Is(noHost, errNoNode) {
+		if noHost != nil && d.interruptible.Err() == nil && !errors.Is(noHost, runner.ErrNoNode) {
 			warn(noHost)
 		}
 		if call.confirm != nil {
@@ -130,7 +135,7 @@ func (o longOperation[O]) run(f *connectionFlags, stdout, stderr io.Writer, call
 			c := *d.cluster
 			c.Job = job
 			c.OnEvent = onEvent
-			return o.do(ctx, &c, call.options)
+			return o.do(ctx, &c, options)
 		}))
 	})
 }
@@ -141,67 +146,13 @@ func caller() string {
 	return cmp.Or(os.Getenv("SUDO_USER"), os.Getenv("USER"), "root") + "@" + machine
 }
 
-// errNoNode means that no node has answered with quorum. The operation reports why.
-var errNoNode = errors.New("no node answers")
-
-// findHost returns the node for the unit. On a node, that is this one. Otherwise the node of the HA manager is preferred, because
-// a rolling update takes it last anyway.
+// findHost returns the node for the unit, which must have this version of the program.
 func findHost(ctx context.Context, c *operate.Cluster, avoid string) (runner.Host, error) {
-	if c.Here != "" {
-		program, err := os.Executable()
-		if err != nil {
-			return runner.Host{}, err
-		}
-		return runner.FindHost(ctx, c.Nodes, []string{c.Here}, []string{program}, exactVersion())
-	}
-	core := &operation.Cluster{Name: c.Name, Names: c.Names, Nodes: c.Nodes, Clock: c.Clock}
-	m, err := core.Members(ctx)
-	if err != nil {
-		return runner.Host{}, errNoNode
-	}
-	master := ""
-	if ha, err := core.StateReader().HA(ctx, m.Node); err == nil {
-		master = ha.Master
-	}
-	var names []string
-	for _, n := range m.Nodes {
-		if n.Online.V && slices.Contains(c.Names, n.Name) {
-			names = append(names, n.Name)
-		}
-	}
-	rank := func(node string) int {
-		switch node {
-		case avoid:
-			return 2
-		case master:
-			return 0
-		}
-		return 1
-	}
-	slices.SortFunc(names, func(a, b string) int { return cmp.Or(rank(a)-rank(b), strings.Compare(a, b)) })
-	return runner.FindHost(ctx, c.Nodes, names, nodes.ProgramPaths(), exactVersion())
+	return runner.ChooseHost(ctx, operationOf(c), avoid, exactVersion())
 }
 
 // exactVersion is the same for the programs of one release, on all systems.
 func exactVersion() string { return version.Version + " " + version.GetRevision() }
-
-// ownNode returns the node of the cluster on which this program runs, "" on another machine. The host name is not enough: a node
-// of another cluster can have the same one.
-func ownNode(ctx context.Context, clusterName string, names []string) string {
-	m, err := localMembers(ctx, 3*time.Second)
-	if err != nil { // pmxcfs is stopped or hangs, or this is no node
-		if _, err := os.Stat("/var/lib/pve-cluster"); errors.Is(err, fs.ErrNotExist) {
-			return ""
-		}
-		host, _ := os.Hostname() // "" is no node
-		m = pve.Members{Name: clusterName}
-		m.Node, _, _ = strings.Cut(host, ".")
-	}
-	if m.Name != clusterName || !slices.Contains(names, m.Node) {
-		return ""
-	}
-	return m.Node
-}
 
 // follow shows a unit until it ends. With stops, the first Ctrl-C stops the operation. Other signals end only this command: a node
 // sends them to all programs when it reboots.
@@ -254,14 +205,8 @@ func (d *display) untilHangup() context.Context {
 	return ctx
 }
 
-// anyNode reaches the cluster file system, first on this node.
-func (d *display) anyNode() nodes.Shell {
-	names := slices.Clone(d.cluster.Names)
-	if i := slices.Index(names, d.cluster.Here); i > 0 {
-		names[0], names[i] = names[i], names[0]
-	}
-	return runner.AnyNode(d.cluster.Nodes, names)
-}
+// anyNode reaches the cluster file system.
+func (d *display) anyNode() nodes.Shell { return runner.ClusterShell(operationOf(d.cluster)) }
 
 // write writes the result of an operation, and returns its exit code and its error.
 func (d *display) write(r runner.Result) (int, error) {

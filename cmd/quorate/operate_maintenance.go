@@ -9,6 +9,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
@@ -20,7 +21,7 @@ func newMaintenanceCommands(app *kingpin.Application) []subcommand {
 	disable := parent.Command("disable", "End the maintenance mode of a node. Waits until the HA manager has moved the HA guests back.")
 	return []subcommand{
 		newMaintenance(enable, enableMaintenanceOperation(), acceptFlag(enable),
-			enable.Flag("leave", "Guests that stay on the node, because they are not under HA or because HA rules allow them nowhere else. They stop when the node shuts down.").PlaceHolder("VMID,…").String()),
+			enable.Flag("leave", "Guests that stay on the node, because they are not under HA or because HA rules allow them nowhere else. They stop when the node shuts down.").PlaceHolder("GUEST,…").String()),
 		newMaintenance(disable, disableMaintenanceOperation(), new(string), new(string)),
 	}
 }
@@ -46,14 +47,18 @@ func newMaintenance(c *kingpin.CmdClause, o longOperation[operate.Maintenance], 
 	wait := c.Flag("wait", "Wait until the guests have moved. If you give --wait, the command also waits for another run that is changing the cluster.").Default("true").IsSetByUser(f.wait).Bool()
 	force := c.Flag("force", "Continue even if the cluster may lose quorum or access to data.").Bool()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		ids, err := numbers("--leave", *leave, "VMIDs, separated by commas")
+		guests, err := leftGuests(*leave)
 		if err != nil {
 			return exitSyntax, err
 		}
 		*f.wait = *f.wait && *wait
-		m := operate.Maintenance{Node: *node, Leave: ids, Accept: list(*accept), Force: *force, NoWait: !*wait}
-		command := o.name + " " + m.Node + listFlag("--leave", m.Leave) + listFlag("--accept", m.Accept)
-		return o.run(f, stdout, stderr, longRequest[operate.Maintenance]{command: command, options: m, attached: m.NoWait, avoid: m.Node})
+		m := operate.Maintenance{Node: *node, Accept: list(*accept), Force: *force, NoWait: !*wait}
+		call := longRequest[operate.Maintenance]{attached: m.NoWait, avoid: m.Node}
+		call.prepare = func(ctx context.Context, cluster *operate.Cluster) (command string, _ operate.Maintenance, err error) {
+			m.Leave, err = operationOf(cluster).VMIDs(ctx, guests)
+			return o.name + " " + m.Node + listFlag("--leave", m.Leave) + listFlag("--accept", m.Accept), m, err
+		}
+		return o.run(f, stdout, stderr, call)
 	}}
 }
 
@@ -72,4 +77,22 @@ func numbers(flag, text, what string) (out []int, err error) {
 		out = append(out, n)
 	}
 	return out, nil
+}
+
+// leftGuests parses the value of --leave.
+func leftGuests(text string) (guests []pve.GuestSelector, err error) {
+	for _, part := range strings.Split(text, ",") {
+		if g, err := pve.ParseGuestSelector(part); err == nil { // it can contain a space: vm:100 (mail)
+			guests = append(guests, g)
+			continue
+		}
+		for _, word := range strings.Fields(part) {
+			g, err := pve.ParseGuestSelector(word)
+			if err != nil {
+				return nil, fmt.Errorf("--leave: %w", err)
+			}
+			guests = append(guests, g)
+		}
+	}
+	return guests, nil
 }

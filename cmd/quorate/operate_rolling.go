@@ -19,19 +19,22 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 	c.GetFlag("timeout").Default("12h")
 	names := c.Flag("nodes", "Update only these nodes.").PlaceHolder("NODE,…").String()
 	reboot := c.Flag("reboot", "Reboot each node: auto (only for a new kernel), always, never.").Default(operate.RebootAuto).Enum(operate.RebootAuto, operate.RebootAlways, operate.RebootNever)
-	leave := c.Flag("leave", "Guests that stay on their node, because they are not under HA or because HA rules allow them nowhere else. They stop when the node reboots.").PlaceHolder("VMID,…").String()
+	leave := c.Flag("leave", "Guests that stay on their node, because they are not under HA or because HA rules allow them nowhere else. They stop when the node reboots.").PlaceHolder("GUEST,…").String()
 	accept := acceptFlag(c)
 	plan := c.Flag("plan", "Only show the plan, from the current package lists. Changes nothing. The exit code is 6 if the update cannot start now.").Bool()
 	yes := yesFlag(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		ids, err := numbers("--leave", *leave, "VMIDs, separated by commas")
+		guests, err := leftGuests(*leave)
 		if err != nil {
 			return exitSyntax, err
 		}
-		o := rollingOptions{Nodes: list(*names), Reboot: *reboot, Leave: ids, Accept: list(*accept)}
+		o := rollingOptions{Nodes: list(*names), Reboot: *reboot, Accept: list(*accept)}
 		if *plan {
 			return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.RollingReport, error) {
 				cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
+				if o.Leave, err = operationOf(cluster).VMIDs(ctx, guests); err != nil {
+					return nil, err
+				}
 				if host, err := findHost(ctx, cluster, ""); err == nil {
 					cluster.Here = host.Node
 					cluster.Job.AtBoot = true
@@ -39,7 +42,11 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 				return cluster.PlanRollingUpdate(ctx, o.update())
 			})
 		}
-		call := longRequest[rollingOptions]{command: o.command(), options: o}
+		call := longRequest[rollingOptions]{}
+		call.prepare = func(ctx context.Context, cluster *operate.Cluster) (command string, _ rollingOptions, err error) {
+			o.Leave, err = operationOf(cluster).VMIDs(ctx, guests)
+			return o.command(), o, err
+		}
 		if !*yes {
 			call.confirm = func(ctx context.Context, cluster *operate.Cluster) error {
 				plan, err := cluster.PlanRollingUpdate(ctx, o.update())

@@ -18,7 +18,6 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/operation/runner"
-	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/ui/progress"
@@ -37,7 +36,7 @@ func newFollowCommand(parent *kingpin.CmdClause) subcommand {
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return withDisplay(f, stdout, stderr, func(ctx context.Context, d *display) (int, error) {
-			r, _, found, err := d.chooseRecord()
+			r, _, found, err := runner.ChooseRecord(d.interruptible, operationOf(d.cluster))
 			switch {
 			case err != nil:
 				return d.fail(err)
@@ -60,13 +59,13 @@ func newStopCommand(parent *kingpin.CmdClause) subcommand {
 	f := newLivingFlags(c, provision.FormatText)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return withDisplay(f, stdout, stderr, func(_ context.Context, d *display) (int, error) {
-			r, now, found, err := d.chooseRecord()
+			r, now, found, err := runner.ChooseRecord(d.interruptible, operationOf(d.cluster))
 			if err != nil {
 				return d.fail(err)
 			}
 			if !found || r.Ended {
 				say(stdout, "No operation runs\n")
-				return 0, d.forgetResults()
+				return 0, runner.ForgetResults(d.interruptible, d.anyNode())
 			}
 			if err := runner.Stop(d.interruptible, d.cluster.Nodes, d.anyNode(), r, now); err != nil {
 				return d.fail(err)
@@ -79,30 +78,6 @@ func newStopCommand(parent *kingpin.CmdClause) subcommand {
 			return 0, nil
 		})
 	}}
-}
-
-// forgetResults ends the display of all results in `quorate status`.
-func (d *display) forgetResults() error {
-	shell := d.anyNode()
-	records, _, err := runner.ReadRecords(d.interruptible, shell)
-	for _, r := range records {
-		if r.Ended {
-			err = errors.Join(err, runner.MarkSeen(d.interruptible, shell, r))
-		}
-	}
-	return err
-}
-
-// chooseRecord returns the operation that the user means, and the time of the nodes. A node without quorum has old records.
-func (d *display) chooseRecord() (r progress.Record, now time.Time, found bool, err error) {
-	shell := d.anyNode()
-	core := &operation.Cluster{Name: d.cluster.Name, Names: d.cluster.Names, Nodes: d.cluster.Nodes}
-	if m, err := core.Members(d.interruptible); err == nil {
-		shell = d.cluster.Nodes.Shell(m.Node)
-	}
-	records, now, err := runner.ReadRecords(d.interruptible, shell)
-	r, found = runner.Choose(records, now)
-	return r, now, found, err
 }
 
 // newUnitCommand is what the unit of an operation runs.
@@ -167,7 +142,7 @@ func (l *nodeLogin) connect(ctx context.Context, transport string) (*operate.Clu
 	l.close()
 	l.fleets <- fleet
 	name, names := file.Metadata.Name, file.NodeNames()
-	return &operate.Cluster{Name: name, Names: names, Nodes: fleet, Clock: wait.WallClock{}, Here: ownNode(ctx, name, names)}, nil
+	return &operate.Cluster{Name: name, Names: names, Nodes: fleet, Clock: wait.WallClock{}, Here: runner.OwnNode(ctx, localMembers, name, names)}, nil
 }
 
 // work returns the operation of a request.
@@ -178,14 +153,8 @@ func (l *nodeLogin) work(r runner.Request) runner.Work {
 		if i < 0 {
 			return nil, fmt.Errorf("this version of quorate cannot run the operation %q", r.Name)
 		}
-		if job.Resumed && r.AtBoot {
-			m, err := localMembers(ctx, 30*time.Second)
-			if err != nil {
-				return nil, err
-			}
-			if !m.Quorate {
-				return nil, fmt.Errorf("%w on %s", nodes.ErrNoQuorum, m.Node)
-			}
+		if err := r.CheckQuorum(ctx, job, localMembers); err != nil {
+			return nil, err
 		}
 		c, err := l.connect(ctx, r.Transport)
 		if err != nil {
@@ -220,13 +189,7 @@ func (l *nodeLogin) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return parallel.Each(m.Nodes, func(n pve.Member) error {
-		if !n.Online.V {
-			return nil
-		}
-		_, err := c.Nodes.Shell(n.Name).Run(ctx, nodes.BootID())
-		return err
-	})
+	return runner.CheckLogins(ctx, c.Nodes, m)
 }
 
 // newUnitCheckCommand tells a command whether a unit on this node could do its work.

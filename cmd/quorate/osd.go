@@ -5,11 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
-	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/steps"
 )
 
@@ -21,9 +20,9 @@ func newOSDCommands(app *kingpin.Application) []subcommand {
 	db := c.Flag("db-disk", "Put the DB on this disk, if the disk with the old DB was replaced too.").PlaceHolder("SERIAL").String()
 	f := newJobFlags(c)
 	return []subcommand{{c, func(stdout, stderr io.Writer) (int, error) {
-		id, err := strconv.ParseUint(strings.TrimPrefix(*osd, "osd."), 10, 31)
+		id, err := pve.ParseOSDID(*osd)
 		if err != nil {
-			return exitSyntax, fmt.Errorf("%q is not the ID of an OSD: write it as 3 or osd.3", *osd)
+			return exitSyntax, err
 		}
 		if *db != "" && *disk == "" {
 			return exitSyntax, errors.New("--db-disk needs --disk")

@@ -8,7 +8,6 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"net/http"
 	"os"
 	"os/signal"
 	"slices"
@@ -22,6 +21,10 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/pager/remote"
+	"github.com/quorate/quorate/internal/pager/selftest"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/textfile"
@@ -48,7 +51,7 @@ func newPagerInstall(parent *kingpin.CmdClause) subcommand {
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		flags := settings()
 		// The label can be for a URL that the cluster has stored.
-		if _, err := (pager.Settings{RemoteWrite: "stored"}).With(pager.SettingFlags(flags), provision.OSFiles{}.Read); err != nil {
+		if _, err := (install.Settings{RemoteWrite: "stored"}).With(install.SettingFlags(flags), provision.OSFiles{}.Read); err != nil {
 			return exitSyntax, err
 		}
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {
@@ -111,7 +114,7 @@ func newPagerTest(parent *kingpin.CmdClause) subcommand {
 		if *here {
 			ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 			defer cancel()
-			return 0, pager.LocalChain(&http.Client{Transport: &http.Transport{}}, func(line string) { say(stdout, "%s\n", line) }).Test(ctx)
+			return 0, selftest.Local(func(line string) { say(stdout, "%s\n", line) }).Test(ctx)
 		}
 		return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
 			return testPagers(ctx, stdout, l.spec, l.fleet)
@@ -124,7 +127,7 @@ func testPagers(ctx context.Context, stdout io.Writer, c *spec.Cluster, set node
 	var mu sync.Mutex // of stdout and tested
 	var tested []string
 	err := parallel.Each(c.NodeNames(), func(node string) error {
-		program, err := pager.ProgramOf(ctx, set.Shell(node))
+		program, err := remote.ProgramOf(ctx, set.Shell(node))
 		if err != nil {
 			return fmt.Errorf("%s: %w", node, err)
 		}
@@ -161,7 +164,7 @@ func testPagers(ctx context.Context, stdout io.Writer, c *spec.Cluster, set node
 func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("relay", "Send the messages of Alertmanager to their addresses. The service quorate-relay runs this.").Hidden()
 	file := c.Flag("notify", "Read the addresses from this file, one in each line.").Required().String()
-	datacenter := c.Flag("datacenter", "Read the sender of e-mail from this copy of datacenter.cfg.").Default(pager.DatacenterConfig).String()
+	datacenter := c.Flag("datacenter", "Read the sender of e-mail from this copy of datacenter.cfg.").Default(relay.DatacenterConfig).String()
 	state := c.Flag("state", "Write the receivers that get no messages to this file.").String()
 	// The unit has no flag for it, so that it also starts an earlier version of the program.
 	stateDir := c.Flag("state-dir", "Keep critical messages that were not sent yet in this directory.").Envar("STATE_DIRECTORY").String()
@@ -171,7 +174,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 			return exitFailed, err
 		}
 		log := slog.New(slog.NewTextHandler(stderr, nil))
-		to := pager.ParseInstalled(string(text))
+		to := relay.ParseInstalled(string(text))
 		for _, a := range to {
 			if a.Problem() != "" {
 				log.Error("an address gets no messages", "err", a.Problem())
@@ -184,14 +187,14 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		if err != nil {
 			return exitFailed, err
 		}
-		sender, proxy := pager.ReadDatacenter(*datacenter)
-		r := &pager.Relay{Notify: to, Now: time.Now, Log: log, Sender: sender, Client: pager.NewClient(proxy), State: *state, Shutdown: operate.ShutdownMetrics}
+		sender, proxy := relay.ReadDatacenter(*datacenter)
+		r := relay.New(relay.Config{Notify: to, Now: time.Now, Log: log, Sender: sender, Client: relay.NewClient(proxy), State: *state, Shutdown: operate.ShutdownMetrics})
 		r.Prometheus = fmt.Sprint("http://127.0.0.1:", pager.PrometheusPort)
 		r.Alertmanager = fmt.Sprint("http://127.0.0.1:", pager.AlertmanagerPort)
 		host, _ := os.Hostname() // a message is right without it
 		r.Node, _, _ = strings.Cut(host, ".")
 		if *stateDir != "" {
-			r.Storage = pager.StateDir(*stateDir)
+			r.Storage = relay.StateDir(*stateDir)
 		} else {
 			log.Warn("the service has no state directory, so a reset can lose a message: run `quorate setup`")
 		}
@@ -208,7 +211,7 @@ func newPagerTargets(parent *kingpin.CmdClause) subcommand {
 		defer stop()
 		go stopWhenReplaced(ctx, stop)
 		log := slog.New(slog.NewTextHandler(stderr, nil))
-		pager.Follower{File: pager.TargetsFile, Members: pve.FromFiles("/etc/pve", pve.ReadMembersFile), Log: log}.Run(ctx)
+		install.Follower{File: install.TargetsFile, Members: pve.FromFiles("/etc/pve", pve.ReadMembersFile), Log: log}.Run(ctx)
 		return 0, nil
 	}}
 }

@@ -102,7 +102,7 @@ func TestALiveMigrationOfAnHAGuestIsNoFault(t *testing.T) {
 
 	w.Fake.KillGuest(100)
 	w.Fake.Advance(20 * time.Second)
-	if code, out, errs := quorateProvision("verify", "-f", file); code != exitVerify || !strings.Contains(out, `vm:100 is "migrate"`) {
+	if code, out, errs := quorateProvision("verify", "-f", file); code != exitVerify || !strings.Contains(out, `vm:100 (dns) is "migrate"`) {
 		t.Errorf("verify after the guest has died: exit %d\n%s\n%s", code, out, errs)
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 func TestWrongArgumentsOfReplacements(t *testing.T) {
 	for _, tt := range []struct{ line, says string }{
-		{"osd replace sdb", "write it as 3 or osd.3"},
+		{"osd replace sdb", "write it as osd.3 or 3"},
 		{"osd replace 3 --db-disk S1", "--db-disk needs --disk"},
 		{"node add 127.0.0.1 --nic eno2", "write an address"},
 	} {

@@ -14,8 +14,7 @@ import (
 
 	"github.com/quorate/quorate/internal/command/report"
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision"
 )
 
@@ -27,7 +26,7 @@ func newReportCommand(app *kingpin.Application) subcommand {
 	f := newLivingFlags(c, provision.FormatText)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		now := time.Now()
-		period, err := postmortem.ParsePeriod(*since, *until, now)
+		period, err := report.ParsePeriod(*since, *until, now)
 		if err != nil {
 			return exitSyntax, err
 		}
@@ -37,7 +36,7 @@ func newReportCommand(app *kingpin.Application) subcommand {
 			if err != nil {
 				return exitFailed, fmt.Errorf("cannot create the report: %w; name a new file with --to", err)
 			}
-			say(stderr, "reading %s; a node or a daemon that hangs can delay this by a few minutes\n", ui.Count(len(d.cluster.Names), "node"))
+			say(stderr, "reading %s; a node or a daemon that hangs can delay this by a few minutes\n", human.Count(len(d.cluster.Names), "node"))
 			gaps, err := collectReport(d, period, file)
 			if err = errors.Join(err, file.Close()); err != nil {
 				return d.fail(errors.Join(err, os.Remove(name)))
@@ -57,10 +56,10 @@ func newReportCommand(app *kingpin.Application) subcommand {
 }
 
 // collectReport collects and writes a report, and returns what it lacks.
-func collectReport(d *display, period postmortem.Period, w io.Writer) (gaps []string, err error) {
+func collectReport(d *display, period report.Period, w io.Writer) (gaps []string, err error) {
 	d.cluster.Nodes = nodes.ReadOnly(d.cluster.Nodes)
-	c := &operation.Cluster{Name: d.cluster.Name, Names: d.cluster.Names, Nodes: d.cluster.Nodes, Clock: d.cluster.Clock}
-	r, err := postmortem.Collect(d.interruptible, c, postmortem.Request{
+	c := operationOf(d.cluster)
+	r, err := report.Collect(d.interruptible, c, report.Request{
 		Period:  period,
 		Version: cmp.Or(version.Version, "(unknown version)"),
 		Status: func(ctx context.Context) (string, error) {

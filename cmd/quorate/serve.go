@@ -30,12 +30,12 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 		p.Collectors[spec.Name] = is
 		c.Flag("collector."+spec.Name, help).Default(fmt.Sprint(spec.On && (withCgo || !spec.Cgo))).IsSetByUser(&is.Asked).BoolVar(&is.On)
 	}
-	c.Flag("collector.timeout", "Limit the time of each collector, within the timeout of the scrape.").Default("3s").DurationVar(&p.Timeout)
+	durationVar(c.Flag("collector.timeout", "Limit the time of each collector, within the timeout of the scrape.").Default("3s"), &p.Timeout)
 	c.Flag("cluster-scope", "Select the nodes that export metrics of the whole cluster: all, leader (the online node with the lowest node ID, if there is quorum) or none.").
 		Default(string(collector.ScopeAll)).EnumVar((*string)(&p.Clusters), string(collector.ScopeAll), string(collector.ScopeLeader), string(collector.ScopeNone))
 	p.Web = toolkit.AddFlags(c, ":9921")
-	c.Flag("web.timeout-offset", "Respond this much earlier than the scrape timeout that Prometheus sends.").Default("250ms").DurationVar(&p.Offset)
-	c.Flag("web.default-timeout", "Use this timeout for requests without a timeout header.").Default("10s").DurationVar(&p.DefaultTimeout)
+	durationVar(c.Flag("web.timeout-offset", "Respond this much earlier than the scrape timeout that Prometheus sends.").Default("250ms"), &p.Offset)
+	durationVar(c.Flag("web.default-timeout", "Use this timeout for requests without a timeout header.").Default("10s"), &p.DefaultTimeout)
 	c.Flag("web.max-requests", "Limit the number of different requests that are answered at the same time. Other requests wait; equal requests share one answer.").Default("8").IntVar(&p.Requests)
 	ofPager := "http://127.0.0.1:" + strconv.Itoa(pager.PrometheusPort)
 	c.Flag("web.prometheus-url", "Read the alerts and events of the status page from this Prometheus, which needs the alert rules of Quorate.").
@@ -66,7 +66,7 @@ func addSourceFlags(c *kingpin.CmdClause, f *exporter.Config) {
 	c.Flag("link-probe.authkey", "Derive the key of the link probe from this authkey of the cluster.").
 		Default("/etc/corosync/authkey").StringVar(&f.Probe.Authkey)
 	c.Flag("link-probe.port", "Use this UDP port for the link probe. It must be the same on all nodes.").Default(fmt.Sprint(linkprobe.DefaultPort)).Uint16Var(&f.Probe.Port)
-	c.Flag("link-probe.interval", "Probe each peer on each link at this interval.").Default("1s").DurationVar(&f.Probe.Interval)
+	durationVar(c.Flag("link-probe.interval", "Probe each peer on each link at this interval.").Default("1s"), &f.Probe.Interval)
 	c.Flag("ceph.config", "Read this ceph.conf. If the default file does not exist, the exporter does not read Ceph.").
 		Default(ceph.DefaultConf).IsSetByUser(&f.Ceph.ConfGiven).StringVar(&f.Ceph.ConfFile)
 	c.Flag("ceph.user", "Connect to Ceph as this user. It needs the caps mon 'allow r' mgr 'allow r'.").Default("client.quorate").StringVar(&f.Ceph.User)

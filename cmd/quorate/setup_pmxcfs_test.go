@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/pvesim"
@@ -39,16 +40,16 @@ func TestARestartOfPmxcfsLosesNoSetting(t *testing.T) {
 	c.sh(t, 1, "tee "+alertconfig.Path, "alerts: {StorageNearFull: {threshold: 95}}\n")
 	c.run(t, 0, "pager", "install", "--retention=1y")
 
-	for _, file := range []string{pager.SettingsFile, alertconfig.Path} {
+	for _, file := range []string{install.SettingsFile, alertconfig.Path} {
 		t.Run("the pager, with "+file, func(t *testing.T) {
-			settings := c.Fake.EtcPVE(1)[strings.TrimPrefix(pager.SettingsFile, "/etc/pve/")]
+			settings := c.Fake.EtcPVE(1)[strings.TrimPrefix(install.SettingsFile, "/etc/pve/")]
 			c.restartAtEachRead(t, file, func(nth int) {
 				// A new address gives the step something to do. It may fail, but must not lose anything.
 				command("pager", "install", "--notify="+strings.Repeat("a", nth)+"@example.com", "-y", "-f", c.file)
-				if got := c.Fake.EtcPVE(1)[strings.TrimPrefix(pager.SettingsFile, "/etc/pve/")]; got != settings {
+				if got := c.Fake.EtcPVE(1)[strings.TrimPrefix(install.SettingsFile, "/etc/pve/")]; got != settings {
 					t.Errorf("read %d: the settings are %q, want %q", nth, got, settings)
 				}
-				c.expectFile(t, 1, pager.PrometheusUnitFile, "retention.time=1y")
+				c.expectFile(t, 1, install.PrometheusUnitFile, "retention.time=1y")
 				c.expectFile(t, 1, pager.Dir+"/rules/backups.yaml", "quorate:storage_used:ratio > 0.95")
 			})
 		})

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -99,7 +100,7 @@ func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
 			c.expectFile(t, node, exporterFlags, secure.Flag)
 			c.expectFile(t, node, pager.Dir+"/exporters", login)
 			c.expectFile(t, node, pager.Dir+"/prometheus.yml", "server_name: "+secure.ServerName)
-			c.expectFile(t, node, pager.TargetsFile, `"__scheme__": "https"`)
+			c.expectFile(t, node, install.TargetsFile, `"__scheme__": "https"`)
 		}
 		c.expectNoChange(t)
 
@@ -140,11 +141,11 @@ func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
 			t.Errorf("pager install prints\n%s", out)
 		}
 		c.expectNoChange(t)
-		c.expectFile(t, 2, pager.PrometheusUnitFile, "MemoryMax=2048M")
+		c.expectFile(t, 2, install.PrometheusUnitFile, "MemoryMax=2048M")
 		c.expectFile(t, 2, pager.Dir+"/prometheus.yml", "url: https://store.example/api/v1/write")
 		c.run(t, 0, "pager", "install", "--remote-write=none")
 		c.expectGone(t, pager.Dir+"/remote-write")
-		c.expectFile(t, 2, pager.PrometheusUnitFile, "retention.time=1w")
+		c.expectFile(t, 2, install.PrometheusUnitFile, "retention.time=1w")
 	})
 
 	t.Run("changes of the alerts", func(t *testing.T) {
@@ -162,11 +163,11 @@ func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
 		if _, runs := c.Fake.Runs(1, "quorate-prometheus"); !runs {
 			t.Error("a wrong rule has stopped the pager")
 		}
-		c.expectFile(t, 1, pager.OwnRulesFile, "sum(up)")
+		c.expectFile(t, 1, install.OwnRulesFile, "sum(up)")
 		c.expectFile(t, 3, pager.Dir+"/rules/backups.yaml", "quorate:storage_used:ratio > 0.95")
 	})
 
 	c.run(t, 0, "setup", "--undo")
-	c.expectGone(t, pager.SettingsFile, pager.TargetsUnitFile)
+	c.expectGone(t, install.SettingsFile, install.TargetsUnitFile)
 	c.sh(t, 1, "cat "+alertconfig.Path, "") // it is the user's
 }

@@ -6,20 +6,19 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"os/user"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
-	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/command/silence"
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/remote"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
-	"github.com/quorate/quorate/internal/wait"
-	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
 )
 
@@ -42,32 +41,31 @@ func newSilenceFlags(c *kingpin.CmdClause, formats ...string) silenceFlags {
 }
 
 // withPager calls do with the first pager whose Alertmanager answers, and with its silences.
-func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, pager.Chain, []silence.Silence) error) (int, error) {
+func (f silenceFlags) withPager(stderr io.Writer, do func(context.Context, client.Pager, []client.Silence) error) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
 	if *f.alertmanager != "" {
-		own := pager.Chain{Alertmanager: *f.alertmanager, Client: &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment}}}
-		all, err := own.Silences().List(ctx)
+		own := client.Proxied("", *f.alertmanager)
+		all, err := own.Silences(ctx)
 		if err != nil {
 			return exitUnreachable, err
 		}
 		return 0, do(ctx, own, all)
 	}
 	if *f.host == "" && *f.file == defaultFile && !describesCluster(*f.file) {
-		here := pager.LocalChain(&http.Client{Transport: &http.Transport{}}, nil)
-		if all, err := here.Silences().List(ctx); err == nil { // otherwise the pager of another node is used
+		here := client.Here()
+		if all, err := here.Silences(ctx); err == nil { // otherwise the pager of another node is used
 			return 0, do(ctx, here, all)
 		}
 	}
 	return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
 		failures := []error{errors.New("no pager answers: install it with `quorate pager install`, or use --alertmanager")}
 		for _, node := range l.spec.NodeNames() {
-			one := &operate.Cluster{Names: []string{node}, Nodes: l.fleet, Clock: wait.WallClock{}}
-			chain := one.FindPager(ctx, "")
+			chain := remote.FindPager(ctx, l.fleet, node)
 			if chain == nil {
 				continue
 			}
-			all, err := chain.Silences().List(ctx)
+			all, err := chain.Silences(ctx)
 			if err == nil {
 				return 0, do(ctx, *chain, all)
 			}
@@ -93,12 +91,12 @@ func newSelectorFlags(c *kingpin.CmdClause) selectorFlags {
 	return selectorFlags{
 		alert:  c.Flag("alert", "Only the alert with this name.").PlaceHolder("NAME").Strings(),
 		node:   c.Flag("node", "Only alerts that name this node, also those about its links, OSDs and disks.").PlaceHolder("NODE").Strings(),
-		guest:  c.Flag("guest", "Only alerts about this guest.").PlaceHolder("VMID").Strings(),
+		guest:  c.Flag("guest", "Only alerts about this guest: its ID or its name.").PlaceHolder("GUEST").Strings(),
 		labels: c.Flag("label", "Only alerts with this label, such as serial=S3Z9NB0K. Repeat the flag to add more.").PlaceHolder("NAME=VALUE").Strings(),
 	}
 }
 
-func (f selectorFlags) parse() (s silence.Selector, err error) {
+func (f selectorFlags) parse() (s silence.Selection, err error) {
 	var guest string
 	for _, flag := range []struct {
 		name   string
@@ -116,7 +114,7 @@ func (f selectorFlags) parse() (s silence.Selector, err error) {
 		}
 	}
 	if guest != "" {
-		if s.Guest, err = silence.ParseGuest(guest); err != nil {
+		if s.Guest, err = pve.ParseGuestSelector(guest); err != nil {
 			return s, fmt.Errorf("--guest: %w", err)
 		}
 	}
@@ -129,26 +127,30 @@ func (f selectorFlags) parse() (s silence.Selector, err error) {
 func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("add", "Silence an alert, a node or a guest for some time. An alert must meet all conditions. `quorate status` still shows it.")
 	selector := newSelectorFlags(c)
-	var r silence.Request
+	var r client.NewSilence
 	duration := c.Flag("for", "End the silence after this time, such as 30m or 3d.").Default("2h").String()
 	c.Flag("comment", "The reason, for others who see the silence.").PlaceHolder("TEXT").StringVar(&r.Comment)
 	f := newSilenceFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		period, err := model.ParseDuration(*duration)
-		if err != nil || time.Duration(period) < time.Minute {
+		period, err := human.ParseDuration(*duration)
+		if err != nil || period < time.Minute {
 			return exitSyntax, fmt.Errorf("--for: %q is not a duration of at least a minute: write it as 30m or 3d", *duration)
 		}
-		if r.Selector, err = selector.parse(); err != nil {
+		selection, err := selector.parse()
+		if err != nil {
 			return exitSyntax, err
 		}
-		return f.withPager(stderr, func(ctx context.Context, chain pager.Chain, _ []silence.Silence) error {
-			if err := chain.CheckSelector(ctx, r.Selector); err != nil {
+		if selection.Guest.Name != "" && *f.alertmanager != "" {
+			return exitSyntax, errors.New("--guest: Alertmanager has no names of guests: write its VMID, or leave out --alertmanager")
+		}
+		return f.withPager(stderr, func(ctx context.Context, chain client.Pager, _ []client.Silence) error {
+			if r.Selector, err = selection.Resolve(ctx, chain); err != nil {
 				return err
 			}
 			r.By = author()
 			r.Begins = time.Now().Truncate(time.Second)
-			r.Ends = r.Begins.Add(time.Duration(period))
-			added, err := chain.Silences().Add(ctx, r)
+			r.Ends = r.Begins.Add(period)
+			added, err := chain.AddSilence(ctx, r)
 			if err != nil {
 				return err
 			}
@@ -156,7 +158,7 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 				return ui.WriteJSONLine(stdout, added)
 			}
 			say(stdout, "Added the silence %s\n", added.Describe(time.Now()))
-			saySilenced(ctx, stdout, chain.Silences(), added)
+			saySilenced(ctx, stdout, chain, added)
 			say(stdout, "To end it earlier: quorate silence end %s%s\n", added.ID(), f.where())
 			return nil
 		})
@@ -164,14 +166,14 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 }
 
 // saySilenced lists the alerts that a new silence matches. The silence exists also if they cannot be read.
-func saySilenced(ctx context.Context, w io.Writer, client silence.Client, s silence.Silence) {
-	switch alerts, err := client.Silenced(ctx, s); {
+func saySilenced(ctx context.Context, w io.Writer, p client.Pager, s client.Silence) {
+	switch alerts, err := silence.Matched(ctx, p, s); {
 	case err != nil:
 		say(w, "Cannot %s\n", err)
 	case len(alerts) == 0:
 		say(w, "It matches no alert that fires now.\n")
 	default:
-		say(w, "It matches %s now:\n", ui.Count(len(alerts), "alert"))
+		say(w, "It matches %s now:\n", human.Count(len(alerts), "alert"))
 		for _, a := range alerts {
 			say(w, "  %s\n", plaintext.Line(a))
 		}
@@ -192,9 +194,9 @@ func newSilenceList(parent *kingpin.CmdClause) subcommand {
 	c := parent.Command("list", "List the silences that have not ended.")
 	f := newSilenceFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		return f.withPager(stderr, func(_ context.Context, _ pager.Chain, all []silence.Silence) error {
+		return f.withPager(stderr, func(_ context.Context, _ client.Pager, all []client.Silence) error {
 			if *f.format == provision.FormatJSON {
-				return ui.WriteJSONLine(stdout, append([]silence.Silence{}, all...))
+				return ui.WriteJSONLine(stdout, append([]client.Silence{}, all...))
 			}
 			return silence.WriteTable(stdout, all, time.Now())
 		})
@@ -206,16 +208,16 @@ func newSilenceEnd(parent *kingpin.CmdClause) subcommand {
 	ids := c.Arg("id", "The IDs from `quorate silence list`.").Required().Strings()
 	f := newSilenceFlags(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		return f.withPager(stderr, func(ctx context.Context, chain pager.Chain, all []silence.Silence) error {
+		return f.withPager(stderr, func(ctx context.Context, chain client.Pager, all []client.Silence) error {
 			chosen, err := silence.Find(all, *ids...)
 			if err != nil {
 				return err
 			}
 			for _, s := range chosen {
-				if err := chain.Silences().End(ctx, s); err != nil {
+				if err := chain.EndSilence(ctx, s); err != nil {
 					return err
 				}
-				say(stdout, "Ended the silence %s for %s.\n", s.ID(), plaintext.Line(s.Subject()))
+				say(stdout, "Ended the silence %s for %s.\n", s.ID(), plaintext.Line(s.Subject))
 			}
 			return nil
 		})

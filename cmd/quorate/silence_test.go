@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/command/silence"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -66,7 +66,7 @@ func (a alertmanager) silence(t *testing.T, want int, args ...string) string {
 	return out + errs
 }
 
-func (a alertmanager) list(t *testing.T) (all []silence.Silence) {
+func (a alertmanager) list(t *testing.T) (all []client.Silence) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(a.silence(t, 0, "list", "-o", "json")), &all); err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func TestASilenceMatchesWhatItsFlagsSayUntilItIsEnded(t *testing.T) {
 			t.Errorf("%s matches %q, want %q", tt.flags, got, tt.alerts)
 		}
 		all := a.list(t)
-		if len(all) != 1 || all[0].Subject() != tt.subject || time.Until(all[0].Ends).Round(time.Hour) != 72*time.Hour {
+		if len(all) != 1 || strings.Join(all[0].Matches, ", ") != tt.subject || time.Until(all[0].Ends).Round(time.Hour) != 72*time.Hour {
 			t.Fatalf("%s: the list is %+v", tt.flags, all)
 		}
 		a.silence(t, 0, "end", all[0].ID(), all[0].ID())
@@ -126,7 +126,7 @@ func TestWrongSilencesAreRefused(t *testing.T) {
 		"--label a=1 --label a=2": {exitSyntax, "has two values"},
 		"--guest mail":            {exitSyntax, "write its VMID"},
 		"--label serial=":         {exitSyntax, "is not a label with a value"},
-		"--node pve1 --for 2h":    {exitUnreachable, "no answer from Alertmanager"},
+		"--node pve1 --for 2h":    {exitUnreachable, "read the silences from Alertmanager: dial tcp"},
 	} {
 		code, _, errs := command(strings.Fields("silence add --alertmanager " + nobody + " " + flags)...)
 		if code != want.code || !strings.Contains(errs, want.text) || strings.Contains(errs, "secret") {

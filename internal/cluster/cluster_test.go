@@ -122,7 +122,7 @@ func TestLossOfVotes(t *testing.T) {
 func TestLossOfHAGuestsWithoutMemoryElsewhere(t *testing.T) {
 	s := healthy()
 	s.Guests[0].Memory = 40 << 30
-	if l := s.Loss("pve1"); len(l.Reasons) != 1 || l.Reasons[0].Text != "no other node has enough memory for vm:100 (40.0 GiB)" || l.Reasons[0].Accept != AcceptMemory {
+	if l := s.Loss("pve1"); len(l.Reasons) != 1 || l.Reasons[0].Text != "no other node has enough memory for vm:100 with 40.0 GiB" || l.Reasons[0].Accept != AcceptMemory {
 		t.Errorf("got %+v", l)
 	}
 	if l := s.Loss("pve2"); len(l.Reasons) != 0 || l.Unknown != "" {

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -16,7 +15,7 @@ func (s State) OSDCondition(o pve.OSD) Condition {
 	case !o.Up:
 		return Condition{Warning, "down"}
 	}
-	c := s.daemonCondition("osd."+strconv.Itoa(o.ID), o.Node, "up")
+	c := s.daemonCondition(pve.OSDID(o.ID).String(), o.Node, "up")
 	switch {
 	case c.Severity != OK:
 		return c

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // An Outcome says whether a guest runs again after the loss of its node.
@@ -83,7 +84,7 @@ func (g GuestForecast) Result() string {
 	switch {
 	case g.Outcome != Starts:
 	case len(g.Candidates) > 1:
-		text += " on one of " + pve.FirstOf(g.Candidates)
+		text += " on one of " + human.ShortList(g.Candidates)
 	default:
 		text += " on " + g.Target
 	}
@@ -340,7 +341,7 @@ func (r *failover) recover(v *service) GuestForecast {
 	}
 	needs, known := r.Failover.Guests[v.guest.VMID]
 	if !known {
-		g.add(unknownIssue("the configuration of " + v.SID + " was not read"))
+		g.add(unknownIssue("the configuration of " + r.NamedGuest(v.SID) + " was not read"))
 		return g
 	}
 	start := r.start(v, needs, first)
@@ -433,10 +434,14 @@ func (r *failover) noNode(v *service) FailoverIssue {
 		issue.Text = "no other node is online and not in maintenance mode"
 		issue.Fix = "start a node, or end its maintenance"
 	case len(r.rules.preferred(v.SID, r.left)) == 0:
-		issue.Text = fmt.Sprintf("the HA rule or group %s allows it only on %s", rule.Name, pve.FirstOf(slices.Sorted(maps.Keys(rule.Nodes))))
+		issue.Text = fmt.Sprintf("the HA rule or group %s allows it only on %s", rule.Name, human.ShortList(slices.Sorted(maps.Keys(rule.Nodes))))
 		issue.Fix = "add a node to " + rule.Name
 	default:
-		issue.Text = "HA rules keep it apart from " + pve.FirstOf(slices.Sorted(slices.Values(r.rules.apart[v.SID]))) + ", and no other node is left"
+		var others []string
+		for _, sid := range slices.Sorted(slices.Values(r.rules.apart[v.SID])) {
+			others = append(others, r.NamedGuest(sid))
+		}
+		issue.Text = "HA rules keep it apart from " + human.ShortList(others) + ", and no other node is left"
 		issue.Fix = "keep fewer guests apart, or add a node"
 	}
 	return issue
@@ -459,7 +464,7 @@ func (r *failover) memoryElsewhere(v *service, start attempt) []FailoverIssue {
 
 func lackOfMemory(choice string, t *target, g pve.Guest) FailoverIssue {
 	return FailoverIssue{Code: NotEnoughMemory, outcome: MayNotStart,
-		Text: fmt.Sprintf("HA %s %s, which does not have %s of free memory", choice, t.Name, pve.Size(g.Memory)),
+		Text: fmt.Sprintf("HA %s %s, which does not have %s of free memory", choice, t.Name, human.Size(g.Memory)),
 		Fix:  "move guests away from " + t.Name + ", add memory, or let HA look at memory with the option `crs: ha=static`"}
 }
 

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
@@ -93,7 +94,7 @@ func bucketOf(o crush.OSD, kind string) string {
 	if name := o.In(kind); name != "" {
 		return name
 	}
-	return fmt.Sprintf("osd.%d", o.ID)
+	return pve.OSDID(o.ID).String()
 }
 
 // divideUse divides the used bytes of each OSD among the placements that use it. An OSD that is down has what its weight suggests.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph/crush"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A Failure is the loss of nodes and OSDs at the same time.
@@ -34,7 +35,7 @@ func (s State) NodeFailure(node string) Failure {
 func (f Failure) String() string {
 	names := slices.Clone(f.Nodes)
 	for _, id := range f.OSDs {
-		names = append(names, fmt.Sprintf("osd.%d", id))
+		names = append(names, pve.OSDID(id).String())
 	}
 	return strings.Join(names, ", ")
 }
@@ -269,7 +270,7 @@ func (s State) failoverRisks(losses []Loss) (all []Problem) {
 		for _, g := range l.Guests {
 			if age := s.At.Sub(g.Replica); !g.Replica.IsZero() && age > oldReplica {
 				all = append(all, Problem{Code: ReplicaOld, Severity: Warning, Subject: g.ID,
-					Text: fmt.Sprintf("the replica of %s on %s is %s old", g.Guest, g.Target, pve.Lasted(age)),
+					Text: fmt.Sprintf("the replica of %s on %s is %s old", g.Guest, g.Target, human.Duration(age)),
 					Fix:  "enable its replication job, or shorten its schedule"})
 			}
 			p, isRisk := g.risk()

@@ -39,7 +39,7 @@ func (r managerRun) state() State {
 		s.Nodes = append(s.Nodes, n)
 	}
 	var guests []pve.Guest
-	needs := map[pve.GuestRef]pve.GuestNeeds{}
+	needs := map[pve.GuestID]pve.GuestNeeds{}
 	for _, g := range r.Guests {
 		kind, number, _ := strings.Cut(pve.HAService{SID: g.SID}.ID(), "/")
 		vmid, _ := strconv.Atoi(number)
@@ -48,7 +48,7 @@ func (r managerRun) state() State {
 			guest.Status = "running"
 		}
 		guests = append(guests, guest)
-		needs[pve.GuestRef{Type: kind, VMID: int64(vmid)}] = pve.GuestNeeds{}
+		needs[pve.GuestID{Kind: kind, VMID: vmid}] = pve.GuestNeeds{}
 		if g.Requested != "" {
 			s.HA.Services = append(s.HA.Services, pve.HAService{SID: g.SID, Node: g.Node, State: g.State, Requested: g.Requested})
 		}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // An attempt is the start of a guest on a node.
@@ -225,7 +226,7 @@ func (r *failover) tryReplica(a *attempt, v *service, n pve.Need) {
 		a.add(issue)
 	case a.replica.IsZero():
 		a.replica = pve.UnixTime(replica.LastSync)
-		a.notes = append(a.notes, "it loses the data of the last "+pve.Lasted(max(r.At.Sub(a.replica), 0))+", the age of its replica")
+		a.notes = append(a.notes, "it loses the data of the last "+human.Duration(max(r.At.Sub(a.replica), 0))+", the age of its replica")
 	}
 }
 
@@ -351,7 +352,7 @@ func (r *failover) tryCPU(a *attempt, v *service, needs pve.GuestNeeds) {
 		return slices.Contains(t.offer.CPU.Flags, flag) || !slices.Contains(own.Flags, flag)
 	})
 	if len(lacking) > 0 {
-		issue.Text = fmt.Sprintf("it has the CPU type %s, and the CPU of %s lacks %s", needs.CPUType, t.Name, pve.FirstOf(lacking))
+		issue.Text = fmt.Sprintf("it has the CPU type %s, and the CPU of %s lacks %s", needs.CPUType, t.Name, human.ShortList(lacking))
 		a.add(issue)
 	}
 }

@@ -37,7 +37,7 @@ func withGuest(config string, files map[string]string) State {
 	for name, text := range files {
 		all[name] = text
 	}
-	needs := map[pve.GuestRef]pve.GuestNeeds{{Type: "qemu", VMID: 100}: pve.NeedsOf("qemu", "pve1", pve.ParseGuestFile(config))}
+	needs := map[pve.GuestID]pve.GuestNeeds{{Kind: "qemu", VMID: 100}: pve.NeedsOf("qemu", "pve1", pve.ParseGuestFile(config))}
 	s.Failover = &pve.Failover{FailoverConfig: pve.ParseFailoverConfig(all, needs)}
 	s.Failover.Version.Version = "9.2.11"
 	s.Failover.Nodes = map[string]pve.NodeOffer{}

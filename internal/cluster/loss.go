@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A Loss says whether the cluster continues to work if a node fails now: it keeps quorum, Ceph keeps its data available,
@@ -136,11 +137,11 @@ func (s State) memoryLeft(guests []pve.Guest, lost []string) []Problem {
 	return s.Memory(guests, "", "stop a guest, or add memory")
 }
 
-// WithMemory lists guests with the memory that they can use: vm:100 (2.0 GiB).
+// WithMemory lists guests with the memory that they can use: vm:100 (mail) with 2.0 GiB.
 func WithMemory(guests []pve.Guest) string {
 	var all []string
 	for _, g := range guests {
-		all = append(all, fmt.Sprintf("%s (%s)", g.SID(), pve.Size(g.Memory)))
+		all = append(all, fmt.Sprintf("%s with %s", g, human.Size(g.Memory)))
 	}
 	return strings.Join(all, ", ")
 }
@@ -155,7 +156,7 @@ func (s State) Memory(guests []pve.Guest, except, fix string) []Problem {
 	rooms := s.rooms()
 	for _, n := range s.Nodes {
 		if n.Name != except && n.Usable() {
-			free = append(free, fmt.Sprintf("%s on %s", pve.Size(rooms[n.Name]), n.Name))
+			free = append(free, fmt.Sprintf("%s on %s", human.Size(rooms[n.Name]), n.Name))
 		}
 	}
 	if free == nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A Severity says how serious something is. The status page uses the values as CSS classes.
@@ -67,10 +68,11 @@ type Guest struct {
 
 // String returns the guest as people see it: vm:100 (mail).
 func (g Guest) String() string {
-	if g.Name == "" {
+	id, ok := pve.ParseGuestID(g.ID)
+	if !ok {
 		return g.ID
 	}
-	return g.ID + " (" + g.Name + ")"
+	return id.Named(g.Name)
 }
 
 func guestOf(g pve.Guest) Guest { return Guest{ID: g.SID(), Name: g.Name} }
@@ -115,7 +117,7 @@ func (p Problem) Note(now time.Time) string {
 		if now.Sub(p.Since) > 12*time.Hour {
 			layout = time.DateTime
 		}
-		parts = append(parts, "for "+pve.Lasted(max(now.Sub(p.Since), 0))+" since "+p.Since.In(now.Location()).Format(layout))
+		parts = append(parts, "for "+human.Duration(max(now.Sub(p.Since), 0))+" since "+p.Since.In(now.Location()).Format(layout))
 	}
 	state := " fires"
 	if p.Silenced {
@@ -149,14 +151,6 @@ func (s State) unread(p Part) []Problem {
 		text += ": " + err.Error()
 	}
 	return []Problem{{Code: NotRead, Severity: Unknown, Subject: string(p), Text: text}}
-}
-
-// plural returns one or many, depending on a number.
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return one
-	}
-	return many
 }
 
 // about formats the time until an expected event. It is not more exact than the rounds of the HA manager.

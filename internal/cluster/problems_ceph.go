@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // electionTime is the time after the loss of a node in which the Ceph monitors may not answer, although enough of them run.
@@ -93,16 +94,16 @@ func (s State) osdProblems() (all []Problem) {
 		p := Problem{Code: CephOSDDown, Severity: Warning, Subject: cmp.Or(node, "Ceph"), Cause: s.causeOn(node), also: []Code{CephOSDHostDown}}
 		p.Cause = cmp.Or(p.Cause, s.networkCauseOn(node, false))
 		for _, o := range osds {
-			p.parts = append(p.parts, fmt.Sprintf("osd.%d", o.ID))
+			p.parts = append(p.parts, pve.OSDID(o.ID).String())
 		}
 		p.Text = strings.Join(p.parts, ", ")
 		if node != "" {
 			p.Text += " on " + node
 		}
-		p.Text += plural(len(osds), " is down", " are down")
+		p.Text += human.Plural(len(osds), " is down", " are down")
 		if !p.IsEffect() && !slices.ContainsFunc(osds, func(o pve.OSD) bool { return o.In }) {
 			p.Text += " and out"
-			p.Next = "Ceph does without " + plural(len(osds), "it until you repair or remove it", "them until you repair or remove them")
+			p.Next = "Ceph does without " + human.Plural(len(osds), "it until you repair or remove it", "them until you repair or remove them")
 		}
 		all = append(all, p)
 	}
@@ -206,7 +207,7 @@ func (c *Ceph) recoveryOutlook() string {
 	case stopped:
 		return "Ceph makes no new copies while the OSD flag " + stopping + " is set"
 	case c.RecoveryRate > 0 && c.ToRecover > 0:
-		return "Ceph restores them in about " + pve.Lasted(c.recoveryTime())
+		return "Ceph restores them in about " + human.Duration(c.recoveryTime())
 	case waits && c.copies() > 0:
 		return "Ceph makes new copies when an OSD has been down for 10 minutes (the default)"
 	}

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A LastSeen is what was known about a guest before its node stopped reporting. Five minutes later, Proxmox VE has neither its
@@ -51,19 +51,36 @@ func (s State) guestIndex(vmid int) (int, bool) {
 
 // guestByID returns the guest with an ID such as vm:100.
 func (s State) guestByID(id string) (pve.Guest, bool) {
-	_, number, _ := strings.Cut(id, ":")
-	vmid, err := strconv.Atoi(number)
-	if err != nil {
+	parsed, ok := pve.ParseGuestID(id)
+	if !ok || parsed.Kind == "" { // a number can be the name of a node
 		return pve.Guest{}, false
 	}
-	return s.Guest(vmid)
+	return s.Guest(parsed.VMID)
+}
+
+// NamedGuest returns an HA resource as people see it: vm:100 (mail). It is only the ID if the guest is not known.
+func (s State) NamedGuest(sid string) string {
+	g, _ := s.guestByID(sid)
+	return Guest{ID: sid, Name: g.Name}.String()
+}
+
+// NamedTask returns the type and the object of a task as people see them: qmstart vm:100 (mail).
+func (s State) NamedTask(taskType, object string) string {
+	// The number of another type of task can be that of an OSD.
+	ofGuest := strings.HasPrefix(taskType, "qm") || strings.HasPrefix(taskType, "vz") || strings.HasPrefix(taskType, "ha")
+	if id, ok := pve.ParseGuestID(object); ok && ofGuest {
+		if g, exists := s.Guest(id.VMID); exists {
+			object = g.String()
+		}
+	}
+	return strings.TrimSpace(taskType + " " + object)
 }
 
 // haltProblems are VMs that QEMU has stopped after an error, or that were not resumed after a migration. Others were paused or
 // suspended on purpose.
 func (s State) haltProblems() (all []Problem) {
 	for _, vm := range s.Halted {
-		g := Guest{ID: "vm:" + vm.VMID}
+		g := Guest{ID: vm.id().String()}
 		if known, ok := s.guestByID(g.ID); ok {
 			g.Name = known.Name
 		}
@@ -129,10 +146,10 @@ func (s State) lostGuestProblems(node string) []Problem {
 		return nil
 	case s.mayStillRun(node):
 		p.Severity = Warning
-		p.Text = count(n, "guest") + " without HA may still run, but cannot be managed"
+		p.Text = human.Count(n, "guest") + " without HA may still run, but cannot be managed"
 	default:
-		p.Text = count(n, "guest") + " without HA " + plural(n, "is off", "are off")
-		p.Next = "nothing starts " + plural(n, "it", "them") + " before " + node + ` is back, and then only with "Start at boot"`
+		p.Text = human.Count(n, "guest") + " without HA " + human.Plural(n, "is off", "are off")
+		p.Next = "nothing starts " + human.Plural(n, "it", "them") + " before " + node + ` is back, and then only with "Start at boot"`
 		if !s.Shutdown.IsZero() {
 			p.Next = "the guests that ran before `quorate shutdown` start when " + node + " is back"
 		}
@@ -195,7 +212,7 @@ func (s State) GuestConditions(problems []Problem) []GuestCondition {
 
 // guestCondition is the state of a guest. p is the problem that affects it, or zero.
 func (s State) guestCondition(g pve.Guest, p Problem) Condition {
-	vm, halted := find(s.Halted, func(vm HaltedVM) bool { return vm.VMID == strconv.Itoa(g.VMID) })
+	vm, halted := find(s.Halted, func(vm HaltedVM) bool { return vm.id().VMID == g.VMID })
 	switch {
 	case vm.Status == NoAnswer:
 		return Condition{cmp.Or(p.Severity, Unknown), "does not answer"}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // Usual times of the HA manager after the last sign of life of a node. Locks expire after 120 s, and a round takes 10 s.
@@ -117,11 +118,11 @@ func (s State) failoverProblems() (all []Problem) {
 	}
 	for i, p := range all {
 		n := len(p.Guests)
-		all[i].Text = count(n, "HA guest") + plural(n, " is off", " are off")
+		all[i].Text = human.Count(n, "HA guest") + human.Plural(n, " is off", " are off")
 		if s.mayStillRun(p.Subject) {
-			all[i].Text = count(n, "HA guest") + plural(n, " is on ", " are on ") + p.Subject + ", which resets itself if it still runs"
+			all[i].Text = human.Count(n, "HA guest") + human.Plural(n, " is on ", " are on ") + p.Subject + ", which resets itself if it still runs"
 		}
-		all[i].Next = fmt.Sprintf(p.Next, plural(n, "it", "them"))
+		all[i].Next = fmt.Sprintf(p.Next, human.Plural(n, "it", "them"))
 	}
 	return all
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // The names of the networks. That of a corosync link is followed by its number.
@@ -29,9 +31,10 @@ const (
 type Network struct {
 	Node, Name string
 	Ports      []string
-	Unknown    string // why the ports are not known, as in the metric quorate_network_info
-	Fault      string // why no port works: "eno2 has no carrier"
-	MTU        int    // 0 if it is unknown
+	Missing    []string // ports that are configured for it, and do not exist
+	Unknown    string   // why the ports are not known, as in the metric quorate_network_info
+	Fault      string   // why no port works: "eno2 has no carrier"
+	MTU        int      // 0 if it is unknown
 	Peers      []NetworkPeer
 }
 
@@ -124,6 +127,12 @@ func (s State) problemsOfCephNetwork(name string) (all []Problem) {
 	return append(all, s.partialProblems(name, reports, down)...)
 }
 
+// The reasons why a node is cut off from a network although its ports work.
+const (
+	FaultOfPath = "no other node answers"
+	FaultOfMTU  = "it loses full-size packets, so an MTU is wrong"
+)
+
 // networkAlerts returns the alerts about a network that the pager reports. It knows all nodes, and an exporter only its own.
 func (s State) networkAlerts(code Code, network string) (all []Alert) {
 	if s.Pager == nil {
@@ -149,9 +158,9 @@ func (s State) whyCutOff(n Network) string {
 			return ""
 		case !s.isBadPath(n, p):
 		case p.Unreachable:
-			why = cmp.Or(why, "no other node answers")
+			why = cmp.Or(why, FaultOfPath)
 		default:
-			why = "it loses full-size packets, so an MTU is wrong"
+			why = FaultOfMTU
 		}
 	}
 	return why
@@ -322,7 +331,8 @@ func (s State) portProblems() (all []Problem) {
 	for _, port := range s.BadPorts {
 		var down []string // networks of the port
 		for _, n := range s.Networks {
-			if n.Node == port.Node && n.Fault != "" && (slices.Contains(n.Ports, port.Name) || slices.Contains(strings.Fields(n.Fault), port.Name)) {
+			hasPort := slices.Contains(n.Ports, port.Name) || slices.Contains(n.Missing, port.Name)
+			if n.Node == port.Node && n.Fault != "" && hasPort {
 				down = append(down, n.Name)
 			}
 		}
@@ -337,7 +347,7 @@ func (s State) portProblems() (all []Problem) {
 			p.Code = NetworkPortMissing
 			p.Text += " is in /etc/network/interfaces, but does not exist"
 		case down != nil:
-			p.Text += " is down, and with it " + plural(len(down), "the network ", "the networks ") + strings.Join(down, ", ")
+			p.Text += " is down, and with it " + human.Plural(len(down), "the network ", "the networks ") + strings.Join(down, ", ")
 		case port.Of != "":
 			p.Text = port.Of + " of " + port.Node + " has lost its port " + port.Name
 		case port.Direct:

@@ -113,7 +113,7 @@ func TestANetworkProblemIsTheCauseOfItsOSDs(t *testing.T) {
 		}, []string{"bond0 of pve2 has lost its port eno2"}},
 		{"a renamed port has taken the quorum", func(s *State) {
 			s.Quorate = new(false)
-			s.Networks = []Network{{Node: "pve1", Name: "corosync0", Fault: "enp3s0 does not exist"}}
+			s.Networks = []Network{{Node: "pve1", Name: "corosync0", Missing: []string{"enp3s0"}, Fault: "enp3s0 does not exist"}}
 			s.BadPorts = []BadPort{{Node: "pve1", Name: "enp3s0", Of: "vmbr0", Missing: true}}
 		}, []string{"port enp3s0 of pve1 is in /etc/network/interfaces, but does not exist"}},
 		{"a corosync link names its port", func(s *State) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 func (s State) reader() string { return cmp.Or(s.Reader, "this node") }
@@ -81,7 +82,7 @@ func (s State) quorumProblems() []Problem {
 		p.Text += ": no guest can start, and nothing can be changed"
 		p.Next = "nodes with HA guests reset themselves 60 s after the loss"
 		if v := s.Votes; v != nil && v.Present < v.Majority {
-			p.Next += ", and quorum returns only with " + count(v.Majority-v.Present, "more vote")
+			p.Next += ", and quorum returns only with " + human.Count(v.Majority-v.Present, "more vote")
 		}
 		if services := s.serviceProblems(); services != nil {
 			p.Cause = services[0].asCause()
@@ -167,7 +168,7 @@ func (s State) withUnknownGuests(p Problem) Problem {
 		}
 	}
 	if n := len(p.Guests); n > 0 {
-		p.Text += fmt.Sprintf(", and %s there may be off", count(n, "guest"))
+		p.Text += fmt.Sprintf(", and %s there may be off", human.Count(n, "guest"))
 	}
 	return p
 }

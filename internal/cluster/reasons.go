@@ -2,9 +2,9 @@ package cluster
 
 import (
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
@@ -52,7 +52,7 @@ type GuestFailure struct {
 
 // NewGuestFailure returns the failure of a guest with the ID that it has in metrics, such as qemu/100.
 func NewGuestFailure(id, node, cause string, at time.Time) GuestFailure {
-	return GuestFailure{Guest: strings.NewReplacer("qemu/", "vm:", "lxc/", "ct:").Replace(id), Node: node, Cause: cause, At: at}
+	return GuestFailure{Guest: pve.SIDOfLabel(id), Node: node, Cause: cause, At: at}
 }
 
 func (f GuestFailure) sentence() string {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A Section is the state of one subject, for people.
@@ -16,6 +17,7 @@ type Section struct {
 	Severity Severity
 	Text     string
 	Lines    []Line
+	PerNode  bool // it has one line for each node
 }
 
 // A Line is about one thing of a section.
@@ -83,7 +85,7 @@ func (s State) nodeSection() Section {
 	if s.Nodes == nil {
 		return Section{Title: "Nodes", Severity: Unknown, Text: "unknown"}
 	}
-	c, online := Section{Title: "Nodes", Severity: OK}, 0
+	c, online := Section{Title: "Nodes", Severity: OK, PerNode: true}, 0
 	for _, n := range s.Nodes {
 		l, words := Line{OK, n.Name, ""}, []string{"OFFLINE"}
 		if n.HA == pve.HANodeMaintenance {
@@ -98,12 +100,12 @@ func (s State) nodeSection() Section {
 			online++
 			words[0] = "online"
 			if n.Memory > 0 {
-				words = append(words, "up "+pve.Lasted(time.Duration(n.Uptime)*time.Second), fmt.Sprintf("%.0f of %.0f GiB memory used", float64(n.MemoryUsed)/(1<<30), float64(n.Memory)/(1<<30)))
+				words = append(words, "up "+human.Duration(time.Duration(n.Uptime)*time.Second), fmt.Sprintf("%.0f of %.0f GiB memory used", float64(n.MemoryUsed)/(1<<30), float64(n.Memory)/(1<<30)))
 			}
 			if n.Silent {
 				words, l.Severity = append(words, "no values from pvestatd"), Warning
 			} else if s.Guests != nil {
-				words = append(words, count(n.Running, "running guest"))
+				words = append(words, human.Count(n.Running, "running guest"))
 			}
 		} else {
 			l.Severity = Critical
@@ -127,8 +129,9 @@ func (s State) haSection() Section {
 		return c
 	}
 	c.Lines = s.NotAsRequested()
-	c.Text = fmt.Sprintf("%s, %d not in the requested state", count(len(s.HA.Services), "HA guest"), len(c.Lines))
-	for _, l := range c.Lines {
+	c.Text = fmt.Sprintf("%s, %d not in the requested state", human.Count(len(s.HA.Services), "HA guest"), len(c.Lines))
+	for i, l := range c.Lines {
+		c.Lines[i].Name = s.NamedGuest(l.Name)
 		c.Severity = Worst(c.Severity, l.Severity)
 	}
 	master := Line{OK, "master", cmp.Or(s.HA.Master, "none") + ", " + s.HA.Arming}
@@ -183,7 +186,7 @@ func (s State) cephSection() Section {
 	c.Severity = Worst(c.Severity, full(k.Up, k.Num), full(len(k.Quorum), k.Monitors))
 	if blocked := k.BlockedPGs(); blocked > 0 {
 		c.Severity = Critical
-		c.Lines = append(c.Lines, Line{Critical, "inactive", count(blocked, "placement group") + ": guests cannot read or write"})
+		c.Lines = append(c.Lines, Line{Critical, "inactive", human.Count(blocked, "placement group") + ": guests cannot read or write"})
 	}
 	if k.ToRecover > 0 {
 		c.Lines = append(c.Lines, k.recoveryLine())
@@ -211,7 +214,7 @@ func (c *Ceph) pgLine() Line {
 func (c *Ceph) recoveryLine() Line {
 	l := Line{Warning, "recovery", fmt.Sprintf("%d object copies are missing or misplaced", c.ToRecover)}
 	if c.RecoveryRate > 0 && c.places() >= c.copies() {
-		return Line{Info, l.Name, l.Text + ", done in about " + pve.Lasted(c.recoveryTime())}
+		return Line{Info, l.Name, l.Text + ", done in about " + human.Duration(c.recoveryTime())}
 	}
 	if outlook := c.recoveryOutlook(); outlook != "" {
 		l.Text += ". " + outlook
@@ -273,11 +276,4 @@ func (c *Section) addLossLine(l Line) {
 	} else {
 		c.Lines = append(c.Lines, l)
 	}
-}
-
-func count(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }

@@ -100,6 +100,8 @@ type HaltedVM struct {
 	Silent         time.Duration // for which its QEMU has not answered, with the Status NoAnswer
 }
 
+func (vm HaltedVM) id() pve.GuestID { return pve.GuestIDOfKind(pve.KindVM, vm.VMID) }
+
 // NoAnswer is the Status of a HaltedVM whose QEMU does not answer.
 const NoAnswer = "no-answer"
 

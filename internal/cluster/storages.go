@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // When a storage is a problem or a risk. The first two are the limits of the alerts StorageFull and StorageNearFull.
@@ -125,7 +125,7 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 			c.Severity = Critical
 		}
 		if c.Available {
-			c.Text += " on " + pve.FirstOf(c.missing)
+			c.Text += " on " + human.ShortList(c.missing)
 		}
 	case c.inCeph() && s.Ceph.raises("POOL_FULL"): // the check does not say which
 		c.Condition = Condition{Warning, "a pool in Ceph is full"}
@@ -161,7 +161,7 @@ func (s State) storageFindings() (all []Problem) {
 		case c.code == StorageUnavailable:
 			p.Text = c.title() + " is " + c.Text
 		case c.code == GuestStorageLost:
-			p.Text = fmt.Sprintf("%s is %s, and %s disks there", c.title(), c.Text, count(len(c.guests), "running guest")+plural(len(c.guests), " has", " have"))
+			p.Text = fmt.Sprintf("%s is %s, and %s disks there", c.title(), c.Text, human.Count(len(c.guests), "running guest")+human.Plural(len(c.guests), " has", " have"))
 			p.Guests = c.guests
 			p.Next = "such guests hang or get I/O errors, and HA does not move them"
 			p.also = []Code{StorageUnavailable}
@@ -171,7 +171,7 @@ func (s State) storageFindings() (all []Problem) {
 		case c.Type == "dir" && c.Size == n.RootSize:
 			continue // it is on the root file system
 		default:
-			p.Text = fmt.Sprintf("%s is %s: %.0f %% of %s are used", c.title(), c.Text, 100*c.use(), pve.Size(c.Size))
+			p.Text = fmt.Sprintf("%s is %s: %.0f %% of %s are used", c.title(), c.Text, 100*c.use(), human.Size(c.Size))
 		}
 		if c.code == StorageFull {
 			p.Next = "guests stop when they write new data"
@@ -187,7 +187,7 @@ func (s State) storageFindings() (all []Problem) {
 			p.Severity = Critical
 			word = "full"
 		}
-		p.Text = fmt.Sprintf("the root file system of %s is %s: %.0f %% of %s are used", n.Name, word, 100*use, pve.Size(n.RootSize))
+		p.Text = fmt.Sprintf("the root file system of %s is %s: %.0f %% of %s are used", n.Name, word, 100*use, human.Size(n.RootSize))
 		if n.Online && use > storageNearFull {
 			all = append(all, p)
 		}
@@ -213,7 +213,7 @@ func (g Growth) risks() []Problem {
 		p.Text = fmt.Sprintf("storage %s on Ceph is more than %.0f %% full", g.Storage, cephNearFull*100)
 	default:
 		p.Text = fmt.Sprintf("storage %s on Ceph will be %.0f %% full in %s, at the rate of the last weeks",
-			g.Storage, cephNearFull*100, pve.Lasted(left))
+			g.Storage, cephNearFull*100, human.Duration(left))
 	}
 	return []Problem{p}
 }

@@ -12,7 +12,7 @@ func (s State) disksOn(g pve.Guest) (storages []string, known bool) {
 	if s.Failover == nil {
 		return nil, false
 	}
-	storages, known = s.Failover.DisksOn[pve.GuestRef{Type: g.Kind, VMID: int64(g.VMID)}]
+	storages, known = s.Failover.DisksOn[g.ID()]
 	return storages, known
 }
 

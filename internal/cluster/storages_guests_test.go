@@ -14,10 +14,10 @@ func withDisks() State {
 	s := named()
 	s.Failover = &pve.Failover{FailoverConfig: pve.ParseFailoverConfig(
 		map[string]string{"storage.cfg": "nfs: nas\nrbd: rbd\nzfspool: zfs\n\tpool tank/vms\nlvmthin: thin\n\tvgname pve\n\tthinpool data\n"},
-		map[pve.GuestRef]pve.GuestNeeds{
-			{Type: "qemu", VMID: 100}: pve.NeedsOf("qemu", "pve1", pve.Settings{"scsi0": "nas:a", "scsi1": "thin:a", "unused0": "rbd:b"}),
-			{Type: "qemu", VMID: 104}: pve.NeedsOf("qemu", "pve3", pve.Settings{"scsi0": "rbd:a", "scsi1": "zfs:b", "ide2": "nas:iso/c"}),
-			{Type: "lxc", VMID: 105}:  pve.NeedsOf("lxc", "pve3", pve.Settings{"rootfs": "nas:d"}),
+		map[pve.GuestID]pve.GuestNeeds{
+			{Kind: "qemu", VMID: 100}: pve.NeedsOf("qemu", "pve1", pve.Settings{"scsi0": "nas:a", "scsi1": "thin:a", "unused0": "rbd:b"}),
+			{Kind: "qemu", VMID: 104}: pve.NeedsOf("qemu", "pve3", pve.Settings{"scsi0": "rbd:a", "scsi1": "zfs:b", "ide2": "nas:iso/c"}),
+			{Kind: "lxc", VMID: 105}:  pve.NeedsOf("lxc", "pve3", pve.Settings{"rootfs": "nas:d"}),
 		})}
 	s.Storages = nil
 	for _, node := range s.NodeNames() {

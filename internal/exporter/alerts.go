@@ -5,17 +5,21 @@ import (
 	"net"
 	"net/http"
 
-	"github.com/quorate/quorate/internal/activealerts"
 	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/secure"
 )
 
+// pager returns the Prometheus and the Alertmanager that the status page reads.
+func (p *Program) pager() client.Pager {
+	return client.Direct(p.Prometheus, p.Alertmanager)
+}
+
 // alertFinder returns what reads the alerts for the status page.
-func (p *Program) alertFinder(root *privsep.Client) *activealerts.Finder {
-	get := activealerts.HTTP(&http.Client{Transport: &http.Transport{}})
-	f := &activealerts.Finder{
-		Local:    activealerts.Pager{Prometheus: p.Prometheus, Alertmanager: p.Alertmanager, Get: get},
+func (p *Program) alertFinder(root *privsep.Client) *client.Finder {
+	f := &client.Finder{
+		Local:    p.pager(),
 		Expected: func() bool { return p.PagerUnit == "" || Exists(p.PagerUnit) },
 		Members:  func(ctx context.Context) (pve.Members, error) { return call[pve.Members](ctx, root, readMembers) },
 	}
@@ -43,7 +47,7 @@ func (p peers) get(ctx context.Context, ip string) (*http.Response, error) {
 	if needs.tls {
 		scheme = "https://"
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+net.JoinHostPort(ip, p.port)+activealerts.Path, nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+net.JoinHostPort(ip, p.port)+client.FinderPath, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -58,9 +62,9 @@ func (p peers) get(ctx context.Context, ip string) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	client := &http.Client{
+	peer := &http.Client{
 		Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: trust},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	return client.Do(request)
+	return peer.Do(request)
 }

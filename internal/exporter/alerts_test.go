@@ -9,14 +9,14 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/quorate/quorate/internal/activealerts"
 	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/secure"
 )
 
 func TestOtherExportersAreAskedWithTLSAndTheLoginOfThePager(t *testing.T) {
 	other := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if user, password, _ := r.BasicAuth(); user != secure.PagerUser || password != "secret" || r.URL.Path != activealerts.Path {
+		if user, password, _ := r.BasicAuth(); user != secure.PagerUser || password != "secret" || r.URL.Path != client.FinderPath {
 			t.Errorf("%s as %q with %q", r.URL, user, password)
 		}
 		http.Redirect(w, r, "/elsewhere", http.StatusFound)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"net/http"
 	"os"
 	"os/signal"
 	"runtime"
@@ -168,7 +167,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		Scraper:        exporter,
 		Self:           selfMetrics(),
 		PVE:            page,
-		History:        &history.Recent{URL: p.Prometheus, Client: &http.Client{Transport: &http.Transport{}}},
+		History:        &history.Recent{Pager: p.pager()},
 		Alerts:         p.alertFinder(root),
 		Operations:     operationsFrom(root),
 		DefaultTimeout: p.DefaultTimeout,

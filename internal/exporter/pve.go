@@ -45,7 +45,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 		files := privsep.NewRemote[pve.Members](root, "pmxcfs", readMembers)
 		members = files.Read
 		if on("pve-node") {
-			s.PVENode = &collector.PVENodeSource{Members: members, Guests: privsep.NewRemote[map[pve.GuestRef]bool](root, "pmxcfs", readGuests).Read}
+			s.PVENode = &collector.PVENodeSource{Members: members, Guests: privsep.NewRemote[map[pve.GuestID]bool](root, "pmxcfs", readGuests).Read}
 			s.Statuses["pve-node"] = []func() source.Status{files.Status}
 		}
 		if on("backup") {

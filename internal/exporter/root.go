@@ -40,7 +40,7 @@ const (
 	readTasks                                     // watch.TaskCounts
 	readMembers                                   // pve.Members
 	readBackup                                    // time.Time
-	readGuests                                    // map[pve.GuestRef]bool, of this node
+	readGuests                                    // map[pve.GuestID]bool, of this node
 	readMigrations                                // collector.Migrations
 	readCeph                                      // ceph.Access, with the key of Quorate's own user
 	readToken                                     // string, Quorate's own API token

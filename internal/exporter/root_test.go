@@ -78,7 +78,7 @@ func fill(v reflect.Value, n *int) {
 func TestResponsesAreCompleteAfterTheTransfer(t *testing.T) {
 	for _, v := range []any{
 		&machine{}, &topology{}, &qemu.View{}, &dropin{}, &corosync.Snapshot{}, &watch.HAView{}, &watch.TaskCounts{},
-		&pve.Members{}, &map[pve.GuestRef]bool{}, &pve.Trusted{}, &ceph.Access{}, &[]hardware.Disk{}, &hardware.Pools{}, &[]watch.GuestSchedule{},
+		&pve.Members{}, &map[pve.GuestID]bool{}, &pve.Trusted{}, &ceph.Access{}, &[]hardware.Disk{}, &hardware.Pools{}, &[]watch.GuestSchedule{},
 		&bootwatch.View{},
 	} {
 		n := 0

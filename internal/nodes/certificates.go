@@ -126,11 +126,11 @@ func (a *nodeAPI) learnCertificates(ctx context.Context, reads int64) error {
 
 // readCertificates returns the CA of a node, and the certificate that replaces its own.
 func readCertificates(ctx context.Context, shell Shell) ([]*x509.Certificate, error) {
-	ca, err := ReadClusterFile(ctx, shell, caFile)
+	ca, err := Read(ctx, shell, caFile)
 	if err != nil {
 		return nil, err
 	}
-	chain, err := ReadClusterFile(ctx, shell, customFile)
+	chain, err := Read(ctx, shell, customFile)
 	if errors.Is(err, ErrNotMounted) { // usually the file does not exist, and the CA is enough
 		return nil, err
 	}

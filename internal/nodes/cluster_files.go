@@ -1,29 +1,11 @@
 package nodes
 
 import (
-	"archive/tar"
-	"cmp"
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"strings"
 )
-
-// ReadClusterFile returns the content of a file in /etc/pve. The error is fs.ErrNotExist only if pmxcfs was mounted during the
-// whole read.
-func ReadClusterFile(ctx context.Context, shell Shell, path string) (string, error) {
-	out, err := shell.Run(ctx, ReadFile(path))
-	if MissingInCluster(err) {
-		return "", &fs.PathError{Op: "read", Path: path, Err: fs.ErrNotExist}
-	}
-	if err != nil {
-		return "", err
-	}
-	return out.Stdout, nil
-}
 
 // ConcatClusterFiles returns the contents of those files in /etc/pve that exist, one after the other.
 func ConcatClusterFiles(ctx context.Context, shell Shell, paths ...string) (string, error) {
@@ -66,27 +48,17 @@ func readClusterFiles(ctx context.Context, shell Shell, names []string) (map[str
 		return nil, err
 	}
 	for line := range strings.Lines(out.Stderr) { // tar only warns of a file that it cannot read
-		if strings.HasPrefix(line, "tar:") && !strings.Contains(line, "No such file or directory") {
+		if strings.HasPrefix(line, "tar:") && !strings.Contains(line, noSuchFile) {
 			return nil, errors.New(strings.TrimSpace(line))
 		}
 	}
-	unzipped, err := gzip.NewReader(strings.NewReader(out.Stdout))
+	packed, err := Unpack(out.Stdout, maxClusterFiles)
 	if err != nil {
 		return nil, fmt.Errorf("read the files of /etc/pve: %w", err)
 	}
 	files := map[string]string{}
-	archive := tar.NewReader(io.LimitReader(unzipped, maxClusterFiles))
-	for {
-		header, err := archive.Next()
-		if errors.Is(err, io.EOF) {
-			return files, nil
-		}
-		text, readErr := io.ReadAll(archive)
-		if err := cmp.Or(err, readErr); err != nil {
-			return nil, fmt.Errorf("read the files of /etc/pve: %w", err)
-		}
-		if header.Typeflag == tar.TypeReg {
-			files[strings.TrimPrefix(header.Name, root)] = string(text)
-		}
+	for _, f := range packed {
+		files[strings.TrimPrefix(f.Path, "/"+root)] = f.Text
 	}
+	return files, nil
 }

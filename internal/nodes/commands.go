@@ -205,7 +205,7 @@ func armRestore(d time.Duration) Command {
 // RestoreArmed exits with 3 if no timer is running that restores the network.
 func RestoreArmed() Command { return Query("systemctl", "is-active", restoreUnit+".timer") }
 
-// ReadFile shows a file of the node. Files in /etc/pve are read with ReadClusterFile.
+// ReadFile shows a file of the node. It is for lists of commands; Read also says whether the file exists.
 func ReadFile(path string) Command { return Query("cat", path) }
 
 // LeaveCluster separates a node from its cluster, as pvecm(1) describes it.

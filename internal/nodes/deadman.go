@@ -2,7 +2,6 @@ package nodes
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 )
@@ -19,7 +18,7 @@ func ArmDeadMan(ctx context.Context, s Shell) (*DeadMan, error) {
 	if err == nil {
 		return nil, fmt.Errorf("an earlier network change was interrupted: wait until the node has restored its old network, at most %s", DeadManTime)
 	}
-	if failed, ok := errors.AsType[*CommandError](err); ok && (failed.Code == 3 || failed.Code == 4) { // no timer is running
+	if ExitedWith(err, 3, 4) { // no timer is running
 		_, err = s.Run(ctx, Change("cp", "--preserve", interfacesFile, interfacesKept))
 	}
 	if err == nil {

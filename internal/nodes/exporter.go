@@ -3,7 +3,6 @@ package nodes
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"regexp"
 	"strings"
@@ -66,7 +65,7 @@ func (e Exporter) Read(ctx context.Context, collector string) (Output, error) {
 		return get("http://")
 	}
 	out, err := get("https://")
-	if failed, ok := errors.AsType[*CommandError](err); ok && failed.Code == curlNoTLS {
+	if ExitedWith(err, curlNoTLS) {
 		return get("http://")
 	}
 	return out, err

@@ -83,14 +83,14 @@ func readFailoverFiles(ctx context.Context, shell Shell, nodes []string) (pve.Fa
 	if err != nil {
 		return pve.FailoverConfig{}, err
 	}
-	needs := map[pve.GuestRef]pve.GuestNeeds{}
+	needs := map[pve.GuestID]pve.GuestNeeds{}
 	for name, text := range files {
 		parts := strings.Split(name, "/") // nodes/NODE/DIRECTORY/VMID.conf
 		number, isConfig := strings.CutSuffix(path.Base(name), ".conf")
 		vmid, err := strconv.ParseInt(number, 10, 32)
 		if len(parts) == 4 && isConfig && err == nil {
 			kind := strings.TrimSuffix(parts[2], "-server")
-			needs[pve.GuestRef{Type: kind, VMID: vmid}] = pve.NeedsOf(kind, parts[1], pve.ParseGuestFile(text))
+			needs[pve.GuestID{Kind: kind, VMID: int(vmid)}] = pve.NeedsOf(kind, parts[1], pve.ParseGuestFile(text))
 		}
 	}
 	return pve.ParseFailoverConfig(files, needs), nil

@@ -236,13 +236,11 @@ func (l *Lock) read(ctx context.Context, node string) (m pve.Members, h Holder, 
 
 // run runs a command on a node. ok is false if it failed there. Without pmxcfs, its result shows nothing about the lock.
 func (l *Lock) run(ctx context.Context, node string, c Command) (stdout string, ok bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, lockCommand)
-	defer cancel()
-	out, err := l.nodes.Shell(node).Run(ctx, c)
+	stdout, err = Run(ctx, WithTimeout(l.nodes.Shell(node), lockCommand), c)
 	if has[*CommandError](err) && !errors.Is(err, ErrNotMounted) {
-		return out.Stdout, false, nil
+		return stdout, false, nil
 	}
-	return out.Stdout, err == nil, err
+	return stdout, err == nil, err
 }
 
 // acquireAt takes the lock by a node. With again, the file must have our token: then no other run has had the lock, even

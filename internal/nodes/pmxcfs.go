@@ -75,7 +75,7 @@ func MissingInCluster(err error) bool {
 	}
 	text := parts[len(parts)-2]
 	for line := range strings.Lines(text) {
-		if strings.TrimSpace(line) != "" && !strings.Contains(line, "No such file") {
+		if strings.TrimSpace(line) != "" && !strings.Contains(line, noSuchFile) {
 			return false
 		}
 	}

@@ -65,7 +65,7 @@ func TestAClusterFileIsMissingOnlyIfPmxcfsWasMountedDuringTheRead(t *testing.T) 
 		{"mounted during the read", during("cat", "", mountCFS), "file", "", ErrNotMounted},
 		{"restarted during the read", mountCFS + "; " + during("cat", unmountCFS, mountCFS), "file", "", ErrNotMounted},
 	} {
-		text, err := ReadClusterFile(t.Context(), mountShell{before: tt.before}, "/etc/pve/"+tt.file)
+		text, err := Read(t.Context(), mountShell{before: tt.before}, "/etc/pve/"+tt.file)
 		if text != tt.text || !errors.Is(err, tt.err) {
 			t.Errorf("%s: got %q, %v; want %q, %v", tt.name, text, err, tt.text, tt.err)
 		}

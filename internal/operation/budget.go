@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A Budget is how long things may take, by the name of what is measured: downtime, duration, recovery, …
@@ -18,9 +18,9 @@ func ParseBudget(text string, known ...string) (Budget, error) {
 	b := Budget{}
 	for _, part := range strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ' ' }) {
 		name, value, _ := strings.Cut(part, "=")
-		d, err := time.ParseDuration(value)
+		d, err := human.ParseDuration(value)
 		if !slices.Contains(known, name) || err != nil || d <= 0 {
-			return nil, &engine.UsageError{Text: fmt.Sprintf("--budget %s: use NAME=DURATION, such as %s=500ms; the names are %s",
+			return nil, &UsageError{Text: fmt.Sprintf("--budget %s: use NAME=DURATION, such as %s=500ms; the names are %s",
 				part, known[0], strings.Join(known, ", "))}
 		}
 		b[name] = d

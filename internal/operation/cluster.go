@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// A Cluster is the one that a command works on.
+// A Cluster is the one that a command works on. NewCluster creates it.
 type Cluster struct {
 	Name    string   // as the cluster file has it
 	Names   []string // of its nodes, in the order of the file
@@ -30,6 +30,11 @@ type Cluster struct {
 
 	Unguarded    nodes.Set // Nodes without the check of the lock; nil if this run does not have the lock
 	LockOptional bool      // continue if the lock cannot be taken because there is no SSH
+}
+
+// NewCluster returns a cluster with all that each read needs. The other fields are options, whose zero values are valid.
+func NewCluster(name string, names []string, set nodes.Set, clock wait.Clock) *Cluster {
+	return &Cluster{Name: name, Names: names, Nodes: set, Clock: clock}
 }
 
 // Members returns the members that a node with quorum sees. It does not ask the nodes in except. The error wraps
@@ -114,12 +119,8 @@ func (c *Cluster) WaitState(ctx context.Context, what string, every, limit time.
 
 // Run runs commands on a node, until one fails.
 func (c *Cluster) Run(ctx context.Context, node string, commands ...nodes.Command) error {
-	for _, command := range commands {
-		if _, err := c.Nodes.Shell(node).Run(ctx, command); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err := nodes.Run(ctx, c.Nodes.Shell(node), commands...)
+	return err
 }
 
 // Within calls do with a time limit.
@@ -136,4 +137,14 @@ const cleanupLimit = 30 * time.Second
 // AfterEnd returns a context for this.
 func AfterEnd(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), cleanupLimit)
+}
+
+// ReadStateWithin reads the state, and waits for nodes that restart their API.
+func ReadStateWithin(ctx context.Context, c *Cluster, limit time.Duration) (s cluster.State, err error) {
+	keep := func(_ context.Context, now cluster.State) (bool, string, error) {
+		s = now
+		return true, "", nil
+	}
+	err = c.WaitState(ctx, "the cluster to answer", PollEvery, limit, keep)
+	return s, err
 }

@@ -1,15 +1,42 @@
 package operation
 
 import (
-	"context"
 	"errors"
+	"fmt"
 	"strings"
-
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // ErrNotConfirmed is the error if Confirm returns false.
 var ErrNotConfirmed = errors.New("not confirmed; nothing was changed")
+
+// ErrInterrupted means that the user stopped the run.
+var ErrInterrupted = errors.New("interrupted: run the same command again to continue")
+
+// A UsageError is a wrong flag or argument.
+type UsageError struct{ Text string }
+
+func (e *UsageError) Error() string { return e.Text }
+
+// A TaskError is a task of Proxmox VE that failed.
+type TaskError struct {
+	Node, UPID string
+	Status     string   // exitstatus
+	Log        []string // last lines
+}
+
+func (e *TaskError) Error() string {
+	return fmt.Sprintf("the task ended with %q; see `pvesh get /nodes/%s/tasks/%s/log`", e.Status, e.Node, e.UPID)
+}
+
+// An Advice is an error with what to do next.
+type Advice struct {
+	Node string
+	Err  error
+	Do   string
+}
+
+func (e *Advice) Error() string { return fmt.Sprintf("%v (%s)", e.Err, e.Do) }
+func (e *Advice) Unwrap() error { return e.Err }
 
 // A RefusedError is the error of an operation that did not start, because a check failed. Nothing was changed.
 type RefusedError struct {
@@ -48,16 +75,22 @@ func Unfinished(err error, state, next string) error {
 	if errors.As(err, &refused) {
 		err = errors.New("cannot " + refused.What + ": " + strings.Join(refused.Reasons, "; "))
 	}
-	text := err.Error()
 	var part *UnfinishedError
 	if errors.As(err, &part) {
-		text = strings.Replace(text, part.Error(), part.cause(), 1)
 		state = part.Left + "; " + state
 		if part.Do != RunAgain {
 			next = part.Do + "; then " + next
 		}
 	}
-	return &UnfinishedError{Err: err, Left: state, Do: next, text: text}
+	return &UnfinishedError{Err: err, Left: state, Do: next, text: Cause(err)}
+}
+
+// Cause returns the text of an error without the state and the next step of an *UnfinishedError in it.
+func Cause(err error) string {
+	if part, ok := errors.AsType[*UnfinishedError](err); ok {
+		return strings.Replace(err.Error(), part.Error(), part.cause(), 1)
+	}
+	return err.Error()
 }
 
 func (e *UnfinishedError) Error() string {
@@ -73,18 +106,3 @@ func (e *UnfinishedError) cause() string {
 
 // Unwrap returns the cause.
 func (e *UnfinishedError) Unwrap() error { return e.Err }
-
-// ExitCode returns the exit code of the program for an error.
-func ExitCode(err error, unreachable func(error) bool) int {
-	var refused *RefusedError
-	var unfinished *UnfinishedError
-	switch {
-	case errors.Is(err, context.Canceled):
-		return engine.ExitInterrupted
-	case errors.As(err, &unfinished):
-		return engine.ExitPartial
-	case errors.As(err, &refused):
-		return engine.ExitPreflight
-	}
-	return engine.ExitCode(err, false, unreachable)
-}

@@ -4,12 +4,32 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/ui"
-	"github.com/quorate/quorate/provision/engine"
 )
+
+// A Reporter makes events from the progress of a change. Its methods can be called at the same time.
+type Reporter struct {
+	Send func(ui.Event)
+	Keep func(name string, data []byte) // saves data before it is changed
+}
+
+// Task reports a task of Proxmox VE that runs.
+func (r Reporter) Task(node, upid string) {
+	r.Send(ui.Event{Event: ui.EventTask, Node: node, UPID: upid})
+}
+
+// Progress reports the current state of a change or a wait.
+func (r Reporter) Progress(node, text string) {
+	r.Send(ui.Event{Event: ui.EventProgress, Node: node, Text: text})
+}
+
+// Warning reports a task that was successful, but has warnings. log contains them.
+func (r Reporter) Warning(node, upid, text string, log []string) {
+	r.Send(ui.Event{Event: ui.EventWarning, Node: node, UPID: upid, Text: text, Log: log})
+}
 
 // An EventLog sends the events of one operation.
 type EventLog struct {
-	engine.Reporter
+	Reporter
 	c       *Cluster
 	step    string
 	began   time.Time

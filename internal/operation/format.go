@@ -1,6 +1,10 @@
 package operation
 
-import "time"
+import (
+	"time"
+
+	"github.com/quorate/quorate/internal/text/human"
+)
 
 // Seconds are a measured time. In JSON they are a number.
 type Seconds float64
@@ -17,13 +21,7 @@ func (s Seconds) Duration() time.Duration {
 }
 
 // String shows milliseconds only below 10 s, where they matter.
-func (s Seconds) String() string {
-	d := s.Duration()
-	if d >= 10*time.Second {
-		d = d.Round(time.Second)
-	}
-	return d.String()
-}
+func (s Seconds) String() string { return human.MeasuredDuration(s.Duration()) }
 
 // Brackets returns " (text)", or "" for an empty text.
 func Brackets(text string) string {

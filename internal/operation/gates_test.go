@@ -48,7 +48,7 @@ var lossCases = []struct {
 			t.Fatal(err)
 		}
 		l.Fake.Advance(time.Minute)
-	}, node: "pve1", want: []cluster.Code{cluster.NotEnoughMemory}, names: []string{"vm:150 (60.0 GiB)"}},
+	}, node: "pve1", want: []cluster.Code{cluster.NotEnoughMemory}, names: []string{"vm:150 with 60.0 GiB"}},
 	{name: "no memory for a guest without HA", do: func(t *testing.T, l *operatelab.Lab) {
 		if err := l.Fake.AddVM(pvesim.Guest{VMID: 150, Node: 1, MemoryBytes: 60 << 30}); err != nil {
 			t.Fatal(err)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -30,7 +31,7 @@ func (g GuestStatus) Paused() bool {
 
 // String describes the guest in a sentence.
 func (g GuestStatus) String() string {
-	text := fmt.Sprintf("%s is %s on %s", g.SID(), g.Status, g.Node)
+	text := fmt.Sprintf("%s is %s on %s", g.Guest, g.Status, g.Node)
 	if g.Paused() {
 		text += ", but its QEMU state is " + g.QEMU
 	}
@@ -76,9 +77,9 @@ func (c *Cluster) FindGuest(ctx context.Context, vmid int) (g GuestStatus, err e
 
 // WaitService reads the HA state of a guest until check returns true.
 func (c *Cluster) WaitService(
-	ctx context.Context, sid string, limit time.Duration, check func(context.Context, pve.HAService) (bool, error),
+	ctx context.Context, g pve.Guest, limit time.Duration, check func(context.Context, pve.HAService) (bool, error),
 ) error {
-	p := wait.Poll{Clock: c.Clock, What: "the HA manager to move, start or stop " + sid, Limit: limit, Again: Passing}
+	p := wait.Poll{Clock: c.Clock, What: "the HA manager to move, start or stop " + g.String(), Limit: limit, Again: Passing}
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		m, err := c.Members(ctx)
 		if err != nil {
@@ -88,8 +89,37 @@ func (c *Cluster) WaitService(
 		if err != nil {
 			return false, "", err
 		}
-		s, _ := ha.Service(sid)
+		s, _ := ha.Service(g.SID())
 		done, err := check(ctx, s)
 		return done, fmt.Sprintf("its HA state is %q on %s", s.State, s.Node), err
 	})
+}
+
+// VMIDs returns the VMIDs of guests that a person has typed. A bare VMID is not looked up. The error is a *UsageError if the cluster
+// has no such guest, or several with that name.
+func (c *Cluster) VMIDs(ctx context.Context, selectors []pve.GuestSelector) ([]int, error) {
+	readGuests := sync.OnceValues(func() ([]pve.Guest, error) {
+		m, err := c.Members(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return pve.ReadGuests(ctx, c.Nodes.API(m.Node))
+	})
+	var vmids []int
+	for _, s := range selectors {
+		if s.Name == "" && s.ID.Kind == "" {
+			vmids = append(vmids, s.ID.VMID)
+			continue
+		}
+		guests, err := readGuests()
+		if err != nil {
+			return nil, err
+		}
+		g, err := s.Find(guests)
+		if err != nil {
+			return nil, &UsageError{Text: err.Error()}
+		}
+		vmids = append(vmids, g.VMID)
+	}
+	return vmids, nil
 }

@@ -7,15 +7,14 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // Tasks starts tasks of Proxmox VE, and waits for them.
-func (c *Cluster) Tasks(limit time.Duration) engine.Tasks {
+func (c *Cluster) Tasks(limit time.Duration) Tasks {
 	if limit == TaskLimit && c.Limit > 0 {
 		limit = c.Limit
 	}
-	return engine.Tasks{Nodes: c.Nodes, Clock: c.Clock, Limit: limit}
+	return Tasks{Nodes: c.Nodes, Clock: c.Clock, Limit: limit}
 }
 
 // TaskLimit is the time limit of short tasks.

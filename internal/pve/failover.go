@@ -2,7 +2,6 @@ package pve
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -27,7 +26,7 @@ type FailoverConfig struct {
 	// Guests has the HA guests, and other guests that use a mapped PCI device, by VMID. A guest is missing if it was not read.
 	Guests map[int]GuestNeeds
 	// DisksOn has the storages with disks of each guest that was read. From the API, these are only the HA guests.
-	DisksOn map[GuestRef][]string
+	DisksOn map[GuestID][]string
 	// Mappings has the number of devices by the name of a Need and by node.
 	Mappings map[string]map[string]int
 	// Complete is false if the configuration is from the API. It then has no Mappings, and perhaps not all Storages.
@@ -110,10 +109,10 @@ func ReadFailoverConfig(ctx context.Context, api API, guests []Guest) (c Failove
 		_, underHA := c.Resources[g.SID()]
 		return !underHA
 	}))
-	c.DisksOn = map[GuestRef][]string{}
+	c.DisksOn = map[GuestID][]string{}
 	for _, g := range guests {
 		if needs, read := c.Guests[g.VMID]; read {
-			c.DisksOn[GuestRef{Type: g.Kind, VMID: int64(g.VMID)}] = needs.diskStorages()
+			c.DisksOn[g.ID()] = needs.diskStorages()
 		}
 	}
 	return c, nil
@@ -122,7 +121,7 @@ func ReadFailoverConfig(ctx context.Context, api API, guests []Guest) (c Failove
 // readGuestNeeds leaves out the guests whose configuration cannot be read.
 func readGuestNeeds(ctx context.Context, api API, guests []Guest) map[int]GuestNeeds {
 	configs, _ := parallel.MapLimit(guests, parallelConfigs, func(g Guest) (Settings, error) {
-		config, err := Read[Settings](ctx, api, NodePath(g.Node, fmt.Sprintf("%s/%d/config", g.Kind, g.VMID)))
+		config, err := Read[Settings](ctx, api, NodePath(g.Node, g.ID().Label()+"/config"))
 		if err != nil {
 			return nil, nil
 		}

@@ -20,20 +20,20 @@ func FailoverFileNames() []string {
 
 // GuestDir returns the directory below /etc/pve with the configurations of a node's VMs (qemu) or containers (lxc).
 func GuestDir(node, kind string) string {
-	if kind == "qemu" {
+	if kind == KindVM {
 		kind = "qemu-server"
 	}
 	return path.Join("nodes", node, kind)
 }
 
 // ParseFailoverConfig returns the configuration in the files of FailoverFileNames. needs has those of all guests that were read.
-func ParseFailoverConfig(files map[string]string, needs map[GuestRef]GuestNeeds) FailoverConfig {
+func ParseFailoverConfig(files map[string]string, needs map[GuestID]GuestNeeds) FailoverConfig {
 	c := FailoverConfig{
 		Scheduler: ParseProperties(ParseGuestFile(files["datacenter.cfg"])["crs"])["ha"], // both files have lines KEY: VALUE
 		Resources: parseHAResources(files["ha/resources.cfg"]),
 		Storages:  map[string]Storage{},
 		Guests:    map[int]GuestNeeds{},
-		DisksOn:   map[GuestRef][]string{},
+		DisksOn:   map[GuestID][]string{},
 		Mappings:  map[string]map[string]int{},
 		Complete:  true,
 		Accepted:  ParseAccepted(files[AcceptedFile]),
@@ -51,10 +51,10 @@ func ParseFailoverConfig(files map[string]string, needs map[GuestRef]GuestNeeds)
 	c.addMappings("pci/", files["mapping/pci.cfg"])
 	c.addMappings("usb/", files["mapping/usb.cfg"])
 	c.addMappings("dir/", files["mapping/directory.cfg"])
-	for ref, g := range needs {
-		c.DisksOn[ref] = g.diskStorages()
-		if _, underHA := c.Resources[Guest{Kind: ref.Type, VMID: int(ref.VMID)}.SID()]; underHA || g.usesExclusiveDevice() {
-			c.Guests[int(ref.VMID)] = g
+	for id, g := range needs {
+		c.DisksOn[id] = g.diskStorages()
+		if _, underHA := c.Resources[id.String()]; underHA || g.usesExclusiveDevice() {
+			c.Guests[id.VMID] = g
 		}
 	}
 	return c
@@ -155,7 +155,7 @@ func (f *FailoverFiles) Read(etcPVE fs.FS) (FailoverConfig, error) {
 	}
 	f.version = version
 	current := make(map[listedGuest]GuestNeeds, len(listed))
-	needs := make(map[GuestRef]GuestNeeds, len(listed))
+	needs := make(map[GuestID]GuestNeeds, len(listed))
 	for _, l := range listed {
 		g, known := f.guests[l]
 		if !known {
@@ -169,7 +169,7 @@ func (f *FailoverFiles) Read(etcPVE fs.FS) (FailoverConfig, error) {
 			g = NeedsOf(l.Type, l.Node, ParseGuestFile(string(text)))
 		}
 		current[l] = g
-		needs[GuestRef{l.Type, l.VMID}] = g
+		needs[GuestID{l.Type, int(l.VMID)}] = g
 	}
 	f.guests = current
 	return ParseFailoverConfig(files, needs), nil

@@ -129,13 +129,13 @@ func ReadLastBackup(etcPVE fs.FS) (time.Time, error) {
 }
 
 // ReadGuestFiles returns the guests of this node, and whether they start when it boots.
-func ReadGuestFiles(etcPVE fs.FS) (map[GuestRef]bool, error) {
+func ReadGuestFiles(etcPVE fs.FS) (map[GuestID]bool, error) {
 	members, err := ReadMembersFile(etcPVE)
 	if err != nil {
 		return nil, err
 	}
-	guests := map[GuestRef]bool{}
-	for kind, dir := range map[string]string{"qemu": "qemu-server", "lxc": "lxc"} {
+	guests := map[GuestID]bool{}
+	for kind, dir := range map[string]string{KindVM: "qemu-server", KindContainer: "lxc"} {
 		names, err := glob.Files(etcPVE, path.Join("nodes", members.Node, dir, "*.conf"))
 		if err != nil {
 			return nil, err
@@ -150,7 +150,7 @@ func ReadGuestFiles(etcPVE fs.FS) (map[GuestRef]bool, error) {
 			}
 			if vmid, err := strconv.ParseInt(strings.TrimSuffix(path.Base(name), ".conf"), 10, 32); err == nil {
 				current, _, _ := strings.Cut(string(text), "\n[") // without snapshots and pending changes
-				guests[GuestRef{kind, vmid}] = startsAtBoot.MatchString(current)
+				guests[GuestID{kind, int(vmid)}] = startsAtBoot.MatchString(current)
 			}
 		}
 	}

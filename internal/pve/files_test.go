@@ -51,7 +51,7 @@ func TestFilesAreReadAsPmxcfsWritesThem(t *testing.T) {
 		!slices.Equal(m.Nodes, []Member{{"pve1", Int{1, true}, "10.77.0.1", Bool{true, true}, ""}, {"pve2", Int{2, true}, "10.77.0.2", Bool{false, true}, ""}}) {
 		t.Errorf("members: %+v, %v", m, err)
 	}
-	for node, want := range map[string]map[GuestRef]bool{
+	for node, want := range map[string]map[GuestID]bool{
 		"pve1": {{"qemu", 100}: true},
 		"pve2": {{"lxc", 200}: false},
 	} {

@@ -5,12 +5,11 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strconv"
 )
 
 type Guest struct {
 	VMID     int
-	Kind     string // qemu or lxc
+	Kind     string // KindVM or KindContainer
 	Name     string
 	Node     string
 	Status   string // running, stopped, paused …
@@ -20,27 +19,20 @@ type Guest struct {
 	Tags     string
 }
 
+// ID returns the kind and the VMID of the guest.
+func (g Guest) ID() GuestID { return GuestID{Kind: g.Kind, VMID: g.VMID} }
+
 // SID returns the ID of the guest as an HA resource: vm:100, ct:101.
-func (g Guest) SID() string {
-	if g.Kind == "lxc" {
-		return "ct:" + strconv.Itoa(g.VMID)
-	}
-	return "vm:" + strconv.Itoa(g.VMID)
-}
+func (g Guest) SID() string { return g.ID().String() }
 
 // String returns the guest as people see it: vm:100 (mail).
-func (g Guest) String() string {
-	if g.Name == "" {
-		return g.SID()
-	}
-	return g.SID() + " (" + g.Name + ")"
-}
+func (g Guest) String() string { return g.ID().Named(g.Name) }
 
 // Guests returns the guests among the rows, ordered by VMID.
 func Guests(rows []Resource) []Guest {
 	var out []Guest
 	for _, r := range rows {
-		if r.Type == "qemu" || r.Type == "lxc" {
+		if r.Type == KindVM || r.Type == KindContainer {
 			out = append(out, Guest{int(r.VMID.V), r.Type, string(r.Name), r.Node, r.Status, r.MaxMem.V, r.Lock, r.Template.V, string(r.Tags)})
 		}
 	}
@@ -57,7 +49,7 @@ func ReadGuests(ctx context.Context, api API) ([]Guest, error) {
 // ReadNodeGuests reads the current guests of one node. Beside an error there may be its VMs.
 func ReadNodeGuests(ctx context.Context, api API, node string) ([]Guest, error) {
 	var all []Resource
-	for _, kind := range []string{"qemu", "lxc"} {
+	for _, kind := range []string{KindVM, KindContainer} {
 		rows, err := Read[[]Resource](ctx, api, NodePath(node, kind))
 		if err != nil {
 			return Guests(all), err

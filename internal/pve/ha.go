@@ -112,16 +112,10 @@ func (h *HA) Service(sid string) (HAService, bool) {
 
 // ID returns the service's id in the form of /cluster/resources: qemu/100, lxc/101.
 func (s HAService) ID() string {
-	kind, name, ok := strings.Cut(s.SID, ":")
-	switch {
-	case !ok:
-		return s.SID
-	case kind == "vm":
-		kind = "qemu"
-	case kind == "ct":
-		kind = "lxc"
+	if id, ok := ParseGuestID(s.SID); ok && id.Kind != "" {
+		return id.Label()
 	}
-	return kind + "/" + name
+	return strings.Replace(s.SID, ":", "/", 1) // a service that is no guest
 }
 
 // haManager is the file ha/manager_status, and the member manager_status of the API's reply.

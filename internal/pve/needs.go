@@ -93,7 +93,7 @@ func NeedsOf(kind, node string, config Settings) GuestNeeds {
 			g.UnusedOn = append(g.UnusedOn, storage)
 		}
 	}
-	if kind != "qemu" {
+	if kind != KindVM {
 		return g
 	}
 	g.CPUs = number(config["sockets"], 1) * number(config["cores"], 1)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"net/url"
-	"strconv"
 
 	proxmox "github.com/luthermonson/go-proxmox"
 )
@@ -51,12 +50,3 @@ type ReplicationJob struct {
 func (c *Client) Replication(ctx context.Context, node string) ([]ReplicationJob, error) {
 	return list(ctx, c, NodePath(node, "replication"), func(j *ReplicationJob) bool { return j.ID != "" })
 }
-
-// A GuestRef identifies a guest.
-type GuestRef struct {
-	Type string // qemu or lxc
-	VMID int64
-}
-
-// String returns the ID that the guest has in /cluster/resources.
-func (g GuestRef) String() string { return g.Type + "/" + strconv.FormatInt(g.VMID, 10) }

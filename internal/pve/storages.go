@@ -1,7 +1,6 @@
 package pve
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -131,7 +130,7 @@ func (d Disk) OSDs() []int64 {
 // stays one.
 func (d Disk) WithForeignOSD() Disk {
 	if !d.OfSystem() {
-		d.Used = Text(fmt.Sprintf("osd.%d of another Ceph cluster", d.OSDs()[0]))
+		d.Used = Text(OSDID(d.OSDs()[0]).String() + " of another Ceph cluster")
 	}
 	d.OSD = Int{}
 	d.OSDList = nil

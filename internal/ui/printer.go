@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
@@ -121,7 +121,7 @@ func (p *Printer) line(e Event) (text string, temporary bool) {
 		return timed + ": " + strings.TrimPrefix(e.Text, e.Node+": "), false
 	case EventTask:
 		what := e.UPID
-		if t, err := watch.ParseUPID(what); err == nil && !p.Verbose {
+		if t, err := pve.ParseUPID(what); err == nil && !p.Verbose {
 			what = strings.TrimSpace(t.Type + " " + t.ID)
 		}
 		return fmt.Sprintf("%s %s: task %s", head, took, what), true

@@ -9,14 +9,6 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// Count returns a number of things: "1 change", "2 changes".
-func Count(n int, thing string) string {
-	if n != 1 {
-		thing += "s"
-	}
-	return fmt.Sprintf("%d %s", n, thing)
-}
-
 // WriteJSON writes a value as indented JSON.
 func WriteJSON(w io.Writer, v any) error {
 	e := json.NewEncoder(jsonWriter{w})

@@ -40,6 +40,9 @@ type Change struct {
 	Note   string `json:"note,omitempty"` // for a forbidden change: the reason, and what to do
 	Text   string `json:"text,omitempty"` // an order such as "create pool vm-storage"; for Noop a statement
 
+	// Summary is Text without its details, for the error of a change that fails: "create pool vm-storage". "" stands for Text.
+	Summary string `json:"-"`
+
 	// ToOfProgram says that To describes only what this version of quorate brings along. It can differ in a saved plan.
 	ToOfProgram bool `json:"-"`
 

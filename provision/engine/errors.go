@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"strings"
+
+	"github.com/quorate/quorate/internal/operation"
 )
 
 // A UsageError is a wrong flag or argument.
-type UsageError struct{ Text string }
-
-func (e *UsageError) Error() string { return e.Text }
+type UsageError = operation.UsageError
 
 // A StepError is the failure of a step, with the node and the change at which it failed.
 type StepError struct {
@@ -38,25 +37,10 @@ func (e *StepError) Error() string {
 func (e *StepError) Unwrap() error { return e.Err }
 
 // A TaskError is a task of Proxmox VE that failed.
-type TaskError struct {
-	Node, UPID string
-	Status     string   // exitstatus
-	Log        []string // last lines
-}
-
-func (e *TaskError) Error() string {
-	return fmt.Sprintf("the task ended with %q; see `pvesh get /nodes/%s/tasks/%s/log`", e.Status, e.Node, e.UPID)
-}
+type TaskError = operation.TaskError
 
 // An Advice is an error with what to do next.
-type Advice struct {
-	Node string
-	Err  error
-	Do   string
-}
-
-func (e *Advice) Error() string { return fmt.Sprintf("%v (%s)", e.Err, e.Do) }
-func (e *Advice) Unwrap() error { return e.Err }
+type Advice = operation.Advice
 
 // stepError returns err as a StepError. c is the change that failed, or nil.
 func stepError(s Step, c *Change, err error) *StepError {
@@ -72,7 +56,7 @@ func stepError(s Step, c *Change, err error) *StepError {
 	if c != nil {
 		e.Node = c.Node
 		e.Path = c.Path
-		e.Text, _, _ = strings.Cut(c.Text, " (") // without details
+		e.Text = cmp.Or(c.Summary, c.Text)
 	}
 	if errors.As(err, &advice) {
 		e.Node = cmp.Or(advice.Node, e.Node)
@@ -113,7 +97,7 @@ var (
 	// ErrChanged means that the cluster or the file has changed since the plan was made.
 	ErrChanged = errors.New("the cluster or the file has changed since the plan was made; run the plan command again")
 	// ErrInterrupted means that the user stopped the run.
-	ErrInterrupted = errors.New("interrupted: run the same command again to continue")
+	ErrInterrupted = operation.ErrInterrupted
 	// ErrLocked means that another run is active.
 	ErrLocked = errors.New("another quorate command of this user is changing the cluster: wait until it ends")
 )

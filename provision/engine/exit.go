@@ -3,19 +3,21 @@ package engine
 import (
 	"context"
 	"errors"
+
+	"github.com/quorate/quorate/internal/operation"
 )
 
 // The exit codes of the commands.
 const (
-	ExitOK          = 0
-	ExitError       = 1
-	ExitChanges     = 2 // the plan has changes, and --detailed-exitcode is set
-	ExitUnreachable = 3 // a node does not answer, or refuses the login
-	ExitPreflight   = 4
-	ExitPartial     = 5 // the run failed after some changes
-	ExitVerify      = 6
-	ExitUsage       = 64
-	ExitInterrupted = 130
+	ExitOK          = operation.ExitOK
+	ExitError       = operation.ExitError
+	ExitChanges     = operation.ExitChanges     // the plan has changes, and --detailed-exitcode is set
+	ExitUnreachable = operation.ExitUnreachable // a node does not answer, or refuses the login
+	ExitPreflight   = operation.ExitPreflight
+	ExitPartial     = operation.ExitPartial // the run failed after some changes
+	ExitVerify      = operation.ExitVerify
+	ExitUsage       = operation.ExitUsage
+	ExitInterrupted = operation.ExitInterrupted
 )
 
 // ExitCode returns the exit code of the program after err. wrote says whether anything was changed.

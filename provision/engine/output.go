@@ -3,6 +3,7 @@ package engine
 import (
 	"io"
 
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/ui"
 )
 
@@ -39,4 +40,4 @@ func WaitEvents(send func(Event)) func(what, state string) { return ui.WaitEvent
 func WriteJSON(w io.Writer, v any) error { return ui.WriteJSON(w, v) }
 
 // Count returns a number of things: "1 change", "2 changes".
-func Count(n int, thing string) string { return ui.Count(n, thing) }
+func Count(n int, thing string) string { return human.Count(n, thing) }

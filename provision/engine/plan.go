@@ -88,7 +88,7 @@ func check(steps []Step, targets []string) error {
 	}
 	for _, t := range targets {
 		if !slices.Contains(names, t) {
-			return &UsageError{fmt.Sprintf("unknown step %q: use one of %s", t, strings.Join(names, ", "))}
+			return &UsageError{Text: fmt.Sprintf("unknown step %q: use one of %s", t, strings.Join(names, ", "))}
 		}
 	}
 	return nil

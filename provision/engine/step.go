@@ -1,6 +1,10 @@
 package engine
 
-import "context"
+import (
+	"context"
+
+	"github.com/quorate/quorate/internal/operation"
+)
 
 // A Step is one part of a cluster, for example its monitors or its pools.
 type Step struct {
@@ -25,20 +29,4 @@ type Step struct {
 }
 
 // A Reporter makes events from the progress of a change. Its methods can be called at the same time.
-type Reporter struct {
-	Send func(Event)
-	Keep func(name string, data []byte) // saves data before it is changed
-}
-
-// Task reports a task of Proxmox VE that runs.
-func (r Reporter) Task(node, upid string) { r.Send(Event{Event: EventTask, Node: node, UPID: upid}) }
-
-// Progress reports the current state of a change or a wait.
-func (r Reporter) Progress(node, text string) {
-	r.Send(Event{Event: EventProgress, Node: node, Text: text})
-}
-
-// Warning reports a task that was successful, but has warnings. log contains them.
-func (r Reporter) Warning(node, upid, text string, log []string) {
-	r.Send(Event{Event: EventWarning, Node: node, UPID: upid, Text: text, Log: log})
-}
+type Reporter = operation.Reporter

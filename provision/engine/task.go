@@ -1,143 +1,15 @@
 package engine
 
-import (
-	"context"
-	"errors"
-	"fmt"
-	"net/url"
-	"slices"
-	"strings"
-	"time"
-
-	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/wait"
-)
+import "github.com/quorate/quorate/internal/operation"
 
 // Tasks starts tasks of Proxmox VE and waits for them.
-type Tasks struct {
-	Nodes nodes.Set
-	Clock wait.Clock
-	Limit time.Duration // for one task
-}
+type Tasks = operation.Tasks
 
-type TaskStatus struct {
-	Status string `json:"status"` // running or stopped
-	Exit   string `json:"exitstatus"`
-}
+// A TaskStatus is the state of a task.
+type TaskStatus = operation.TaskStatus
+
+// A LogReader reads the log of a task. Each Read continues where the last one ended.
+type LogReader = operation.LogReader
 
 // NodeOf returns the node of a task, UPID:NODE:…, or "".
-func NodeOf(upid string) string {
-	if f := strings.SplitN(upid, ":", 3); len(f) == 3 && f[0] == "UPID" {
-		return f[1]
-	}
-	return ""
-}
-
-// Start sends a request that starts a task, and waits for the task.
-func (t Tasks) Start(ctx context.Context, node, method, path string, p pve.Params, report Reporter) error {
-	var upid string
-	if err := t.Nodes.API(node).Do(ctx, method, path, p, &upid); err != nil {
-		return err
-	}
-	report.Task(node, upid)
-	return t.Wait(ctx, upid, report)
-}
-
-func (t Tasks) Status(ctx context.Context, upid string) (TaskStatus, error) {
-	return pve.Read[TaskStatus](ctx, t.Nodes.API(NodeOf(upid)), taskPath(upid)+"/status")
-}
-
-func taskPath(upid string) string { return "/nodes/" + NodeOf(upid) + "/tasks/" + url.PathEscape(upid) }
-
-// Wait returns when a task has ended. The error is a *TaskError with the end of its log if the task failed.
-func (t Tasks) Wait(ctx context.Context, upid string, report Reporter) error {
-	node := NodeOf(upid)
-	if node == "" {
-		return fmt.Errorf("the reply of Proxmox VE is not a task ID: %q", upid)
-	}
-	var last TaskStatus
-	log := t.Log(upid, 1)
-	p := wait.Poll{Clock: t.Clock, What: "its end", Limit: t.Limit, Again: nodes.Passing}
-	began := t.Clock.Now()
-	err := p.Until(ctx, func(ctx context.Context) (done bool, state string, err error) {
-		if last, err = t.Status(ctx, upid); err != nil || last.Status == "stopped" {
-			return err == nil, "", err
-		}
-		if t.Clock.Now().Sub(began) > 3*time.Second {
-			if lines, err := log.Read(ctx); err == nil && len(lines) > 0 {
-				report.Progress(node, lines[0])
-			}
-		}
-		return false, "the state of the task is " + last.Status, nil
-	})
-	switch {
-	case err != nil && ctx.Err() != nil:
-		return fmt.Errorf("task %s is still running on %s: %w", upid, node, ctx.Err())
-	case err != nil:
-		return &Advice{Node: node, Err: fmt.Errorf("task %s: %w", upid, err), Do: "the task may still be running: check its log, then run the same command again"}
-	case pve.DidWork(last.Exit):
-		t.Warn(ctx, upid, last.Exit, report)
-		return nil
-	}
-	return t.Failure(ctx, upid, last.Exit)
-}
-
-// logLines is the maximum number of lines from the log of a task in a report.
-const logLines = 20
-
-// Warn reports the warnings in the log of a task that was successful.
-func (t Tasks) Warn(ctx context.Context, upid, exit string, report Reporter) {
-	if !strings.HasPrefix(exit, "WARNINGS:") {
-		return
-	}
-	log, _ := t.Log(upid, 1000).Read(ctx) // without the log, the report still says that there are warnings
-	warnings := slices.DeleteFunc(log, func(l string) bool { return !strings.HasPrefix(l, "WARN") })
-	node := NodeOf(upid)
-	report.Warning(node, upid, fmt.Sprintf("the task ended with %q; see `pvesh get /nodes/%s/tasks/%s/log`", exit, node, upid), warnings[max(0, len(warnings)-logLines):])
-}
-
-// Failure returns the error of a failed task, with the end of its log.
-func (t Tasks) Failure(ctx context.Context, upid, exit string) *TaskError {
-	log, err := t.Log(upid, logLines).Read(ctx)
-	if err != nil {
-		log = []string{"(the log of the task cannot be read: " + err.Error() + ")"}
-	}
-	return &TaskError{Node: NodeOf(upid), UPID: upid, Status: exit, Log: log}
-}
-
-// Resume waits for running tasks of some types. An interrupted run can leave them behind, and their result is not visible
-// yet. A node that does not answer several times is skipped: its API restarts during its join.
-func (t Tasks) Resume(ctx context.Context, names []string, report Reporter, types ...string) error {
-	for _, n := range names {
-		err := t.resumeOn(ctx, n, report, types)
-		if err != nil && (ctx.Err() != nil || !nodes.Passing(err) && !nodes.Unreachable(err)) {
-			return err
-		}
-	}
-	return nil
-}
-
-func (t Tasks) resumeOn(ctx context.Context, node string, report Reporter, types []string) error {
-	var running []pve.Task
-	policy := wait.Policy{Clock: t.Clock, Tries: 3, Pauses: []time.Duration{2 * time.Second}, Again: nodes.Passing}
-	err := wait.Retry(ctx, policy, func(ctx context.Context) (err error) {
-		running, err = pve.RunningTasks(ctx, t.Nodes.API(node), node)
-		return err
-	})
-	if err != nil {
-		return err
-	}
-	for _, r := range running {
-		if !slices.Contains(types, r.Type) {
-			continue
-		}
-		report.Task(node, r.UPID)
-		report.Progress(node, "waiting for a task of an earlier run")
-		err := t.Wait(ctx, r.UPID, report)
-		if _, failed := errors.AsType[*TaskError](err); err != nil && !failed { // after a failed task, the step does the work again
-			return err
-		}
-	}
-	return nil
-}
+func NodeOf(upid string) string { return operation.NodeOf(upid) }

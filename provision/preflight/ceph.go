@@ -273,7 +273,7 @@ func describe(disks []pve.Disk) string {
 		}
 		use := cmp.Or(string(d.Used), "empty")
 		if ids := d.OSDs(); len(ids) > 0 {
-			use = fmt.Sprintf("osd.%d", ids[0])
+			use = pve.OSDID(ids[0]).String()
 		}
 		out = append(out, fmt.Sprintf("%s [%d GB, %s]", d.Dev, d.Size.V/1e9, use))
 	}

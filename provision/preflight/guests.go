@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/spec"
 )
 
@@ -62,9 +63,11 @@ func haSharedStorage(r *run) {
 			s, ok := r.Spec.Storage(d.Storage)
 			local := !ok || s.Type == spec.StorageDir && !s.Shared
 			if local {
-				r.add(Error, fmt.Sprintf("%s.disks[%d].storage", at, i), "use an rbd storage", "HA guest %s has a disk on the local storage %s: it cannot start on another node", g.Name, d.Storage)
+				r.add(Error, fmt.Sprintf("%s.disks[%d].storage", at, i), "use an rbd storage", "HA guest %s has a disk on the local storage %s: it cannot start on another node",
+					pve.IDOfVM(g.VMID).Named(g.Name), d.Storage)
 			} else if len(s.Nodes) > 0 {
-				r.add(Warning, fmt.Sprintf("%s.disks[%d].storage", at, i), "remove nodes: from the storage", "HA guest %s needs storage %s, which is only available on %s", g.Name, s.ID, strings.Join(s.Nodes, ", "))
+				r.add(Warning, fmt.Sprintf("%s.disks[%d].storage", at, i), "remove nodes: from the storage", "HA guest %s needs storage %s, which is only available on %s",
+					pve.IDOfVM(g.VMID).Named(g.Name), s.ID, strings.Join(s.Nodes, ", "))
 			}
 		}
 	})

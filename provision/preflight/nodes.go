@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -186,11 +187,8 @@ func (r *run) joiners() []node {
 func noGuestsOnJoiner(r *run) {
 	for _, n := range r.joiners() {
 		if guests, ok := fact(r, n.Name, "its guests", n.facts.Guests); ok && len(guests) > 0 {
-			var ids []int
-			for _, g := range guests {
-				ids = append(ids, g.VMID)
-			}
-			r.addNode(n.Name, Error, "back up the guests and remove them; if no other node has guests, list this node first instead", "has %d guests (%s), but a node that joins must have none", len(guests), firstOf(ids))
+			r.addNode(n.Name, Error, "back up the guests and remove them; if no other node has guests, list this node first instead",
+				"has %s, but a node that joins must have none: %s", human.Count(len(guests), "guest"), firstOf(guests))
 		}
 	}
 }
@@ -215,9 +213,10 @@ func vmidFree(r *run) {
 	for i, want := range r.spec.Guests {
 		for _, g := range guests {
 			// While a guest is created, it has no name yet.
-			nameless := g.Name == "" || g.Name == fmt.Sprintf("VM %d", g.VMID)
-			if g.VMID == want.VMID && (g.Name != want.Name && !nameless || g.Kind != "qemu") {
-				r.add(Error, fmt.Sprintf("spec.guests[%d].vmid", i), "choose another VMID", "VMID %d is already used by %s %s on %s; the file needs it for %s", g.VMID, g.Kind, g.Name, g.Node, want.Name)
+			otherName := g.Name != want.Name && g.ID().IsName(g.Name)
+			if g.VMID == want.VMID && (otherName || g.Kind != pve.KindVM) {
+				r.add(Error, fmt.Sprintf("spec.guests[%d].vmid", i), "choose another VMID",
+					"VMID %d is already used by %s on %s; the file needs it for %s", g.VMID, g, g.Node, want.Name)
 			}
 		}
 	}

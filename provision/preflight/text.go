@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/quorate/quorate/provision/engine"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // maxShown is the maximum number of warnings of one check in a text.
@@ -44,7 +44,7 @@ func (r Report) WriteText(w io.Writer, title string, least Level) error {
 	if hidden > 0 {
 		fmt.Fprintf(&b, "… and %d more findings of these checks (see all with quorate provision preflight -o json)\n", hidden)
 	}
-	fmt.Fprintf(&b, "%s: %s passed, %s, %s\n", title, engine.Count(len(r.Passed), "check"), engine.Count(r.Count(Error), "error"), engine.Count(r.Count(Warning), "warning"))
+	fmt.Fprintf(&b, "%s: %s passed, %s, %s\n", title, human.Count(len(r.Passed), "check"), human.Count(r.Count(Error), "error"), human.Count(r.Count(Warning), "warning"))
 	_, err := io.WriteString(w, b.String())
 	return err
 }

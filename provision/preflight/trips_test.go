@@ -136,10 +136,10 @@ func factTrips() []trip {
 			with(&f.Nodes[1].Members, func(m *pve.Members) { m.Name = "homelab-cluster" })
 		}},
 		on("NotClustered", "leftover key", Error, "corosync authkey of an earlier cluster", func(n *nodes.Machine) { n.Host.Authkey = nodes.Is(true) }),
-		on("NoGuestsOnJoiner", "guests", Error, "has 6 guests (100, 101, 102, 103, 104, …)", func(n *nodes.Machine) {
-			n.Guests = nodes.Is([]pve.Guest{{VMID: 100}, {VMID: 101}, {VMID: 102}, {VMID: 103}, {VMID: 104}, {VMID: 105}})
+		on("NoGuestsOnJoiner", "guests", Error, "has 6 guests, but a node that joins must have none: vm:100 (web), 101, 102, 103, 104, …", func(n *nodes.Machine) {
+			n.Guests = nodes.Is([]pve.Guest{{Kind: pve.KindVM, VMID: 100, Name: "web"}, {VMID: 101}, {VMID: 102}, {VMID: 103}, {VMID: 104}, {VMID: 105}})
 		}),
-		{"VMIDFree", "taken", Error, "VMID 100 is already used by lxc web on pve1", func(_ *spec.Cluster, f *machines) {
+		{"VMIDFree", "taken", Error, "VMID 100 is already used by ct:100 (web) on pve1", func(_ *spec.Cluster, f *machines) {
 			f.Guests = nodes.Is([]pve.Guest{{VMID: 100, Name: "web", Node: "pve1", Kind: "lxc"}})
 		}},
 		on("TimeSync", "far", Error, "differs by 7s from the clock of pve1", func(n *nodes.Machine) { n.Host.Skew = nodes.Is(7 * time.Second) }),

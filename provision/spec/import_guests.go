@@ -19,19 +19,19 @@ func (i *importer) guests() {
 		config, ok := i.f.VMs[f.VMID].Get()
 		switch {
 		case f.Kind != "qemu":
-			i.omit("container %d (%s)", f.VMID, f.Name)
+			i.omit("container %s", f)
 			continue
 		case f.Template:
-			i.omit("template %d (%s)", f.VMID, f.Name)
+			i.omit("template %s", f)
 			continue
 		case !ok:
-			i.omit("guest %d (%s): its configuration could not be read", f.VMID, f.Name)
+			i.omit("%s: its configuration could not be read", f)
 			continue
 		}
 		all = append(all, i.guest(f, config))
 	}
 	i.c.Spec.Guests = valid(i, "spec.guests", all,
-		func(g Guest) string { return fmt.Sprintf("guest %d (%s)", g.VMID, g.Name) },
+		func(g Guest) string { return pve.IDOfVM(g.VMID).Named(g.Name) },
 		func(s *Spec, one []Guest) { s.Guests = one })
 }
 
@@ -50,7 +50,7 @@ func (i *importer) guest(f pve.Guest, vm pve.VM) Guest {
 	}
 	for _, key := range slices.Sorted(maps.Keys(vm.Rest)) {
 		if hardware.MatchString(key) {
-			i.omit("%s of guest %d", key, f.VMID)
+			i.omit("%s of %s", key, f)
 		}
 	}
 	drives, cards := vm.Drives(), vm.Cards()
@@ -58,7 +58,7 @@ func (i *importer) guest(f pve.Guest, vm pve.VM) Guest {
 		d := drives[bus]
 		size, err := ParseBytes(d.Options["size"])
 		if strings.HasPrefix(d.Volume, "/dev/") {
-			i.omit("%s of guest %d: it is a disk of the node", bus, f.VMID)
+			i.omit("%s of %s: it is a disk of the node", bus, f)
 		}
 		if d.Storage() == "" || err != nil || d.Options["media"] == "cdrom" {
 			continue
@@ -71,7 +71,7 @@ func (i *importer) guest(f pve.Guest, vm pve.VM) Guest {
 	for _, name := range slices.SortedFunc(maps.Keys(cards), func(a, b string) int { return cmp.Or(cmp.Compare(len(a), len(b)), cmp.Compare(a, b)) }) {
 		c := cards[name]
 		if c.Bridge == "" {
-			i.omit("%s of guest %d: it is not connected to a bridge", name, f.VMID)
+			i.omit("%s of %s: it is not connected to a bridge", name, f)
 			continue
 		}
 		n := Interface{Device: name, Bridge: c.Bridge, Model: c.Model, VLAN: c.VLAN, MAC: c.MAC}

@@ -2,7 +2,6 @@ package spec
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -49,7 +48,7 @@ func (i *importer) ha() {
 
 // guestHA returns the HA settings of a VM, or nil if it is no HA resource.
 func (i *importer) guestHA(vmid int) *GuestHA {
-	sid := fmt.Sprintf("vm:%d", vmid)
+	sid := pve.IDOfVM(vmid).String()
 	s, ok := find(i.f.HAResources.Or(nil), func(s pve.HAResource) bool { return s.SID == sid })
 	if !ok {
 		return nil

@@ -107,7 +107,7 @@ func TestImportedClusterReadsBack(t *testing.T) {
 		"groups: - {name: prefer-pve1, nodes: {pve1: 2, pve2: 1}}", "ha: {state: started, group: prefer-pve1, maxRestart: 3, maxRelocate: 0}",
 		"{bus: scsi0, storage: vm-storage, size: 8G, cache: writeback, discard: true}", "{bridge: vmbr0, model: virtio, vlan: 5, mac: 'BC:24:11:00:00:01'}",
 		"enabled: false", "watchdog: softdog", "tokenCoefficient: 125",
-		"# storage tank of type zfspool", "# container 200 (proxy)", "# guest 102 (zfs): there is no storage \"tank\"", "# HA rule apart of type resource-affinity", "# HA rule away: it keeps guests away from pve3",
+		"# storage tank of type zfspool", "# container ct:200 (proxy)", "# vm:102 (zfs): there is no storage \"tank\"", "# HA rule apart of type resource-affinity", "# HA rule away: it keeps guests away from pve3",
 		"# API token quorate of monitoring@pve: its secret cannot be read",
 	} {
 		if !strings.Contains(flat, want) {
@@ -160,7 +160,7 @@ func TestImportWritesAValidFile(t *testing.T) {
 		{"a backup server with another port", "# port of storage pbs", func(f *nodes.Inventory) {
 			f.Storages.Or(nil)[4].Rest = pve.Settings{"port": "443"}
 		}},
-		{"a guest with a PCI device and a disk of the node", "# hostpci0 of guest 100 # scsi1 of guest 100: it is a disk of the node", func(f *nodes.Inventory) {
+		{"a guest with a PCI device and a disk of the node", "# hostpci0 of vm:100 (dns) # scsi1 of vm:100 (dns): it is a disk of the node", func(f *nodes.Inventory) {
 			vm := f.VMs[100].Or(pve.VM{})
 			vm.Rest["hostpci0"], vm.Rest["scsi1"] = "0000:01:00,pcie=1", "/dev/disk/by-id/ata-X,size=100G"
 		}},

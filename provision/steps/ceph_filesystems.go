@@ -34,7 +34,8 @@ func (o *Op) planFilesystems() ([]engine.Change, error) {
 		}
 		changes = append(changes, engine.Change{
 			Text: fmt.Sprintf("create the CephFS file system %s (%d PGs)", f.Name, f.PGNum), Path: "cephfs/" + f.Name,
-			To: fmt.Sprintf("%d PGs", f.PGNum), Action: engine.Create, Risk: engine.Low,
+			Summary: "create the CephFS file system " + f.Name,
+			To:      fmt.Sprintf("%d PGs", f.PGNum), Action: engine.Create, Risk: engine.Low,
 			Do: o.do(func(o *Op) error {
 				return o.startOnCeph("POST", "fs/"+f.Name, pve.Params{"add-storage": false, "pg_num": f.PGNum})
 			}),

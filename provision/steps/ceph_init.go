@@ -45,7 +45,8 @@ func (o *Op) planCephConf() ([]engine.Change, error) {
 	if len(conf) == 0 {
 		return []engine.Change{{
 			Text: "create ceph.conf (" + want + ")", Path: "ceph.conf", To: want, Action: engine.Create, Risk: engine.Low,
-			Do: o.do(func(o *Op) error { return o.initCeph(node) }),
+			Summary: "create ceph.conf",
+			Do:      o.do(func(o *Op) error { return o.initCeph(node) }),
 		}}, nil
 	}
 	isPublic := spec.ParseNetwork(conf["public_network"])

@@ -77,6 +77,7 @@ func (e *Env) osd(disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change {
 		name += fmt.Sprintf(" (%d GB %s)", d.Size.V/1e9, d.Model)
 	}
 	c.Text = "create an OSD on " + name
+	c.Summary = "create an OSD on " + d.Dev
 	if !d.Empty() {
 		c.From = "used: " + string(d.Used)
 	}
@@ -92,6 +93,7 @@ func (e *Env) osd(disks nodeDisks, d pve.Disk, want spec.OSD) []engine.Change {
 		c.Risk = engine.High
 		c.Note = "all data on the disk is destroyed"
 		c.Text = "erase " + name + " and create an OSD on it"
+		c.Summary = "erase " + d.Dev
 	case d.MayBeInUse() && !want.Wipe:
 		c = forbidden(c, "the disk is not empty ("+string(d.Used)+"), and may be in use; use another disk, or check it with `lsblk`, `pvs` and `zpool status`")
 	default:
@@ -150,7 +152,7 @@ func (o *Op) osdsDown() ([]string, error) {
 		var problems []string
 		for _, id := range ids {
 			if !slices.ContainsFunc(osds, func(o pve.OSD) bool { return int64(o.ID) == id && o.Up && o.In }) {
-				problems = append(problems, fmt.Sprintf("osd.%d on %s is not up and in", id, node))
+				problems = append(problems, fmt.Sprintf("%s on %s is not up and in", pve.OSDID(id), node))
 			}
 		}
 		return problems, nil

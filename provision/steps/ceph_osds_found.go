@@ -6,9 +6,10 @@ import (
 	"strconv"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/ceph/cephconf"
-	"github.com/quorate/quorate/internal/source/ceph/copies"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -16,28 +17,28 @@ import (
 // new installation of the node.
 
 // currentOSDs reads the OSD map of this cluster. It is empty before Ceph has monitors.
-func (o *Op) currentOSDs() (copies.Map, error) {
+func (o *Op) currentOSDs() (ceph.OSDMap, error) {
 	node, monitors, err := o.cephNode()
 	if err != nil {
-		return copies.Map{}, err
+		return ceph.OSDMap{}, err
 	}
 	if len(monitors) > 0 {
 		return cephShell{o, node}.osdMap()
 	}
 	m, err := o.cluster()
 	if err != nil {
-		return copies.Map{}, err
+		return ceph.OSDMap{}, err
 	}
-	text, err := o.sharedFile(m.Node, cephConfPath)
+	text, err := o.readFile(m.Node, cephConfPath)
 	if err != nil {
-		return copies.Map{}, err
+		return ceph.OSDMap{}, err
 	}
 	conf, err := cephconf.Parse([]byte(text))
 	if err != nil || conf["global"]["mon_host"] != "" {
-		return copies.Map{}, errors.Join(err, errors.New("ceph.conf names monitors, but no node reports one, so it is not known "+
+		return ceph.OSDMap{}, errors.Join(err, errors.New("ceph.conf names monitors, but no node reports one, so it is not known "+
 			"whether the OSDs on the disks belong to this cluster; check `ceph status`"))
 	}
-	return copies.Map{}, nil
+	return ceph.OSDMap{}, nil
 }
 
 const cephConfPath = pve.DefaultFilesRoot + "/ceph.conf"
@@ -45,7 +46,7 @@ const cephConfPath = pve.DefaultFilesRoot + "/ceph.conf"
 // foundOSDs are the disks of a node, with the OSDs that this Ceph has on them.
 type foundOSDs struct {
 	nodeDisks
-	osds copies.Map
+	osds ceph.OSDMap
 }
 
 // findOSDs completes the disks of the API. That takes the ID of an OSD from the tags of a volume, whatever cluster it belongs to. A
@@ -86,8 +87,8 @@ func (o *Op) eraseDisk(node, name string) (dev string, err error) {
 		return "", err
 	}
 	d, why := f.named(name)
-	if why != "" {
-		return "", errors.New(why)
+	if len(why) > 0 {
+		return "", errorOf(why)
 	}
 	if f.stableName(d) != name { // of two disks with one serial number, only the other can be left
 		return "", advise(errors.New("the disks have changed since the plan, so "+name+" is not erased"), node, "run the command again")
@@ -102,27 +103,29 @@ func (o *Op) eraseDisk(node, name string) (dev string, err error) {
 	if f.hasOwnOSD(d) || slices.ContainsFunc(volumes, func(v nodes.OSDVolume) bool { return v.Open }) {
 		return "", advise(errors.New("an OSD uses the disk "+diskText(d)), node, "use another disk")
 	}
-	if why := f.whyNotErased(d); why != "" {
-		return "", advise(errors.New("the disk "+diskText(d)+" "+why), node, "use another disk")
+	if why := f.whyNotErased(d); len(why) > 0 {
+		return "", advise(errorOf(why), node, "use another disk")
 	}
 	return d.Dev, o.run(node, nodes.EraseDisk(d.Dev))
 }
 
-// whyNotErased returns why ceph-volume could damage more than the OSDs of another cluster on a disk, or "".
-func (f foundOSDs) whyNotErased(d pve.Disk) string {
+// whyNotErased returns why ceph-volume could damage more than the OSDs of another cluster on a disk.
+func (f foundOSDs) whyNotErased(d pve.Disk) operation.Reasons {
 	if d.OfSystem() {
-		return "is used by the operating system"
+		return operation.Because(diskOfSystem, "the disk %s is used by the operating system", diskText(d))
 	}
 	for _, v := range f.volumesOn(d) {
 		if partition, _ := v.On(d.Dev); partition != "" {
-			return "has an OSD on a partition, so its other partitions can have other data"
+			return operation.Because(osdOnPartition, "the disk %s has an OSD on a partition, so its other partitions can have other data",
+				diskText(d))
 		}
 		// ceph-volume unmounts the directory of the OSD with this ID, whatever cluster that belongs to.
 		if slices.ContainsFunc(f.volumes, func(other nodes.OSDVolume) bool { return other.OSD == v.OSD && other.Open }) {
-			return "has " + osdName(v.OSD) + " of another cluster, and an OSD with this ID runs on the node"
+			return operation.Because(osdIDInUse, "the disk %s has %s of another cluster, and an OSD with this ID runs on the node",
+				diskText(d), osdName(v.OSD))
 		}
 	}
-	return ""
+	return nil
 }
 
 // planActivation starts the OSDs of this Ceph that a node has not run since its installation. An OSD that was only stopped stays so.
@@ -130,7 +133,7 @@ func (o *Op) planActivation(f foundOSDs) ([]engine.Change, error) {
 	var down []nodes.OSDVolume
 	var paths []string
 	for _, v := range f.volumes {
-		if osd, ours := f.osds.WithUUID(v.UUID); ours && v.Kind == "block" && !osd.Up() && !slices.Contains(osd.State, "new") {
+		if osd, ours := f.osds.WithUUID(v.UUID); ours && v.Kind == "block" && !bool(osd.Up) && !slices.Contains(osd.State, "new") {
 			down = append(down, v)
 			paths = append(paths, "/var/lib/ceph/osd/ceph-"+strconv.Itoa(v.OSD)+"/whoami")
 		}
@@ -164,5 +167,5 @@ func (o *Op) linkCephConf(node string) error {
 	if err != nil || len(found) > 0 {
 		return err
 	}
-	return o.run(node, nodes.Change("ln", "-sf", cephConfPath, nodes.CephConfigFile))
+	return o.run(node, nodes.LinkCephConfig())
 }

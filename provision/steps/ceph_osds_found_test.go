@@ -1,9 +1,10 @@
 package steps
 
 import (
-	"strings"
+	"slices"
 	"testing"
 
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 )
@@ -16,17 +17,17 @@ func TestOnlyAWholeDiskOfAFormerClusterIsErased(t *testing.T) {
 	for name, c := range map[string]struct {
 		used    pve.Text
 		volumes []nodes.OSDVolume
-		want    string
+		want    []cluster.Code
 	}{
-		"a whole disk":           {"LVM", []nodes.OSDVolume{former, running(4)}, ""},
-		"the disk of the system": {"BIOS boot", []nodes.OSDVolume{former}, "operating system"},
-		"a partition":            {"partitions", []nodes.OSDVolume{{OSD: 3, Devices: []string{"/dev/sdb4"}}}, "on a partition"},
-		"an ID that is in use":   {"LVM", []nodes.OSDVolume{former, running(3)}, "runs on the node"},
+		"a whole disk":           {"LVM", []nodes.OSDVolume{former, running(4)}, nil},
+		"the disk of the system": {"BIOS boot", []nodes.OSDVolume{former}, []cluster.Code{diskOfSystem}},
+		"a partition":            {"partitions", []nodes.OSDVolume{{OSD: 3, Devices: []string{"/dev/sdb4"}}}, []cluster.Code{osdOnPartition}},
+		"an ID that is in use":   {"LVM", []nodes.OSDVolume{former, running(3)}, []cluster.Code{osdIDInUse}},
 	} {
 		disk := pve.Disk{Dev: "/dev/sdb", Used: c.used, OSD: pve.Int{V: 3, Known: true}}.WithForeignOSD()
 		found := foundOSDs{nodeDisks: nodeDisks{disks: []pve.Disk{disk}, volumes: c.volumes}}
-		if why := found.whyNotErased(disk); (why == "") != (c.want == "") || !strings.Contains(why, c.want) {
-			t.Errorf("%s: the reason is %q, want %q", name, why, c.want)
+		if why := found.whyNotErased(disk); !slices.Equal(why.Codes(), c.want) {
+			t.Errorf("%s: the reasons are %q (%s), want %q", name, why.Codes(), why, c.want)
 		}
 	}
 }

@@ -62,12 +62,13 @@ func (o *Op) planPools() ([]engine.Change, error) {
 		if len(changes) == first {
 			continue
 		}
-		why, err := o.tooFewRacks(p)
+		why, err := o.whyNotInRacks(p)
 		if err != nil {
 			return nil, err
 		}
-		if why != "" {
-			changes = append(changes[:first], forbidden(engine.Change{Path: "pool/" + p.Name, Text: "put the copies of pool " + p.Name + " in racks"}, why))
+		if len(why) > 0 {
+			c := engine.Change{Path: "pool/" + p.Name, Text: "put the copies of pool " + p.Name + " in racks"}
+			changes = append(changes[:first], refused(c, why))
 		}
 	}
 	return changes, nil
@@ -91,10 +92,10 @@ func (e *Env) planNewPool(p spec.Pool) engine.Change {
 	if p.Erasure != nil {
 		text = fmt.Sprintf("erasure code %d+%d, %d PGs", p.Erasure.K, p.Erasure.M, p.PGNum)
 	}
-	return engine.Change{
-		Text: "create pool " + p.Name + " (" + text + ")", Path: "pool/" + p.Name, To: text, Action: engine.Create, Risk: engine.Low,
+	return withDetails(engine.Change{
+		Text: "create pool " + p.Name, Path: "pool/" + p.Name, To: text, Action: engine.Create, Risk: engine.Low,
 		Do: e.do(func(o *Op) error { return o.startOnCeph("POST", "pool", newPool(p)) }),
-	}
+	}, text)
 }
 
 // crushRule returns the CRUSH rule of a replicated pool, or "" for the default rule, which uses different hosts.

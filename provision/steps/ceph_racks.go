@@ -2,10 +2,10 @@ package steps
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
@@ -53,14 +53,14 @@ func (o *Op) planRacks() ([]engine.Change, error) {
 	return changes, nil
 }
 
-// tooFewRacks returns why a pool could not place its copies in different racks, or "".
-func (o *Op) tooFewRacks(p spec.Pool) (string, error) {
+// whyNotInRacks returns why a pool could not place its copies in different racks.
+func (o *Op) whyNotInRacks(p spec.Pool) (operation.Reasons, error) {
 	if p.FailureDomain != "rack" {
-		return "", nil
+		return nil, nil
 	}
 	have, err := o.currentRacks()
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	var all []string
 	for _, n := range o.want().Nodes {
@@ -69,7 +69,8 @@ func (o *Op) tooFewRacks(p spec.Pool) (string, error) {
 		}
 	}
 	if len(all) >= p.Places() {
-		return "", nil
+		return nil, nil
 	}
-	return fmt.Sprintf("it needs %d racks with OSDs, but there are %d; add rack: to the nodes, or write failureDomain: host", p.Places(), len(all)), nil
+	return operation.Because(tooFewRacks, "it needs %d racks with OSDs, but there are %d; add rack: to the nodes, or write failureDomain: host",
+		p.Places(), len(all)), nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/ceph/copies"
 	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
@@ -45,11 +46,11 @@ func (o *Op) findCeph(m pve.Members, except string) (string, error) {
 func (c cephShell) output(command nodes.Command) (string, error) {
 	ctx, cancel := context.WithTimeout(c.o.ctx, cephCommandLimit)
 	defer cancel()
-	out, err := c.o.Nodes.Shell(c.node).Run(ctx, command)
+	text, err := nodes.Run(ctx, c.o.Nodes.Shell(c.node), command)
 	if err != nil && ctx.Err() != nil && c.o.ctx.Err() == nil {
 		err = fmt.Errorf("%s: `%s` got no answer in %s; check `ceph status`", c.node, command, cephCommandLimit)
 	}
-	return out.Stdout, err
+	return text, err
 }
 
 // ask runs a command that only reads, and returns its JSON.
@@ -82,21 +83,21 @@ const (
 	cephBusy     = 16
 )
 
-// agrees runs a command whose exit code is the answer. no are the exit codes that mean no.
-func (c cephShell) agrees(words []string, no ...int) (bool, error) {
+// exitsZero runs a command whose exit code is the answer. no are the exit codes that mean no.
+func (c cephShell) exitsZero(words []string, no ...int) (bool, error) {
 	_, err := c.output(nodes.Query(append([]string{"ceph"}, words...)...))
-	if exitedWith(err, no...) {
+	if nodes.ExitedWith(err, no...) {
 		return false, nil
 	}
 	return err == nil, err
 }
 
-func (c cephShell) osdMap() (copies.Map, error) {
+func (c cephShell) osdMap() (ceph.OSDMap, error) {
 	text, err := c.ask("osd", "dump")
 	if err != nil {
-		return copies.Map{}, err
+		return ceph.OSDMap{}, err
 	}
-	return copies.ParseMap(text)
+	return ceph.ParseOSDMap(text)
 }
 
 // data reads the placement groups, and then the OSD map, which is therefore not older.
@@ -115,19 +116,19 @@ func (c cephShell) data() (data copies.Cluster, err error) {
 	if err != nil {
 		return data, err
 	}
-	data.Map, err = c.osdMap()
+	data.OSDMap, err = c.osdMap()
 	return data, err
 }
 
 func (c cephShell) layout() (*crush.Layout, error) {
 	state := &cluster.Ceph{Node: c.node}
-	err := (&operation.Cluster{Nodes: c.o.Nodes}).ReadLayout(c.o.ctx, state)
+	err := operation.NewCluster(c.o.name(), c.o.names(), c.o.Nodes, c.o.Clock).ReadLayout(c.o.ctx, state)
 	return state.Layout, err
 }
 
 // safeToDestroy returns whether Ceph has made new copies of all data of some OSDs.
 func (c cephShell) safeToDestroy(ids []int) (bool, error) {
-	return c.agrees(append([]string{"osd", "safe-to-destroy"}, numbers(ids)...), cephBusy, cephTryAgain)
+	return c.exitsZero(append([]string{"osd", "safe-to-destroy"}, numbers(ids)...), cephBusy, cephTryAgain)
 }
 
 // tellAnswer matches the answer of one OSD among several. Errors go to stderr.
@@ -155,7 +156,7 @@ func numbers(ids []int) []string {
 	return words
 }
 
-func osdName(id int) string { return "osd." + strconv.Itoa(id) }
+func osdName(id int) string { return pve.OSDID(id).String() }
 
 func osdUnit(id int) string { return "ceph-osd@" + strconv.Itoa(id) }
 

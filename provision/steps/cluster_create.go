@@ -32,7 +32,7 @@ func (o *Op) planCluster() ([]engine.Change, error) {
 	links := o.links(o.want().Nodes[0])
 	c.Action = engine.Create
 	c.To = linkText(links)
-	c.Text += " (" + c.To + ")"
+	c = withDetails(c, c.To)
 	c.Do = o.do(func(o *Op) error { return o.createCluster(m.Node, links) })
 	return []engine.Change{c}, nil
 }

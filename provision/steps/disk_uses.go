@@ -7,7 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/source/ceph/copies"
+	"github.com/quorate/quorate/internal/source/ceph"
 )
 
 // diskUses knows what is on the disks of a node. Advice to pull a disk needs it, and so does the refusal of a disk.
@@ -15,10 +15,10 @@ type diskUses struct {
 	disks      nodeDisks
 	partitions []pve.Disk
 	physical   []nodes.PhysicalVolume
-	osds       copies.Map
+	osds       ceph.OSDMap
 }
 
-func (o *Op) readDiskUses(disks nodeDisks, osds copies.Map) (diskUses, error) {
+func (o *Op) readDiskUses(disks nodeDisks, osds ceph.OSDMap) (diskUses, error) {
 	u := diskUses{disks: disks, osds: osds}
 	all, err := read[[]pve.Disk](o, disks.node, "/nodes/"+disks.node+"/disks/list?skipsmart=1&include-partitions=1")
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -39,7 +40,7 @@ func serialOf(d pve.Disk) string {
 }
 
 // named returns the disk with a serial number or a path. why says why there is none.
-func (d nodeDisks) named(name string) (disk pve.Disk, why string) {
+func (d nodeDisks) named(name string) (disk pve.Disk, why operation.Reasons) {
 	var found []pve.Disk
 	for _, disk := range d.disks {
 		if name != "" && (strings.EqualFold(serialOf(disk), name) || disk.Dev == name || disk.ByID == name) {
@@ -51,11 +52,12 @@ func (d nodeDisks) named(name string) (disk pve.Disk, why string) {
 	}
 	switch len(found) {
 	case 0:
-		return pve.Disk{}, d.node + " has no disk " + name + "; " + d.emptyDisks()
+		return pve.Disk{}, operation.Because(noSuchDisk, "%s has no disk %s; %s", d.node, name, d.emptyDisks())
 	case 1:
-		return found[0], ""
+		return found[0], nil
 	}
-	return pve.Disk{}, fmt.Sprintf("%d disks of %s have the serial number %s; name one by its path", len(found), d.node, name)
+	return pve.Disk{}, operation.Because(diskNameNotUnique, "%d disks of %s have the serial number %s; name one by its path",
+		len(found), d.node, name)
 }
 
 const byIDFolder = "/dev/disk/by-id/"
@@ -72,14 +74,14 @@ func (d nodeDisks) withOtherLink(link string) []pve.Disk {
 
 // stableName returns the name by which a disk is found again: its serial number or else its World Wide Name, if no other disk has it.
 func (d nodeDisks) stableName(disk pve.Disk) string {
-	if _, why := d.named(serialOf(disk)); why == "" {
+	if _, why := d.named(serialOf(disk)); len(why) == 0 {
 		return serialOf(disk)
 	}
 	link := byIDFolder + "wwn-" + string(disk.WWN)
 	if disk.Type == "nvme" {
 		link = byIDFolder + "nvme-" + string(disk.WWN)
 	}
-	if found, why := d.named(link); why == "" && found.Dev == disk.Dev {
+	if found, why := d.named(link); len(why) == 0 && found.Dev == disk.Dev {
 		return link
 	}
 	if disk.ByID != "" {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -88,8 +89,10 @@ func (e *Env) planGuest(g spec.Guest, is guest, at string) []engine.Change {
 	cores := max(1, g.CPU.Cores)
 	c := engine.Change{
 		Node: is.node, Path: fmt.Sprintf("vm/%d", g.VMID), Risk: engine.Low,
-		Text: fmt.Sprintf("create VM %d (name %s, cores %d, memory %d MiB, disks %d)", g.VMID, g.Name, cores, g.Memory, len(g.Disks)),
-		To:   fmt.Sprintf("%s, %d cores, %d MiB, %d disks", g.Name, cores, g.Memory, len(g.Disks)),
+		Summary: "create " + guestText(g),
+		Text: fmt.Sprintf("create %s with %s, %d MiB of memory and %s",
+			guestText(g), human.Count(cores, "core"), g.Memory, human.Count(len(g.Disks), "disk")),
+		To: fmt.Sprintf("%s, %d cores, %d MiB, %d disks", g.Name, cores, g.Memory, len(g.Disks)),
 	}
 	switch {
 	case is.node == "":
@@ -103,7 +106,8 @@ func (e *Env) planGuest(g spec.Guest, is guest, at string) []engine.Change {
 		c.From = "being created"
 		c.Action = engine.Update
 		c.Risk = engine.Safe
-		c.Text = fmt.Sprintf("finish the creation of VM %d, which has started", g.VMID)
+		c.Text = "finish the creation of " + guestText(g) + ", which has started"
+		c.Summary = c.Text
 		c.Do = e.do(func(*Op) error {
 			err := errors.New("the guest has the lock \"create\", but no task is creating it")
 			return advise(err, is.node, "look at the VM and its tasks. Only if a failed apply has left it and its disks have no data, "+
@@ -116,9 +120,9 @@ func (e *Env) planGuest(g spec.Guest, is guest, at string) []engine.Change {
 	case name != g.Name && !slices.Contains(is.vm.Tags, Tag):
 		c.From = name
 		c.To = g.Name
-		c = forbidden(c, "the VM "+name+" has this VMID, and it was not created by quorate; choose another one")
+		c = forbidden(c, pve.IDOfVM(g.VMID).Named(is.vm.Name)+" has this VMID, and it was not created by quorate; choose another one")
 	default:
-		c.Text = fmt.Sprintf("VM %d", g.VMID)
+		c.Text = guestText(g)
 		c.Note = "some settings take effect at the next start of the guest"
 		have := map[string]pve.VM{"": is.vm}
 		edit := func(v *pve.VM) { e.editVM(v, g, at, false) }
@@ -136,6 +140,9 @@ func (o *Op) createGuest(g spec.Guest, at string) error {
 	}
 	return o.growImport(g)
 }
+
+// guestText names a guest of the file for people: vm:100 (mail).
+func guestText(g spec.Guest) string { return pve.IDOfVM(g.VMID).Named(g.Name) }
 
 // defaultName returns the name that Proxmox VE shows for a VM without a name.
 func defaultName(g spec.Guest) string { return "VM" + strconv.Itoa(g.VMID) }

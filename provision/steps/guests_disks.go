@@ -71,14 +71,14 @@ func (e *Env) planDisks(g spec.Guest, is guest) []engine.Change {
 		size, err := spec.ParseBytes(d.Options["size"])
 		c := engine.Change{
 			Node: is.node, Path: fmt.Sprintf("vm/%d/%s/size", g.VMID, want.Bus), From: size.String(), To: want.Size.String(), Risk: engine.Low,
-			Text: fmt.Sprintf("change the size of disk %s of VM %d %s", want.Bus, g.VMID, fromTo(d.Options["size"], want.Size.String())),
+			Text: fmt.Sprintf("change the size of disk %s of %s %s", want.Bus, guestText(g), fromTo(d.Options["size"], want.Size.String())),
 		}
 		switch {
 		case d.Storage() != want.Storage:
 			c.Path = fmt.Sprintf("vm/%d/%s/storage", g.VMID, want.Bus)
 			c.From = cmp.Or(d.Storage(), d.Volume)
 			c.To = want.Storage
-			c.Text = fmt.Sprintf("move disk %s of VM %d %s", want.Bus, g.VMID, fromTo(c.From, c.To))
+			c.Text = fmt.Sprintf("move disk %s of %s %s", want.Bus, guestText(g), fromTo(c.From, c.To))
 			c = forbidden(c, "apply does not move disks; use `qm disk move`, or correct the file")
 		case err != nil || size == want.Size:
 			continue
@@ -106,12 +106,12 @@ func (o *Op) misplacedDisks() ([]string, error) {
 	for _, g := range o.want().Guests {
 		is, exists := have[g.VMID]
 		if !exists {
-			problems = append(problems, fmt.Sprintf("VM %d does not exist", g.VMID))
+			problems = append(problems, guestText(g)+" does not exist")
 			continue
 		}
 		for _, d := range g.Disks {
 			if storage := pve.ParseDrive(is.vm.Rest[d.Bus]).Storage(); storage != d.Storage {
-				problems = append(problems, fmt.Sprintf("disk %s of VM %d is on %q", d.Bus, g.VMID, storage))
+				problems = append(problems, fmt.Sprintf("disk %s of %s is on %q", d.Bus, guestText(g), storage))
 			}
 		}
 	}

@@ -1,9 +1,10 @@
 package steps
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
-	"strings"
+	"strconv"
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
@@ -57,7 +58,7 @@ func (e *Env) haGuests() map[int]spec.Guest {
 }
 
 // sid returns the ID of the HA resource of a guest.
-func sid(g spec.Guest) string { return fmt.Sprintf("vm:%d", g.VMID) }
+func sid(g spec.Guest) string { return pve.IDOfVM(g.VMID).String() }
 
 // haResources plans the HA resources. rules says that the cluster has rules instead of groups.
 func (e *Env) haResources(have map[string]pve.HAResource, rules bool) []engine.Change {
@@ -66,7 +67,7 @@ func (e *Env) haResources(have map[string]pve.HAResource, rules bool) []engine.C
 		if g.HA == nil {
 			continue
 		}
-		c := engine.Change{Path: "ha-resource/" + sid(g), Text: "HA resource " + sid(g), Risk: engine.Low}
+		c := engine.Change{Path: "ha-resource/" + sid(g), Text: "HA resource " + guestText(g), Risk: engine.Low}
 		edit := func(r *pve.HAResource) { e.editHAResource(r, g, fmt.Sprintf("spec.guests[%d].ha", i), rules) }
 		out = append(out, object(e, pve.HAResources(), c, sid(g), have, edit, nil)...)
 	}
@@ -90,23 +91,46 @@ func (e *Env) editHAResource(r *pve.HAResource, g spec.Guest, at string, rules b
 	}
 }
 
-// failedState is how haNotStarted reports a guest that the HA manager does not start again.
-const failedState = ` is "error"`
+// An unstartedGuest is a guest that the HA manager should have started.
+type unstartedGuest struct {
+	spec.Guest
+	state string // of its HA service; "" if it has none
+}
+
+// unstartedTexts describes each guest with its state.
+func unstartedTexts(guests []unstartedGuest) []string {
+	var texts []string
+	for _, g := range guests {
+		if g.state == "" {
+			texts = append(texts, guestText(g.Guest)+" has no HA state")
+		} else {
+			texts = append(texts, fmt.Sprintf("%s is %q", guestText(g.Guest), g.state))
+		}
+	}
+	return texts
+}
+
+// haNotStarted lists the guests that the HA manager should have started, with their states.
+func (o *Op) haNotStarted() ([]string, error) {
+	guests, err := o.unstartedGuests()
+	return unstartedTexts(guests), err
+}
 
 // haStarting is haNotStarted for a wait. It returns an error for a guest that the HA manager has given up.
 func (o *Op) haStarting() ([]string, error) {
-	problems, err := o.haNotStarted()
-	for _, problem := range problems {
-		if service, failed := strings.CutSuffix(problem, failedState); failed {
-			return nil, advise(fmt.Errorf("HA state of %s is \"error\"; %s", service, o.lastFailedStart(service)), "",
-				"correct the cause, then run `ha-manager set %[1]s --state disabled` and `ha-manager set %[1]s --state started` on a node", service)
+	guests, err := o.unstartedGuests()
+	for _, g := range guests {
+		if g.state == pve.HAServiceError {
+			return nil, advise(fmt.Errorf("HA state of %s is \"error\"; %s", guestText(g.Guest), o.lastFailedStart(g.VMID)), "",
+				"correct the cause, then run `ha-manager set %[1]s --state disabled` and `ha-manager set %[1]s --state started` on a node",
+				sid(g.Guest))
 		}
 	}
-	return problems, err
+	return unstartedTexts(guests), err
 }
 
-// lastFailedStart describes why the guest of a service did not start.
-func (o *Op) lastFailedStart(service string) string {
+// lastFailedStart describes why a guest did not start.
+func (o *Op) lastFailedStart(vmid int) string {
 	type task struct {
 		Type, ID, Node, Status string
 		StartTime              int64
@@ -119,7 +143,7 @@ func (o *Op) lastFailedStart(service string) string {
 	var last int64
 	for _, t := range tasks {
 		starts := t.Type == "qmstart" || t.Type == "vzstart"
-		if starts && strings.HasSuffix(service, ":"+t.ID) && t.StartTime > last && t.Status != "" && !pve.DidWork(t.Status) {
+		if starts && t.ID == strconv.Itoa(vmid) && t.StartTime > last && t.Status != "" && !pve.DidWork(t.Status) {
 			why = "the last start on " + t.Node + " ended with: " + pve.Outcome(t.Status)
 			last = t.StartTime
 		}
@@ -127,8 +151,8 @@ func (o *Op) lastFailedStart(service string) string {
 	return why
 }
 
-// haNotStarted lists the guests that the HA manager should have started, with their states.
-func (o *Op) haNotStarted() ([]string, error) {
+// unstartedGuests returns the guests that the HA manager should have started, ordered by VMID.
+func (o *Op) unstartedGuests() ([]unstartedGuest, error) {
 	resources, err := from(o, "", pve.HAResources().ByName)
 	if err != nil {
 		return nil, err
@@ -143,7 +167,7 @@ func (o *Op) haNotStarted() ([]string, error) {
 			state[r["sid"]] = r["state"]
 		}
 	}
-	var problems []string
+	var unstarted []unstartedGuest
 	for _, g := range o.haGuests() {
 		if state[sid(g)] == pve.HAServiceMigrate { // a live migration, if the guest runs
 			runs, err := o.guestRuns(g.VMID)
@@ -159,16 +183,13 @@ func (o *Op) haNotStarted() ([]string, error) {
 		if !exists {
 			wanted = g.HA.State
 		}
-		switch is := state[sid(g)]; {
-		case !slices.Contains([]string{"", "started", "enabled"}, wanted) || is == "started":
-		case is == "":
-			problems = append(problems, sid(g)+" has no HA state")
-		default:
-			problems = append(problems, fmt.Sprintf("%s is %q", sid(g), is))
+		shouldRun := slices.Contains([]string{"", "started", "enabled"}, wanted)
+		if is := state[sid(g)]; shouldRun && is != "started" {
+			unstarted = append(unstarted, unstartedGuest{Guest: g, state: is})
 		}
 	}
-	slices.Sort(problems)
-	return problems, nil
+	slices.SortFunc(unstarted, func(a, b unstartedGuest) int { return cmp.Compare(a.VMID, b.VMID) })
+	return unstarted, nil
 }
 
 // guestRuns returns whether the cluster reports a guest as running.

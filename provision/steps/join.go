@@ -81,7 +81,8 @@ func (o *Op) waitForAllOnline() error {
 // planJoin plans the join of a node. listed says that it is in corosync.conf of the cluster.
 func (o *Op) planJoin(m pve.Members, n spec.Node, listed bool) ([]engine.Change, error) {
 	c := engine.Change{Node: n.Name, Path: "member/" + n.Name, To: linkText(o.links(n)), Action: engine.Create, Risk: engine.Low}
-	c.Text = "join the cluster (" + c.To + ")"
+	c.Text = "join the cluster"
+	c = withDetails(c, c.To)
 	c.Do = o.do(func(o *Op) error { return o.join(n, listed) })
 	if listed {
 		return o.planUnfinishedJoin(m, c)
@@ -138,11 +139,13 @@ func (o *Op) planUnfinishedJoin(m pve.Members, c engine.Change) ([]engine.Change
 	c.Action = engine.Update
 	c.From = "listed, but not up"
 	c.Text = "remove the node from the cluster and join it again"
+	c.Summary = c.Text
 	if o.RepairJoin {
 		return o.unlessHAResets(m, c)
 	}
 	c.Risk = engine.Safe
 	c.Text = "wait until the node has finished joining"
+	c.Summary = c.Text
 	return []engine.Change{c}, nil
 }
 

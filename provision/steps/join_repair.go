@@ -16,7 +16,7 @@ func (o *Op) removeNode(m pve.Members, name string) error {
 	}
 	for _, g := range guests {
 		if g.Node == name {
-			return fmt.Errorf("%s has guests, such as %s: --repair-join works only for a node without guests", name, g.SID())
+			return fmt.Errorf("%s has guests, such as %s: --repair-join works only for a node without guests", name, g)
 		}
 	}
 	o.report.Progress(name, "removing the node from the cluster")

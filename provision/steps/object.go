@@ -2,7 +2,6 @@ package steps
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -42,7 +41,8 @@ func object[T any](e *Env, k pve.Objects[T], c engine.Change, name string, have 
 	}
 	c.From = strings.Join(old, ", ")
 	c.To = strings.Join(to, ", ")
-	c.Text = fmt.Sprintf("%s %s (%s)", verb, c.Text, strings.Join(texts, ", "))
+	c.Text = verb + " " + c.Text
+	c = withDetails(c, strings.Join(texts, ", "))
 	c.Do = e.do(func(o *Op) (err error) {
 		if exists {
 			o.keep(strings.ReplaceAll(strings.TrimPrefix(c.Node+"-"+c.Path, "-"), "/", "-"), c.From)
@@ -68,6 +68,13 @@ func differenceText(field, from, to string) string {
 		return "remove " + field + " " + from
 	}
 	return field + " " + from + " → " + to
+}
+
+// withDetails returns a change whose text ends with details in brackets. The error of a failed change leaves them out.
+func withDetails(c engine.Change, details string) engine.Change {
+	c.Summary = c.Text
+	c.Text += " (" + details + ")"
+	return c
 }
 
 // forbidden returns a change that apply refuses. note has the reason, and what to do.

@@ -45,7 +45,7 @@ func (o *Op) quorateMember() (pve.Members, error) {
 
 // readRecord returns the record of a job, or nil if there is none.
 func readRecord[T any](o *Op, member, name string) (*T, error) {
-	text, err := o.sharedFile(member, recordPath(name))
+	text, err := o.readFile(member, recordPath(name))
 	if err != nil || text == "" {
 		return nil, err
 	}

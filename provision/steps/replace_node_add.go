@@ -1,7 +1,6 @@
 package steps
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -94,8 +94,14 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 	}
 	if a.replaces(v) {
 		why, err := a.whyNotGone(o, v, true)
-		if why = cmp.Or(why, v.ceph.whyMonitorsStay(0)); err != nil || why != "" {
-			return []engine.Change{forbidden(c, why)}, err
+		if err != nil {
+			return nil, err
+		}
+		if len(why) == 0 {
+			why = v.ceph.whyMonitorsStay(0)
+		}
+		if len(why) > 0 {
+			return []engine.Change{refused(c, why)}, nil
 		}
 	}
 	if v.saved {
@@ -172,7 +178,7 @@ func (a *NodeAddition) planQDevicePause(o *Op, v nodeView) ([]engine.Change, err
 	if a.evenAfterwards(o) {
 		return a.planQDeviceRemoval(o, v, "it is added again after the join")
 	}
-	return a.planQDeviceRemoval(o, v, engine.Count(len(o.names()), "node")+" need none")
+	return a.planQDeviceRemoval(o, v, human.Count(len(o.names()), "node")+" need none")
 }
 
 func (a *NodeAddition) evenAfterwards(o *Op) bool { return len(o.names())%2 == 0 }
@@ -232,7 +238,7 @@ func (a *NodeAddition) planOSDs(o *Op, v nodeView) ([]engine.Change, error) {
 	}
 	changes, err := o.planActivation(found)
 	for _, id := range v.ceph.osds {
-		if osd, _ := v.ceph.data.OSD(id); !slices.Contains(found.present(), id) && !osd.Up() {
+		if osd, _ := v.ceph.data.OSD(id); !slices.Contains(found.present(), id) && !bool(osd.Up) {
 			changes = append(changes, remark(a.node, osdName(id), "no disk has the data of "+osdName(id)))
 			a.remark(osdName(id) + " stays down: connect its disk and run this command again, or run `quorate osd replace`")
 		}
@@ -251,7 +257,7 @@ func (a *NodeAddition) osdsDown(o *Op) ([]string, error) {
 	found, err := a.ownOSDs(o)
 	var down []string
 	for _, id := range found.present() {
-		if osd, _ := found.osds.OSD(id); !osd.Up() {
+		if osd, _ := found.osds.OSD(id); !osd.Up {
 			down = append(down, osdName(id)+" is down")
 		}
 	}

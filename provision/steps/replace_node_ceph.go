@@ -2,15 +2,17 @@ package steps
 
 import (
 	"errors"
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph/cephconf"
 	"github.com/quorate/quorate/internal/source/ceph/copies"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -156,7 +158,7 @@ func (c *nodeCeph) readKind(ceph cephShell, node, kind string, recorded []string
 	for _, name := range slices.Compact(names) {
 		exists := slices.Contains(c.monitors, name)
 		if kind != "mon" {
-			if exists, err = ceph.agrees([]string{"auth", "get", kind + "." + name}, cephNotFound); err != nil {
+			if exists, err = ceph.exitsZero([]string{"auth", "get", kind + "." + name}, cephNotFound); err != nil {
 				return err
 			}
 		}
@@ -167,15 +169,16 @@ func (c *nodeCeph) readKind(ceph cephShell, node, kind string, recorded []string
 	return nil
 }
 
-// whyMonitorsStay returns why the monitors of the node cannot be removed, or "". coming is the number of those that are created first.
-func (c nodeCeph) whyMonitorsStay(coming int) string {
+// whyMonitorsStay returns why the monitors of the node cannot be removed. coming is the number of those that are created first.
+func (c nodeCeph) whyMonitorsStay(coming int) operation.Reasons {
 	isOwn := func(name string) bool { return slices.Contains(c.own["mon"], name) }
 	left := len(slices.DeleteFunc(slices.Clone(c.monitors), isOwn)) + coming
 	running := len(slices.DeleteFunc(slices.Clone(c.quorum), isOwn)) + coming
 	if len(c.own["mon"]) == 0 || 2*running > left {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("without its Ceph monitor, %d of %d monitors run, which is no quorum; start or create monitors on other nodes", running, left)
+	return operation.Because(cluster.MonitorQuorumWouldBeLost,
+		"without its Ceph monitor, %d of %d monitors run, which is no quorum; start or create monitors on other nodes", running, left)
 }
 
 // planDaemonRemoval removes the monitor, the manager and the metadata server of the node, and their lines in ceph.conf.
@@ -203,14 +206,14 @@ func (d *departure) planDaemonRemoval(o *Op, v nodeView) ([]engine.Change, error
 
 // planSharedFile plans the edit of a file below /etc/pve, which need not exist.
 func (o *Op) planSharedFile(member, path, text string, edit func(string) string) ([]engine.Change, error) {
-	have, err := o.sharedFile(member, path)
+	have, err := o.readFile(member, path)
 	if err != nil || edit(have) == have {
 		return nil, err
 	}
 	return []engine.Change{{
 		Text: text, Path: path, From: "there", To: "removed", Action: engine.Update,
 		Do: o.do(func(o *Op) error {
-			have, err := nodes.ReadClusterFile(o.ctx, o.Nodes.Shell(member), path)
+			have, err := nodes.Read(o.ctx, o.Nodes.Shell(member), path)
 			if err != nil {
 				return err
 			}
@@ -240,8 +243,8 @@ func (d *departure) removeDaemon(o *Op, kind, name string) error {
 		}
 		return ceph.change("auth", "rm", kind+"."+name)
 	}
-	if why := v.ceph.whyMonitorsStay(0); why != "" {
-		return errors.New(why)
+	if why := v.ceph.whyMonitorsStay(0); len(why) > 0 {
+		return errorOf(why)
 	}
 	// The monitor has to vote for its own removal if it is one of two. It ends by itself then.
 	if err := ceph.change("mon", "remove", name); err != nil {
@@ -250,23 +253,33 @@ func (d *departure) removeDaemon(o *Op, kind, name string) error {
 	return stop()
 }
 
+// successorNodes returns the nodes that get a daemon of a kind for those of the node. There can be fewer than are missing.
+func (o *Op) successorNodes(v nodeView, kind string) (chosen []string, missing int, err error) {
+	missing = min(v.Counts[kind], wantedDaemons) - len(v.ceph.elsewhere[kind])
+	if len(v.Daemons[kind]) == 0 || missing <= 0 {
+		return nil, 0, nil
+	}
+	free, err := o.nodesForDaemon(v, kind)
+	if err != nil {
+		return nil, 0, err
+	}
+	return free[:min(missing, len(free))], missing, nil
+}
+
 // planSuccessors creates daemons on other nodes for those of the node.
 func (d *departure) planSuccessors(o *Op, v nodeView) ([]engine.Change, error) {
 	var changes []engine.Change
 	for _, k := range daemonKinds() {
-		missing := min(v.Counts[k.kind], wantedDaemons) - len(v.ceph.elsewhere[k.kind])
-		if len(v.Daemons[k.kind]) == 0 || missing <= 0 {
-			continue
-		}
-		free, err := o.nodesForDaemon(v, k.kind)
+		chosen, missing, err := o.successorNodes(v, k.kind)
 		if err != nil {
 			return nil, err
 		}
-		for _, node := range free[:min(missing, len(free))] {
+		for _, node := range chosen {
 			changes = append(changes, o.planDaemon(k, node))
 		}
-		if left := len(v.ceph.elsewhere[k.kind]) + len(free); len(free) < missing && k.kind == "mon" {
-			text := "Ceph keeps only " + engine.Count(left, "monitor") + ", so it stops if one fails"
+		if k.kind == "mon" && len(chosen) < missing {
+			left := len(v.ceph.elsewhere[k.kind]) + len(chosen)
+			text := "Ceph keeps only " + human.Count(left, "monitor") + ", so it stops if one fails"
 			changes = append(changes, remark("", "mon", text+": no other online node has Ceph"))
 			d.remark(text + ": add a node with `quorate node add`")
 		}

@@ -66,7 +66,10 @@ func (v nodeView) guests(node string) []pve.Guest {
 
 // operation returns the cluster for the code of operations. The lock of this run is also theirs.
 func (o *Op) operation() *operation.Cluster {
-	return &operation.Cluster{Name: o.name(), Names: o.names(), Nodes: o.Nodes, Unguarded: o.Nodes, Clock: o.Clock, OnEvent: o.progressOf}
+	c := operation.NewCluster(o.name(), o.names(), o.Nodes, o.Clock)
+	c.Unguarded = o.Nodes
+	c.OnEvent = o.progressOf
+	return c
 }
 
 // progressOf shows the events of an operation as the progress of the current change.
@@ -163,7 +166,7 @@ func (d *departure) signsOfLife(o *Op, v nodeView) ([]string, error) {
 		signs = append(signs, "corosync reports it online")
 	}
 	for _, id := range v.ceph.osds {
-		if osd, _ := v.ceph.data.OSD(id); osd.Up() {
+		if osd, _ := v.ceph.data.OSD(id); osd.Up {
 			signs = append(signs, osdName(id)+" is up")
 		}
 	}
@@ -228,21 +231,24 @@ func (d *departure) isDead(v nodeView) bool {
 	return hasParts && !v.online && !v.SwitchedOff
 }
 
-// whyNotGone returns why a node that is not online cannot be treated as dead, or "".
-func (d *departure) whyNotGone(o *Op, v nodeView, planning bool) (string, error) {
+// whyNotGone returns why a node that is not online cannot be treated as dead.
+func (d *departure) whyNotGone(o *Op, v nodeView, planning bool) (operation.Reasons, error) {
 	signs, err := d.signsOfLife(o, v)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	if len(signs) > 0 {
-		return d.node + " still answers: " + strings.Join(signs, ", ") + "; switch it off, or repair its connection to the cluster", nil
+		return operation.Because(nodeStillAnswers, "%s still answers: %s; switch it off, or repair its connection to the cluster",
+			d.node, strings.Join(signs, ", ")), nil
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.isDead(v) && d.staysOff != d.node && !(planning && d.asks) {
-		return d.node + " is not online; if its old system is off and never starts again, confirm this with --stays-off " + d.node, nil
+	asksLater := planning && d.asks
+	if d.isDead(v) && d.staysOff != d.node && !asksLater {
+		return operation.Because(staysOffNotConfirmed,
+			"%s is not online; if its old system is off and never starts again, confirm this with --stays-off %[1]s", d.node), nil
 	}
-	return "", nil
+	return nil, nil
 }
 
 // checkGone reads the cluster again, and returns an error unless the old system is off for good.
@@ -252,10 +258,10 @@ func (d *departure) checkGone(o *Op) (nodeView, error) {
 		return v, err
 	}
 	why, err := d.whyNotGone(o, v, false)
-	if err == nil && why != "" {
-		err = errors.New(why)
+	if err != nil {
+		return v, err
 	}
-	return v, err
+	return v, errorOf(why)
 }
 
 // confirm asks for the name of a dead node.

@@ -82,7 +82,7 @@ func (r *NodeRemoval) planMigration(o *Op, v nodeView, g pve.Guest) (engine.Chan
 
 func (r *NodeRemoval) migrate(o *Op, g pve.Guest) error {
 	c := o.operation()
-	p := wait.Poll{Clock: o.Clock, What: g.SID() + " to leave " + r.Node, Limit: dataLimit, Again: operation.Passing}
+	p := wait.Poll{Clock: o.Clock, What: g.String() + " to leave " + r.Node, Limit: dataLimit, Again: operation.Passing}
 	tries := 0
 	return p.Until(o.ctx, func(ctx context.Context) (bool, string, error) {
 		s, err := c.ReadState(ctx, r.Node)
@@ -137,7 +137,7 @@ func (o *Op) newNodeOf(member string, g pve.Guest) (string, error) {
 }
 
 func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err error) {
-	text, err := nodes.ReadClusterFile(o.ctx, o.Nodes.Shell(member), guestFile(g.Node, g))
+	text, err := nodes.Read(o.ctx, o.Nodes.Shell(member), guestFile(g.Node, g))
 	if errors.Is(err, fs.ErrNotExist) {
 		node, listErr := o.newNodeOf(member, g)
 		if node != "" {
@@ -198,7 +198,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	if err != nil {
 		return c, err
 	}
-	target := rescuer(v, s, replicas)
+	target := chooseTarget(v, s, replicas)
 	place := "another node" // it is chosen at the move, when the guests before it have taken their memory
 	if len(replicas.found) > 0 {
 		place = target
@@ -207,7 +207,7 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	complete := len(s.local) == 0 && len(s.devices) == 0
 	if service, _ := v.state.HA.Service(g.SID()); haState == "" && left != "" {
 		haState = haStateAfterMove(service, complete)
-		c.Text += fmt.Sprintf(" (HA does not move it in the state %q)", left)
+		c = withDetails(c, fmt.Sprintf("HA does not move it in the state %q", left))
 	}
 	start := s.onBoot && complete && haState == ""
 	switch {
@@ -249,8 +249,8 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	return c, nil
 }
 
-// rescuer returns the node with the best replica of the guest, or else the one with its storages and the most free memory.
-func rescuer(v nodeView, s strandedGuest, replicas guestReplicas) (target string) {
+// chooseTarget returns the node with the best replica of the guest, or else the one with its storages and the most free memory.
+func chooseTarget(v nodeView, s strandedGuest, replicas guestReplicas) (target string) {
 	if len(replicas.found) > 0 {
 		return replicas.found[0].node
 	}
@@ -284,7 +284,7 @@ func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, replicas guest
 		}
 		return nil
 	}
-	target := rescuer(v, s, replicas)
+	target := chooseTarget(v, s, replicas)
 	if target == "" {
 		return errors.New("no online node has the storages of " + g.String())
 	}
@@ -296,7 +296,7 @@ func (r *NodeRemoval) rescue(o *Op, g pve.Guest, s strandedGuest, replicas guest
 			return err
 		}
 	}
-	return o.run(v.state.Reader, nodes.Change("mv", "-f", guestFile(r.Node, g), guestFile(target, g)))
+	return o.run(v.state.Reader, nodes.MoveClusterFile(guestFile(r.Node, g), guestFile(target, g)))
 }
 
 // waitForFailover returns when HA has no guest on a dead node.
@@ -306,7 +306,7 @@ func (r *NodeRemoval) waitForFailover(o *Op) error {
 		var left []string
 		for _, g := range s.Guests {
 			if service, _ := s.HA.Service(g.SID()); g.Node == r.Node {
-				left = append(left, fmt.Sprintf("%s is on %s in the HA state %q", g.SID(), r.Node, service.State))
+				left = append(left, fmt.Sprintf("%s is on %s in the HA state %q", g, r.Node, service.State))
 			}
 		}
 		return len(left) == 0, strings.Join(left, ", "), cmp.Or(err, o.interrupted())
@@ -322,8 +322,12 @@ func (d *departure) planStarts(o *Op, v nodeView) ([]engine.Change, error) {
 	var changes []engine.Change
 	for _, vmid := range v.Start {
 		g, exists := v.state.Guest(vmid)
+		text := "start " + g.String()
+		if !exists { // so its kind is not known
+			text = "start guest " + strconv.Itoa(vmid)
+		}
 		changes = append(changes, engine.Change{
-			Text: "start guest " + strconv.Itoa(vmid), Path: "guest/" + strconv.Itoa(vmid), To: "running", Action: engine.Update, Risk: engine.Low,
+			Text: text, Path: "guest/" + strconv.Itoa(vmid), To: "running", Action: engine.Update, Risk: engine.Low,
 			Do: o.do(func(o *Op) error {
 				if exists {
 					if err := d.startGuest(o, g); err != nil {

@@ -53,7 +53,7 @@ func (r *NodeRemoval) suspendHA(o *Op, g pve.Guest, after string) error {
 	if err != nil {
 		return err
 	}
-	return o.wait("HA to release "+g.SID(), failoverLimit, func(o *Op) (bool, string, error) {
+	return o.wait("HA to release "+g.String(), failoverLimit, func(o *Op) (bool, string, error) {
 		s, err := o.operation().ReadState(o.ctx, r.Node)
 		if err := cmp.Or(err, o.interrupted()); err != nil {
 			return false, "", err
@@ -83,7 +83,8 @@ func (d *departure) planHAResume(o *Op, v nodeView) ([]engine.Change, error) {
 	for _, sid := range slices.Sorted(maps.Keys(v.Suspended)) {
 		state := v.Suspended[sid]
 		changes = append(changes, engine.Change{
-			Text: "set the HA state of " + sid + " to " + state, Path: "ha/" + sid, From: "ignored", To: state, Action: engine.Update, Risk: engine.Low,
+			Text: "set the HA state of " + v.state.NamedGuest(sid) + " to " + state,
+			Path: "ha/" + sid, From: "ignored", To: state, Action: engine.Update, Risk: engine.Low,
 			Do: o.do(func(o *Op) error {
 				resources, err := from(o, v.state.Reader, pve.HAResources().ByName)
 				if err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -15,7 +16,7 @@ func (d *departure) osdsOf(o *Op, v nodeView) (way osdDecision, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.retiring == nil {
-		way.retirement = newRetirement(v.ceph.via, v.ceph.osds, v.ceph.data.Map)
+		way.retirement = newRetirement(v.ceph.via, v.ceph.osds, v.ceph.data.OSDMap)
 		if len(v.ceph.osds) > 0 {
 			if way.noRoom, err = way.whyNoRoom(o, v.ceph.data); err != nil {
 				return way, err
@@ -28,14 +29,14 @@ func (d *departure) osdsOf(o *Op, v nodeView) (way osdDecision, err error) {
 	return way, nil
 }
 
-// whyOSDsStay returns why the OSDs cannot be removed, or "". Working copies are not given up for lack of room.
-func (d *departure) whyOSDsStay(o *Op, v nodeView) (string, error) {
+// whyOSDsStay returns why the OSDs cannot be removed. Working copies are not given up for lack of room.
+func (d *departure) whyOSDsStay(o *Op, v nodeView) (operation.Reasons, error) {
 	way, err := d.osdsOf(o, v)
 	switch {
 	case err != nil || len(way.ids) == 0:
-		return "", err
+		return nil, err
 	case v.online && !way.moves():
-		return "the data of its OSDs cannot move: " + way.noRoom + "; first add a node with OSDs", nil
+		return reworded(way.noRoom, "the data of its OSDs cannot move: ", "; first add a node with OSDs"), nil
 	}
 	return way.refusal(v.ceph.data, way.moves()), nil
 }
@@ -47,9 +48,10 @@ func (d *departure) planOSDDrain(o *Op, v nodeView) ([]engine.Change, error) {
 	}
 	if !way.moves() {
 		d.remark("the data of Ceph has one copy less until you add OSDs")
-		return []engine.Change{remark("", "osds", "Ceph cannot make new copies of the data of "+osdNames(way.ids)+": "+way.noRoom)}, nil
+		text := "Ceph cannot make new copies of the data of " + osdNames(way.ids) + ": " + way.noRoom.String()
+		return []engine.Change{remark("", "osds", text)}, nil
 	}
-	if len(way.stillIn(v.ceph.data.Map)) == 0 {
+	if len(way.stillIn(v.ceph.data.OSDMap)) == 0 {
 		return []engine.Change{remark("", "osds", "the OSDs are out; they are removed when all their data has new copies")}, nil
 	}
 	return []engine.Change{{

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -43,19 +44,19 @@ func (r *NodeRemoval) planRules(o *Op, v nodeView) ([]engine.Change, error) {
 	return changes, err
 }
 
-func refusedIf(why string, changes []engine.Change) []engine.Change {
+func refusedIf(why operation.Reasons, changes []engine.Change) []engine.Change {
 	for i := range changes {
-		if why != "" {
-			changes[i] = forbidden(changes[i], why)
+		if len(why) > 0 {
+			changes[i] = refused(changes[i], why)
 		}
 	}
 	return changes
 }
 
 // weightsWithout returns the nodes of a rule without the node. A rule that only prefers it then prefers no node.
-func (r *NodeRemoval) weightsWithout(v nodeView, have pve.Weights, strict bool) (left pve.Weights, why string) {
+func (r *NodeRemoval) weightsWithout(v nodeView, have pve.Weights, strict bool) (left pve.Weights, why operation.Reasons) {
 	if _, names := have[r.Node]; !names {
-		return have, ""
+		return have, nil
 	}
 	left = maps.Clone(have)
 	members := slices.DeleteFunc(v.state.NodeNames(), func(n string) bool { return n == r.Node })
@@ -63,7 +64,7 @@ func (r *NodeRemoval) weightsWithout(v nodeView, have pve.Weights, strict bool) 
 	switch {
 	case len(left) > 0:
 	case strict:
-		why = r.Node + " is its only node; give it another node, or remove it"
+		why = operation.Because(onlyNodeOfRule, "%s is its only node; give it another node, or remove it", r.Node)
 	default:
 		for _, n := range members {
 			left[n] = 0
@@ -122,7 +123,7 @@ func (r *NodeRemoval) planDirectories(o *Op, v nodeView) ([]engine.Change, error
 			if _, err := r.checkEmpty(o); err != nil {
 				return err
 			}
-			return o.run(v.state.Reader, nodes.Change("rmdir", lock))
+			return o.run(v.state.Reader, nodes.RemoveClusterLock(lock))
 		}))
 	}
 	return changes, nil

@@ -2,15 +2,16 @@ package steps
 
 import (
 	"cmp"
-	"errors"
-	"fmt"
 	"maps"
 	"path"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -117,9 +118,9 @@ func (r *NodeRemoval) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	if why != "" {
+	if len(why) > 0 {
 		c.Text = "remove " + r.Node
-		return []engine.Change{forbidden(c, why)}, nil
+		return []engine.Change{refused(c, why)}, nil
 	}
 	if v.saved {
 		return []engine.Change{remark("", c.Path, "an earlier run has saved the configuration in "+v.Backup)}, nil
@@ -138,45 +139,46 @@ func (r *NodeRemoval) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 	return []engine.Change{c}, nil
 }
 
-// refusal returns why the node cannot be removed, or "".
-func (r *NodeRemoval) refusal(o *Op, v nodeView) (string, error) {
+// refusal returns why the node cannot be removed.
+func (r *NodeRemoval) refusal(o *Op, v nodeView) (operation.Reasons, error) {
 	if !v.online && !v.SwitchedOff {
-		if why, err := r.whyNotGone(o, v, true); err != nil || why != "" {
+		if why, err := r.whyNotGone(o, v, true); err != nil || len(why) > 0 {
 			return why, err
 		}
 	}
-	coming := 0
+	comingMonitors := 0
 	if v.online {
 		this, err := o.Program()
 		if err != nil {
-			return "", err
+			return nil, err
 		}
 		if host, _, _ := strings.Cut(this.Host, "."); host == r.Node {
-			return "this command runs on it, and would switch it off; run the command on another node", nil
+			return operation.Because(operation.OwnNode, "this command runs on it, and would switch it off; run the command on another node"), nil
 		}
-		if why := r.whyVoteIsNeeded(v); why != "" {
+		if why := r.whyVoteIsNeeded(v); len(why) > 0 {
 			return why, nil
 		}
-		successors, err := r.planSuccessors(o, v)
+		successors, _, err := o.successorNodes(v, "mon")
 		if err != nil {
-			return "", err
+			return nil, err
 		}
-		if slices.ContainsFunc(successors, func(c engine.Change) bool { return strings.HasPrefix(c.Path, "mon/") }) {
-			coming = 1
-		}
+		comingMonitors = min(len(successors), 1)
 	}
-	why, err := r.whyOSDsStay(o, v)
-	return cmp.Or(why, v.ceph.whyMonitorsStay(coming)), err
+	if why, err := r.whyOSDsStay(o, v); err != nil || len(why) > 0 {
+		return why, err
+	}
+	return v.ceph.whyMonitorsStay(comingMonitors), nil
 }
 
-// whyVoteIsNeeded returns why the cluster would lose its quorum when the node is switched off, or "".
-func (r *NodeRemoval) whyVoteIsNeeded(v nodeView) string {
+// whyVoteIsNeeded returns why the cluster would lose its quorum when the node is switched off.
+func (r *NodeRemoval) whyVoteIsNeeded(v nodeView) operation.Reasons {
 	votes := v.state.Votes
 	if left := votes.Present - votes.Of[r.Node]; left < votes.Majority {
-		return fmt.Sprintf("without it the cluster has %d of the %d votes for quorum; start the nodes that are offline, or add a quorum device",
+		return operation.Because(cluster.QuorumWouldBeLost,
+			"without it the cluster has %d of the %d votes for quorum; start the nodes that are offline, or add a quorum device",
 			left, votes.Majority)
 	}
-	return ""
+	return nil
 }
 
 // backupDir is also the default directory of `quorate backup`.
@@ -187,7 +189,7 @@ func (o *Op) saveConfiguration(node string, v nodeView) (string, error) {
 	member := v.state.Reader
 	dir := path.Join(backupDir, "before-removing-"+node+"-"+o.Clock.Now().UTC().Format("20060102T150405Z"))
 	archive, err := o.output(member, nodes.PackClusterFiles())
-	if err != nil && !exitedWith(err, 1) { // 1: a file has changed while tar read it
+	if err != nil && !nodes.ExitedWith(err, 1) { // 1: a file has changed while tar read it
 		return "", err
 	}
 	files := map[string]string{"etc-pve.tar.gz": archive}
@@ -230,8 +232,8 @@ func (r *NodeRemoval) powerOff(o *Op) error {
 	if err := r.stillUsed(v); err != nil {
 		return err
 	}
-	if why := r.whyVoteIsNeeded(v); why != "" && v.online {
-		return errors.New(why)
+	if why := r.whyVoteIsNeeded(v); len(why) > 0 && v.online {
+		return errorOf(why)
 	}
 	if !v.SwitchedOff {
 		// Without the key, its corosync does not start at the next boot. Its pager would send alerts about the old cluster.
@@ -250,7 +252,9 @@ func (r *NodeRemoval) powerOff(o *Op) error {
 		}
 	}
 	// The connection can end before the answer arrives. The wait shows whether the node is off.
-	if err := o.run(r.Node, nodes.Change("systemctl", "poweroff")); err != nil && !nodes.Unreachable(err) && !exitedWith(err, -1) && !v.SwitchedOff {
+	err = o.run(r.Node, nodes.Change("systemctl", "poweroff"))
+	disconnected := nodes.Unreachable(err) || nodes.ExitedWith(err, -1)
+	if err != nil && !disconnected && !v.SwitchedOff {
 		return err
 	}
 	return r.waitUntilOff(o)
@@ -298,7 +302,7 @@ func (r *NodeRemoval) planQDevice(o *Op, v nodeView) ([]engine.Change, error) {
 	case left%2 == 0:
 		return nil, nil
 	}
-	return r.planQDeviceRemoval(o, v, engine.Count(left, "node")+" need none")
+	return r.planQDeviceRemoval(o, v, human.Count(left, "node")+" need none")
 }
 
 func (r *NodeRemoval) planEnd(o *Op, v nodeView) ([]engine.Change, error) {

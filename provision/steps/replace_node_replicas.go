@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // The ZFS replicas of a guest whose node is dead. The state of a replication job is a file on that node, so only the snapshots on the
@@ -37,7 +38,7 @@ type replica struct {
 }
 
 func (r replica) String() string {
-	text := "the replica on " + r.node + " is from " + r.time.UTC().Format(time.DateTime) + " UTC"
+	text := "the replica on " + r.node + " is from " + human.UTC(r.time)
 	if len(r.newer) > 0 {
 		text += ", but an interrupted replication has left " + strings.Join(r.newer, ", ") + " newer"
 	}
@@ -165,10 +166,10 @@ func (o *Op) readReplica(node string, volumes []localVolume) (replica, error) {
 func (r guestReplicas) startAdvice(g pve.Guest) string {
 	best := r.found[0]
 	if len(best.missing) > 0 {
-		return g.SID() + " has no complete replica, and stays off on " + best.node + ": " + r.String() +
+		return g.String() + " has no complete replica, and stays off on " + best.node + ": " + r.String() +
 			". For the missing disks, restore a backup under another VMID: a restore over the guest deletes the disks that it has"
 	}
-	return "start " + g.SID() + " on " + best.node + " if its replica is recent enough: " + r.String()
+	return "start " + g.String() + " on " + best.node + " if its replica is recent enough: " + r.String()
 }
 
 // restoreAdvice is for a guest whose local disks are lost, and which has no replica.

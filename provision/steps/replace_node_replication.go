@@ -35,7 +35,7 @@ func (r *NodeRemoval) planJobsOfDeadNode(o *Op, v nodeView) ([]engine.Change, er
 		if g.Node != r.Node && job.Source != r.Node && job.Target != r.Node {
 			continue
 		}
-		c := r.jobRemoval(job)
+		c := r.jobRemoval(v, job)
 		c.Do = o.do(func(o *Op) error {
 			if _, err := r.checkGone(o); err != nil {
 				return err
@@ -78,7 +78,7 @@ func (r *NodeRemoval) planJobsOfLivingNode(o *Op, v nodeView) ([]engine.Change, 
 		if job.Target != r.Node && g.Node != r.Node && !turned {
 			continue
 		}
-		c := r.jobRemoval(job)
+		c := r.jobRemoval(v, job)
 		if g.Node == r.Node {
 			c.Note = "only if its guest migrates to " + job.Target + "; " + c.Note
 		}
@@ -88,8 +88,12 @@ func (r *NodeRemoval) planJobsOfLivingNode(o *Op, v nodeView) ([]engine.Change, 
 	return changes, nil
 }
 
-func (r *NodeRemoval) jobRemoval(job pve.ReplicationJob) engine.Change {
-	r.remark("create a new replication job for guest " + strconv.FormatInt(job.Guest.V, 10) +
+func (r *NodeRemoval) jobRemoval(v nodeView, job pve.ReplicationJob) engine.Change {
+	name := "guest " + strconv.FormatInt(job.Guest.V, 10) // a job can outlive its guest, and does not have its kind
+	if g, exists := v.state.Guest(int(job.Guest.V)); exists {
+		name = g.String()
+	}
+	r.remark("create a new replication job for " + name +
 		" if it needs one, but only when the guest works: a job overwrites the replica on its target")
 	return engine.Change{
 		Text: "remove the replication job " + job.ID, Path: "replication/" + job.ID, From: "there", To: "removed", Action: engine.Update,
@@ -134,7 +138,8 @@ func (r *NodeRemoval) remarkReplicas(o *Op) error {
 			return err
 		case len(replicas.found) == 0:
 		case replicas.found[0].node != g.Node:
-			r.remark("check the data of " + g.SID() + ": it has moved to " + g.Node + ", which does not have its best replica: " + replicas.String())
+			r.remark("check the data of " + g.String() + ": it has moved to " + g.Node +
+				", which does not have its best replica: " + replicas.String())
 		case g.Status != "running":
 			r.remark(replicas.startAdvice(g))
 		}

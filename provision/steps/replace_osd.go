@@ -10,7 +10,9 @@ import (
 	"sync"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/ceph/copies"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
@@ -36,12 +38,12 @@ type OSDReplacement struct {
 // An osdDecision is made once, so that a run does what its plan has shown.
 type osdDecision struct {
 	retirement
-	noRoom   string // why the data cannot move to the other OSDs, or ""
-	newFirst bool   // the new OSD is created first, and gets the data
+	noRoom   operation.Reasons // why the data cannot move to the other OSDs
+	newFirst bool              // the new OSD is created first, and gets the data
 }
 
 // moves returns whether all data gets a new copy before the old OSD is destroyed.
-func (d osdDecision) moves() bool { return d.noRoom == "" || d.newFirst }
+func (d osdDecision) moves() bool { return len(d.noRoom) == 0 || d.newFirst }
 
 // An osdView is the state of a replacement.
 type osdView struct {
@@ -53,8 +55,8 @@ type osdView struct {
 	disks nodeDisks
 	uses  diskUses
 
-	old         *copies.OSD // nil after its destruction
-	placeholder bool        // the ID is still that of the destroyed OSD
+	old         *ceph.OSD // nil after its destruction
+	placeholder bool      // the ID is still that of the destroyed OSD
 	target      newDisk
 }
 
@@ -116,7 +118,7 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	}
 	osd, _ := v.data.OSD(r.ID)
 	v.placeholder = osd.Destroyed()
-	if v.uses, err = o.readDiskUses(v.disks, v.data.Map); err != nil {
+	if v.uses, err = o.readDiskUses(v.disks, v.data.OSDMap); err != nil {
 		return v, err
 	}
 	if v.target, err = r.findNewDisk(o, v); err != nil {
@@ -156,7 +158,7 @@ func (r *OSDReplacement) readWithoutRecord(ceph cephShell, m pve.Members, v *osd
 		return err
 	}
 	// The new OSD usually has the ID of the old one. The same command must not destroy it too.
-	if disk, why := v.disks.named(r.Disk); why == "" && v.disks.stableName(disk) == v.Data.Name {
+	if disk, why := v.disks.named(r.Disk); len(why) == 0 && v.disks.stableName(disk) == v.Data.Name {
 		v.done = fmt.Sprintf("%s is on the disk %s already; to create it again on the same disk, first run the command without --disk", osdName(r.ID), r.Disk)
 	}
 	return nil
@@ -192,13 +194,14 @@ func (r *OSDReplacement) decide(ceph cephShell, v *osdView) (err error) {
 		if v.old != nil || v.placeholder { // else the ID can be that of the new OSD
 			leaving = []int{r.ID}
 		}
-		d := osdDecision{retirement: newRetirement(ceph.node, leaving, v.data.Map)}
+		d := osdDecision{retirement: newRetirement(ceph.node, leaving, v.data.OSDMap)}
 		if v.old != nil {
 			if d.noRoom, err = d.whyNoRoom(ceph.o, v.data); err != nil {
 				return err
 			}
 			// A disk for DBs seldom has room for one more.
-			d.newFirst = d.noRoom != "" && v.old.Up() && v.target.free() && v.DB == nil && v.WAL == nil || v.target.creating
+			canBeFirst := bool(v.old.Up) && v.target.free() && v.DB == nil && v.WAL == nil
+			d.newFirst = v.target.creating || (len(d.noRoom) > 0 && canBeFirst)
 		}
 		r.decision = &d
 	}
@@ -227,18 +230,19 @@ func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
 		changes = append(changes, remark(v.Node, name+"/new", "the new disk has "+osdName(v.target.osd.ID)+" already, so no OSD is created"))
 	}
 	c := engine.Change{Node: v.Node, Path: name + "/record", From: v.UUID, To: v.settings(), Action: engine.Create}
-	c.Text = "save the settings of " + name + " (" + v.settings() + ")"
+	c.Text = "save the settings of " + name
+	c = withDetails(c, v.settings())
 	c.Do = o.do(func(o *Op) error { return writeRecord(o, osdRecordName(r.ID), v.osdRecord) })
 	why := v.target.refusal
-	if why == "" && (v.old != nil || len(v.disks.volumesOf(v.UUID)) > 0) {
+	if len(why) == 0 && (v.old != nil || len(v.disks.volumesOf(v.UUID)) > 0) {
 		why = v.refusal(v.data, v.old != nil && v.moves())
 	}
-	if why == "" {
+	if len(why) == 0 {
 		why = r.whyNoDB(v)
 	}
-	if why != "" {
+	if len(why) > 0 {
 		c.Text = "replace " + name
-		return append(changes, forbidden(c, why)), nil
+		return append(changes, refused(c, why)), nil
 	}
 	if !v.saved {
 		changes = append(changes, c)
@@ -247,7 +251,7 @@ func (r *OSDReplacement) planRecord(o *Op, v osdView) ([]engine.Change, error) {
 }
 
 func (r *OSDReplacement) whereIs(v osdView) string {
-	if disk, why := v.disks.named(v.Data.Name); why == "" {
+	if disk, why := v.disks.named(v.Data.Name); len(why) == 0 {
 		return "; it is " + disk.Dev + " now"
 	}
 	return "; the node does not see it any more"
@@ -268,10 +272,10 @@ func (r *OSDReplacement) planDrain(o *Op, v osdView) ([]engine.Change, error) {
 	case v.old == nil:
 		return nil, nil
 	case !v.moves():
-		c := remark("", name+"/data", "the data cannot move first: "+v.noRoom)
+		c := remark("", name+"/data", "the data cannot move first: "+v.noRoom.String())
 		c.Note = "it has one copy less until the new OSD is filled"
 		return []engine.Change{c}, nil
-	case v.old.In == 0:
+	case !bool(v.old.In):
 		return []engine.Change{remark("", name+"/data", name+" is out; it is destroyed when all its data has new copies")}, nil
 	}
 	return []engine.Change{{
@@ -329,7 +333,8 @@ func (r *OSDReplacement) planErase(o *Op, v osdView) ([]engine.Change, error) {
 	slices.Sort(places)
 	return []engine.Change{{
 		Node: v.Node, Text: "erase the volumes of " + osdName(r.ID) + " (" + strings.Join(places, "; ") + ")", Path: osdName(r.ID) + "/volumes",
-		From: strings.Join(places, "; "), To: "erased", Action: engine.Update, Risk: engine.High,
+		Summary: "erase the volumes of " + osdName(r.ID),
+		From:    strings.Join(places, "; "), To: "erased", Action: engine.Update, Risk: engine.High,
 		Do: o.do(func(o *Op) error { return r.erase(o, v) }),
 	}}, nil
 }

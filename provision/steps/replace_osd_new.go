@@ -10,7 +10,9 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/ceph/copies"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
@@ -19,20 +21,20 @@ import (
 // A newDisk is the disk that the user has named for the new OSD.
 type newDisk struct {
 	pve.Disk
-	name     string      // see nodeDisks.stableName; "" if the user has named none
-	osd      *copies.OSD // that it has already
-	creating bool        // a task of an interrupted run creates the OSD
-	refusal  string      // why it cannot be used, and what to do
+	name     string            // see nodeDisks.stableName; "" if the user has named none
+	osd      *ceph.OSD         // that it has already
+	creating bool              // a task of an interrupted run creates the OSD
+	refusal  operation.Reasons // why it cannot be used, and what to do
 }
 
 // free returns whether an OSD can be created on the disk now.
-func (d newDisk) free() bool { return d.name != "" && d.refusal == "" && d.Empty() }
+func (d newDisk) free() bool { return d.name != "" && len(d.refusal) == 0 && d.Empty() }
 
 func (r *OSDReplacement) findNewDisk(o *Op, v osdView) (d newDisk, err error) {
 	if r.Disk == "" {
 		return d, nil
 	}
-	if d.Disk, d.refusal = v.disks.named(r.Disk); d.refusal != "" {
+	if d.Disk, d.refusal = v.disks.named(r.Disk); len(d.refusal) > 0 {
 		return d, nil
 	}
 	d.name = v.disks.stableName(d.Disk)
@@ -51,12 +53,13 @@ func (r *OSDReplacement) findNewDisk(o *Op, v osdView) (d newDisk, err error) {
 	uses := v.uses.of(d.Disk)
 	onlyOld := len(uses) == 1 && len(volumes) == 1 && volumes[0].UUID == v.UUID && v.Data.Partition == "" // it is empty when its turn comes
 	if !d.Empty() && !onlyOld && !d.creating {
-		d.refusal = fmt.Sprintf("the new disk (%s) is not empty: it has %s; name another disk of the node; %s",
+		d.refusal = operation.Because(diskNotEmpty, "the new disk (%s) is not empty: it has %s; name another disk of the node; %s",
 			diskText(d.Disk), cmp.Or(strings.Join(uses, ", "), string(d.Used)), v.disks.emptyDisks())
 		return d, nil
 	}
 	if d.Size.V < v.Data.Bytes-v.Data.Bytes/10 { // disks of the same nominal size differ by some percent
-		d.refusal = fmt.Sprintf("the new disk has %d GB, but the old OSD had %d GB; use a disk of about this size or a larger one",
+		d.refusal = operation.Because(diskTooSmall,
+			"the new disk has %d GB, but the old OSD had %d GB; use a disk of about this size or a larger one",
 			d.Size.V/1e9, v.Data.Bytes/1e9)
 		return d, nil
 	}
@@ -71,17 +74,18 @@ func (r *OSDReplacement) checkStillUsable(v osdView) error {
 	defer r.mu.Unlock()
 	why := v.target.refusal
 	switch {
-	case r.accepted == nil && why == "":
+	case r.accepted == nil && len(why) == 0:
 		r.accepted = &v.target.Disk
 		return nil
 	case r.accepted == nil:
 		return nil
-	case why == "" && serialOf(v.target.Disk) == serialOf(*r.accepted) && v.target.WWN == r.accepted.WWN:
+	case len(why) == 0 && serialOf(v.target.Disk) == serialOf(*r.accepted) && v.target.WWN == r.accepted.WWN:
 		return nil
-	case why == "":
-		why = r.Disk + " is another disk now (" + diskText(v.target.Disk) + ")"
+	case len(why) == 0:
+		why = operation.Because(diskChanged, "%s is another disk now (%s)", r.Disk, diskText(v.target.Disk))
 	}
-	return advise(errors.New("the new OSD cannot be created any more: "+why), v.Node, "check the disks of the node, and run the command again")
+	err := fmt.Errorf("the new OSD cannot be created any more: %s", why)
+	return advise(err, v.Node, "check the disks of the node, and run the command again")
 }
 
 // checkNewDisks reads the node again, and returns an error unless the new OSD runs or can be created. The data can move for hours
@@ -91,22 +95,19 @@ func (r *OSDReplacement) checkNewDisks(o *Op) error {
 	if err != nil {
 		return err
 	}
-	if osd := v.target.osd; osd != nil && !osd.Up() {
+	if osd := v.target.osd; osd != nil && !bool(osd.Up) {
 		return advise(errors.New(osdName(osd.ID)+" on the new disk is down"), v.Node, "check `journalctl -u %s` on this node", osdUnit(osd.ID))
 	}
-	if why := r.whyNoDB(v); why != "" {
-		return errors.New(why)
-	}
-	return nil
+	return errorOf(r.whyNoDB(v))
 }
 
 // createParams returns the request for the new OSD, with the names that the disks have now. why says why there is none.
-func (r *OSDReplacement) createParams(record osdRecord, disks nodeDisks, data pve.Disk) (p pve.Params, why string) {
+func (r *OSDReplacement) createParams(record osdRecord, disks nodeDisks, data pve.Disk) (p pve.Params, why operation.Reasons) {
 	p = pve.Params{"dev": data.Dev}
 	addOptional(p, "crush-device-class", record.Class)
 	addOptional(p, "encrypted", record.Encrypted)
 	if record.DB == nil && r.DBDisk != "" {
-		return nil, "the old OSD had no disk for its DB; leave out --db-disk"
+		return nil, operation.Because(osdHadNoDB, "the old OSD had no disk for its DB; leave out --db-disk")
 	}
 	var used []string
 	for _, part := range []struct {
@@ -119,11 +120,12 @@ func (r *OSDReplacement) createParams(record osdRecord, disks nodeDisks, data pv
 		}
 		name, partition := r.placeOf(part.device, record)
 		disk, why := disks.named(name)
-		if why != "" {
-			return nil, fmt.Sprintf("the disk for the DB or WAL (%s) is not there; name a disk for the DB with --db-disk: %s", part.device, why)
+		if len(why) > 0 {
+			return nil, operation.Because(dbDiskMissing,
+				"the disk for the DB or WAL (%s) is not there; name a disk for the DB with --db-disk: %s", part.device, why)
 		}
 		if disk.Dev == data.Dev {
-			return nil, "the new disk is also the disk for the DB or WAL; name another"
+			return nil, operation.Because(dbDiskIsDataDisk, "the new disk is also the disk for the DB or WAL; name another")
 		}
 		if slices.Contains(used, disk.Dev+partition) {
 			continue // Proxmox VE refuses one device for both, and Ceph then keeps the WAL in the DB
@@ -132,7 +134,7 @@ func (r *OSDReplacement) createParams(record osdRecord, disks nodeDisks, data pv
 		p[part.param] = disk.Dev + partition
 		p[part.param+"_size"] = max(math.Floor(float64(part.device.Bytes)/(1<<30)*100)/100, part.minGiB)
 	}
-	return p, ""
+	return p, nil
 }
 
 func (r *OSDReplacement) planNewFirst(o *Op, v osdView) ([]engine.Change, error) {
@@ -140,12 +142,12 @@ func (r *OSDReplacement) planNewFirst(o *Op, v osdView) ([]engine.Change, error)
 		return nil, nil
 	}
 	c := r.newOSD(o, v)
-	c.Note = "first, because " + cmp.Or(v.noRoom, "an earlier run has begun it") + "; it gets another ID"
+	c.Note = "first, because " + cmp.Or(v.noRoom.String(), "an earlier run has begun it") + "; it gets another ID"
 	return []engine.Change{c}, nil
 }
 
 func (r *OSDReplacement) planCreate(o *Op, v osdView) ([]engine.Change, error) {
-	if v.done != "" || v.target.refusal != "" || r.Disk == "" {
+	if v.done != "" || len(v.target.refusal) > 0 || r.Disk == "" {
 		return nil, nil
 	}
 	var changes []engine.Change
@@ -168,7 +170,7 @@ func (r *OSDReplacement) freeID(o *Op, v osdView) error {
 	if err := o.run(v.Node, nodes.Change("systemctl", "disable", osdUnit(r.ID))); err != nil {
 		return err
 	}
-	if err := o.run(v.Node, nodes.Change("systemctl", "reset-failed", osdUnit(r.ID))); err != nil && !strings.Contains(stderrOf(err), "not loaded") {
+	if err := o.run(v.Node, nodes.Change("systemctl", "reset-failed", osdUnit(r.ID))); err != nil && !strings.Contains(nodes.Stderr(err), "not loaded") {
 		return err
 	}
 	m, err := ceph.osdMap()
@@ -182,10 +184,10 @@ func (r *OSDReplacement) freeID(o *Op, v osdView) error {
 }
 
 func (r *OSDReplacement) newOSD(o *Op, v osdView) engine.Change {
-	return engine.Change{
-		Node: v.Node, Text: "create an OSD on the new disk (" + diskText(v.target.Disk) + "; " + v.settings() + ")", Path: "osd/" + v.target.name,
+	return withDetails(engine.Change{
+		Node: v.Node, Text: "create an OSD on the new disk", Path: "osd/" + v.target.name,
 		To: v.settings(), Action: engine.Create, Risk: engine.Medium, Do: o.do(func(o *Op) error { return r.create(o, v) }),
-	}
+	}, diskText(v.target.Disk)+"; "+v.settings())
 }
 
 // create finds the disks again by their serial numbers. Proxmox VE refuses a disk that is not empty.
@@ -195,12 +197,12 @@ func (r *OSDReplacement) create(o *Op, v osdView) error {
 		return err
 	}
 	disk, why := disks.named(v.target.name)
-	if why != "" {
-		return errors.New(why)
+	if len(why) > 0 {
+		return errorOf(why)
 	}
 	p, why := r.createParams(v.osdRecord, disks, disk)
-	if why != "" {
-		return errors.New(why)
+	if len(why) > 0 {
+		return errorOf(why)
 	}
 	if err := o.start(v.Node, "POST", "/nodes/"+v.Node+"/ceph/osd", p); err != nil {
 		return err
@@ -210,7 +212,7 @@ func (r *OSDReplacement) create(o *Op, v osdView) error {
 }
 
 // waitForNewOSD returns the OSD on the new disk, when it is up and in.
-func (r *OSDReplacement) waitForNewOSD(o *Op, v osdView) (osd copies.OSD, err error) {
+func (r *OSDReplacement) waitForNewOSD(o *Op, v osdView) (osd ceph.OSD, err error) {
 	disks, err := o.readDisks(v.Node)
 	if err != nil {
 		return osd, err
@@ -226,7 +228,7 @@ func (r *OSDReplacement) waitForNewOSD(o *Op, v osdView) (osd copies.OSD, err er
 		}
 		m, err := cephShell{o, v.cephNode}.osdMap()
 		osd, _ = m.WithUUID(volumes[0].UUID)
-		return osd.Up() && osd.In == 1, osdName(volumes[0].OSD) + " is down or out", err
+		return osd.Serves(), osdName(volumes[0].OSD) + " is down or out", err
 	})
 	return osd, advise(err, v.Node, "check `journalctl -u %s` on this node", osdUnit(volumes[0].OSD))
 }
@@ -240,7 +242,7 @@ func (r *OSDReplacement) replacedByHand(v osdView) bool {
 func (r *OSDReplacement) planFill(o *Op, v osdView) ([]engine.Change, error) {
 	c := engine.Change{Path: osdName(r.ID) + "/record", From: "open", To: "finished", Action: engine.Update}
 	switch {
-	case v.done != "" || v.target.refusal != "":
+	case v.done != "" || len(v.target.refusal) > 0:
 		return nil, nil
 	case r.replacedByHand(v):
 		c.Text = "remove the record of an earlier replacement, because another OSD is " + osdName(r.ID) + " now"
@@ -262,7 +264,7 @@ func (r *OSDReplacement) finish(o *Op, v osdView) error {
 	}
 	v.others = append(slices.Clone(v.others), osd.ID)
 	filled := func(data copies.Cluster) (bool, error) {
-		if len(missingOSDs(data.Map)) > 0 { // the placement groups cannot become clean
+		if len(missingOSDs(data.OSDMap)) > 0 { // the placement groups cannot become clean
 			return data.Serves(osd.ID) && data.Progress().Moving == 0, nil
 		}
 		return data.Progress().Unclean == 0, nil
@@ -274,10 +276,10 @@ func (r *OSDReplacement) finish(o *Op, v osdView) error {
 }
 
 // missingOSDs returns the OSDs that should have data, and are down.
-func missingOSDs(m copies.Map) []int {
+func missingOSDs(m ceph.OSDMap) []int {
 	var ids []int
 	for _, osd := range m.OSDs {
-		if osd.In == 1 && !osd.Up() {
+		if osd.In && !osd.Up {
 			ids = append(ids, osd.ID)
 		}
 	}
@@ -297,7 +299,7 @@ func (r *OSDReplacement) Next() []string {
 	}
 	var next []string
 	old, gone := v.disks.named(v.Data.Name)
-	if r.Disk == "" || gone == "" && old.Dev != v.target.Dev {
+	if r.Disk == "" || (len(gone) == 0 && old.Dev != v.target.Dev) {
 		next = append(next, cmp.Or(v.keepOldDisk(), "pull the old disk of "+v.Node+" ("+v.Data.String()+")"))
 	}
 	if r.Disk == "" {
@@ -305,7 +307,7 @@ func (r *OSDReplacement) Next() []string {
 	} else if edit := fileEditForDisk(r.file, v); edit != "" {
 		next = append(next, edit)
 	}
-	if down := slices.DeleteFunc(missingOSDs(v.data.Map), func(id int) bool { return id == r.ID }); len(down) > 0 {
+	if down := slices.DeleteFunc(missingOSDs(v.data.OSDMap), func(id int) bool { return id == r.ID }); len(down) > 0 {
 		next = append(next, osdNames(down)+" is still down, so some data has too few copies: repair or replace that too")
 	}
 	return next
@@ -321,7 +323,7 @@ func fileEditForDisk(file *spec.Cluster, v osdView) string {
 		return ""
 	}
 	old := pve.Disk{Dev: v.Data.Dev, Serial: pve.Text(v.Data.Serial)}
-	if disk, why := v.disks.named(v.Data.Name); why == "" {
+	if disk, why := v.disks.named(v.Data.Name); len(why) == 0 {
 		old = disk
 	}
 	entry := diskEntry(v.target.Disk)

@@ -7,9 +7,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/source/ceph/copies"
+	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/ceph/crush"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // An osdRecord is what the new OSD gets from the old one. Ceph forgets it when the old one is destroyed.
@@ -48,10 +50,10 @@ func (r osdRecord) settings() string {
 		parts[1] = "encrypted"
 	}
 	if r.DB != nil {
-		parts = append(parts, "DB of "+pve.Size(r.DB.Bytes))
+		parts = append(parts, "DB of "+human.Size(r.DB.Bytes))
 	}
 	if r.WAL != nil {
-		parts = append(parts, "WAL of "+pve.Size(r.WAL.Bytes))
+		parts = append(parts, "WAL of "+human.Size(r.WAL.Bytes))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -73,7 +75,7 @@ type osdMetadata struct {
 
 func (c cephShell) osdMetadata(id int) (osdMetadata, error) {
 	meta, err := askCeph[osdMetadata](c, "osd", "metadata", strconv.Itoa(id))
-	if exitedWith(err, cephNotFound) || err == nil && meta.Host == "" {
+	if nodes.ExitedWith(err, cephNotFound) || err == nil && meta.Host == "" {
 		return meta, fmt.Errorf("%s has not reported its node and its disk to Ceph; if no task is creating it and `ceph osd safe-to-destroy %d` agrees, "+
 			"remove it with `ceph osd purge %[2]d`", osdName(id), id)
 	}
@@ -82,7 +84,7 @@ func (c cephShell) osdMetadata(id int) (osdMetadata, error) {
 }
 
 // describeOSD makes the record of an OSD that exists. Its disk can be gone.
-func (c cephShell) describeOSD(osd copies.OSD, meta osdMetadata, disks nodeDisks) (osdRecord, error) {
+func (c cephShell) describeOSD(osd ceph.OSD, meta osdMetadata, disks nodeDisks) (osdRecord, error) {
 	r := osdRecord{UUID: osd.UUID, Node: meta.Host}
 	layout, err := c.layout()
 	if err != nil {
@@ -92,7 +94,7 @@ func (c cephShell) describeOSD(osd copies.OSD, meta osdMetadata, disks nodeDisks
 		r.Class = layout.OSDs[i].Class
 	}
 	// The monitors keep the key of an encrypted OSD under this name.
-	if r.Encrypted, err = c.agrees([]string{"config-key", "exists", "dm-crypt/osd/" + osd.UUID + "/luks"}, cephNotFound); err != nil {
+	if r.Encrypted, err = c.exitsZero([]string{"config-key", "exists", "dm-crypt/osd/" + osd.UUID + "/luks"}, cephNotFound); err != nil {
 		return r, err
 	}
 	r.Data = meta.device(disks, osd.UUID, "block", meta.Devices, meta.Bytes.V)

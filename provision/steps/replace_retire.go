@@ -10,9 +10,11 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/ceph/copies"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/wait"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // A retirement takes OSDs out of service without the loss of data. `osd replace` and `node remove` share it.
@@ -32,52 +34,53 @@ const (
 	settleLimit = 5 * time.Minute     // peering, and the recovery of the last writes
 )
 
-func newRetirement(cephNode string, ids []int, m copies.Map) retirement {
+func newRetirement(cephNode string, ids []int, m ceph.OSDMap) retirement {
 	others := slices.DeleteFunc(m.Up(), func(id int) bool { return slices.Contains(ids, id) })
 	return retirement{cephNode: cephNode, ids: ids, others: others}
 }
 
-// whyNoRoom returns why the data of the OSDs cannot move to other OSDs, or "" if it can.
-func (r retirement) whyNoRoom(o *Op, data copies.Cluster) (string, error) {
+// whyNoRoom returns why the data of the OSDs cannot move to other OSDs.
+func (r retirement) whyNoRoom(o *Op, data copies.Cluster) (operation.Reasons, error) {
 	layout, err := cephShell{o, r.cephNode}.layout()
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	if pools := copies.Homeless(layout, r.ids); len(pools) > 0 {
-		return "the rule of pool " + strings.Join(pools, ", ") + " has no other place for a copy", nil
+		return operation.Because(noPlaceForCopies, "the rule of pool %s has no other place for a copy", strings.Join(pools, ", ")), nil
 	}
 	if full := data.Progress().TooFull; full > 0 {
-		return engine.Count(full, "placement group") + " cannot move because an OSD is too full", nil
+		return operation.Because(osdsTooFull, "%s cannot move because an OSD is too full", human.Count(full, "placement group")), nil
 	}
-	if len(r.stillIn(data.Map)) == 0 {
-		return "", nil // the data moves already, and Ceph reports no lack of room
+	if len(r.stillIn(data.OSDMap)) == 0 {
+		return nil, nil // the data moves already, and Ceph reports no lack of room
 	}
 	if fill := cluster.FillWithout(layout, r.ids); fill > layout.BackfillFull-roomMargin {
-		return fmt.Sprintf("other OSDs would be %.0f %% full", 100*fill), nil
+		return operation.Because(osdsWouldBeFull, "other OSDs would be %.0f %% full", 100*fill), nil
 	}
-	return "", nil
+	return nil, nil
 }
 
-func (r retirement) stillIn(m copies.Map) []int {
+func (r retirement) stillIn(m ceph.OSDMap) []int {
 	return slices.DeleteFunc(slices.Clone(r.ids), func(id int) bool {
 		osd, exists := m.OSD(id)
-		return !exists || osd.In == 0
+		return !exists || !bool(osd.In)
 	})
 }
 
-// refusal returns why the OSDs must stay, and what to do; or "". With moves, their data gets new copies first.
-func (r retirement) refusal(data copies.Cluster, moves bool) string {
+// refusal returns why the OSDs must stay, and what to do. With moves, their data gets new copies first.
+func (r retirement) refusal(data copies.Cluster, moves bool) operation.Reasons {
 	if flags := data.Hindrances(); len(flags) > 0 {
-		return "Ceph has the flag " + strings.Join(flags, ", ") + "; remove it with `ceph osd unset " + flags[0] + "`"
+		return operation.Because(cluster.HarmfulOSDFlag, "Ceph has the flag %s; remove it with `ceph osd unset %s`",
+			strings.Join(flags, ", "), flags[0])
 	}
 	v := data.Without(r.ids, data.Up())
 	switch {
 	case v.Damaged != "":
-		return v.Damaged + "; repair that first, see `ceph health detail`"
+		return operation.Because(dataDamaged, "%s; repair that first, see `ceph health detail`", v.Damaged)
 	case v.Lacking != "" && !moves:
-		return v.Lacking + "; " + lackAdvice
+		return operation.Because(tooFewCopies, "%s; %s", v.Lacking, lackAdvice)
 	}
-	return ""
+	return nil
 }
 
 const lackAdvice = "start the OSDs that are down and still work (`ceph osd tree down`), or add an OSD, and wait for the recovery"
@@ -155,8 +158,8 @@ func (r retirement) checkCopies(o *Op) error {
 		if err := r.secondFault(data.Up()); err != nil {
 			return false, "", err
 		}
-		if why := r.refusal(data, false); why != "" {
-			return false, "", errors.New(why)
+		if why := r.refusal(data, false); len(why) > 0 {
+			return false, "", errorOf(why)
 		}
 		if why := data.Without(r.ids, data.Up()).Reason(); why != "" {
 			return false, why, nil

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/provision/engine"
 )
@@ -112,7 +112,7 @@ type trustFile struct{ node, path string }
 // changes that also replace the login.
 func (o *Op) outdatedTrust(s secure.Secrets) ([]trustFile, error) {
 	return onNodes(o, o.names(), func(o *Op, node string) (files []trustFile, err error) {
-		for _, path := range []string{secure.CAFile, pager.CAFile} {
+		for _, path := range []string{secure.CAFile, install.CAFile} {
 			text, err := o.readFile(node, path)
 			if err != nil {
 				return nil, err

@@ -1,7 +1,6 @@
 package steps
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
@@ -24,7 +23,7 @@ func (o *Op) cephKeyring() (string, error) {
 // cephKeyringAt is cephKeyring from a node that has Ceph.
 func (o *Op) cephKeyringAt(node string) (string, error) {
 	keyring, err := o.output(node, nodes.ShowCephClient(o.want().Monitoring.Cephx.Name))
-	if exitedWith(err, 2) { // the user does not exist
+	if nodes.ExitedWith(err, 2) { // the user does not exist
 		return "", nil
 	}
 	o.Redact.Add(keyOf(keyring))
@@ -34,15 +33,15 @@ func (o *Op) cephKeyringAt(node string) (string, error) {
 func (e *Env) planCephUser() engine.Change {
 	name := e.want().Monitoring.Cephx.Name
 	caps := strings.Join(cephCaps, " ")
-	return engine.Change{
-		Text: fmt.Sprintf("create the Ceph user %s (%s)", name, caps), Path: "cephx/" + name, To: caps, Action: engine.Create,
+	return withDetails(engine.Change{
+		Text: "create the Ceph user " + name, Path: "cephx/" + name, To: caps, Action: engine.Create,
 		Do: e.do(func(o *Op) error {
 			if _, err := o.createCephUser(); err != nil {
 				return err
 			}
 			return o.rotateOldKey() // an updated cluster still creates keys of the old type
 		}),
-	}
+	}, caps)
 }
 
 // createCephUser returns the keyring of the exporter's Ceph user. It creates the user if it does not exist.

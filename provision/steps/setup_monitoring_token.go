@@ -232,7 +232,7 @@ func (o *Op) knownToken() (string, error) {
 		switch err := o.run(m.Node, nodes.HasToken(o.tokenID(), secretOf(text))); {
 		case err == nil:
 			return text, nil
-		case !exitedWith(err, 1) && !nodes.MissingInCluster(err):
+		case !nodes.ExitedWith(err, 1) && !nodes.MissingInCluster(err):
 			return "", err
 		}
 	}

@@ -8,6 +8,8 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -29,7 +31,7 @@ func installPager(e *Env) engine.Step {
 func (o *Op) pagerServicesDown() ([]string, error) {
 	return onNodes(o, o.want().Monitoring.Pager.Nodes, func(o *Op, node string) ([]string, error) {
 		var problems []string
-		for _, unit := range pager.Units() {
+		for _, unit := range install.Units() {
 			active, err := o.isActive(node, unit)
 			if err != nil {
 				return nil, err
@@ -53,7 +55,7 @@ func (o *Op) planPager() ([]engine.Change, error) {
 	}
 	changes := append(o.pagerNotes(c), settings...)
 	ofNodes, err := onNodes(o, o.want().Monitoring.Pager.Nodes, func(o *Op, node string) ([]engine.Change, error) {
-		i := slices.IndexFunc(c.Pagers, func(n pager.Node) bool { return n.Name == node })
+		i := slices.IndexFunc(c.Pagers, func(n install.Node) bool { return n.Name == node })
 		if i < 0 {
 			return nil, nil
 		}
@@ -64,7 +66,7 @@ func (o *Op) planPager() ([]engine.Change, error) {
 		check := func(o *Op) error { return o.checkPagerFiles(node, c, files) }
 		if c.Alerts.HasOwnRules() {
 			// In the plan, so that the exporters get no new certificate that the pagers then lack. A new pager has no promtool yet.
-			if err := o.checkOwnRules(node, files); err != nil && !exitedWith(err, noSuchCommand) {
+			if err := o.checkOwnRules(node, files); err != nil && !nodes.ExitedWith(err, noSuchCommand) {
 				return nil, err
 			}
 		}
@@ -84,9 +86,9 @@ func (o *Op) planPager() ([]engine.Change, error) {
 }
 
 // pagerNotes returns what the user must know about addresses that get no messages, and about pagers that stay as they are.
-func (o *Op) pagerNotes(c pager.Config) []engine.Change {
+func (o *Op) pagerNotes(c install.Config) []engine.Change {
 	var notes []engine.Change
-	if !slices.ContainsFunc(c.Notify, func(a pager.Address) bool { return !a.IsHeartbeat() }) {
+	if !slices.ContainsFunc(c.Notify, func(a relay.Address) bool { return !a.IsHeartbeat() }) {
 		notes = append(notes, engine.Change{
 			Path: "notify", Action: engine.Noop,
 			Text: "no address for alerts is given, so no messages are sent", Note: "add addresses, see docs/pager.md",
@@ -118,23 +120,23 @@ func (o *Op) pagerNotes(c pager.Config) []engine.Change {
 }
 
 // planPagerOn plans the packages, files and services of one node. check runs right before the files are written.
-func (o *Op) planPagerOn(node string, files []pager.File, check func(*Op) error) ([]engine.Change, error) {
+func (o *Op) planPagerOn(node string, files []install.File, check func(*Op) error) ([]engine.Change, error) {
 	changes, err := o.planPagerPackages(node)
 	if err != nil {
 		return nil, err
 	}
-	units := pager.Units()
-	grafana, err := o.existing(node, pager.GrafanaConfig)
+	units := install.Units()
+	grafana, err := o.existing(node, install.GrafanaConfig)
 	if err != nil {
 		return nil, err
 	}
 	if len(grafana) > 0 {
-		more, err := pager.Grafana()
+		more, err := install.Grafana()
 		if err != nil {
 			return nil, err
 		}
 		files = append(files, more...)
-		units = append(units, pager.GrafanaUnit)
+		units = append(units, install.GrafanaUnit)
 	}
 	written, restart, err := o.planPagerFiles(node, files, check)
 	if err != nil {
@@ -146,7 +148,7 @@ func (o *Op) planPagerOn(node string, files []pager.File, check func(*Op) error)
 		if err != nil {
 			return nil, err
 		}
-		if !active && unit != pager.GrafanaUnit || restart[unit] {
+		if !active && unit != install.GrafanaUnit || restart[unit] {
 			changes = append(changes, engine.Change{
 				Node: node, Text: "start " + unit, Path: "service/" + unit, To: "running", Action: engine.Create,
 				Do: o.do(func(o *Op) error { return o.run(node, nodes.StartService(unit)...) }),
@@ -158,7 +160,7 @@ func (o *Op) planPagerOn(node string, files []pager.File, check func(*Op) error)
 
 func (o *Op) planPagerPackages(node string) ([]engine.Change, error) {
 	var missing []string
-	for _, name := range pager.Packages() {
+	for _, name := range install.Packages() {
 		installed, err := o.hasPackage(node, name)
 		if err != nil {
 			return nil, err
@@ -181,12 +183,12 @@ func (o *Op) planPagerPackages(node string) ([]engine.Change, error) {
 }
 
 // planPagerFiles plans one change for all files that differ. restart has the units that read these files.
-func (o *Op) planPagerFiles(node string, files []pager.File, check func(*Op) error) (changes []engine.Change, restart map[string]bool, err error) {
+func (o *Op) planPagerFiles(node string, files []install.File, check func(*Op) error) (changes []engine.Change, restart map[string]bool, err error) {
 	var paths []string
 	for _, f := range files {
 		paths = append(paths, f.Path)
 	}
-	unwanted := slices.DeleteFunc(pager.OptionalFiles(), func(path string) bool { return slices.Contains(paths, path) })
+	unwanted := slices.DeleteFunc(install.OptionalFiles(), func(path string) bool { return slices.Contains(paths, path) })
 	sums, err := o.sums(node, slices.Concat(paths, unwanted)...)
 	if err != nil {
 		return nil, nil, err
@@ -209,7 +211,7 @@ func (o *Op) planPagerFiles(node string, files []pager.File, check func(*Op) err
 	}
 	// An interrupted run leaves these services stopped, and the next run starts them with all new files.
 	var stops []nodes.Command
-	for _, unit := range pager.Units() {
+	for _, unit := range install.Units() {
 		if _, installed := sums[unitFile(unit)]; installed && restart[unit] {
 			stops = append(stops, nodes.Change("systemctl", "stop", unit))
 		}

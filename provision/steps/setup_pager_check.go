@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/secure"
 )
@@ -16,7 +16,7 @@ import (
 const noSuchCommand = 127
 
 // checkPagerFiles refuses files with which the pager of a node would not work.
-func (o *Op) checkPagerFiles(node string, c pager.Config, files []pager.File) error {
+func (o *Op) checkPagerFiles(node string, c install.Config, files []install.File) error {
 	if c.CA == notMadeYet {
 		err := errors.New("the exporters require a login, but " + secure.SecretsFile + " is missing")
 		return advise(err, node, "run `quorate setup`, which makes new secrets; the pager of this node was not changed")
@@ -25,23 +25,23 @@ func (o *Op) checkPagerFiles(node string, c pager.Config, files []pager.File) er
 		return nil
 	}
 	err := o.checkOwnRules(node, files)
-	if exitedWith(err, noSuchCommand) {
+	if nodes.ExitedWith(err, noSuchCommand) {
 		return advise(err, node, "install promtool with `apt install promtool`; the pager of this node was not changed")
 	}
 	return err
 }
 
 // checkOwnRules lets promtool of a node check the user's rules. With a wrong one, Prometheus would not start.
-func (o *Op) checkOwnRules(node string, files []pager.File) error {
+func (o *Op) checkOwnRules(node string, files []install.File) error {
 	for _, f := range files {
-		if f.Path != pager.OwnRulesFile {
+		if f.Path != install.OwnRulesFile {
 			continue
 		}
 		check := nodes.Query("promtool", "check", "rules", "/dev/stdin")
 		check.Stdin = f.Data
 		err := o.run(node, check)
-		if commandFailed(err) && !exitedWith(err, noSuchCommand) {
-			reason := strings.Fields(withoutPosition.ReplaceAllString(stderrOf(err), ""))
+		if commandFailed(err) && !nodes.ExitedWith(err, noSuchCommand) {
+			reason := strings.Fields(withoutPosition.ReplaceAllString(nodes.Stderr(err), ""))
 			return fmt.Errorf("correct the rule in %s: %s", alertconfig.Path, strings.Join(reason, " "))
 		}
 		return err

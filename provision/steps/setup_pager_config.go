@@ -10,6 +10,8 @@ import (
 
 	"github.com/quorate/quorate/internal/exporter/webconfig"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/packaging"
 	"github.com/quorate/quorate/provision/spec"
@@ -19,9 +21,9 @@ import (
 const notMadeYet = "not made yet"
 
 // pagerConfig returns the configuration of the pager, from the file and from what is installed on the nodes.
-func (o *Op) pagerConfig() (c pager.Config, err error) {
+func (o *Op) pagerConfig() (c install.Config, err error) {
 	m := o.want().Monitoring
-	c = pager.Config{Cluster: o.name(), Exporter: cmp.Or(m.Exporter.Port, servePort)}
+	c = install.Config{Cluster: o.name(), Exporter: cmp.Or(m.Exporter.Port, servePort)}
 	if c.Program, err = o.installedProgram(); err != nil {
 		return c, err
 	}
@@ -49,7 +51,7 @@ func (o *Op) pagerConfig() (c pager.Config, err error) {
 		if !n.Management.IsValid() {
 			return c, advise(errors.New("its address is unknown"), n.Name, "start the node, or write its name and address into /etc/hosts")
 		}
-		node := pager.Node{Name: n.Name, Addr: n.Management}
+		node := install.Node{Name: n.Name, Addr: n.Management}
 		login, err := o.exporterAccess(&node)
 		if err != nil {
 			return c, err
@@ -113,7 +115,7 @@ var (
 )
 
 // exporterAccess adds to n how its exporter is reached, and returns whether the exporter requires a login.
-func (o *Op) exporterAccess(n *pager.Node) (login bool, err error) {
+func (o *Op) exporterAccess(n *install.Node) (login bool, err error) {
 	flags, err := o.readFile(n.Name, packaging.FlagsFile)
 	if err != nil {
 		return false, err
@@ -139,24 +141,24 @@ func (o *Op) exporterAccess(n *pager.Node) (login bool, err error) {
 
 // pagerAddresses returns the addresses of the file. Without an address for messages, the installed ones stay, and a heartbeat
 // of the file replaces only the installed heartbeat.
-func (o *Op) pagerAddresses() ([]pager.Address, error) {
+func (o *Op) pagerAddresses() ([]relay.Address, error) {
 	p := o.want().Monitoring.Pager
-	own, err := pager.Addresses(p.Notify, p.Heartbeat, o.Files.Read)
+	own, err := relay.Addresses(p.Notify, p.Heartbeat, o.Files.Read)
 	if err != nil {
 		return nil, fmt.Errorf("addresses for alerts: %w", err)
 	}
-	if slices.ContainsFunc(own, func(a pager.Address) bool { return !a.IsHeartbeat() }) {
+	if slices.ContainsFunc(own, func(a relay.Address) bool { return !a.IsHeartbeat() }) {
 		return own, nil
 	}
-	var kept []pager.Address
+	var kept []relay.Address
 	var from string // the node of kept
 	for _, n := range p.Nodes {
 		text, err := o.readFile(n, pager.NotifyFile)
 		if err != nil {
 			return nil, err
 		}
-		var installed []pager.Address
-		for _, a := range pager.ParseInstalled(text) {
+		var installed []relay.Address
+		for _, a := range relay.ParseInstalled(text) {
 			if !a.IsHeartbeat() || len(own) == 0 {
 				installed = append(installed, a.Upgraded())
 			}
@@ -166,7 +168,7 @@ func (o *Op) pagerAddresses() ([]pager.Address, error) {
 		case kept == nil:
 			kept = installed
 			from = n
-		case !slices.EqualFunc(kept, installed, pager.Address.Same): // either list can be the newer one
+		case !slices.EqualFunc(kept, installed, relay.Address.Same): // either list can be the newer one
 			err := fmt.Errorf("the pagers on %s and %s have different addresses in %s", from, n, pager.NotifyFile)
 			return nil, advise(err, n, "run `quorate pager install` with --notify for each address that you want to keep")
 		}

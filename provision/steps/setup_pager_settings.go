@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/engine"
 )
 
 // readPagerInputs reads what the cluster knows for its pagers: its size, the settings, and the user's changes of the alerts.
-func (o *Op) readPagerInputs(c *pager.Config) (err error) {
+func (o *Op) readPagerInputs(c *install.Config) (err error) {
 	if c.Members, err = o.cluster(); err != nil {
 		return err
 	}
@@ -32,13 +33,13 @@ func (o *Op) readPagerInputs(c *pager.Config) (err error) {
 	if err != nil {
 		return err
 	}
-	if c.Settings, err = stored.With(pager.SettingFlags(o.Pager), o.Files.Read); err != nil {
+	if c.Settings, err = stored.With(install.SettingFlags(o.Pager), o.Files.Read); err != nil {
 		return err
 	}
 	for _, secret := range append(stored.Secrets(), c.Settings.Secrets()...) {
 		o.Redact.Add(secret)
 	}
-	text, err := o.sharedFile(c.Members.Node, alertconfig.Path)
+	text, err := o.readFile(c.Members.Node, alertconfig.Path)
 	if err != nil {
 		return err
 	}
@@ -46,28 +47,28 @@ func (o *Op) readPagerInputs(c *pager.Config) (err error) {
 	return err
 }
 
-func (o *Op) storedPagerSettings() (pager.Settings, error) {
-	text, err := o.readClusterFile(pager.SettingsFile)
+func (o *Op) storedPagerSettings() (install.Settings, error) {
+	text, err := o.readClusterFile(install.SettingsFile)
 	if err != nil {
-		return pager.Settings{}, err
+		return install.Settings{}, err
 	}
-	return pager.ParseSettings(text)
+	return install.ParseSettings(text)
 }
 
 // planPagerSettings stores the settings before a pager gets them, so that the run after an interrupted one needs no flags.
-func (o *Op) planPagerSettings(want pager.Settings) ([]engine.Change, error) {
+func (o *Op) planPagerSettings(want install.Settings) ([]engine.Change, error) {
 	stored, err := o.storedPagerSettings()
 	if err != nil || stored == want {
 		return nil, err
 	}
 	return []engine.Change{{
-		Text: "save the settings of the pager in " + pager.SettingsFile, Path: "files" + pager.SettingsFile, To: "the flags", Action: engine.Create,
-		Do: o.do(func(o *Op) error { return o.writeClusterFile(pager.SettingsFile, want.Text()) }),
+		Text: "save the settings of the pager in " + install.SettingsFile, Path: "files" + install.SettingsFile, To: "the flags", Action: engine.Create,
+		Do: o.do(func(o *Op) error { return o.writeClusterFile(install.SettingsFile, want.Text()) }),
 	}}, nil
 }
 
 // pagerDisk reads how much room the pager of a node has.
-func (o *Op) pagerDisk(node string) (d pager.Disk, err error) {
+func (o *Op) pagerDisk(node string) (d install.Disk, err error) {
 	text, err := o.output(node, nodes.Query("df", "--block-size=1", "--output=avail", "/var/lib"))
 	if err != nil {
 		return d, err
@@ -77,28 +78,21 @@ func (o *Op) pagerDisk(node string) (d pager.Disk, err error) {
 		return d, fmt.Errorf("df on %s prints no free space: %q", node, text)
 	}
 	d.Free = max(d.Free, 1) // a full disk is not an unknown one
-	// The directory is missing on a new pager, and Prometheus can remove a file while du runs.
-	text, err = o.output(node, nodes.Query("du", "--summarize", "--block-size=1", pager.DataDir))
-	if err != nil && !strings.Contains(stderrOf(err), noSuchFile) {
+	if d.Used, err = nodes.DiskUsage(o.ctx, o.Nodes.Shell(node), install.DataDir); err != nil {
 		return d, err
 	}
-	if used, _, found := strings.Cut(text, "\t"); found {
-		if d.Used, err = strconv.ParseInt(used, 10, 64); err != nil {
-			return d, fmt.Errorf("du on %s prints no size: %q", node, text)
-		}
-	}
-	unit, err := o.readFile(node, pager.PrometheusUnitFile)
-	d.Limit = pager.InstalledDiskLimit(unit)
+	unit, err := o.readFile(node, install.PrometheusUnitFile)
+	d.Limit = install.InstalledDiskLimit(unit)
 	return d, err
 }
 
 // limitNotes returns the limits of a pager, and what the user must know about them.
-func limitNotes(c pager.Config, n pager.Node) []engine.Change {
+func limitNotes(c install.Config, n install.Node) []engine.Change {
 	limits := c.Limits(n.Disk)
 	note := engine.Change{Node: n.Name, Path: "limits", Action: engine.Noop, Text: limits.String()}
-	switch lacking := pager.Lacking(limits.Kept()); {
+	switch lacking := install.Lacking(limits.Kept()); {
 	case !n.Disk.Fits(limits.Disk):
-		note.Note = fmt.Sprintf("the root disk has only %s free, so the data can fill it: make room, or lower --disk-limit", pve.Size(n.Disk.Free))
+		note.Note = fmt.Sprintf("the root disk has only %s free, so the data can fill it: make room, or lower --disk-limit", human.Size(n.Disk.Free))
 	case len(lacking) > 0:
 		note.Note = "this is too short for the alerts " + strings.Join(lacking, ", ") + ": raise --disk-limit or --retention of `quorate pager install`"
 	case limits.Kept() < time.Duration(limits.Retention):
@@ -108,8 +102,8 @@ func limitNotes(c pager.Config, n pager.Node) []engine.Change {
 }
 
 // contentNotes says what the pagers leave out, and what the user has changed.
-func contentNotes(c pager.Config) (notes []engine.Change) {
-	if c.Limits(pager.Disk{}).Lean {
+func contentNotes(c install.Config) (notes []engine.Change) {
+	if c.Limits(install.Disk{}).Lean {
 		notes = append(notes, engine.Change{
 			Path: "series", Action: engine.Noop,
 			Text: "the cluster is large, so the pagers store only the metrics that a rule, a dashboard or a command reads",

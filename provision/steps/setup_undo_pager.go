@@ -5,6 +5,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -15,13 +16,13 @@ func undoPager(e *Env) engine.Step {
 		Title:   "remove the pager",
 		Spread:  -1,
 		CarryOn: true,
-		Plan:    e.withClusterFiles(e.planRemoval("pager", (*Op).removePager), "the settings of the pager", pager.SettingsFile),
+		Plan:    e.withClusterFiles(e.planRemoval("pager", (*Op).removePager), "the settings of the pager", install.SettingsFile),
 	}
 }
 
 func (o *Op) removePager(node string) ([]engine.Change, error) {
 	var units []string
-	for _, u := range pager.Units() {
+	for _, u := range install.Units() {
 		units = append(units, unitFile(u))
 	}
 	found, err := o.existing(node, append([]string{pager.NotifyFile}, units...)...)
@@ -29,14 +30,14 @@ func (o *Op) removePager(node string) ([]engine.Change, error) {
 		return nil, err
 	}
 	var commands []nodes.Command
-	for _, u := range slices.Backward(pager.Units()) {
+	for _, u := range slices.Backward(install.Units()) {
 		if slices.Contains(found, unitFile(u)) {
 			commands = append(commands, nodes.Change("systemctl", "disable", "--now", u))
 		}
 	}
 	commands = append(commands,
-		nodes.RemoveTree(pager.Dirs()...),
-		nodes.RemoveFile(slices.Concat(units, []string{pager.TargetsUnitFile}, pager.GrafanaProvisioning())...),
+		nodes.RemoveTree(install.Dirs()...),
+		nodes.RemoveFile(slices.Concat(units, []string{install.TargetsUnitFile}, install.GrafanaProvisioning())...),
 		nodes.Change("systemctl", "daemon-reload"),
 	)
 	return []engine.Change{o.remove(node, "pager", "the pager", func(o *Op) error { return o.run(node, commands...) })}, nil

@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"slices"
+	"io/fs"
 	"strings"
 
 	"github.com/quorate/quorate/internal/nodes"
@@ -12,18 +12,13 @@ import (
 
 // run runs commands on a node, until one fails.
 func (o *Op) run(node string, commands ...nodes.Command) error {
-	for _, c := range commands {
-		if _, err := o.output(node, c); err != nil {
-			return err
-		}
-	}
-	return nil
+	_, err := nodes.Run(o.ctx, o.Nodes.Shell(node), commands...)
+	return err
 }
 
 // output runs a command and returns its standard output, also if it fails.
 func (o *Op) output(node string, c nodes.Command) (string, error) {
-	out, err := o.Nodes.Shell(node).Run(o.ctx, c)
-	return out.Stdout, err
+	return nodes.Run(o.ctx, o.Nodes.Shell(node), c)
 }
 
 // commandFailed returns whether a command was run and failed, as opposed to an error of the connection.
@@ -32,48 +27,18 @@ func commandFailed(err error) bool {
 	return ok
 }
 
-// exitedWith returns whether a command ended with one of some exit codes.
-func exitedWith(err error, codes ...int) bool {
-	failed, ok := errors.AsType[*nodes.CommandError](err)
-	return ok && slices.Contains(codes, failed.Code)
-}
-
-// stderrOf returns the error output of a command that failed, or "".
-func stderrOf(err error) string {
-	if failed, ok := errors.AsType[*nodes.CommandError](err); ok {
-		return failed.Stderr
-	}
-	return ""
-}
-
-// noSuchFile is in the message of a program about a file that does not exist. Commands run in the C locale.
-const noSuchFile = "No such file"
-
 // readFile returns the content of a file on a node, or "" if it does not exist.
 func (o *Op) readFile(node, path string) (string, error) {
-	text, err := o.output(node, nodes.ReadFile(path))
-	if strings.Contains(stderrOf(err), noSuchFile) {
+	text, err := nodes.Read(o.ctx, o.Nodes.Shell(node), path)
+	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
 	return text, err
 }
 
-// sums returns the SHA-256 sums of files on a node, by path. Files that do not exist are missing. A file that cannot be read is
-// an error.
+// sums returns the SHA-256 sums of those files that exist on a node, by path.
 func (o *Op) sums(node string, paths ...string) (map[string]string, error) {
-	text, err := o.output(node, nodes.Query(append([]string{"sha256sum"}, paths...)...))
-	sums := map[string]string{}
-	answered := strings.Count(stderrOf(err), noSuchFile)
-	for _, line := range strings.Split(text, "\n") {
-		if sum, path, ok := strings.Cut(line, "  "); ok {
-			sums[path] = sum
-			answered++
-		}
-	}
-	if err != nil && (!exitedWith(err, 1) || answered < len(paths)) {
-		return nil, err
-	}
-	return sums, nil
+	return nodes.Sums(o.ctx, o.Nodes.Shell(node), paths...)
 }
 
 // Sum returns the SHA-256 sum as sha256sum(1) prints it.
@@ -97,7 +62,7 @@ func (o *Op) existing(node string, paths ...string) ([]string, error) {
 // packageVersion returns the version of a Debian package on a node, or "" if it is not installed.
 func (o *Op) packageVersion(node, name string) (string, error) {
 	state, err := o.output(node, nodes.PackageVersion(name))
-	if strings.Contains(stderrOf(err), "no packages found") {
+	if strings.Contains(nodes.Stderr(err), "no packages found") {
 		return "", nil
 	}
 	version, installed := strings.CutPrefix(state, "installed ")
@@ -121,7 +86,7 @@ func (o *Op) isActive(node, unit string) (bool, error) {
 // activeFrom interprets the result of `systemctl is-active`. It exits with 3 if the unit is not active, and newer releases with 4
 // if it does not exist. Other codes mean that systemd was not asked.
 func activeFrom(err error) (bool, error) {
-	if exitedWith(err, 3, 4) {
+	if nodes.ExitedWith(err, 3, 4) {
 		return false, nil
 	}
 	return err == nil, err

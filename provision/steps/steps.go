@@ -1,5 +1,9 @@
-// Package steps has one file for each step: repositories, network, join, Ceph monitors, pools, storages, guests and others.
-// Each one is an engine.Step. It reads the cluster, compares it with the cluster file, and returns the changes.
+// Package steps has the steps of all commands that plan and then apply. Each one is an engine.Step. It reads the cluster, compares
+// it with what is wanted, and returns the changes. The name of a file says which job it belongs to:
+//
+//   - setup_*: the exporter, its token and the pager, for `quorate setup` and `quorate pager install`, and their removal.
+//   - replace_*: `quorate osd replace`, `quorate node add` and `quorate node remove`.
+//   - The others build what the cluster file describes (repositories, network, join, Ceph, storages, guests), or serve all jobs.
 //
 // Settings that are not in the file are not compared. An object that an earlier step is going to create counts as missing, so
 // a plan for new machines is complete.

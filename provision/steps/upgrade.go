@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -29,7 +30,7 @@ func (o *Op) planUpgrade(node string) ([]engine.Change, error) {
 		return nil, err
 	}
 	return []engine.Change{{
-		Node: node, Text: "install " + engine.Count(len(pending), "package update"), Path: "packages",
+		Node: node, Text: "install " + human.Count(len(pending), "package update"), Path: "packages",
 		From: fmt.Sprintf("%d updates pending", len(pending)), To: "up to date",
 		Action: engine.Update, Risk: engine.Low, Note: "a new kernel is used after the next boot",
 		Do: o.do(func(o *Op) error {

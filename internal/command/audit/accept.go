@@ -39,7 +39,7 @@ func (r *AcceptReport) Text() string {
 	return text
 }
 
-// validSubject matches nodes, guests, device classes, and "pool NAME".
+// validSubject matches nodes, device classes, and "pool NAME".
 var validSubject = regexp.MustCompile(`^[\w.:@+ -]*$`)
 
 // CheckAcceptance returns an error if a risk cannot be accepted in any cluster.
@@ -52,7 +52,7 @@ func CheckAcceptance(a pve.Acceptance) error {
 	default:
 		return fmt.Errorf("unknown risk %q; `quorate audit` shows the names", a.Risk)
 	}
-	if !validSubject.MatchString(a.Subject) {
+	if _, err := pve.ParseGuestSelector(a.Subject); err != nil && !validSubject.MatchString(a.Subject) {
 		return fmt.Errorf("%q is not a subject; write it as `quorate audit` does, such as vm:100 or pve1", a.Subject)
 	}
 	return nil
@@ -69,7 +69,12 @@ func Accept(ctx context.Context, c *operation.Cluster, a pve.Acceptance, undo bo
 	if err != nil {
 		return nil, fmt.Errorf("read the accepted risks: %w", err)
 	}
-	if a.Subject, err = resolveSubject(s, a.Subject); err != nil && !undo {
+	if undo {
+		a.Subject, err = storedSubject(s, before, a)
+	} else {
+		a.Subject, err = resolveSubject(s, a)
+	}
+	if err != nil {
 		return nil, err
 	}
 	a.Comment = strings.Join(strings.Fields(a.Comment), " ")
@@ -99,21 +104,46 @@ func begin(ctx context.Context, c *operation.Cluster) (locked *operation.Cluster
 		return nil, s, nil, err
 	}
 	s = cluster.State{Name: members.Name, Reader: members.Node, Guests: guests}
+	for _, n := range members.Nodes {
+		s.Nodes = append(s.Nodes, cluster.Node{Name: n.Name})
+	}
 	locked, unlock, err = c.Lock(ctx, "change the accepted risks", nodes.LockRequest{For: "accept", Wait: c.Wait})
 	return locked, s, unlock, err
 }
 
-var guestSubject = regexp.MustCompile(`^(vm:|ct:)?\d+$`)
-
-// resolveSubject returns a guest as vm:100, also for its bare VMID. Other subjects stay as they are.
-func resolveSubject(s cluster.State, subject string) (string, error) {
-	if !guestSubject.MatchString(subject) {
-		return subject, nil
+// resolveSubject returns a guest as vm:100, for each form of its ID and for its name. Other subjects stay as they are.
+func resolveSubject(s cluster.State, a pve.Acceptance) (string, error) {
+	selector, err := pve.ParseGuestSelector(a.Subject)
+	if err != nil {
+		return a.Subject, nil // such as "pool NAME"
 	}
-	for _, g := range s.Guests {
-		if g.SID() == subject || strings.HasSuffix(g.SID(), ":"+subject) {
-			return g.SID(), nil
+	// A guest can have the name of a node, a device class or a storage.
+	_, isNode := s.Node(a.Subject)
+	if selector.Name != "" && (isNode || !isOfGuests(cluster.Code(a.Risk))) {
+		return a.Subject, nil
+	}
+	g, err := selector.Find(s.Guests)
+	if err != nil {
+		return "", err
+	}
+	return g.ID().String(), nil
+}
+
+// storedSubject is resolveSubject for an acceptance that ends. Its guest need not exist any more.
+func storedSubject(s cluster.State, stored pve.Accepted, a pve.Acceptance) (string, error) {
+	if len(stored.Without(a.Risk, a.Subject)) < len(stored) {
+		return a.Subject, nil
+	}
+	selector, err := pve.ParseGuestSelector(a.Subject)
+	if err != nil || selector.Name != "" {
+		return resolveSubject(s, a)
+	}
+	for _, have := range stored {
+		id, isGuest := pve.ParseGuestID(have.Subject)
+		sameKind := selector.ID.Kind == "" || selector.ID.Kind == id.Kind
+		if have.Risk == a.Risk && isGuest && id.VMID == selector.ID.VMID && sameKind {
+			return have.Subject, nil
 		}
 	}
-	return subject, fmt.Errorf("the cluster has no guest %s", subject)
+	return selector.ID.String(), nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A Finding is one risk of one subject.
@@ -167,12 +168,9 @@ func (r *Report) checkLoss(l cluster.Loss) {
 
 // Summary returns the number of risks as a sentence.
 func (r *Report) Summary() string {
-	text := fmt.Sprintf("Cluster %s has %d risks", r.Cluster, r.Open())
-	switch r.Open() {
-	case 0:
+	text := fmt.Sprintf("Cluster %s has %s", r.Cluster, human.Count(r.Open(), "risk"))
+	if r.Open() == 0 {
 		text = fmt.Sprintf("Cluster %s has no known risk", r.Cluster)
-	case 1:
-		text = strings.TrimSuffix(text, "s")
 	}
 	if accepted := len(r.Findings) - r.Open(); accepted > 0 {
 		text += fmt.Sprintf(", beside %d accepted", accepted)

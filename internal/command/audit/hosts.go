@@ -12,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A host is what an audit reads of a node beside its inventory.
@@ -89,11 +90,11 @@ func (h *host) read(ctx context.Context, shell nodes.Shell) (err error) {
 
 // grep returns the lines that match a pattern. Files and directories need not exist.
 func grep(ctx context.Context, shell nodes.Shell, pattern string, args ...string) (string, error) {
-	out, err := shell.Run(ctx, nodes.Query(append([]string{"grep", "-RhsE", pattern}, args...)...))
-	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && (failed.Code == 1 || failed.Code == 2) && failed.Stderr == "" {
-		return out.Stdout, nil
+	found, err := nodes.Run(ctx, shell, nodes.Query(append([]string{"grep", "-RhsE", pattern}, args...)...))
+	if nodes.ExitedWith(err, 1, 2) && nodes.Stderr(err) == "" {
+		return found, nil
 	}
-	return out.Stdout, err
+	return found, err
 }
 
 // isPersistent reports whether the journal is on a disk. settings are the lines with Storage=, of which the last counts.
@@ -116,11 +117,11 @@ func (h *host) readBonds(ctx context.Context, shell nodes.Shell) error {
 			continue
 		}
 		dir := "/sys/class/net/" + name + "/bonding/"
-		out, err := shell.Run(ctx, nodes.Query("cat", dir+"mode", dir+"lacp_rate"))
+		text, err := nodes.Run(ctx, shell, nodes.Query("cat", dir+"mode", dir+"lacp_rate"))
 		if err != nil {
 			return err
 		}
-		switch words := strings.Fields(out.Stdout); {
+		switch words := strings.Fields(text); {
 		case len(words) == 0:
 			return fmt.Errorf("%smode is empty", dir)
 		case strings.HasPrefix(words[0], "balance-"):
@@ -139,7 +140,7 @@ func (r *Report) checkHost(h host, usesHA bool) {
 		return
 	}
 	if ports := h.unpinnedPorts(); ports != nil {
-		r.add(PortNamesNotPinned, h.name, "the names of the ports %s of %s are not pinned", pve.FirstOf(ports), h.name)
+		r.add(PortNamesNotPinned, h.name, "the names of the ports %s of %s are not pinned", human.ShortList(ports), h.name)
 	}
 	if h.pendingNetwork {
 		r.add(NetworkChangePending, h.name, "%s has /etc/network/interfaces.new", h.name)

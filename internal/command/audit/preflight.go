@@ -34,8 +34,12 @@ func (r *Report) checkPreflight(ctx context.Context, c *operation.Cluster, inven
 	complete := len(r.NotRead) == 0
 	for _, check := range preflight.Checks() {
 		risk, known := findRisk(cluster.Code(check.Name))
-		// Without a node, its OSDs are missing in the file.
-		if !known || !risk.ofPreflight || check.Name == "MTUEqual" && len(probes) == 0 || check.Name == "PoolSize" && !complete {
+		switch {
+		case !known || !risk.ofPreflight:
+			continue
+		case check.Name == "MTUEqual" && len(probes) == 0:
+			continue
+		case check.Name == "PoolSize" && !complete: // without a node, its OSDs are missing in the file
 			continue
 		}
 		for _, f := range check.Findings(preflight.Input{Spec: file, Facts: &inventory, Now: r.At}) {

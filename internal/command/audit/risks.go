@@ -26,6 +26,7 @@ type Risk struct {
 	Consequence string
 	Repair      string // "" if each finding has its own
 
+	ofGuests    bool // its subject can be a guest
 	ofVerdict   bool // it is a problem or a risk of cluster.Verdict
 	ofPreflight bool // it is a preflight check
 	onlyErrors  bool // of that check
@@ -41,7 +42,7 @@ func forecastRisks() []Risk {
 		off   = "if its node fails, the guest stays off"
 		maybe = "if its node fails, the guest can stay off"
 	)
-	return []Risk{
+	all := []Risk{
 		{Name: cluster.NoAllowedNode, Consequence: off + " until that node is back"},
 		{Name: cluster.LocalDisk, Consequence: off + ", and HA moves its configuration away from its disks"},
 		{Name: cluster.LocalPath, Consequence: maybe + ", or starts without its data"},
@@ -55,11 +56,16 @@ func forecastRisks() []Risk {
 		{Name: cluster.HAAgentDown, Consequence: maybe},
 		{Name: cluster.HAServiceFrozen, Consequence: off},
 		{Name: cluster.FailoverUnknown, Consequence: maybe + " without a warning"},
+	}
+	for i := range all {
+		all[i].ofGuests = true
+	}
+	return append(all, []Risk{
 		{Name: cluster.QuorumWouldBeLost, Consequence: "no guest starts, and nodes with HA guests reset themselves"},
 		{Name: cluster.MonitorQuorumWouldBeLost, Consequence: "all guests on Ceph hang"},
 		{Name: cluster.PGsWouldGoOffline, Consequence: "guests on Ceph hang"},
 		{Name: cluster.HAWouldNotRestart, Consequence: "the HA guests of the node stay off"},
-	}
+	}...)
 }
 
 func verdictRisks() []Risk {
@@ -68,7 +74,7 @@ func verdictRisks() []Risk {
 		replace   = "replace the disk"
 	)
 	all := []Risk{
-		{Name: cluster.ReplicaOld, Consequence: "if its node fails, the guest loses all newer data"},
+		{Name: cluster.ReplicaOld, ofGuests: true, Consequence: "if its node fails, the guest loses all newer data"},
 		{Name: cluster.CephRebuildImpossible, Consequence: "copies stay missing after a failure, so the next one stops guests or loses data"},
 		{Name: cluster.CopiesShareHost, Consequence: "the loss of one host takes two copies, and the pool stops"},
 		{Name: cluster.PoolHasFewCopies, Consequence: "one failure stops the pool, or a second one loses data", Repair: "set size 3 and min_size 2"},
@@ -157,3 +163,8 @@ func Acceptable() []cluster.Code {
 }
 
 func canAccept(name cluster.Code) bool { return slices.Contains(Acceptable(), name) }
+
+func isOfGuests(name cluster.Code) bool {
+	risk, _ := findRisk(name)
+	return risk.ofGuests
+}

@@ -16,7 +16,6 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // DefaultDir is the default directory for archives.
@@ -36,15 +35,15 @@ func Parse(dir string, keep int, recipients []string) (Backup, error) {
 		r, err := age.ParseX25519Recipient(strings.TrimSpace(text))
 		switch {
 		case strings.HasPrefix(strings.ToUpper(text), "AGE-SECRET-KEY-"):
-			return b, &engine.UsageError{Text: "--for got a secret key; use the public key, which begins with age1"}
+			return b, &operation.UsageError{Text: "--for got a secret key; use the public key, which begins with age1"}
 		case err != nil:
-			return b, &engine.UsageError{Text: fmt.Sprintf("--for %q is not a public key; "+
+			return b, &operation.UsageError{Text: fmt.Sprintf("--for %q is not a public key; "+
 				"`quorate backup key FILE` creates a key and prints its public key, age1…", text)}
 		}
 		b.Recipients = append(b.Recipients, r)
 	}
 	if keep < 0 {
-		return b, &engine.UsageError{Text: fmt.Sprintf("--keep %d: use 0 to keep all archives, or a positive number", keep)}
+		return b, &operation.UsageError{Text: fmt.Sprintf("--keep %d: use 0 to keep all archives, or a positive number", keep)}
 	}
 	return b, nil
 }

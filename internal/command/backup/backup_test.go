@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -222,6 +223,17 @@ func TestBackupTimer(t *testing.T) {
 		t.Errorf("a node that is off: %v", err)
 	}
 	program := steps.ProgramPaths()[1]
+	// The message of env has the language and the quotes of the login.
+	for _, message := range []string{"env: ‘%s’: No such file or directory", "env: „%s“: Datei oder Verzeichnis nicht gefunden"} {
+		l.Fake.Inject(pvesim.Rule{Command: program + " --version", Times: 1, Status: 127, Reason: fmt.Sprintf(message, program)})
+		if err := InstallTimer(t.Context(), l.Cluster, "pve2", b); err == nil || !strings.Contains(err.Error(), "quorate setup") {
+			t.Errorf("without the program: %v", err)
+		}
+	}
+	l.Fake.Inject(pvesim.Rule{Command: program + " --version", Times: 1, Status: 126, Reason: "Permission denied"})
+	if err := InstallTimer(t.Context(), l.Cluster, "pve2", b); err == nil || !strings.Contains(err.Error(), "Permission denied") {
+		t.Errorf("a program that cannot run: %v", err)
+	}
 	if _, err := l.Cluster.Nodes.Shell("pve2").Run(t.Context(), nodes.WriteFile(program, "0755", []byte("quorate"))); err != nil {
 		t.Fatal(err)
 	}

@@ -61,20 +61,14 @@ func readNodeFiles(ctx context.Context, c *operation.Cluster, p *collection, nod
 const commandLimit = 2 * time.Minute
 
 // runCommand runs a command. If /etc/pve hangs, the command ends after some time, and the other parts are saved.
-func runCommand(ctx context.Context, c *operation.Cluster, node string, command nodes.Command) (out string, err error) {
-	err = operation.Within(ctx, commandLimit, func(ctx context.Context) error {
-		o, err := c.Nodes.Shell(node).Run(ctx, command)
-		out = o.Stdout
-		return err
-	})
-	return out, err
+func runCommand(ctx context.Context, c *operation.Cluster, node string, command nodes.Command) (string, error) {
+	return nodes.Run(ctx, nodes.WithTimeout(c.Nodes.Shell(node), commandLimit), command)
 }
 
 // readTar reads the files that tar writes on a node.
 func readTar(ctx context.Context, c *operation.Cluster, node, dir string, command nodes.Command) ([]archiveEntry, error) {
 	data, err := runCommand(ctx, c, node, command)
-	var ended *nodes.CommandError
-	if err != nil && !(errors.As(err, &ended) && ended.Code == 1) { // 1: a file changed while tar read it
+	if err != nil && !nodes.ExitedWith(err, 1) { // 1: a file changed while tar read it
 		return nil, err
 	}
 	return unpack(data, dir)
@@ -110,10 +104,7 @@ func readClusterFiles(ctx context.Context, c *operation.Cluster, p *collection) 
 func readCephFiles(ctx context.Context, c *operation.Cluster, p *collection) {
 	var missing []string
 	for _, n := range c.Names {
-		err := operation.Within(ctx, commandLimit, func(ctx context.Context) error {
-			_, err := nodes.ReadClusterFile(ctx, c.Nodes.Shell(n), nodes.CephConfigFile)
-			return err
-		})
+		_, err := nodes.Read(ctx, nodes.WithTimeout(c.Nodes.Shell(n), commandLimit), nodes.CephConfigFile)
 		if errors.Is(err, nodes.ErrNotMounted) && missing == nil {
 			missing = []string{fmt.Sprintf("ceph: %v", err)}
 		}

@@ -14,8 +14,8 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
-	"github.com/quorate/quorate/internal/ui"
 )
 
 // An ArchiveFile is a file in an ArchiveReport.
@@ -121,7 +121,7 @@ func (r *ArchiveReport) Text() string {
 		for _, f := range r.Files {
 			fmt.Fprintf(&b, "%9d  %s  %s\n", f.Bytes, f.Time.UTC().Format(time.DateTime), plaintext.Line(f.Name))
 		}
-		fmt.Fprintf(&b, "%s: %s, archive not damaged\n", r.Archive, ui.Count(len(r.Files), "file"))
+		fmt.Fprintf(&b, "%s: %s, archive not damaged\n", r.Archive, human.Count(len(r.Files), "file"))
 		return b.String()
 	}
 	list := func(mark string, names []string) {

@@ -5,9 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
-	"github.com/quorate/quorate/internal/ui"
 )
 
 // A BackupReport is the result of a Backup.
@@ -28,7 +27,7 @@ func (r *BackupReport) OK() bool { return len(r.Missing) == 0 }
 // Text returns the report for people.
 func (r *BackupReport) Text() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "created %s: %s, %s, verified\n", r.Archive, ui.Count(r.Files, "file"), pve.Size(r.Bytes))
+	fmt.Fprintf(&b, "created %s: %s, %s, verified\n", r.Archive, human.Count(r.Files, "file"), human.Size(r.Bytes))
 	for _, m := range r.Missing {
 		fmt.Fprintf(&b, "MISSING: %s\n", plaintext.Line(m))
 	}

@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -11,7 +10,6 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // The systemd units of the daily backup.
@@ -46,10 +44,10 @@ Nice=10
 // InstallTimer installs a timer on a node that creates an archive in b.Dir every day, and creates the first archive.
 func InstallTimer(ctx context.Context, c *operation.Cluster, node string, b Backup) error {
 	if !filepath.IsAbs(b.Dir) {
-		return &engine.UsageError{Text: fmt.Sprintf("--to %s: use an absolute path on %s", b.Dir, node)}
+		return &operation.UsageError{Text: fmt.Sprintf("--to %s: use an absolute path on %s", b.Dir, node)}
 	}
 	if !slices.Contains(c.Names, node) {
-		return &engine.UsageError{Text: operation.NoSuchNodeText(node, c.Names)}
+		return &operation.UsageError{Text: operation.NoSuchNodeText(node, c.Names)}
 	}
 	program, err := findProgram(ctx, c, node)
 	if err != nil {
@@ -72,17 +70,23 @@ func InstallTimer(ctx context.Context, c *operation.Cluster, node string, b Back
 	return c.Run(ctx, node, append(commands, nodes.Change("systemctl", "start", backupUnit+".service"))...)
 }
 
+// noSuchProgram is the exit code of env for a program that does not exist. Its message depends on the locale of the login.
+const noSuchProgram = 127
+
 // findProgram returns the path of quorate on a node.
 func findProgram(ctx context.Context, c *operation.Cluster, node string) (string, error) {
-	var err error
+	var failure error
 	for _, program := range nodes.ProgramPaths() {
-		if err = c.Run(ctx, node, nodes.Query(program, "--version")); err == nil {
+		err := c.Run(ctx, node, nodes.Query(program, "--version"))
+		if err == nil {
 			return program, nil
 		}
+		if !nodes.ExitedWith(err, noSuchProgram) {
+			failure = err
+		}
 	}
-	var missing *nodes.CommandError
-	if !errors.As(err, &missing) { // the node does not answer
-		return "", err
+	if failure != nil {
+		return "", failure
 	}
 	return "", fmt.Errorf("quorate is not installed on %s; install it with `quorate setup`", node)
 }

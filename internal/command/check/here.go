@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"maps"
 	"net"
-	"net/http"
 	"net/url"
 	"os"
 	"os/exec"
@@ -25,6 +24,7 @@ import (
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/source/linkprobe"
 	"github.com/quorate/quorate/internal/wait"
@@ -70,7 +70,7 @@ func Here(ctx context.Context, p exporter.Program) (r Report, err error) {
 	running, items := exporters.Running(ctx, address, node)
 	r.Items = append(items, Pager(pager.UndeliveredFile)...)
 	if exporter.Exists(pager.AlertmanagerUnitFile) {
-		r.Items = append(r.Items, PagerHealth(ctx, pager.LocalChain(&http.Client{Transport: &http.Transport{}}, nil))...)
+		r.Items = append(r.Items, PagerHealth(ctx, client.Here())...)
 	}
 
 	web, root, err := privsep.Pair()

@@ -6,22 +6,24 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // PagerHealth checks that the pager of this node has the history that its rules need, and that there are enough pagers.
-func PagerHealth(ctx context.Context, own pager.Chain) []Item {
+func PagerHealth(ctx context.Context, own client.Pager) []Item {
 	const name = "history of the pager"
 	stored, err := own.ReadStored(ctx, time.Now())
 	if err != nil {
 		return []Item{{name, Failed, "cannot read Prometheus: " + err.Error(), "journalctl -u quorate-prometheus -n 50"}}
 	}
-	history := Item{name, OK, pager.Days(stored.Age), ""}
-	lacking := strings.Join(pager.Lacking(stored.Age), ", ")
+	history := Item{name, OK, human.Days(stored.Age), ""}
+	lacking := strings.Join(install.Lacking(stored.Age), ", ")
 	switch {
-	case len(pager.Lacking(stored.Retention)) > 0:
+	case len(install.Lacking(stored.Retention)) > 0:
 		history.State = Failed
-		history.Found = fmt.Sprintf("is kept for %s, which is too short for %s", pager.Days(stored.Retention), strings.Join(pager.Lacking(stored.Retention), ", "))
+		history.Found = fmt.Sprintf("is kept for %s, which is too short for %s", human.Days(stored.Retention), strings.Join(install.Lacking(stored.Retention), ", "))
 		history.Repair = "quorate pager install --retention auto"
 	case lacking != "" && stored.Full:
 		history.State = Failed
@@ -33,7 +35,7 @@ func PagerHealth(ctx context.Context, own pager.Chain) []Item {
 	return []Item{history, countPagers(ctx, own)}
 }
 
-func countPagers(ctx context.Context, own pager.Chain) Item {
+func countPagers(ctx context.Context, own client.Pager) Item {
 	have, want, err := own.ReadPagers(ctx)
 	switch {
 	case err != nil:

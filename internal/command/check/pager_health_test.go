@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
 )
 
 func TestHistoryAndNumberOfThePagers(t *testing.T) {
@@ -25,11 +25,11 @@ func TestHistoryAndNumberOfThePagers(t *testing.T) {
 			"/metrics": fmt.Sprintf("prometheus_tsdb_lowest_timestamp_seconds %d\nprometheus_tsdb_retention_limit_bytes 100\nprometheus_tsdb_storage_blocks_bytes %d\n",
 				time.Now().Unix()-int64(tt.days)*86400-60, tt.used),
 			"/api/v1/status/flags": `{"data":{"storage.tsdb.retention.time":"` + tt.retention + `"}}`,
-			"/api/v1/query":        `{"data":{"result":[{},{},{},{}]}}`,
+			"/api/v1/query":        `{"data":{"resultType":"vector","result":[{},{},{},{}]}}`,
 			"/api/v2/status":       `{"cluster":{"peers":[{}` + strings.Repeat(",{}", tt.peers-1) + `]}}`,
 		}
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, answers[r.URL.Path]) }))
-		chain := pager.Chain{Prometheus: server.URL, Alertmanager: server.URL, Client: server.Client()}
+		chain := client.Pager{Prometheus: server.URL, Alertmanager: server.URL, Client: server.Client()}
 		var got []string
 		for _, i := range PagerHealth(t.Context(), chain) {
 			got = append(got, string(i.State)+" "+i.Found)

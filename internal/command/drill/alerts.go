@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net"
-	"net/http"
 	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/remote"
 )
 
 // A DrillAlert is an alert that Alertmanager received during a drill.
@@ -42,7 +41,7 @@ func (a DrillAlert) String() string {
 
 // An alertWatch observes the alerts of one Alertmanager during a drill.
 type alertWatch struct {
-	chain   pager.Chain
+	chain   client.Pager
 	cluster string // as the label of the alerts has it
 	node    string
 	name    string        // of the expected alert
@@ -63,7 +62,7 @@ const (
 )
 
 // watchAlerts fails if the expected alert cannot become active.
-func watchAlerts(ctx context.Context, chain pager.Chain, cluster, node, expected string) (*alertWatch, error) {
+func watchAlerts(ctx context.Context, chain client.Pager, cluster, node, expected string) (*alertWatch, error) {
 	a := &alertWatch{chain: chain, node: node, name: expected}
 	var err error
 	if a.delay, err = chain.RuleDelay(ctx, a.name); err != nil {
@@ -72,9 +71,9 @@ func watchAlerts(ctx context.Context, chain pager.Chain, cluster, node, expected
 	if a.cluster, err = chain.ClusterLabel(ctx, cluster); err != nil {
 		return nil, err
 	}
-	active, err := chain.Alerts(ctx, a.cluster)
+	active, err := chain.AlertsOf(ctx, a.cluster)
 	if err != nil {
-		return nil, &pager.BrokenError{Link: "Alertmanager", Why: err.Error(), Do: "start it, or check its log"}
+		return nil, client.NotAnswering("Alertmanager", err)
 	}
 	for _, t := range active {
 		a.before = append(a.before, alertID(t))
@@ -82,30 +81,14 @@ func watchAlerts(ctx context.Context, chain pager.Chain, cluster, node, expected
 	return a, nil
 }
 
-// FindPager returns the pager of a node that stays online, or nil if there is none.
-func FindPager(ctx context.Context, c *operation.Cluster, except string) *pager.Chain {
-	dialer, ok := c.Nodes.(interface {
-		Dial(ctx context.Context, node, address string) (net.Conn, error)
-	})
-	if !ok {
-		return nil
-	}
-	for _, n := range c.Names {
-		if n == except {
-			continue
-		}
-		if program, err := pager.ProgramOf(ctx, c.Nodes.Shell(n)); err != nil || program == "" {
-			continue
-		}
-		dial := func(ctx context.Context, _, address string) (net.Conn, error) { return dialer.Dial(ctx, n, address) }
-		chain := pager.LocalChain(&http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}, nil)
-		return &chain
-	}
-	return nil
+// PagerBeside returns the pager of another node than this one, or nil if there is none.
+func PagerBeside(ctx context.Context, c *operation.Cluster, node string) *client.Pager {
+	others := slices.DeleteFunc(slices.Clone(c.Names), func(name string) bool { return name == node })
+	return remote.FindPager(ctx, c.Nodes, others...)
 }
 
 // alertID identifies an alert by its labels, which fmt sorts.
-func alertID(t pager.ActiveAlert) string { return fmt.Sprint(t.Labels) }
+func alertID(t client.Alert) string { return fmt.Sprint(t.Labels) }
 
 // observe notes which alerts are new, and which have ended. It ignores errors: finish reports a missing alert.
 func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
@@ -113,13 +96,13 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 		return
 	}
 	a.read = now
-	active, err := a.chain.Alerts(ctx, a.cluster)
+	active, err := a.chain.AlertsOf(ctx, a.cluster)
 	if err != nil {
 		return
 	}
 	after := operation.SecondsOf(now.Sub(d.began))
 	for _, known := range a.alerts {
-		if !slices.ContainsFunc(active, func(t pager.ActiveAlert) bool { return alertID(t) == known.id }) {
+		if !slices.ContainsFunc(active, func(t client.Alert) bool { return alertID(t) == known.id }) {
 			known.Ended = cmp.Or(known.Ended, after)
 		}
 	}
@@ -131,24 +114,24 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 		i := slices.IndexFunc(a.alerts, func(known *DrillAlert) bool { return known.id == id })
 		if i >= 0 {
 			a.alerts[i].Ended = nil
-			if t.SuppressedBy == "" { // it was sent at least for some time
+			if t.SuppressedBy() == "" { // it was sent at least for some time
 				a.alerts[i].SuppressedBy = ""
 			}
 			continue
 		}
 		alert := &DrillAlert{
-			Name:         t.Name,
+			Name:         t.Name(),
 			Severity:     t.Labels["severity"],
-			Expected:     t.Name == a.name && t.Labels["node"] == a.node,
+			Expected:     t.Name() == a.name && t.Labels["node"] == a.node,
 			Active:       after,
-			SuppressedBy: t.SuppressedBy,
+			SuppressedBy: t.SuppressedBy(),
 			id:           id,
 		}
 		for _, label := range []string{"node", "id", "sid", "ceph_daemon", "daemon", "source", "pool"} {
 			alert.About = cmp.Or(alert.About, t.Labels[label])
 		}
 		a.alerts = append(a.alerts, alert)
-		d.log.Change(d.node, fmt.Sprintf("after %s: alert %s fires", after, t.Name+operation.Brackets(alert.About)))
+		d.log.Change(d.node, fmt.Sprintf("after %s: alert %s fires", after, t.Name()+operation.Brackets(alert.About)))
 		if alert.Expected && a.name == nodeDownAlert {
 			if err := a.chain.CheckRoute(ctx, t); err != nil {
 				a.broken = append(a.broken, err.Error())

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/command/migrate"
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
@@ -57,11 +57,18 @@ func (p *fakePager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if !p.noRule {
 			rules = append(rules, object{"name": "NodeDown", "state": map[bool]string{true: "firing", false: "inactive"}[fires], "health": "ok", "duration": 120})
 		}
+		for _, rule := range rules {
+			rule.(object)["type"] = "alerting"
+		}
 		reply(object{"data": object{"groups": []any{object{"rules": rules}}}})
 	case "/api/v1/label/cluster/values":
 		reply(object{"data": p.clusters})
 	case "/api/v1/query":
-		reply(object{"data": object{"result": make([]int, map[bool]int{true: 1}[p.fired])}})
+		result := []any{}
+		if p.fired {
+			result = append(result, object{"metric": object{}, "value": []any{1, "3"}})
+		}
+		reply(object{"data": object{"resultType": "vector", "result": result}})
 	case "/api/v2/alerts":
 		alerts := []any{}
 		if fires && p.orderly {
@@ -87,11 +94,11 @@ func (p *fakePager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func (p *fakePager) start(t *testing.T) *pager.Chain {
+func (p *fakePager) start(t *testing.T) *client.Pager {
 	t.Helper()
 	s := httptest.NewServer(p)
 	t.Cleanup(s.Close)
-	return &pager.Chain{Prometheus: s.URL, Alertmanager: s.URL, Client: s.Client()}
+	return &client.Pager{Prometheus: s.URL, Alertmanager: s.URL, Client: s.Client()}
 }
 
 func TestGoldenPath(t *testing.T) {

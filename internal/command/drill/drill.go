@@ -92,7 +92,7 @@ func (d *drill) end(ctx context.Context, stopTimer bool) (err error) {
 	set := d.c.Unguarded
 	for _, command := range d.undo {
 		if err == nil || stopTimer {
-			_, rerr := set.Shell(d.node).Run(ctx, command)
+			_, rerr := nodes.Run(ctx, set.Shell(d.node), command)
 			err = cmp.Or(err, rerr)
 		}
 		set = d.c.Nodes

@@ -65,14 +65,14 @@ func (d *nodeDrill) compareForecast() {
 		}
 		if now, _ := d.last.ha.Service(f.ID); d.mayStayOff(f.ID) && now.State == pve.HAServiceError {
 			d.report.Left = append(d.report.Left, fmt.Sprintf("%s is in the HA state error on %s: move it back to %s, as the runbook HAServiceError says",
-				f.ID, now.Node, d.Node))
+				d.named(f.ID), now.Node, d.Node))
 		}
 	}
 }
 
 // row returns the line of the report. A wrong forecast does not fail the drill, which tests the cluster.
 func (c Comparison) row() Row {
-	row := Row{Mark: "-", Name: "forecast", Text: c.Forecast.ID + " " + c.Forecast.Result(), noTime: true}
+	row := Row{Mark: "-", Name: "forecast", Text: c.Forecast.Guest.String() + " " + c.Forecast.Result(), noTime: true}
 	switch {
 	case c.Right == nil:
 	case *c.Right:

@@ -15,7 +15,7 @@ func TestADrillComparesTheForecast(t *testing.T) {
 		fails bool // the start of vm:111
 		want  string
 	}{
-		{"right", true, "ok   forecast              vm:111 stays off: its local disk"},
+		{"right", true, "ok   forecast              vm:111 (b) stays off: its local disk"},
 		{"wrong", false, "is not replicated; it started on pve"}, // the simulator does not look at the disk
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -34,7 +34,7 @@ func TestADrillComparesTheForecast(t *testing.T) {
 				t.Fatal(err)
 			}
 			text := r.Text()
-			if !shown || !r.OK() || !strings.Contains(text, tt.want) || !strings.Contains(text, "ok   forecast              vm:110 starts on") ||
+			if !shown || !r.OK() || !strings.Contains(text, tt.want) || !strings.Contains(text, "ok   forecast              vm:110 (a) starts on") ||
 				strings.Contains(text, "diff forecast") == tt.fails {
 				t.Errorf("shown before: %t\n%s", shown, text)
 			}

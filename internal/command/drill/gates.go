@@ -13,7 +13,7 @@ import (
 )
 
 // checkNodeDown returns the forecast, and a *RefusedError if the drill must not start.
-func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n NodeDown) (cluster.Loss, error) {
+func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n NodeDown, w way) (cluster.Loss, error) {
 	reasons, loss, err := c.CrashReasons(ctx, s, n.Node, n.Accept...)
 	if err != nil {
 		return loss, err
@@ -27,15 +27,13 @@ func checkNodeDown(ctx context.Context, c *operation.Cluster, s cluster.State, n
 		if _, err := c.Members(ctx, n.Node); err != nil {
 			reasons.Add(operation.NoObserver, "no other node can observe the drill: %v", err)
 		}
-		if n.Way != WayManual {
+		if !w.byHand {
 			reasons = append(reasons, needSSH(ctx, c, n.Node)...)
 		}
-		switch n.Way {
-		case WayIsolate:
-			reasons = slices.Concat(reasons, needNFT(ctx, c, n.Node), qdevicePortReasons(ctx, c, n.Node))
-		case WayDisconnect:
-			reasons = append(reasons, disconnectReasons(ctx, c, n.Node)...)
-		case WayShutdown:
+		if w.nodeReasons != nil {
+			reasons = append(reasons, w.nodeReasons(ctx, c, n.Node)...)
+		}
+		if w.orderly {
 			more, err := n.shutdownReasons(ctx, c, s)
 			if err != nil {
 				return loss, err
@@ -53,7 +51,7 @@ func (n NodeDown) guestReasons(s cluster.State) (reasons operation.Reasons) {
 	var alone []string
 	for _, g := range s.Running(n.Node) {
 		if !slices.Contains(ha, g) {
-			alone = append(alone, g.SID())
+			alone = append(alone, g.String())
 		}
 	}
 	if alone != nil && !n.LoseGuests {
@@ -68,7 +66,7 @@ func (n NodeDown) guestReasons(s cluster.State) (reasons operation.Reasons) {
 	for _, g := range s.Guests {
 		if leftover := isDrillVM(g) && g.Lock == migrationLock; g.Node == n.Node && g.Lock != "" && !leftover {
 			reasons = append(reasons, operation.UnlessAccepted(n.Accept, operation.AcceptTasks,
-				operation.GuestLocked, "%s is locked (%s); wait until its task ends", g.SID(), g.Lock)...)
+				operation.GuestLocked, "%s is locked (%s); wait until its task ends", g, g.Lock)...)
 		}
 	}
 	return reasons
@@ -101,6 +99,11 @@ func needNFT(ctx context.Context, c *operation.Cluster, node string) operation.R
 		return operation.Because(operation.NoNFT, "the drill needs nft on %s; install it with `apt install nftables` (%v)", node, err)
 	}
 	return nil
+}
+
+// isolateReasons are the reasons why corosync of a node cannot be blocked.
+func isolateReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
+	return slices.Concat(needNFT(ctx, c, node), qdevicePortReasons(ctx, c, node))
 }
 
 // qdevicePortReasons is a reason if the rules that isolate a node would leave it connected to the quorum device.

@@ -13,9 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/command/migrate"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // Ways to take a node down.
@@ -30,11 +29,6 @@ const (
 	WayMigration  = "migration"  // reset while the test VM migrates away from the node
 )
 
-// Ways are all of them. The first one is the default.
-func Ways() []string {
-	return []string{WayHard, WayPowerOff, WayIsolate, WayManual, WayShutdown, WayDisconnect, WayMigration}
-}
-
 // Names in the Budget of a NodeDown, beside BudgetGap and BudgetPause.
 const (
 	BudgetRecovery = "recovery" // until all HA guests run again
@@ -46,12 +40,12 @@ type NodeDown struct {
 	Node       string
 	Understood string // the name of the node as a person confirmed it; if it is set, it must be Node
 	Way        string
-	Any        bool         // continue if no HA guest runs on the node
-	LoseGuests bool         // continue if guests without HA run on the node
-	Accept     []string     // risks, see Acceptable
-	VM         bool         // create a test VM, and remove it at the end
-	Golden     bool         // create the test VM on another node, and move it to the node
-	Pager      *pager.Chain // that has to send an alert; nil for the pager of the cluster, if there is one
+	Any        bool          // continue if no HA guest runs on the node
+	LoseGuests bool          // continue if guests without HA run on the node
+	Accept     []string      // risks, see Acceptable
+	VM         bool          // create a test VM, and remove it at the end
+	Golden     bool          // create the test VM on another node, and move it to the node
+	Pager      *client.Pager // that has to send an alert; nil for the pager of the cluster, if there is one
 	Probe      operation.Prober
 	Budget     operation.Budget
 }
@@ -65,41 +59,11 @@ const (
 	settledTime  = 20 * time.Second // two rounds of the HA manager, in which it can still move guests back
 )
 
-// nodeFailure is the failure for a way, and whether the node comes back by itself.
-func nodeFailure(node, way string) (f failure, returns bool) {
-	f.node = node
-	switch way {
-	case WayPowerOff:
-		f.text = "power off the node"
-		f.commands = []nodes.Command{nodes.Change("systemctl", "poweroff", "--force", "--force")}
-		return f, false
-	case WayShutdown:
-		f.text = "shut down the node"
-		f.commands = []nodes.Command{nodes.Change("systemctl", "poweroff")}
-		return f, false
-	case WayDisconnect:
-		f.text = "block all networks of the node, for 5 minutes at most"
-		f.commands = []nodes.Command{nodes.ArmReconnect(), nodes.Disconnect()}
-		return f, true
-	case WayManual:
-		f.text = "pull the power plug of the node now"
-		return f, false
-	case WayIsolate:
-		f.text = "block the corosync traffic of the node, for 10 minutes at most"
-		f.commands = []nodes.Command{nodes.ArmDrillUndo(nodes.MendCorosync()), nodes.CutCorosync()}
-		f.undo = []nodes.Command{nodes.MendCorosync(), nodes.DisarmDrillUndo()}
-		return f, true
-	}
-	f.text = "reset the node"
-	f.commands = []nodes.Command{nodes.ResetNode()}
-	return f, true
-}
-
 // A nodeDrill is a NodeDown that runs.
 type nodeDrill struct {
 	drill
 	NodeDown
-	returns bool // by itself
+	way     way
 	vm      *drillVM
 	missing []string // what has not recovered
 	bootID  string   // before the failure, if the drill needs the watchdog
@@ -108,13 +72,14 @@ type nodeDrill struct {
 // RunNodeDown takes a node down, and measures how the cluster recovers. The error is a *RefusedError if nothing was changed.
 func RunNodeDown(ctx context.Context, c *operation.Cluster, n NodeDown) (*DrillReport, error) {
 	n.Way = cmp.Or(n.Way, WayHard)
-	if !slices.Contains(Ways(), n.Way) {
-		return nil, &engine.UsageError{Text: fmt.Sprintf("unknown way %q; use one of %s", n.Way, strings.Join(Ways(), ", "))}
+	w, known := wayNamed(n.Way)
+	if !known {
+		return nil, &operation.UsageError{Text: fmt.Sprintf("unknown way %q; use one of %s", n.Way, strings.Join(Ways(), ", "))}
 	}
-	n.VM = n.VM || n.Golden || n.Way == WayMigration
+	n.VM = n.VM || n.Golden || w.migrates
 	log := c.Log("drill")
 	if n.Pager == nil {
-		if n.Pager = FindPager(ctx, c, n.Node); n.Pager == nil {
+		if n.Pager = PagerBeside(ctx, c, n.Node); n.Pager == nil {
 			log.Progress("", "no pager found, so this drill does not check alerts; name one with --alertmanager and --prometheus")
 		}
 	}
@@ -123,14 +88,15 @@ func RunNodeDown(ctx context.Context, c *operation.Cluster, n NodeDown) (*DrillR
 		return nil, err
 	}
 	defer unlock()
-	if _, err := checkNodeDown(ctx, c, s, n); err != nil {
+	if _, err := checkNodeDown(ctx, c, s, n, w); err != nil {
 		return nil, err
 	}
 	d := &nodeDrill{
 		NodeDown: n,
+		way:      w,
 		drill:    drill{c: c, log: log, report: &DrillReport{Drill: "node-down", Cluster: c.Name, What: n.Node, Way: n.Way}},
 	}
-	d.failure, d.returns = nodeFailure(n.Node, n.Way)
+	d.failure = failure{node: n.Node, text: w.text, commands: w.commands, undo: w.undo}
 	if n.Golden {
 		d.report.Drill = "golden-path"
 	}
@@ -144,7 +110,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 		d.writer.abort(ctx)
 		return nil, discardVM(ctx, d.c, d.vm, d.log, err)
 	}
-	if d.Way == WayMigration {
+	if d.way.migrates {
 		if err := d.beginMigration(ctx); err != nil {
 			d.writer.abort(ctx)
 			return nil, discardVM(ctx, d.c, d.vm, d.log, err)
@@ -168,7 +134,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 		r.Image = d.vm.image
 		r.Same = same
 		if err != nil {
-			r.Failed = append(r.Failed, fmt.Sprintf("cannot remove the test VM %s: %v; the next drill removes it", d.vm.guest.SID(), err))
+			r.Failed = append(r.Failed, fmt.Sprintf("cannot remove the test VM %s: %v; the next drill removes it", d.vm.guest, err))
 		}
 		if same != nil && !*same {
 			r.Failed = append(r.Failed, "the data on "+r.Image+" has changed")
@@ -181,6 +147,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 		if !runs {
 			s = Service{SID: g.SID(), Node: now.Node}
 		}
+		s.name = g.Name
 		s.State = now.State
 		s.Now = now.Node
 		s.mayStayOff = d.mayStayOff(s.SID) || d.freezes()
@@ -193,7 +160,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 		for _, t := range d.missing {
 			r.Failed = append(r.Failed, "not recovered: "+t)
 		}
-	case d.returns:
+	case d.way.returns:
 		r.Failed = append(r.Failed, d.Node+" did not come back; check its console")
 	default:
 		r.Left = append(r.Left, "turn on "+d.Node+", and wait until Ceph has recovered")
@@ -226,7 +193,7 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	if err != nil {
 		return err
 	}
-	loss, err := checkNodeDown(ctx, d.c, s, d.NodeDown)
+	loss, err := checkNodeDown(ctx, d.c, s, d.NodeDown, d.way)
 	if err != nil {
 		return err
 	}
@@ -234,12 +201,12 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	if d.vm != nil {
 		d.guests = append(d.guests, d.vm.guest)
 	}
-	if d.needsWatchdog() {
+	if d.way.needsWatchdog {
 		if d.bootID, err = d.readBootID(ctx); err != nil {
 			return err
 		}
 	}
-	if d.Way == WayShutdown {
+	if d.way.orderly {
 		if d.report.Policy, err = shutdownPolicy(ctx, d.c, s); err != nil {
 			return err
 		}
@@ -249,15 +216,13 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 		d.showForecast(loss)
 	}
 	d.addPhases(offlineTime(ctx, d.c, s), len(s.Ceph.UpOSDs(d.Node)) > 0)
-	expected := nodeDownAlert
-	if d.Way == WayShutdown {
-		d.report.Phases = d.shutdownPhases(d.report.Phases)
-		expected = nodeAwayAlert
+	if d.way.phases != nil {
+		d.report.Phases = d.way.phases(d, d.report.Phases)
 	}
 	if d.Pager == nil {
 		return nil
 	}
-	if d.alerts, err = watchAlerts(ctx, *d.Pager, d.c.Name, d.Node, expected); err != nil {
+	if d.alerts, err = watchAlerts(ctx, *d.Pager, d.c.Name, d.Node, d.way.alert); err != nil {
 		return fmt.Errorf("cannot check the alerts: %w", err)
 	}
 	return nil
@@ -274,7 +239,7 @@ func (d *nodeDrill) createVM(ctx context.Context, s cluster.State) (err error) {
 		node = s.Nodes[i].Name
 	}
 	began := d.c.Clock.Now()
-	if d.vm, err = createTestVM(ctx, d.c, s, node, d.Way == WayMigration, d.log); err != nil || !d.Golden {
+	if d.vm, err = createTestVM(ctx, d.c, s, node, d.way.migrates, d.log); err != nil || !d.Golden {
 		return err
 	}
 	d.report.Made = operation.SecondsOf(d.c.Clock.Now().Sub(began))
@@ -289,13 +254,7 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 	if err := d.cause(ctx); err != nil {
 		return err
 	}
-	limit := offlineLimit
-	switch d.Way {
-	case WayManual:
-		limit = plugLimit
-	case WayShutdown:
-		limit = shutdownLimit
-	}
+	limit := d.way.limit
 	if err := d.until(ctx, limit, func() bool { return d.seen(phaseOffline) }); err != nil {
 		return err
 	}
@@ -303,7 +262,7 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 		return fmt.Errorf("%s did not go offline within %s", d.Node, limit)
 	}
 	d.checkMigrationWasCut(ctx)
-	if d.Way == WayManual { // it is unknown when the plug was pulled, so the times count from here
+	if d.way.byHand { // it is unknown when the plug was pulled, so the times count from here
 		moved := d.report.after(phaseOffline).Duration()
 		d.began = d.began.Add(moved)
 		d.report.At = d.began
@@ -321,7 +280,7 @@ func (d *nodeDrill) takeDown(ctx context.Context) error {
 			return err
 		}
 	}
-	if !d.returns {
+	if !d.way.returns {
 		return nil
 	}
 	d.unblock(ctx)
@@ -368,7 +327,8 @@ func (d *nodeDrill) recovered() bool {
 	}
 	for _, s := range d.services() {
 		staysOff := s.State == pve.HAServiceError && d.mayStayOff(s.SID)
-		expect(staysOff || s.State == pve.HAServiceStarted && s.Running, "the HA state of %s is %q on %s", s.SID, s.State, s.Node)
+		runs := s.State == pve.HAServiceStarted && s.Running
+		expect(staysOff || runs, "the HA state of %s is %q on %s", d.named(s.SID), s.State, s.Node)
 	}
 	if s := d.last.ceph; s != nil {
 		expect(s.StatusWithoutKeyTypes() == "HEALTH_OK", "Ceph is %s (%s)", s.Health.Status, strings.Join(s.Codes(), ", "))
@@ -402,11 +362,11 @@ func (d *nodeDrill) interrupted(ctx context.Context, err error) error {
 		state = d.Node + " was not changed"
 	case d.seen(phaseBack):
 		state = d.Node + " is back"
-	case d.Way == WayShutdown && !d.seen(phaseOffline):
+	case d.way.orderly && !d.seen(phaseOffline):
 		state = d.Node + " may still shut down, after its guests have stopped or moved, and then stays off until you turn it on"
-	case d.Way == WayDisconnect:
+	case d.way.blocksAll:
 		state = fmt.Sprintf("%s may be without network, which ends without your help after %s at most", d.Node, nodes.DisconnectTime)
-	case d.seen(phaseOffline) && d.returns:
+	case d.seen(phaseOffline) && d.way.returns:
 		state = d.Node + " is offline and comes back without your help"
 	case d.seen(phaseOffline):
 		state = d.Node + " is offline until you turn it on"
@@ -418,7 +378,7 @@ func (d *nodeDrill) interrupted(ctx context.Context, err error) error {
 			_, rerr = removeVM(ctx, d.c, d.vm, d.log)
 		}
 		if rerr != nil {
-			next += fmt.Sprintf("; the next drill removes the test VM %s, which still exists (%v)", d.vm.guest.SID(), rerr)
+			next += fmt.Sprintf("; the next drill removes the test VM %s, which still exists (%v)", d.vm.guest, rerr)
 		}
 	}
 	return operation.Unfinished(err, state, next)

@@ -19,7 +19,7 @@ const transitSettings = `^[[:space:]]*((bridge|mstpctl)[-_]stp[[:space:]]+(on|ye
 // transitReasons is a reason if other nodes may reach each other through a node. The rules of a disconnection drop that traffic,
 // but not the packets of STP and IS-IS, so the other nodes would not change to another path.
 func transitReasons(ctx context.Context, c *operation.Cluster, node string) operation.Reasons {
-	out, err := c.Nodes.Shell(node).Run(ctx,
+	out, err := nodes.Run(ctx, c.Nodes.Shell(node),
 		nodes.Query("grep", "-RhsE", transitSettings, "/etc/network/interfaces", "/etc/network/interfaces.d", "/etc/frr/frr.conf"))
 	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && (failed.Code == 1 || failed.Code == 2) && failed.Stderr == "" {
 		err = nil // no line matches, or a file does not exist
@@ -27,7 +27,7 @@ func transitReasons(ctx context.Context, c *operation.Cluster, node string) oper
 	if err != nil {
 		return operation.Because(carriesTraffic, "it is unknown whether other nodes reach each other through %s: %v", node, err)
 	}
-	if line, _, _ := strings.Cut(strings.TrimSpace(out.Stdout), "\n"); line != "" {
+	if line, _, _ := strings.Cut(strings.TrimSpace(out), "\n"); line != "" {
 		return operation.Because(carriesTraffic,
 			"%s has the network setting %q, so other nodes may reach each other through it, and the drill would cut them off too; use another --way",
 			node, line)
@@ -36,17 +36,10 @@ func transitReasons(ctx context.Context, c *operation.Cluster, node string) oper
 }
 
 // readBootID returns a value that changes when the node boots.
-func (d *nodeDrill) readBootID(ctx context.Context) (id string, err error) {
-	err = operation.Within(ctx, bootIDLimit, func(ctx context.Context) error {
-		out, err := d.c.Nodes.Shell(d.Node).Run(ctx, nodes.BootID())
-		id = strings.TrimSpace(out.Stdout)
-		return err
-	})
-	return id, err
+func (d *nodeDrill) readBootID(ctx context.Context) (string, error) {
+	out, err := nodes.Run(ctx, nodes.WithTimeout(d.c.Nodes.Shell(d.Node), bootIDLimit), nodes.BootID())
+	return strings.TrimSpace(out), err
 }
-
-// needsWatchdog reports whether the node goes on running outside of the cluster, until its watchdog resets it.
-func (d *nodeDrill) needsWatchdog() bool { return d.Way == WayDisconnect || d.Way == WayIsolate }
 
 // checkWatchdog fails the drill if HA has started guests on other nodes, but the node that was cut off has not reset itself. HA only
 // assumes the reset.
@@ -55,7 +48,7 @@ func (d *nodeDrill) checkWatchdog(ctx context.Context) {
 	for _, s := range d.running {
 		moved = moved || s.Node != d.Node
 	}
-	if !d.needsWatchdog() || !moved || !d.seen(phaseBack) {
+	if !d.way.needsWatchdog || !moved || !d.seen(phaseBack) {
 		return
 	}
 	r := d.report

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/command/migrate"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
@@ -40,6 +41,8 @@ type CutMigration struct {
 	Stray string `json:"strayProcess,omitempty"`
 	// StrayEnded is true if the drill has ended that process.
 	StrayEnded bool `json:"strayProcessEnded,omitempty"`
+
+	name string // of the VM
 }
 
 // beginMigration requests the migration of the test VM, and returns while QEMU sends its memory.
@@ -61,14 +64,14 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 	if target == "" {
 		return errors.New("the test VM cannot migrate: " + why)
 	}
-	cut := &CutMigration{Guest: g.SID(), Source: d.Node, Target: target}
+	cut := &CutMigration{Guest: g.SID(), Source: d.Node, Target: target, name: g.Name}
 	d.report.Cut = cut
-	d.log.Change(d.Node, fmt.Sprintf("start a live migration of %s to %s", g.SID(), target))
+	d.log.Change(d.Node, fmt.Sprintf("start a live migration of %s to %s", g, target))
 	api := d.c.Nodes.API(d.Node)
 	if err := api.Do(ctx, "POST", fmt.Sprintf("/nodes/%s/qemu/%d/migrate", d.Node, g.VMID), pve.Params{"target": target, "online": true}, nil); err != nil {
 		return err
 	}
-	p := wait.Poll{Clock: d.c.Clock, What: "the migration of " + g.SID(), Every: migrationPoll, Limit: migrationStartLimit}
+	p := wait.Poll{Clock: d.c.Clock, What: "the migration of " + g.String(), Every: migrationPoll, Limit: migrationStartLimit}
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		if cut.UPID == "" { // the HA manager takes its time; later, a check could take longer than the migration
 			now, err := d.viewWithCeph(ctx)
@@ -139,7 +142,7 @@ func (d *nodeDrill) endStray(ctx context.Context, cut *CutMigration) {
 	if cut.Stray == "" {
 		return
 	}
-	d.log.Change(cut.Target, "end the QEMU process that still waits for "+cut.Guest)
+	d.log.Change(cut.Target, "end the QEMU process that still waits for "+d.vm.guest.String())
 	if err := d.c.Run(ctx, cut.Target, nodes.EndQEMU(d.vm.guest.VMID)); err != nil {
 		d.log.Progress(cut.Target, "cannot end it: "+err.Error())
 		return
@@ -153,11 +156,11 @@ func (d *nodeDrill) readMigratedVM(ctx context.Context, cut *CutMigration) error
 		return err
 	}
 	if g.Node != cut.Target {
-		out, err := d.c.Nodes.Shell(cut.Target).Run(ctx, nodes.FindQEMU(g.VMID))
-		if none, ok := errors.AsType[*nodes.CommandError](err); err != nil && (!ok || none.Code != 1) {
+		out, err := nodes.Run(ctx, d.c.Nodes.Shell(cut.Target), nodes.FindQEMU(g.VMID))
+		if err != nil && !nodes.ExitedWith(err, 1) { // 1: there is no such process
 			return err
 		}
-		cut.Stray = strings.Join(strings.Fields(out.Stdout), " ")
+		cut.Stray = strings.Join(strings.Fields(out), " ")
 	}
 	cut.Node = g.Node
 	cut.Status = cmp.Or(g.QEMU, g.Status)
@@ -170,33 +173,34 @@ func (m *CutMigration) rows() (rows []Row) {
 	if m == nil {
 		return nil
 	}
+	guest := cluster.Guest{ID: m.Guest, Name: m.name}
 	add := func(ok bool, name, format string, args ...any) {
 		rows = append(rows, Row{Mark: markOf(ok), Name: name, Text: fmt.Sprintf(format, args...), noTime: true})
 	}
 	switch {
 	case m.Interrupted == nil:
-		add(false, "migration", "it is unknown whether the loss interrupted the migration of %s; run the drill again", m.Guest)
+		add(false, "migration", "it is unknown whether the loss interrupted the migration of %s; run the drill again", guest)
 	case !*m.Interrupted:
-		add(false, "migration", "%s had arrived on %s before the loss, so no migration was interrupted; run the drill again", m.Guest, m.Target)
+		add(false, "migration", "%s had arrived on %s before the loss, so no migration was interrupted; run the drill again", guest, m.Target)
 	case m.Lock != nil && m.Status == "running":
-		add(true, "migration", "the loss interrupted the migration of %s to %s; the VM has booted again on %s", m.Guest, m.Target, m.Node)
+		add(true, "migration", "the loss interrupted the migration of %s to %s; the VM has booted again on %s", guest, m.Target, m.Node)
 	case m.Lock != nil:
-		add(false, "migration", "the loss interrupted the migration of %s to %s; the VM does not run, its state on %s is %s", m.Guest, m.Target, m.Node, m.Status)
+		add(false, "migration", "the loss interrupted the migration of %s to %s; the VM does not run, its state on %s is %s", guest, m.Target, m.Node, m.Status)
 	}
 	switch {
 	case m.Lock == nil:
-		add(false, "lock", "the state and the lock of %s are unknown: %s", m.Guest, m.Unknown)
+		add(false, "lock", "the state and the lock of %s are unknown: %s", guest, m.Unknown)
 	case *m.Lock == "":
-		add(true, "lock", "%s is no longer locked", m.Guest)
+		add(true, "lock", "%s is no longer locked", guest)
 	default:
-		add(false, "lock", "%s is still locked (%s); HA removes the lock only if it fences the node, so such a guest needs `qm unlock`", m.Guest, *m.Lock)
+		add(false, "lock", "%s is still locked (%s); HA removes the lock only if it fences the node, so such a guest needs `qm unlock`", guest, *m.Lock)
 	}
 	switch {
 	case m.StrayEnded:
-		text := fmt.Sprintf("a QEMU process on %s still waited for %s, and the drill has ended it; after a real loss, you have to do that", m.Target, m.Guest)
+		text := fmt.Sprintf("a QEMU process on %s still waited for %s, and the drill has ended it; after a real loss, you have to do that", m.Target, guest)
 		rows = append(rows, Row{Mark: "-", Name: "target", Text: text, noTime: true})
 	case m.Stray != "":
-		add(false, "target", "a QEMU process on %s still waits for %s; end it there with `kill %s`", m.Target, m.Guest, m.Stray)
+		add(false, "target", "a QEMU process on %s still waits for %s; end it there with `kill %s`", m.Target, guest, m.Stray)
 	}
 	return rows
 }

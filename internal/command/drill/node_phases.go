@@ -75,13 +75,13 @@ func (d *nodeDrill) addPhases(offline time.Duration, osds bool) {
 	add(true, Phase{
 		Name:   phaseBack,
 		Text:   "the node is online again",
-		Needed: d.returns,
+		Needed: d.way.returns,
 		seen:   func(v view) bool { return d.seen(phaseOffline) && online(v) },
 	})
 	add(osds, Phase{
 		Name:   phaseClean,
 		Text:   "all placement groups are active and clean",
-		Needed: d.returns,
+		Needed: d.way.returns,
 		seen:   func(v view) bool { return d.seen(phaseBack) && v.ceph != nil && clean(v) },
 	})
 	add(ha, Phase{
@@ -108,6 +108,16 @@ func (d *drill) services() (out []pve.HAService) {
 	return out
 }
 
+// named returns an HA resource of the drill as people see it.
+func (d *drill) named(sid string) string {
+	for _, g := range d.guests {
+		if g.SID() == sid {
+			return g.String()
+		}
+	}
+	return sid
+}
+
 // observeGuests notes which HA guests run again, and where.
 func (d *drill) observeGuests(ctx context.Context) {
 	for _, g := range d.guests {
@@ -120,7 +130,7 @@ func (d *drill) observeGuests(ctx context.Context) {
 		}
 		after := operation.SecondsOf(d.observed.Sub(d.began))
 		d.running[s.SID] = Service{SID: s.SID, Node: s.Node, Started: after}
-		d.log.Change(s.Node, fmt.Sprintf("after %s: %s is running on %s", after, s.SID, s.Node))
+		d.log.Change(s.Node, fmt.Sprintf("after %s: %s is running on %s", after, g, s.Node))
 	}
 }
 

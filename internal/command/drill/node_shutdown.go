@@ -60,7 +60,7 @@ func (n NodeDown) shutdownReasons(ctx context.Context, c *operation.Cluster, s c
 	case policy == policyFreeze && len(guests) > 0 && !n.LoseGuests:
 		var names []string
 		for _, g := range guests {
-			names = append(names, g.SID())
+			names = append(names, g.String())
 		}
 		reasons.Add(operation.GuestsFrozen, "the shutdown policy of HA is freeze, so these guests stay off until %s is back: %s; "+
 			"change the policy, or use --lose-guests", n.Node, strings.Join(names, ", "))
@@ -71,7 +71,7 @@ func (n NodeDown) shutdownReasons(ctx context.Context, c *operation.Cluster, s c
 				return nil, err
 			}
 			if target == "" {
-				reasons.Add(operation.GuestCannotMove, "the shutdown policy of HA is migrate, and %s cannot move, so the shutdown would hang: %s", g.SID(), why)
+				reasons.Add(operation.GuestCannotMove, "the shutdown policy of HA is migrate, and %s cannot move, so the shutdown would hang: %s", g, why)
 			}
 		}
 	}

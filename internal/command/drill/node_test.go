@@ -17,7 +17,6 @@ import (
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/wait"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // observedTimes notes every second what happens in the simulator, without its API.
@@ -196,7 +195,7 @@ func TestDrillCreatesAndRemovesItsVM(t *testing.T) {
 			}
 		}
 		w.WantGuestOn(951, "pve1")
-		if !w.Reported("the test VM vm:950 of an earlier drill") || !w.Reported("create the test VM vm:102") {
+		if !w.Reported("the test VM vm:950 (quorate-drill) of an earlier drill") || !w.Reported("create the test VM vm:102") {
 			t.Error("it says nothing of the guests it makes and removes")
 		}
 	}
@@ -228,8 +227,8 @@ func TestNodeDrillIsRefused(t *testing.T) {
 			w.Fake.KillGuest(111)
 			w.Fake.Advance(30 * time.Second)
 		}, "no HA guest runs on pve3"},
-		{"a backup runs", NodeDown{}, func(_ *testing.T, w *guestLab) { w.Fake.AddTask(3, "vzdump", "110", "root@pam", "", time.Minute, 0) }, "a task is running: vzdump 110 on pve3"},
-		{"a locked guest", NodeDown{}, func(_ *testing.T, w *guestLab) { w.Fake.SetLock(110, "snapshot") }, "vm:110 is locked (snapshot)"},
+		{"a backup runs", NodeDown{}, func(_ *testing.T, w *guestLab) { w.Fake.AddTask(3, "vzdump", "110", "root@pam", "", time.Minute, 0) }, "a task is running: vzdump vm:110 (a) on pve3"},
+		{"a locked guest", NodeDown{}, func(_ *testing.T, w *guestLab) { w.Fake.SetLock(110, "snapshot") }, "vm:110 (a) is locked (snapshot)"},
 		{"no SSH", NodeDown{}, func(_ *testing.T, w *guestLab) {
 			w.Fake.Inject(pvesim.Rule{Command: "boot_id", Status: 1, Reason: "no login"})
 		}, "the drill needs SSH to pve3"},
@@ -256,7 +255,7 @@ func TestNodeDrillIsRefused(t *testing.T) {
 			before := len(w.Writes())
 			_, err := RunNodeDown(t.Context(), w.Cluster, d)
 			var refused *operation.RefusedError
-			if !errors.As(err, &refused) || !strings.Contains(err.Error(), tt.why) || operation.ExitCode(err, nil) != engine.ExitPreflight {
+			if !errors.As(err, &refused) || !strings.Contains(err.Error(), tt.why) || operation.ExitCode(err, nil) != operation.ExitPreflight {
 				t.Errorf("%v; want a refusal with %q", err, tt.why)
 			}
 			if n := len(w.Writes()) - before; n > 0 {
@@ -299,7 +298,7 @@ func TestDrillStopsItsTimerIfTheFailureCannotBeCaused(t *testing.T) {
 	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
 	w.Fake.Inject(pvesim.Rule{Command: "nft -f", Status: 1, Reason: "nft: no such table"})
 	_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: WayIsolate}))
-	if err == nil || !strings.Contains(err.Error(), "nft: no such table") || operation.ExitCode(err, nil) != engine.ExitPartial {
+	if err == nil || !strings.Contains(err.Error(), "nft: no such table") || operation.ExitCode(err, nil) != operation.ExitPartial {
 		t.Errorf("%v", err)
 	}
 	if armed, _, _ := w.Fake.RunCommand(3, "systemctl is-active quorate-drill-undo.timer", ""); armed == 0 {
@@ -345,7 +344,7 @@ func TestInterruptedNodeDrill(t *testing.T) {
 			defer cancel()
 			w.OnEvent(tt.at, cancel)
 			_, err := RunNodeDown(ctx, w.Cluster, drillPve3(NodeDown{Way: tt.way, VM: tt.vm}))
-			if err == nil || operation.ExitCode(err, nil) != engine.ExitInterrupted {
+			if err == nil || operation.ExitCode(err, nil) != operation.ExitInterrupted {
 				t.Fatalf("%v, exit code %d", err, operation.ExitCode(err, nil))
 			}
 			for _, text := range tt.want {

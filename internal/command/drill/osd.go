@@ -18,7 +18,7 @@ func OSDBudgets() []string { return []string{phaseDown, phaseUp, phaseClean, Bud
 
 // OSDDown stops an OSD, and starts it again. The error is a *RefusedError if nothing was changed.
 func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation.Budget, accept ...string) (*DrillReport, error) {
-	what := fmt.Sprintf("stop osd.%d", id)
+	what := fmt.Sprintf("stop %s", pve.OSDID(id))
 	c, s, unlock, err := c.Begin(ctx, fmt.Sprintf("drill osd %d", id), what)
 	if err != nil {
 		return nil, err
@@ -31,14 +31,14 @@ func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation
 	d := &drill{c: c, log: c.Log("drill")}
 	d.failure = failure{
 		node:     node,
-		text:     fmt.Sprintf("stop osd.%d, for 10 minutes at most", id),
+		text:     fmt.Sprintf("stop %s, for 10 minutes at most", pve.OSDID(id)),
 		commands: []nodes.Command{nodes.ArmDrillUndo(nodes.StartOSD(id)), nodes.StopOSD(id)},
 		undo:     []nodes.Command{nodes.StartOSD(id), nodes.DisarmDrillUndo()},
 	}
 	d.report = &DrillReport{
 		Drill:    "osd",
 		Cluster:  c.Name,
-		What:     fmt.Sprintf("osd.%d of %s", id, node),
+		What:     fmt.Sprintf("%s of %s", pve.OSDID(id), node),
 		Observer: s.Ceph.Node,
 		Phases:   d.osdPhases(s.Ceph.Up),
 	}
@@ -65,9 +65,9 @@ func checkOSDDown(ctx context.Context, c *operation.Cluster, s cluster.State, id
 	case s.Ceph.Absent:
 		reasons = operation.Because(operation.NoCeph, "the cluster has no Ceph")
 	case i < 0:
-		reasons = operation.Because(operation.NoSuchOSD, "Ceph has no osd.%d", id)
+		reasons = operation.Because(operation.NoSuchOSD, "Ceph has no %s", pve.OSDID(id))
 	case !s.Ceph.OSDs[i].Up || !s.Ceph.OSDs[i].In:
-		reasons = operation.Because(operation.OSDDown, "osd.%d is not up and in; start it first", id)
+		reasons = operation.Because(operation.OSDDown, "%s is not up and in; start it first", pve.OSDID(id))
 	default:
 		node = s.Ceph.OSDs[i].Node
 		reasons = append(operation.ProblemReasons(s, accept, operation.IsCeph), needSSH(ctx, c, node)...)

@@ -1,12 +1,15 @@
 package drill
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/command/migrate"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
@@ -48,8 +51,12 @@ type Service struct {
 	State   string             `json:"state"`
 	Started *operation.Seconds `json:"seconds,omitempty"` // nil if it does not run
 
-	mayStayOff bool // as the forecast has said
+	name       string // of the guest
+	mayStayOff bool   // as the forecast has said
 }
+
+// guest returns the guest as people see it.
+func (s Service) guest() string { return cluster.Guest{ID: s.SID, Name: s.name}.String() }
 
 // OK reports whether there is no problem.
 func (r *DrillReport) OK() bool { return len(r.Over) == 0 && len(r.Failed) == 0 }
@@ -72,9 +79,13 @@ type Row struct {
 	Text     string
 	Expected string
 
+	title   string // is shown instead of Name
 	noTime  bool
 	latency *Latency // is shown instead of Took
 }
+
+// Title is Name for people: a guest has its name too. CI systems get Name, which stays the same when a guest is renamed.
+func (r Row) Title() string { return cmp.Or(r.title, r.Name) }
 
 // Time is for people.
 func (r Row) Time() string {
@@ -101,7 +112,7 @@ func (r *DrillReport) Rows() (rows []Row) {
 			Mark: "ok",
 			Name: "made",
 			Took: r.Made,
-			Text: m.Guest + ", a test VM with data on its disk, runs on " + m.Source,
+			Text: cluster.Guest{ID: m.Guest, Name: m.Name}.String() + ", a test VM with data on its disk, runs on " + m.Source,
 		})
 		rows = append(rows, Row{Mark: "ok", Name: "moved", Took: m.Duration, Text: text})
 	}
@@ -132,7 +143,7 @@ func (r *DrillReport) Rows() (rows []Row) {
 		} else if s.Now != s.Node {
 			text += ", now on " + s.Now
 		}
-		rows = append(rows, Row{Mark: mark, Name: s.SID, Took: s.Started, Text: text})
+		rows = append(rows, Row{Mark: mark, Name: s.SID, Took: s.Started, Text: text, title: s.guest()})
 	}
 	rows = append(rows, r.Cut.rows()...)
 	rows = append(rows, r.writeRows()...)
@@ -164,9 +175,14 @@ func (r *DrillReport) Data() string {
 func (r *DrillReport) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Drill %s on %s: %s%s at %s, observed from %s\n", r.Drill, r.Cluster,
-		plaintext.Line(r.What), operation.Brackets(r.Way), r.At.UTC().Format(time.DateTime+" MST"), r.Observer)
-	for _, row := range r.Rows() {
-		fmt.Fprintf(&b, "%-4s %-10s %9s  %s", row.Mark, row.Name, row.Time(), plaintext.Line(row.Text))
+		plaintext.Line(r.What), operation.Brackets(r.Way), human.UTC(r.At), r.Observer)
+	rows := r.Rows()
+	width := 10
+	for _, row := range rows {
+		width = max(width, len(row.Title()))
+	}
+	for _, row := range rows {
+		fmt.Fprintf(&b, "%-4s %-*s %9s  %s", row.Mark, width, plaintext.Line(row.Title()), row.Time(), plaintext.Line(row.Text))
 		if row.Expected != "" {
 			fmt.Fprintf(&b, " (expected %s)", row.Expected)
 		}

@@ -63,7 +63,7 @@ func (r *DrillReport) timeline() (lanes []lane, ticks []bar) {
 			before = span("good", failure, s.Started, "migrating")
 		}
 		bars := append(before, span("good", s.Started, nil, "running on "+s.Node)...)
-		lanes = append(lanes, lane{Name: s.SID, Bars: bars})
+		lanes = append(lanes, lane{Name: s.guest(), Bars: bars})
 	}
 	if from, clean := r.after(phaseDegraded), r.after(phaseClean); from != nil {
 		bars := append(span("warning", from, clean, "degraded"), span("good", clean, nil, "active and clean")...)

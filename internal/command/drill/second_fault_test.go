@@ -8,7 +8,6 @@ import (
 	"github.com/quorate/quorate/internal/command/drill/rbdwriter"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func TestNodeIsNotResetIfTheClusterChangesWhileTheMigrationStarts(t *testing.T) {
@@ -106,7 +105,7 @@ func TestNodeOfAMeshIsNotDisconnected(t *testing.T) {
 		w, _ := newDrillLab(t, pvesim.V92, time.Minute)
 		w.Fake.SetFile(3, file, "\tbridge-stp off\n\t"+line+"\n")
 		_, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: WayDisconnect}))
-		if operation.ExitCode(err, nil) != engine.ExitPreflight || !strings.Contains(err.Error(), line) || w.Reported("block all networks") {
+		if operation.ExitCode(err, nil) != operation.ExitPreflight || !strings.Contains(err.Error(), line) || w.Reported("block all networks") {
 			t.Errorf("with %q: %v", line, err)
 		}
 	}

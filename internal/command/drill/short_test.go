@@ -12,7 +12,6 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func (m *guestLab) armed(node int) bool {
@@ -120,7 +119,7 @@ func TestFailureEndsAfterAnInterruptedDrill(t *testing.T) {
 		defer cancel()
 		w.OnEvent("(down)", cancel)
 		_, err := OSDDown(ctx, w.Cluster, 4, nil)
-		if err == nil || operation.ExitCode(err, nil) != engine.ExitInterrupted || !strings.Contains(err.Error(), "the failure was ended") {
+		if err == nil || operation.ExitCode(err, nil) != operation.ExitInterrupted || !strings.Contains(err.Error(), "the failure was ended") {
 			t.Errorf("%v, exit code %d", err, operation.ExitCode(err, nil))
 		}
 		if w.armed(2) {
@@ -134,7 +133,7 @@ func TestFailureEndsAfterAnInterruptedDrill(t *testing.T) {
 			w.Fake.Inject(pvesim.Rule{Command: "systemctl start ceph-osd@4", Nth: 2, Status: 1, Reason: "Job failed"})
 		}
 		_, err := OSDDown(t.Context(), w.Cluster, 4, nil)
-		if err == nil || operation.ExitCode(err, nil) != engine.ExitPartial || !strings.Contains(err.Error(), "a timer on pve2 ends it, within 10m0s") {
+		if err == nil || operation.ExitCode(err, nil) != operation.ExitPartial || !strings.Contains(err.Error(), "a timer on pve2 ends it, within 10m0s") {
 			t.Errorf("%v", err)
 		}
 		w.upAfter(t, nodes.DrillTime)

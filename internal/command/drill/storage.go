@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/wait"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // Limits of the load.
@@ -44,9 +43,9 @@ type Storage struct {
 func (s Storage) Validate() error {
 	switch {
 	case s.Rate < 1 || s.Rate > maxLoadRate:
-		return &engine.UsageError{Text: fmt.Sprintf("--rate %d: give a number of MiB/s from 1 to %d", s.Rate, maxLoadRate)}
+		return &operation.UsageError{Text: fmt.Sprintf("--rate %d: give a number of MiB/s from 1 to %d", s.Rate, maxLoadRate)}
 	case s.Time < minLoadTime || s.Time > maxLoadTime:
-		return &engine.UsageError{Text: fmt.Sprintf("--time %s: give a time from %s to %s", s.Time, minLoadTime, maxLoadTime)}
+		return &operation.UsageError{Text: fmt.Sprintf("--time %s: give a time from %s to %s", s.Time, minLoadTime, maxLoadTime)}
 	}
 	return nil
 }

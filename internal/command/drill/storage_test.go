@@ -8,7 +8,6 @@ import (
 
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func shortLoad() Storage { return Storage{Rate: 20, Time: time.Minute} }
@@ -78,7 +77,7 @@ func TestInterruptedLoadEndsAtOnce(t *testing.T) {
 	w.Cluster.Clock = clock
 	w.OnEvent("MiB/s for", func() { clock.left = 5 })
 	_, err := RunStorage(ctx, w.Cluster, shortLoad())
-	if operation.ExitCode(err, nil) != engine.ExitInterrupted || w.Fake.DrillLoadTime() > 5*time.Second {
+	if operation.ExitCode(err, nil) != operation.ExitInterrupted || w.Fake.DrillLoadTime() > 5*time.Second {
 		t.Errorf("%v, after a load of %s", err, w.Fake.DrillLoadTime())
 	}
 	w.wantImages(t, 0)

@@ -65,7 +65,7 @@ func createTestVM(
 		guest: pve.Guest{VMID: int(id.V), Kind: "qemu", Name: drillVMName, Node: node, Memory: drillMemory, Tags: drillVMName},
 	}
 	sid := vm.guest.SID()
-	log.Change(node, fmt.Sprintf("create the test VM %s with a disk on %s", sid, storage))
+	log.Change(node, fmt.Sprintf("create the test VM %s with a disk on %s", vm.guest, storage))
 	p := pve.Params{
 		"vmid": id.V, "name": drillVMName, "tags": drillVMName, "memory": "512", "cores": 1,
 		"ostype": "l26", "scsihw": "virtio-scsi-single", "scsi0": storage + ":1",
@@ -77,7 +77,7 @@ func createTestVM(
 		p["kvm"] = 0
 	}
 	if err := c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "POST", "/nodes/"+node+"/qemu", p, log.Reporter); err != nil {
-		return vm, fmt.Errorf("cannot create the test VM %s: %w", sid, err)
+		return vm, fmt.Errorf("cannot create the test VM %s: %w", vm.guest, err)
 	}
 	config, err := pve.Read[pve.Settings](ctx, api, fmt.Sprintf("/nodes/%s/qemu/%d/config", node, id.V))
 	if err != nil {
@@ -96,10 +96,10 @@ func createTestVM(
 	if err := api.Do(ctx, "POST", "/cluster/ha/resources", resource, nil); err != nil {
 		return vm, err
 	}
-	log.Progress(node, "waiting for the HA manager to start "+sid)
-	return vm, c.WaitService(ctx, sid, serviceLimit, func(ctx context.Context, v pve.HAService) (bool, error) {
+	log.Progress(node, "waiting for the HA manager to start "+vm.guest.String())
+	return vm, c.WaitService(ctx, vm.guest, serviceLimit, func(ctx context.Context, v pve.HAService) (bool, error) {
 		if v.State == pve.HAServiceError {
-			return false, fmt.Errorf("the HA manager could not start %s%s", sid, startError(ctx, c, s.Reader, vm.guest))
+			return false, fmt.Errorf("the HA manager could not start %s%s", vm.guest, startError(ctx, c, s.Reader, vm.guest))
 		}
 		return v.State == pve.HAServiceStarted && v.Running && v.Node == node, nil
 	})
@@ -107,12 +107,12 @@ func createTestVM(
 
 // fillEmptyImage writes random data to an image that reads as zeros. An image with data can be the disk of another guest.
 func fillEmptyImage(ctx context.Context, shell nodes.Shell, image string) error {
-	out, err := shell.Run(ctx, nodes.ImageExtents(image))
+	out, err := nodes.Run(ctx, shell, nodes.ImageExtents(image))
 	if err != nil {
 		return fmt.Errorf("cannot read image %s: %w", image, err)
 	}
 	var extents []struct{}
-	if err := json.Unmarshal([]byte(out.Stdout), &extents); err != nil {
+	if err := json.Unmarshal([]byte(out), &extents); err != nil {
 		return fmt.Errorf("cannot read the extents of image %s: %w", image, err)
 	}
 	if len(extents) > 0 {
@@ -120,7 +120,7 @@ func fillEmptyImage(ctx context.Context, shell nodes.Shell, image string) error 
 	}
 	data := make([]byte, drillData)
 	_, _ = rand.Read(data) // never fails
-	if _, err := shell.Run(ctx, nodes.FillImage(image, data)); err != nil {
+	if _, err := nodes.Run(ctx, shell, nodes.FillImage(image, data)); err != nil {
 		return fmt.Errorf("cannot write data to %s: %w", image, err)
 	}
 	return nil
@@ -169,7 +169,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 	if !isDrillVM(g) && g.Name != "" { // a VM that could not be created completely may have no name
 		return nil, fmt.Errorf("%s has the name %q, so it is no test VM of a drill", sid, g.Name)
 	}
-	log.Change(g.Node, "remove the test VM "+sid)
+	log.Change(g.Node, "remove the test VM "+g.String())
 	if _, ha := s.HA.Service(sid); ha {
 		// The request "disabled" stops the VM, and also ends its HA state "error".
 		if err := api.Do(ctx, "PUT", "/cluster/ha/resources/"+sid, pve.Params{"state": "disabled"}, nil); err != nil {
@@ -178,7 +178,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 		stopped := func(_ context.Context, v pve.HAService) (bool, error) {
 			return v.State == pve.HAServiceStopped || !v.Known, nil
 		}
-		if err := c.WaitService(ctx, sid, serviceLimit, stopped); err != nil {
+		if err := c.WaitService(ctx, g, serviceLimit, stopped); err != nil {
 			return nil, err
 		}
 		if err := api.Do(ctx, "DELETE", "/cluster/ha/resources/"+sid, nil, nil); err != nil {
@@ -222,7 +222,7 @@ func discardVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *oper
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), vmCleanupLimit)
 	defer cancel()
 	if _, rerr := removeVM(ctx, c, &drillVM{guest: vm.guest}, log); rerr != nil {
-		return operation.Unfinished(err, fmt.Sprintf("the test VM %s still exists (%v)", vm.guest.SID(), rerr),
+		return operation.Unfinished(err, fmt.Sprintf("the test VM %s still exists (%v)", vm.guest, rerr),
 			"remove this VM, or start another drill, which removes it")
 	}
 	return fmt.Errorf("no node was taken down, and the test VM was removed: %w", err)
@@ -234,9 +234,9 @@ func removeOldVMs(ctx context.Context, c *operation.Cluster, s cluster.State, lo
 		if !isDrillVM(g) {
 			continue
 		}
-		log.Progress(g.Node, fmt.Sprintf("the test VM %s of an earlier drill still exists", g.SID()))
+		log.Progress(g.Node, fmt.Sprintf("the test VM %s of an earlier drill still exists", g))
 		if _, err := removeVM(ctx, c, &drillVM{guest: g}, log); err != nil {
-			return fmt.Errorf("cannot remove the test VM %s of an earlier drill: %w", g.SID(), err)
+			return fmt.Errorf("cannot remove the test VM %s of an earlier drill: %w", g, err)
 		}
 	}
 	return nil

@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func (w *guestLab) setPolicy(t *testing.T, policy string) {
@@ -43,7 +42,7 @@ func TestShutdownFollowsThePolicyOfHA(t *testing.T) {
 	}{
 		{"", NodeDown{VM: true}, true, "conditional: HA stops the guests, and starts them", []string{phaseOffline, phaseRecovery, phaseStarted}},
 		{"migrate", NodeDown{VM: true}, true, "all HA guests of the node run on other nodes", nil},
-		{"freeze", NodeDown{LoseGuests: true}, false, "- vm:111 not seen HA state freeze on pve3", []string{phaseFrozen, phaseOffline}},
+		{"freeze", NodeDown{LoseGuests: true}, false, "- vm:111 (b) not seen HA state freeze on pve3", []string{phaseFrozen, phaseOffline}},
 	} {
 		t.Run(tt.policy, func(t *testing.T) {
 			w, _ := newDrillLab(t, operatelab.SampledReleases(t)[0], time.Minute)
@@ -85,11 +84,11 @@ func TestNewWaysAreRefused(t *testing.T) {
 	w.Fake.Inject(pvesim.Rule{Command: "nft --check", Status: 1, Reason: "Operation not supported"})
 	refused(NodeDown{Way: WayDisconnect}, "pve3 cannot load the firewall rules")
 	w.setPolicy(t, "freeze")
-	refused(NodeDown{Way: WayShutdown}, "stay off until pve3 is back: vm:110, vm:111")
+	refused(NodeDown{Way: WayShutdown}, "stay off until pve3 is back: vm:110 (a), vm:111 (b)")
 	refused(NodeDown{Way: WayShutdown, Golden: true, LoseGuests: true}, "the test VM would not start on another node")
 	w.setPolicy(t, "migrate")
 	w.Fake.AddNodeAffinity("only3", map[string]int{"pve3": 1}, true, "vm:111")
-	refused(NodeDown{Way: WayShutdown, Accept: []string{"failover"}}, "vm:111 cannot move, so the shutdown would hang")
+	refused(NodeDown{Way: WayShutdown, Accept: []string{"failover"}}, "vm:111 (b) cannot move, so the shutdown would hang")
 }
 
 func TestShutdownExpectsNoCriticalAlert(t *testing.T) {
@@ -132,7 +131,7 @@ func TestDisconnectionEndsWithoutTheDrillAndItsTimer(t *testing.T) {
 		cancel()
 	})
 	_, err := RunNodeDown(ctx, w.Cluster, drillPve3(NodeDown{Way: WayDisconnect}))
-	if operation.ExitCode(err, nil) != engine.ExitInterrupted || !strings.Contains(err.Error(), "ends without your help after 5m0s") || w.Fake.Hears(1, 3) {
+	if operation.ExitCode(err, nil) != operation.ExitInterrupted || !strings.Contains(err.Error(), "ends without your help after 5m0s") || w.Fake.Hears(1, 3) {
 		t.Errorf("%v", err)
 	}
 	w.wantImages(t, 0)
@@ -149,8 +148,8 @@ func TestLossDuringAMigration(t *testing.T) {
 		ok    bool
 		want  []string
 	}{
-		{"HA fences the node", 4 * time.Minute, nil, true, []string{"ok migration the loss interrupted the migration of vm:102", "ok lock vm:102 is no longer locked"}},
-		{"the node is back before that", 20 * time.Second, nil, false, []string{"the VM does not run", "FAIL lock vm:102 is still locked (migrate)"}},
+		{"HA fences the node", 4 * time.Minute, nil, true, []string{"ok migration the loss interrupted the migration of vm:102", "ok lock vm:102 (quorate-drill) is no longer locked"}},
+		{"the node is back before that", 20 * time.Second, nil, false, []string{"the VM does not run", "FAIL lock vm:102 (quorate-drill) is still locked (migrate)"}},
 		{"the migration is faster", 4 * time.Minute, func(w *guestLab) { w.Fake.Advance(9 * time.Second) }, false, []string{"no migration was interrupted"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

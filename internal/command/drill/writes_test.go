@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/ui"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func wantTexts(t *testing.T, have string, want ...string) {
@@ -115,7 +114,7 @@ func TestDrillWithoutAWriter(t *testing.T) {
 	w := newGuestLab(t, pvesim.V92)
 	w.Fake.Inject(pvesim.Rule{Command: "python3", Status: 127, Reason: "env: '/usr/bin/python3': No such file or directory"})
 	_, err := OSDDown(t.Context(), w.Cluster, 4, operation.Budget{BudgetPause: time.Second})
-	if operation.ExitCode(err, nil) != engine.ExitPreflight || !strings.Contains(err.Error(), "remove pause from --budget") || w.Reported("stop osd.4") {
+	if operation.ExitCode(err, nil) != operation.ExitPreflight || !strings.Contains(err.Error(), "remove pause from --budget") || w.Reported("stop osd.4") {
 		t.Errorf("with a budget: %v", err)
 	}
 	r, err := OSDDown(t.Context(), w.Cluster, 4, nil)
@@ -140,7 +139,7 @@ func TestDrillsOfAClusterWithoutCeph(t *testing.T) {
 	}
 	wantTexts(t, r.Text(), "- writes not measured: the cluster has no Ceph")
 	_, err = RunStorage(t.Context(), w.Cluster, shortLoad())
-	if operation.ExitCode(err, nil) != engine.ExitPreflight || !strings.Contains(err.Error(), "no Ceph, so nothing can be measured") {
+	if operation.ExitCode(err, nil) != operation.ExitPreflight || !strings.Contains(err.Error(), "no Ceph, so nothing can be measured") {
 		t.Error(err)
 	}
 }
@@ -164,7 +163,7 @@ func TestInterruptedDrillRemovesItsImage(t *testing.T) {
 		w := newGuestLab(t, pvesim.V92)
 		ctx, cancel := context.WithCancel(t.Context())
 		w.OnEvent(at, cancel)
-		if _, err := OSDDown(ctx, w.Cluster, 4, nil); operation.ExitCode(err, nil) != engine.ExitInterrupted {
+		if _, err := OSDDown(ctx, w.Cluster, 4, nil); operation.ExitCode(err, nil) != operation.ExitInterrupted {
 			t.Errorf("at %q: %v", at, err)
 		}
 		cancel()

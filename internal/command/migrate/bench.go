@@ -12,12 +12,12 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // A MigrationBench moves a VM back and forth between two nodes, while the VM writes to its memory.
 type MigrationBench struct {
 	VMID   int
+	Guest  string // instead of VMID, as in a Move
 	Nodes  [2]string
 	Rounds int   // back and forth, for each rate
 	Rates  []int // MiB/s that the VM writes
@@ -32,28 +32,36 @@ const loadLimit = time.Hour
 // VM is on its first node again.
 func Bench(ctx context.Context, c *operation.Cluster, b MigrationBench) (*BenchReport, error) {
 	if b.Rounds < 1 || b.Nodes[0] == b.Nodes[1] || slices.ContainsFunc(b.Rates, func(r int) bool { return r < 0 || r > 10000 }) {
-		return nil, &engine.UsageError{Text: "--bench needs two different nodes, one round or more, and --writes from 0 to 10000 MiB/s"}
+		return nil, &operation.UsageError{Text: "--bench needs two different nodes, one round or more, and --writes from 0 to 10000 MiB/s"}
 	}
-	what := fmt.Sprintf("migrate guest %d repeatedly between %s and %s", b.VMID, b.Nodes[0], b.Nodes[1])
+	selector, err := guestSelector(b.Guest, b.VMID)
+	if err != nil {
+		return nil, err
+	}
+	between := fmt.Sprintf("repeatedly between %s and %s", b.Nodes[0], b.Nodes[1])
+	what := fmt.Sprintf("migrate %s %s", selector, between)
 	c, s, unlock, err := c.Begin(ctx, what, what)
 	if err != nil {
 		return nil, err
 	}
 	defer unlock()
-	g, reasons, err := benchReasons(ctx, c, s, b)
+	g, reasons, err := benchReasons(ctx, c, s, b, selector)
+	if g.VMID != 0 {
+		what = fmt.Sprintf("migrate %s %s", g, between)
+	}
 	if err := cmp.Or(err, operation.Refuse(what, reasons)); err != nil {
 		return nil, err
 	}
-	r := &BenchReport{Guest: g.SID()}
+	r := &BenchReport{Guest: g.SID(), name: g.Name}
 	for _, rate := range b.Rates {
 		if err = benchRate(ctx, c, b, rate, g, r); err != nil {
 			break
 		}
 	}
 	var unfinishedMove *operation.UnfinishedError
-	if len(r.Runs) > 0 && err != nil || errors.As(err, &unfinishedMove) {
+	if (len(r.Runs) > 0 && err != nil) || errors.As(err, &unfinishedMove) {
 		all := 2 * b.Rounds * len(b.Rates)
-		state := fmt.Sprintf("%d of %d migrations are done; %s was on %s before the first one", len(r.Runs), all, g.SID(), g.Node)
+		state := fmt.Sprintf("%d of %d migrations are done; %s was on %s before the first one", len(r.Runs), all, g, g.Node)
 		err = operation.Unfinished(err, state, fmt.Sprintf("move the guest back with `quorate migrate %d %s`", g.VMID, g.Node))
 	}
 	return r, err
@@ -64,15 +72,15 @@ func benchRate(ctx context.Context, c *operation.Cluster, b MigrationBench, rate
 	log := c.Log("bench")
 	at := g.Node
 	if rate > 0 {
-		if err := c.Run(ctx, at, nodes.WriteGuestMemory(b.VMID, rate, loadLimit)); err != nil {
-			return fmt.Errorf("cannot start the memory load in %s: %w", r.Guest, err)
+		if err := c.Run(ctx, at, nodes.WriteGuestMemory(g.VMID, rate, loadLimit)); err != nil {
+			return fmt.Errorf("cannot start the memory load in %s: %w", g, err)
 		}
 		defer func() {
 			ctx, cancel := operation.AfterEnd(ctx)
 			defer cancel()
-			if err := c.Run(ctx, at, nodes.StopWritingGuestMemory(b.VMID)); err != nil {
+			if err := c.Run(ctx, at, nodes.StopWritingGuestMemory(g.VMID)); err != nil {
 				log.Warning(at, "",
-					fmt.Sprintf("cannot stop the memory load in %s, which ends within %s: %v", r.Guest, loadLimit, err), nil)
+					fmt.Sprintf("cannot stop the memory load in %s, which ends within %s: %v", g, loadLimit, err), nil)
 			}
 		}()
 	}
@@ -82,7 +90,7 @@ func benchRate(ctx context.Context, c *operation.Cluster, b MigrationBench, rate
 			to = b.Nodes[1]
 		}
 		log.Progress(at, fmt.Sprintf("migration %d of %d with a memory load of %d MiB/s", i+1, 2*b.Rounds, rate))
-		m, err := Run(ctx, c, Move{VMID: b.VMID, Target: to, Probe: b.Probe, Accept: b.Accept})
+		m, err := Run(ctx, c, Move{VMID: g.VMID, Target: to, Probe: b.Probe, Accept: b.Accept})
 		if err != nil {
 			return err
 		}
@@ -98,27 +106,27 @@ func benchRate(ctx context.Context, c *operation.Cluster, b MigrationBench, rate
 
 // benchReasons are the reasons why a bench cannot start.
 func benchReasons(
-	ctx context.Context, c *operation.Cluster, s cluster.State, b MigrationBench,
+	ctx context.Context, c *operation.Cluster, s cluster.State, b MigrationBench, selector pve.GuestSelector,
 ) (_ pve.Guest, reasons operation.Reasons, err error) {
 	reasons = operation.ProblemReasons(s, b.Accept, operation.IsCeph)
-	listed, ok := s.Guest(b.VMID)
+	listed, notFound := selector.Find(s.Guests)
 	g := operation.GuestStatus{Guest: listed}
 	if listed.Kind == "qemu" {
 		g, err = c.GuestStatus(ctx, listed)
 	}
 	switch {
-	case !ok:
-		reasons.Add(operation.NoSuchGuest, "the cluster has no guest %d", b.VMID)
+	case notFound != nil:
+		reasons.Add(operation.NoSuchGuest, "%v", notFound)
 	case g.Kind != "qemu" || g.Status != "running":
 		reasons.Add(operation.GuestNotRunning,
-			"%s is not a running VM, and only running VMs can move live; choose another guest, or start it", g.SID())
+			"%s is not a running VM, and only running VMs can move live; choose another guest, or start it", g.Guest)
 	case !slices.Contains(b.Nodes[:], g.Node):
-		reasons.Add(operation.GuestOnOtherNode, "%s is on %s; give this node as one of the two nodes", g.SID(), g.Node)
+		reasons.Add(operation.GuestOnOtherNode, "%s is on %s; give this node as one of the two nodes", g.Guest, g.Node)
 	case slices.ContainsFunc(b.Rates, func(r int) bool { return r > 0 }):
-		if err := c.Run(ctx, g.Node, nodes.AskGuestAgent(b.VMID)); err != nil {
+		if err := c.Run(ctx, g.Node, nodes.AskGuestAgent(g.VMID)); err != nil {
 			reasons.Add(operation.GuestAgentSilent,
 				"the guest agent of %s does not answer, and --writes needs it; "+
-					"install qemu-guest-agent in the guest and enable it in the options of the VM, or omit --writes (%v)", g.SID(), err)
+					"install qemu-guest-agent in the guest and enable it in the options of the VM, or omit --writes (%v)", g.Guest, err)
 		}
 	}
 	return g.Guest, reasons, err

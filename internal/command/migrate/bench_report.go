@@ -21,6 +21,8 @@ type MigrationRun struct {
 type BenchReport struct {
 	Guest string         `json:"guest"`
 	Runs  []MigrationRun `json:"runs"`
+
+	name string // of the guest
 }
 
 // OK reports whether there is no problem.
@@ -32,7 +34,7 @@ func (r *BenchReport) Text() string {
 		return ""
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: median of the migrations (maximum in brackets)\n", r.Guest)
+	fmt.Fprintf(&b, "%s: median of the migrations (maximum in brackets)\n", namedGuest(r.Guest, r.name))
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	fmt.Fprint(t, "memory load\tmigrations\tduration\tthroughput\tdowntime\tprobe gap\n")
 	for i, first := range r.Runs {

@@ -9,7 +9,6 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // failed adds the state of the guest and the next step to the error of a migration.
@@ -20,7 +19,7 @@ func (v *migration) failed(ctx context.Context, err error) error {
 			fmt.Sprintf("follow it with `pvesh get /nodes/%s/tasks/%s/log`, or run `quorate migrate %d %s` again when it has ended",
 				g.Node, v.report.UPID, g.VMID, v.report.Target))
 	}
-	var task *engine.TaskError
+	var task *operation.TaskError
 	if errors.As(err, &task) && len(task.Log) > 0 {
 		v.log.Send(ui.Event{Event: ui.EventError, Node: task.Node, UPID: task.UPID, Text: task.Status, Log: task.Log})
 		if last := LastError(task.Log); !strings.Contains(last, task.Status) {
@@ -31,7 +30,7 @@ func (v *migration) failed(ctx context.Context, err error) error {
 	defer cancel()
 	now, ferr := v.c.FindGuest(ctx, g.VMID)
 	if ferr != nil {
-		return operation.Unfinished(err, fmt.Sprintf("the node of %s is unknown: %v", g.SID(), ferr),
+		return operation.Unfinished(err, fmt.Sprintf("the node of %s is unknown: %v", g, ferr),
 			"see `ha-manager status` and the summary of the guest in the web interface")
 	}
 	return operation.Unfinished(err, now.String(), v.nextStep(ctx, now))

@@ -8,6 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // moveReasons are the reasons why a guest cannot move now. Proxmox VE finds most of them only in the task. Some it does not
@@ -29,20 +30,20 @@ func moveReasons(ctx context.Context, c *operation.Cluster, s cluster.State, g p
 		reasons = operation.Unaccepted([]cluster.Problem{p}, m.Accept)
 	}
 	if !source.Online {
-		reasons.Add(cluster.NodeOffline, "%s is on %s, which is offline; start that node first", g.SID(), g.Node)
+		reasons.Add(cluster.NodeOffline, "%s is on %s, which is offline; start that node first", g, g.Node)
 	}
 	switch g.Lock {
 	case "":
 	case "suspended": // without the lock, its memory would be lost
-		reasons.Add(operation.GuestLocked, "%s is hibernated; start it first with `qm start %d` on %s", g.SID(), g.VMID, g.Node)
+		reasons.Add(operation.GuestLocked, "%s is hibernated; start it first with `qm start %d` on %s", g, g.VMID, g.Node)
 	default:
 		reasons.Add(operation.GuestLocked,
 			"%s is locked (%s); wait until its task ends, or, if no task runs, remove the lock with `%s unlock %d` on %s",
-			g.SID(), g.Lock, guestProgram(g), g.VMID, g.Node)
+			g, g.Lock, guestProgram(g), g.VMID, g.Node)
 	}
 	if free := s.Room(target); target.Online && g.Status == "running" && g.Memory > free {
 		reasons = append(reasons, operation.UnlessAccepted(m.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory,
-			"%s can use %s of memory, but %s has only %s free", g.SID(), pve.Size(g.Memory), m.Target, pve.Size(free))...)
+			"%s can use %s of memory, but %s has only %s free", g, human.Size(g.Memory), m.Target, human.Size(free))...)
 	}
 	service, _ := s.HA.Service(g.SID())
 	switch {
@@ -54,7 +55,7 @@ func moveReasons(ctx context.Context, c *operation.Cluster, s cluster.State, g p
 		reasons.Add(operation.HANotReady, "no HA manager is active; one becomes active within a minute, see `ha-manager status`")
 	case service.State != pve.HAServiceStarted && service.State != pve.HAServiceStopped:
 		reasons.Add(operation.HANotReady,
-			"the HA state of %s is %q; wait until it is started, or see `ha-manager status`", g.SID(), service.State)
+			"the HA state of %s is %q; wait until it is started, or see `ha-manager status`", g, service.State)
 	}
 	if ha && exists {
 		rules, err := ReadHARules(ctx, c, s.Reader)

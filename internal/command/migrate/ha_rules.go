@@ -62,15 +62,16 @@ func forbidden(rules []pve.HARule, s cluster.State, sid, node string) string {
 			_, listed := r.Nodes[node]
 			switch {
 			case r.Avoids() && listed:
-				return fmt.Sprintf("the HA rule %s keeps %s away from %s", r.Name, moved, node)
+				return fmt.Sprintf("the HA rule %s keeps %s away from %s", r.Name, s.NamedGuest(moved), node)
 			case r.Type == "node-affinity" && !r.Avoids() && r.Strict.V && !listed:
 				return fmt.Sprintf("the HA rule %s allows %s only on %s", r.Name,
-					moved, strings.Join(slices.Sorted(maps.Keys(r.Nodes)), ", "))
+					s.NamedGuest(moved), strings.Join(slices.Sorted(maps.Keys(r.Nodes)), ", "))
 			case r.Type == "resource-affinity" && r.Affinity == "negative":
 				for _, other := range r.Resources {
 					v, _ := s.HA.Service(other)
 					if other != moved && v.Node == node && v.State != pve.HAServiceStopped && !slices.Contains(together, other) {
-						return fmt.Sprintf("the HA rule %s keeps %s apart from %s, which is on %s", r.Name, moved, other, node)
+						return fmt.Sprintf("the HA rule %s keeps %s apart from %s, which is on %s",
+							r.Name, s.NamedGuest(moved), s.NamedGuest(other), node)
 					}
 				}
 			}

@@ -20,6 +20,7 @@ const (
 // A Move is the migration of a guest.
 type Move struct {
 	VMID   int
+	Guest  string // instead of VMID: the ID in any form, such as vm:100 or qemu/100, or a name that only one guest has
 	Target string
 	Probe  operation.Prober // of the guest during the migration; may be nil
 	Budget operation.Budget
@@ -40,7 +41,11 @@ const (
 // Run moves a guest. The error is a *RefusedError if nothing was changed, and an *UnfinishedError if the guest may not
 // be on its target.
 func Run(ctx context.Context, c *operation.Cluster, m Move) (*MoveReport, error) {
-	what := fmt.Sprintf("migrate guest %d to %s", m.VMID, m.Target)
+	selector, err := guestSelector(m.Guest, m.VMID)
+	if err != nil {
+		return nil, err
+	}
+	what := fmt.Sprintf("migrate %s to %s", selector, m.Target)
 	optional := *c
 	optional.LockOptional = true // Proxmox VE itself locks the guest
 	c, s, unlock, err := optional.Begin(ctx, what, what)
@@ -48,10 +53,11 @@ func Run(ctx context.Context, c *operation.Cluster, m Move) (*MoveReport, error)
 		return nil, err
 	}
 	defer unlock()
-	listed, ok := s.Guest(m.VMID)
-	if !ok {
-		return nil, operation.Refuse(what, operation.Because(operation.NoSuchGuest, "the cluster has no guest %d", m.VMID))
+	listed, err := selector.Find(s.Guests)
+	if err != nil {
+		return nil, operation.Refuse(what, operation.Because(operation.NoSuchGuest, "%v", err))
 	}
+	what = fmt.Sprintf("migrate %s to %s", listed, m.Target)
 	g := operation.GuestStatus{Guest: listed}
 	if n, _ := s.Node(g.Node); n.Online && g.Node != m.Target {
 		if g, err = c.GuestStatus(ctx, listed); err != nil {
@@ -77,6 +83,18 @@ func Run(ctx context.Context, c *operation.Cluster, m Move) (*MoveReport, error)
 	return r, v.run(ctx, m)
 }
 
+// guestSelector returns the guest that a text names. Without a text, it returns that of the VMID.
+func guestSelector(text string, vmid int) (pve.GuestSelector, error) {
+	if text == "" {
+		return pve.GuestSelector{ID: pve.GuestID{VMID: vmid}}, nil
+	}
+	selector, err := pve.ParseGuestSelector(text)
+	if err != nil {
+		return selector, &operation.UsageError{Text: err.Error()}
+	}
+	return selector, nil
+}
+
 // A migration is one that runs.
 type migration struct {
 	c      *operation.Cluster
@@ -94,10 +112,10 @@ func (v *migration) run(ctx context.Context, m Move) (err error) {
 	r := v.report
 	stop := operation.WatchProbe(ctx, m.Probe, &r.ProbeResult)
 	defer stop()
-	v.log.Change(v.guest.Node, fmt.Sprintf("move %s to %s (%s migration)", r.Guest, m.Target, r.Way))
+	v.log.Change(v.guest.Node, fmt.Sprintf("move %s to %s (%s migration)", v.guest, m.Target, r.Way))
 	began := v.c.Clock.Now()
 	if err := v.start(ctx); err != nil {
-		return v.failed(ctx, fmt.Errorf("migration of %s to %s: %w", r.Guest, m.Target, err))
+		return v.failed(ctx, fmt.Errorf("migration of %s to %s: %w", v.guest, m.Target, err))
 	}
 	if r.HA {
 		if err := v.waitHA(ctx); err != nil {
@@ -185,7 +203,7 @@ func (v *migration) waitHA(ctx context.Context) error {
 	moved := false
 	ended := false
 	lines := v.c.Tasks(moveLimit).Log("", 1)
-	return v.c.WaitService(ctx, v.report.Guest, moveLimit, func(ctx context.Context, s pve.HAService) (bool, error) {
+	return v.c.WaitService(ctx, v.guest, moveLimit, func(ctx context.Context, s pve.HAService) (bool, error) {
 		if task == "" {
 			if task = v.newTask(ctx); task != "" {
 				v.report.UPID = task
@@ -208,20 +226,20 @@ func (v *migration) waitHA(ctx context.Context) error {
 		runs := s.State == pve.HAServiceStarted && s.Running
 		switch {
 		case s.SID == "":
-			return false, fmt.Errorf("%s is no longer under HA", v.report.Guest)
+			return false, fmt.Errorf("%s is no longer under HA", v.guest)
 		case s.State == pve.HAServiceError:
 			return false, fmt.Errorf("the HA state of %s is \"error\" on %s; "+
-				"reset it with `ha-manager set %s --state disabled`, then set the state to started", s.SID, s.Node, s.SID)
+				"reset it with `ha-manager set %s --state disabled`, then set the state to started", v.guest, s.Node, s.SID)
 		case s.Node == v.report.Target && (s.State == pve.HAServiceStopped || runs):
 			return true, nil
 		case runs && s.Node != v.guest.Node:
-			return false, fmt.Errorf("the HA manager moved %s to %s instead", s.SID, s.Node)
+			return false, fmt.Errorf("the HA manager moved %s to %s instead", v.guest, s.Node)
 		case s.Node == v.report.Target && s.Target == v.guest.Node:
 			return false, fmt.Errorf("the HA manager moves %s back to %s, because its HA rules prefer that node; "+
-				"check its HA group or node affinity rule, and failback", s.SID, s.Target)
+				"check its HA group or node affinity rule, and failback", v.guest, s.Target)
 		case !moved && v.c.Clock.Now().Sub(began) > haReaction:
 			return false, fmt.Errorf("the HA manager did not start the migration within %s; "+
-				"its HA rules may not allow %s on %s, see `journalctl -u pve-ha-crm` on the master", haReaction, s.SID, v.report.Target)
+				"its HA rules may not allow %s on %s, see `journalctl -u pve-ha-crm` on the master", haReaction, v.guest, v.report.Target)
 		}
 		return false, nil
 	})

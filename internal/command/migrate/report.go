@@ -6,6 +6,7 @@ import (
 
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
@@ -35,7 +36,7 @@ func (r *MoveReport) OK() bool { return len(r.Over) == 0 }
 
 // Text returns the report for people.
 func (r *MoveReport) Text() string {
-	guest := r.Guest + operation.Brackets(plaintext.Line(r.Name))
+	guest := namedGuest(r.Guest, r.Name)
 	if !r.Moved {
 		return fmt.Sprintf("%s is already on %s; nothing was changed\n", guest, r.Target)
 	}
@@ -44,7 +45,7 @@ func (r *MoveReport) Text() string {
 	fmt.Fprintf(&b, "%s moved from %s to %s (%s migration)\n", guest, r.Source, r.Target, r.Way)
 	line("duration", r.Duration.String())
 	if r.Transferred > 0 {
-		line("memory sent", pve.Size(r.Transferred))
+		line("memory sent", human.Size(r.Transferred))
 	}
 	switch {
 	case r.Downtime != nil:
@@ -65,4 +66,13 @@ func (r *MoveReport) Text() string {
 		line("OVER BUDGET", t)
 	}
 	return b.String()
+}
+
+// namedGuest returns the guest of a report as people see it.
+func namedGuest(sid, name string) string {
+	id, ok := pve.ParseGuestID(sid)
+	if !ok {
+		return sid
+	}
+	return id.Named(plaintext.Line(name))
 }

@@ -1,12 +1,10 @@
-package postmortem
+package report
 
 import (
-	"archive/tar"
-	"compress/gzip"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"path"
 	"slices"
 	"strings"
@@ -14,6 +12,7 @@ import (
 	"github.com/quorate/quorate/internal/command/report/scrub"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/secure"
 )
 
@@ -61,7 +60,7 @@ func (n *node) readOwnFiles(ctx context.Context) {
 	const priv = "/etc/pve/priv/"
 	private, err := n.readFiles(ctx, priv+"token.cfg", priv+"notifications.cfg", priv+"storage", priv+"ceph",
 		priv+"ceph.client.admin.keyring", priv+"ceph.mon.keyring", priv+"metricserver", priv+"realm", priv+"ldap", priv+"acme/plugins.cfg",
-		secure.PasswordFile, secure.SecretsFile, pager.SettingsFile)
+		secure.PasswordFile, secure.SecretsFile, install.SettingsFile)
 	if err != nil {
 		n.gap("/etc/pve/priv: %v. %s", err, weaker)
 	}
@@ -86,49 +85,24 @@ func readClusterFiles(ctx context.Context, from []*node) []file {
 
 // readFiles reads files and directories. Those that do not exist are no error. It returns what it has read also beside an error.
 func (n *node) readFiles(ctx context.Context, args ...string) ([]file, error) {
-	argv := []string{"tar", "--create", "--gzip", "--ignore-failed-read", "--directory=/"}
-	for _, arg := range args {
-		argv = append(argv, strings.TrimPrefix(arg, "/"))
-	}
-	out, runErr := n.run(ctx, commandLimit, packedBytes, argv...)
+	out, runErr := n.run(ctx, commandLimit, packedBytes, nodes.PackFiles(args...).Argv...)
 	files, err := unpack(out.Stdout)
 	if errors.Is(runErr, nodes.ErrNotMounted) || (err != nil && runErr != nil) {
 		return files, runErr
 	}
-	// The archive is whole. tar has warned of each file that is not in it, and its exit code is 1 if one has changed meanwhile.
-	for line := range strings.Lines(out.Stderr) {
-		if strings.Contains(line, "Cannot ") && !strings.Contains(line, "No such file") || strings.Contains(line, "Read error") {
-			return files, errors.New(strings.TrimSpace(line))
-		}
-	}
-	return files, err
+	// The archive is whole. The exit code of tar does not count, because it is 1 if a file has changed while tar read it.
+	return files, cmp.Or(nodes.NotPacked(out.Stderr), err)
 }
 
 func unpack(archive string) (files []file, err error) {
-	unzipped, err := gzip.NewReader(strings.NewReader(archive))
-	if err != nil {
-		return nil, fmt.Errorf("output of tar: %w", err)
+	packed, err := nodes.Unpack(archive, unpackedBytes)
+	for _, f := range packed {
+		files = append(files, file{f.Path, f.Text})
 	}
-	limited := &io.LimitedReader{R: unzipped, N: unpackedBytes}
-	for r := tar.NewReader(limited); ; {
-		header, err := r.Next()
-		if limited.N == 0 {
-			return files, fmt.Errorf("%w: more than %d MiB", errCut, unpackedBytes>>20)
-		}
-		if errors.Is(err, io.EOF) {
-			return files, nil
-		}
-		var text []byte
-		if err == nil {
-			text, err = io.ReadAll(r)
-		}
-		if err != nil {
-			return files, fmt.Errorf("output of tar: %w", err)
-		}
-		if header.Typeflag == tar.TypeReg {
-			files = append(files, file{"/" + header.Name, string(text)})
-		}
+	if errors.Is(err, nodes.ErrArchiveTooLarge) {
+		err = fmt.Errorf("%w: more than %d MiB", errCut, unpackedBytes>>20)
 	}
+	return files, err
 }
 
 // learnSecrets learns from the files of all nodes, because the secret of one can be in the journal of another.

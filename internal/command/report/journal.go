@@ -1,4 +1,4 @@
-package postmortem
+package report
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 	"github.com/quorate/quorate/internal/source/boot/journal"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 const (
@@ -37,11 +38,11 @@ func (n *node) readJournal(ctx context.Context, p Period, bytes int) {
 	switch {
 	case errors.Is(err, errCut):
 		rest := Period{p.From, oldest(entries, p.To)}
-		n.gap("journal: %v. Before %s, the timeline has only warnings and errors: use --until for that time", err, stamp(rest.To))
+		n.gap("journal: %v. Before %s, the timeline has only warnings and errors: use --until for that time", err, human.UTC(rest.To))
 		warnings, err := n.readEntries(ctx, journalLimit, bytes/2, journal.Period(rest.From, rest.To, journal.Warning))
 		warnings = slices.DeleteFunc(warnings, func(e journal.Entry) bool { return !e.Time.Before(rest.To) })
 		if err != nil {
-			n.gap("journal: %v. Before %s, the timeline has nothing", err, stamp(oldest(warnings, rest.To)))
+			n.gap("journal: %v. Before %s, the timeline has nothing", err, human.UTC(oldest(warnings, rest.To)))
 		}
 		entries = append(entries, warnings...)
 	case err != nil:
@@ -80,7 +81,7 @@ func (n *node) readBoots(ctx context.Context, p Period) {
 	}
 	n.bootsAll = !all[0].First.After(p.From)
 	if !n.bootsAll {
-		n.gap("journal: it begins at %s. Older entries were removed, or the journal is not persistent: check that /var/log/journal exists", stamp(all[0].First))
+		n.gap("journal: it begins at %s. Older entries were removed, or the journal is not persistent: check that /var/log/journal exists", human.UTC(all[0].First))
 	}
 	for i := len(all) - 1; i > 0; i-- {
 		// A boot after the period counts if the one before it ended in the period.
@@ -100,12 +101,12 @@ func (n *node) readBoots(ctx context.Context, p Period) {
 func (n *node) explain(ctx context.Context, previous, next journal.Boot) boot {
 	end, err := n.readEntries(ctx, commandLimit, bootBytes, journal.EndOfBoot(previous.ID, bootreason.EndEntries))
 	if err != nil {
-		n.gap("end of the journal before the boot at %s: %v", stamp(next.First), err)
+		n.gap("end of the journal before the boot at %s: %v", human.UTC(next.First), err)
 	}
 	slices.Reverse(end)
 	start, startErr := n.readEntries(ctx, commandLimit, bootBytes, journal.StartOfBoot(next.ID))
 	if startErr != nil {
-		n.gap("messages of the kernel in the boot at %s: %v", stamp(next.First), startErr)
+		n.gap("messages of the kernel in the boot at %s: %v", human.UTC(next.First), startErr)
 	}
 	return boot{at: next.First, previousEnd: previous.Last, reason: bootreason.Explain(end, start), unread: err != nil || startErr != nil}
 }

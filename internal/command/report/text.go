@@ -1,4 +1,4 @@
-package postmortem
+package report
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/command/report/scrub"
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
 )
@@ -48,8 +49,8 @@ func (r *Report) Gaps() []string {
 func (r *Report) Text() string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "Report of cluster %s\n", r.line(r.cluster))
-	fmt.Fprintf(b, "Period:  %s to %s\n", stamp(r.request.Period.From), stamp(r.request.Period.To))
-	fmt.Fprintf(b, "Written: %s by quorate %s. State, versions and configuration are of this time.\n", stamp(r.made), r.request.Version)
+	fmt.Fprintf(b, "Period:  %s to %s\n", human.UTC(r.request.Period.From), human.UTC(r.request.Period.To))
+	fmt.Fprintf(b, "Written: %s by quorate %s. State, versions and configuration are of this time.\n", human.UTC(r.made), r.request.Version)
 	fmt.Fprintf(b, "%s stands for removed text. Names and addresses of nodes, guests and users are not removed.\n", scrub.Mark)
 
 	b.WriteString("\n== Not read ==\n")
@@ -93,14 +94,14 @@ func writeBlock(b *strings.Builder, title, text string) {
 func (r *Report) writeBoots(b *strings.Builder, n *node) {
 	name := plaintext.Line(n.name)
 	for _, boot := range n.boots {
-		fmt.Fprintf(b, "%s booted at %s: %s\n", name, stamp(boot.at), boot.sentence())
-		fmt.Fprintf(b, "  last entry before: %s\n", stamp(boot.previousEnd))
+		fmt.Fprintf(b, "%s booted at %s: %s\n", name, human.UTC(boot.at), boot.sentence())
+		fmt.Fprintf(b, "  last entry before: %s\n", human.UTC(boot.previousEnd))
 		if boot.reason.Code != bootreason.Unknown {
 			e := boot.reason.Evidence
-			fmt.Fprintf(b, "  evidence: %s %s\n", stamp(e.Time), r.line(e.Program+": "+e.Message))
+			fmt.Fprintf(b, "  evidence: %s %s\n", human.UTC(e.Time), r.line(e.Program+": "+e.Message))
 		}
 		for _, s := range boot.reason.Before {
-			fmt.Fprintf(b, "  before: %s %s (%s)\n", stamp(s.Entry.Time), s.What, r.line(s.Entry.Message))
+			fmt.Fprintf(b, "  before: %s %s (%s)\n", human.UTC(s.Entry.Time), s.What, r.line(s.Entry.Message))
 		}
 	}
 	switch {

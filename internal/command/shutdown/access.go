@@ -20,7 +20,8 @@ func (s *session) findReader(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 		defer cancel()
 		m, err := nodes.MembersAt(ctx, s.Nodes, node)
-		if err != nil || m.Name == "" || s.Name != "" && m.Name != s.Name {
+		otherCluster := s.Name != "" && m.Name != s.Name
+		if err != nil || m.Name == "" || otherCluster {
 			return pve.Members{}, err
 		}
 		return m, nil
@@ -40,7 +41,8 @@ func (s *session) findReader(ctx context.Context) {
 	if !best.Quorate {
 		views, _ := parallel.Map(slices.DeleteFunc(others, func(n string) bool { return n == first }), read)
 		for _, m := range views {
-			if best.Node == "" || m.Quorate && !best.Quorate {
+			firstWithQuorum := m.Quorate && !best.Quorate
+			if best.Node == "" || firstWithQuorum {
 				best = m
 			}
 		}
@@ -117,7 +119,8 @@ func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(conte
 			s.routes[a.node] = route{index, s.Clock.Now().Add(time.Minute)}
 			s.mu.Unlock()
 		}
-		if failed == nil || ctx.Err() != nil || !late && !unanswered(failed) {
+		answered := !late && !unanswered(failed)
+		if failed == nil || ctx.Err() != nil || answered {
 			return failed
 		}
 		if err == nil {
@@ -149,7 +152,8 @@ type nodeState struct {
 
 // readNode reads the tasks first: a guest that runs and has no task to stop it then continues to run.
 func (s *session) readNode(ctx context.Context, node string) (n nodeState) {
-	if n.tasks, n.err = pve.RunningTasks(ctx, s.api(node), node); n.err == nil {
+	n.tasks, n.err = pve.RunningTasks(ctx, s.api(node), node)
+	if n.err == nil {
 		n.guests, n.err = pve.ReadNodeGuests(ctx, s.api(node), node)
 	}
 	return n

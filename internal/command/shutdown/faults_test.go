@@ -189,9 +189,9 @@ func TestSecondShutdownDuringTheStart(t *testing.T) {
 	l := newShutdownLab(t, pvesim.V92)
 	l.switchOff()
 	l.powerOn(1, 2, 3)
-	l.OnEvent("start 100", func() { l.request(request{Off: true, End: l.Fake.Now().Add(8 * time.Minute), Within: 8 * time.Minute}) })
-	if _, err := Resume(t.Context(), l.Cluster, "pve2"); err != nil || l.Reported("start 101") {
-		t.Fatalf("%v; vm:101 was started: %v", err, l.Reported("start 101"))
+	l.OnEvent("start vm:100", func() { l.request(request{Off: true, End: l.Fake.Now().Add(8 * time.Minute), Within: 8 * time.Minute}) })
+	if _, err := Resume(t.Context(), l.Cluster, "pve2"); err != nil || l.Reported("start vm:101") {
+		t.Fatalf("%v; vm:101 was started: %v", err, l.Reported("start vm:101"))
 	}
 	l.awaitOff()
 	l.boot()

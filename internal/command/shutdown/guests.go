@@ -59,7 +59,8 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 			return found{Guest: s, unread: true}, nil
 		}
 		idle, err := v.startedByBackup(ctx, g)
-		if idle || v.idle[g.VMID] && (err != nil || g.Lock != "") {
+		mayStillBeIdle := v.idle[g.VMID] && (err != nil || g.Lock != "")
+		if idle || mayStillBeIdle {
 			return found{Guest: s, idle: true}, nil
 		}
 		err = errors.Join(err, v.readStartup(ctx, &s))

@@ -108,7 +108,7 @@ func (s *session) interruptedBoots(state savedState, read map[string]nodeState) 
 
 // tryBootGuests is addBootGuests for a shutdown, which has no time to lose: each node gets one short try.
 func (v *shutdownRun) tryBootGuests(ctx context.Context) {
-	if v.seen.HA == nil || v.left() == 0 {
+	if v.seen.HA == nil || v.timeLeft() == 0 {
 		return
 	}
 	names := slices.DeleteFunc(v.interruptedBoots(v.state, v.nodes), func(n string) bool { return slices.Contains(v.triedBoots, n) })
@@ -157,7 +157,8 @@ func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, n
 	var guests []Guest
 	for _, g := range n.guests {
 		service, _ := ha.Service(g.SID())
-		ofHA := state.HA[g.SID()] != "" || service.Requested != "" && service.Requested != "ignored"
+		managed := service.Requested != "" && service.Requested != "ignored"
+		ofHA := state.HA[g.SID()] != "" || managed
 		if g.Template || ofHA || state.index(g.VMID) >= 0 {
 			continue
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
@@ -46,7 +46,7 @@ func (v *shutdownRun) stopGuests(ctx context.Context) error {
 		if err := v.refresh(ctx); err != nil {
 			return err
 		}
-		if err := v.check(ctx); err != nil {
+		if err := v.confirmWorker(ctx); err != nil {
 			return err
 		}
 		v.cancelLateBackups(ctx)
@@ -54,7 +54,7 @@ func (v *shutdownRun) stopGuests(ctx context.Context) error {
 		for vmid, s := range stops {
 			if !slices.ContainsFunc(v.running, func(g Guest) bool { return g.VMID == vmid }) {
 				s.stopped = true
-			} else if s.stopped && v.left() > killTime { // it was started again
+			} else if s.stopped && v.timeLeft() > killTime { // it was started again
 				delete(stops, vmid)
 			}
 		}
@@ -63,20 +63,20 @@ func (v *shutdownRun) stopGuests(ctx context.Context) error {
 			return s != nil && !s.killed.IsZero() && now.Sub(s.killed) >= killTime
 		})
 		silent := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return v.nodes[n].err == nil })
-		patience := min(guestTimeout-now.Sub(began), v.left())
+		patience := min(guestTimeout-now.Sub(began), v.timeLeft())
 		booting := v.mayBeBooting()
 		switch {
 		case len(left) > 0:
 			v.stopNext(ctx, left, stops)
 		case len(silent) > 0 && patience > 0:
 			v.waitFor(progress.Wait{For: strings.Join(silent, ", ") + " to answer", Until: now.Add(patience).Truncate(time.Minute), End: endByUndo})
-		case len(booting) > 0 && v.left() > 0:
+		case len(booting) > 0 && v.timeLeft() > 0:
 			v.waitFor(progress.Wait{For: strings.Join(booting, ", ") + " to boot, so that no guest starts there", Until: v.wanted().Since.Add(bootPatience), End: endByUndo})
 			v.exchange(ctx, booting, false)
 		default:
 			return v.reportRunning(silent)
 		}
-		if err := v.Clock.Sleep(ctx, round); err != nil {
+		if err := v.Clock.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 	}
@@ -113,7 +113,7 @@ func (v *shutdownRun) reportRunning(silent []string) (err error) {
 // stopNext does one round for the guests that still run.
 func (v *shutdownRun) stopNext(ctx context.Context, left []Guest, stops map[int]*guestStop) {
 	n := firstGroup(left)
-	if v.left() <= killTime+lastCall(v.wanted().Within) {
+	if v.timeLeft() <= killTime+lastCall(v.wanted().Within) {
 		n = len(left)
 	}
 	isNew := func(g Guest) bool { return stops[g.VMID] == nil }
@@ -129,14 +129,14 @@ func (v *shutdownRun) stopNext(ctx context.Context, left []Guest, stops map[int]
 		}
 		if isNew(g) {
 			stops[g.VMID] = &guestStop{began: now}
-			limit := min(g.timeout(), max(v.left()-killTime, shortestTime).Round(time.Second))
+			limit := min(g.timeout(), max(v.timeLeft()-killTime, shortestTime).Round(time.Second))
 			v.log.Change(g.Node, fmt.Sprintf("shut down %s, for at most %s", g, limit))
 		}
 		s := stops[g.VMID]
 		if end := s.began.Add(g.timeout()); end.After(until) {
 			until = end
 		}
-		if do := v.nextStep(ctx, g, s); do != nil {
+		if do := v.advanceStop(ctx, g, s); do != nil {
 			todo = append(todo, do)
 		}
 	}
@@ -145,7 +145,7 @@ func (v *shutdownRun) stopNext(ctx context.Context, left []Guest, stops map[int]
 	}
 	what := left[0].String()
 	if n > 1 {
-		what += " and " + ui.Count(n-1, "other guest")
+		what += " and " + human.Count(n-1, "other guest")
 	}
 	v.waitFor(progress.Wait{For: what + " to shut down", Until: until, End: endByUndo})
 	if err := parallel.Each(todo, func(do func() error) error { return do() }); ctx.Err() == nil {
@@ -153,21 +153,49 @@ func (v *shutdownRun) stopNext(ctx context.Context, left []Guest, stops map[int]
 	}
 }
 
-// nextStep returns what has to be done for a guest that shuts down, or nil.
-func (v *shutdownRun) nextStep(ctx context.Context, g Guest, s *guestStop) func() error {
+// A stopAction is the next thing to do for a guest that shuts down.
+type stopAction int
+
+const (
+	stopWait stopAction = iota
+	stopAsk
+	stopKill
+)
+
+// overdue reports whether the time limit of the shutdown leaves the guest no more time.
+func (s guestStop) overdue(now time.Time, timeout, timeLeft time.Duration) bool {
+	return timeLeft <= killTime && now.Sub(s.began) >= min(shortestTime, timeout)
+}
+
+// next decides what to do for a guest with this timeout. hasTask is true while a task shuts it down.
+func (s guestStop) next(now time.Time, timeout time.Duration, overdue, hasTask bool) stopAction {
+	waited := now.Sub(s.began)
+	switch {
+	case !s.killed.IsZero():
+		return stopWait
+	case overdue, waited >= timeout+killTime:
+		return stopKill
+	case waited >= timeout && !hasTask && !s.asked.IsZero(): // its task has ended without success
+		return stopKill
+	case now.Sub(s.asked) < askAgain:
+		return stopWait
+	}
+	return stopAsk
+}
+
+// advanceStop notes the next action for a guest that shuts down, and returns the call that carries it out, or nil.
+func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) func() error {
 	now := v.Clock.Now()
 	node := v.nodes[g.Node]
 	waited := now.Sub(s.began)
 	task, hasTask := node.stopTask(g.VMID)
-	overdue := v.left() <= killTime && waited >= min(shortestTime, g.timeout())
+	overdue := s.overdue(now, g.timeout(), v.timeLeft())
 	if (overdue || waited >= g.timeout()) && node.err == nil && !v.idle[g.VMID] && !slices.Contains(v.report.Forced, g.String()) {
 		v.report.Forced = append(v.report.Forced, g.String())
 		v.log.Change(g.Node, "stop "+g.String()+", which does not react")
 	}
-	switch {
-	case !s.killed.IsZero():
-		return nil
-	case overdue, waited >= g.timeout()+killTime, waited >= g.timeout() && !hasTask && !s.asked.IsZero():
+	switch action := s.next(now, g.timeout(), overdue, hasTask); {
+	case action == stopKill:
 		s.killed = now
 		if node.err != nil {
 			return nil
@@ -178,7 +206,7 @@ func (v *shutdownRun) nextStep(ctx context.Context, g Guest, s *guestStop) func(
 			}
 			return v.run(ctx, g.Node, nodes.Detach(nodes.StopGuest(g.Kind, g.VMID)))
 		}
-	case node.err != nil, now.Sub(s.asked) < askAgain:
+	case action == stopWait, node.err != nil:
 		return nil
 	}
 	s.asked = now
@@ -188,7 +216,7 @@ func (v *shutdownRun) nextStep(ctx context.Context, g Guest, s *guestStop) func(
 	return func() error {
 		err := v.askGuest(ctx, g, max(g.timeout()-waited, time.Second))
 		if nodes.Passing(err) {
-			s.asked = now.Add(2*round - askAgain)
+			s.asked = now.Add(2*pollInterval - askAgain)
 		}
 		return err
 	}

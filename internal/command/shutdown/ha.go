@@ -12,15 +12,15 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
 // usesHA returns whether the HA manager has anything to manage.
 func (v *shutdownRun) usesHA() bool { return v.seen.HA == nil || len(v.seen.HA.Services) > 0 }
 
-// disarmed is the resource mode in which HA is disarmed, "" if it is armed.
-func (s *session) disarmed(ctx context.Context) (string, error) {
+// disarmMode is the resource mode in which HA is disarmed, "" if it is armed.
+func (s *session) disarmMode(ctx context.Context) (string, error) {
 	if s.reader() == "" {
 		return "", nil
 	}
@@ -56,14 +56,16 @@ func (s *session) commandHA(ctx context.Context, mode string) error {
 
 // disarm releases the watchdogs, and makes the HA manager ignore its guests.
 func (v *shutdownRun) disarm(ctx context.Context) error {
-	if v.findReader(ctx); !v.usesHA() || !v.quorate() {
+	v.findReader(ctx)
+	if !v.usesHA() || !v.quorate() {
 		return nil
 	}
 	v.log.Change("", "disarm HA")
 	asked, old := false, false
 	began := v.Clock.Now()
-	err := v.poll(ctx, v.until("HA to be disarmed", min(haTimeout, v.left()/2)), func(ctx context.Context) (_ bool, _ string, err error) {
-		if v.findReader(ctx); !v.quorate() || v.Clock.Now().Sub(began) > v.left() {
+	err := v.poll(ctx, v.until("HA to be disarmed", min(haTimeout, v.timeLeft()/2)), func(ctx context.Context) (_ bool, _ string, err error) {
+		v.findReader(ctx)
+		if !v.quorate() || v.Clock.Now().Sub(began) > v.timeLeft() {
 			return false, "", errors.New("the quorum is lost, or the time is over")
 		}
 		if !asked {
@@ -77,7 +79,7 @@ func (v *shutdownRun) disarm(ctx context.Context) error {
 		}
 		h, err := v.readHA(ctx)
 		if err == nil && v.state.Disarm == "freeze" {
-			if mode, err := v.disarmed(ctx); mode != "ignore" {
+			if mode, err := v.disarmMode(ctx); mode != "ignore" {
 				return false, "its guests are frozen", err
 			}
 		}
@@ -172,7 +174,8 @@ func (v *shutdownRun) endIdleLRMs(ctx context.Context) {
 		return
 	}
 	h, err := v.readHA(ctx)
-	if err != nil || h.Arming != pve.HADisarmed && h.Arming != pve.HADisarming {
+	disarmed := h.Arming == pve.HADisarmed || h.Arming == pve.HADisarming
+	if err != nil || !disarmed {
 		return
 	}
 	v.warn(parallel.Each(h.LRMs, func(l pve.HALRM) error {
@@ -196,7 +199,7 @@ func (v *startRun) unfreeze(ctx context.Context, h pve.HA) error {
 		}
 		err := operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
 			file := "/etc/pve/nodes/" + l.Node + "/lrm_status"
-			status, err := nodes.ReadClusterFile(ctx, v.Nodes.Shell(v.fileNode()), file)
+			status, err := nodes.Read(ctx, v.Nodes.Shell(v.fileNode()), file)
 			if err != nil {
 				return err
 			}
@@ -226,7 +229,8 @@ func (v *startRun) armHA(ctx context.Context) error {
 	asked := false
 	w := progress.Wait{For: "HA to be armed", Until: v.Clock.Now().Add(haTimeout), End: "`systemctl status pve-ha-crm` on the nodes shows why it takes long"}
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
-		if v.findReader(ctx); !v.quorate() {
+		v.findReader(ctx)
+		if !v.quorate() {
 			return false, "", errQuorumLost
 		}
 		if !asked {
@@ -235,7 +239,7 @@ func (v *startRun) armHA(ctx context.Context) error {
 			}
 			asked = true
 		}
-		mode, err := v.disarmed(ctx)
+		mode, err := v.disarmMode(ctx)
 		return mode == v.state.Disarm || mode == "", "it is disarmed", err
 	})
 }
@@ -255,13 +259,14 @@ func (v *startRun) askToArm(ctx context.Context) error {
 		}
 	}
 	if len(changed) > 0 {
-		v.log.Change("", "return "+ui.Count(len(changed), "guest")+" to HA")
+		v.log.Change("", "return "+human.Count(len(changed), "guest")+" to HA")
 		if err := v.setHAStates(ctx, changed); err != nil {
 			return err
 		}
 	}
 	disarmed := ha.Arming == pve.HADisarmed || ha.Arming == pve.HADisarming
-	if v.state.Disarm == "ignore" || !disarmed && len(ha.Services) == 0 {
+	unused := !disarmed && len(ha.Services) == 0
+	if v.state.Disarm == "ignore" || unused {
 		return nil
 	}
 	if disarmed {

@@ -3,10 +3,11 @@ package shutdown
 import (
 	"context"
 	"encoding/json"
+	"errors"
+	"io/fs"
 	"slices"
 
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/operation"
 )
 
 // A localSet runs all commands on this machine.
@@ -26,19 +27,20 @@ func (v *shutdownRun) prepareHere(ctx context.Context) {
 	}
 	c := *v.Cluster
 	c.Nodes = localSet{c.Nodes, v.local}
-	isPrepared := func(ctx context.Context) error { return c.Run(ctx, v.here, nodes.ReadFile(startDropIn)) }
-	if operation.Within(ctx, answerTimeout, isPrepared) == nil { // before its SSH failed
+	_, err := nodes.Read(ctx, nodes.WithTimeout(v.local, answerTimeout), startDropIn)
+	if !errors.Is(err, fs.ErrNotExist) { // it was prepared before its SSH failed, or may have been
+		v.warn(err)
 		return
 	}
 	state := v.state
 	text, err := json.Marshal(state)
-	own := string(text) != v.saved
+	storeOnNode := string(text) != v.saved
 	if state.Began.IsZero() { // another process was the worker
-		own = false
+		storeOnNode = false
 		state, err = readState(ctx, &c, v.here)
 	}
-	if err == nil && !state.Late && slices.Contains(state.Nodes, v.here) {
-		_, err = prepareNode(ctx, &c, state, v.here, own)
+	if err == nil && !state.OnlyLateNodesLeft && slices.Contains(state.Nodes, v.here) {
+		_, err = prepareNode(ctx, &c, state, v.here, storeOnNode)
 	}
 	v.warn(err)
 }

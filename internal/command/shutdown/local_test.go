@@ -54,6 +54,8 @@ func TestProcessThatIsNotTheWorkerPreparesItsNodeWithoutSSH(t *testing.T) {
 	}
 	l.command(3, "tee "+nodeStateFile, `{"began":"2026-01-01T00:00:40Z"}`)
 	prepared()
+	l.Fake.Inject(pvesim.Rule{Command: "cat " + startDropIn, Node: 3, Times: 1, Status: 1, Reason: "Input/output error"})
+	prepared()
 	if _, _, there := l.Fake.FileOf(3, nodeStateFile); !there {
 		t.Error("pve3 has lost the state that it got before its SSH failed")
 	}

@@ -56,7 +56,7 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.warnOfDropped(old)
 	v.report.fill(v, r)
 	missing := parallel.Each(v.up, func(n string) error {
-		if _, ran := errors.AsType[*nodes.CommandError](v.run(ctx, n, nodes.FindProgram())); ran {
+		if nodes.ExitedWith(v.run(ctx, n, nodes.FindProgram()), 1) {
 			return fmt.Errorf("quorate is not installed on %s, which therefore cannot continue the shutdown or lead the start; "+
 				"run `quorate setup`", n)
 		}
@@ -79,7 +79,7 @@ func readLimit(r request) time.Duration {
 // warnOfDropped names the guests of an earlier state that the next start leaves off, although a boot can have stopped them.
 func (v *shutdownRun) warnOfDropped(old savedState) {
 	for _, g := range old.Guests {
-		if v.unsure(old, g) && slices.Contains(old.Nodes, g.Node) && v.state.index(g.VMID) < 0 {
+		if v.ranAtUnknownBoot(old, g) && slices.Contains(old.Nodes, g.Node) && v.state.index(g.VMID) < 0 {
 			v.report.Warnings = append(v.report.Warnings, g.String()+" stays off: "+whyUnsure)
 		}
 	}
@@ -106,17 +106,20 @@ func (v *shutdownRun) findNodes() {
 // renewState makes the saved state that of this shutdown. It keeps what an earlier one has not started yet.
 func (v *shutdownRun) renewState(ctx context.Context) {
 	old := v.state
-	if old.Began.IsZero() || old.Late {
+	if old.Began.IsZero() || old.OnlyLateNodesLeft {
 		v.state = savedState{Began: v.Clock.Now(), Flags: old.Flags}
 		v.state.Nodes = slices.DeleteFunc(slices.Clone(old.Nodes), func(n string) bool { return !slices.Contains(v.Names, n) })
 		v.state.keepBoots(old, v.state.Nodes...)
 		var err error
-		if v.state.Disarm, err = v.disarmed(ctx); err != nil {
+		v.state.Disarm, err = v.disarmMode(ctx)
+		if err != nil {
 			v.report.Warnings = append(v.report.Warnings, err.Error())
 		}
 	}
 	v.state.Guests = slices.DeleteFunc(slices.Clone(old.Guests), func(g Guest) bool { // those that run are added again
-		return v.started(old, g) || v.unsure(old, g) && slices.Contains(v.up, g.Node) || old.Late && !slices.Contains(old.Nodes, g.Node)
+		mayBeOffOnPurpose := v.ranAtUnknownBoot(old, g) && slices.Contains(v.up, g.Node)
+		nodeIsFinished := old.OnlyLateNodesLeft && !slices.Contains(old.Nodes, g.Node)
+		return v.ranSinceBoot(old, g) || mayBeOffOnPurpose || nodeIsFinished
 	})
 	v.state.Started = nil
 	v.state.Missing = ""
@@ -141,13 +144,14 @@ const noBootID = "unknown"
 // bootOf returns the boot ID of a node, or noBootID.
 func (s *session) bootOf(node string) string { return cmp.Or(s.peer(node).boot, noBootID) }
 
-// started reports whether a guest is known to have run again since the last boot of its node.
-func (s *session) started(state savedState, g Guest) bool {
-	return state.Started[g.VMID] == s.bootOf(g.Node) && !s.unsure(state, g)
+// ranSinceBoot reports whether a guest is known to have run again since the last boot of its node.
+func (s *session) ranSinceBoot(state savedState, g Guest) bool {
+	return state.Started[g.VMID] == s.bootOf(g.Node) && !s.ranAtUnknownBoot(state, g)
 }
 
-// unsure reports whether a guest has run again, and it is unknown whether its node has booted since. It is not started a second time.
-func (s *session) unsure(state savedState, g Guest) bool {
+// ranAtUnknownBoot reports whether a guest has run again, and it is unknown whether its node has booted since.
+// It is not started a second time.
+func (s *session) ranAtUnknownBoot(state savedState, g Guest) bool {
 	boot, ran := state.Started[g.VMID]
 	return ran && (boot == noBootID || s.bootOf(g.Node) == noBootID)
 }

@@ -61,7 +61,7 @@ func (v *shutdownRun) powerOff(ctx context.Context) error {
 	}
 	v.releaseMounts(ctx)
 	v.endIdleLRMs(ctx)
-	if err := v.check(ctx); err != nil {
+	if err := v.confirmWorker(ctx); err != nil {
 		return err
 	}
 	stay := v.wanted().Stay
@@ -69,15 +69,11 @@ func (v *shutdownRun) powerOff(ctx context.Context) error {
 	v.report.StayOn = stay
 	report := *v.report
 	v.editWorker(func(w *worker) {
-		w.Final = true
+		w.PoweringOff = true
 		w.Stop = &report
 	})
 	v.releaseLock() // as long as there is quorum
-	v.amend(ctx, func(r *request) bool {
-		stops := r.stops()
-		r.Phase = done
-		return stops
-	})
+	v.markDone(ctx)
 	others := slices.DeleteFunc(slices.Clone(v.report.Nodes), func(n string) bool { return n == v.last() || slices.Contains(stay, n) })
 	for _, n := range others {
 		v.log.Change(n, "power off")
@@ -116,7 +112,7 @@ func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 		w.Until = r.End.Add(-nodeTime(r.Within) / 3)
 	}
 	v.waitFor(w)
-	poll := wait.Poll{Clock: v.Clock, What: w.For, Every: round, Limit: min(w.Until.Sub(v.Clock.Now()), guestTimeout)}
+	poll := wait.Poll{Clock: v.Clock, What: w.For, Every: pollInterval, Limit: min(w.Until.Sub(v.Clock.Now()), guestTimeout)}
 	boots := map[string]string{}
 	answered := map[string]time.Time{}
 	for _, n := range names {
@@ -125,11 +121,14 @@ func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 	}
 	err := poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
 		v.exchange(ctx, union(v.answering(), names), false)
-		names = slices.DeleteFunc(names, func(n string) bool {
+		for _, n := range names {
 			if v.peer(n).answers {
 				answered[n] = v.Clock.Now()
 			}
-			return v.Clock.Now().Sub(answered[n]) >= offSilence || boots[n] != "" && v.peer(n).boot != boots[n]
+		}
+		names = slices.DeleteFunc(names, func(n string) bool {
+			rebooted := boots[n] != "" && v.peer(n).boot != boots[n]
+			return rebooted || v.Clock.Now().Sub(answered[n]) >= offSilence
 		})
 		return len(names) == 0, strings.Join(names, ", ") + " on", nil
 	})
@@ -165,6 +164,6 @@ func (v *shutdownRun) followPowerOff(ctx context.Context) error {
 	if !slices.Contains(stay, v.here) {
 		return v.powerOffLast(ctx)
 	}
-	v.sync(ctx)
+	v.exchangeWithAll(ctx)
 	return v.awaitOff(ctx, slices.DeleteFunc(union(v.answering(), v.report.Nodes), func(n string) bool { return slices.Contains(stay, n) }))
 }

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
-	"github.com/quorate/quorate/internal/ui"
 )
 
 // A ShutdownReport is the result or the plan of a Shutdown.
@@ -102,7 +102,7 @@ func (r *ShutdownReport) Text() string {
 		next("disarm HA")
 	}
 	if len(r.Guests) > 0 {
-		next("shut down %s:", ui.Count(len(r.Guests), "guest"))
+		next("shut down %s:", human.Count(len(r.Guests), "guest"))
 	}
 	for rest := r.Guests; len(rest) > 0; {
 		n := firstGroup(rest)
@@ -166,7 +166,7 @@ func (r *StartReport) Text() string {
 	if !r.Started {
 		return fmt.Sprintf("%s is not switched off; nothing was changed\n", r.Cluster)
 	}
-	text := fmt.Sprintf("%s runs again after %s, with %s\n", r.Cluster, r.Duration, ui.Count(r.Guests, "guest"))
+	text := fmt.Sprintf("%s runs again after %s, with %s\n", r.Cluster, r.Duration, human.Count(r.Guests, "guest"))
 	for _, m := range r.Missing {
 		text += "  ! " + plaintext.Line(m) + "\n"
 	}

@@ -3,6 +3,7 @@ package shutdown
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"slices"
 	"time"
 
@@ -33,7 +34,7 @@ func Resume(ctx context.Context, c *operation.Cluster, node string) (*StartRepor
 	}
 	defer s.close()
 	u := &unit{session: s, report: &StartReport{Cluster: c.Name}, wake: s.waker(), answered: c.Clock.Now()}
-	s.sync(ctx)
+	s.exchangeWithAll(ctx)
 	for {
 		var over bool
 		var err error
@@ -63,41 +64,92 @@ type unit struct {
 	failures int
 }
 
+// An offAction is what a unit does next while the cluster is wanted off.
+type offAction int
+
+const (
+	offFollow       offAction = iota // another process works, or is about to
+	offAwaitRequest                  // the shutdown is held
+	offAfterBoot                     // the shutdown is done, and the node has booted since
+	offAwaitSSH                      // it is not known whether the node has booted
+	offStayOn
+	offPowerOff // the worker is gone, or did not reach this node
+	offWork     // become the worker
+)
+
+// An offView is what a unit knows while the cluster is wanted off.
+type offView struct {
+	now        time.Time
+	here       string
+	request    request
+	worker     worker
+	otherWorks bool
+	booted     bool // see seesBoot
+	hasRequest bool // this node has the request to go off
+}
+
+// next decides what the unit does.
+func (v offView) next() offAction {
+	isDone := v.request.Phase == done
+	switch {
+	case v.request.Phase == held:
+		return offAwaitRequest
+	case isDone && v.booted:
+		return offAfterBoot
+	case isDone && !v.hasRequest:
+		return offAwaitSSH
+	case v.otherWorks && v.worker.Off:
+		return offFollow
+	case isDone && slices.Contains(v.request.Stay, v.here):
+		return offStayOn
+	case isDone:
+		return offPowerOff
+	case v.worker.Off || v.now.Sub(v.request.At) >= commandFirst:
+		return offWork
+	}
+	return offFollow
+}
+
 // serveOff does one round while the cluster is wanted off. over is true if the node goes off.
 func (u *unit) serveOff(ctx context.Context) (over bool, err error) {
-	r := u.wanted()
-	w, works := u.otherWorks()
-	u.answered = u.Clock.Now()
-	if r.Phase != done {
+	view := offView{now: u.Clock.Now(), here: u.here, request: u.wanted(), booted: u.seesBoot(), hasRequest: u.peer(u.here).off}
+	view.worker, view.otherWorks = u.otherWorks()
+	u.answered = view.now
+	if view.request.Phase != done {
 		u.sawDone = time.Time{}
 	}
-	switch {
-	case r.Phase == held:
+	switch view.next() {
+	case offAwaitRequest:
 		u.waitFor(progress.Wait{For: "`quorate shutdown` or `quorate shutdown --undo`, because the shutdown was stopped"})
-	case r.Phase == done && u.seesBoot():
-		u.afterBoot(ctx, r)
-	case r.Phase == done && !u.peer(u.here).off:
+	case offAfterBoot:
+		u.afterBoot(ctx, view.request)
+	case offAwaitSSH:
 		u.waitFor(progress.Wait{For: "this node to answer over SSH"})
-	case works && w.Off:
-	case r.Phase == done && slices.Contains(r.Stay, u.here):
+	case offStayOn:
 		u.waitFor(progress.Wait{For: "this node to go off, or the others to start"})
-	case r.Phase == done: // its worker is gone, or did not reach this node
+	case offPowerOff:
 		u.log.Change(u.here, "power off")
 		return true, u.switchOff(ctx, u.here)
-	case w.Off || u.Clock.Now().Sub(r.At) >= commandFirst:
-		u.log = u.Log("shutdown")
-		err := u.newShutdownRun(request{}).work(ctx)
-		if err == nil && !slices.Contains(u.wanted().Stay, u.here) {
-			return true, nil
-		}
-		if err != nil && !mustEnd(ctx, err) {
-			u.log.Warning("", "", err.Error(), nil)
-		}
-		if errors.Is(ctx.Err(), context.Canceled) { // by `quorate operation stop`
-			u.holdAfterInterrupt(ctx, u.wanted().ID)
-		}
-		u.log = u.Log("start")
+	case offWork:
+		return u.workOnShutdown(ctx)
 	}
+	return false, ctx.Err()
+}
+
+// workOnShutdown continues the shutdown as the worker. over is true if the node goes off.
+func (u *unit) workOnShutdown(ctx context.Context) (over bool, err error) {
+	u.log = u.Log("shutdown")
+	err = u.newShutdownRun(request{}).work(ctx)
+	if err == nil && !slices.Contains(u.wanted().Stay, u.here) {
+		return true, nil
+	}
+	if err != nil && !mustEnd(ctx, err) {
+		u.log.Warning("", "", err.Error(), nil)
+	}
+	if errors.Is(ctx.Err(), context.Canceled) { // by `quorate operation stop`
+		u.holdAfterInterrupt(ctx, u.wanted().ID)
+	}
+	u.log = u.Log("start")
 	return false, ctx.Err()
 }
 
@@ -105,7 +157,10 @@ func (u *unit) serveOff(ctx context.Context) (over bool, err error) {
 // request, so the boot of any node counts.
 func (u *unit) seesBoot() bool {
 	booted := func(n string) bool { return u.peer(n).boot != "" && !u.peer(n).off }
-	return booted(u.here) || !u.peer(u.here).answers && slices.ContainsFunc(u.answering(), booted)
+	if booted(u.here) {
+		return true
+	}
+	return !u.peer(u.here).answers && slices.ContainsFunc(u.answering(), booted)
 }
 
 // afterBoot ends the shutdown for a node that has booted since: when all nodes have gone off, or after stayOnTime.
@@ -113,7 +168,7 @@ func (u *unit) afterBoot(ctx context.Context, r request) {
 	if u.sawDone.IsZero() {
 		u.sawDone = u.Clock.Now()
 	}
-	u.sync(ctx)
+	u.exchangeWithAll(ctx)
 	on := slices.IndexFunc(u.Names, func(n string) bool { return u.peer(n).off })
 	if slices.ContainsFunc(r.Stay, func(n string) bool { return n != u.here && u.peer(n).off }) {
 		u.sawOn = u.Clock.Now()
@@ -127,46 +182,100 @@ func (u *unit) afterBoot(ctx context.Context, r request) {
 		u.waitFor(progress.Wait{For: "the UPS to cut the power, or `quorate shutdown --undo`", Until: until})
 		return
 	}
-	u.amend(ctx, func(now *request) bool {
-		same := now.At.Equal(r.At)
-		*now = request{ID: u.id, At: now.At}
-		return same
-	})
+	u.requestOnAfterBoot(ctx, r)
+}
+
+// An onAction is what a unit does next while the cluster is wanted on.
+type onAction int
+
+const (
+	onWait         onAction = iota
+	onFailDamaged           // the saved state is damaged
+	onFailUnread            // the state could not be read for apiPatience
+	onStartAsUsual          // no saved state has this node
+	onWork                  // become the worker
+)
+
+// An onView is what a unit has read while the cluster is wanted on.
+type onView struct {
+	here       string
+	quorate    bool
+	online     bool // this node
+	state      savedState
+	stateErr   error
+	unanswered time.Duration // since an API and the state could last be read
+}
+
+// next decides what the unit does.
+func (v onView) next() onAction {
+	switch {
+	case errors.Is(v.stateErr, errDamaged):
+		return onFailDamaged
+	case v.unanswered > apiPatience:
+		return onFailUnread
+	case !v.quorate || v.stateErr != nil:
+		return onWait
+	case v.state.Began.IsZero() || !slices.Contains(v.state.Nodes, v.here):
+		return onStartAsUsual
+	case v.state.OnlyLateNodesLeft && !v.online:
+		return onWait
+	}
+	return onWork
+}
+
+// justEndedShutdown reports whether w has given up a shutdown so recently that the command which starts the cluster goes first.
+func (w worker) justEndedShutdown(silent time.Duration) bool {
+	return w.Ended && w.Off && !w.PoweringOff && silent < commandFirst
 }
 
 // serveOn does one round while the cluster is wanted on. over is true if the node has nothing left to do.
 func (u *unit) serveOn(ctx context.Context) (over bool, err error) {
 	now := u.Clock.Now()
 	w, works := u.otherWorks()
-	if _, silent := u.worker(); works || w.Ended && w.Off && !w.Final && silent < commandFirst || now.Before(u.retry) {
+	_, silent := u.worker()
+	if works || w.justEndedShutdown(silent) || now.Before(u.retry) {
 		u.answered = now
 		return false, nil
 	}
-	quorate := u.hasQuorum(ctx, u.wake)
-	var state savedState
-	if quorate {
-		state, _, err = u.loadState(ctx)
-	}
-	switch {
-	case errors.Is(err, errDamaged):
-		return false, err
-	case err == nil && u.reader() != "":
-		u.answered = now
-	case now.Sub(u.answered) > apiPatience:
-		return false, errors.Join(errors.New("the state of the cluster cannot be read over SSH and the API"), err)
-	}
-	switch {
-	case !quorate || err != nil:
-		return false, nil
-	case state.Began.IsZero() || !slices.Contains(state.Nodes, u.here):
+	view := u.readOnView(ctx, now)
+	switch view.next() {
+	case onFailDamaged:
+		return false, view.stateErr
+	case onFailUnread:
+		return false, errors.Join(errors.New("the state of the cluster cannot be read over SSH and the API"), view.stateErr)
+	case onStartAsUsual:
 		if w.Start != nil && !u.report.Started {
 			u.report = w.Start
 		}
 		return u.startAsUsual(ctx)
-	case state.Late && !u.online(u.here):
-		return false, nil
+	case onWork:
+		return u.workOnStart(ctx)
 	}
-	if u.sync(ctx); u.wanted().Off {
+	return false, nil
+}
+
+// readOnView reads the saved state. Without quorum, it wakes the other nodes instead.
+func (u *unit) readOnView(ctx context.Context, now time.Time) onView {
+	u.findReader(ctx)
+	view := onView{here: u.here, quorate: u.quorate()}
+	if view.quorate {
+		view.state, _, view.stateErr = u.loadState(ctx)
+	} else {
+		u.wakeForQuorum(ctx, u.wake)
+	}
+	if view.stateErr == nil && u.reader() != "" {
+		u.answered = now
+	}
+	view.unanswered = now.Sub(u.answered)
+	view.online = u.online(u.here)
+	return view
+}
+
+// workOnStart starts the cluster as the worker, unless a request or another worker has come. over is true if the node has nothing
+// left to do.
+func (u *unit) workOnStart(ctx context.Context) (over bool, err error) {
+	u.exchangeWithAll(ctx)
+	if u.wanted().Off {
 		return false, nil
 	}
 	if _, works := u.otherWorks(); works {
@@ -182,7 +291,8 @@ func (u *unit) serveOn(ctx context.Context) (over bool, err error) {
 			return true, nil
 		}
 	case !errors.Is(err, errPending):
-		if u.failures++; u.failures == 3 {
+		u.failures++
+		if u.failures == 3 {
 			return false, err
 		}
 	}
@@ -196,8 +306,8 @@ func (u *unit) serveOn(ctx context.Context) (over bool, err error) {
 // startAsUsual does what Proxmox VE does at a boot, if the node still has the drop-in of a shutdown that no longer has a state.
 // It waits for a task startall that runs: a second one would skip the guests that run, and with them the pauses of the order.
 func (u *unit) startAsUsual(ctx context.Context) (over bool, err error) {
-	err = u.run(ctx, u.here, nodes.ReadFile(startDropIn))
-	if _, missing := errors.AsType[*nodes.CommandError](err); missing {
+	_, err = nodes.Read(ctx, nodes.WithTimeout(u.Nodes.Shell(u.here), answerTimeout), startDropIn)
+	if errors.Is(err, fs.ErrNotExist) {
 		return true, nil
 	}
 	if err != nil {

@@ -31,14 +31,14 @@ func (v *shutdownRun) save(ctx context.Context) error {
 	switch {
 	case err == nil:
 		v.saved = string(text)
-	case len(v.prepared) == 0 && v.quorate() && !v.limited():
+	case len(v.prepared) == 0 && v.quorate() && !v.hasTimeLimit():
 		return err
 	case v.quorate():
 		v.warn(fmt.Errorf("each node keeps its part of the state: %w", err))
 	}
-	own := err != nil
+	storeOnNode := err != nil
 	names := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return !v.peer(n).answers })
-	prepared, err := parallel.Map(names, func(n string) (string, error) { return v.prepare(ctx, n, own) })
+	prepared, err := parallel.Map(names, func(n string) (string, error) { return v.prepare(ctx, n, storeOnNode) })
 	for i, n := range names {
 		v.prepared[n] = prepared[i]
 	}
@@ -53,7 +53,8 @@ func (v *shutdownRun) save(ctx context.Context) error {
 // tries again.
 func (v *shutdownRun) addClusterState(ctx context.Context) {
 	var saved savedState
-	if saved, v.stateErr = v.clusterState(ctx); v.stateErr != nil {
+	saved, v.stateErr = v.clusterState(ctx)
+	if v.stateErr != nil {
 		return
 	}
 	v.mayBeOld = false
@@ -63,31 +64,31 @@ func (v *shutdownRun) addClusterState(ctx context.Context) {
 	for _, n := range v.up {
 		saved.merge(n, v.state)
 	}
-	if !saved.Late {
+	if !saved.OnlyLateNodesLeft {
 		v.state = saved
 		v.renewState(ctx)
 	}
 }
 
-// prepare calls prepareNode if something has changed for the node. The result stands for what the node has now.
-func (v *shutdownRun) prepare(ctx context.Context, node string, own bool) (string, error) {
+// prepare calls prepareNode if something has changed for the node. It returns a fingerprint of the files on the node.
+func (v *shutdownRun) prepare(ctx context.Context, node string, storeOnNode bool) (string, error) {
 	text, err := script(v.state, node)
 	if err != nil {
 		return "", err
 	}
-	has := fmt.Sprint(v.bootOf(node), own, v.state.Boots[node], string(text))
+	has := fmt.Sprint(v.bootOf(node), storeOnNode, v.state.Boots[node], string(text))
 	if v.prepared[node] == has {
 		return has, nil
 	}
-	written, err := prepareNode(ctx, v.Cluster, v.state, node, own)
+	written, err := prepareNode(ctx, v.Cluster, v.state, node, storeOnNode)
 	if !written {
 		return "", err
 	}
 	return has, err
 }
 
-// prepareNode writes the files of a node, and starts its unit. With own, the node also gets its part of the state.
-func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, node string, own bool) (written bool, err error) {
+// prepareNode writes the files of a node, and starts its unit. With storeOnNode, the node also gets its part of the state.
+func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, node string, storeOnNode bool) (written bool, err error) {
 	run := func(commands ...nodes.Command) error {
 		return operation.Within(ctx, answerTimeout, func(ctx context.Context) error { return c.Run(ctx, node, commands...) })
 	}
@@ -98,7 +99,7 @@ func prepareNode(ctx context.Context, c *operation.Cluster, state savedState, no
 		return false, err
 	}
 	ownState := []nodes.Command{nodes.RemoveFile(nodeStateFile)}
-	if own {
+	if storeOnNode {
 		ownState = nodes.ReplaceFile(nodeStateFile, "0600", part)
 	}
 	commands := []nodes.Command{

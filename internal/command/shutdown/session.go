@@ -19,7 +19,7 @@ import (
 
 // Times of the processes that take part in a shutdown or start.
 const (
-	round         = 2 * time.Second  // between two looks at the cluster
+	pollInterval  = 2 * time.Second  // between two looks at the cluster
 	heartbeat     = 5 * time.Second  // how often the worker reports that it is alive
 	workerSilence = 20 * time.Second // until another process takes over
 	peerTimeout   = 8 * time.Second  // for the files of a node
@@ -123,12 +123,12 @@ func (s *session) editWorker(change func(*worker)) {
 // work calls do as the worker. The context of do ends when it has to stop, and the reason is then the error.
 func (s *session) work(ctx context.Context, off bool, do func(context.Context) error) error {
 	s.mu.Lock()
-	s.known.Worker = worker{ID: s.id, Node: s.here, Off: off, Since: after(s.known.Worker.Since, s.Clock.Now())}
+	s.known.Worker = worker{ID: s.id, Node: s.here, Off: off, Since: laterThan(s.known.Worker.Since, s.Clock.Now())}
 	s.mu.Unlock()
 	working, stop := context.WithCancelCause(ctx)
 	var beats sync.WaitGroup
 	beats.Go(func() { s.keepAlive(working, stop) })
-	err := s.check(working)
+	err := s.confirmWorker(working)
 	if err == nil {
 		err = do(working)
 	}
@@ -149,32 +149,39 @@ func (s *session) work(ctx context.Context, off bool, do func(context.Context) e
 
 // keepAlive does the checks of a worker that waits for an answer. It uses the real time: a call does not move the Clock.
 func (s *session) keepAlive(ctx context.Context, stop func(error)) {
-	for wait.Sleep(ctx, round) == nil {
+	for wait.Sleep(ctx, pollInterval) == nil {
 		s.mu.Lock()
-		recent := s.Clock.Now().Sub(s.exchanged) < round
+		recent := s.Clock.Now().Sub(s.exchanged) < pollInterval
 		s.mu.Unlock()
 		if recent {
 			continue
 		}
-		if err := s.check(ctx); err != nil {
+		if err := s.confirmWorker(ctx); err != nil {
 			stop(err)
 		}
 	}
 }
 
-// check reports that the worker is alive. It returns an error if the worker has to stop.
-func (s *session) check(ctx context.Context) error {
-	s.sync(ctx)
+// confirmWorker reports that the worker is alive. It returns an error if the worker has to stop.
+func (s *session) confirmWorker(ctx context.Context) error {
+	s.exchangeWithAll(ctx)
 	w, _ := s.worker()
-	r := s.wanted()
-	switch {
-	case ctx.Err() != nil:
+	if ctx.Err() != nil {
 		return ctx.Err()
-	case w.ID == s.id && w.Final:
-		return nil
-	case w.ID != s.id:
+	}
+	cutOff := s.here == "" && len(s.answering()) == 0
+	return whyWorkerEnds(s.id, w, s.wanted(), cutOff)
+}
+
+// whyWorkerEnds decides from the newest worker and request whether the process with this ID has to stop its work. cutOff says that
+// it runs on another machine and reaches no node.
+func whyWorkerEnds(id string, w worker, r request, cutOff bool) error {
+	switch {
+	case w.ID != id:
 		return errReplaced
-	case s.here == "" && len(s.answering()) == 0:
+	case w.PoweringOff:
+		return nil
+	case cutOff:
 		return errNoNode
 	case !w.Off && r.Off:
 		return errStopped
@@ -191,20 +198,21 @@ func (s *session) check(ctx context.Context) error {
 // mustEnd reports whether an error of a step ends the work, also if a time limit makes other errors warnings.
 func mustEnd(ctx context.Context, err error) bool {
 	reasons := []error{errReplaced, errUndone, errHeld, errStopped, errNoNode}
-	return err != nil && ctx.Err() != nil || slices.ContainsFunc(reasons, func(r error) bool { return errors.Is(err, r) })
+	cancelled := err != nil && ctx.Err() != nil
+	return cancelled || slices.ContainsFunc(reasons, func(r error) bool { return errors.Is(err, r) })
 }
 
 // poll is wait.Poll for the worker. It publishes the wait, and repeats read after errors that can pass.
 func (s *session) poll(ctx context.Context, w progress.Wait, read func(context.Context) (done bool, state string, err error)) error {
 	p := wait.Poll{Clock: s.Clock, What: w.For, Every: heartbeat, Limit: max(w.Until.Sub(s.Clock.Now()), 0).Round(time.Second)}
 	if s.wanted().Off { // a battery can be running down
-		p.Every = round
+		p.Every = pollInterval
 	}
 	p.Again = func(err error) bool { return !mustEnd(ctx, err) && (operation.Passing(err) || nodes.Unreachable(err)) }
 	p.Report = func(string) { s.waitFor(w) }
 	defer s.waitFor(progress.Wait{})
 	return p.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		if err := s.check(ctx); err != nil {
+		if err := s.confirmWorker(ctx); err != nil {
 			return false, "", err
 		}
 		return read(ctx)
@@ -238,13 +246,13 @@ func (s *session) follow(ctx context.Context) error {
 		}
 		s.waitFor(progress.Wait{For: text})
 	}
-	if err := s.Clock.Sleep(ctx, round); err != nil {
+	if err := s.Clock.Sleep(ctx, pollInterval); err != nil {
 		return err
 	}
 	if _, silent := s.worker(); works && s.peer(s.here).answers && silent < workerSilence/2 { // the worker writes to all nodes
 		s.exchange(ctx, []string{s.here}, false)
 	} else {
-		s.sync(ctx)
+		s.exchangeWithAll(ctx)
 	}
 	return ctx.Err()
 }

@@ -95,8 +95,9 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 	s := newSession(c, "shutdown", d.Here)
 	s.local = d.Local
 	defer s.close()
-	if d.Within == 0 || d.StayOn && s.here == "" {
-		s.sync(ctx)
+	needsReader := d.Within == 0 || (d.StayOn && s.here == "")
+	if needsReader {
+		s.exchangeWithAll(ctx)
 		s.findReader(ctx)
 	}
 	if d.Within == 0 {
@@ -106,11 +107,11 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 		began = c.Clock.Now()
 	}
 	asked := d.request(s, began)
-	if report := s.justDone(ctx, asked); report != nil {
+	if report := s.recentReport(ctx, asked); report != nil {
 		report.Duration = operation.SecondsOf(c.Clock.Now().Sub(began))
 		return report, nil
 	}
-	err := s.ask(ctx, asked)
+	err := s.publishRequest(ctx, asked)
 	if errors.Is(err, errNoNode) {
 		return nil, err
 	}
@@ -138,9 +139,9 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 		"nothing, or run `quorate shutdown --undo` on a node to start everything again")
 }
 
-// justDone returns the report of a shutdown that has just switched off all nodes but those that stay on, as asked. NUT runs a
+// recentReport returns the report of a shutdown that has just switched off all nodes but those that stay on, as asked. NUT runs a
 // second shutdown after the first one, and that should not use up the battery.
-func (s *session) justDone(ctx context.Context, asked request) *ShutdownReport {
+func (s *session) recentReport(ctx context.Context, asked request) *ShutdownReport {
 	if s.here == "" || len(asked.Stay) == 0 {
 		return nil
 	}
@@ -159,7 +160,8 @@ func (s *session) waitForOthers(ctx context.Context) (err error) {
 		return nil
 	}
 	state, _ := s.clusterState(ctx) // the plan reports its error
-	if _, works := s.otherWorks(); works || !state.Began.IsZero() && !state.Late {
+	inProgress := !state.Began.IsZero() && !state.OnlyLateNodesLeft
+	if _, works := s.otherWorks(); works || inProgress {
 		return nil
 	}
 	c := *s.Cluster
@@ -173,10 +175,10 @@ func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownRe
 	before, _ := s.worker()
 	report := &ShutdownReport{Cluster: s.Name}
 	for {
-		s.insist(ctx, asked)
+		s.mergeOwnRequest(ctx, asked)
 		r := s.wanted()
 		w, works := s.otherWorks()
-		final := w.Final && w.Stop != nil && (!before.Final || !w.Since.Equal(before.Since))
+		final := w.PoweringOff && w.Stop != nil && (!before.PoweringOff || !w.Since.Equal(before.Since))
 		switch {
 		case final || r.Phase == done:
 			v := s.newShutdownRun(asked)
@@ -205,34 +207,8 @@ func (s *session) serveShutdown(ctx context.Context, asked request) (*ShutdownRe
 	}
 }
 
-// insist adds what this process has asked for to a request that was made at the same time.
-func (s *session) insist(ctx context.Context, asked request) {
-	s.amend(ctx, func(r *request) bool {
-		both := r.with(asked)
-		changed := r.stops() && (!both.End.Equal(r.End) || len(both.Stay) != len(r.Stay))
-		*r = both
-		return changed
-	})
-}
-
-// holdAfterInterrupt keeps the nodes from continuing the shutdown, if the process with this ID has made the newest request.
-// They do continue if the signal came because the node of this process goes off.
-func (s *session) holdAfterInterrupt(ctx context.Context, id string) {
-	ctx, cancel := operation.AfterEnd(ctx)
-	defer cancel()
-	if s.here != "" && !s.serves(ctx, s.here) {
-		return
-	}
-	s.exchange(ctx, s.answering(), false)
-	s.amend(ctx, func(r *request) bool {
-		own := r.stops() && r.ID == id
-		r.Phase = held
-		return own
-	})
-}
-
-// serves returns whether a node answers and does not shut down.
-func (s *session) serves(ctx context.Context, node string) bool {
+// staysUp returns whether a node answers and does not shut down.
+func (s *session) staysUp(ctx context.Context, node string) bool {
 	state, err := s.systemState(ctx, node)
 	return err == nil && state != "stopping"
 }
@@ -241,11 +217,11 @@ func (s *session) serves(ctx context.Context, node string) bool {
 func (s *session) systemState(ctx context.Context, node string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	out, err := s.Nodes.Shell(node).Run(ctx, nodes.SystemState())
+	out, err := nodes.Run(ctx, s.Nodes.Shell(node), nodes.SystemState())
 	if _, ran := errors.AsType[*nodes.CommandError](err); ran {
 		err = nil
 	}
-	return strings.TrimSpace(out.Stdout), err
+	return strings.TrimSpace(out), err
 }
 
 // errNotBegun is part of an error before the first change.
@@ -256,21 +232,17 @@ func (v *shutdownRun) work(ctx context.Context) error {
 	err := v.session.work(ctx, true, func(ctx context.Context) error {
 		for _, step := range []func(context.Context) error{v.begin, v.endTasks, v.disarm, v.stopGuests, v.setNoout, v.powerOff} {
 			v.waitFor(progress.Wait{})
-			err := v.check(ctx)
+			err := v.confirmWorker(ctx)
 			if err == nil {
 				err = step(ctx)
 			}
 			switch {
 			case mustEnd(ctx, err):
 				return err
-			case v.limited():
+			case v.hasTimeLimit():
 				v.warn(err)
 			case err != nil:
-				v.amend(ctx, func(r *request) bool {
-					hold := r.stops() && r.End.IsZero()
-					r.Phase = held
-					return hold
-				})
+				v.holdAfterError(ctx)
 				return err
 			}
 		}
@@ -283,11 +255,11 @@ func (v *shutdownRun) work(ctx context.Context) error {
 	return v.powerOffLast(ctx)
 }
 
-// check is that of the session. Two requests that were made at the same time both count.
-func (v *shutdownRun) check(ctx context.Context) error {
-	err := v.session.check(ctx)
+// confirmWorker is that of the session. Two requests that were made at the same time both count.
+func (v *shutdownRun) confirmWorker(ctx context.Context) error {
+	err := v.session.confirmWorker(ctx)
 	if err == nil {
-		v.insist(ctx, v.asked)
+		v.mergeOwnRequest(ctx, v.asked)
 	}
 	return err
 }
@@ -298,13 +270,14 @@ func (v *shutdownRun) begin(ctx context.Context) error {
 	v.takeLock(ctx, "shutdown")
 	err := v.plan(ctx, v.wanted())
 	v.report.Planned = false
-	if err == nil || v.limited() {
-		err = errors.Join(err, v.check(ctx))
+	if err == nil || v.hasTimeLimit() {
+		err = errors.Join(err, v.confirmWorker(ctx))
 	}
-	if err == nil || v.limited() && !mustEnd(ctx, err) {
+	continuesAnyway := v.hasTimeLimit() && !mustEnd(ctx, err)
+	if err == nil || continuesAnyway {
 		err = errors.Join(err, v.save(ctx))
 	}
-	if err != nil && !v.limited() && !mustEnd(ctx, err) {
+	if err != nil && !v.hasTimeLimit() && !mustEnd(ctx, err) {
 		return fmt.Errorf("%w: %w", errNotBegun, err)
 	}
 	return err
@@ -318,14 +291,14 @@ func (v *shutdownRun) warn(err error) {
 	}
 }
 
-// limited reports whether the shutdown has a time limit. A newer request can set one.
-func (v *shutdownRun) limited() bool { return !v.wanted().End.IsZero() }
+// hasTimeLimit reports whether the shutdown has a time limit. A newer request can set one.
+func (v *shutdownRun) hasTimeLimit() bool { return !v.wanted().End.IsZero() }
 
 // nodeTime is the part of a time limit in which the nodes go off.
 func nodeTime(within time.Duration) time.Duration { return min(powerOffTimeout, within/2) }
 
-// left is the time until the limit, without the time that the nodes need to go off.
-func (v *shutdownRun) left() time.Duration {
+// timeLeft is the time until the limit, without the time that the nodes need to go off.
+func (v *shutdownRun) timeLeft() time.Duration {
 	r := v.wanted()
 	if r.End.IsZero() {
 		return math.MaxInt64

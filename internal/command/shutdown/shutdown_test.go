@@ -323,7 +323,7 @@ func (l *lab) request(r request) {
 	c := *l.Cluster
 	c.OnEvent = nil
 	r.At = l.Fake.Now()
-	if err := newSession(&c, "", "").ask(l.T.Context(), r); err != nil {
+	if err := newSession(&c, "", "").publishRequest(l.T.Context(), r); err != nil {
 		l.T.Error(err)
 	}
 }

@@ -50,7 +50,7 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (*StartRep
 	defer s.close()
 	report := &StartReport{Cluster: c.Name}
 	for {
-		err := s.ask(ctx, request{At: began, SkipMissing: o.SkipMissing})
+		err := s.publishRequest(ctx, request{At: began, SkipMissing: o.SkipMissing})
 		if err == nil {
 			break
 		}
@@ -68,7 +68,12 @@ func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (*StartRep
 			return report, operation.Unfinished(errStopped, "the cluster goes off", "nothing; run this command again to start it")
 		case w.Ended && w.Start != nil && !(before.Ended && w.Since.Equal(before.Since)):
 			return w.Start, nil
-		case !works && s.hasQuorum(ctx, wake):
+		case !works:
+			s.findReader(ctx)
+			if !s.quorate() {
+				s.wakeForQuorum(ctx, wake)
+				break
+			}
 			r, err := s.start(ctx)
 			if r != nil {
 				report = r
@@ -94,21 +99,17 @@ func partlyStarted(err error) error {
 		"run `quorate status`, and correct what it shows")
 }
 
-// hasQuorum reports whether the cluster has quorum. If not, it shows that, and calls wake with the nodes that are missing.
-func (s *session) hasQuorum(ctx context.Context, wake func(context.Context, []string)) bool {
-	if s.findReader(ctx); s.quorate() {
-		return true
-	}
+// wakeForQuorum shows that the cluster has no quorum, and calls wake with the nodes that are missing.
+func (s *session) wakeForQuorum(ctx context.Context, wake func(context.Context, []string)) {
 	off := slices.DeleteFunc(slices.Clone(s.Names), func(n string) bool { return s.peer(n).answers })
 	what := "quorum"
 	if len(off) > 0 {
 		what += ": switch on " + strings.Join(off, ", ")
 	}
 	s.waitFor(progress.Wait{For: what})
-	if state, _, _ := s.loadState(ctx); !state.Late {
+	if state, _, _ := s.loadState(ctx); !state.OnlyLateNodesLeft {
 		wake(ctx, slices.DeleteFunc(off, func(n string) bool { return !slices.Contains(state.Nodes, n) }))
 	}
-	return false
 }
 
 // waker returns a function that wakes nodes, if it has not done so for a while.
@@ -157,20 +158,21 @@ func (s *session) start(ctx context.Context) (*StartReport, error) {
 		guests:  map[int]*guestStart{},
 	}
 	return v.report, s.work(ctx, false, func(ctx context.Context) (err error) {
-		var own []string
-		if v.state, own, err = s.loadState(ctx); err != nil {
+		var withState []string
+		v.state, withState, err = s.loadState(ctx)
+		if err != nil {
 			return err
 		}
 		if v.state.Began.IsZero() {
 			return nil
 		}
-		if err := v.adopt(ctx, own); err != nil {
+		if err := v.moveNodeStates(ctx, withState); err != nil {
 			return err
 		}
-		if !v.state.Late {
+		if !v.state.OnlyLateNodesLeft {
 			s.takeLock(ctx, "shutdown --undo")
 		}
-		for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.settle, v.finish} {
+		for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitRemaining, v.finish} {
 			if err := step(ctx); err != nil {
 				return err
 			}
@@ -183,8 +185,8 @@ func (s *session) start(ctx context.Context) (*StartReport, error) {
 	})
 }
 
-// adopt saves the state, which now has those that nodes have kept without quorum, and removes them there.
-func (v *startRun) adopt(ctx context.Context, names []string) error {
+// moveNodeStates saves the state, which now has those that nodes have kept without quorum, and removes them there.
+func (v *startRun) moveNodeStates(ctx context.Context, names []string) error {
 	if len(names) == 0 {
 		return nil
 	}
@@ -200,7 +202,7 @@ func (v *startRun) save(ctx context.Context) error {
 	if err != nil || string(text) == v.saved {
 		return err
 	}
-	if err := v.check(ctx); err != nil {
+	if err := v.confirmWorker(ctx); err != nil {
 		return err
 	}
 	if err := v.writeState(ctx, v.state); err != nil {
@@ -254,11 +256,11 @@ func (v *startRun) findNodes(ctx context.Context) error {
 			}
 		}
 	}
-	own, unread := v.mergeNodeStates(ctx, &v.state, asked)
+	withState, unread := v.mergeNodeStates(ctx, &v.state, asked)
 	for n := range unread { // its guests are unknown, so the next round reads it again
 		delete(v.ready, n)
 	}
-	return v.adopt(ctx, own)
+	return v.moveNodeStates(ctx, withState)
 }
 
 // startServices does not wait: at a boot, pvescheduler starts only after the unit that runs this command.

@@ -35,7 +35,8 @@ type cephView struct {
 func (v *startRun) watchCeph(ctx context.Context) {
 	c := &v.ceph
 	var err error
-	if c.ceph, err = v.readCeph(ctx); err != nil {
+	c.ceph, err = v.readCeph(ctx)
+	if err != nil {
 		*c = cephView{waits: err.Error()} // the daemons may restart
 		return
 	}
@@ -51,33 +52,38 @@ func (v *startRun) watchCeph(ctx context.Context) {
 	v.markLostOSDs(ctx)
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
-	if c.manager, c.managerErr = v.activeManager(ctx, c.ceph.Node); c.managerErr != nil {
+	c.manager, c.managerErr = v.activeManager(ctx, c.ceph.Node)
+	if c.managerErr != nil {
 		c.waits = "its managers cannot be read: " + c.managerErr.Error()
 		return
 	}
-	if v.state.Late && len(v.state.Flags) == 0 || v.keptRunning(c.ceph.MonNodes) {
+	restored := v.state.OnlyLateNodesLeft && len(v.state.Flags) == 0
+	if restored || v.keptRunning(c.ceph.MonNodes) {
 		c.pgs.sawInactive = true
 	}
 	online := slices.DeleteFunc(slices.Clone(v.Names), func(n string) bool { return !v.online(n) })
-	c.waits = c.pgs.missing(c.ceph, c.manager, online, v.Clock.Now())
+	now := v.Clock.Now()
+	c.pgs.observe(c.ceph, c.manager, now)
+	c.waits = c.pgs.missing(c.ceph, online, now)
 }
 
 // markLostOSDs marks the OSDs of nodes that are off as down. They can still count as up from before the shutdown, and Ceph can need
 // minutes to notice it. No placement group becomes active until then. An OSD that does run marks itself up again, but it ends if
 // that happens too often, so each one is marked once.
 func (v *startRun) markLostOSDs(ctx context.Context) {
-	var ids []string
+	var ids, names []string
 	for _, o := range v.ceph.ceph.OSDs {
 		off := slices.Contains(v.state.Nodes, o.Node) && !v.online(o.Node) && !v.peer(o.Node).answers
-		if id := strconv.Itoa(o.ID); o.Up && off && !v.state.Late && !slices.Contains(v.markedDown, id) {
+		if id := strconv.Itoa(o.ID); o.Up && off && !v.state.OnlyLateNodesLeft && !slices.Contains(v.markedDown, id) {
 			ids = append(ids, id)
+			names = append(names, pve.OSDID(o.ID).String())
 		}
 	}
 	if len(ids) == 0 {
 		return
 	}
 	v.markedDown = append(v.markedDown, ids...)
-	v.log.Change("", "mark the OSDs "+strings.Join(ids, ", ")+" as down, because their nodes are off")
+	v.log.Change("", "mark "+strings.Join(names, ", ")+" as down, because their nodes are off")
 	if err := v.run(ctx, v.ceph.ceph.Node, nodes.Change(append([]string{"ceph", "osd", "down"}, ids...)...)); err != nil && ctx.Err() == nil {
 		v.log.Warning("", "", err.Error(), nil)
 	}
@@ -150,7 +156,7 @@ func (v *startRun) removeFlags(ctx context.Context, flags []string) error {
 		return nil
 	}
 	if !v.ceph.ceph.Absent {
-		if err := v.check(ctx); err != nil {
+		if err := v.confirmWorker(ctx); err != nil {
 			return err
 		}
 		v.log.Change("", "remove the OSD flags "+strings.Join(flags, ", "))
@@ -174,21 +180,27 @@ type pgWatch struct {
 	sawInactive bool      // so a report in which all are active is a new one
 }
 
-// missing returns what the guests still have to wait for, "" if they can start. online are the nodes that have started.
-func (w *pgWatch) missing(ceph *cluster.Ceph, manager string, online []string, now time.Time) string {
+// observe notes the active manager, and whether it reports placement groups that are not active.
+func (w *pgWatch) observe(ceph *cluster.Ceph, manager string, now time.Time) {
 	if w.since.IsZero() || manager != w.manager {
 		w.manager = manager
 		w.since = now
 	}
+	if manager != "" && len(inactivePGs(ceph)) > 0 {
+		w.sawInactive = true
+	}
+}
+
+// missing returns what the guests still have to wait for, "" if they can start. online are the nodes that have started.
+func (w *pgWatch) missing(ceph *cluster.Ceph, online []string, now time.Time) string {
 	settled := now.Sub(w.since) >= staleReportTime
-	if manager == "" { // no report will come, for example because the only manager is on a node that is off
+	if w.manager == "" { // no report will come, for example because the only manager is on a node that is off
 		if !settled {
 			return noManager
 		}
 		return strings.Join(slices.Concat(downOSDs(ceph, online), lostOSDs(ceph, online)), ", ")
 	}
 	if inactive := inactivePGs(ceph); len(inactive) > 0 {
-		w.sawInactive = true
 		return strings.Join(inactive, ", ")
 	}
 	if !w.sawInactive && !settled {
@@ -213,7 +225,7 @@ func downOSDs(ceph *cluster.Ceph, nodes []string) []string {
 	var out []string
 	for _, o := range ceph.OSDs {
 		if o.In && !o.Up && (nodes == nil || slices.Contains(nodes, o.Node)) {
-			out = append(out, fmt.Sprintf("osd.%d on %s is down", o.ID, o.Node))
+			out = append(out, fmt.Sprintf("%s on %s is down", pve.OSDID(o.ID), o.Node))
 		}
 	}
 	return out
@@ -224,7 +236,7 @@ func lostOSDs(ceph *cluster.Ceph, online []string) []string {
 	var out []string
 	for _, o := range ceph.OSDs {
 		if o.Up && !slices.Contains(online, o.Node) {
-			out = append(out, fmt.Sprintf("osd.%d on %s still counts as up", o.ID, o.Node))
+			out = append(out, fmt.Sprintf("%s on %s still counts as up", pve.OSDID(o.ID), o.Node))
 		}
 	}
 	return out

@@ -84,7 +84,7 @@ func (l *lab) timedStart(each func(time.Duration)) (*StartReport, time.Duration)
 	began := l.Fake.Now()
 	var waited time.Duration
 	l.Cluster.Clock = steppingClock{l.Cluster.Clock, func() {
-		if !l.Reported("start 100") {
+		if !l.Reported("start vm:100") {
 			waited = l.Fake.Now().Sub(began)
 		}
 		if each != nil {
@@ -178,7 +178,7 @@ func TestStartDoesNotWaitForTheOSDsOfANodeThatIsOff(t *testing.T) {
 			if waited > 90*time.Second || r.Guests != 4 || len(l.Fake.CephFlags()) > 0 {
 				t.Errorf("%d guests started after %s, with the flags %v", r.Guests, waited, l.Fake.CephFlags())
 			}
-			if name == "the earlier release" && !l.Reported("mark the OSDs 4, 5 as down") {
+			if name == "the earlier release" && !l.Reported("mark osd.4, osd.5 as down") {
 				t.Error("the OSDs of pve3 were left up")
 			}
 			want := []string{"pve3 is off", "Ceph: osd.4 on pve3 is down, osd.5 on pve3 is down"}
@@ -262,10 +262,10 @@ func TestGuestsStartAlthoughTheMonitorsDoNotAnswer(t *testing.T) {
 	l.powerOn(1, 2, 3)
 	began := l.Fake.Now()
 	var routerAfter time.Duration
-	l.OnEvent("start 990", func() { routerAfter = l.Fake.Now().Sub(began) })
+	l.OnEvent("start vm:990", func() { routerAfter = l.Fake.Now().Sub(began) })
 	_, err := Undo(t.Context(), l.Cluster)
-	if err == nil || !strings.Contains(err.Error(), "HA stays disarmed until Ceph works") || l.Reported("start 100") || l.Reported("remove the OSD") {
-		t.Fatalf("%v; guests in Ceph were started: %v", err, l.Reported("start 100"))
+	if err == nil || !strings.Contains(err.Error(), "HA stays disarmed until Ceph works") || l.Reported("start vm:100") || l.Reported("remove the OSD") {
+		t.Fatalf("%v; guests in Ceph were started: %v", err, l.Reported("start vm:100"))
 	}
 	if !l.runs(990) || routerAfter > 30*time.Second {
 		t.Errorf("the router on a local disk runs: %v, after %s", l.runs(990), routerAfter)

@@ -19,45 +19,47 @@ var errPending = errors.New("the start is not complete")
 
 // restoreHA arms HA, unless its guests wait for Ceph or for a backup: HA would try to start them, and then give up for good.
 func (v *startRun) restoreHA(ctx context.Context) error {
-	if v.state.Late {
+	if v.state.OnlyLateNodesLeft {
 		return nil
 	}
 	for _, g := range v.state.Guests {
 		switch s := v.guests[g.VMID]; {
-		case v.state.HA[g.sid()] == "" || v.skips():
+		case v.state.HA[g.sid()] == "" || v.skipsMissing():
 		case s.needsCeph():
-			return v.pending(ctx, errors.New("HA stays disarmed until Ceph works"))
+			return v.reportPending(ctx, errors.New("HA stays disarmed until Ceph works"))
 		case s.state == guestBlocked && s.locked:
-			return v.pending(ctx, fmt.Errorf("HA stays disarmed until the backup of %s has ended", g))
+			return v.reportPending(ctx, fmt.Errorf("HA stays disarmed until the backup of %s has ended", g))
 		}
 	}
 	err := v.armHA(ctx)
 	if err == nil || mustEnd(ctx, err) || errors.Is(err, errQuorumLost) {
 		return err
 	}
-	return v.pending(ctx, fmt.Errorf("HA is not armed: %w", err))
+	return v.reportPending(ctx, fmt.Errorf("HA is not armed: %w", err))
 }
 
-// pending reports what is missing, and returns an error that says so.
-func (v *startRun) pending(ctx context.Context, why error) error {
-	v.sumUp(why.Error())
-	v.publish(ctx)
+// reportPending reports what is missing, and returns an error that says so.
+func (v *startRun) reportPending(ctx context.Context, why error) error {
+	v.fillReport(why.Error())
+	v.writeResultMetric(ctx)
 	return errors.Join(fmt.Errorf("%w: %w", errPending, why), v.save(ctx))
 }
 
-// settle gives slow OSDs and the guests that HA starts some more time, and removes the flag noout.
-func (v *startRun) settle(ctx context.Context) error {
+// awaitRemaining gives slow OSDs and the guests that HA starts some more time, and removes the flag noout.
+func (v *startRun) awaitRemaining(ctx context.Context) error {
 	ready := v.readyNodes()
 	w := progress.Wait{For: "the remaining OSDs and HA guests", Until: v.Clock.Now().Add(osdStartTimeout), End: endBySkip}
 	err := v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
-		if err := v.round(ctx); err != nil {
+		if err := v.startReadyGuests(ctx); err != nil {
 			return false, "", err
 		}
-		_, busy := v.find(guestReady, guestStarting, guestRetry)
+		_, busy := v.firstGuestIn(guestReady, guestStarting, guestRetry)
 		ofHA := slices.ContainsFunc(v.state.Guests, func(g Guest) bool { return v.guests[g.VMID].state == guestOfHA && v.ready[g.Node] != "" })
 		missing := v.cephProblems(append([]string{}, ready...))
 		silent := slices.ContainsFunc(v.awayNodes(), v.online) // one read that fails must not put a node into the message
-		return len(ready) == 0 || busy == nil && (v.skips() || !ofHA && !silent && len(missing) == 0), strings.Join(missing, ", "), nil
+		complete := !ofHA && !silent && len(missing) == 0
+		settled := busy == nil && (v.skipsMissing() || complete)
+		return len(ready) == 0 || settled, strings.Join(missing, ", "), nil
 	})
 	if err != nil && !errors.Is(err, wait.ErrTimeout) {
 		return err
@@ -72,8 +74,8 @@ func (v *startRun) settle(ctx context.Context) error {
 	return err
 }
 
-// sumUp puts what runs and what is missing into the report.
-func (v *startRun) sumUp(more ...string) {
+// fillReport puts what runs and what is missing into the report.
+func (v *startRun) fillReport(more ...string) {
 	var missing []string
 	for _, n := range v.awayNodes() {
 		if v.online(n) {
@@ -105,7 +107,7 @@ func (v *startRun) sumUp(more ...string) {
 			text += ", and waits for " + s.why
 		case s.state == guestOfHA:
 			text += ", and HA has to start it"
-		case s.state == guestFailed && v.unsure(v.state, g):
+		case s.state == guestFailed && v.ranAtUnknownBoot(v.state, g):
 			text += ": " + whyUnsure
 		case s.state == guestFailed && s.tries > 0:
 			text += ": its start fails"
@@ -121,8 +123,8 @@ func (v *startRun) sumUp(more ...string) {
 	}
 }
 
-// publish writes the metric for the message of the pager. The same result keeps its time, so that it makes one message.
-func (v *startRun) publish(ctx context.Context) {
+// writeResultMetric writes the metric for the message of the pager. The same result keeps its time, so that it makes one message.
+func (v *startRun) writeResultMetric(ctx context.Context) {
 	if missing := strings.Join(v.report.Missing, "; "); v.state.Reported.IsZero() || missing != v.state.Missing {
 		v.state.Missing = missing
 		v.state.Reported = v.Clock.Now()
@@ -139,21 +141,21 @@ func (v *startRun) finish(ctx context.Context) error {
 	if len(v.state.Flags) > 0 {
 		flags = []string{"the OSD flags " + strings.Join(v.state.Flags, ", ") + " are still set"}
 	}
-	v.sumUp(flags...)
-	v.state.Late = true
-	v.state.HA = nil
-	if err := v.save(ctx); err != nil {
+	v.fillReport(flags...)
+	if err := v.markLate(ctx); err != nil {
 		return err
 	}
-	v.publish(ctx)
-	if err := v.check(ctx); err != nil {
+	v.writeResultMetric(ctx)
+	if err := v.confirmWorker(ctx); err != nil {
 		return err
 	}
 	ready := v.readyNodes()
 	clean, err := parallel.Map(ready, func(n string) (bool, error) {
 		// Without its files, a node that still boots could start guests that were off, or would not start the unit that its
 		// waiting guests need. That unit cleans up later.
-		if unit, _ := v.guestsUnitState(ctx, n); unit == "inactive" || unit != "" && v.guestsWait(n) {
+		unit, _ := v.guestsUnitState(ctx, n)
+		bootsWithWaitingGuests := unit != "" && v.guestsWait(n)
+		if unit == "inactive" || bootsWithWaitingGuests {
 			return false, nil
 		}
 		err := v.cleanUp(ctx, n)
@@ -170,10 +172,7 @@ func (v *startRun) finish(ctx context.Context) error {
 	if len(v.state.Nodes) > 0 {
 		return v.save(ctx)
 	}
-	if err := v.check(ctx); err != nil {
-		return err
-	}
-	return v.onCluster(ctx, nodes.RemoveFile(stateFile, oldUndoFile))
+	return v.removeState(ctx)
 }
 
 // guestsWait reports whether a later start still has to start guests of a node.
@@ -190,8 +189,8 @@ func (s *session) guestsUnitState(ctx context.Context, node string) (unit string
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
-	out, _ := s.Nodes.Shell(node).Run(ctx, nodes.Query("systemctl", "is-active", "pve-guests.service")) // it fails unless that is active
-	unit = strings.TrimSpace(out.Stdout)
+	out, _ := nodes.Run(ctx, s.Nodes.Shell(node), nodes.Query("systemctl", "is-active", "pve-guests.service")) // it fails unless that is active
+	unit = strings.TrimSpace(out)
 	return unit, unit != ""
 }
 

@@ -64,7 +64,7 @@ func (g *guestStart) needsCeph() bool {
 func (v *startRun) startGuests(ctx context.Context) error {
 	read := v.Clock.Now()
 	for {
-		err := v.round(ctx)
+		err := v.startReadyGuests(ctx)
 		switch {
 		case mustEnd(ctx, err), err == errQuorumLost:
 			return err
@@ -75,7 +75,8 @@ func (v *startRun) startGuests(ctx context.Context) error {
 		default:
 			read = v.Clock.Now()
 			w := v.nextWait()
-			if v.waitFor(w); w.For == "" {
+			v.waitFor(w)
+			if w.For == "" {
 				return nil
 			}
 		}
@@ -87,8 +88,8 @@ func (v *startRun) startGuests(ctx context.Context) error {
 
 // pause is the time between two rounds. It is short only while guests start: the nodes are busy after their boot.
 func (v *startRun) pause() time.Duration {
-	if _, s := v.find(guestReady, guestStarting); s != nil {
-		return round
+	if _, s := v.firstGuestIn(guestReady, guestStarting); s != nil {
+		return pollInterval
 	}
 	if v.Clock.Now().Sub(v.began) > nodeTimeout {
 		return 2 * operation.PollEvery
@@ -96,18 +97,19 @@ func (v *startRun) pause() time.Duration {
 	return operation.PollEvery
 }
 
-// round reads the cluster once, and starts the guests whose turn it is.
-func (v *startRun) round(ctx context.Context) error {
-	if err := v.check(ctx); err != nil {
+// startReadyGuests reads the cluster once, and starts the guests whose turn it is.
+func (v *startRun) startReadyGuests(ctx context.Context) error {
+	if err := v.confirmWorker(ctx); err != nil {
 		return err
 	}
-	if v.findReader(ctx); !v.quorate() {
+	v.findReader(ctx)
+	if !v.quorate() {
 		return errQuorumLost
 	}
 	if err := v.findNodes(ctx); err != nil {
 		return err
 	}
-	if !v.state.Late {
+	if !v.state.OnlyLateNodesLeft {
 		v.wake(ctx, v.awayNodes())
 	}
 	now, err := v.readCluster(ctx)
@@ -115,8 +117,8 @@ func (v *startRun) round(ctx context.Context) error {
 		return err
 	}
 	v.readBootGuests(ctx, now.nodes)
-	v.judge(ctx, now)
-	if err := v.launch(ctx); err != nil { // before Ceph is read: that takes long while its monitors are silent
+	v.updateGuests(ctx, now)
+	if err := v.requestStarts(ctx); err != nil { // before Ceph is read: that takes long while its monitors are silent
 		return err
 	}
 	v.finishStops(ctx)
@@ -171,7 +173,8 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) 
 	if err != nil {
 		return now, err
 	}
-	if now.managed, err = v.managed(ctx); err != nil {
+	now.managed, err = v.managed(ctx)
+	if err != nil {
 		return now, err
 	}
 	now.nodes = v.readNodes(ctx, slices.Sorted(maps.Keys(v.ready)))
@@ -185,7 +188,7 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) 
 
 // managed returns the requested states of the guests that HA manages now.
 func (v *startRun) managed(ctx context.Context) (map[string]string, error) {
-	if mode, err := v.disarmed(ctx); err != nil || mode == "ignore" {
+	if mode, err := v.disarmMode(ctx); err != nil || mode == "ignore" {
 		return nil, err
 	}
 	ha, err := v.readHA(ctx)
@@ -198,8 +201,8 @@ func (v *startRun) managed(ctx context.Context) (map[string]string, error) {
 	return all, err
 }
 
-// judge sets the state of each guest.
-func (v *startRun) judge(ctx context.Context, now clusterNow) {
+// updateGuests sets the state of each guest.
+func (v *startRun) updateGuests(ctx context.Context, now clusterNow) {
 	v.state.Guests = slices.DeleteFunc(v.state.Guests, func(g Guest) bool { return now.guests[g.VMID].Kind != g.Kind }) // removed
 	if v.state.Started == nil {
 		v.state.Started = map[int]string{}
@@ -217,71 +220,12 @@ func (v *startRun) judge(ctx context.Context, now clusterNow) {
 		if _, ran := v.state.Started[g.VMID]; ran && from != g.Node {
 			v.state.Started[g.VMID] = v.bootOf(g.Node)
 		}
-		if s.state = v.stateOf(ctx, *g, s, now); s.state == guestReady {
+		v.updateGuest(ctx, *g, s, now)
+		if s.state == guestReady {
 			waiting = append(waiting, *g)
 		}
 	}
 	v.checkStorages(ctx, waiting, now.storages)
-}
-
-// stateOf returns the state of a guest, without a look at its storages.
-func (v *startRun) stateOf(ctx context.Context, g Guest, s *guestStart, now clusterNow) guestState {
-	node := now.nodes[g.Node]
-	_, ran := v.state.Started[g.VMID]
-	listed := slices.Contains(v.state.Nodes, g.Node)
-	requested, managed := now.managed[g.sid()]
-	_, stopping := node.stopTask(g.VMID)
-	_, starting := node.task(0, "startall")
-	since := v.Clock.Now().Sub(s.tried)
-	starting = starting && s.tries > 0 && since < guestStartTimeout && s.state == guestStarting
-	switch {
-	case ran && v.state.Late && !listed, v.state.Late && managed && requested != "started":
-		return guestDone
-	case v.ready[g.Node] == "" && managed:
-		return guestOfHA
-	case v.ready[g.Node] == "":
-		return guestAway
-	case starting: // also for the pause after it
-		return guestStarting
-	case v.started(v.state, g):
-		return guestDone
-	case stopping && !v.unsure(v.state, g):
-		return guestStopping
-	}
-	if is := node.guest(g.VMID); is.Status == "running" {
-		if idle, _ := v.startedByBackup(ctx, is); idle {
-			s.why = "its backup"
-			return guestBlocked
-		}
-		if _, begins := node.task(g.VMID, "qmstart", "vzstart"); begins || s.state == guestStopping {
-			return guestStarting // it can still fail or stop
-		}
-		if !managed || v.state.Late || requested == "started" {
-			v.state.Started[g.VMID] = v.bootOf(g.Node)
-		}
-		return guestDone
-	}
-	_, backsUp := node.task(0, "vzdump")
-	s.locked = backsUp && node.guest(g.VMID).Lock == "backup"
-	switch {
-	case managed:
-		return guestOfHA
-	case v.unsure(v.state, g):
-		return guestFailed
-	case s.locked:
-		s.why = "its backup"
-		return guestBlocked
-	case v.state.Late && !listed, s.tries-s.refused >= startTries && since >= startPause:
-		return guestFailed
-	case s.tries > 0 && since < 2*round: // the task may not be listed yet
-		return guestStarting
-	case since >= time.Duration(min(s.tries, startTries-1))*startPause:
-		return guestReady
-	case s.refused >= startTries:
-		s.why = "a request to start it that succeeds: " + s.refusal.Error()
-		return guestBlocked
-	}
-	return guestRetry
 }
 
 // checkStorages holds back the guests whose storages do not work yet. Local storages are not checked.
@@ -345,35 +289,48 @@ func (v *startRun) mayUseCeph(s *guestStart) bool {
 	if v.ceph.ceph == nil {
 		return false
 	}
-	return v.ceph.waits == "" || !s.forced && v.waited(storageTimeout)
+	lastTry := !s.forced && v.waited(storageTimeout)
+	return v.ceph.waits == "" || lastTry
 }
 
 // waited reports whether a time limit of the start is over.
 func (v *startRun) waited(limit time.Duration) bool {
-	return v.skips() || v.Clock.Now().Sub(v.began) >= limit
+	return v.skipsMissing() || v.Clock.Now().Sub(v.began) >= limit
 }
 
-// skips reports whether a person has ended the waits of this start.
-func (v *startRun) skips() bool {
+// skipsMissing reports whether a person has ended the waits of this start.
+func (v *startRun) skipsMissing() bool {
 	r := v.wanted()
 	return r.SkipMissing && r.At.After(v.began.Add(-time.Minute))
 }
 
-// launch starts the guests that are ready, unless an earlier one of the startup order is about to start. Proxmox VE does it for
+// delaysLaterGuests reports whether guests with a higher startup order wait for s.
+func (v *startRun) delaysLaterGuests(s *guestStart) bool {
+	switch s.state {
+	case guestStopping:
+		return !v.waited(stopTimeout)
+	case guestStarting:
+		return s.tries <= 1
+	case guestReady:
+		return s.tries == 0
+	case guestAway:
+		return !v.state.OnlyLateNodesLeft && !v.waited(orderTimeout)
+	}
+	cephUnread := v.ceph.ceph == nil && v.ceph.waits == ""
+	return s.needsCeph() && cephUnread
+}
+
+// requestStarts starts the guests that are ready, unless an earlier one of the startup order is about to start. Proxmox VE does it for
 // each node, with the pauses of the order.
-func (v *startRun) launch(ctx context.Context) error {
+func (v *startRun) requestStarts(ctx context.Context) error {
 	order := noOrder
 	for _, g := range v.state.Guests {
-		s := v.guests[g.VMID]
-		holds := s.state == guestStopping && !v.waited(stopTimeout) ||
-			s.state == guestStarting && s.tries <= 1 || s.state == guestReady && s.tries == 0 ||
-			s.state == guestAway && !v.state.Late && !v.waited(orderTimeout) ||
-			s.needsCeph() && v.ceph.ceph == nil && v.ceph.waits == "" // Ceph was not read yet
-		if holds {
+		if v.delaysLaterGuests(v.guests[g.VMID]) {
 			order = min(order, g.Order)
 		}
 	}
 	ids := map[string][]string{}
+	named := map[string][]string{}
 	asked := map[string][]*guestStart{}
 	for _, g := range v.state.Guests {
 		if s := v.guests[g.VMID]; s.state == guestReady && g.Order <= order {
@@ -382,18 +339,19 @@ func (v *startRun) launch(ctx context.Context) error {
 			s.tried = v.Clock.Now()
 			s.forced = v.ceph.waits != ""
 			ids[g.Node] = append(ids[g.Node], strconv.Itoa(g.VMID))
+			named[g.Node] = append(named[g.Node], g.String())
 			asked[g.Node] = append(asked[g.Node], s)
 		}
 	}
 	if len(ids) == 0 {
 		return nil
 	}
-	if err := v.check(ctx); err != nil {
+	if err := v.confirmWorker(ctx); err != nil {
 		return err
 	}
 	names := slices.Sorted(maps.Keys(ids))
 	for _, node := range names {
-		v.log.Change(node, "start "+strings.Join(ids[node], ", "))
+		v.log.Change(node, "start "+strings.Join(named[node], ", "))
 	}
 	err := parallel.Each(names, func(node string) error {
 		err := v.api(node).Do(ctx, "POST", pve.NodePath(node, "startall"), pve.Params{"vms": strings.Join(ids[node], ","), "force": true}, nil)
@@ -411,8 +369,8 @@ func (v *startRun) launch(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// find returns the first guest in one of the states.
-func (v *startRun) find(states ...guestState) (Guest, *guestStart) {
+// firstGuestIn returns the first guest in one of the states.
+func (v *startRun) firstGuestIn(states ...guestState) (Guest, *guestStart) {
 	for _, g := range v.state.Guests {
 		if s := v.guests[g.VMID]; s != nil && slices.Contains(states, s.state) {
 			return g, s
@@ -424,23 +382,23 @@ func (v *startRun) find(states ...guestState) (Guest, *guestStart) {
 // nextWait returns what the start waits for. It is zero if the start is over.
 func (v *startRun) nextWait() progress.Wait {
 	away := v.awayNodes()
-	if g, s := v.find(guestStarting); s != nil {
+	if g, s := v.firstGuestIn(guestStarting); s != nil {
 		return progress.Wait{For: g.String() + " to start", End: "stop the task on " + g.Node}
 	}
-	if g, s := v.find(guestStopping); s != nil {
+	if g, s := v.firstGuestIn(guestStopping); s != nil {
 		return progress.Wait{For: g.String() + " to shut down, before it starts again", End: "stop the guest"}
 	}
-	_, blocked := v.find(guestBlocked)
+	_, blocked := v.firstGuestIn(guestBlocked)
 	lastTry := blocked != nil && blocked.needsCeph() && v.mayUseCeph(blocked)
 	switch {
 	case blocked != nil && (lastTry || !v.waited(storageTimeout)):
 		return progress.Wait{For: blocked.why, Until: v.began.Add(storageTimeout), End: endBySkip}
-	case len(away) > 0 && !v.waited(nodeTimeout) && (!v.state.Late || slices.Contains(away, v.here)):
+	case len(away) > 0 && !v.waited(nodeTimeout) && (!v.state.OnlyLateNodesLeft || slices.Contains(away, v.here)):
 		return progress.Wait{For: strings.Join(away, ", ") + " to start", Until: v.began.Add(nodeTimeout), End: endBySkip}
-	case v.state.hasCeph() && v.ceph.ceph == nil && !v.waited(storageTimeout) && (!v.state.Late || len(v.state.Flags) > 0):
+	case v.state.hasCeph() && v.ceph.ceph == nil && !v.waited(storageTimeout) && (!v.state.OnlyLateNodesLeft || len(v.state.Flags) > 0):
 		return progress.Wait{For: "Ceph: " + v.ceph.waits, Until: v.began.Add(storageTimeout), End: endBySkip}
 	}
-	if g, s := v.find(guestReady, guestRetry); s != nil {
+	if g, s := v.firstGuestIn(guestReady, guestRetry); s != nil {
 		return progress.Wait{For: fmt.Sprintf("the next try to start %s", g), End: "it ends after " + strconv.Itoa(startTries) + " tries"}
 	}
 	return progress.Wait{}

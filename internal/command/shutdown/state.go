@@ -9,7 +9,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
@@ -21,14 +20,14 @@ import (
 // A savedState is what the start needs. It is in the cluster file system from before the first change until everything
 // runs again, so a command that was killed at any point can be repeated or taken back.
 type savedState struct {
-	Began  time.Time         `json:"began"`
-	Nodes  []string          `json:"nodes"`            // that were on
-	Guests []Guest           `json:"guests"`           // that ran
-	Disarm string            `json:"disarm,omitempty"` // resource mode in which HA was already disarmed, "" if it was armed
-	HA     map[string]string `json:"ha,omitempty"`     // requested states of the HA resources
-	Ceph   bool              `json:"ceph,omitempty"`   // it ran at the shutdown
-	Flags  []string          `json:"flags,omitempty"`  // OSD flags that were not set before; the start removes them
-	Late   bool              `json:"late,omitempty"`   // the cluster runs again, and Nodes are those that still have to start guests
+	Began             time.Time         `json:"began"`
+	Nodes             []string          `json:"nodes"`            // that were on
+	Guests            []Guest           `json:"guests"`           // that ran
+	Disarm            string            `json:"disarm,omitempty"` // resource mode in which HA was already disarmed, "" if it was armed
+	HA                map[string]string `json:"ha,omitempty"`     // requested states of the HA resources
+	Ceph              bool              `json:"ceph,omitempty"`   // it ran at the shutdown
+	Flags             []string          `json:"flags,omitempty"`  // OSD flags that were not set before; the start removes them
+	OnlyLateNodesLeft bool              `json:"late,omitempty"`   // the cluster runs again, and Nodes are those that still have to start guests
 
 	// Boots has the nodes whose guests with "Start at boot" are not in Guests yet.
 	Boots map[string]bootState `json:"boots,omitempty"`
@@ -72,30 +71,23 @@ const (
 
 // readState reads the state of a shutdown from a node. Without one, it is zero.
 func readState(ctx context.Context, c *operation.Cluster, node string) (savedState, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
-	defer cancel()
-	text, err := nodes.ReadClusterFile(ctx, c.Nodes.Shell(node), stateFile)
+	return readStateFile(ctx, c, node, stateFile)
+}
+
+func readStateFile(ctx context.Context, c *operation.Cluster, node, file string) (savedState, error) {
+	text, err := nodes.Read(ctx, nodes.WithTimeout(c.Nodes.Shell(node), answerTimeout), file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return savedState{}, nil
 	}
 	if err != nil {
 		return savedState{}, err
 	}
-	return parseState(node, stateFile, text)
+	return parseState(node, file, text)
 }
 
 // readNodeState reads the state that a node has saved without quorum. Without one, it is zero.
 func readNodeState(ctx context.Context, c *operation.Cluster, node string) (savedState, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
-	defer cancel()
-	out, err := c.Nodes.Shell(node).Run(ctx, nodes.ReadFile(nodeStateFile))
-	if failed, ok := errors.AsType[*nodes.CommandError](err); ok && strings.Contains(failed.Stderr, "No such file") {
-		return savedState{}, nil
-	}
-	if err != nil {
-		return savedState{}, err
-	}
-	return parseState(node, nodeStateFile, out.Stdout)
+	return readStateFile(ctx, c, node, nodeStateFile)
 }
 
 func parseState(node, file, text string) (s savedState, err error) {
@@ -151,7 +143,8 @@ func (s savedState) on(node string) []Guest {
 // merge adds the state that a node has saved without quorum. It removes no guest that still has to start: the node may not have
 // been able to read the state of the cluster.
 func (s *savedState) merge(node string, o savedState) {
-	if s.Began.IsZero() || s.Late && o.Began.After(s.Began) { // a new shutdown
+	newShutdown := s.OnlyLateNodesLeft && o.Began.After(s.Began)
+	if s.Began.IsZero() || newShutdown {
 		late := *s
 		*s = savedState{Began: o.Began, Disarm: o.Disarm, Nodes: late.Nodes, Flags: late.Flags}
 		s.keepBoots(late, late.Nodes...)
@@ -161,7 +154,7 @@ func (s *savedState) merge(node string, o savedState) {
 			}
 		}
 	}
-	if !s.Late {
+	if !s.OnlyLateNodesLeft {
 		s.Nodes = union(s.Nodes, o.Nodes)
 		s.Flags = union(s.Flags, o.Flags)
 		s.Ceph = s.Ceph || o.Ceph
@@ -216,14 +209,14 @@ func (s *session) onCluster(ctx context.Context, commands ...nodes.Command) erro
 
 // loadState reads the state of the cluster, and adds those of the nodes. It returns the nodes that have one. That of the own
 // node must be readable: the files of this node are removed if it has no guests to start.
-func (s *session) loadState(ctx context.Context) (state savedState, own []string, err error) {
+func (s *session) loadState(ctx context.Context) (state savedState, withState []string, err error) {
 	state, err = s.clusterState(ctx)
-	own, unread := s.mergeNodeStates(ctx, &state, s.answering())
-	return state, own, errors.Join(err, unread[s.here])
+	withState, unread := s.mergeNodeStates(ctx, &state, s.answering())
+	return state, withState, errors.Join(err, unread[s.here])
 }
 
 // mergeNodeStates adds the states of nodes, and returns the nodes that have one, and the errors by node.
-func (s *session) mergeNodeStates(ctx context.Context, state *savedState, names []string) (own []string, unread map[string]error) {
+func (s *session) mergeNodeStates(ctx context.Context, state *savedState, names []string) (withState []string, unread map[string]error) {
 	type result struct {
 		state savedState
 		err   error
@@ -239,16 +232,16 @@ func (s *session) mergeNodeStates(ctx context.Context, state *savedState, names 
 			unread[names[i]] = r.err
 		case !r.state.Began.IsZero():
 			state.merge(names[i], r.state)
-			own = append(own, names[i])
+			withState = append(withState, names[i])
 		}
 	}
-	return own, unread
+	return withState, unread
 }
 
 // Began returns the start of a shutdown after which the guests have not been started. It is zero if there is none.
 func Began(ctx context.Context, c *operation.Cluster, node string) (time.Time, error) {
 	s, err := readState(ctx, c, node)
-	if err != nil || s.Late {
+	if err != nil || s.OnlyLateNodesLeft {
 		return time.Time{}, err
 	}
 	return s.Began, nil

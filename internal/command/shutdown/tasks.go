@@ -35,7 +35,7 @@ func (v *shutdownRun) endTasks(ctx context.Context) error {
 			v.warn(v.cancel(ctx, t))
 		}
 	}
-	spare := func() time.Duration { return v.left() - guestTime(v.running) - disarmTimeout }
+	spare := func() time.Duration { return v.timeLeft() - guestTime(v.running) - disarmTimeout }
 	err := v.awaitTasks(ctx, min(taskTimeout, spare()), func() bool { return spare() <= 0 })
 	if err != nil && !errors.Is(err, wait.ErrTimeout) {
 		return err
@@ -45,7 +45,7 @@ func (v *shutdownRun) endTasks(ctx context.Context) error {
 	}))
 	v.cancelAll(ctx, v.busyTasks())
 	// They unlock their guests when they end.
-	if err = v.awaitTasks(ctx, min(killTime, v.left()/4), func() bool { return false }); errors.Is(err, wait.ErrTimeout) {
+	if err = v.awaitTasks(ctx, min(killTime, v.timeLeft()/4), func() bool { return false }); errors.Is(err, wait.ErrTimeout) {
 		v.warn(err)
 		return nil
 	}

@@ -41,7 +41,7 @@ func TestShutdownDoesNotRepeatAFailedReadForABootingNode(t *testing.T) {
 		l.Cluster.Nodes = countingSet{bootingSet{l.Cluster.Nodes, "pve3"}, path, &calls}
 		l.Fake.Inject(pvesim.Rule{Method: "GET", Path: path, Status: 500, Reason: "broken"})
 		s := newSession(l.Cluster, "shutdown", "pve1")
-		s.sync(t.Context())
+		s.exchangeWithAll(t.Context())
 		v := s.newShutdownRun(request{})
 		s.findReader(t.Context())
 		if err := v.plan(t.Context(), request{}); err != nil {

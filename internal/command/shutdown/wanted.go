@@ -43,8 +43,8 @@ const (
 	done phase = "done" // the nodes were told to go off
 )
 
-// stops reports whether a shutdown has to run.
-func (r request) stops() bool { return r.Off && r.Phase == "" }
+// isStopping reports whether a shutdown has to run.
+func (r request) isStopping() bool { return r.Off && r.Phase == "" }
 
 // with returns the request with the time limit of another one if that is earlier, and with the nodes that stay on for both.
 func (r request) with(o request) request {
@@ -69,16 +69,16 @@ func union(a, b []string) []string {
 
 // A worker is the process that carries out the wanted state.
 type worker struct {
-	ID    string    `json:"id"`
-	Node  string    `json:"node,omitempty"` // "" for another machine
-	Since time.Time `json:"since"`          // of two workers, the newer one continues
-	Alive time.Time `json:"alive"`
-	Off   bool      `json:"stops,omitempty"`
-	Final bool      `json:"final,omitempty"` // nodes go off, so the shutdown can no longer be ended
-	Wait  string    `json:"wait,omitempty"`
-	Ended bool      `json:"ended,omitempty"`
+	ID          string    `json:"id"`
+	Node        string    `json:"node,omitempty"` // "" for another machine
+	Since       time.Time `json:"since"`          // of two workers, the newer one continues
+	Alive       time.Time `json:"alive"`
+	Off         bool      `json:"stops,omitempty"`
+	PoweringOff bool      `json:"final,omitempty"` // nodes go off, so the shutdown can no longer be ended
+	Wait        string    `json:"wait,omitempty"`
+	Ended       bool      `json:"ended,omitempty"`
 
-	Stop  *ShutdownReport `json:"stop,omitempty"`  // if Final
+	Stop  *ShutdownReport `json:"stop,omitempty"`  // if PoweringOff
 	Start *StartReport    `json:"start,omitempty"` // if Ended
 }
 
@@ -95,7 +95,7 @@ func (w worker) newer(o worker) bool {
 
 // sameAs reports whether o is a recent copy of w.
 func (w worker) sameAs(o worker) bool {
-	return w.ID == o.ID && w.Since.Equal(o.Since) && w.Final == o.Final && w.Ended == o.Ended && w.Alive.Sub(o.Alive) < heartbeat
+	return w.ID == o.ID && w.Since.Equal(o.Since) && w.PoweringOff == o.PoweringOff && w.Ended == o.Ended && w.Alive.Sub(o.Alive) < heartbeat
 }
 
 // A nodeCopy is what one node has. Each of its files is such an object with one field.
@@ -136,7 +136,7 @@ func (s *session) exchange(ctx context.Context, names []string, announceDone boo
 	case <-ctx.Done():
 		return
 	}
-	known := s.beat()
+	known := s.renewWorker()
 	copies, _ := parallel.Map(names, func(node string) (*nodeCopy, error) {
 		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 		defer cancel()
@@ -154,30 +154,30 @@ func (s *session) exchange(ctx context.Context, names []string, announceDone boo
 		return &c, nil
 	})
 	if ctx.Err() == nil {
-		s.keep(names, copies)
+		s.mergeCopies(names, copies)
 	}
 }
 
-// beat returns the request and the worker. If this process is the worker, its record gets the current time.
-func (s *session) beat() nodeCopy {
+// renewWorker returns the request and the worker. If this process is the worker, its record gets the current time.
+func (s *session) renewWorker() nodeCopy {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.known.Worker.ID == s.id {
-		s.known.Worker.Alive = after(s.known.Worker.Alive, s.Clock.Now())
+		s.known.Worker.Alive = laterThan(s.known.Worker.Alive, s.Clock.Now())
 	}
 	return s.known
 }
 
-// after returns now, or the first time after last if a clock is behind.
-func after(last, now time.Time) time.Time {
+// laterThan returns now, or the first time after last if a clock is behind.
+func laterThan(last, now time.Time) time.Time {
 	if now.After(last) {
 		return now.Round(0)
 	}
 	return last.Add(time.Nanosecond)
 }
 
-// keep takes over what the nodes have. The copy of a node that did not answer is nil.
-func (s *session) keep(names []string, copies []*nodeCopy) {
+// mergeCopies takes over what the nodes have. The copy of a node that did not answer is nil.
+func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.Clock.Now()
@@ -203,8 +203,8 @@ func (s *session) keep(names []string, copies []*nodeCopy) {
 	}
 }
 
-// sync exchanges the copies with all nodes. One that did not answer is asked less often, because that takes seconds.
-func (s *session) sync(ctx context.Context) {
+// exchangeWithAll exchanges the copies with all nodes. One that did not answer is asked less often, because that takes seconds.
+func (s *session) exchangeWithAll(ctx context.Context) {
 	s.mu.Lock()
 	var names []string
 	for _, n := range s.Names {
@@ -223,55 +223,9 @@ func (s *session) wanted() request {
 	return s.known.Request
 }
 
-// ask records a request that was made at r.At, unless an opposite one was made since.
-func (s *session) ask(ctx context.Context, r request) error {
-	s.sync(ctx)
-	if len(s.answering()) == 0 {
-		s.exchange(ctx, s.Names, false) // the first connection can be slow
-	}
-	if len(s.answering()) == 0 {
-		return s.whyNoAnswer(ctx)
-	}
-	s.mu.Lock()
-	last := s.known.Request
-	now := s.Clock.Now()
-	if last.stops() && r.Off && (last.End.IsZero() || last.End.After(now)) {
-		r = r.with(last)
-	}
-	switch {
-	case r.Off && !last.Off:
-		r.Since = r.At
-	case r.Off && last.stops():
-		r.Since = last.Since
-	}
-	if lost := last.Off != r.Off && last.At.After(r.At) && !last.At.After(now); !lost {
-		r.ID = s.id
-		r.At = after(last.At, r.At)
-		s.known.Request = r
-	}
-	s.mu.Unlock()
-	s.sync(ctx)
-	return ctx.Err()
-}
-
 // whyNoAnswer is the error if no node answers.
 func (s *session) whyNoAnswer(ctx context.Context) error {
 	return errors.Join(errNoNode, parallel.Each(s.Names, func(n string) error {
 		return operation.Within(ctx, peerTimeout, func(ctx context.Context) error { return s.Run(ctx, n, nodes.BootID()) })
 	}))
-}
-
-// amend changes the newest request on all nodes, if change returns true. It stays older than any request that follows it.
-func (s *session) amend(ctx context.Context, change func(*request) bool) {
-	s.mu.Lock()
-	r := s.known.Request
-	changed := change(&r)
-	if changed {
-		r.At = r.At.Add(time.Nanosecond)
-		s.known.Request = r
-	}
-	s.mu.Unlock()
-	if changed {
-		s.exchange(ctx, s.answering(), true)
-	}
 }

@@ -6,7 +6,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // Text returns the report for people.
@@ -102,7 +102,7 @@ func (c *Ceph) lines() (lines []string) {
 			lines = append(lines, fmt.Sprintf("%sthe rebuild fits: the fullest OSD is then %.0f %% full", class, 100*r.Fill))
 		}
 		if r.Degraded != nil {
-			lines = append(lines, class+"no other place for the copies of "+pve.FirstOf(r.Degraded)+"; they are missing until the repair")
+			lines = append(lines, class+"no other place for the copies of "+human.ShortList(r.Degraded)+"; they are missing until the repair")
 		}
 	}
 	return lines

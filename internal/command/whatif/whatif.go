@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -50,7 +49,7 @@ func (r *Report) OK() bool {
 	})
 }
 
-// Run returns the forecast for the loss of all named nodes and OSDs (osd.4) at the same time. Without names, it has one for each
+// Run returns the forecast for the loss of all named nodes and OSDs (osd.4 or 4) at the same time. Without names, it has one for each
 // node that is online.
 func Run(ctx context.Context, c *operation.Cluster, names []string) (*Report, error) {
 	members, err := c.Members(ctx)
@@ -101,16 +100,16 @@ func Run(ctx context.Context, c *operation.Cluster, names []string) (*Report, er
 // parseFailure returns the failure of nodes and OSDs that work now.
 func parseFailure(s cluster.State, names []string) (f cluster.Failure, err error) {
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		if number, isOSD := strings.CutPrefix(name, "osd."); isOSD {
-			id, err := findOSD(s, number)
-			if err != nil {
+		n, isNode := s.Node(name)
+		if id, err := pve.ParseOSDID(name); err == nil && !isNode {
+			if err := checkOSD(s, id); err != nil {
 				return f, err
 			}
-			f.OSDs = append(f.OSDs, id)
+			f.OSDs = append(f.OSDs, int(id))
 			continue
 		}
-		switch n, exists := s.Node(name); {
-		case !exists:
+		switch {
+		case !isNode:
 			return f, errors.New(operation.NoSuchNodeText(name, s.NodeNames()) + "; write an OSD as osd.N")
 		case !n.Online:
 			return f, fmt.Errorf("%s is offline already; `quorate status` shows what has happened", name)
@@ -121,22 +120,22 @@ func parseFailure(s cluster.State, names []string) (f cluster.Failure, err error
 	return f, nil
 }
 
-func findOSD(s cluster.State, number string) (int, error) {
+// checkOSD returns an error unless an OSD is up.
+func checkOSD(s cluster.State, id pve.OSDID) error {
 	switch {
 	case s.Ceph != nil && s.Ceph.Absent:
-		return 0, fmt.Errorf("there is no osd.%s: the cluster has no Ceph", number)
+		return fmt.Errorf("there is no %s: the cluster has no Ceph", id)
 	case !s.Ceph.Runs():
-		return 0, fmt.Errorf("cannot read osd.%s: %w", number, s.Unread[cluster.PartCeph])
+		return fmt.Errorf("cannot read %s: %w", id, s.Unread[cluster.PartCeph])
 	}
-	id, err := strconv.Atoi(number)
-	i := slices.IndexFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.ID == id })
+	i := slices.IndexFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.ID == int(id) })
 	switch {
-	case err != nil || i < 0:
-		return 0, fmt.Errorf("there is no osd.%s; `ceph osd tree` lists the OSDs", number)
+	case i < 0:
+		return fmt.Errorf("there is no %s; `ceph osd tree` lists the OSDs", id)
 	case !s.Ceph.OSDs[i].Up:
-		return 0, fmt.Errorf("osd.%d is down already; `quorate status` shows what has happened", id)
+		return fmt.Errorf("%s is down already; `quorate status` shows what has happened", id)
 	}
-	return id, nil
+	return nil
 }
 
 func newForecast(s cluster.State, failure cluster.Failure, l cluster.Loss) Forecast {

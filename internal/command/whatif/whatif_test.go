@@ -91,7 +91,8 @@ func TestWrongNames(t *testing.T) {
 		"pve9":   "the cluster has no node pve9",
 		"pve3":   "pve3 is offline already",
 		"osd.99": "there is no osd.99",
-		"osd.x":  "there is no osd.x",
+		"osd.x":  "write an OSD as osd.N",
+		"5":      "osd.5 is down already",
 		"osd.5":  "osd.5 is down already",
 	} {
 		if _, err := Run(t.Context(), l.Cluster, []string{name}); err == nil || !strings.Contains(err.Error(), want) {

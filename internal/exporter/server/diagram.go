@@ -116,7 +116,7 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 	}
 	for _, g := range guests {
 		b := boxOf(g.Node)
-		b.Guests = append(b.Guests, mark{Name: guestName(g.Guest), Condition: g.Condition, table: "#guests", column: "Guest"})
+		b.Guests = append(b.Guests, mark{Name: g.Guest.String(), Condition: g.Condition, table: "#guests", column: "Guest"})
 	}
 	for _, m := range s.MonitorConditions() {
 		b := boxOf(m.Node)

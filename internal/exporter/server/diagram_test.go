@@ -31,9 +31,9 @@ func describe(d diagram) (lines []string) {
 func TestTheDiagramMarksTheFault(t *testing.T) {
 	good := sample{nodes: 3, guests: 3}.metrics()
 	const (
-		pve1 = "pve1=ok link0= link1= 100=ok mon.pve1=ok osd.0=ok osd.1=ok"
-		pve2 = "pve2=ok link0=ok link1=ok 101=ok mon.pve2=ok osd.2=ok osd.3=ok"
-		pve3 = "pve3=ok link0=ok link1=ok 102=ok mon.pve3=ok osd.4=ok osd.5=ok"
+		pve1 = "pve1=ok link0= link1= vm:100=ok mon.pve1=ok osd.0=ok osd.1=ok"
+		pve2 = "pve2=ok link0=ok link1=ok vm:101=ok mon.pve2=ok osd.2=ok osd.3=ok"
+		pve3 = "pve3=ok link0=ok link1=ok vm:102=ok mon.pve3=ok osd.4=ok osd.5=ok"
 	)
 	for name, c := range map[string]struct {
 		metrics string
@@ -43,12 +43,12 @@ func TestTheDiagramMarksTheFault(t *testing.T) {
 		"healthy": {metrics: good, want: []string{pve1, pve2, pve3}},
 		"a node, a link and an OSD are down": {metrics: sample{nodes: 3, guests: 3, faults: true}.metrics(), want: []string{
 			pve1,
-			"pve2=warning link0=ok link1=warning 101=ok mon.pve2=ok osd.2=warning osd.3=ok",
-			"pve3=critical link0=critical link1=critical 102=critical mon.pve3=warning osd.4=warning osd.5=warning",
+			"pve2=warning link0=ok link1=warning vm:101=ok mon.pve2=ok osd.2=warning osd.3=ok",
+			"pve3=critical link0=critical link1=critical vm:102=critical mon.pve3=warning osd.4=warning osd.5=warning",
 		}},
 		"Ceph has not yet noticed that a node is lost": {
 			metrics: with(good, `corosync_member_up{node="pve3"} 0`, `corosync_link_connected{peer="pve3",link="0"} 0`, `corosync_link_connected{peer="pve3",link="1"} 0`),
-			want:    []string{pve1, pve2, "pve3=critical link0=critical link1=critical 102=critical mon.pve3=unknown osd.4=unknown osd.5=unknown"},
+			want:    []string{pve1, pve2, "pve3=critical link0=critical link1=critical vm:102=critical mon.pve3=unknown osd.4=unknown osd.5=unknown"},
 		},
 		"a link was not read": {
 			metrics: strings.Replace(good, `corosync_link_connected{peer="pve3",link="1"} 1`, "", 1),
@@ -60,7 +60,7 @@ func TestTheDiagramMarksTheFault(t *testing.T) {
 				{Code: "CorosyncLinkFlapping", Severity: cluster.Warning, Node: "pve3", Firing: true},
 				{Code: "CephOSDFull", Severity: cluster.Critical, Daemon: "osd.0", Firing: true},
 			},
-			want: []string{strings.Replace(pve1, "osd.0=ok", "osd.0=critical", 1), pve2, "pve3=warning link0=info link1=info 102=ok mon.pve3=ok osd.4=ok osd.5=ok"},
+			want: []string{strings.Replace(pve1, "osd.0=ok", "osd.0=critical", 1), pve2, "pve3=warning link0=info link1=info vm:102=ok mon.pve3=ok osd.4=ok osd.5=ok"},
 		},
 		"an OSD is full, and Ceph's check does not name it": {
 			metrics: with(good, `ceph_health_detail{name="OSD_NEARFULL",severity="HEALTH_WARN"} 1`),
@@ -84,7 +84,7 @@ func TestNoNodeOrGuestIsGreenWithoutQuorum(t *testing.T) {
 	metrics := with(sample{nodes: 3, guests: 3}.metrics(), `pve_cluster_quorum 0`, `corosync_member_up{node="pve2"} 0`, `corosync_member_up{node="pve3"} 0`, `quorate_source_up{source="ceph"} 0`)
 	metrics = regexp.MustCompile(`(?m)^(ceph_|corosync_link).*\n`).ReplaceAllString(metrics, "")
 	d := newView(told(t, metrics), time.Now(), remembered{}).Diagram
-	want := []string{"pve1=unknown 100=unknown", "pve2=critical 101=unknown", "pve3=critical 102=unknown"}
+	want := []string{"pve1=unknown vm:100=unknown", "pve2=critical vm:101=unknown", "pve3=critical vm:102=unknown"}
 	if diff := cmp.Diff(want, describe(d)); diff != "" || !d.CephUnknown {
 		t.Errorf("Ceph is unknown: %t\n%s", d.CephUnknown, diff)
 	}
@@ -106,7 +106,7 @@ func TestALargeDiagramBeginsWithTheFaultsAndNamesThem(t *testing.T) {
 	if !d.Dense || strings.Join(first, " ") != "pve20 pve2 pve1 pve3" {
 		t.Errorf("dense: %t, first boxes: %s", d.Dense, first)
 	}
-	want := []cluster.Line{{Severity: cluster.Critical, Name: "119 wiki3, 139 dns6, 159 mail9 and 20 more", Text: "node is offline"}}
+	want := []cluster.Line{{Severity: cluster.Critical, Name: "ct:119 (wiki3), ct:139 (dns6), ct:159 (mail9) and 20 more", Text: "node is offline"}}
 	if diff := cmp.Diff(want, d.Boxes[0].Guests.Faults()); diff != "" {
 		t.Error(diff)
 	}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/activealerts"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/history"
 )
 
@@ -88,11 +88,11 @@ func (h home) write(w http.ResponseWriter, v view) {
 }
 
 // alertsPage has the alerts of this node's pager, for the status pages of nodes without one.
-type alertsPage struct{ finder *activealerts.Finder }
+type alertsPage struct{ finder *client.Finder }
 
 func (p alertsPage) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {
 	return "", func(ctx context.Context) http.Handler {
 		pager, err := p.finder.ReadLocal(ctx)
-		return activealerts.Answer(pager, err)
+		return client.Answer(pager, err)
 	}, nil
 }

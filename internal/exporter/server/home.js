@@ -81,9 +81,15 @@ function arrangeTable(list, words) {
   return matching;
 }
 
+// searchWords returns the words of the search. The page has vm:100 where metrics have qemu/100.
+function searchWords() {
+  const words = search.value.toLowerCase().split(/\s+/).filter(Boolean);
+  return words.map(word => word.replace(/^qemu\//, "vm:").replace(/^lxc\//, "ct:"));
+}
+
 // arrange shows one tab. A search on the overview shows each table with a match.
 function arrange(page) {
-  const words = search.value.toLowerCase().split(/\s+/).filter(Boolean);
+  const words = searchWords();
   const tabs = [...page.querySelectorAll(".tab")];
   const current = tabs.find(tab => "#" + tab.id === location.hash) ?? tabs[0];
   const searchesAll = current === tabs[0] && words.length > 0;

@@ -47,15 +47,15 @@ func TestBrowserSortsByValue(t *testing.T) {
 	b := newBrowser(t)
 	b.open(servePage(t, sample{nodes: 3, guests: 5, faults: true}.view(t, time.Now())).url, desk())
 	b.click("nav a", "Guests")
-	b.expect(texts(guestNames), "102 db1,100 gateway1,103 mail1,101 web1,104 dns1")
+	b.expect(texts(guestNames), "vm:102 (db1),vm:100 (gateway1),vm:103 (mail1),vm:101 (web1),ct:104 (dns1)")
 	// 256.0 MiB is less than 1.2 GiB. 102 has no value, and is last in both directions.
 	b.click("th button", "Memory")
-	b.expect(texts(guestNames), "100 gateway1,104 dns1,101 web1,103 mail1,102 db1")
+	b.expect(texts(guestNames), "vm:100 (gateway1),ct:104 (dns1),vm:101 (web1),vm:103 (mail1),vm:102 (db1)")
 	b.click("th button", "Memory")
-	b.expect(texts(guestNames), "103 mail1,101 web1,104 dns1,100 gateway1,102 db1")
+	b.expect(texts(guestNames), "vm:103 (mail1),vm:101 (web1),ct:104 (dns1),vm:100 (gateway1),vm:102 (db1)")
 	b.expect(texts("th[aria-sort=descending]"), "Memory")
 	b.click("th button", "Guest")
-	b.expect(texts(guestNames), "100 gateway1,101 web1,102 db1,103 mail1,104 dns1")
+	b.expect(texts(guestNames), "vm:100 (gateway1),vm:101 (web1),vm:102 (db1),vm:103 (mail1),ct:104 (dns1)")
 }
 
 func TestBrowserSearchesAndFilters(t *testing.T) {
@@ -64,24 +64,30 @@ func TestBrowserSearchesAndFilters(t *testing.T) {
 	b.open(page.url, desk())
 	b.search("WEB1")
 	b.expect(texts(".list h2"), "Guests,History")
-	b.expect(texts(guestNames), "101 web1")
+	b.expect(texts(guestNames), "vm:101 (web1)")
 	b.expect(texts("details div")+".length", "2") // the match is in a fold
 	b.expect(texts(`nav a[href="#guests"]`), "Guests 1 of 24")
 	b.search("ct  pve10")
-	b.expect(texts(guestNames), "109 db2")
+	b.expect(texts(guestNames), "ct:109 (db2)")
+	for _, form := range []string{"vm:101", "qemu/101", "101", "vm:101 (web1)"} {
+		b.search("lxc/109")
+		b.expect(texts(guestNames), "ct:109 (db2)")
+		b.search(form)
+		b.expect(texts(guestNames), "vm:101 (web1)")
+	}
 	b.search("<no such guest>")
 	b.expect(texts(".tab, #nothing"), "No row matches the search.")
 	b.search("")
 
 	b.click("h3 a", "pve1") // and not pve10
-	b.expect(texts(guestNames), "100 gateway1,112 wiki2")
+	b.expect(texts(guestNames), "vm:100 (gateway1),vm:112 (wiki2)")
 	b.choose("#guests select[name=Node]", "")
 	b.choose("#guests select[name=State]", "stopped")
-	b.expect(texts(guestNames), "121 gateway4,110 mail2")
+	b.expect(texts(guestNames), "vm:121 (gateway4),vm:110 (mail2)")
 	b.click("nav a", "Overview")
 	b.expect(texts(".list"), "")
-	b.click(".marks a", "103 ")
-	b.expect(texts(guestNames), "103 mail1")
+	b.click(".marks a", "vm:103 ")
+	b.expect(texts(guestNames), "vm:103 (mail1)")
 	b.expect(`document.querySelector("#nodes a").href`, strings.Replace(page.url, "127.0.0.1", "pve1", 1)+"/")
 }
 
@@ -117,11 +123,11 @@ func TestBrowserRefreshKeepsWhatTheReaderChose(t *testing.T) {
 	const chosen = `[scrollY, document.querySelector("#guests .scroll").scrollLeft, document.activeElement.id, document.activeElement.value,
 		document.querySelector("#guests select").value]`
 	b.expect(chosen, "700,200,search,web,VM")
-	b.expect(texts(guestNames)+".slice(0, 2)", "598 web72,591 web71")
+	b.expect(texts(guestNames)+".slice(0, 2)", "vm:598 (web72),vm:591 (web71)")
 
 	page.view.Store(new(sample{nodes: 20, guests: 506}.view(t, now.Add(time.Minute))))
 	b.expect(texts("h1 + p"), "seen from pve1, 2026-03-04 12:01:00 UTC")
-	b.expect(texts(guestNames)+".slice(0, 2)", "605 web73,598 web72")
+	b.expect(texts(guestNames)+".slice(0, 2)", "vm:605 (web73),vm:598 (web72)")
 	b.expect(chosen, "700,200,search,web,VM")
 
 	const outdated = `[document.title, document.getElementById("old").checkVisibility()]`

@@ -161,6 +161,29 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 	}
 }
 
+func TestTheOverviewNamesGuestsWithIDAndName(t *testing.T) {
+	text := with(healthy, `pve_guest_info{id="qemu/100",name="db",node="pve1",template="0"} 1`, `pve_up{id="qemu/100"} 1`,
+		`pve_not_backed_up_info{id="qemu/100"} 1`, `qemu_migration_active{vmid="100"} 1`, `qemu_migration_active{vmid="101"} 1`)
+	names := map[string][]string{}
+	for _, c := range newView(told(t, text), time.Now(), remembered{}).Sections {
+		for _, l := range c.Lines {
+			names[c.Title] = append(names[c.Title], l.Name)
+		}
+		for _, m := range c.Migrations {
+			names[c.Title] = append(names[c.Title], m.Name)
+		}
+	}
+	for title, want := range map[string][]string{
+		"Backups":         {"vm:100 (db)"},
+		"Live migrations": {"vm:100 (db)", "vm:101"},
+		"Nodes":           nil, // the diagram has those that are online
+	} {
+		if d := cmp.Diff(want, names[title]); d != "" {
+			t.Errorf("%s: %s", title, d)
+		}
+	}
+}
+
 // Names of guests come from whoever may create one.
 func TestThePageEscapesWhatItShows(t *testing.T) {
 	h, err := newHome(Config{Version: "<i>"})
@@ -253,7 +276,7 @@ func TestTablesOfThePage(t *testing.T) {
 	want := []string{
 		"Node|State|Running guests|Temperature|Updates", "pve3|offline|||", "pve1|online|1|61 °C|0", "pve2|online|0||12",
 		"Guest|Type|Node|State|CPU|Memory|HA|Last backup task",
-		"100 db|VM|pve3|node is offline|||started|", "101 dns|CT|pve1|running|25 %|953.7 MiB 25 % of 3.7 GiB||5h 0m ago",
+		"vm:100 (db)|VM|pve3|node is offline|||started|", "ct:101 (dns)|CT|pve1|running|25 %|953.7 MiB 25 % of 3.7 GiB||5h 0m ago",
 		"Storage|Node|State|Full in", "nas|all|not available|9d 0h",
 		"", // no alerts
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // lists returns the tables of what the cluster has now. Their states agree with the problems.
@@ -108,8 +109,6 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 	return t
 }
 
-func guestName(g pve.Guest) string { return strings.TrimSpace(strconv.Itoa(g.VMID) + " " + g.Name) }
-
 // guestTable has the guests, grouped by node. ha are their HA states by ID.
 func guestTable(guests []cluster.GuestCondition, ha map[string]string, load loads, latest history.Latest, now time.Time) table {
 	t := table{
@@ -119,9 +118,9 @@ func guestTable(guests []cluster.GuestCondition, ha map[string]string, load load
 	}
 	byNode := func(a, b cluster.GuestCondition) int { return compareNames(a.Node, b.Node) }
 	for _, g := range slices.SortedStableFunc(slices.Values(guests), byNode) {
-		id := g.Kind + "/" + strconv.Itoa(g.VMID)
+		id := g.ID().Label()
 		kind := "VM"
-		if g.Kind == "lxc" {
+		if g.Kind == pve.KindContainer {
 			kind = "CT"
 		}
 		var cpu, memory, uptime, backup cell
@@ -131,7 +130,7 @@ func guestTable(guests []cluster.GuestCondition, ha map[string]string, load load
 			memory = amount(load.memory[id], load.memorySize[id])
 			uptime = lasted(load.uptime[id])
 			if used := load.disk[id]; used > 0 { // Proxmox VE does not read the file systems of VMs
-				disk.Note = pve.Size(used) + " used"
+				disk.Note = human.Size(used) + " used"
 			}
 		}
 		if at, known := latest.Backup[id]; known {
@@ -139,7 +138,7 @@ func guestTable(guests []cluster.GuestCondition, ha map[string]string, load load
 			backup.Text += " ago"
 		}
 		t.Rows = append(t.Rows, []cell{
-			plain(guestName(g.Guest)),
+			number(g.Guest.String(), float64(g.VMID)),
 			plain(kind),
 			plain(g.Node),
 			condition(g.Condition),
@@ -172,7 +171,7 @@ func storageTable(s cluster.State, latest history.Latest) table {
 		var free cell
 		if used.Bar {
 			left := float64(max(v.Size-v.Used, 0))
-			free = number(pve.Size(left), left)
+			free = number(human.Size(left), left)
 		}
 		if isFault(v.Severity) {
 			used.Severity = v.Severity
@@ -198,7 +197,7 @@ func osdsByID(s cluster.State) []pve.OSD {
 	return slices.SortedFunc(slices.Values(s.Ceph.OSDs), func(a, b pve.OSD) int { return a.ID - b.ID })
 }
 
-func osdName(o pve.OSD) string { return "osd." + strconv.Itoa(o.ID) }
+func osdName(o pve.OSD) string { return pve.OSDID(o.ID).String() }
 
 // cephIsUnknown reports whether the cluster may have daemons of Ceph whose state was not read.
 func cephIsUnknown(s cluster.State) bool { return s.Ceph == nil || s.Ceph.Silent }

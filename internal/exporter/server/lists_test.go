@@ -47,11 +47,11 @@ func TestTablesHaveAbsoluteValuesAndFaultsFirst(t *testing.T) {
 		},
 		"Guests": {
 			"Guest|Type|Node|State|CPU|Memory|Disk|Up for|Tags",
-			"102 db1|VM|pve3|node is offline|||32.0 GiB||prod",
-			"100 gateway1|VM|pve1|running|5 % of 4 CPUs|256.0 MiB 6 % of 4.0 GiB|8.0 GiB|50m 0s|prod",
-			"103 mail1|VM|pve1|running|16 % of 4 CPUs|2.5 GiB 63 % of 4.0 GiB|64.0 GiB|3h 20m|prod",
-			"101 web1|VM|pve2|running|42 % of 4 CPUs|2.0 GiB 50 % of 4.0 GiB|16.0 GiB|1h 40m|prod",
-			"104 dns1|CT|pve2|running|53 % of 4 CPUs|1.2 GiB 31 % of 4.0 GiB|128.0 GiB|4h 10m|prod",
+			"vm:102 (db1)|VM|pve3|node is offline|||32.0 GiB||prod",
+			"vm:100 (gateway1)|VM|pve1|running|5 % of 4 CPUs|256.0 MiB 6 % of 4.0 GiB|8.0 GiB|50m 0s|prod",
+			"vm:103 (mail1)|VM|pve1|running|16 % of 4 CPUs|2.5 GiB 63 % of 4.0 GiB|64.0 GiB|3h 20m|prod",
+			"vm:101 (web1)|VM|pve2|running|42 % of 4 CPUs|2.0 GiB 50 % of 4.0 GiB|16.0 GiB|1h 40m|prod",
+			"ct:104 (dns1)|CT|pve2|running|53 % of 4 CPUs|1.2 GiB 31 % of 4.0 GiB|128.0 GiB|4h 10m|prod",
 		},
 		"Storages": {"Storage|Type|Node|State|Used|Free", "rbd|rbd|all|available|38 % 2.7 TiB of 7.3 TiB|4.5 TiB"},
 		"OSDs": {
@@ -134,7 +134,7 @@ func TestTextStaysTextInTablesAndInTheDiagram(t *testing.T) {
 	v.addHistory(history.Day{Events: []history.Event{{Text: text}, {Text: text, Effect: true}}}, errors.New(text))
 	w := httptest.NewRecorder()
 	h.write(w, v)
-	if page := w.Body.String(); strings.Contains(page, "<u>") || strings.Contains(page, `"'`) || !strings.Contains(page, `title="100 &#34;&#39;&gt;&lt;u&gt;1: running"`) {
+	if page := w.Body.String(); strings.Contains(page, "<u>") || strings.Contains(page, `"'`) || !strings.Contains(page, `title="vm:100 (&#34;&#39;&gt;&lt;u&gt;1): running"`) {
 		t.Errorf("a text is not escaped in\n%s", page)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A view is the cluster as the page at / shows it.
@@ -70,14 +71,14 @@ func newView(f collector.Facts, now time.Time, known remembered) view {
 		}
 	}
 	for _, c := range append(s.Sections(), failovers(f), backups(f, s.Guests), disks(s.Disks), sensors(f), unread(f)) {
-		if c.Title == "Nodes" { // the diagram has the nodes that are online
+		if c.PerNode { // the diagram has the nodes that are online
 			c.Lines = slices.DeleteFunc(c.Lines, func(l cluster.Line) bool { return l.Severity == cluster.OK })
 		}
 		if c.Text != "" {
 			v.Sections = append(v.Sections, section{Section: c})
 		}
 	}
-	if m := migrations(f); m.Migrations != nil {
+	if m := migrations(f, s); m.Migrations != nil {
 		v.Sections = append(v.Sections, m)
 	}
 	guests := s.GuestConditions(v.Problems)
@@ -93,7 +94,7 @@ func (v *view) addHistory(day history.Day, err error) {
 	v.Lists = append(v.Lists, historyTable(day.Events, err, v.At))
 }
 
-func migrations(f collector.Facts) section {
+func migrations(f collector.Facts, s cluster.State) section {
 	c := section{Section: cluster.Section{Title: "Live migrations", Severity: cluster.Info}}
 	total, left := f.By("qemu_migration_ram_total_bytes", "vmid"), f.By("qemu_migration_ram_remaining_bytes", "vmid")
 	throughput := f.By("qemu_migration_throughput_bytes_per_second", "vmid")
@@ -102,7 +103,9 @@ func migrations(f collector.Facts) section {
 		if active != 1 {
 			continue
 		}
-		m := migration{Line: cluster.Line{Severity: cluster.Info, Name: "VM " + vmid, Text: pve.Size(left[vmid]) + " still to send"}}
+		id := pve.GuestIDOfKind(pve.KindVM, vmid)
+		guest, _ := s.Guest(id.VMID)
+		m := migration{Line: cluster.Line{Severity: cluster.Info, Name: id.Named(guest.Name), Text: human.Size(left[vmid]) + " still to send"}}
 		if total[vmid] > 0 {
 			m.Done = min(max(int(100*(1-left[vmid]/total[vmid])), 0), 100)
 		}
@@ -137,8 +140,8 @@ func backups(f collector.Facts, guests []pve.Guest) cluster.Section {
 	c := cluster.Section{Title: "Backups", Severity: cluster.OK, Text: "every guest has a backup job"}
 	without := f.By("pve_not_backed_up_info", "id")
 	for _, g := range guests {
-		if without[fmt.Sprintf("%s/%d", g.Kind, g.VMID)] == 1 && !g.Template {
-			c.Lines = append(c.Lines, cluster.Line{Severity: cluster.Warning, Name: g.SID(), Text: g.Name})
+		if without[g.ID().Label()] == 1 && !g.Template {
+			c.Lines = append(c.Lines, cluster.Line{Severity: cluster.Warning, Name: g.String(), Text: "no backup job"})
 		}
 	}
 	if n := len(c.Lines); n > 0 {

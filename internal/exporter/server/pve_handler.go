@@ -223,7 +223,7 @@ type reader struct{ *pve.Client }
 const configReaders = 2
 
 // OnBoot implements collector.PVEPageAPI. It stops after an error, unless the error is about one guest.
-func (r reader) OnBoot(ctx context.Context, node string) (map[pve.GuestRef]pve.Bool, error) {
+func (r reader) OnBoot(ctx context.Context, node string) (map[pve.GuestID]pve.Bool, error) {
 	guests, err := pve.ReadNodeGuests(ctx, r, node)
 	configs := make([]struct {
 		OnBoot pve.Bool `json:"onboot"`
@@ -236,7 +236,7 @@ func (r reader) OnBoot(ctx context.Context, node string) (map[pve.GuestRef]pve.B
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			err := r.Get(ctx, pve.NodePath(node, ref(g).String()+"/config"), &configs[i])
+			err := r.Get(ctx, pve.NodePath(node, g.ID().Label()+"/config"), &configs[i])
 			if aboutOneGuest(err) {
 				skipped[i], err = err, nil
 			}
@@ -244,14 +244,12 @@ func (r reader) OnBoot(ctx context.Context, node string) (map[pve.GuestRef]pve.B
 		})
 	}
 	err = cmp.Or(err, readers.Wait(), cmp.Or(skipped...))
-	all := make(map[pve.GuestRef]pve.Bool, len(guests))
+	all := make(map[pve.GuestID]pve.Bool, len(guests))
 	for i, g := range guests {
-		all[ref(g)] = configs[i].OnBoot
+		all[g.ID()] = configs[i].OnBoot
 	}
 	return all, err
 }
-
-func ref(g pve.Guest) pve.GuestRef { return pve.GuestRef{Type: g.Kind, VMID: int64(g.VMID)} }
 
 // aboutOneGuest returns whether the next guest can probably be read. This guest may have moved to another node, or the user
 // may have no rights on it.

@@ -88,7 +88,8 @@ func (l *sendLimiter) begin(a *response, client *http.ResponseController) {
 func (l *sendLimiter) end(a *response, client *http.ResponseController) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if delete(a.readers, client); len(a.readers) == 0 {
+	delete(a.readers, client)
+	if len(a.readers) == 0 {
 		l.forget(a)
 	}
 }

@@ -28,17 +28,17 @@ import (
 	"github.com/prometheus/exporter-toolkit/web"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/activealerts"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
 type Config struct {
 	Scraper *collector.Exporter
-	Self    prometheus.Gatherer  // metrics about this process, in /metrics only
-	PVE     Page                 // at /pve; nil leaves it out
-	History *history.Recent      // of the status page
-	Alerts  *activealerts.Finder // of the status page; nil leaves them out
+	Self    prometheus.Gatherer // metrics about this process, in /metrics only
+	PVE     Page                // at /pve; nil leaves it out
+	History *history.Recent     // of the status page
+	Alerts  *client.Finder      // of the status page; nil leaves them out
 
 	Operations func(context.Context) ([]progress.Record, error) // of the status page; nil leaves them out
 
@@ -92,7 +92,7 @@ func New(cfg Config) (*Server, error) {
 		mux.Handle("GET /pve", s.share(cfg.PVE))
 	}
 	if cfg.Alerts != nil {
-		mux.Handle("GET "+activealerts.Path, s.share(alertsPage{cfg.Alerts}))
+		mux.Handle("GET "+client.FinderPath, s.share(alertsPage{cfg.Alerts}))
 	}
 	page, err := newHome(cfg)
 	if err != nil {

@@ -101,7 +101,7 @@ var clusterStates = []clusterState{
 		alerts: []string{"ClusterQuorumLost"}},
 	{name: "an HA guest waits for its fence", off: []int{2}, after: 30 * time.Second, fault: func(l *stateLab) { l.must(l.fake.SetNodeDown(2, true)) },
 		ceph: cephState{mons: 1, osd: 2, checks: []string{"MON_DOWN", "OSD_DOWN", "PG_DEGRADED"}},
-		problems: []string{"pve2 is offline", ">1 HA guest is off: vm:101 (VM 101); HA restarts it in about 110 s",
+		problems: []string{"pve2 is offline", ">1 HA guest is off: vm:101; HA restarts it in about 110 s",
 			">Ceph monitor mon.pve2 is not in quorum", ">osd.1 on pve2 is down", fewCopies, ">the cluster does not tolerate the loss of pve1, pve3"},
 		loss:   noNode + "pve1, pve3",
 		tiles:  map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "1", "HA guests": "recovering", "Ceph": "WARN"},

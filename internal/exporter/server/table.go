@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A table is a tab of the status page. The script of the page sorts and filters its rows.
@@ -202,15 +203,15 @@ func share(part, whole float64, note string) cell {
 
 // fullness returns used bytes in percent, followed by the bytes.
 func fullness(used, size float64) cell {
-	return share(used, size, pve.Size(used)+" of "+pve.Size(size))
+	return share(used, size, human.Size(used)+" of "+human.Size(size))
 }
 
 // amount returns used bytes, followed by the percentage.
 func amount(used, size float64) cell {
 	c := share(used, size, "")
 	if c.Bar {
-		c.Note = c.Text + " of " + pve.Size(size)
-		c.Text = pve.Size(used)
+		c.Note = c.Text + " of " + human.Size(size)
+		c.Text = human.Size(used)
 		c.Order.V = used
 	}
 	return c
@@ -220,7 +221,7 @@ func size(bytes float64) cell {
 	if bytes <= 0 {
 		return cell{}
 	}
-	return number(pve.Size(bytes), bytes)
+	return number(human.Size(bytes), bytes)
 }
 
 func formatted(values map[string]float64, key, format string) cell {
@@ -235,5 +236,5 @@ func lasted(seconds float64) cell {
 	if seconds <= 0 {
 		return cell{}
 	}
-	return number(pve.Lasted(time.Duration(seconds)*time.Second), seconds)
+	return number(human.Duration(time.Duration(seconds)*time.Second), seconds)
 }

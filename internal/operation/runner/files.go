@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"strings"
 	"time"
@@ -31,31 +32,9 @@ const (
 // commandLimit is the time limit of each command.
 const commandLimit = 15 * time.Second
 
-// run runs commands until one fails, and returns the output of the last one.
+// run runs commands until one fails, each within commandLimit.
 func run(ctx context.Context, shell nodes.Shell, commands ...nodes.Command) (stdout string, err error) {
-	for _, c := range commands {
-		limited, cancel := context.WithTimeout(ctx, commandLimit)
-		out, err := shell.Run(limited, c)
-		cancel()
-		if stdout = out.Stdout; err != nil {
-			return stdout, err
-		}
-	}
-	return stdout, nil
-}
-
-// isMissing reports whether a command has failed only because files of the node do not exist.
-func isMissing(err error) bool {
-	failed, ok := errors.AsType[*nodes.CommandError](err)
-	if !ok || failed.Stderr == "" {
-		return false
-	}
-	for line := range strings.Lines(failed.Stderr) {
-		if strings.TrimSpace(line) != "" && !strings.Contains(line, "No such file") {
-			return false
-		}
-	}
-	return true
+	return nodes.Run(ctx, nodes.WithTimeout(shell, commandLimit), commands...)
 }
 
 // A directory has the files of one operation.
@@ -68,9 +47,13 @@ func (d directory) path(name string) string { return path.Join(operationsDir, d.
 
 func (d directory) unit() string { return "quorate-operation-" + d.id + ".service" }
 
-func (d directory) has(ctx context.Context, name string) bool {
-	_, err := run(ctx, d.shell, nodes.ReadFile(d.path(name)))
-	return err == nil
+// has reports whether a file exists. After an error, that is unknown.
+func (d directory) has(ctx context.Context, name string) (bool, error) {
+	_, err := nodes.Read(ctx, nodes.WithTimeout(d.shell, commandLimit), d.path(name))
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 func (d directory) create(ctx context.Context, name string) error {
@@ -79,8 +62,8 @@ func (d directory) create(ctx context.Context, name string) error {
 }
 
 func (d directory) read(ctx context.Context, name string, into any) (found bool, err error) {
-	text, err := run(ctx, d.shell, nodes.ReadFile(d.path(name)))
-	if isMissing(err) {
+	text, err := nodes.Read(ctx, nodes.WithTimeout(d.shell, commandLimit), d.path(name))
+	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
 	if err != nil {

@@ -135,7 +135,7 @@ func (v *following) checkUnit(ctx context.Context) error {
 
 func (v *following) readEvents(ctx context.Context) error {
 	text, err := run(ctx, v.Shell, nodes.Query("tail", "-c", "+"+strconv.Itoa(v.offset+1), v.dir.path(eventsFile)))
-	if isMissing(err) {
+	if nodes.IsMissing(err, v.dir.path(eventsFile)) {
 		return nil
 	}
 	if err != nil {

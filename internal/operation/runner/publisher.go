@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/internal/wait"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // publishEvery is how often a change of the record is written, and how often the request to stop is read.
@@ -177,7 +177,7 @@ func (p *publisher) place(ctx context.Context, current *progress.Record) error {
 func (p *publisher) isAskedToStop(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, commandLimit)
 	defer cancel()
-	id, err := nodes.ReadClusterFile(ctx, p.shell, stopRequestFile(p.record.Kind))
+	id, err := nodes.Read(ctx, p.shell, stopRequestFile(p.record.Kind))
 	return err == nil && strings.TrimSpace(id) == p.record.ID
 }
 
@@ -207,7 +207,7 @@ func (p *publisher) finish(ctx context.Context, result Result, seen bool) {
 		p.record.Error = result.Error
 		p.record.Seen = seen
 	})
-	if result.Exit != engine.ExitPreflight || p.before == nil {
+	if result.Exit != operation.ExitPreflight || p.before == nil {
 		p.publish(ctx)
 	} else if current, err := p.current(ctx); err == nil && current != nil && current.ID == p.record.ID {
 		_ = writeRecord(ctx, p.shell, *p.before) // else this record gets old

@@ -12,7 +12,6 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/internal/ui/progress"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 // A Request is a confirmed operation. It has no secrets: the unit logs in to the nodes with the SSH key of root.
@@ -66,7 +65,7 @@ func resultOf(report Report, err error, redact *ui.Redactor) Result {
 		r.Exit = operation.ExitCode(err, nodes.Unreachable)
 		r.Error = ui.PlainError(redact.Clean(err.Error()))
 	case report != nil && !report.OK():
-		r.Exit = engine.ExitVerify
+		r.Exit = operation.ExitVerify
 	}
 	return r
 }

@@ -425,10 +425,10 @@ func TestLocalShell(t *testing.T) {
 	if text != "two\n" || err != nil {
 		t.Errorf("got %q, %v", text, err)
 	}
-	if _, err := run(t.Context(), shell, nodes.Query("cat", file, file+".missing")); !isMissing(err) {
+	if _, err := run(t.Context(), shell, nodes.Query("cat", file, file+".missing")); !nodes.IsMissing(err, file+".missing") {
 		t.Errorf("a missing file: %v", err)
 	}
-	if _, err := run(t.Context(), shell, nodes.Query("cat", filepath.Dir(file), file+".missing")); err == nil || isMissing(err) {
+	if _, err := run(t.Context(), shell, nodes.Query("cat", filepath.Dir(file), file+".missing")); err == nil || nodes.IsMissing(err, filepath.Dir(file)) {
 		t.Errorf("another error beside a missing file: %v", err)
 	}
 	if now, err := nodeTime(t.Context(), shell); err != nil || now.Year() != time.Now().Year() {
@@ -447,5 +447,13 @@ func TestSystemdAcceptsTheUnit(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "systemd-analyze", "verify", file).CombinedOutput()
 	if err != nil || strings.Contains(string(out), "quorate-operation") {
 		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+func TestAFailedReadIsNotAMissingFile(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if found, err := (directory{LocalShell{Node: "pve1"}, "a"}).has(ctx, resultFile); found || err == nil {
+		t.Errorf("got %t, %v; want an error", found, err)
 	}
 }

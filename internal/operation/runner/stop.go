@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/ui/progress"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func askToStop(ctx context.Context, cluster nodes.Shell, k progress.Kind, id string) error {
@@ -42,7 +42,7 @@ func Stop(ctx context.Context, set nodes.Set, cluster nodes.Shell, r progress.Re
 		return nil
 	}
 	r.Ended = true
-	r.Exit = engine.ExitInterrupted
+	r.Exit = operation.ExitInterrupted
 	return MarkSeen(ctx, cluster, r)
 }
 

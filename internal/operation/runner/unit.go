@@ -70,7 +70,7 @@ func (u Unit) Serve(ctx context.Context) error {
 	endPublishing := v.publisher.start(ctx)
 	defer endPublishing()
 	stopIfAsked := func(ctx context.Context) {
-		if v.dir.has(ctx, stopFile) {
+		if asked, _ := v.dir.has(ctx, stopFile); asked { // after an error, the next call reads it again
 			cancel()
 		}
 	}
@@ -114,7 +114,11 @@ func (v *unitRun) load(ctx context.Context) (ended bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if !found || v.dir.has(ctx, resultFile) {
+	hasResult, err := v.dir.has(ctx, resultFile)
+	if err != nil {
+		return false, err
+	}
+	if !found || hasResult {
 		return true, v.dir.removeUnit(ctx, Request{AtBoot: v.request.AtBoot || !found})
 	}
 	if _, err := v.dir.read(ctx, startsFile, &v.starts); err != nil {
@@ -178,8 +182,7 @@ func (v *unitRun) attempts(ctx context.Context) (Report, error) {
 			return report, v.unfinishedIf(resumed, err)
 		}
 		resumed = true
-		cause, _, _ := strings.Cut(err.Error(), "\n  Current state")
-		v.send(ui.Event{Time: time.Now(), Step: string(v.request.Kind), Event: ui.EventRetry, Text: cause})
+		v.send(ui.Event{Time: time.Now(), Step: string(v.request.Kind), Event: ui.EventRetry, Text: operation.Cause(err)})
 		_ = wait.Sleep(ctx, resumePause)
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -247,7 +250,8 @@ func (v *unitRun) finish(ctx context.Context, result Result) error {
 	// Without a result, another start would repeat the operation. So no error is returned from here on.
 	errs := []error{v.dir.write(ctx, resultFile, result), v.dir.removeUnit(ctx, v.request)}
 	seen := wait.Poll{Every: 250 * time.Millisecond, Limit: seenLimit}.Until(ctx, func(ctx context.Context) (bool, string, error) {
-		return v.dir.has(ctx, seenFile), "", nil
+		seen, _ := v.dir.has(ctx, seenFile) // after an error, the next call reads it again
+		return seen, "", nil
 	})
 	if seen == nil {
 		publish(true)

@@ -45,7 +45,7 @@ func (b *builder) incidents() {
 		b.addMoment("boot", s, "the HA watchdog of "+s.label("node")+" nearly expired")
 	}
 	for _, s := range b.moments("max by (cluster, node, id) (quorate_guest_oom_kill_timestamp_seconds)") {
-		b.addMoment("guest", s, "the kernel of "+s.label("node")+" killed "+b.nameOf(s.label("id"), s)+" for lack of memory")
+		b.addMoment("guest", s, "the kernel of "+s.label("node")+" killed "+b.nameOf(guestOf(s), s)+" for lack of memory")
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/prometheus/common/model"
 
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A Chart is a line of values over the last 24 hours.
@@ -42,7 +42,7 @@ type chartQuery struct {
 
 func percent(v float64) string { return fmt.Sprintf("%.0f %%", 100*v) }
 
-func byteRate(v float64) string { return pve.Size(v) + "/s" }
+func byteRate(v float64) string { return human.Size(v) + "/s" }
 
 // charts reads the charts of the status page. A chart without data is left out.
 func (r reader) charts(ctx context.Context) ([]Chart, error) {

@@ -2,12 +2,13 @@ package history
 
 import (
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/internal/pager/client"
 )
 
 // at is a change of a series.
@@ -39,7 +40,7 @@ func (n *night) guest(vmid int, name, node, to string, minute float64, up ...[2]
 func (n *night) expect(t *testing.T, want string) {
 	t.Helper()
 	end := n.begin.Add(time.Hour)
-	events, err := Read(t.Context(), n.serve(t), http.DefaultClient, n.begin, end)
+	events, err := Read(t.Context(), client.Direct(n.serve(t), ""), n.begin, end)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,9 +75,9 @@ func TestOnlyWhatRanAgainUnderHAWasRestarted(t *testing.T) {
 	n.expect(t, `
 02:08  23m 0s       pve3 was in maintenance mode
 02:10  20m 0s       pve3 lost contact with the cluster
-02:10  50m 0s …       guests still off: 200 build (not under HA)
-02:10  10m 0s         guests off: 103 db (HA moved them, but they did not start in time)
-02:10  2m 45s         HA restarted 100 web on pve1
+02:10  50m 0s …       guests still off: vm:200 (build) (not under HA)
+02:10  10m 0s         guests off: vm:103 (db) (HA moved them, but they did not start in time)
+02:10  2m 45s         HA restarted vm:100 (web) on pve1
 02:11  15m 0s       alert CephOSDDown
 `)
 }
@@ -102,10 +103,10 @@ func TestNodesThatDoNotAnswerWithoutQuorumAndNormalWork(t *testing.T) {
 	n.expect(t, `
 02:05  4m 0s        no node had quorum
 02:05  4m 0s        pve2 did not answer
-02:05  4m 0s          guests off: 104 db (not under HA)
+02:05  4m 0s          guests off: vm:104 (db) (not under HA)
 02:15  1m 0s        pve4 was added to the cluster, and was not online yet
 02:25  1m 45s       corosync link 1 of pve2 went down 5 times
-02:30  3m 0s        QEMU had stopped 104 db with the status io-error
+02:30  3m 0s        QEMU had stopped vm:104 (db) with the status io-error
 02:40  10m 0s       the cluster was switched off by `+"`quorate shutdown`"+`, until all guests ran again
 `)
 }
@@ -114,6 +115,6 @@ func TestHistoryOfANodeWithoutACluster(t *testing.T) {
 	n := newNight(t)
 	n.guest(100, "dns", "pve1", "", 0, at(0, 1), at(20, 0), at(25, 1))
 	n.expect(t, `
-02:20  5m 0s        100 dns on pve1 did not run, and no task had stopped it
+02:20  5m 0s        vm:100 (dns) on pve1 did not run, and no task had stopped it
 `)
 }

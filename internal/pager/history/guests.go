@@ -1,11 +1,14 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // fastestFailover is the least time from the loss of a node, as Prometheus sees it, until HA gives its guests another node.
@@ -49,6 +52,12 @@ type absence struct {
 	ha                      bool
 	moved                   time.Time // when it got another node, zero if it did not
 	ranAgain                bool      // on that node
+}
+
+func compareVMIDs(a, b absence) int {
+	first, _ := pve.ParseGuestID(a.id)
+	second, _ := pve.ParseGuestID(b.id)
+	return cmp.Compare(first.VMID, second.VMID)
 }
 
 // guests reports guests that did not run, as effects of the outage of their node where there was one, and guests that moved.
@@ -145,7 +154,7 @@ func (b *builder) otherAbsences(told []absence) {
 		if known || !s.lasts && s.to.Sub(s.from) < time.Minute || during(b.switchedOff, s, together) {
 			continue
 		}
-		b.add("guest", s, "%s did not run", b.nameOf(s.label("id"), s))
+		b.add("guest", s, "%s did not run", b.nameOf(guestOf(s), s))
 		b.events[len(b.events)-1].alone = true
 	}
 }
@@ -153,11 +162,11 @@ func (b *builder) otherAbsences(told []absence) {
 // halted reports VMs that QEMU did not run, while Proxmox VE showed them as running.
 func (b *builder) halted() {
 	for _, s := range b.read(`max by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended"}) == 1`) {
-		b.add("guest", s, "QEMU had stopped %s with the status %s", b.nameOf("qemu/"+s.label("vmid"), s), s.label("status"))
+		b.add("guest", s, "QEMU had stopped %s with the status %s", b.nameOf(guestOf(s), s), s.label("status"))
 		b.events[len(b.events)-1].alone = true
 	}
 	for _, s := range b.read(`group by (cluster, vmid) (ALERTS{alertname="VMPausedAfterMigration"})`) {
-		b.add("guest", s, "%s stayed paused after its migration", b.nameOf("qemu/"+s.label("vmid"), s))
+		b.add("guest", s, "%s stayed paused after its migration", b.nameOf(guestOf(s), s))
 		b.events[len(b.events)-1].alone = true
 	}
 }
@@ -186,10 +195,9 @@ func (b *builder) lost(node span, guests []absence) {
 		}
 		longest := slices.MaxFunc(group, func(a, b absence) int { return a.to.Compare(b.to) })
 		var names []string
-		for _, a := range group {
+		for _, a := range slices.SortedFunc(slices.Values(group), compareVMIDs) {
 			names = append(names, a.name)
 		}
-		slices.Sort(names)
 		b.add(kind, longest.span, text, strings.Join(names, ", "))
 	}
 	report(back, "guest", "guests off: %s (not under HA)")

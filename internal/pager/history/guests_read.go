@@ -4,8 +4,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 const allGuests = `{id=~"(qemu|lxc)/.+"}`
@@ -125,8 +126,8 @@ func (f *guestFacts) setPlaces(places []span) {
 	for _, s := range places {
 		id := s.label("id")
 		f.stays[id] = append(f.stays[id], place{s, s.label("node")})
-		if _, vmid, _ := strings.Cut(id, "/"); s.label("name") != "" || f.names[id] == "" { // a lost node has guests without names
-			f.names[id] = strings.TrimSpace(vmid + " " + s.label("name"))
+		if s.label("name") != "" || f.names[id] == "" { // a lost node has guests without names
+			f.names[id] = guestOf(s).Named(s.label("name"))
 		}
 	}
 }
@@ -180,16 +181,25 @@ func (r reader) readReasons(ctx context.Context, f *guestFacts) error {
 	return err
 }
 
-// nameOf returns the number of a guest, and its name at the start of a span.
-func (b *builder) nameOf(id string, s span) string {
-	_, vmid, _ := strings.Cut(id, "/")
+// guestOf returns the guest that a span is about. It has no kind if there is none.
+func guestOf(s span) pve.GuestID {
+	if vmid := s.label("vmid"); vmid != "" {
+		return pve.GuestIDOfKind(pve.KindVM, vmid)
+	}
+	id, _ := pve.ParseGuestID(s.label("id"))
+	return id
+}
+
+// nameOf returns a guest for people, with its name at the start of a span.
+func (b *builder) nameOf(id pve.GuestID, s span) string {
 	if b.err != nil {
-		return vmid
+		return id.String()
 	}
-	expr := fmt.Sprintf(`group by (name) (last_over_time(pve_guest_info{cluster=%q, id=%q, name!=""}[1h]))`, s.label("cluster"), id)
+	expr := fmt.Sprintf(`group by (name) (last_over_time(pve_guest_info{cluster=%q, id=%q, name!=""}[1h]))`, s.label("cluster"), id.Label())
 	found, err := b.vector(b.ctx, expr, s.from)
-	if b.err = err; len(found) == 0 {
-		return vmid
+	b.err = err
+	if len(found) == 0 {
+		return id.String()
 	}
-	return vmid + " " + string(found[0].Metric["name"])
+	return id.Named(string(found[0].Metric["name"]))
 }

@@ -8,17 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/api"
-	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 type Event struct {
@@ -35,6 +32,8 @@ type Event struct {
 
 	node  string // that it is about, "" for the whole cluster
 	alone bool   // the loss of a node does not explain it
+	alert string // its name, if the event is an alert
+	sent  bool   // a message about the alert was sent
 }
 
 // errNoRules means that Prometheus lacks the recording rules.
@@ -44,13 +43,13 @@ var errNoRules = errors.New("this Prometheus has no data of Quorate's rules. Wai
 const together = 90 * time.Second
 
 // Read returns the events of a period in the order of their start.
-func Read(ctx context.Context, url string, client *http.Client, from, to time.Time) ([]Event, error) {
-	c, err := connect(url, client)
+func Read(ctx context.Context, p client.Pager, from, to time.Time) ([]Event, error) {
+	prometheus, err := p.Unlimited()
 	if err != nil {
 		return nil, err
 	}
-	from = skipEmpty(ctx, v1.NewAPI(c), from, to)
-	b := builder{reader: newReader(c, from, to), ctx: ctx}
+	from = skipEmpty(ctx, prometheus, from, to)
+	b := builder{reader: newReader(prometheus, from, to), ctx: ctx}
 	b.steadyNodes, b.err = b.readSteady(ctx, "nodes", leastOfNodes)
 	b.gaps()
 	b.quorum()
@@ -69,17 +68,6 @@ func Read(ctx context.Context, url string, client *http.Client, from, to time.Ti
 	b.tasks()
 	b.alerts()
 	return ordered(b.withoutShutdownEffects()), b.err
-}
-
-// connect returns a client for a Prometheus. The URL can be only HOST:PORT.
-func connect(url string, client *http.Client) (api.Client, error) {
-	if _, err := strconv.ParseUint(url, 10, 64); err == nil {
-		return nil, fmt.Errorf("%s is a port, not the URL of a Prometheus: write http://127.0.0.1:%s", url, url)
-	}
-	if !strings.Contains(url, "://") {
-		url = "http://" + url
-	}
-	return api.NewClient(api.Config{Address: url, Client: client})
 }
 
 // ordered returns the events in the order of their start. The effects of a lost node follow it, also if Prometheus saw them first.
@@ -187,12 +175,17 @@ func (b *builder) read(expr string) []span { return b.join(b.query(expr)) }
 
 // add adds an event that lasted as long as s.
 func (b *builder) add(kind string, s span, format string, args ...any) {
-	e := Event{Start: s.from, Lasts: s.lasts, Before: s.before, Kind: kind, Cluster: s.label("cluster"), Text: fmt.Sprintf(format, args...)}
+	b.events = append(b.events, newEvent(kind, s, fmt.Sprintf(format, args...)))
+}
+
+// newEvent returns an event that lasted as long as s.
+func newEvent(kind string, s span, text string) Event {
+	e := Event{Start: s.from, Lasts: s.lasts, Before: s.before, Kind: kind, Cluster: s.label("cluster"), Text: text}
 	e.node = s.label("node")
 	if !s.lasts {
 		e.End = &s.to
 	}
-	b.events = append(b.events, e)
+	return e
 }
 
 func (b *builder) gaps() {
@@ -305,7 +298,7 @@ func (b *builder) tasks() {
 		switch kind {
 		case "qmstart", "vzstart":
 			if guests := b.notStarted(r); guests != nil {
-				text = fmt.Sprintf("the start of %s failed on %s", pve.FirstOf(guests), node)
+				text = fmt.Sprintf("the start of %s failed on %s", human.ShortList(guests), node)
 			}
 		case "vzdump":
 			text = "a backup failed on " + node
@@ -317,7 +310,7 @@ func (b *builder) tasks() {
 			text = "a migration from " + node + " failed or was cancelled"
 			for _, s := range running {
 				if s.label("node") == node && s.from.Before(r.at) && r.at.Sub(s.to) < together {
-					text = fmt.Sprintf("the migration of %s from %s failed or was cancelled", s.label("vmid"), node)
+					text = fmt.Sprintf("the migration of %s from %s failed or was cancelled", b.nameOf(guestOf(s), s), node)
 				}
 			}
 		}
@@ -363,14 +356,17 @@ func (b *builder) alerts() {
 		}
 		text := "alert " + name
 		if guests := b.guestsOf(group); guests != nil {
-			text += " for " + pve.FirstOf(guests)
+			text += " for " + human.ShortList(guests)
 		}
 		if services != nil {
 			text += ", sent by " + strings.Join(slices.Compact(services), ", ")
 		}
-		b.add("alert", s, "%s", text)
-		b.events[len(b.events)-1].Severity = severityOf(group)
-		b.events[len(b.events)-1].alone = slices.Contains([]string{"backups", "boot", "hardware", "migration"}, s.label("subject"))
+		e := newEvent("alert", s, text)
+		e.Severity = severityOf(group)
+		e.alone = slices.Contains([]string{"backups", "boot", "hardware", "migration"}, s.label("subject"))
+		e.alert = name
+		e.sent = services != nil
+		b.events = append(b.events, e)
 	}
 }
 
@@ -401,18 +397,14 @@ func (b *builder) firing() (all []span) {
 
 // guestsOf returns the names of the guests that alerts are about.
 func (b *builder) guestsOf(alerts []span) (names []string) {
-	const lookedUp = 5 // FirstOf shows no more
+	const lookedUp = 5 // human.ShortList shows no more
 	for _, s := range alerts {
-		id := s.label("id")
-		if vmid := s.label("vmid"); vmid != "" {
-			id = "qemu/" + vmid
-		}
-		switch {
-		case !strings.HasPrefix(id, "qemu/") && !strings.HasPrefix(id, "lxc/"):
+		switch id := guestOf(s); {
+		case id.Kind == "":
 		case len(names) < lookedUp:
 			names = append(names, b.nameOf(id, s))
 		default:
-			names = append(names, id)
+			names = append(names, id.String())
 		}
 	}
 	return names

@@ -19,6 +19,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -128,7 +129,7 @@ func TestEventsOfANight(t *testing.T) {
 	n.add(`quorate:link_down:share{cluster="home",node="pve1",link="1"}`, [2]float64{0, 0}, [2]float64{12, 1}, [2]float64{12.5, 0})
 	n.add(`quorate:link_down:share{cluster="home",node="pve2",link="0"}`, [2]float64{0, 0}, [2]float64{45, 1}, [2]float64{48, 0})
 
-	events, err := Read(t.Context(), n.serve(t), http.DefaultClient, from, from.Add(time.Hour))
+	events, err := Read(t.Context(), client.Direct(n.serve(t), ""), from, from.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,12 +140,12 @@ func TestEventsOfANight(t *testing.T) {
 	const want = `Wednesday, 2026-03-04
 02:12  30s          corosync link 1 of pve1 was down
 02:13  11m 0s       pve3 lost contact with the cluster
-02:13  12m 0s         guests off: 103 mail, 107 wiki (not under HA)
-02:13  2m 45s         HA restarted 101 web on pve1
+02:13  12m 0s         guests off: vm:103 (mail), ct:107 (wiki) (not under HA)
+02:13  2m 45s         HA restarted vm:101 (web) on pve1
 02:13  11m 30s        Ceph: osd.4, osd.5 on pve3 down
 02:15  9m 0s          alert NodeDown, sent by ntfy
-02:15               106 dns moved from pve1 to pve2
-02:30  3m 0s        104 db on pve1 did not run, and no task had stopped it
+02:15               vm:106 (dns) moved from pve1 to pve2
+02:30  3m 0s        vm:104 (db) on pve1 did not run, and no task had stopped it
 02:40               a backup failed on pve1
 02:45  3m 0s        corosync link 0 of pve2 was down
 02:50  4m 30s       no data: Prometheus did not run, or had no targets
@@ -182,7 +183,7 @@ func TestManyGuestsThatMovedNeedFewSamplesAtOnce(t *testing.T) {
 			}
 		}
 	}
-	events, err := Read(t.Context(), n.serve(t, "--query.max-samples=2500"), http.DefaultClient, from, from.Add(time.Hour))
+	events, err := Read(t.Context(), client.Direct(n.serve(t, "--query.max-samples=2500"), ""), from, from.Add(time.Hour))
 	if err != nil || len(events) != 1 {
 		t.Fatalf("%v, %+v", err, events)
 	}
@@ -212,7 +213,7 @@ func TestTimesOfGuestsAreExactInALongPeriod(t *testing.T) {
 	n.add(`quorate_guest_stop_timestamp_seconds{cluster="home",id="qemu/101"}`, stop(5), stop(35))
 	url := n.serve(t)
 	for _, end := range []time.Duration{60 * time.Minute, 63*time.Minute + 45*time.Second, 64 * time.Minute, 65 * time.Minute, 80 * time.Minute} {
-		events, err := Read(t.Context(), url, http.DefaultClient, begin.Add(-3*time.Hour), begin.Add(end))
+		events, err := Read(t.Context(), client.Direct(url, ""), begin.Add(-3*time.Hour), begin.Add(end))
 		events = slices.DeleteFunc(events, func(e Event) bool { return e.Kind != "guest" })
 		if err != nil || len(events) != 1 || !events[0].Start.Equal(begin.Add(4*time.Minute)) || !events[0].End.Equal(begin.Add(56*time.Minute)) {
 			t.Errorf("until %s: %v, %+v", end, err, events)
@@ -227,7 +228,7 @@ func TestShortEventInAWeek(t *testing.T) {
 	n := night{begin: time.Now().Add(-72 * time.Hour).Truncate(time.Minute)}
 	n.add(`up{job="proxmox",cluster="home",instance="pve1:9921"}`, [2]float64{0, 1})
 	n.add(`quorate:node_up{cluster="home",node="pve3"}`, [2]float64{0, 1}, [2]float64{13, 0}, [2]float64{13.75, 1})
-	events, err := Read(t.Context(), n.serve(t), http.DefaultClient, n.begin.Add(-96*time.Hour), n.begin.Add(72*time.Hour))
+	events, err := Read(t.Context(), client.Direct(n.serve(t), ""), n.begin.Add(-96*time.Hour), n.begin.Add(72*time.Hour))
 	lost := func(e Event) bool {
 		return e.Kind == "node" && e.Start.Equal(n.begin.Add(13*time.Minute)) && e.End != nil && e.End.Sub(e.Start) == 45*time.Second
 	}
@@ -249,7 +250,7 @@ func TestShutdownIsOneEvent(t *testing.T) {
 	n.add(`quorate:node_up{cluster="home",node="pve2"}`, on, [2]float64{13, 0}, off, [2]float64{40, 0}, [2]float64{42, 1})
 	n.add(`quorate_source_up{cluster="home",source="ceph"}`, on, [2]float64{13, 0}, off, [2]float64{40, 0}, [2]float64{43, 1})
 	n.add(`quorate_shutdown_timestamp_seconds{cluster="home",state="off"}`, [2]float64{10.25, start}, off, [2]float64{40, start}, [2]float64{44, nan})
-	events, err := Read(t.Context(), n.serve(t), http.DefaultClient, from, from.Add(time.Hour))
+	events, err := Read(t.Context(), client.Direct(n.serve(t), ""), from, from.Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -268,7 +269,7 @@ func TestPrometheusWithoutTheRules(t *testing.T) {
 	}
 	n := night{begin: time.Now().Add(-2 * time.Hour).Truncate(time.Minute)}
 	n.add(`up{job="proxmox",instance="pve1:9921"}`, [2]float64{0, 1})
-	if _, err := Read(t.Context(), n.serve(t), http.DefaultClient, n.begin, n.begin.Add(time.Hour)); err == nil || !strings.Contains(err.Error(), "quorate bundle write") {
+	if _, err := Read(t.Context(), client.Direct(n.serve(t), ""), n.begin, n.begin.Add(time.Hour)); err == nil || !strings.Contains(err.Error(), "quorate bundle write") {
 		t.Error(err)
 	}
 }
@@ -278,11 +279,11 @@ func TestPrometheusWithoutScheme(t *testing.T) {
 		_, _ = w.Write([]byte(`{"status":"success","data":{"resultType":"matrix","result":[]}}`))
 	}))
 	defer s.Close()
-	if _, err := Read(t.Context(), s.Listener.Addr().String(), http.DefaultClient, time.Now().Add(-time.Hour), time.Now()); !errors.Is(err, errNoRules) {
+	if _, err := Read(t.Context(), client.Direct(s.Listener.Addr().String(), ""), time.Now().Add(-time.Hour), time.Now()); !errors.Is(err, errNoRules) {
 		t.Error(err)
 	}
 	_, port, _ := net.SplitHostPort(s.Listener.Addr().String())
-	if _, err := Read(t.Context(), port, http.DefaultClient, time.Now().Add(-time.Hour), time.Now()); err == nil || !strings.Contains(err.Error(), "http://127.0.0.1:"+port) {
+	if _, err := Read(t.Context(), client.Direct(port, ""), time.Now().Add(-time.Hour), time.Now()); err == nil || !strings.Contains(err.Error(), "http://127.0.0.1:"+port) {
 		t.Error(err)
 	}
 }
@@ -307,7 +308,7 @@ func TestLatestValuesOfAllNodes(t *testing.T) {
 	} {
 		n.add(series, [2]float64{0, value})
 	}
-	day, err := (&Recent{URL: n.serve(t), Client: http.DefaultClient}).Read(t.Context())
+	day, err := (&Recent{Pager: client.Direct(n.serve(t), "")}).Read(t.Context())
 	want := Latest{
 		Temperature: map[string]float64{"pve2": 61}, Updates: map[string]float64{"pve2": 12},
 		Backup: map[string]float64{"lxc/101": 1000}, Full: map[string]float64{"/nas": 5000, "pve2/local": 6000},
@@ -321,7 +322,7 @@ func TestLatestValuesOfAllNodes(t *testing.T) {
 func TestRecentDoesNotEndWithItsFirstReader(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	r := Recent{URL: "http://" + testkit.Address(t), Client: http.DefaultClient}
+	r := Recent{Pager: client.Direct("http://"+testkit.Address(t), "")}
 	if _, err := r.Read(ctx); !errors.Is(err, ErrNoPrometheus) {
 		t.Error(err)
 	}

@@ -1,6 +1,6 @@
 package history
 
-import "strings"
+import "slices"
 
 // networks reports networks without a working port, nodes that were cut off from a network of Ceph in another way, and the ports
 // that bonds lost. Only a node that runs reports these, so the loss of a node explains none of them.
@@ -14,7 +14,7 @@ func (b *builder) networks() {
 		s := whole(group)
 		nodes := names(group, "node")
 		why := names(group, "text")
-		if strings.Contains(nodes, ",") {
+		if slices.ContainsFunc(group, func(other span) bool { return !sameNode(other, s) }) {
 			why += "; probably a switch had failed"
 		}
 		add(s, "the network %s of %s was down: %s", s.label("network"), nodes, why)

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/api"
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 )
@@ -30,12 +29,12 @@ type reader struct {
 	steady   []period // in which the series that it reads did not change, oldest first
 }
 
-func newReader(client api.Client, from, to time.Time) reader {
+func newReader(prometheus v1.API, from, to time.Time) reader {
 	step := scrapeInterval
 	for to.Sub(from)/step > maxSteps {
 		step += scrapeInterval
 	}
-	return reader{api: v1.NewAPI(client), from: from.Truncate(step), to: to.Truncate(step), step: step, part: partSteps}
+	return reader{api: prometheus, from: from.Truncate(step), to: to.Truncate(step), step: step, part: partSteps}
 }
 
 // A span is a time without interruption in which an expression had a value.

@@ -3,10 +3,11 @@ package history
 import (
 	"context"
 	"errors"
-	"net/http"
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/quorate/quorate/internal/pager/client"
 )
 
 const (
@@ -22,8 +23,7 @@ var ErrNoPrometheus = errors.New("no Prometheus runs on this node")
 
 // A Recent reads the last 24 hours for the status page. It is safe for concurrent use.
 type Recent struct {
-	URL    string
-	Client *http.Client
+	Pager client.Pager
 
 	mu  sync.Mutex
 	at  time.Time
@@ -61,18 +61,18 @@ func (r *Recent) starting() bool {
 }
 
 func (r *Recent) read(ctx context.Context, now time.Time) (d Day, err error) {
-	c, err := connect(r.URL, r.Client)
+	api, err := r.Pager.Unlimited()
 	if err != nil {
 		return d, err
 	}
-	prometheus := newReader(c, now.Add(-recentFor), now)
+	prometheus := newReader(api, now.Add(-recentFor), now)
 	if d.Latest, err = prometheus.latest(ctx); err != nil {
 		return d, err
 	}
 	if d.Charts, err = prometheus.charts(ctx); err != nil {
 		return d, err
 	}
-	d.Events, err = Read(ctx, r.URL, r.Client, now.Add(-recentFor), now)
+	d.Events, err = Read(ctx, r.Pager, now.Add(-recentFor), now)
 	return d, err
 }
 

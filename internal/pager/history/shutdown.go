@@ -2,20 +2,18 @@ package history
 
 import (
 	"slices"
-	"strings"
+
+	"github.com/quorate/quorate/internal/pager"
 )
 
 // withoutShutdownEffects returns the events without those that are part of a `quorate shutdown`: they began and ended with it. What
 // is still missing after the start stays, and so do failed tasks and other alerts.
 func (b *builder) withoutShutdownEffects() []Event {
 	return slices.DeleteFunc(b.events, func(e Event) bool {
-		own := slices.ContainsFunc([]string{"ClusterShutdown", "ClusterStarted"}, func(name string) bool {
-			return e.Kind == "alert" && strings.HasPrefix(e.Text, "alert "+name)
-		})
-		if own {
+		if e.alert == pager.ShutdownAlert || e.alert == pager.StartedAlert {
 			return len(b.switchedOff) > 0
 		}
-		if slices.Contains([]string{"shutdown", "task", "migration"}, e.Kind) || e.Kind == "alert" && strings.Contains(e.Text, ", sent by ") {
+		if slices.Contains([]string{"shutdown", "task", "migration"}, e.Kind) || e.sent {
 			return false
 		}
 		return slices.ContainsFunc(b.switchedOff, func(s span) bool {

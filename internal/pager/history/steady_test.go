@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/pager/client"
 )
 
 // stepCounter counts the steps of range queries about a metric.
@@ -75,7 +76,7 @@ func TestSteadyPeriodsHideNoEvent(t *testing.T) {
 
 	read := func(url string) ([]Event, int64) {
 		counter := &stepCounter{metric: "ceph_osd_up"}
-		events, err := Read(t.Context(), url, &http.Client{Transport: counter}, n.begin, n.begin.Add(length-time.Minute))
+		events, err := Read(t.Context(), client.Pager{Prometheus: url, Client: &http.Client{Transport: counter}}, n.begin, n.begin.Add(length-time.Minute))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,11 +98,11 @@ func (n *night) record(t *testing.T, url, group string, length time.Duration) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := connect(url, http.DefaultClient)
+	api, err := client.Direct(url, "").Unlimited()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newReader(client, n.begin, n.begin.Add(length))
+	r := newReader(api, n.begin, n.begin.Add(length))
 	r.from = r.from.Add(7 * time.Second) // rules do not run at the steps
 	for _, g := range groups {
 		if g.Name != group {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
@@ -60,9 +60,9 @@ func (e Event) When(now time.Time) string {
 func (e Event) Lasted(now time.Time) string {
 	switch {
 	case e.Lasts:
-		return pve.Lasted(now.Sub(e.Start)) + " …"
+		return human.Duration(now.Sub(e.Start)) + " …"
 	case e.End == nil || e.End.Equal(e.Start):
 		return ""
 	}
-	return pve.Lasted(e.End.Sub(e.Start))
+	return human.Duration(e.End.Sub(e.Start))
 }

@@ -171,7 +171,7 @@ func plan(jobs []backupJob, now time.Time) ([]plannedJob, error) {
 
 // schedule notes which jobs select a guest, and returns the backups that it should have.
 func (w *ScheduleWatch) schedule(vmid string, g *scheduledGuest, jobs []plannedJob, now time.Time) GuestSchedule {
-	s := GuestSchedule{ID: g.kind + "/" + vmid, Created: g.created}
+	s := GuestSchedule{ID: pve.GuestIDOfKind(g.kind, vmid).Label(), Created: g.created}
 	var selections []selection
 	for _, j := range jobs {
 		if !j.selects(vmid, g.node) {
@@ -221,15 +221,14 @@ func listGuestFiles(etcPVE fs.FS) ([]guestFile, error) {
 	}
 	var all []guestFile
 	for _, node := range nodes {
-		for _, folder := range []string{"qemu-server", "lxc"} {
-			dir := path.Join("nodes", node.Name(), folder)
+		for _, kind := range []string{pve.KindVM, pve.KindContainer} {
+			dir := pve.GuestDir(node.Name(), kind)
 			files, err := fs.ReadDir(etcPVE, dir)
 			if err != nil && node.IsDir() && !errors.Is(err, fs.ErrNotExist) {
 				return nil, err
 			}
 			for _, f := range files {
 				if vmid, ok := strings.CutSuffix(f.Name(), ".conf"); ok {
-					kind := strings.TrimSuffix(folder, "-server")
 					all = append(all, guestFile{name: path.Join(dir, f.Name()), vmid: vmid, kind: kind, node: node.Name()})
 				}
 			}

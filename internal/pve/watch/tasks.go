@@ -26,29 +26,17 @@ type NodeTask struct {
 // OK returns whether the task was successful. Warnings are no failure.
 func (t NodeTask) OK() bool { return pve.DidWork(t.Status) }
 
-// ParseUPID reads UPID:NODE:PID:PSTART:STARTTIME:TYPE:ID:USER: with hexadecimal numbers.
-func ParseUPID(s string) (NodeTask, error) {
-	f := strings.SplitN(s, ":", 9)
-	if len(f) < 9 || f[0] != "UPID" || f[1] == "" || f[5] == "" || len(f[4]) != 8 {
-		return NodeTask{}, fmt.Errorf("%.120q is not a task ID (UPID)", s)
-	}
-	start, err := strconv.ParseUint(f[4], 16, 32)
-	if err != nil {
-		return NodeTask{}, fmt.Errorf("%.120q is not a task ID (UPID): start time: %w", s, err)
-	}
-	return NodeTask{UPID: s, Node: f[1], Type: f[5], ID: f[6], Start: time.Unix(int64(start), 0)}, nil
-}
-
 // ParseTasks reads a task list of /var/log/pve/tasks: the files index and index.1 with lines "UPID ENDTIME STATUS", or the file
 // active with lines "UPID SAVED [ENDTIME STATUS]". It skips incomplete lines.
 func ParseTasks(text string) (tasks []NodeTask) {
 	for line := range strings.Lines(text) {
 		line, complete := strings.CutSuffix(line, "\n")
 		upid, rest, _ := strings.Cut(line, " ")
-		t, err := ParseUPID(upid)
+		id, err := pve.ParseUPID(upid)
 		if err != nil || !complete {
 			continue
 		}
+		t := NodeTask{UPID: upid, Node: id.Node, Type: id.Type, ID: id.ID, Start: id.Start}
 		if saved, ended, _ := strings.Cut(rest, " "); len(saved) == 1 {
 			rest = ended
 		}

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // Backups are the backup tasks of this node that have saved a guest. The backups can have been deleted since.
@@ -52,7 +54,7 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 			read[t.UPID] = true
 		case "qmdestroy", "qmcreate", "vzdestroy", "vzcreate":
 			if t.OK() {
-				c.Replaced[guestOfTask(t)] = t.End
+				c.Replaced[guestOfTask(t).Label()] = t.End
 			}
 		}
 	}
@@ -102,12 +104,12 @@ func savedAt(t NodeTask) time.Time {
 	return t.End
 }
 
-// guestOfTask returns the ID of the guest of a task, such as qemu/100.
-func guestOfTask(t NodeTask) string {
+// guestOfTask returns the ID of the guest of a task.
+func guestOfTask(t NodeTask) pve.GuestID {
 	if strings.HasPrefix(t.Type, "vz") {
-		return "lxc/" + t.ID
+		return pve.GuestIDOfKind(pve.KindContainer, t.ID)
 	}
-	return "qemu/" + t.ID
+	return pve.GuestIDOfKind(pve.KindVM, t.ID)
 }
 
 // addBackup adds the guests that a backup task has saved.
@@ -123,7 +125,7 @@ func (c *TaskCounts) addBackup(t NodeTask, log string) {
 			kind[m[2]] = m[3]
 			continue
 		}
-		guest := kind[m[2]] + "/" + m[2]
+		guest := pve.GuestIDOfKind(kind[m[2]], m[2]).Label()
 		if storage != "" {
 			key := StoredGuest{ID: guest, Storage: storage}
 			c.Stored[key] = later(c.Stored[key], at)

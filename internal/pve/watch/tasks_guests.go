@@ -2,7 +2,7 @@ package watch
 
 import (
 	"maps"
-	"strings"
+	"strconv"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -17,7 +17,7 @@ type shutdown struct {
 
 // addGuests notes the last start and stop of each guest.
 func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) {
-	guests := map[string]pve.GuestTasks{}
+	guests := map[pve.GuestID]pve.GuestTasks{}
 	var backups []NodeTask
 	for _, t := range tasks {
 		switch {
@@ -29,8 +29,9 @@ func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) {
 		}
 	}
 	known := map[shutdown]bool{}
-	for id, all := range guests {
-		if w.shutDownByBackup(strings.TrimPrefix(id, "qemu/"), all, backups, known) {
+	for guest, all := range guests {
+		id := guest.Label()
+		if guest.Kind == pve.KindVM && w.shutDownByBackup(strconv.Itoa(guest.VMID), all, backups, known) {
 			all = all.WithBackupRestart()
 		}
 		started, stopped := all.Last()

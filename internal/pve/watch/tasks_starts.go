@@ -26,7 +26,7 @@ func (w *TaskWatch) addFailedStarts(c *TaskCounts, tasks []NodeTask) {
 		if !pve.IsFailedStart(t.Type, t.Status) {
 			continue
 		}
-		id := guestOfTask(t)
+		id := guestOfTask(t).Label()
 		if isLast(id, t.End) && !c.FailedStarts[id].End.Equal(t.End) {
 			c.FailedStarts[id] = FailedStart{End: t.End, Class: w.classOf(t)}
 		}

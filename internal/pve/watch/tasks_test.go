@@ -52,14 +52,6 @@ func TestTaskStatusesAreToldApart(t *testing.T) {
 	}
 }
 
-func TestTaskUPIDsThatAreNone(t *testing.T) {
-	for _, s := range []string{"", "UPID", "UPID:::::::", "UPID:a:1:2:3:qmigrate:1:u:", "XPID:pve1:00000001:00000002:6B00F000:qmigrate:1:root@pam:", "UPID:pve1:00000001:00000002:6B00F00G:qmigrate:1:root@pam:"} {
-		if task, err := ParseUPID(s); err == nil {
-			t.Errorf("%q is %+v", s, task)
-		}
-	}
-}
-
 func TestTaskDowntimeIsTheOneOfTheResultLine(t *testing.T) {
 	const log = "2026-11-21 01:16:30 migration downtime limit: 100 ms\n2026-11-21 01:16:40 auto-increased downtime to continue migration: 200 ms\n"
 	for _, c := range []struct {

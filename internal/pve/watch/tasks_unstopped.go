@@ -35,7 +35,7 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot, now time.Time) {
 		case t.Type == "stopall" && t.Start.Before(boot):
 			shutDown = t.End
 		case pve.StartsGuest(t.Type), t.OK() && (pve.StopsGuest(t.Type) || pve.MigratesGuest(t.Type)):
-			id := guestOfTask(t)
+			id := guestOfTask(t).Label()
 			if before := last[id]; isGoodStart(before) && isGoodStart(t) && before.End.After(boot) {
 				c.Restarted[id] = t.End
 			}

@@ -143,7 +143,7 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 		c.Migrations++
 		if !t.OK() {
 			c.MigrationsFail++
-			c.NotMoved[guestOfTask(t)] = t.End
+			c.NotMoved[guestOfTask(t).Label()] = t.End
 			return
 		}
 		if d := t.End.Sub(t.Start); d >= 0 {

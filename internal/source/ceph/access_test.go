@@ -30,7 +30,7 @@ func TestTheKeyCanBeInAKeyfile(t *testing.T) {
 	if _, err := (Config{ConfFile: conf}).Access(); !errors.Is(err, ErrConf) || !strings.Contains(err.Error(), conf+":2: the name of the section does not end with ]") {
 		t.Errorf("with a damaged section: %v", err)
 	}
-	if ErrConf.Error() != ErrConf.Reason() || OSDName(3) != "osd.3" {
-		t.Errorf("%s %s %s", ErrConf.Error(), ErrConf.Reason(), OSDName(3))
+	if ErrConf.Error() != ErrConf.Reason() {
+		t.Errorf("%s %s", ErrConf.Error(), ErrConf.Reason())
 	}
 }

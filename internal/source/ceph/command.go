@@ -55,13 +55,18 @@ func get[T any](r *reading, c Command) *T {
 // notANumber matches what Ceph writes for a floating-point number that is not finite. JSON has no such numbers.
 var notANumber = regexp.MustCompile(`([:\[,]\s*)-?(inf|nan)\b`)
 
-// decode reads an answer. Unknown fields are ignored.
-func decode(command string, text []byte, into any) error {
+// unmarshal reads the JSON of Ceph. Unknown fields are ignored.
+func unmarshal(text []byte, into any) error {
 	err := json.Unmarshal(text, into)
 	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
-		err = json.Unmarshal(notANumber.ReplaceAll(text, []byte("${1}null")), into)
+		return json.Unmarshal(notANumber.ReplaceAll(text, []byte("${1}null")), into)
 	}
-	if err != nil {
+	return err
+}
+
+// decode reads the answer to a command.
+func decode(command string, text []byte, into any) error {
+	if err := unmarshal(text, into); err != nil {
 		return newError(ErrAnswer, err, "unexpected answer to %q", command)
 	}
 	if pgs, ok := into.(interface{ ready() bool }); ok && !pgs.ready() {

@@ -1,61 +1,10 @@
 package ceph
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
-
-// OSDMap is the answer to `osd dump`.
-type OSDMap struct {
-	Flags             []string                     `json:"flags_set"`
-	FullRatio         float64                      `json:"full_ratio"`
-	NearfullRatio     float64                      `json:"nearfull_ratio"`
-	BackfillFullRatio float64                      `json:"backfillfull_ratio"`
-	Blocklist         map[string]any               // by address
-	Profiles          map[string]map[string]string `json:"erasure_code_profiles"`
-	OSDs              []OSD
-	Pools             []Pool
-
-	Metadata map[int]OSDMetadata  `json:"-"` // by ID of the OSD
-	Tree     Tree                 `json:"-"` // nil if it could not be read
-	Domains  map[int]string       `json:"-"` // failure domain of each CRUSH rule, nil if it could not be read
-	Rules    map[int][]crush.Step `json:"-"` // nil if they could not be read
-}
-
-type OSD struct {
-	ID          int `json:"osd"`
-	Up, In      Flag
-	Weight      float64 // reweight, from 0 to 1
-	PublicAddr  string  `json:"public_addr"`
-	ClusterAddr string  `json:"cluster_addr"`
-}
-
-// A Flag is 0 or 1 in JSON.
-type Flag bool
-
-func (f *Flag) UnmarshalJSON(text []byte) error {
-	*f = string(text) == "1"
-	return nil
-}
-
-func OSDName(id int) string { return fmt.Sprintf("osd.%d", id) }
-
-type Pool struct {
-	ID      int64  `json:"pool"`
-	Name    string `json:"pool_name"`
-	Type    int    // 1 replicated, 3 erasure-coded
-	Size    int
-	MinSize int    `json:"min_size"`
-	Rule    int    `json:"crush_rule"`
-	PGNum   int    `json:"pg_num"`
-	Profile string `json:"erasure_code_profile"`
-	Options struct {
-		Compression string `json:"compression_mode"`
-	}
-	Applications map[string]any `json:"application_metadata"`
-}
 
 // OSDMetadata is what an OSD reported at its start.
 type OSDMetadata struct {

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -120,5 +121,13 @@ func TestReleasesAreReadAndCompared(t *testing.T) {
 	}
 	if !(Release{Major: 17, Minor: 2, Patch: 6}).Before(17, 2, 7) || (Release{Major: 18}).Before(17, 2, 7) || (Release{}).Before(20, 0, 0) {
 		t.Error("wrong order")
+	}
+}
+
+// Since Ceph 18, the score of a pool can be inf. The commands that remove OSDs read the map with ParseOSDMap.
+func TestAnOSDMapWithAnInfiniteScoreIsRead(t *testing.T) {
+	m, err := ParseOSDMap([]byte(`{"osds":[{"osd":3,"up":1,"in":0}],"pools":[{"pool_name":"vm","read_balance":{"score_acting":inf}}]}`))
+	if err != nil || !slices.Equal(m.Up(), []int{3}) || m.OSDs[0].Serves() || m.Pools[0].Name != "vm" {
+		t.Errorf("got %+v, %v", m, err)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 type pg struct {
@@ -249,7 +251,7 @@ func (m *OSDMap) bucketName(osd int, domain string) string {
 	if b := m.Tree.above(osd, domain); b != nil {
 		return b.Name
 	}
-	return OSDName(osd)
+	return pve.OSDID(osd).String()
 }
 
 // spare returns how many buckets can fail, those with the most copies first, before a PG has fewer copies than minSize.

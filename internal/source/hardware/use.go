@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // Types of partitions that firmware boots from.
@@ -48,12 +50,16 @@ func (r *DiskReader) osds() (map[string]string, error) {
 		if id == nil {
 			continue
 		}
+		osd, err := pve.ParseOSDID(id[1])
+		if err != nil {
+			continue // the number is too large for an OSD
+		}
 		links, err := namesIn(filepath.Join(parent, folder), "block")
 		errs = append(errs, err)
 		for _, link := range links {
 			device, err := filepath.EvalSymlinks(filepath.Join(parent, folder, link))
 			if err == nil {
-				all[filepath.Base(device)] = "osd." + id[1]
+				all[filepath.Base(device)] = osd.String()
 			} else if !errors.Is(err, fs.ErrNotExist) { // the volume of a dead disk can be gone
 				errs = append(errs, err)
 			}

@@ -27,7 +27,8 @@ var guestPort = regexp.MustCompile(`^(tap|veth|fwpr|fwln)\d+[ip]\d+$`)
 // A path is what is below an interface.
 type path struct {
 	ports   []string
-	works   bool // at least one port
+	missing []string // ports that do not exist
+	works   bool     // at least one port
 	unknown Unknown
 	faults  []string
 }
@@ -36,6 +37,11 @@ func (p *path) join(other path) {
 	for _, name := range other.ports {
 		if !slices.Contains(p.ports, name) {
 			p.ports = append(p.ports, name)
+		}
+	}
+	for _, name := range other.missing {
+		if !slices.Contains(p.missing, name) {
+			p.missing = append(p.missing, name)
 		}
 	}
 	p.works = p.works || other.works
@@ -93,7 +99,7 @@ func (w *walk) followBridge(bridge string, lower []string, depth int) (p path) {
 			hasVirtual = true
 		}
 	}
-	p.faults = append(p.faults, w.addMissing(bridge)...)
+	p.join(w.addMissing(bridge))
 	switch {
 	case p.works || p.faults != nil || p.unknown != "":
 	case hasVirtual:
@@ -116,7 +122,7 @@ func (w *walk) followBond(bond string, lower []string, depth int) (p path) {
 	if strings.HasPrefix(w.text(bond, "bonding/mode"), "broadcast") {
 		w.markDirect(lower)
 	}
-	p.faults = append(p.faults, w.addMissing(bond)...)
+	p.join(w.addMissing(bond))
 	if lower == nil && p.faults == nil {
 		p.faults = []string{bond + " has no port"}
 	}

@@ -49,8 +49,9 @@ type Network struct {
 	Device  string // that has the address; "" if none has it
 	MTU     int    // of Device; 0 if it is unknown, or is not that of the ports
 	Ports   []string
-	Unknown Unknown // "" if Ports are known
-	Fault   string  // why no port works, such as "eno2 has no carrier"; "" if one works, or if that is unknown
+	Missing []string // ports that are configured for it, and do not exist
+	Unknown Unknown  // "" if Ports are known
+	Fault   string   // why no port works, such as "eno2 has no carrier"; "" if one works, or if that is unknown
 }
 
 // A Port is a physical port. Values that its driver does not report are nil.
@@ -161,7 +162,7 @@ func (w *walk) addNetwork(u Use, addresses []Address) {
 	if len(devices) > 1 {
 		w.markDirect(devices)
 	}
-	n := Network{Name: u.Name, Device: devices[0], Ports: all.ports}
+	n := Network{Name: u.Name, Device: devices[0], Ports: all.ports, Missing: all.missing}
 	switch {
 	case all.works:
 	case all.unknown != "":
@@ -184,33 +185,33 @@ func (w *walk) markDirect(names []string) {
 // addNetworkWithoutAddress adds a network in which the node should have an address. An interface gets none if its port is missing.
 func (w *walk) addNetworkWithoutAddress(u Use) {
 	device, addr := w.config.holder(u)
-	var faults []string
+	var p path
 	switch {
 	case device != "":
-		faults = w.addMissing(device)
+		p = w.addMissing(device)
 	case u.Address.IsValid():
 		addr = u.Address
 	default:
 		return // the node is not in this network
 	}
-	if faults == nil {
-		faults = []string{"no interface has the address " + addr.String()}
+	if p.faults == nil {
+		p.faults = []string{"no interface has the address " + addr.String()}
 	}
-	w.Networks = append(w.Networks, Network{Name: u.Name, Fault: sentence(faults)})
+	w.Networks = append(w.Networks, Network{Name: u.Name, Missing: p.missing, Fault: sentence(p.faults)})
 }
 
-// addMissing adds the configured ports at and below an interface that do not exist, and returns a text for each.
-func (w *walk) addMissing(device string) (faults []string) {
+// addMissing adds the configured ports at and below an interface that do not exist, and returns them with a text for each.
+func (w *walk) addMissing(device string) (p path) {
 	for _, port := range w.config.ports(device) {
 		if w.has(port.Name, "") || w.HasAltName(port.Name) {
 			continue
 		}
-		faults = append(faults, port.Name+" does not exist")
+		p.join(path{missing: []string{port.Name}, faults: []string{port.Name + " does not exist"}})
 		if !slices.ContainsFunc(w.Missing, func(m Missing) bool { return m.Name == port.Name }) {
 			w.Missing = append(w.Missing, port)
 		}
 	}
-	return faults
+	return p
 }
 
 func sentence(faults []string) string {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -130,6 +131,16 @@ func TestAnAddressIsFollowedToItsPorts(t *testing.T) {
 				t.Errorf("got  %s (%v)\nwant %s", got, err, tt.want)
 			}
 		})
+	}
+}
+
+func TestANetworkNamesThePortsThatItLacks(t *testing.T) {
+	const renamed = "auto vmbr0 vmbr1\niface vmbr0 inet static\n address 10.0.2.2/24\n bridge-ports enp3s0\niface vmbr1\n bridge-ports eno9\n"
+	for _, holders := range [][]string{{"vmbr0"}, nil} { // without its port, a bridge may not get its address
+		s, err := prepare(t, map[string]string{"vmbr0": bridge}, renamed, holders...).Read(cephUse())
+		if err != nil || len(s.Networks) != 1 || !slices.Equal(s.Networks[0].Missing, []string{"enp3s0"}) {
+			t.Errorf("address on %v: %+v (%v)", holders, s.Networks, err)
+		}
 	}
 }
 

@@ -112,8 +112,9 @@ func TestQueryWithUnusualMonitors(t *testing.T) {
 			c.send(greeting)
 			c.obey(func(name, id string) bool {
 				c.send(event)
-				c.reply(id, answers[name])
-				c.send(event)
+				// In one write: an event that comes after the client's last read would count as a reply that it has left unread.
+				c.send(`{"return": ` + answers[name] + `, "id": ` + id + "}\r\n" + event)
+				c.owed--
 				return true
 			})
 		}},

@@ -50,7 +50,7 @@ func planned(t *testing.T, w *provisionproof.World, c *coupling) {
 	if code != engine.ExitOK {
 		t.Fatalf("plan: exit code %d, %v", code, err)
 	}
-	for _, part := range []string{"homelab-cluster", "create an OSD", "create pool vm-storage", "Ceph option rbd_cache of client", "create VM 100", "Ceph user client.quorate"} {
+	for _, part := range []string{"homelab-cluster", "create an OSD", "create pool vm-storage", "Ceph option rbd_cache of client", "create vm:100", "Ceph user client.quorate"} {
 		if !strings.Contains(said, part) {
 			t.Errorf("the plan does not speak of %s:\n%s", part, said)
 		}

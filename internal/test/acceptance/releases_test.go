@@ -16,13 +16,13 @@ func checkOut(t *testing.T, commit string) string {
 	runIn(t, "../../..", fmt.Sprintf(`commit=%q dir=%q
 git archive "$commit" | tar -x -C "$dir"
 
-binding=$dir/internal/source/ceph/rados
+binding=$dir/internal/ceph/rados
 mkdir "$binding"
 for file in handle.go handle_librados.go; do
   sed 's/^package ceph$/package rados/' "internal/source/ceph/$file" >"$binding/$file"
 done
 cp internal/test/acceptance/testdata/earlier_rados.go.txt "$binding/conn.go"
-sed -i 's|github.com/ceph/go-ceph/rados|github.com/quorate/quorate/internal/source/ceph/rados|' "$dir/internal/source/ceph/rados_cgo.go"
+sed -i 's|github.com/ceph/go-ceph/rados|github.com/quorate/quorate/internal/ceph/rados|' "$dir/internal/ceph/rados_cgo.go"
 
 cp go.mod "$dir"
 cat go.sum >>"$dir/go.sum"

@@ -18,6 +18,8 @@ import (
 
 	"github.com/quorate/quorate/dashboards"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -31,12 +33,12 @@ func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
 	store := startProgram(t, nil, "victoria-metrics", "-httpListenAddr="+address, "-storageDataPath="+t.TempDir(),
 		"-dedup.minScrapeInterval=15s", "-httpAuth.username=me", "-httpAuth.password=a/b")
 	storeURL := "http://me:a%2Fb@" + address
-	settings := pager.Settings{RemoteWrite: storeURL + "/api/v1/write"}
+	settings := install.Settings{RemoteWrite: storeURL + "/api/v1/write"}
 
 	got := &people{}
 	phone := httptest.NewServer(got.hook("pve1"))
 	defer phone.Close()
-	notify, err := pager.ParseNotify("generic+" + phone.URL + "/page?template=json")
+	notify, err := relay.ParseNotify("generic+" + phone.URL + "/page?template=json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +46,7 @@ func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
 	own := map[string]installedPager{}
 	for c, pagers := range map[*madeUpCluster]int{east: 3, west: 1} {
 		nodes := c.start(t)
-		config := pager.Config{Cluster: c.name, Nodes: nodes, Pagers: nodes[:pagers], Notify: notify, Settings: settings}
+		config := install.Config{Cluster: c.name, Nodes: nodes, Pagers: nodes[:pagers], Notify: notify, Settings: settings}
 		for _, self := range config.Pagers {
 			files, err := config.Files(self)
 			if err != nil {
@@ -77,13 +79,13 @@ func TestLabTwoClustersWriteIntoOneStore(t *testing.T) {
 	awaitResult(t, own["west"].prometheus(), "time() - prometheus_remote_storage_queue_highest_sent_timestamp_seconds > 15") // for RemoteWriteFails
 }
 
-func (p installedPager) startRelay(t *testing.T, notify []pager.Address) {
+func (p installedPager) startRelay(t *testing.T, notify []relay.Address) {
 	t.Helper()
 	at, err := net.Listen("tcp", p.ports[pager.RelayPort])
 	if err != nil {
 		t.Fatal(err)
 	}
-	relay := &pager.Relay{Notify: notify, Now: time.Now, Log: slog.New(slog.DiscardHandler), Client: http.DefaultClient, Prometheus: p.prometheus()}
+	relay := relay.New(relay.Config{Notify: notify, Now: time.Now, Log: slog.New(slog.DiscardHandler), Client: http.DefaultClient, Prometheus: p.prometheus()})
 	ctx, stop := context.WithCancel(context.Background())
 	var served sync.WaitGroup
 	served.Go(func() { _ = relay.Serve(ctx, at) }) // the test waits for its messages

@@ -65,8 +65,8 @@ logger --size 9000 -t job "long $(yes x | head -n 2500 | xargs) password=canary"
 journalctl --sync`)
 
 	c := &operation.Cluster{Name: "home", Names: []string{"pve1"}, Nodes: b, Clock: wait.WallClock{}}
-	request := postmortem.Request{Period: postmortem.Period{From: from, To: time.Now()}, Status: func(context.Context) (string, error) { return "", nil }}
-	r, err := postmortem.Collect(t.Context(), c, request)
+	request := report.Request{Period: report.Period{From: from, To: time.Now()}, Status: func(context.Context) (string, error) { return "", nil }}
+	r, err := report.Collect(t.Context(), c, request)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ journalctl --sync`)
 	}
 
 	request.JournalBytes = 32 << 10
-	if r, err = postmortem.Collect(t.Context(), c, request); err != nil {
+	if r, err = report.Collect(t.Context(), c, request); err != nil {
 		t.Fatal(err)
 	}
 	if text := r.Text(); !strings.Contains(text, "journal: limit reached") || !strings.Contains(text, "long x x") || strings.Contains(text, "not valid") {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/lab"
@@ -155,7 +156,7 @@ func (c bootedCluster) checkCommandsVerify(t *testing.T) {
 func (c bootedCluster) checkTargetsFollow(t *testing.T) {
 	t.Helper()
 	first := c.machines[0]
-	first.sh(t, "systemctl stop quorate-targets; sed -i s/pve3/pve9/ "+pager.TargetsFile)
+	first.sh(t, "systemctl stop quorate-targets; sed -i s/pve3/pve9/ "+install.TargetsFile)
 	const instances = `curl -sf 'http://127.0.0.1:9922/api/v1/targets?state=active' | grep -o '"instance":"pve.:9921"' | sort -u | tr -dc 'a-z0-9'`
 	first.until(t, "the old nodes", instances+" | grep -q pve9")
 	first.sh(t, "systemctl start quorate-targets")

@@ -21,7 +21,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/server"
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
@@ -62,7 +62,7 @@ func nodeName(n int) string { return fmt.Sprint("pve", n+1) }
 func guestID(g int) string { return fmt.Sprint("qemu/", 100+g) }
 
 // start serves an exporter for each node until the test ends.
-func (c *madeUpCluster) start(t *testing.T) (nodes []pager.Node) {
+func (c *madeUpCluster) start(t *testing.T) (nodes []install.Node) {
 	t.Helper()
 	for n := range c.nodes {
 		at, err := net.Listen("tcp", "127.0.0.1:0")
@@ -72,7 +72,7 @@ func (c *madeUpCluster) start(t *testing.T) (nodes []pager.Node) {
 		web := &http.Server{Handler: madeUpNode{c, n}.handler(t)}
 		go func() { _ = web.Serve(at) }() // until Close
 		t.Cleanup(func() { _ = web.Close() })
-		nodes = append(nodes, pager.Node{Name: nodeName(n), Addr: netip.MustParseAddr("127.0.0.1"), Port: at.Addr().(*net.TCPAddr).Port})
+		nodes = append(nodes, install.Node{Name: nodeName(n), Addr: netip.MustParseAddr("127.0.0.1"), Port: at.Addr().(*net.TCPAddr).Port})
 	}
 	return nodes
 }
@@ -93,7 +93,7 @@ func (m madeUpNode) handler(t *testing.T) http.Handler {
 		PVE:      &collector.PVESource{API: madeUpAPI{node: m}},
 		PVENode: &collector.PVENodeSource{
 			Members: madeUpAPI{node: m}.ClusterStatus,
-			Guests:  func(context.Context) (map[pve.GuestRef]bool, error) { return m.onBoot(), nil },
+			Guests:  func(context.Context) (map[pve.GuestID]bool, error) { return m.onBoot(), nil },
 		},
 		Failover:  func(context.Context) (*pve.Failover, error) { return m.failover(), nil },
 		Tasks:     func(context.Context) (watch.TaskCounts, error) { return m.tasks(), nil },
@@ -231,13 +231,13 @@ func (m madeUpNode) ha() watch.HAView {
 
 func (m madeUpNode) failover() *pve.Failover {
 	f := &pve.Failover{}
-	f.DisksOn = map[pve.GuestRef][]string{}
+	f.DisksOn = map[pve.GuestID][]string{}
 	f.Resources = map[string]pve.HAResource{}
 	f.Guests = map[int]pve.GuestNeeds{}
 	f.Nodes = map[string]pve.NodeOffer{}
 	f.Complete = true
 	for g := range m.guests {
-		f.DisksOn[pve.GuestRef{Type: "qemu", VMID: int64(100 + g)}] = []string{"ceph"}
+		f.DisksOn[pve.GuestID{Kind: "qemu", VMID: 100 + g}] = []string{"ceph"}
 		if g%2 == 0 {
 			f.Resources[fmt.Sprint("vm:", 100+g)] = pve.HAResource{}
 			f.Guests[100+g] = pve.GuestNeeds{}
@@ -249,10 +249,10 @@ func (m madeUpNode) failover() *pve.Failover {
 	return f
 }
 
-func (m madeUpNode) onBoot() map[pve.GuestRef]bool {
-	all := map[pve.GuestRef]bool{}
+func (m madeUpNode) onBoot() map[pve.GuestID]bool {
+	all := map[pve.GuestID]bool{}
 	for _, g := range m.ownGuests() {
-		all[pve.GuestRef{Type: "qemu", VMID: int64(100 + g)}] = true
+		all[pve.GuestID{Kind: "qemu", VMID: 100 + g}] = true
 	}
 	return all
 }
@@ -286,7 +286,7 @@ func (m madeUpNode) disks() (all []hardware.Disk) {
 		device, serial := fmt.Sprintf("sd%c", 'a'+d), fmt.Sprintf("N%dD%d", m.self, d)
 		report := strings.Replace(m.smart, `"serial_number": "`, `"serial_number": "`+serial, 1)
 		all = append(all, hardware.Disk{
-			Node: nodeName(m.self), Device: device, Path: "/dev/" + device, Use: ceph.OSDName(m.self*osdsPerNode + d), Model: "SSD", Serial: serial,
+			Node: nodeName(m.self), Device: device, Path: "/dev/" + device, Use: pve.OSDID(m.self*osdsPerNode + d).String(), Model: "SSD", Serial: serial,
 			State: hardware.DiskOK, ReadAt: m.begun, Report: []byte(report),
 		})
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/prometheus/prometheus/tsdb/index"
 
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 )
 
 // historyMetrics selects the series that `quorate history` of both releases reads in a healthy cluster.
@@ -143,8 +144,8 @@ func measureHistory(t *testing.T, r release, samples model.Vector) string {
 	if len(samples) == 0 {
 		t.Skip("needs the series of the measurement with 500 guests")
 	}
-	self := []pager.Node{{Name: "pve1"}}
-	p := installPager(t, r.files(pager.Config{Cluster: "large", Nodes: self, Pagers: self}))
+	self := []install.Node{{Name: "pve1"}}
+	p := installPager(t, r.files(install.Config{Cluster: "large", Nodes: self, Pagers: self}))
 	if err := os.WriteFile(p.root+pager.Dir+"/prometheus.yml", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
@@ -37,7 +38,7 @@ type installedPager struct {
 	ports map[int]string // addresses, by the port that a node has
 }
 
-func installPager(t *testing.T, files []pager.File) installedPager {
+func installPager(t *testing.T, files []install.File) installedPager {
 	t.Helper()
 	p := installedPager{root: t.TempDir(), ports: map[int]string{}}
 	changes := []string{pager.Dir, p.root + pager.Dir, "/var/lib/", p.root + "/", "/run/credentials/quorate-prometheus.service", p.root + pager.Dir}
@@ -204,11 +205,11 @@ type release struct {
 	name    string
 	program string
 	lacks   []string // collectors
-	files   func(pager.Config) []pager.File
+	files   func(install.Config) []install.File
 }
 
 func thisRelease(t *testing.T) release {
-	return release{name: "now", program: program(t), files: func(c pager.Config) []pager.File {
+	return release{name: "now", program: program(t), files: func(c install.Config) []install.File {
 		files, err := c.Files(c.Pagers[0])
 		if err != nil {
 			t.Fatal(err)
@@ -228,7 +229,7 @@ import (
 )
 
 func main() {
-	var c pager.Config
+	var c install.Config
 	if err := json.NewDecoder(os.Stdin).Decode(&c); err != nil {
 		panic(err)
 	}
@@ -249,7 +250,7 @@ func lastRelease(t *testing.T) release {
 		t.Fatal(err)
 	}
 	runIn(t, source, `go build -trimpath -o bin/ ./cmd/quorate ./cmd/print-pager; touch "$0"`)
-	return release{name: commit, program: source + "/bin/quorate", lacks: []string{"forecast", "schedules"}, files: func(c pager.Config) (files []pager.File) {
+	return release{name: commit, program: source + "/bin/quorate", lacks: []string{"forecast", "schedules"}, files: func(c install.Config) (files []install.File) {
 		config, err := json.Marshal(c)
 		if err != nil {
 			t.Fatal(err)
@@ -265,10 +266,10 @@ func lastRelease(t *testing.T) release {
 }
 
 // watch starts a cluster, and installs the pager of its first node.
-func (r release) watch(t *testing.T, c *madeUpCluster, settings pager.Settings) installedPager {
+func (r release) watch(t *testing.T, c *madeUpCluster, settings install.Settings) installedPager {
 	t.Helper()
 	c.without = r.lacks
 	nodes := c.start(t)
-	config := pager.Config{Cluster: c.name, Nodes: nodes, Pagers: nodes[:3], Exporter: 9921, Program: r.program, Guests: c.guests, Settings: settings}
+	config := install.Config{Cluster: c.name, Nodes: nodes, Pagers: nodes[:3], Exporter: 9921, Program: r.program, Guests: c.guests, Settings: settings}
 	return installPager(t, r.files(config))
 }

@@ -15,7 +15,7 @@ import (
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/test/lab"
 )
 
@@ -40,7 +40,7 @@ func (c pagerCost) String() string {
 // measurePager runs a Prometheus for some minutes. The CPU time of the first minute, in which it creates the series, does not count.
 func measurePager(t *testing.T, r release, guests int, length time.Duration) (cost pagerCost) {
 	const warmUp = time.Minute
-	p := r.watch(t, newMadeUpCluster(t, "large", fullSize, guests), pager.Settings{})
+	p := r.watch(t, newMadeUpCluster(t, "large", fullSize, guests), install.Settings{})
 	cost.limitMiB = p.setting(t, "quorate-prometheus", "MemoryMax")
 	prometheus := p.start(t, "quorate-prometheus", true)
 	begun := time.Now()

@@ -16,7 +16,8 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/wait"
@@ -189,14 +190,14 @@ func TestLabSystemdRunsThePager(t *testing.T) {
 	lab.Soak(t)
 	b := boot(t)
 	b.install(t)
-	notify, err := pager.Addresses([]string{"list"}, "", func(string) ([]byte, error) {
+	notify, err := relay.Addresses([]string{"list"}, "", func(string) ([]byte, error) {
 		return []byte("generic+http://127.0.0.1:8080/page?template=json\nme@example.com\n"), nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	self := pager.Node{Name: "pve1", Addr: netip.MustParseAddr("127.0.0.1")}
-	c := pager.Config{Cluster: "home", Nodes: []pager.Node{self}, Pagers: []pager.Node{self}, Exporter: 9921, Program: "/usr/local/bin/quorate", Notify: notify}
+	self := install.Node{Name: "pve1", Addr: netip.MustParseAddr("127.0.0.1")}
+	c := install.Config{Cluster: "home", Nodes: []install.Node{self}, Pagers: []install.Node{self}, Exporter: 9921, Program: "/usr/local/bin/quorate", Notify: notify}
 	files, err := c.Files(self)
 	if err != nil {
 		t.Fatal(err)
@@ -233,7 +234,7 @@ mkdir /etc/pve
 echo "email_from: cluster@example.com" >/etc/pve/datacenter.cfg
 chown root:www-data /etc/pve/datacenter.cfg
 chmod 640 /etc/pve/datacenter.cfg`)
-	for _, unit := range pager.Units() {
+	for _, unit := range install.Units() {
 		b.do(t, nodes.StartService(unit)...)
 	}
 	out, err := b.Run(t.Context(), nodes.Change("/usr/local/bin/quorate", "pager", "test", "--here"))
@@ -255,7 +256,7 @@ chmod 640 /etc/pve/datacenter.cfg`)
 	sleep 1
 done
 exit 1`)
-	for _, unit := range pager.Units() {
+	for _, unit := range install.Units() {
 		begun := time.Now()
 		b.do(t, nodes.Change("systemctl", "disable", "--now", unit))
 		if took := time.Since(begun); took > 30*time.Second {

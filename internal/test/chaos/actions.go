@@ -10,8 +10,28 @@ type action struct {
 	name   string
 	work   bool // somebody does it on purpose; otherwise it is a fault
 	weight int  // 0 if only plans that a test has written have it
+	rare   bool // it shares a part of the events with the other rare ones, however many they are
 	fits   func(shape) bool
+	least  time.Duration // most of its events last longer, so that they get a message
+	needs  func(*shape)  // switches on what the exporters must measure; can be nil
 	do     func(*world, event)
+}
+
+func fault(name string, weight int, fits func(shape) bool, do func(*world, event)) action {
+	return action{name: name, weight: weight, fits: fits, do: do}
+}
+
+func rareFault(name string, weight int, least time.Duration, fits func(shape) bool, do func(*world, event)) action {
+	return action{name: name, weight: weight, rare: true, least: least, fits: fits, do: do}
+}
+
+func work(name string, weight int, fits func(shape) bool, do func(*world, event)) action {
+	return action{name: name, work: true, weight: weight, fits: fits, do: do}
+}
+
+func (a action) needing(needs func(*shape)) action {
+	a.needs = needs
+	return a
 }
 
 func always(shape) bool         { return true }
@@ -21,55 +41,81 @@ func withHA(s shape) bool       { return s.ha }
 func withQDevice(s shape) bool  { return s.qdevice }
 func withTwoLinks(s shape) bool { return s.nodes > 1 && s.links > 1 }
 func resizable(s shape) bool    { return s.nodes > 2 && !s.qdevice }
+func alone(s shape) bool        { return s.nodes == 1 }
+func splittable(s shape) bool   { return s.nodes > 3 }
+func withoutHA(s shape) bool    { return s.nodes > 2 && !s.ha }
+func withPagers(s shape) bool   { return s.setup == onNodes }
+func threeWithHA(s shape) bool  { return s.nodes == 3 && s.ha && s.osdsPerNode == 0 } // for a long sequence
 
-// actions returns all that can happen. Faults are in faults.go, normal work is in work.go.
+func watchPorts(s *shape) { s.watchesPorts = true }
+
+// actions returns all that can happen.
 func actions() []action {
-	return []action{
-		{"power-loss", false, 5, always, (*world).powerLoss},
-		{"master-power-loss", false, 2, withHA, (*world).masterPowerLoss},
-		{"blackout", false, 1, inCluster, (*world).blackout},
-		{"blackout-with-pager", false, 0, always, (*world).blackoutWithPager},
-		{"outage-resets-pager", false, 0, inCluster, (*world).outageResetsPager},
-		{"dead-for-good", false, 1, resizable, (*world).deadForGood},
-		{"reboot-hangs", false, 1, inCluster, (*world).rebootHangs},
-		{"loss-in-maintenance", false, 1, withHA, (*world).lossInMaintenance},
-		{"cut-off", false, 2, inCluster, (*world).cutOffNode},
-		{"corosync-crash", false, 2, inCluster, (*world).corosyncCrash},
-		{"link-down", false, 2, withTwoLinks, (*world).linkDown},
-		{"link-flaps", false, 2, withTwoLinks, (*world).linkFlaps},
-		{"qdevice-down", false, 2, withQDevice, (*world).qdeviceDown},
-		{"osd-fails", false, 4, withCeph, (*world).osdFails},
-		{"mon-fails", false, 3, withCeph, (*world).monFails},
-		{"mgr-fails", false, 2, withCeph, (*world).mgrFails},
-		{"guest-crash", false, 4, always, (*world).guestCrash},
-		{"start-fails", false, 3, always, (*world).startFails},
-		{"io-error", false, 1, always, (*world).ioError},
-		{"paused-after-migration", false, 1, inCluster, (*world).pausedAfterMigration},
-		{"exporter-down", false, 1, always, (*world).exporterDown},
-		{"api-down", false, 1, always, (*world).apiDown},
-		{"near-miss", false, 0, withHA, (*world).nearMiss},
+	all := []action{
+		fault("power-loss", 5, always, (*world).powerLoss),
+		fault("master-power-loss", 2, withHA, (*world).masterPowerLoss),
+		fault("blackout", 1, inCluster, (*world).blackout),
+		fault("blackout-with-pager", 0, always, (*world).blackoutWithPager),
+		fault("outage-with-router", 1, inCluster, (*world).outageWithRouter),
+		fault("dead-for-good", 1, resizable, (*world).deadForGood),
+		fault("reboot-hangs", 1, inCluster, (*world).rebootHangs),
+		fault("loss-in-maintenance", 1, withHA, (*world).lossInMaintenance),
+		fault("cut-off", 2, inCluster, (*world).cutOffNode),
+		fault("isolation", 2, inCluster, (*world).isolate),
+		fault("split", 3, splittable, (*world).split),
+		fault("management-cable-pulled", 2, inCluster, (*world).unplug).needing(watchPorts),
+		fault("corosync-crash", 2, inCluster, (*world).corosyncCrash),
+		fault("link-down", 2, withTwoLinks, (*world).linkDown),
+		fault("link-flaps", 2, withTwoLinks, (*world).linkFlaps),
+		fault("qdevice-down", 2, withQDevice, (*world).qdeviceDown),
+		fault("osd-fails", 4, withCeph, (*world).osdFails),
+		fault("mon-fails", 3, withCeph, (*world).monFails),
+		fault("mgr-fails", 2, withCeph, (*world).mgrFails),
+		fault("guest-crash", 4, always, (*world).guestCrash),
+		fault("start-fails", 3, always, (*world).startFails),
+		fault("io-error", 1, always, (*world).ioError),
+		fault("paused-after-migration", 1, inCluster, (*world).pausedAfterMigration),
+		fault("exporter-down", 1, always, (*world).exporterDown),
+		fault("api-down", 1, always, (*world).apiDown),
+		fault("near-miss", 0, withHA, (*world).nearMiss),
 
-		{"reboot", true, 4, always, (*world).reboot},
-		{"maintenance", true, 3, withHA, (*world).maintain},
-		{"migration", true, 3, inCluster, (*world).moveGuest},
-		{"guest-stop", true, 3, always, (*world).stopGuest},
-		{"backup", true, 1, always, (*world).snapshotBackup},
-		{"stop-backup", true, 2, always, (*world).stopBackup},
-		{"rollback", true, 1, always, (*world).rollback},
-		{"restore", true, 1, always, (*world).restore},
-		{"task-rotation", true, 1, always, (*world).rotateTasks},
-		{"osd-restart", true, 1, withCeph, (*world).restartOSD},
-		{"add-node", true, 1, resizable, (*world).joinNode},
-		{"remove-node", true, 1, resizable, (*world).retireNode},
-		{"exporter-restart", true, 2, always, (*world).restartExporter},
-		{"prometheus-restart", true, 3, always, (*world).restartPrometheus},
-		{"pager-reboot", true, 1, always, (*world).rebootPager},
+		rareFault("long-power-loss", 3, 11*time.Minute, alone, (*world).powerLoss),
+		rareFault("forced-quorum", 5, 2*time.Minute, withoutHA, (*world).forceQuorum),
+		rareFault("maintenance-forgotten", 4, 8*time.Hour+20*time.Minute, threeWithHA, (*world).forgetMaintenance),
+		rareFault("disarm-around-loss", 3, 12*time.Minute, withHA, (*world).disarmAroundLoss),
+		rareFault("slow-fence", 1, 5*time.Minute, withHA, (*world).slowFence),
+		rareFault("migrations-fail", 2, 0, inCluster, (*world).failMigrations),
+		rareFault("migration-stalls", 1, 7*time.Minute, inCluster, (*world).stallMigration),
+		rareFault("pause-in-migration", 1, 0, inCluster, (*world).pauseInMigration),
+		rareFault("move-and-back", 1, 0, inCluster, (*world).moveAndBack),
+
+		work("reboot", 4, always, (*world).reboot),
+		work("maintenance", 3, withHA, (*world).maintain),
+		work("migration", 3, inCluster, (*world).moveGuest),
+		work("guest-stop", 3, always, (*world).stopGuest),
+		work("backup", 1, always, (*world).snapshotBackup),
+		work("stop-backup", 2, always, (*world).stopBackup),
+		work("rollback", 1, always, (*world).rollback),
+		work("restore", 1, always, (*world).restore),
+		work("task-rotation", 1, always, (*world).rotateTasks),
+		work("osd-restart", 1, withCeph, (*world).restartOSD),
+		work("add-node", 1, resizable, (*world).joinNode),
+		work("remove-node", 1, resizable, (*world).retireNode),
+		work("exporter-restart", 2, always, (*world).restartExporter),
+		work("prometheus-restart", 3, always, (*world).restartPrometheus),
+		work("pager-reboot", 1, always, (*world).rebootPager),
+		work("pager-away", 0, withPagers, (*world).keepPagerOff),
+		work("new-pager", 1, withPagers, (*world).renewPager),
 	}
+	for _, c := range conditions() {
+		all = append(all, c.action())
+	}
+	return append(all, networkActions()...)
 }
 
-func (w *world) do(e event) {
-	all := append(actions(), networkActions()...)
-	all[slices.IndexFunc(all, func(a action) bool { return a.name == e.action })].do(w, e)
+func actionNamed(name string) action {
+	all := actions()
+	return all[slices.IndexFunc(all, func(a action) bool { return a.name == name })]
 }
 
 // picked returns the item that an event selects, if it is suitable. The same event selects the same item in a shorter sequence.

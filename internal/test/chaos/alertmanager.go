@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/relay"
 )
 
 // routing is alertmanager.yml.
@@ -84,14 +84,17 @@ func (all *matchers) UnmarshalYAML(n *yaml.Node) error {
 
 func (all matchers) match(l labels.Labels) bool { return (&selection{matchers: all}).matches(l) }
 
-// An alertmanager groups, suppresses and repeats alerts as version 0.25 does (its dispatch/dispatch.go, inhibit/inhibit.go and
-// notify/notify.go). The program itself cannot run in simulated time.
+// An alertmanager is one process. It groups, suppresses and repeats alerts, and waits for its peers, as version 0.25 does (its
+// dispatch/dispatch.go, inhibit/inhibit.go, notify/notify.go and cluster/cluster.go). The program itself cannot run in simulated time.
 type alertmanager struct {
-	routing routing
-	alerts  map[string]sentAlert // by labels
-	groups  map[string]*alertGroup
-	log     map[string]notification // the last one of each group
-	post    func(url string, m pager.Message) error
+	*settings
+	settledAt time.Time                   // after its start, it sends nothing until then
+	name      string                      // in the order of the starts
+	peers     map[*alertmanager]time.Time // with the last contact
+	alerts    map[string]sentAlert        // by labels
+	groups    map[string]*alertGroup
+	log       map[string]notification // the last one of each group
+	post      func(url string, d delivery) error
 
 	suppressedEnds map[string]bool      // by labels: the alert was suppressed after it was last listed as firing
 	suppressedAt   map[string]time.Time // by labels: the last time
@@ -102,6 +105,13 @@ type alertGroup struct {
 	alerts  map[string]sentAlert
 	due     time.Time
 	flushed bool
+	waiting *delivery // for the peers before this Alertmanager
+}
+
+// A delivery has the alerts of a group that were not suppressed at a time.
+type delivery struct {
+	at, due time.Time
+	alerts  []sentAlert
 }
 
 type notification struct {
@@ -109,9 +119,20 @@ type notification struct {
 	firing, resolved []string
 }
 
-func newAlertmanager(r routing, post func(string, pager.Message) error) *alertmanager {
+const (
+	// peerDropped is the time after which a silent peer no longer counts. Real ones took 19 to 25 s.
+	peerDropped    = 25 * time.Second
+	reconnectEvery = 10 * time.Second
+	settleLasts    = 10 * time.Second
+	cleanupEvery   = 30 * time.Second // of empty groups
+)
+
+func newAlertmanager(config *settings, name string, post func(string, delivery) error) *alertmanager {
 	return &alertmanager{
-		routing:        r,
+		settings:       config,
+		name:           name,
+		settledAt:      time.Now().Add(settleLasts),
+		peers:          map[*alertmanager]time.Time{},
 		alerts:         map[string]sentAlert{},
 		groups:         map[string]*alertGroup{},
 		log:            map[string]notification{},
@@ -121,13 +142,29 @@ func newAlertmanager(r routing, post func(string, pager.Message) error) *alertma
 	}
 }
 
-// stop drops all that Alertmanager has only in memory.
-func (m *alertmanager) stop(keepsLog bool) {
-	if !keepsLog {
-		clear(m.log)
+// hear takes the log of a peer that it can reach. It looks for one that it has dropped only now and then.
+func (m *alertmanager) hear(peer *alertmanager, now time.Time) {
+	if heard, met := m.peers[peer]; met && now.Sub(heard) >= peerDropped && now.Sub(epoch())%reconnectEvery >= tick {
+		return
 	}
-	clear(m.alerts)
-	clear(m.groups)
+	m.peers[peer] = now
+	for key, n := range peer.log {
+		if n.at.After(m.log[key].at) {
+			m.log[key] = n
+		}
+	}
+}
+
+// members returns the names of this Alertmanager and of the peers that it takes for alive, sorted.
+func (m *alertmanager) members(now time.Time) []string {
+	names := []string{m.name}
+	for peer, heard := range m.peers {
+		if now.Sub(heard) < peerDropped {
+			names = append(names, peer.name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 func (m *alertmanager) receive(a sentAlert, now time.Time) {
@@ -167,64 +204,85 @@ func (m *alertmanager) inhibitors(target labels.Labels, now time.Time) (ids []st
 	return ids
 }
 
-// errTryAgain is an answer of the relay after which Alertmanager keeps a group as it is.
-var errTryAgain = errors.New("the relay asks for another attempt")
+var (
+	// errTryAgain is an answer of the relay after which Alertmanager keeps a group as it is until its next interval.
+	errTryAgain = errors.New("the relay asks for another attempt")
+	// errUnreachable is a failure after which it tries again at once.
+	errUnreachable = errors.New("the receiver cannot be reached")
+)
 
-// flush sends the groups that are due.
+// flush sends the groups that are due, and have waited for the peers.
 func (m *alertmanager) flush(now time.Time) error {
 	for _, key := range slices.Sorted(maps.Keys(m.groups)) {
 		g := m.groups[key]
-		if g.due.After(now) {
+		if g.waiting == nil && !g.due.After(now) {
+			g.due = g.due.Add(time.Duration(*g.route.Interval))
+			g.flushed = true
+			g.waiting = m.newDelivery(g, now)
+		}
+		d := g.waiting
+		if d == nil || d.due.After(now) || m.settledAt.After(now) {
 			continue
 		}
-		g.due = g.due.Add(time.Duration(*g.route.Interval))
-		g.flushed = true
-		switch err := m.notify(key, g, now); {
-		case errors.Is(err, errTryAgain):
+		switch err := m.notify(key, g.route, *d, now); {
+		case errors.Is(err, errUnreachable) && now.Before(g.due):
 			continue
+		case errors.Is(err, errTryAgain), errors.Is(err, errUnreachable):
 		case err != nil:
 			return err
+		default: // Prometheus repeats an end, and such an alert stays
+			maps.DeleteFunc(g.alerts, func(_ string, a sentAlert) bool { return !a.endsAt.After(d.at) && !a.sentAt.After(d.at) })
 		}
-		maps.DeleteFunc(g.alerts, func(_ string, a sentAlert) bool { return !a.endsAt.After(now) })
-		if len(g.alerts) == 0 {
-			delete(m.groups, key)
-		}
+		g.waiting = nil
+	}
+	if now.Sub(epoch())%cleanupEvery < tick {
+		maps.DeleteFunc(m.groups, func(_ string, g *alertGroup) bool { return len(g.alerts) == 0 })
 	}
 	return nil
 }
 
-func (m *alertmanager) notify(key string, g *alertGroup, now time.Time) error {
-	next := notification{at: now}
-	var listed []sentAlert
+func (m *alertmanager) newDelivery(g *alertGroup, now time.Time) *delivery {
+	place := slices.Index(m.members(now), m.name)
+	d := &delivery{at: now, due: now.Add(time.Duration(place) * m.peerTimeout)}
 	for id, a := range g.alerts {
+		fires := a.endsAt.After(now)
 		if m.inhibitors(a.labels, now) != nil {
 			m.suppressedEnds[id] = true
 			m.suppressedAt[id] = now
 			continue
 		}
-		if a.endsAt.After(now) {
+		if fires {
 			delete(m.suppressedEnds, id)
 		}
-		listed = append(listed, a)
-		if a.endsAt.After(now) {
-			next.firing = append(next.firing, id)
+		d.alerts = append(d.alerts, a)
+	}
+	if d.alerts == nil {
+		d.due = now
+	}
+	slices.SortFunc(d.alerts, func(a, b sentAlert) int {
+		return cmp.Or(a.labels.Len()-b.labels.Len(), strings.Compare(a.labels.String(), b.labels.String()))
+	})
+	return d
+}
+
+func (m *alertmanager) notify(key string, r route, d delivery, now time.Time) error {
+	next := notification{at: now}
+	for _, a := range d.alerts {
+		if a.endsAt.After(d.at) {
+			next.firing = append(next.firing, a.labels.String())
 		} else {
-			next.resolved = append(next.resolved, id)
+			next.resolved = append(next.resolved, a.labels.String())
 		}
 	}
-	if len(listed) == 0 || !next.isNews(m.log[key], time.Duration(*g.route.Repeat)) {
+	if len(d.alerts) == 0 || !next.isNews(m.log[key], time.Duration(*r.Repeat)) {
 		return nil
 	}
-	for _, r := range m.routing.Receivers {
-		for _, hook := range r.Webhooks {
-			if r.Name != g.route.Receiver {
+	for _, receiver := range m.routing.Receivers {
+		for _, hook := range receiver.Webhooks {
+			if receiver.Name != r.Receiver {
 				continue
 			}
-			message, err := webhook(listed, now)
-			if err != nil {
-				return err
-			}
-			if err := m.post(hook.URL, message); err != nil {
+			if err := m.post(hook.URL, d); err != nil {
 				return err
 			}
 		}
@@ -246,18 +304,15 @@ func (n notification) isNews(last notification, repeat time.Duration) bool {
 	return hasNew(n.resolved, last.resolved) || n.at.Sub(last.at) > repeat
 }
 
-func webhook(listed []sentAlert, now time.Time) (pager.Message, error) {
-	slices.SortFunc(listed, func(a, b sentAlert) int {
-		return cmp.Or(a.labels.Len()-b.labels.Len(), strings.Compare(a.labels.String(), b.labels.String()))
-	})
-	m := pager.Message{Status: "resolved"}
-	for _, a := range listed {
+func (d delivery) webhook() (relay.Message, error) {
+	m := relay.Message{Status: "resolved"}
+	for _, a := range d.alerts {
 		annotations, err := a.annotations()
 		if err != nil {
 			return m, err
 		}
-		one := pager.Alert{Status: "resolved", Labels: a.labels.Map(), Annotations: annotations, StartsAt: a.startsAt, EndsAt: a.endsAt}
-		if a.endsAt.After(now) {
+		one := relay.Alert{Status: "resolved", Labels: a.labels.Map(), Annotations: annotations, StartsAt: a.startsAt, EndsAt: a.endsAt}
+		if a.endsAt.After(d.at) {
 			m.Status = "firing"
 			one.Status = "firing"
 			one.EndsAt = time.Time{}

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/netip"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 	"testing/fstest"
 	"time"
@@ -18,27 +18,41 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/packaging"
 )
 
 const clusterName = "lab"
 
-// A bundle is what `quorate pager install` writes to a node: rules, routes, inhibition rules and the options of Prometheus.
+// firstPager is the node for which the files of the pager are made. Those of other nodes differ only in the name.
+const firstPager = "pve1"
+
+// A bundle has the files of the product that configure other programs. It is not safe for concurrent use.
 type bundle struct {
-	groups      []shippedGroup
-	routing     routing
+	groups []shippedGroup
+	panels []panel // of the dashboard Cluster
+	notify []relay.Address
+	// The sentences of messages and views, and those of the history.
+	present, past *grammar
+	// The settings that `quorate pager install` writes for a small and for a large cluster, and those of the shipped examples.
+	small, large, plain settings
+}
+
+// settings are those of a Prometheus and its Alertmanager.
+type settings struct {
+	jobs        []scrapeJob
 	gracePeriod time.Duration
 	resendDelay time.Duration
-	panels      []panel // of the dashboard Cluster
-	keepsLog    bool    // Alertmanager, when it restarts
-	notify      []pager.Address
-	jobs        [2][]scrapeJob // of a small and of a large cluster
+	routing     routing
+	peerTimeout time.Duration
+	keepsLog    bool // Alertmanager, when it restarts
 }
 
 type shippedGroup struct {
+	file     string
 	interval time.Duration
 	rules    []*shippedRule
-	// later is true for a group that is newer than the seeds of the sample. It must not change the phases of the others.
-	later bool
 }
 
 type shippedRule struct {
@@ -47,57 +61,68 @@ type shippedRule struct {
 	hold time.Duration
 }
 
-func loadBundle() (*bundle, error) {
-	b := &bundle{notify: []pager.Address{{URL: "generic://" + phoneHost + "/?template=json"}}}
-	self := pager.Node{Name: "pve1", Addr: netip.MustParseAddr("127.0.0.1")}
-	config := pager.Config{Cluster: clusterName, Nodes: []pager.Node{self}, Pagers: []pager.Node{self}, Exporter: 9921, Notify: b.notify}
-	files, err := config.Files(self)
+func loadBundle() (b *bundle, err error) {
+	b = &bundle{notify: []relay.Address{{URL: "generic://" + phoneHost + "/?template=json"}}}
+	b.present = newGrammar(nodeForms(), guestForms(), cephForms(), otherForms(), meanings())
+	b.past = newGrammar(historyForms())
+	small, err := b.pagerFiles(0)
 	if err != nil {
 		return nil, err
 	}
-	rules := fstest.MapFS{}
-	for _, f := range files {
-		switch {
-		case strings.HasPrefix(f.Path, pager.Dir+"/rules/"):
-			rules[path.Base(f.Path)] = &fstest.MapFile{Data: f.Data}
-		case path.Base(f.Path) == "alertmanager.yml":
-			err = yaml.Unmarshal(f.Data, &b.routing)
-		case path.Base(f.Path) == "quorate-prometheus.service":
-			err = b.readOptions(string(f.Data))
-		case path.Base(f.Path) == "quorate-alertmanager.service":
-			b.keepsLog = !regexp.MustCompile(`ExecStartPre=/bin/rm .*/nflog`).Match(f.Data)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", f.Path, err)
-		}
+	large, err := b.pagerFiles(5000)
+	if err != nil {
+		return nil, err
 	}
-	if len(rules) == 0 || len(b.routing.Inhibitions) == 0 || b.resendDelay == 0 {
-		return nil, errors.New("the files of the pager lack the rules, alertmanager.yml or the unit of Prometheus")
-	}
-	for i, guests := range []int{0, 5000} {
-		config.Guests = guests
-		if b.jobs[i], err = loadJobs(config, self); err != nil {
+	examples := map[string][]byte{}
+	for _, name := range []string{packaging.Prometheus, packaging.Alertmanager} {
+		if examples[path.Base(name)], err = fs.ReadFile(packaging.Examples(), name); err != nil {
 			return nil, err
 		}
 	}
 	if b.panels, err = loadPanels(); err != nil {
 		return nil, err
 	}
-	return b, b.readRules(rules)
+	return b, errors.Join(b.small.read(small), b.large.read(large), b.plain.read(examples), b.readRules(small))
 }
 
-func (b *bundle) readOptions(unit string) (err error) {
-	option := func(name, otherwise string) (time.Duration, error) {
-		if found := regexp.MustCompile("--" + name + `=(\w+)`).FindStringSubmatch(unit); found != nil {
-			return parseDuration(found[1])
+// pagerFiles returns the files of a pager by their base names. Those of rules begin with "rules/".
+func (b *bundle) pagerFiles(guests int) (map[string][]byte, error) {
+	self := install.Node{Name: firstPager, Addr: netip.MustParseAddr("127.0.0.1")}
+	nodes := []install.Node{self}
+	files, err := install.Config{Cluster: clusterName, Nodes: nodes, Pagers: nodes, Exporter: 9921, Notify: b.notify, Guests: guests}.Files(self)
+	all := map[string][]byte{}
+	for _, f := range files {
+		if name, isRule := strings.CutPrefix(f.Path, pager.Dir+"/rules/"); isRule {
+			all["rules/"+name] = f.Data
+		} else {
+			all[path.Base(f.Path)] = f.Data
 		}
-		return parseDuration(otherwise)
 	}
-	if b.gracePeriod, err = option("rules.alert.for-grace-period", "10m"); err != nil {
+	return all, err
+}
+
+// read takes the defaults of the programs for units that are missing.
+func (s *settings) read(files map[string][]byte) (err error) {
+	if s.jobs, err = readJobs(files["prometheus.yml"]); err != nil {
 		return err
 	}
-	b.resendDelay, err = option("rules.alert.resend-delay", "1m")
-	return err
+	if err := yaml.Unmarshal(files["alertmanager.yml"], &s.routing); err != nil {
+		return fmt.Errorf("alertmanager.yml: %w", err)
+	}
+	units := string(files[pager.PrometheusUnit]) + string(files[pager.AlertmanagerUnit])
+	option := func(to *time.Duration, name, text string) (err error) {
+		if found := regexp.MustCompile("--" + name + `=(\w+)`).FindStringSubmatch(units); found != nil {
+			text = found[1]
+		}
+		*to, err = parseDuration(text)
+		return err
+	}
+	s.keepsLog = !regexp.MustCompile(`ExecStartPre=/bin/rm .*/nflog`).MatchString(units)
+	return errors.Join(
+		option(&s.gracePeriod, "rules.alert.for-grace-period", "10m"),
+		option(&s.resendDelay, "rules.alert.resend-delay", "1m"),
+		option(&s.peerTimeout, "cluster.peer-timeout", "15s"),
+	)
 }
 
 func parseDuration(text string) (time.Duration, error) {
@@ -105,14 +130,20 @@ func parseDuration(text string) (time.Duration, error) {
 	return time.Duration(d), err
 }
 
-func (b *bundle) readRules(files fstest.MapFS) error {
-	groups, err := alerts.Load(files)
+func (b *bundle) readRules(files map[string][]byte) error {
+	rules := fstest.MapFS{}
+	for name, data := range files {
+		if name, isRule := strings.CutPrefix(name, "rules/"); isRule {
+			rules[name] = &fstest.MapFile{Data: data}
+		}
+	}
+	groups, err := alerts.Load(rules)
 	if err != nil {
 		return err
 	}
 	for _, g := range groups {
-		group := shippedGroup{later: slices.Contains([]string{"boot.yaml", "network.yaml"}, path.Base(g.File))}
-		if group.interval, err = parseDuration(cmp.Or(g.Interval, scrapeInterval.String())); err != nil {
+		group := shippedGroup{file: path.Base(g.File)}
+		if group.interval, err = parseDuration(cmp.Or(g.Interval, usualInterval.String())); err != nil {
 			return err
 		}
 		for _, r := range g.Rules {

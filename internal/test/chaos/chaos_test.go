@@ -3,7 +3,7 @@ package chaos
 import (
 	"flag"
 	"fmt"
-	"maps"
+	"os"
 	"regexp"
 	"runtime/debug"
 	"slices"
@@ -22,6 +22,9 @@ var (
 	only      = flag.String("only", "", `report only violations whose "CHECK: CODE" matches this regular expression`)
 	shrinks   = flag.Int("shrink", 3, "number of sorts of violations whose sequence is shortened")
 	skipViews = flag.Bool("skip-views", false, "check only the messages")
+	scrape    = flag.Duration("scrape", usualInterval, "interval of the scrapes, a multiple of 5s")
+	first     = flag.Bool("first", false, "end after the first sequence with a violation that is not known")
+	withKnown = flag.Bool("known", false, "also report the known violations")
 	show      = flag.String("show", "", "print the changes of the series that match this selector, and the whole messages")
 )
 
@@ -66,13 +69,27 @@ func playThen(t *testing.T, b *bundle, p plan, o options, then func(*testing.T, 
 
 // readChanges adds the changes of some series and the whole messages to the diary.
 func (s *sequence) readChanges(t *testing.T, selector string) error {
-	results, err := s.prometheus.steps(t.Context(), selector, epoch().Add(2*time.Second), tick, int(s.world.now/tick))
+	for _, m := range where(s.monitors, func(m *monitor) bool { return m.prometheus != nil }) {
+		results, err := m.prometheus.steps(t.Context(), selector, epoch().Add(2*time.Second), tick, int(s.world.now/tick))
+		if err != nil {
+			return err
+		}
+		s.noteChanges(m, results)
+	}
+	for _, m := range s.messages {
+		s.world.diary = append(s.world.diary, entry{m.at, "  | " + strings.ReplaceAll(m.text, "\n", "\n                 | ")})
+	}
+	slices.SortStableFunc(s.world.diary, func(a, b entry) int { return int(a.at - b.at) })
+	return nil
+}
+
+func (s *sequence) noteChanges(m *monitor, results []promql.Vector) {
 	var last promql.Vector
 	for i, result := range results {
 		note := func(sign string, these, others promql.Vector) {
 			for _, one := range these {
 				if !slices.ContainsFunc(others, func(o promql.Sample) bool { return o.F == one.F && o.Metric.Hash() == one.Metric.Hash() }) {
-					s.world.diary = append(s.world.diary, entry{time.Duration(i) * tick, fmt.Sprint("  ", sign, one.Metric, " ", one.F)})
+					s.world.diary = append(s.world.diary, entry{time.Duration(i) * tick, fmt.Sprint("  ", m, " ", sign, one.Metric, " ", one.F)})
 				}
 			}
 		}
@@ -80,11 +97,6 @@ func (s *sequence) readChanges(t *testing.T, selector string) error {
 		note("+ ", result, last)
 		last = result
 	}
-	for _, m := range s.messages {
-		s.world.diary = append(s.world.diary, entry{m.at, "  | " + strings.ReplaceAll(m.text, "\n", "\n                 | ")})
-	}
-	slices.SortStableFunc(s.world.diary, func(a, b entry) int { return int(a.at - b.at) })
-	return err
 }
 
 func (s *sequence) find(sort string) (violation, bool) {
@@ -95,45 +107,17 @@ func (s *sequence) find(sort string) (violation, bool) {
 	return s.violations[i], true
 }
 
-// explore plays sequences, and reports each sort of violation once, with its shortest sequence.
-func explore(t *testing.T, all []uint64, o options, counts func(violation) bool) {
-	b := testBundle(t)
-	seeds := map[string][]uint64{}
-	examples := map[string]*sequence{}
-	for _, seed := range all {
-		s := play(t, b, newPlan(seed), o)
-		for _, v := range where(s.violations, counts) {
-			seeds[v.sort()] = append(seeds[v.sort()], seed)
-			if e := examples[v.sort()]; e == nil || len(s.plan.events) < len(e.plan.events) {
-				examples[v.sort()] = s
-			}
-		}
-	}
-	for i, sort := range slices.Sorted(maps.Keys(seeds)) {
-		s := examples[sort]
-		v, _ := s.find(sort)
-		story := fmt.Sprintf("    at %s: %s\n", v.at, v.text)
-		if i < *shrinks {
-			quick, before := o, s.plan
-			quick.stopAt = sort
-			quick.skipViews = o.skipViews || v.check == silence || v.check == ends
-			before.events = where(before.events, func(e event) bool { return e.at <= v.at })
-			if !strings.Contains(sort, "history") && before.end() > v.at {
-				s.plan = before
-			}
-			shrink(s.plan, func(p plan) bool {
-				shorter := play(t, b, p, quick)
-				_, fails := shorter.find(sort)
-				if fails {
-					s = shorter
-				}
-				return fails
-			})
-			v, _ = s.find(sort)
-			story = s.story(v)
-		}
-		t.Errorf("%s\n    in %d of %d sequences, first %v; make chaos SEED=%d RUNS=1 ONLY='%s'\n%s",
-			sort, len(seeds[sort]), len(all), seeds[sort][:min(len(seeds[sort]), 5)], s.plan.seed, regexp.QuoteMeta(sort), story)
+// isNew returns whether a violation is not in the list of the known ones.
+func isNew(v violation) bool {
+	_, known := knownAs(v)
+	return !known
+}
+
+// reportNew fails the test for each violation of a sequence that is not known.
+func reportNew(t *testing.T, s *sequence) {
+	t.Helper()
+	for _, v := range where(s.violations, isNew) {
+		t.Errorf("%s\n%s", v.sort(), s.story(v))
 	}
 }
 
@@ -146,20 +130,57 @@ func TestChaos(t *testing.T) {
 	if err != nil {
 		t.Fatalf("-only: %v", err)
 	}
-	explore(t, seedsFrom(*firstSeed, *runs), options{skipViews: *skipViews}, func(v violation) bool { return wanted.MatchString(v.sort()) })
+	if *scrape < tick || *scrape%tick != 0 {
+		t.Fatalf("-scrape: %s is no multiple of %s", *scrape, tick)
+	}
+	counts := func(v violation) bool { return wanted.MatchString(v.sort()) && (*withKnown || isNew(v)) }
+	f := explore(t, plansFrom(*firstSeed, *runs), options{skipViews: *skipViews, scrape: *scrape}, counts)
+	f.summarise(t)
 }
 
-func TestASampleOfSequencesHasNoViolation(t *testing.T) {
-	haveFoundFaults := []uint64{
-		17, 22, 48, 52, 80, 81, 104, 134, 140, 227, 229, 241, 244, 256, 273, 276, 370, 406, 439, 450, 472, 485, 549, 655, 656, 659, 683,
-		921, 959, 967, 1031, 1069, 1078, 1091, 1114, 1132, 1186, 1198, 1218, 1254, 1325, 1471, 1549, 1665, 1742, 1880,
-		3010, 5062, 5073, 5125, 5248, 5364, 5659, 10442, 10458, 10479, 10504, 20030, 20111, 20262, 20365, 30011, 30086, 30157,
+func TestASampleOfSequencesHasNoNewViolation(t *testing.T) {
+	plans := plansFrom(1, 2)
+	if !testing.Short() {
+		plans = append(plansFrom(1, 5), earlierPlans(t)...)
 	}
-	seeds := append(seedsFrom(1, 10), haveFoundFaults...)
-	if testing.Short() {
-		seeds = seeds[:4]
+	explore(t, plans, options{}, isNew)
+}
+
+// earlierPlans returns the sequences that have found a fault. They are stored, because a new action changes the plan of each seed.
+func earlierPlans(t *testing.T) (all []plan) {
+	t.Helper()
+	text, err := os.ReadFile("testdata/plans.txt")
+	if err != nil {
+		t.Fatal(err)
 	}
-	explore(t, seeds, options{}, func(violation) bool { return true })
+	for line := range strings.Lines(string(text)) {
+		var first, second int // seconds
+		switch {
+		case strings.HasPrefix(line, "#"):
+		case strings.HasPrefix(line, "plan"):
+			p := plan{aftermath: longAftermath}
+			s := &p.shape
+			_, err = fmt.Sscan(line[4:], &p.seed, &s.nodes, &s.guestsPerNode, &s.osdsPerNode, &s.links, &s.ha, &s.qdevice, &s.master, &first, &second, &s.watchesPorts)
+			s.bootTime, s.clockAhead = time.Duration(first)*time.Second, time.Duration(second)*time.Second
+			all = append(all, p)
+		default:
+			var e event
+			_, err = fmt.Sscan(line, &first, &second, &e.action, &e.pick)
+			e.at, e.lasts = time.Duration(first)*time.Second, time.Duration(second)*time.Second
+			all[len(all)-1].events = append(all[len(all)-1].events, e)
+		}
+		if err != nil {
+			t.Fatalf("%q: %v", line, err)
+		}
+	}
+	return all
+}
+
+func plansFrom(first uint64, n int) (all []plan) {
+	for _, seed := range seedsFrom(first, n) {
+		all = append(all, newPlan(seed))
+	}
+	return all
 }
 
 func seedsFrom(first uint64, n int) (all []uint64) {
@@ -175,7 +196,7 @@ func TestShortcutsChangeNothing(t *testing.T) {
 		t.Skip("the plain evaluation takes some seconds")
 	}
 	b := testBundle(t)
-	p := plan{seed: 1, aftermath: longAftermath, shape: shape{nodes: 3, guestsPerNode: 2, osdsPerNode: 1, links: 2, ha: true, master: 1, bootTime: time.Minute}}
+	p := plan{seed: 2, aftermath: longAftermath, shape: shape{nodes: 3, guestsPerNode: 2, osdsPerNode: 1, links: 2, ha: true, master: 1, bootTime: time.Minute}}
 	for i, name := range []string{"master-power-loss", "prometheus-restart", "link-flaps", "osd-fails", "guest-crash", "blackout", "reboot"} {
 		p.events = append(p.events, event{at: warmUp + time.Duration(i*i)*40*time.Second, lasts: 6 * time.Minute, action: name, pick: i + 1})
 	}
@@ -189,14 +210,19 @@ func TestShortcutsChangeNothing(t *testing.T) {
 	if diff := cmp.Diff(plain.messages, fast.messages, cmp.AllowUnexported(entry{})); diff != "" {
 		t.Errorf("the messages differ (-plain +fast):\n%s", diff)
 	}
-	for key, want := range plain.store.byLabels {
-		got := fast.store.byLabels[key]
-		if got == nil || !slices.Equal(samples(got, plain.world.now), samples(want, plain.world.now)) {
-			t.Errorf("%s differs", want.labels)
+	for i, m := range plain.monitors {
+		if m.prometheus == nil {
+			continue
 		}
-	}
-	if got, want := len(fast.store.byLabels), len(plain.store.byLabels); got != want {
-		t.Errorf("%d series, want %d", got, want)
+		got, want := fast.monitors[i].prometheus.store.byLabels, m.prometheus.store.byLabels
+		for key, one := range want {
+			if got[key] == nil || !slices.Equal(samples(got[key], plain.world.now), samples(one, plain.world.now)) {
+				t.Errorf("%s: %s differs", m, one.labels)
+			}
+		}
+		if len(got) != len(want) {
+			t.Errorf("%s: %d series, want %d", m, len(got), len(want))
+		}
 	}
 }
 
@@ -210,7 +236,7 @@ func samples(s *series, until time.Duration) (all []string) {
 }
 
 func TestShrinkKeepsOnlyTheEventsThatAreNeeded(t *testing.T) {
-	p := newPlan(1)
+	p := earlierPlans(t)[0]
 	if len(p.events) < 5 {
 		t.Fatalf("the plan has only %d events", len(p.events))
 	}

@@ -13,14 +13,19 @@ type exemption struct {
 	hides func(*sequence, *trouble) bool
 	check check
 	code  string // a regular expression for the whole code of a violation
+	by    string // the circumstance that it needs; "" for any
 }
 
 // exemptions returns all exemptions.
 func exemptions() []exemption {
+	return slices.Concat(clusterExemptions(), networkExemptions(), conditionExemptions())
+}
+
+func clusterExemptions() []exemption {
 	return []exemption{
 		{
-			reason: "Prometheus does not run. It needs a scrape and three evaluations before its rules see their own alerts again.",
-			hides:  func(s *sequence, _ *trouble) bool { return s.restarts() },
+			reason: "No pager runs that has a way out. Prometheus needs a minute after its start.",
+			hides:  func(s *sequence, _ *trouble) bool { return s.unwatched() },
 		},
 		{
 			reason: "Without quorum, nodes report old values of each other. Further messages are only about a halted VM and what failsLater has.",
@@ -84,15 +89,15 @@ func exemptions() []exemption {
 			},
 		},
 		{
-			reason: "A node that fails before it was seen for a minute with a stopped corosync looks shut down. NodeNotBack reports it.",
-			hides: func(_ *sequence, t *trouble) bool {
+			reason: "A node that fails in the minute after its corosync was stopped looks shut down, for 15 minutes.",
+			hides: func(s *sequence, t *trouble) bool {
 				n := t.home()
-				return t.kind.in(nodeLost, guestLost, guestOff) && n.failedAfterStopAt > n.inRingAt
+				return t.kind.in(nodeLost, guestLost, guestOff) && n.failedAfterStopAt > n.inRingAt && s.world.now-n.failedAfterStopAt < 15*time.Minute
 			},
 		},
 		{
 			reason: "As above.",
-			check:  views,
+			check:  truthful,
 			code:   "history: a lost node was off on purpose, after its corosync was stopped",
 		},
 		{
@@ -108,7 +113,7 @@ func exemptions() []exemption {
 		{
 			reason: "A failover that was late or has failed gets a warning afterwards, also if a message has said that it is slow.",
 			check:  noise,
-			code:   "HAFailoverFailed after (NodeDown|HAFailoverSlow|ClusterQuorumLost)(, after a restart of Prometheus)?",
+			code:   "HAFailoverFailed after (NodeDown|HAFailoverSlow|ClusterQuorumLost)",
 		},
 		{
 			reason: "An OSD that came back again and again, and now stays down, is news.",
@@ -116,9 +121,9 @@ func exemptions() []exemption {
 			code:   "CephOSD(Host)?Down after CephOSDFlapping",
 		},
 		{
-			reason: "The state error needs another action than a guest that HA still tries to start.",
+			reason: "Slow operations that last for 10 minutes become critical. Migrations that fail again and again are another fault than one.",
 			check:  noise,
-			code:   "HAServiceError after GuestDown",
+			code:   "CephClientsBlocked after CephSlowOps|MigrationFailing after HAMigrationFailed",
 		},
 		{
 			reason: "After an outage of the whole cluster, the monitors get 2 minutes to start.",
@@ -148,8 +153,10 @@ func exemptions() []exemption {
 			},
 		},
 		{
-			reason: "A guest without HA that does not start at boot may be shut down from inside. That looks the same as a crash.",
-			hides:  func(_ *sequence, t *trouble) bool { return t.kind == guestOff && t.how == "was started by hand" },
+			reason: "A guest without HA that does not start at boot may be shut down from inside. Only a kill in the journal shows a crash.",
+			hides: func(_ *sequence, t *trouble) bool {
+				return t.how == "was started by hand" && t.guest.killedAt < t.since-tick
+			},
 		},
 		{
 			reason: "A guest that has run for less than 30 s was not yet seen running. The message about its node comes after 2 minutes.",
@@ -172,7 +179,7 @@ func exemptions() []exemption {
 		{
 			reason: "If at most one node in the cluster has a good link, all nodes report each other, and nothing shows which end is broken.",
 			check:  noise,
-			code:   "CorosyncLink(Down|Flapping) with fewer than two good links",
+			code:   "CorosyncLink\\w+ with fewer than two good links",
 		},
 		{
 			reason: "An alert about a link stays while one of its ends is outside of the cluster. After an outage it is sent late.",
@@ -180,34 +187,14 @@ func exemptions() []exemption {
 			code:   "CorosyncLinkDown without its fault, from before an outage",
 		},
 		{
-			reason: "After a restart of the whole pager, alerts that still fire are sent once more, and ends from the time before are lost.",
-			check:  noise,
-			code:   ".* is repeated, after a restart of the pager",
-		},
-		{
-			reason: "As above. A relay that has restarted also sends an end if it cannot know whether the start was sent.",
-			check:  ends,
-			code:   ".* (never ends|ends without a start), after a restart of the pager",
-		},
-		{
 			reason: "The record of a message about a boot outlives the relay only if Prometheus has scraped it.",
 			check:  noise,
 			code:   "NodeRebootedUnexpectedly is sent twice, because the pager stopped right after the message",
 		},
 		{
-			reason: "An alert that ends while Prometheus restarts stays in Alertmanager for 4 more minutes.",
-			check:  noise,
-			code:   "(page|status): blames a good node, after a restart of Prometheus",
-		},
-		{
 			reason: "If a source fails when Prometheus stops and when it starts, Prometheus counts the time between as well.",
 			check:  noise,
 			code:   "QuorateSourceDown without its fault, at the start of Prometheus",
-		},
-		{
-			reason: "A guest that moves while Prometheus restarts is on both nodes for 5 minutes.",
-			check:  noise,
-			code:   "GuestDown after GuestDown, after a restart of Prometheus",
 		},
 		{
 			reason: "A shutdown shows only in the moment in which the node leaves. If that was not seen, the node counts as failed.",
@@ -216,33 +203,24 @@ func exemptions() []exemption {
 		},
 		{
 			reason: "As above.",
-			check:  views,
-			code:   "history: a node was lost that was not, after a shutdown that was not seen",
+			check:  truthful,
+			code:   "(history: a node was lost that was not|dashboard: (NodeDown without its fault|Nodes down is too high)), after a shutdown that was not seen",
 		},
 		{
-			reason: "Alertmanager drops the end of an alert that is suppressed at that time, and does not send it later.",
-			check:  ends,
-			code:   ".* never ends, because its end was suppressed",
-		},
-		{
-			reason: "An alert that still fires after a worse problem has suppressed it can be sent once more.",
+			reason: "Each pager sends the message about quorum at once, because its node is about to be reset.",
 			check:  noise,
-			code:   ".* is repeated, after it was suppressed",
+			code:   "ClusterQuorumLost is repeated by another pager",
+		},
+		{
+			reason: "Alertmanager itself lists the end of an alert that was suppressed, that it has listed before, or that is an event.",
+			check:  ends,
+			code:   ".* (ends without a start|ends twice)|an event is solved",
+			by:     byPlain,
 		},
 		{
 			reason: "A fault that takes the last reserve and lasts for 15 minutes gets one more message, which says what the next one does.",
 			check:  noise,
 			code:   "(ClusterQuorumAtRisk|CephMonQuorumAtRisk|CephNextHostLossInactive) after its cause",
-		},
-		{
-			reason: "The rule compares with the last day. A sequence has no such past, so a missing manager soon counts as normal.",
-			check:  ends,
-			code:   "CephMgrStandbyLost ends too early",
-		},
-		{
-			reason: "These faults harm no guest. A view shows them when their alert fires, which takes up to 15 minutes.",
-			check:  allClear,
-			code:   "(page|status): healthy with (exporter down|no exporter answers|API down|manager down)",
 		},
 	}
 }
@@ -256,82 +234,7 @@ func (s *sequence) hidden(t *trouble) bool {
 }
 
 func (s *sequence) exempt(v violation) bool {
-	return slices.ContainsFunc(s.exemptions, func(e exemption) bool { return e.check == v.check && matchesWhole(e.code, v.code) })
-}
-
-// hasWitness returns whether an exporter runs that can see a trouble.
-func (s *sequence) hasWitness(t *trouble) bool {
-	w := s.world
-	return slices.ContainsFunc(w.nodes, func(n *node) bool {
-		switch t.kind {
-		case guestHalted:
-			return n.exporterRuns && n == t.guest.node
-		case apiDown:
-			return n.exporterRuns && n == t.node
-		case guestOff, guestLost:
-			// Only the exporter on its node knows the tasks and the options of a guest.
-			known := t.kind == guestLost || t.guest == nil || t.guest.ha || t.guest.node.exporterRuns
-			return known && n.exporterRuns && w.writes(n) && !n.apiOff
-		case quorumLost:
-			return n.exporterRuns && w.now-n.exporterStartedAt > 90*time.Second
-		}
-		return n.exporterRuns && w.writes(n)
-	})
-}
-
-// blind returns whether the end of an alert cannot be seen now.
-func (s *sequence) blind() bool {
-	w := s.world
-	return !s.hasWitness(&trouble{subject: subject{kind: guestOff}}) || w.ceph != nil && !(w.ceph.answers && w.ceph.mgrRuns) ||
-		slices.ContainsFunc(w.members(), func(n *node) bool { return !n.exporterRuns || !n.reachable() })
-}
-
-// failsLater returns whether a trouble has begun minutes after the loss of quorum, and needs a message of its own even without
-// quorum: guests that are lost with their node, or data that was available.
-func (s *sequence) failsLater(t *trouble) bool {
-	const settled = 4 * time.Minute
-	before := t.since - settled
-	wasQuiet := !slices.ContainsFunc(s.truth.all, func(o *trouble) bool {
-		blinds := o.kind.in(noExporter, allOff) || o.kind.in(exporterDown, apiDown) && o.node == t.node
-		if t.kind != guestLost {
-			blinds = o.kind.in(noExporter, allOff, dataBlocked, monsLost, noManager)
-		}
-		return o != t && blinds && o.until >= before && (o.since < t.since || t.kind != guestLost)
-	})
-	inOutage := slices.ContainsFunc(s.truth.open, func(o *trouble) bool { return o.kind == quorumLost && o.since <= before })
-	wasWatched := s.prometheusOffAt < before && (t.kind != guestLost || t.guest.startedAt < before)
-	hasWitness := slices.ContainsFunc(s.world.nodes, func(n *node) bool { return n.exporterRuns && n.exporterStartedAt < t.since-time.Minute })
-	return t.kind.in(guestLost, dataBlocked, monsLost) && inOutage && wasQuiet && wasWatched && hasWitness
-}
-
-// blindSpot returns a part of the code of a violation if an alert fires because something could not be seen.
-func (s *sequence) blindSpot(labels map[string]string) string {
-	w := s.world
-	isDown := func(n *node) bool {
-		return slices.ContainsFunc(s.truth.all, func(t *trouble) bool {
-			return t.kind == exporterDown && t.node == n && w.now-t.until < time.Minute && t.until-t.since+tick > scrapeInterval
-		})
-	}
-	answers := func(n *node) bool { return n.exporterRuns && w.now-n.bootedAt > time.Minute && !isDown(n) }
-	switch {
-	case labels["quorum"] == "lost" && isDown(w.nodeNamed(labels["node"])):
-		return ", while its exporter is down during a loss of quorum"
-	case labels["alertname"] == "ClusterQuorumLost" && len(w.ring()) > 0 && !slices.ContainsFunc(w.ring(), answers):
-		return ", while no exporter in the cluster answers"
-	case labels["alertname"] == "QuorateSourceDown" && s.prometheusOffAt > 0 && w.now-s.prometheusOffAt < 90*time.Second:
-		return ", at the start of Prometheus"
-	case labels["alertname"] == "CorosyncLinkDown" && len(w.ring()) < len(w.members()) && s.linkFailedBeforeOutage():
-		return ", from before an outage"
-	}
-	return ""
-}
-
-// linkFailedBeforeOutage returns whether a link was down at the start of an outage that has just ended.
-func (s *sequence) linkFailedBeforeOutage() bool {
-	const groupInterval = 5 * time.Minute
-	return slices.ContainsFunc(s.truth.all, func(outage *trouble) bool {
-		return outage.kind == quorumLost && s.world.now-outage.until < groupInterval && slices.ContainsFunc(s.truth.all, func(link *trouble) bool {
-			return link.kind == linkDown && link.since < outage.since && link.until >= outage.since
-		})
+	return slices.ContainsFunc(s.exemptions, func(e exemption) bool {
+		return e.check == v.check && (e.by == "" || e.by == v.by) && matchesWhole(e.code, v.code)
 	})
 }

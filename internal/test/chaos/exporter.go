@@ -2,13 +2,10 @@ package chaos
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"slices"
 	"time"
-
-	dto "github.com/prometheus/client_model/go"
-	prommodel "github.com/prometheus/common/model"
-	"github.com/prometheus/prometheus/model/labels"
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pve"
@@ -25,12 +22,14 @@ type exporter struct {
 	tracker *watch.HATracker
 	tasks   *watch.TaskWatch
 	journal *journalReader
-	raised  map[string]bool // health checks of Ceph since the start
+	raised  map[string]string // health checks of Ceph since the start, with their severity
+	probes  *collector.LinkMeter
 }
 
-func newExporter(v viewpoint) (*exporter, error) {
+// newExporter starts the exporter of a node. sent returns the messages of the relay beside it.
+func newExporter(v viewpoint, sent func(context.Context) ([]collector.PagerMessage, error)) (*exporter, error) {
 	log := slog.New(slog.DiscardHandler)
-	e := &exporter{viewpoint: v, start: v.self.exporterStart, tracker: watch.NewHATracker(), raised: map[string]bool{}}
+	e := &exporter{viewpoint: v, start: v.self.exporterStart, tracker: watch.NewHATracker(), raised: map[string]string{}}
 	now := func() time.Time { return v.clock(v.now) }
 	e.tasks = watch.NewTaskWatch(v.self.name, watch.TaskFiles{Root: v}, now, source.NewStats("tasks", nil), log)
 	e.journal = newJournalReader(v)
@@ -42,12 +41,22 @@ func newExporter(v viewpoint) (*exporter, error) {
 		PVE:      &collector.PVESource{API: exporterAPI{viewpoint: v}},
 		PVENode:  &collector.PVENodeSource{Members: v.membersFile, Guests: v.guestFiles},
 		Tasks:    e.tasks.Tasks,
+		Failover: e.readFailover,
+		Pager:    sent,
 		Migrations: func(context.Context) (collector.Migrations, error) {
 			return collector.Migrations{View: v.qemuView()}, nil
 		},
 	}
 	if v.shape.watchesPorts {
 		sources.Network = v.networkState
+	}
+	if v.shape.probesLinks {
+		e.probes = collector.NewLinkMeter()
+		sources.Links = e.probes
+	}
+	if v.shape.readsHardware {
+		sources.Pools = v.localPools
+		sources.Sensors = v.sensors
 	}
 	var specs []collector.Spec
 	for _, s := range collector.Specs() {
@@ -71,9 +80,9 @@ func (e *exporter) statuses() map[string][]func() source.Status {
 		all[collector] = append(all[collector], func() source.Status { return source.Status{Name: name, Configured: configured, Up: configured && up()} })
 	}
 	add("corosync", "corosync", !e.standalone(), func() bool { return !e.self.corosyncOff })
-	add("pve", "pve", true, func() bool { return !e.self.apiOff })
-	add("ceph", "ceph", e.world.ceph != nil, func() bool { return e.world.ceph.answers && e.onCephNetwork(e.self) })
-	add("ceph", "ceph_mgr", e.world.ceph != nil, func() bool { return e.world.ceph.answers && e.world.ceph.mgrRuns && e.onCephNetwork(e.self) })
+	add("pve", "pve", true, func() bool { return e.self.apiAnswers() })
+	add("ceph", "ceph", e.world.ceph != nil, func() bool { return e.world.ceph.answers && e.reachesCeph(e.self) })
+	add("ceph", "ceph_mgr", e.world.ceph != nil, func() bool { return e.world.ceph.answers && e.world.ceph.mgrRuns && e.reachesCeph(e.self) })
 	return all
 }
 
@@ -81,17 +90,17 @@ func (e *exporter) readCeph(context.Context) (ceph.Snapshot, error) {
 	if e.world.ceph == nil {
 		return ceph.Snapshot{}, ceph.ErrNotConfigured
 	}
-	if !e.onCephNetwork(e.self) {
+	if !e.reachesCeph(e.self) {
 		return ceph.Snapshot{}, &ceph.Error{Kind: ceph.ErrTimeout, Msg: "no monitor answers"}
 	}
 	s, err := e.world.ceph.snapshot()
-	for name := range s.Mon.Status.Health.Checks {
-		e.raised[name] = true
+	for name, check := range s.Mon.Status.Health.Checks {
+		e.raised[name] = check.Severity
 	}
 	s.Mon.Cleared = map[string]string{}
-	for name := range e.raised {
+	for name, severity := range e.raised {
 		if _, is := s.Mon.Status.Health.Checks[name]; !is {
-			s.Mon.Cleared[name] = "HEALTH_WARN"
+			s.Mon.Cleared[name] = severity
 		}
 	}
 	return s, err
@@ -101,6 +110,41 @@ func (e *exporter) readHA(context.Context) (watch.HAView, error) {
 	return watch.HAView{HA: e.haStatus(), Counts: e.tracker.Counts()}, nil
 }
 
+// readFailover returns what the forecast needs. The real exporter reads it from the files of the cluster, and only with quorum.
+func (e *exporter) readFailover(context.Context) (*pve.Failover, error) {
+	if !e.quorate() {
+		return nil, nil
+	}
+	return e.failoverFiles(), nil
+}
+
+func (v viewpoint) failoverFiles() *pve.Failover {
+	name, kind := v.guestStorage()
+	f := &pve.Failover{FailoverConfig: pve.FailoverConfig{
+		Resources: map[string]pve.HAResource{},
+		Storages:  map[string]pve.Storage{name: {ID: name, Type: kind, Content: pve.List{"images", "rootdir"}}},
+		Guests:    map[int]pve.GuestNeeds{},
+		DisksOn:   map[pve.GuestID][]string{},
+		Complete:  true,
+	}}
+	f.Nodes = map[string]pve.NodeOffer{}
+	for _, g := range v.guests {
+		f.DisksOn[pve.GuestID{Kind: g.kind, VMID: g.vmid}] = []string{name}
+		if !g.ha {
+			continue
+		}
+		f.Resources[g.haID] = pve.HAResource{SID: g.haID, State: g.haRequested, MaxRestart: known(1), MaxRelocate: known(1)}
+		disk := pve.Need{Kind: pve.NeedVolume, Key: "scsi0", Name: fmt.Sprintf("%s:vm-%d-disk-0", name, g.vmid)}
+		f.Guests[g.vmid] = pve.GuestNeeds{Node: g.node.name, Needs: []pve.Need{disk}}
+		if v.hasFor(g, pinned) {
+			rule := pve.HARule{Name: "only-here", Type: "node-affinity", Resources: pve.List{g.haID}, Nodes: pve.Weights{g.node.name: 0}}
+			rule.Strict = pve.Bool{V: true, Known: true}
+			f.Rules = append(f.Rules, rule)
+		}
+	}
+	return f
+}
+
 // exporterAPI has the requests of a scrape. The others are for facts that the model does not have.
 type exporterAPI struct {
 	collector.PVEAPI
@@ -108,104 +152,17 @@ type exporterAPI struct {
 }
 
 func (a exporterAPI) ClusterStatus(ctx context.Context) (pve.Members, error) {
-	if a.viewpoint.self.apiOff {
+	if !a.viewpoint.self.apiAnswers() {
 		return pve.Members{}, errNoAnswer
 	}
 	return a.viewpoint.membersFile(ctx)
 }
 
 func (a exporterAPI) Resources(context.Context) ([]pve.Resource, error) {
-	if a.viewpoint.self.apiOff {
+	if !a.viewpoint.self.apiAnswers() {
 		return nil, errNoAnswer
 	}
 	return a.viewpoint.resources(), nil
-}
-
-// A target is a node as Prometheus scrapes it, with the jobs proxmox and ceph.
-type target struct {
-	node     *node
-	jobs     []scrapeJob
-	phase    time.Duration
-	exporter *exporter          // nil while none runs
-	series   map[string]*series // nil for one that Prometheus drops
-	last     []*series
-	version  int  // of the world at the last scrape
-	settled  bool // the last scrape brought only expected samples
-	key      []byte
-}
-
-// scrape writes the metrics of a node. It reads them only if they can be other than expected.
-func (t *target) scrape(ctx context.Context, s *store, at int64, version int) error {
-	if t.settled && t.version == version && !s.plain {
-		return nil
-	}
-	changes := s.changes
-	last := t.last
-	t.last = make([]*series, 0, len(last))
-	// The job ceph is first, because the other one uses its result.
-	for _, job := range slices.Backward(t.jobs) {
-		if err := t.scrapeJob(ctx, s, at, job); err != nil {
-			return err
-		}
-	}
-	for _, one := range last {
-		if one.written != at {
-			s.markStale(one, at)
-		}
-	}
-	t.version = version
-	t.settled = s.changes == changes && (t.exporter == nil || len(t.exporter.tracker.Counts().InProgress) == 0)
-	return nil
-}
-
-func (t *target) scrapeJob(ctx context.Context, s *store, at int64, job scrapeJob) error {
-	if !t.node.member {
-		return nil // the pager was installed again without this node
-	}
-	if t.exporter == nil {
-		t.write(s, at, job, "up", nil, 0)
-		return nil
-	}
-	t.write(s, at, job, "up", nil, 1)
-	filter, reduction, err := job.request(t.node.name + ":9921")
-	if err != nil {
-		return err
-	}
-	families, err := t.exporter.Scrape(ctx, filter).Reduced(ctx, reduction).Gather()
-	for _, f := range families {
-		if f.GetType() == dto.MetricType_HISTOGRAM {
-			continue
-		}
-		for _, m := range f.Metric {
-			t.write(s, at, job, f.GetName(), m.Label, m.GetGauge().GetValue()+m.GetCounter().GetValue()+m.GetUntyped().GetValue())
-		}
-	}
-	return err
-}
-
-func (t *target) write(s *store, at int64, job scrapeJob, name string, pairs []*dto.LabelPair, v float64) {
-	t.key = append(append(t.key[:0], job.Name...), name...)
-	for _, p := range pairs {
-		t.key = append(append(t.key, 0), p.GetValue()...)
-	}
-	one, known := t.series[string(t.key)]
-	if !known {
-		all := []string{prommodel.MetricNameLabel, name, "cluster", clusterName, "instance", t.node.name + ":9921", "job", job.Name}
-		for _, p := range pairs {
-			if p.GetValue() != "" {
-				all = append(all, p.GetName(), p.GetValue())
-			}
-		}
-		if l := labels.FromStrings(all...); name == "up" || job.keeps(l) {
-			one = s.get(l, scrapeInterval.Milliseconds())
-		}
-		t.series[string(t.key)] = one
-	}
-	if one == nil {
-		return
-	}
-	s.write(one, at, v)
-	t.last = append(t.last, one)
 }
 
 // A snapshot has all of a world that its exporters can see, without the times that go with the clock.

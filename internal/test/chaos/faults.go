@@ -38,16 +38,6 @@ func (w *world) blackout(e event) {
 	}
 }
 
-// blackoutWithPager takes the power from all nodes, and from a pager that runs on one of them.
-func (w *world) blackoutWithPager(e event) {
-	for _, n := range where(w.members(), func(n *node) bool { return n.on }) {
-		w.cutPower(n, e.lasts)
-	}
-	e.lasts += w.shape.bootTime + exporterStart
-	w.hold(e, &w.monitor.prometheusOff, "Prometheus is off")
-	w.hold(e, &w.monitor.pagerOff, "Alertmanager and the relay are off")
-}
-
 // removable returns whether a node can leave the cluster without a change of the monitors.
 func (w *world) removable(n *node) bool {
 	return len(w.members()) > 2 && (w.ceph == nil || n.id > len(w.ceph.mons))
@@ -85,6 +75,7 @@ func (w *world) remove(n *node) {
 	w.note("%s is removed from the cluster", n.name)
 	n.member = false
 	w.configVersion++
+	w.after(time.Minute, w.installPagers)
 	if w.ceph == nil {
 		return
 	}
@@ -121,13 +112,7 @@ func (w *world) lossInMaintenance(e event) {
 	w.after(e.lasts+10*time.Minute, func() { n.maintenance = false })
 }
 
-func (w *world) cutOffNode(e event) {
-	if n := w.pickNode(e, (*node).reachable); n != nil {
-		w.hold(e, &n.cutOff, n.name+" is cut off from the corosync network")
-	}
-}
-
-// corosyncCrash ends corosync. In one of four cases it leaves in good order, as in a restart that fails.
+// corosyncCrash ends corosync. In one of four cases it leaves in good order, as in a restart that fails. Some of these nodes die right after.
 func (w *world) corosyncCrash(e event) {
 	n := w.pickNode(e, (*node).reachable)
 	switch {
@@ -137,32 +122,43 @@ func (w *world) corosyncCrash(e event) {
 		n.corosyncStoppedAt = w.now
 		w.afterOn(n, 2*tick, func() { n.leaving = false })
 		w.hold(e, &n.corosyncOff, "corosync has stopped on "+n.name)
+		if e.pick%8 == 7 && w.shape.setup == onNodes {
+			w.afterOn(n, 3*tick, func() { w.cutPower(n, e.lasts+10*time.Minute) })
+		}
 	default:
 		w.hold(e, &n.corosyncOff, "corosync has crashed on "+n.name)
 	}
 }
 
-func hasGoodLinks(n *node) bool { return !n.linkOff && !n.flapping }
+func hasGoodLinks(n *node) bool { return !n.linkOff && !n.flapping && !n.unplugged }
 
-// countLinkDown counts that the last link of a node goes down, on both ends.
-func (w *world) countLinkDown(n *node) {
+// countLinkDown counts that a link of a node goes down, on both ends.
+func (w *world) countLinkDown(n *node, link int) {
 	for _, peer := range w.nodes {
-		if peer != n && peer.reachable() && n.reachable() && !peer.linkOff {
-			peer.linkDowns[n.id-1]++
-			n.linkDowns[peer.id-1]++
+		if peer != n && talks(n, peer) && !peer.linkOff {
+			peer.linkDowns[link][n.id-1]++
+			n.linkDowns[link][peer.id-1]++
 		}
 	}
 }
 
+// pickForLinkFault returns no node while a management cable is pulled: two nodes would have no link, and reach the same others.
+func (w *world) pickForLinkFault(e event) *node {
+	if slices.ContainsFunc(w.nodes, func(n *node) bool { return n.unplugged }) {
+		return nil
+	}
+	return w.pickNode(e, hasGoodLinks)
+}
+
 func (w *world) linkDown(e event) {
-	if n := w.pickNode(e, hasGoodLinks); n != nil {
-		w.countLinkDown(n)
+	if n := w.pickForLinkFault(e); n != nil {
+		w.countLinkDown(n, 1)
 		w.hold(e, &n.linkOff, "link 1 of "+n.name+" is down")
 	}
 }
 
 func (w *world) linkFlaps(e event) {
-	n := w.pickNode(e, hasGoodLinks)
+	n := w.pickForLinkFault(e)
 	if n == nil {
 		return
 	}
@@ -171,7 +167,7 @@ func (w *world) linkFlaps(e event) {
 	w.hold(e, &n.flapping, "link 1 of "+n.name+" flaps")
 	for d := time.Duration(0); d < e.lasts; d += period {
 		w.after(d, func() {
-			w.countLinkDown(n)
+			w.countLinkDown(n, 1)
 			n.linkOff = true
 		})
 		w.after(d+2*tick, func() { n.linkOff = false })
@@ -221,7 +217,7 @@ func (w *world) startByHand(g *guest) {
 			w.note("%s is started by hand", g.id())
 			g.startsByHand++
 			w.start(g)
-		case g.haState == "error":
+		case g.haState == "error" && g.haRequested != "disabled":
 			w.note("%s is disabled and started again", g.id())
 			g.haRequested = "disabled"
 			w.when(func() bool { return g.haState != "error" }, func() {
@@ -256,6 +252,9 @@ func (w *world) halt(e event, g *guest, status string) {
 	g.haltedAt = w.now
 	w.afterOn(g.node, e.lasts, func() {
 		w.note("%s is resumed", g.id())
+		if g.halted == pausedByMigration {
+			w.stamp(g.node, stamp{guest: g, arrived: true, at: w.now})
+		}
 		g.halted = ""
 	})
 }
@@ -264,20 +263,6 @@ func (w *world) ioError(e event) {
 	if g := w.pickGuest(e, isWorkingVM); g != nil {
 		w.halt(e, g, "io-error")
 	}
-}
-
-const pausedByMigration = "paused after its migration"
-
-func (w *world) pausedAfterMigration(e event) {
-	g := w.pickGuest(e, func(g *guest) bool { return isWorkingVM(g) && !g.ha && w.writes(g.node) })
-	if g == nil || w.targetFor(g) == nil {
-		return
-	}
-	w.migrate(g, w.targetFor(g), func(ok bool) {
-		if ok && g.running {
-			w.halt(e, g, pausedByMigration)
-		}
-	})
 }
 
 func (w *world) exporterDown(e event) {

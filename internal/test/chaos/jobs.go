@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
-	"path"
 	"slices"
 	"strings"
 
@@ -15,7 +14,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/pager"
 )
 
 // A scrapeJob is a job of the pager's Prometheus that scrapes the exporters.
@@ -27,24 +25,16 @@ type scrapeJob struct {
 	Metrics []*relabel.Config `yaml:"metric_relabel_configs"`
 }
 
-// loadJobs returns the jobs proxmox and ceph of a pager.
-func loadJobs(config pager.Config, self pager.Node) ([]scrapeJob, error) {
-	files, err := config.Files(self)
-	if err != nil {
-		return nil, err
-	}
+// readJobs returns the jobs proxmox and ceph of a prometheus.yml.
+func readJobs(config []byte) ([]scrapeJob, error) {
 	var doc struct {
 		Jobs []scrapeJob `yaml:"scrape_configs"`
 	}
-	for _, f := range files {
-		if path.Base(f.Path) == "prometheus.yml" {
-			if err := yaml.Unmarshal(f.Data, &doc); err != nil {
-				return nil, fmt.Errorf("%s: %w", f.Path, err)
-			}
-		}
+	if err := yaml.Unmarshal(config, &doc); err != nil {
+		return nil, fmt.Errorf("prometheus.yml: %w", err)
 	}
 	if len(doc.Jobs) < 2 || doc.Jobs[0].Name != "proxmox" || doc.Jobs[1].Name != "ceph" {
-		return nil, errors.New("the configuration of the pager does not begin with the jobs proxmox and ceph")
+		return nil, errors.New("prometheus.yml does not begin with the jobs proxmox and ceph")
 	}
 	for _, job := range doc.Jobs {
 		for _, rule := range slices.Concat(job.Targets, job.Metrics) {
@@ -57,7 +47,11 @@ func loadJobs(config pager.Config, self pager.Node) ([]scrapeJob, error) {
 }
 
 // request returns what the job asks of an exporter.
-func (j scrapeJob) request(instance string) (collector.Filter, collector.Reduction, error) {
+func (j scrapeJob) request(ownNode bool) (collector.Filter, collector.Reduction, error) {
+	instance := "other:9921"
+	if ownNode {
+		instance = firstPager + ":9921"
+	}
 	query := maps.Clone(j.Params)
 	target := labels.NewBuilder(labels.FromStrings("instance", instance))
 	relabel.ProcessBuilder(target, j.Targets...)

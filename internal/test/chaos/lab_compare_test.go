@@ -37,12 +37,12 @@ func comparedSeries() map[string]string {
 	}
 }
 
-// A course has the values of series at each scrapeInterval from the start of a lab, as texts. A series without a value has "".
+// A course has the values of series at each usualInterval from the start of a lab, as texts. A series without a value has "".
 type course map[string][]string
 
 const courseStart = warmUp - time.Minute
 
-func courseSteps(p plan) int { return int((p.end() - courseStart) / scrapeInterval) }
+func courseSteps(p plan) int { return int((p.end() - courseStart) / usualInterval) }
 
 func (c course) set(p plan, series string, step int, value float64) {
 	if c[series] == nil {
@@ -57,7 +57,7 @@ func readModel(t *testing.T, b *bundle, p plan) course {
 	c := course{}
 	playThen(t, b, p, options{skipViews: true}, func(t *testing.T, s *sequence) error {
 		for name, expr := range comparedSeries() {
-			steps, err := s.prometheus.steps(t.Context(), expr, s.start.Add(courseStart), scrapeInterval, courseSteps(p))
+			steps, err := s.monitors[0].prometheus.steps(t.Context(), expr, s.start.Add(courseStart), usualInterval, courseSteps(p))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -75,7 +75,7 @@ func readModel(t *testing.T, b *bundle, p plan) course {
 // compare returns a line for each series that has other values than in the model for too long.
 func (s *labSequence) compare(ctx context.Context, modelled course) (differences []string, err error) {
 	from := s.start.Add(courseStart)
-	period := v1.Range{Start: from, End: from.Add(time.Duration(courseSteps(s.plan)-1) * scrapeInterval), Step: scrapeInterval}
+	period := v1.Range{Start: from, End: from.Add(time.Duration(courseSteps(s.plan)-1) * usualInterval), Step: usualInterval}
 	measured := course{}
 	for name, expr := range comparedSeries() {
 		value, _, _, err := s.api.QueryRange(ctx, expr, period)
@@ -85,7 +85,7 @@ func (s *labSequence) compare(ctx context.Context, modelled course) (differences
 		matrix, _ := value.(model.Matrix) // a range query returns nothing else
 		for _, series := range matrix {
 			for _, v := range series.Values {
-				step := int(v.Timestamp.Time().Sub(from).Round(scrapeInterval) / scrapeInterval)
+				step := int(v.Timestamp.Time().Sub(from).Round(usualInterval) / usualInterval)
 				measured.set(s.plan, name+" "+labelsOf(series.Metric).String(), step, float64(v.Value))
 			}
 		}
@@ -95,8 +95,8 @@ func (s *labSequence) compare(ctx context.Context, modelled course) (differences
 	none := make([]string, courseSteps(s.plan))
 	for _, name := range slices.Compact(names) {
 		inModel, inLab := append(modelled[name], none...), append(measured[name], none...)
-		if step, n := longestRun(inModel[:len(none)], inLab); time.Duration(n-1)*scrapeInterval > longestDifference {
-			at, lasts := courseStart+time.Duration(step)*scrapeInterval, time.Duration(n)*scrapeInterval
+		if step, n := longestRun(inModel[:len(none)], inLab); time.Duration(n-1)*usualInterval > longestDifference {
+			at, lasts := courseStart+time.Duration(step)*usualInterval, time.Duration(n)*usualInterval
 			differences = append(differences, fmt.Sprintf("at %s for %s: %s is %q, in the model %q", at, lasts, name, inLab[step], inModel[step]))
 		}
 	}

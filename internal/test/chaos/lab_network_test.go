@@ -92,7 +92,7 @@ func (s *labSequence) playNetworkFault(t *testing.T, f networkFault) {
 	started := time.Now()
 	has := func(expr string) func() bool {
 		return func() bool {
-			found, err := s.instant(ctx, expr)
+			found, err := s.instant(ctx, nil, expr)
 			return err == nil && len(found) > 0
 		}
 	}
@@ -130,7 +130,7 @@ func (s *labSequence) playNetworkFault(t *testing.T, f networkFault) {
 	if want := []string{f.title, f.end}; !slices.Equal(titles, want) {
 		t.Errorf("the messages are %q, want %q", titles, want)
 	}
-	events, err := history.Read(ctx, prometheusURL(), s.client, started, time.Now())
+	events, err := history.Read(ctx, s.monitor.pager(), started, time.Now())
 	must(err)
 	if !slices.ContainsFunc(events, func(e history.Event) bool { return strings.Contains(e.Text, f.event) }) {
 		t.Errorf("the history lacks %q: %v", f.event, events)
@@ -157,7 +157,7 @@ func (s *labSequence) await(t *testing.T, what string, is func() bool) {
 }
 
 func (s *labSequence) checkNetworkViews(ctx context.Context, t *testing.T, f networkFault) {
-	status, err := s.status(ctx)
+	status, err := s.status(ctx, s.world.nodes[0])
 	if err != nil {
 		t.Fatal(err)
 	}

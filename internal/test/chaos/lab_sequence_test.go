@@ -22,7 +22,7 @@ import (
 	"github.com/prometheus/prometheus/promql"
 
 	"github.com/quorate/quorate/alerts"
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -41,6 +41,7 @@ const (
 // for the relay.
 type labSequence struct {
 	*sequence
+	monitor *monitor
 	lab     *lab.Lab
 	program string
 	paging  lab.PagingOptions
@@ -68,7 +69,7 @@ func startLabSequence(t *testing.T, b *bundle, p plan, program string) *labSeque
 		PVE: true, PVEStill: true, PVESSH: true, Pager: true, Guests: labGuests(s.world),
 	})
 	s.paging = lab.PagingOptions{
-		Rules: alerts.Rules(), Pace: 1, Exporters: map[int]string{}, Flags: []string{"--rules.alert.for-grace-period=" + b.gracePeriod.String()},
+		Rules: alerts.Rules(), Pace: 1, Exporters: map[int]string{}, Flags: []string{"--rules.alert.for-grace-period=" + b.small.gracePeriod.String()},
 		ListenPrometheus: testkit.Address(t), ListenAlertmanager: testkit.Address(t), ListenPager: testkit.Address(t),
 	}
 	for _, node := range s.lab.Nodes() {
@@ -81,8 +82,10 @@ func startLabSequence(t *testing.T, b *bundle, p plan, program string) *labSeque
 	s.start = time.Now().Add(-s.world.now)
 	s.cluster = labCluster
 	s.views = s
-	s.client = &http.Client{Transport: s}
-	s.startRelay()
+	s.monitor = s.monitors[0]
+	s.monitor.installs = 1
+	s.monitor.client = &http.Client{Transport: s}
+	s.monitor.startRelay()
 	return s
 }
 
@@ -141,7 +144,7 @@ func (s *labSequence) run(ctx context.Context) error {
 
 // conditionOf returns what is broken in a world.
 func conditionOf(w *world) lab.Condition {
-	c := lab.Condition{Killed: map[int][]string{}, NoQNetd: w.qdeviceOff, NoPrometheus: w.monitor.prometheusOff}
+	c := lab.Condition{Killed: map[int][]string{}, NoQNetd: w.qdeviceOff, NoPrometheus: w.outside.prometheusOff}
 	addIf := func(is bool, nodes *[]int, n *node) {
 		if is {
 			*nodes = append(*nodes, n.id)
@@ -214,11 +217,11 @@ func (s *labSequence) forwardNotifications(ctx context.Context) error {
 			continue
 		}
 		s.notifications = seen
-		var m pager.Message
+		var m relay.Message
 		if err := json.Unmarshal(line, &m); err != nil {
 			return err
 		}
-		if err := s.postToRelay("/0", m); err != nil && !errors.Is(err, errTryAgain) {
+		if err := s.monitor.postToRelay("/0", m); err != nil && !errors.Is(err, errTryAgain) {
 			return err
 		}
 	}
@@ -228,7 +231,7 @@ func (s *labSequence) forwardNotifications(ctx context.Context) error {
 // RoundTrip sends requests for the pager's Prometheus to that of the lab.
 func (s *labSequence) RoundTrip(request *http.Request) (*http.Response, error) {
 	if request.URL.Host == phoneHost {
-		return network{s.sequence}.RoundTrip(request)
+		return network{s.monitor}.RoundTrip(request)
 	}
 	request = request.Clone(request.Context())
 	request.URL.Host = s.paging.ListenPrometheus
@@ -240,14 +243,9 @@ func (s *labSequence) page(ctx context.Context, n *node) (string, error) {
 	return string(body), err
 }
 
-// status runs the command on a node, with quorum if there is one.
-func (s *labSequence) status(ctx context.Context) (*operate.Status, error) {
-	on := append(where(s.world.nodes, s.world.writes), where(s.world.nodes, func(n *node) bool { return n.on })...)
-	if len(on) == 0 {
-		return nil, errNoAnswer
-	}
+func (s *labSequence) status(ctx context.Context, on *node) (*operate.Status, error) {
 	// The exit code says whether the cluster is healthy.
-	out, failed := s.lab.Run(ctx, on[0].id, "env", "HOME="+s.lab.RootHome(), s.program, "status", "-o", "json")
+	out, failed := s.lab.Run(ctx, on.id, "env", "HOME="+s.lab.RootHome(), s.program, "status", "-o", "json")
 	var status operate.Status
 	if err := json.Unmarshal([]byte(out), &status); err != nil {
 		return nil, errors.Join(failed, err)
@@ -255,7 +253,7 @@ func (s *labSequence) status(ctx context.Context) (*operate.Status, error) {
 	return &status, nil
 }
 
-func (s *labSequence) instant(ctx context.Context, expr string) (all promql.Vector, err error) {
+func (s *labSequence) instant(ctx context.Context, _ *monitor, expr string) (all promql.Vector, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	value, _, _, err := s.api.Query(ctx, expr, time.Now())

@@ -11,15 +11,19 @@ import (
 
 	"github.com/prometheus/prometheus/model/labels"
 
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/relay"
 )
 
 const (
 	// noticeLag is the time after the end of a trouble in which a message about it is still right: corosync or Ceph, a scrape and the
 	// rules need it.
 	noticeLag = 2 * time.Minute
+	// tooLate is the time after the limit of a trouble at which its message counts as missing. Three pagers have had their turn then.
+	tooLate = 2 * time.Minute
 	// endLimit is the time after the end of a trouble in which its end must be sent.
 	endLimit = 20 * time.Minute
+	// reminder is the time after which a message may be repeated.
+	reminder = 4 * time.Hour
 )
 
 // A notice is an alert whose start a reader has got, and whose end not.
@@ -28,94 +32,155 @@ type notice struct {
 	text           string // of the messages that listed it
 	sentAt, trueAt time.Duration
 	listedAt       time.Duration // in the last message
+	from           *monitor      // that has sent the last message
+	senders        []*monitor
+}
+
+// A message is what the reader gets.
+type message struct {
+	from *monitor
+	hook relay.Message // of which it was made; it has no alerts if the message is late
+	text string
 }
 
 // A reader is the person who gets the messages.
 type reader struct {
-	*sequence
-	standing map[string]*notice // by labels
-	missed   []pager.Alert      // critical alerts that were not sent when the pager stopped
+	reporter                          // of the message that is being read
+	standing map[string]*notice       // by labels
+	ended    map[string]time.Duration // when the last end was read, by labels
+	missed   []relay.Alert            // critical alerts that were not sent when a pager stopped
 }
 
 // solvedLine returns the words with which the relay reports the end of an alert.
-func solvedLine(a pager.Alert) string {
-	title, _ := pager.Message{Alerts: []pager.Alert{a}}.Text(time.Now())
+func solvedLine(a relay.Alert) string {
+	title, _ := relay.Message{Alerts: []relay.Alert{a}}.Text(time.Now())
 	_, line, _ := strings.Cut(title, ": ")
 	return line
 }
 
 // listsOtherEnd returns whether a text has the end of an alert about a node that is not back.
-func listsOtherEnd(text string, a pager.Alert) bool {
+func listsOtherEnd(text string, a relay.Alert) bool {
 	node := "node " + a.Labels["node"]
 	return strings.HasPrefix(a.Labels["alertname"], "Node") && (strings.Contains(text, node+" was removed") || strings.Contains(text, node+" has ended"))
 }
 
-// read takes a message that the relay has made of a webhook.
-func (r *reader) read(hook pager.Message, text string) {
-	title, _, _ := strings.Cut(text, "\n")
-	r.world.note("MESSAGE %s", title)
-	r.messages = append(r.messages, entry{r.world.now, text})
-	if hook.Alerts[0].Labels["subject"] == "boot" {
-		r.readEvents(hook, text)
-		return
+func (r *reader) read(m message) {
+	r.node, r.monitor = m.from.node, m.from
+	title, _, _ := strings.Cut(m.text, "\n")
+	if r.plan.shape.setup == onNodes {
+		r.world.note("MESSAGE from %s: %s", m.from, title)
+	} else {
+		r.world.note("MESSAGE %s", title)
 	}
-	news, wasSuppressed := false, false
-	listedAt := r.world.now - 5*time.Minute
-	for _, a := range hook.Alerts {
+	r.messages = append(r.messages, entry{r.world.now, m.text})
+	r.checkText(m)
+	switch {
+	case isLate(m.text):
+		r.readLate(m.text)
+	case m.hook.Alerts == nil:
+		r.report(noise, "a message without an alert", "%q is sent", title)
+	case m.hook.Alerts[0].Labels["subject"] == "boot":
+		r.readEvents(m.hook, m.text)
+	default:
+		r.readAlerts(m, title)
+		r.checkQuorumMessage(m.text)
+	}
+}
+
+// lists returns whether a message has an alert. The relay leaves out some alerts of the webhook.
+func (m message) lists(a relay.Alert) bool {
+	summary := a.Annotations["summary"]
+	if a.Status == "firing" {
+		return strings.Contains(m.text, summary) || strings.Contains(m.text, "… and ")
+	}
+	return strings.Contains(m.text, resolvedMark+summary) || strings.Contains(m.text, solvedLine(a)) || listsOtherEnd(m.text, a)
+}
+
+func (r *reader) readAlerts(m message, title string) {
+	now := r.world.now
+	news := false
+	var repeated *notice
+	for _, a := range m.hook.Alerts {
 		id := fmt.Sprint(a.Labels)
 		switch n := r.standing[id]; {
+		case a.Status != "firing" && strings.Contains(m.text, "may not be solved: "+a.Annotations["summary"]):
+			news = true
+			r.forget(a)
+		case !m.lists(a):
 		case a.Status != "firing":
-			if strings.Contains(text, "may not be solved: "+a.Annotations["summary"]) {
-				news = true
-				r.forget(a)
-				delete(r.standing, id)
-			} else if strings.Contains(text, solvedLine(a)) || listsOtherEnd(text, a) {
-				news = true
-				r.forget(a)
-				r.readEnd(a, n != nil)
-				delete(r.standing, id)
-			}
+			news = true
+			r.forget(a)
+			r.readEnd(a, n != nil)
 		case n != nil:
-			n.text += text
-			listedAt = min(listedAt, n.listedAt)
-			wasSuppressed = wasSuppressed || r.alertmanager.suppressedAt[labels.FromMap(a.Labels).String()].After(r.start.Add(n.listedAt))
-			n.listedAt = r.world.now
+			before := *n
+			repeated = &before
+			n.text += m.text
+			n.listedAt = now
+			n.from = m.from
+			n.senders = append(slices.Clip(n.senders), m.from)
 			news = r.announce(a) || news
 		default:
 			news = true
-			r.standing[id] = &notice{labels: a.Labels, text: text, sentAt: r.world.now, trueAt: r.world.now, listedAt: r.world.now}
+			r.standing[id] = &notice{labels: a.Labels, text: m.text, sentAt: now, trueAt: now, listedAt: now, from: m.from, senders: []*monitor{m.from}}
 			r.readStart(a)
 			r.checkGuestReason(a)
 		}
 	}
-	switch name := hook.Alerts[0].Labels["alertname"]; {
-	case news:
-	case r.linksAreUnclear(name):
-		r.report(noise, name+" with fewer than two good links", "nothing is new in %q", title)
-	case wasSuppressed:
-		r.report(noise, name+" is repeated, after it was suppressed", "nothing is new in %q", title)
-	default:
-		r.report(noise, name+" is repeated"+r.afterRestart(listedAt), "nothing is new in %q", title)
+	if !news && repeated != nil && now-repeated.listedAt < reminder {
+		r.report(noise, repeated.labels["alertname"]+r.whyRepeated(repeated), "nothing is new in %q", title)
 	}
-	r.checkSentences(text)
 }
 
-// afterRestart returns a part of the code of a violation if the whole pager was off after a time.
-func (r *reader) afterRestart(at time.Duration) string {
-	if r.pagerOffAt > at {
-		return ", after a restart of the pager"
+// whyRepeated returns a part of the code of a violation.
+func (r *reader) whyRepeated(n *notice) string {
+	switch {
+	case r.linksAreUnclear(n.labels["alertname"]):
+		return " with fewer than two good links"
+	case !slices.Contains(n.senders, r.monitor):
+		return " is repeated by another pager"
+	case r.monitor.relayOffAt > n.sentAt:
+		return " is repeated, after a restart of the pager"
+	case n.from != r.monitor:
+		return " is repeated by pagers in turn"
+	case r.monitor.alertmanager != nil && r.monitor.alertmanager.suppressedAt[labels.FromMap(n.labels).String()].After(r.start.Add(n.listedAt)):
+		return " is repeated, after it was suppressed"
 	}
-	return ""
+	return " is repeated"
+}
+
+// How the titles of messages about alerts from before a restart begin.
+const (
+	lateQuorum = "CRITICAL Quorum was lost on "
+	lateOther  = "CRITICAL Earlier alert: "
+)
+
+func isLate(text string) bool {
+	return strings.HasPrefix(text, lateQuorum) || strings.HasPrefix(text, lateOther)
+}
+
+// readLate takes a message about an alert that is over. It is right only if the reader has missed that alert.
+func (r *reader) readLate(text string) {
+	title, _, _ := strings.Cut(text, "\n")
+	before := len(r.missed)
+	r.missed = slices.DeleteFunc(r.missed, func(a relay.Alert) bool {
+		if a.Labels["alertname"] == "ClusterQuorumLost" {
+			return strings.HasPrefix(title, lateQuorum)
+		}
+		return strings.Contains(text, a.Annotations["summary"])
+	})
+	if len(r.missed) == before {
+		r.report(noise, "a late message about an alert that was not missed", "%q is sent", title)
+	}
 }
 
 // troubles returns what an alert can be about now.
 func (r *reader) troubles(labels map[string]string) []*trouble {
-	lag := noticeLag + claimOf(labels["alertname"]).past
+	lag := noticeLag + r.slack() + claims[labels["alertname"]].past
 	return where(r.truth.all, func(t *trouble) bool { return r.world.now-t.until <= lag && about(labels, t) })
 }
 
 // announce returns whether an alert is the first one about a trouble.
-func (r *reader) announce(a pager.Alert) (first bool) {
+func (r *reader) announce(a relay.Alert) (first bool) {
 	for _, t := range r.troubles(a.Labels) {
 		if t.announcedBy == "" {
 			first = true
@@ -132,28 +197,48 @@ func (r *reader) announce(a pager.Alert) (first bool) {
 	return first
 }
 
-func (r *reader) readStart(a pager.Alert) {
+func (r *reader) readStart(a relay.Alert) {
 	name, summary := a.Labels["alertname"], a.Annotations["summary"]
 	troubles := r.troubles(a.Labels)
 	switch {
 	case r.linksAreUnclear(name):
 		r.announce(a)
 		r.report(noise, name+" with fewer than two good links", "%q is sent, and %s", summary, r.situation())
+	case name == "QuorateScrapeIntervalTooLong" && r.scrape > usualInterval:
+		delete(r.standing, fmt.Sprint(a.Labels)) // it is true, and does not end
+	case r.isOverAndSolved(a):
+		r.forget(a)
+		r.report(noise, name+" starts after its end", "%q is sent, and %s", summary, r.situation())
 	case troubles == nil:
 		reason := cmp.Or(r.blindSpot(a.Labels), r.afterUnseenShutdown(a.Labels["node"], r.world.now))
 		r.report(noise, name+" without its fault"+reason, "%q is sent, and %s", summary, r.situation())
+	case troubles[0].kind == badTarget:
+		r.report(noise, name+" after its cause", "%q is a second message about a fault", summary)
 	case !r.announce(a):
-		reason := cmp.Or(r.blindSpot(a.Labels), r.afterPrometheusRestart())
+		reason := r.blindSpot(a.Labels)
 		r.report(noise, name+" after "+troubles[0].announcedBy+reason, "%q is a second message about: %s", summary, troubles[0])
 	case troubles[0].kind.in(votesAtRisk, monsAtRisk, copyMissing):
 		r.report(noise, name+" after its cause", "%q is a second message about a fault", summary)
 	}
 }
 
+// isOverAndSolved returns whether the reader has got the end of an alert a short time ago, and its trouble has not come back.
+func (r *reader) isOverAndSolved(a relay.Alert) bool {
+	endedAt, has := r.ended[fmt.Sprint(a.Labels)]
+	isBack := func(t *trouble) bool {
+		return about(a.Labels, t) && (t.until == r.world.now || t.since > endedAt-noticeLag)
+	}
+	return has && r.world.now-endedAt < endLimit && !slices.ContainsFunc(r.truth.all, isBack)
+}
+
 // linksAreUnclear returns whether an alert is about a link, in a time in which nothing shows which end is broken.
-func (r *reader) linksAreUnclear(alert string) bool {
+func (s *sequence) linksAreUnclear(alert string) bool {
 	const groupInterval = 5 * time.Minute
-	return strings.HasPrefix(alert, "CorosyncLink") && r.world.now-r.truth.linksUnclearAt < noticeLag+groupInterval+claimOf(alert).past
+	return strings.HasPrefix(alert, "CorosyncLink") && s.linksWereUnclear(s.truth.last(noticeLag+groupInterval+claims[alert].past))
+}
+
+func (s *sequence) linksWereUnclear(in span) bool {
+	return s.truth.held(subject{kind: linksUnclear}, in)
 }
 
 // situation returns the troubles that exist now, for the text of a violation.
@@ -165,7 +250,8 @@ func (s *sequence) situation() string {
 }
 
 // forget notes the end of an alert. If its trouble goes on, that needs a new message.
-func (r *reader) forget(a pager.Alert) {
+func (r *reader) forget(a relay.Alert) {
+	delete(r.standing, fmt.Sprint(a.Labels))
 	for _, t := range r.troubles(a.Labels) {
 		if t.announcedBy == a.Labels["alertname"] {
 			t.announcedBy = ""
@@ -173,12 +259,18 @@ func (r *reader) forget(a pager.Alert) {
 	}
 }
 
-func (r *reader) readEnd(a pager.Alert, started bool) {
+func (r *reader) readEnd(a relay.Alert, started bool) {
 	name := a.Labels["alertname"]
-	if !started {
-		r.report(ends, name+" ends without a start"+r.afterRestart(0), "%q is sent as solved", solvedLine(a))
+	last, hasEnded := r.ended[fmt.Sprint(a.Labels)]
+	r.ended[fmt.Sprint(a.Labels)] = r.world.now
+	switch {
+	case started:
+	case hasEnded && r.world.now-last < endLimit:
+		r.report(ends, name+" ends twice", "%q is sent as solved", solvedLine(a))
+	default:
+		r.report(ends, name+" ends without a start", "%q is sent as solved", solvedLine(a))
 	}
-	if claimOf(name).past > 0 {
+	if claims[name].past > 0 {
 		return
 	}
 	if name == "CephOSDHostDown" && slices.ContainsFunc(r.world.ceph.osds, func(o *daemon) bool { return o.node.name == a.Labels["node"] && !o.failed }) {
@@ -186,38 +278,19 @@ func (r *reader) readEnd(a pager.Alert, started bool) {
 	}
 	for _, t := range r.truth.open {
 		// A trouble that has just begun again cannot be known yet.
-		if about(a.Labels, t) && r.start.Add(t.since+30*time.Second).Before(a.EndsAt) {
+		if about(a.Labels, t) && r.start.Add(t.since+30*time.Second+r.slack()).Before(a.EndsAt) {
 			r.report(ends, name+" ends too early", "%q is sent as solved, in spite of: %s", solvedLine(a), t)
 		}
 	}
 }
 
-var (
-	nodeIsBack = regexp.MustCompile(`node (pve\d) is back`)
-	nodeRuns   = regexp.MustCompile(`(pve\d) still answers Prometheus|Guests on (pve\d) still run`)
-)
-
-// checkSentences checks what a message says beside the claims of its alerts.
-func (r *reader) checkSentences(text string) {
-	w := r.world
-	for _, found := range nodeIsBack.FindAllStringSubmatch(text, -1) {
-		if n := w.nodeNamed(found[1]); !n.member {
-			r.report(ends, "a removed node is back", "%q", found[0])
-		}
+// checkQuorumMessage checks that the message about quorum names the nodes that are off.
+func (r *reader) checkQuorumMessage(text string) {
+	if !strings.HasPrefix(text, "CRITICAL The cluster has no quorum") {
+		return
 	}
 	for _, t := range r.truth.open {
-		if t.kind == guestLost && w.now-t.since > 30*time.Second && strings.Contains(text, "Guests continue to run, but") {
-			r.report(allClear, "message: guests continue to run", "in spite of: %s", t)
-		}
-		if t.kind == nodeLost && t.how == "off" && w.now-t.changedAt > 45*time.Second {
-			for _, found := range nodeRuns.FindAllStringSubmatch(text, -1) {
-				if found[1]+found[2] == t.node.name {
-					r.report(allClear, "message: a node that is off runs", "%q", found[0])
-				}
-			}
-		}
-		if t.how == "off" && strings.HasPrefix(text, "CRITICAL The cluster has no quorum") && !strings.Contains(text, t.node.name) &&
-			w.now-t.changedAt > 30*time.Second {
+		if t.how == "off" && !strings.Contains(text, t.node.name) && r.world.now-t.changedAt > 30*time.Second+r.slack() {
 			r.report(silence, "the message about quorum lacks a node", "it does not name: %s", t)
 		}
 	}
@@ -227,6 +300,8 @@ func (w *world) nodeNamed(name string) *node {
 	return w.nodes[slices.IndexFunc(w.nodes, func(n *node) bool { return n.name == name })]
 }
 
+var notRestarted = regexp.MustCompile(`HA is disarmed|cannot start on another node`)
+
 // knows returns whether a standing message names a trouble, or its cause.
 func (r *reader) knows(t *trouble) bool {
 	for _, n := range r.standing {
@@ -235,6 +310,8 @@ func (r *reader) knows(t *trouble) bool {
 			if strings.Contains(n.text, t.guest.name) {
 				return true
 			}
+		case t.kind == notRecovered && strings.Contains(n.text, t.guest.name) && notRestarted.MatchString(n.text):
+			return true
 		case about(n.labels, t), isCause(n.labels, t):
 			return true
 		}
@@ -242,35 +319,11 @@ func (r *reader) knows(t *trouble) bool {
 	return false
 }
 
-// isCause returns whether an alert is about the cause of a trouble, or about a worse form of it.
-func isCause(labels map[string]string, t *trouble) bool {
-	switch name := labels["alertname"]; t.kind {
-	case guestOff:
-		return !t.guest.node.reachable() && about(labels, &trouble{subject: subject{kind: nodeLost, node: t.guest.node}})
-	case linkFlaps:
-		return name == "CorosyncLinkDown" && labels["node"] == t.node.name
-	case monDown:
-		return name == "CephMonQuorumAtRisk" || isNetworkCause(labels, t)
-	}
-	return isNetworkCause(labels, t)
-}
-
 // step checks that each trouble has its message in time, and each message its end.
 func (r *reader) step() {
 	now := r.world.now
 	for _, t := range r.truth.open {
-		if r.hidden(t) {
-			t.seenSince = now
-			if !r.restarts() || r.prometheusOffSince-t.shownSince < settleTime {
-				t.shownSince = now
-			}
-		}
-		if t.seenSince == now && !r.failsLater(t) || t.kind.limit() == 0 || r.knows(t) {
-			t.silentSince = now
-		}
-		if now-t.silentSince == t.kind.limit()+tick && t.kind.limit() > 0 {
-			r.report(silence, t.code(), "for %s, no message has named: %s", t.kind.limit(), t)
-		}
+		r.stepTrouble(t)
 	}
 	for _, id := range slices.Sorted(maps.Keys(r.standing)) {
 		n := r.standing[id]
@@ -278,12 +331,55 @@ func (r *reader) step() {
 			n.trueAt = now
 		}
 		if now-n.trueAt > endLimit {
-			code := n.labels["alertname"] + " never ends" + r.afterRestart(n.sentAt)
-			if r.alertmanager.suppressedEnds[labels.FromMap(n.labels).String()] {
-				code = n.labels["alertname"] + " never ends, because its end was suppressed"
-			}
-			r.report(ends, code, "no end of %s is sent, and %s", id, r.situation())
+			r.sequence.report(ends, n.labels["alertname"]+" never ends"+r.whyEndless(n), "no end of %s is sent, and %s", id, r.situation())
 			delete(r.standing, id)
 		}
 	}
+}
+
+func (r *reader) stepTrouble(t *trouble) {
+	now, limit := r.world.now, t.kind.limit()+r.slack()
+	if r.hidden(t) {
+		t.seenSince = now
+		if t.announcedBy == "" {
+			t.hiddenUntil = now
+		}
+	}
+	if (t.seenSince == now && !r.failsLater(t)) || t.kind.limit() == 0 || r.knows(t) {
+		t.silentSince = now
+	}
+	switch silent := now - t.silentSince; silent {
+	case limit + tick:
+		r.sequence.report(silence, "late: "+t.code()+r.whySilent(t), "for %s, no message has named: %s", limit, t)
+	case limit + tooLate:
+		r.sequence.report(silence, t.code()+r.whySilent(t), "for %s, no message has named: %s", silent, t)
+	}
+}
+
+// whySilent returns a part of the code of a violation.
+func (r *reader) whySilent(t *trouble) string {
+	since := span{t.since, r.world.now}
+	switch {
+	case t.kind == quorumLost && r.truth.held(subject{kind: routerOff}, since):
+		return ", after a time without a way out"
+	case t.kind != quorumLost && r.truth.lacked(subject{kind: hasQuorum}, since):
+		return ", after an outage"
+	}
+	return ""
+}
+
+// whyEndless returns a part of the code of a violation.
+func (r *reader) whyEndless(n *notice) string {
+	for _, m := range r.monitors {
+		if m.alertmanager != nil && m.alertmanager.suppressedEnds[labels.FromMap(n.labels).String()] {
+			return ", because its end was suppressed"
+		}
+	}
+	switch {
+	case n.from.relayOffAt > n.sentAt:
+		return ", after a restart of the pager"
+	case n.from.node != nil && r.truth.held(subject{kind: nodeAlone, node: n.from.node}, span{n.sentAt - endLimit, r.world.now}):
+		return ", from a pager that was cut off"
+	}
+	return ""
 }

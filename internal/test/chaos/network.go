@@ -17,6 +17,7 @@ import (
 	"github.com/prometheus/prometheus/promql"
 
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
 )
 
 const phoneHost = "phone.invalid"
@@ -25,24 +26,27 @@ func prometheusURL() string { return fmt.Sprint("http://127.0.0.1:", pager.Prome
 
 func alertmanagerURL() string { return fmt.Sprint("http://127.0.0.1:", pager.AlertmanagerPort) }
 
-// A network answers the HTTP requests of the product in memory: as the service for messages, as Prometheus and as Alertmanager.
-type network struct{ *sequence }
+// A network answers the HTTP requests of a machine in memory: as the service for messages, and as the Prometheus and the Alertmanager
+// of its pager.
+type network struct{ *monitor }
 
 func (n network) RoundTrip(req *http.Request) (*http.Response, error) {
 	var answer any
 	var err error
 	switch port, _ := strconv.Atoi(req.URL.Port()); {
-	case req.URL.Host == phoneHost && n.world.monitor.noWayOut:
+	case req.URL.Host == phoneHost && !n.world.hasWayOut(n.node):
 		err = syscall.ENETUNREACH
 	case req.URL.Host == phoneHost:
 		var note struct{ Title, Message string }
 		if err = json.NewDecoder(req.Body).Decode(&note); err == nil {
 			err = n.receive(note.Title + "\n" + note.Message)
 		}
-	case port == pager.PrometheusPort && !n.world.monitor.prometheusOff:
+	case port == pager.PrometheusPort && n.prometheusRuns():
 		answer, err = n.query(req)
-	case port == pager.AlertmanagerPort && !n.world.monitor.pagerOff && req.URL.Path == "/api/v2/alerts":
+	case port == pager.AlertmanagerPort && n.alertmanager != nil && req.URL.Path == "/api/v2/alerts":
 		answer, err = n.activeAlerts(req.FormValue("filter"))
+	case port == pager.AlertmanagerPort && n.alertmanager != nil && req.URL.Path == "/api/v2/status":
+		answer = n.alertmanagerStatus()
 	default:
 		err = syscall.ECONNREFUSED
 	}
@@ -96,7 +100,7 @@ func (n network) query(req *http.Request) (a queryAnswer, err error) {
 }
 
 func (n network) queryRange(ctx context.Context, text string, from, to time.Time, step time.Duration) (json.RawMessage, error) {
-	q, err := n.prometheus.engine.engine.NewRangeQuery(ctx, n.store, nil, text, from, to, step)
+	q, err := n.prometheus.engine.engine.NewRangeQuery(ctx, n.prometheus.store, nil, text, from, to, step)
 	if err != nil {
 		return nil, err
 	}
@@ -106,6 +110,15 @@ func (n network) queryRange(ctx context.Context, text string, from, to time.Time
 		return nil, err
 	}
 	return json.Marshal(append(promql.Matrix{}, matrix...))
+}
+
+func (n network) alertmanagerStatus() (s client.Status) {
+	s.Cluster.Name = n.alertmanager.name
+	s.Cluster.Status = "ready"
+	for _, name := range n.alertmanager.members(time.Now()) {
+		s.Cluster.Peers = append(s.Cluster.Peers, struct{ Name, Address string }{Name: name})
+	}
+	return s
 }
 
 // gettableAlert is an alert in the API of Alertmanager.

@@ -16,11 +16,29 @@ import (
 )
 
 // A nodeSet is the API and the shell of the nodes, as far as `quorate status` reads them. Other requests get the status 501.
-type nodeSet struct{ world *world }
+type nodeSet struct {
+	world *world
+	from  *node // on which the command runs
+}
 
-func (s nodeSet) API(name string) pve.API       { return viewpoint{s.world, s.world.nodeNamed(name)} }
-func (s nodeSet) Shell(name string) nodes.Shell { return viewpoint{s.world, s.world.nodeNamed(name)} }
-func (s nodeSet) Now() time.Time                { return s.world.clock(s.world.now) }
+// API implements nodes.Set.
+func (s nodeSet) API(name string) pve.API {
+	if n := s.world.nodeNamed(name); reaches(s.from, n) {
+		return viewpoint{s.world, n}
+	}
+	return unreachable{}
+}
+
+// unreachable is a node behind a broken network.
+type unreachable struct{}
+
+func (unreachable) Do(context.Context, string, string, pve.Params, any) error { return errNoAnswer }
+
+func (unreachable) Run(context.Context, nodes.Command) (nodes.Output, error) {
+	return nodes.Output{}, errNoAnswer
+}
+
+func (s nodeSet) Now() time.Time { return s.world.clock(s.world.now) }
 
 func (nodeSet) Sleep(ctx context.Context, _ time.Duration) error { return ctx.Err() }
 
@@ -29,7 +47,7 @@ type object = map[string]any
 
 // Do implements pve.API.
 func (v viewpoint) Do(_ context.Context, method, path string, _ pve.Params, out any) error {
-	if !v.self.on || v.self.apiOff {
+	if !v.self.apiAnswers() {
 		return errNoAnswer
 	}
 	u, err := url.Parse(path)
@@ -39,6 +57,9 @@ func (v viewpoint) Do(_ context.Context, method, path string, _ pve.Params, out 
 	data, err := v.clusterAnswer(u)
 	if rest, ok := strings.CutPrefix(u.Path, "/nodes/"); ok {
 		name, what, _ := strings.Cut(rest, "/")
+		if n := v.nodeNamed(name); !n.apiAnswers() || !reaches(v.self, n) {
+			return refusal(595, "Connection refused")
+		}
 		data, err = viewpoint{v.world, v.nodeNamed(name)}.nodeAnswer(what, u.Query())
 	}
 	if err != nil {
@@ -58,7 +79,7 @@ func (v viewpoint) clusterAnswer(u *url.URL) (any, error) {
 	rows := []object{}
 	switch u.Path {
 	case "/cluster/status":
-		rows = append(rows, object{"type": "cluster", "id": "cluster", "name": clusterName, "quorate": v.hasQuorum(v.self)})
+		rows = append(rows, object{"type": "cluster", "id": "cluster", "name": clusterName, "quorate": v.quorate()})
 		for _, n := range v.members() {
 			online := v.sees(n) || v.self.corosyncOff
 			rows = append(rows, object{"type": "node", "id": "node/" + n.name, "name": n.name, "nodeid": n.id, "online": online, "local": n == v.self})
@@ -90,9 +111,43 @@ func (v viewpoint) clusterAnswer(u *url.URL) (any, error) {
 			rows = append(rows, viewpoint{v.world, n}.taskRows("")...)
 		}
 	default:
-		return nil, nil
+		return v.configAnswer(u.Path), nil
 	}
 	return rows, nil
+}
+
+// configAnswer returns what the forecast reads, and nil for another path.
+func (v viewpoint) configAnswer(path string) any {
+	rows := []object{}
+	switch path {
+	case "/version":
+		return object{"version": "9.2.11", "release": "9.2"}
+	case "/cluster/options":
+		return object{}
+	case "/storage":
+		name, kind := v.guestStorage()
+		rows = append(rows, object{"storage": "local", "type": "dir", "content": "images,rootdir"},
+			object{"storage": name, "type": kind, "content": "images,rootdir"})
+	case "/cluster/ha/groups":
+	case "/cluster/ha/resources":
+		for _, g := range where(v.guests, func(g *guest) bool { return g.ha }) {
+			rows = append(rows, object{"sid": g.haID, "state": g.haRequested})
+		}
+	case "/cluster/ha/rules":
+		for _, g := range where(v.guests, func(g *guest) bool { return v.hasFor(g, pinned) }) {
+			rows = append(rows, object{"rule": "only-here", "type": "node-affinity", "resources": g.haID, "nodes": g.node.name, "strict": 1})
+		}
+	default:
+		return nil
+	}
+	return rows
+}
+
+// configOf returns the configuration of a guest.
+func (w *world) configOf(g *guest) object {
+	storage, _ := w.guestStorage()
+	disk := map[string]string{"qemu": "scsi0", "lxc": "rootfs"}[g.kind]
+	return object{"name": g.name, "onboot": g.onBoot, disk: fmt.Sprintf("%s:vm-%d-disk-0,size=8G", storage, g.vmid)}
 }
 
 func resourceRow(r pve.Resource) object {
@@ -156,8 +211,6 @@ func refusal(status int, text string) error { return &pve.Error{Status: status, 
 
 func (v viewpoint) nodeAnswer(what string, query url.Values) (any, error) {
 	switch {
-	case !v.self.on:
-		return nil, refusal(595, "Connection refused")
 	case strings.HasPrefix(what, "ceph/"):
 		return v.cephAnswer(what)
 	case what == "time":
@@ -174,9 +227,9 @@ func (v viewpoint) nodeAnswer(what string, query url.Values) (any, error) {
 		}
 		return rows, nil
 	}
-	for _, g := range v.guestsOn(v.self) {
+	for _, g := range v.ownGuests() {
 		if what == g.id()+"/config" {
-			return object{"name": g.name, "onboot": g.onBoot}, nil
+			return v.configOf(g), nil
 		}
 	}
 	return nil, nil
@@ -187,7 +240,7 @@ func (v viewpoint) cephAnswer(what string) (any, error) {
 	switch {
 	case c == nil:
 		return nil, refusal(http.StatusInternalServerError, "binary not installed: /usr/bin/ceph-mon")
-	case !c.answers:
+	case !c.answers || !v.reachesCeph(v.self):
 		return nil, refusal(http.StatusInternalServerError, "got timeout")
 	}
 	rows := []object{}
@@ -214,8 +267,9 @@ func (v viewpoint) cephAnswer(what string) (any, error) {
 
 func (c *cephCluster) statusAnswer() object {
 	checks, states, quorum := object{}, []object{}, []string{}
-	for _, name := range c.healthChecks() {
-		checks[name] = object{"severity": "HEALTH_WARN"}
+	health := c.health()
+	for name, check := range health.Checks {
+		checks[name] = object{"severity": check.Severity, "summary": object{"message": check.Summary.Message}}
 	}
 	manager := c.mgrPart()
 	for state, n := range manager.PoolPGs[1] {
@@ -226,12 +280,12 @@ func (c *cephCluster) statusAnswer() object {
 	}
 	in := where(c.osds, func(o *daemon) bool { return o.in })
 	return object{
-		"health":       object{"status": c.monPart().Status.Health.Status, "checks": checks},
+		"health":       object{"status": health.Status, "checks": checks},
 		"quorum_names": quorum,
 		"monmap":       object{"num_mons": len(c.mons)},
 		"mgrmap":       object{"available": c.mgr.up},
 		"osdmap":       object{"num_osds": len(c.existingOSDs()), "num_up_osds": len(where(c.osds, isUp)), "num_in_osds": len(in)},
-		"pgmap":        object{"num_pgs": pgCount, "degraded_objects": manager.PGs.Degraded, "pgs_by_state": states},
+		"pgmap":        object{"num_pgs": pgCount, "degraded_objects": manager.PGs.Degraded, "unfound_objects": manager.PGs.Unfound, "pgs_by_state": states},
 	}
 }
 
@@ -244,7 +298,7 @@ func (v viewpoint) Run(_ context.Context, c nodes.Command) (out nodes.Output, er
 	switch {
 	case !v.self.on:
 		return out, errNoAnswer
-	case line == nodes.QuorumStatus().String() && v.hasQuorum(v.self):
+	case line == nodes.QuorumStatus().String() && v.quorate():
 		out.Stdout = "Quorate:          Yes\n"
 	case line == nodes.QuorumStatus().String():
 		out.Stdout = "Quorate:          No\n"

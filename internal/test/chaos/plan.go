@@ -26,8 +26,15 @@ type shape struct {
 	master                            int           // index of the node that is the first HA master
 	bootTime                          time.Duration // from a reset until the services start
 	clockAhead                        time.Duration // of Prometheus, compared with the nodes
-	watchesPorts                      bool          // the exporters have the collector network
 	littleData                        bool          // in Ceph, as in a lab: a backfill takes seconds
+	setup                             setup
+	secondWayOut                      bool // messages also leave a node without its management network
+
+	// What the exporters measure. Each costs time, so most sequences lack it.
+	watchesPorts  bool // the collector network
+	probesLinks   bool // of corosync
+	cephDetails   bool // latencies and writes
+	readsHardware bool // local pools and sensors
 }
 
 // An event is a fault with its repair, or a piece of normal work. It does nothing if it is not possible at its time.
@@ -39,7 +46,7 @@ type event struct {
 
 const (
 	warmUp     = 6 * time.Minute
-	eventsLast = 100 * time.Minute
+	eventsLast = 50 * time.Minute
 	// longAftermath is longer than each time limit of a message.
 	longAftermath = 30 * time.Minute
 	never         = 24 * time.Hour
@@ -60,11 +67,19 @@ func between(r *rand.Rand, least, most time.Duration) time.Duration {
 
 func newShape(r *rand.Rand) shape {
 	s := shape{
-		nodes:         oneOf(r, 1, 2, 2, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7),
+		nodes:         oneOf(r, 1, 2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 4, 4, 5, 5, 5, 6, 7),
 		guestsPerNode: oneOf(r, 1, 2, 2, 3),
 		links:         oneOf(r, 1, 2, 2),
 		bootTime:      between(r, 45*time.Second, 6*time.Minute),
-		clockAhead:    oneOf(r, 0, 0, 0, 0, 0, 0, 0, 45*time.Second),
+		setup:         oneOf(r, onNodes, onNodes, onNodes, outsidePlain),
+		secondWayOut:  r.IntN(2) == 0,
+		watchesPorts:  r.IntN(3) == 0,
+	}
+	if s.nodes == 1 {
+		s.setup = oneOf(r, onNodes, outsidePlain, outsidePlain)
+	}
+	if s.setup != onNodes {
+		s.clockAhead = oneOf(r, 0, 0, 45*time.Second)
 	}
 	s.qdevice = s.nodes%2 == 0 && r.IntN(3) > 0
 	s.ha = (s.nodes > 2 || s.qdevice) && r.IntN(4) > 0
@@ -78,33 +93,49 @@ func newPlan(seed uint64) plan {
 	p := plan{seed: seed, shape: newShape(newRandom(seed, "shape")), aftermath: longAftermath}
 	p.shape.master = int(seed % uint64(p.shape.nodes))
 	r := newRandom(seed, "events")
-	onlyWork := r.IntN(6) == 0
-	var choices []action
-	for _, a := range actions() {
-		if a.fits(p.shape) && (a.work || !onlyWork) {
-			choices = append(choices, slices.Repeat([]action{a}, a.weight)...)
+	onlyWork := r.IntN(10) == 0
+	var usual, rare []action
+	for _, a := range where(actions(), func(a action) bool { return a.fits(p.shape) && (a.work || !onlyWork) }) {
+		if a.rare {
+			rare = append(rare, slices.Repeat([]action{a}, a.weight)...)
+		} else {
+			usual = append(usual, slices.Repeat([]action{a}, a.weight)...)
 		}
 	}
-	at := warmUp
 	pick := 0
-	for {
-		// Most faults of the alerts need a second event during the first one, often on the same node.
-		at += between(r, 0, oneOf(r, time.Minute, 5*time.Minute, 20*time.Minute, 40*time.Minute))
-		if at > warmUp+eventsLast && onlyWork {
-			return withNearMisses(p)
+	for at := warmUp + newPause(r); at <= warmUp+eventsLast; at += newPause(r) {
+		a := oneOf(r, usual...)
+		if r.IntN(3) == 0 && rare != nil {
+			a = oneOf(r, rare...)
 		}
-		if at > warmUp+eventsLast {
-			return withNearMisses(p).withNetworkFaults()
+		if a.needs != nil {
+			a.needs(&p.shape)
 		}
 		if r.IntN(3) > 0 {
 			pick = r.IntN(420)
 		}
-		lasts := between(r, 20*time.Second, oneOf(r, 2*time.Minute, 10*time.Minute, 25*time.Minute, 45*time.Minute))
-		if r.IntN(12) == 0 {
-			lasts = never
-		}
-		p.events = append(p.events, event{at: at, lasts: lasts, action: oneOf(r, choices...).name, pick: pick})
+		p.events = append(p.events, event{at: at, lasts: newLength(r, a), action: a.name, pick: pick})
 	}
+	if !onlyWork {
+		p = withMissedFault(p)
+	}
+	return withNearMisses(p)
+}
+
+// newPause returns the time between two events. Most faults of the alerts need a second event during the first one.
+func newPause(r *rand.Rand) time.Duration {
+	return between(r, 0, oneOf(r, time.Minute, 5*time.Minute, 15*time.Minute, 30*time.Minute))
+}
+
+func newLength(r *rand.Rand, a action) time.Duration {
+	lasts := between(r, 20*time.Second, oneOf(r, 2*time.Minute, 10*time.Minute, 20*time.Minute, 30*time.Minute))
+	switch {
+	case r.IntN(12) == 0:
+		return never
+	case a.least > 0 && r.IntN(5) > 0:
+		return a.least + lasts/2/tick*tick
+	}
+	return lasts
 }
 
 // end returns the length of the sequence.
@@ -113,7 +144,7 @@ func (p plan) end() time.Duration {
 	for _, e := range p.events {
 		end = max(end, e.at)
 		if e.lasts != never {
-			end = max(end, min(e.at+e.lasts, warmUp+eventsLast))
+			end = max(end, e.at+e.lasts)
 		}
 	}
 	return end + p.aftermath
@@ -127,6 +158,7 @@ func (s shape) String() string {
 	if s.qdevice {
 		parts = append(parts, "a quorum device")
 	}
+	parts = append(parts, s.setup.String())
 	if s.clockAhead > 0 {
 		parts = append(parts, fmt.Sprintf("the clock of Prometheus %s ahead", s.clockAhead))
 	}

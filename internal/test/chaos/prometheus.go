@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math/rand/v2"
 	"net/url"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/prometheus/common/model"
@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	scrapeInterval = 15 * time.Second
+	// usualInterval is that of the scrapes and of the evaluations in the shipped configuration.
+	usualInterval = 15 * time.Second
 	// resolvedRetention is the time for which Prometheus repeats the end of an alert.
 	resolvedRetention = 15 * time.Minute
 	outageTolerance   = time.Hour
@@ -27,9 +28,9 @@ const (
 // rules/alerting.go). The expressions and the templates run in the libraries of Prometheus.
 type prometheus struct {
 	*engine
-	bundle *bundle
-	groups []*ruleGroup
-	send   func(sentAlert, time.Time)
+	settings *settings
+	groups   []*ruleGroup
+	send     func(sentAlert, time.Time)
 }
 
 type ruleGroup struct {
@@ -59,29 +60,24 @@ type activeAlert struct {
 type sentAlert struct {
 	labels           labels.Labels
 	startsAt, endsAt time.Time
+	sentAt           time.Time
 	annotations      func() (map[string]string, error) // expands the templates, which is needed only for a message
 }
 
-// newPrometheus returns a Prometheus whose groups are evaluated at other times for each seed.
-func newPrometheus(b *bundle, s *store, seed uint64, send func(sentAlert, time.Time)) *prometheus {
-	p := &prometheus{engine: newEngine(s), bundle: b, send: send}
-	p.addGroups(newRandom(seed, "groups"), where(b.groups, func(g shippedGroup) bool { return !g.later }))
-	p.addGroups(newRandom(seed, "later groups"), where(b.groups, func(g shippedGroup) bool { return g.later }))
-	return p
-}
-
-// addGroups adds groups with random phases, in a random order.
-func (p *prometheus) addGroups(random *rand.Rand, shipped []shippedGroup) {
-	var groups []*ruleGroup
+// newPrometheus returns a Prometheus whose groups are evaluated at other times for each seed. All pagers have the same times, because
+// Prometheus takes them from the names of the file and of the group.
+func newPrometheus(shipped []shippedGroup, config *settings, e *engine, seed uint64, send func(sentAlert, time.Time)) *prometheus {
+	p := &prometheus{engine: e, settings: config, send: send}
+	random := newRandom(seed, "groups")
 	for _, g := range shipped {
 		group := &ruleGroup{interval: g.interval, phase: time.Duration(random.IntN(int(g.interval/tick))) * tick}
 		for _, r := range g.rules {
 			group.rules = append(group.rules, &rule{shippedRule: r, query: p.newQuery(r.Expr, r.tree, g.interval), active: map[string]*activeAlert{}})
 		}
-		groups = append(groups, group)
+		p.groups = append(p.groups, group)
 	}
-	random.Shuffle(len(groups), func(i, j int) { groups[i], groups[j] = groups[j], groups[i] })
-	p.groups = append(p.groups, groups...)
+	random.Shuffle(len(p.groups), func(i, j int) { p.groups[i], p.groups[j] = p.groups[j], p.groups[i] })
+	return p
 }
 
 // stop drops all that Prometheus has in memory.
@@ -188,7 +184,7 @@ func (p *prometheus) alert(ctx context.Context, g *ruleGroup, r *rule, result pr
 		case a.resolvedAt.IsZero():
 			a.resolvedAt = t
 		}
-		if !a.firedAt.IsZero() && (a.resolvedAt.After(a.sentAt) || a.sentAt.Add(p.bundle.resendDelay).Before(t)) {
+		if !a.firedAt.IsZero() && (a.resolvedAt.After(a.sentAt) || a.sentAt.Add(p.settings.resendDelay).Before(t)) {
 			p.sendAlert(ctx, r, a, t)
 		}
 	}
@@ -220,13 +216,13 @@ func (p *prometheus) writeAlert(a *activeAlert, t time.Time) []*series {
 
 func (p *prometheus) sendAlert(ctx context.Context, r *rule, a *activeAlert, t time.Time) {
 	a.sentAt = t
-	a.validUntil = t.Add(4 * p.bundle.resendDelay)
-	sent := sentAlert{labels: a.labels, startsAt: a.firedAt, endsAt: a.validUntil}
+	a.validUntil = t.Add(4 * p.settings.resendDelay)
+	sent := sentAlert{labels: a.labels, startsAt: a.firedAt, endsAt: a.validUntil, sentAt: t}
 	if !a.resolvedAt.IsZero() {
 		sent.endsAt = a.resolvedAt
 	}
 	sample, seenAt := a.sample, a.seenAt
-	sent.annotations = func() (map[string]string, error) { return p.expand(ctx, r, sample, seenAt) }
+	sent.annotations = sync.OnceValues(func() (map[string]string, error) { return p.expand(ctx, r, sample, seenAt) })
 	p.send(sent, t)
 }
 
@@ -249,7 +245,7 @@ func (p *prometheus) expand(ctx context.Context, r *rule, sample promql.Sample, 
 // restore gives pending alerts the start that they had before Prometheus stopped. Rules with a short "for" begin again.
 func (p *prometheus) restore(g *ruleGroup, t time.Time) {
 	for _, r := range g.rules {
-		if r.hold < p.bundle.gracePeriod {
+		if r.hold < p.settings.gracePeriod {
 			continue
 		}
 		for _, a := range r.active {
@@ -264,8 +260,8 @@ func (p *prometheus) restore(g *ruleGroup, t time.Time) {
 			a.activeAt = time.Unix(int64(last.value), 0)
 			switch remaining := r.hold - downAt.Sub(a.activeAt); {
 			case remaining <= 0:
-			case remaining < p.bundle.gracePeriod:
-				a.activeAt = t.Add(p.bundle.gracePeriod - r.hold)
+			case remaining < p.settings.gracePeriod:
+				a.activeAt = t.Add(p.settings.gracePeriod - r.hold)
 			default:
 				a.activeAt = a.activeAt.Add(t.Sub(downAt))
 			}

@@ -11,9 +11,10 @@ import (
 
 // An engine is the engine of Prometheus on a store.
 type engine struct {
-	store  *store
-	engine *promql.Engine
-	parser *preparedParser
+	store   *store
+	scrapes time.Duration // the interval
+	engine  *promql.Engine
+	parser  *preparedParser
 }
 
 // A preparedParser returns a tree that exists already, if it has one. Parsing takes longer than most evaluations.
@@ -30,13 +31,13 @@ func (p *preparedParser) ParseExpr(text string) (parser.Expr, error) {
 	return p.Parser.ParseExpr(text)
 }
 
-func newEngine(s *store) *engine {
+func newEngine(s *store, scrapes time.Duration) *engine {
 	p := &preparedParser{Parser: parser.NewParser(parser.Options{})}
-	return &engine{store: s, parser: p, engine: promql.NewEngine(promql.EngineOpts{
+	return &engine{store: s, scrapes: scrapes, parser: p, engine: promql.NewEngine(promql.EngineOpts{
 		MaxSamples:               50_000_000,
 		Timeout:                  2 * time.Minute,
 		EnableAtModifier:         true,
-		NoStepSubqueryIntervalFn: func(int64) int64 { return scrapeInterval.Milliseconds() },
+		NoStepSubqueryIntervalFn: func(int64) int64 { return usualInterval.Milliseconds() },
 		Parser:                   p,
 	})}
 }
@@ -141,7 +142,7 @@ func (e *engine) evaluate(ctx context.Context, q *query, t time.Time) (result pr
 }
 
 func (e *engine) evaluateAhead(ctx context.Context, q *query, t time.Time) (err error) {
-	c := treeCopy{store: e.store, now: t.UnixMilli()}
+	c := treeCopy{store: e.store, scrapes: e.scrapes, now: t.UnixMilli()}
 	tree, moves := c.of(q.tree, 0)
 	q.stays = !moves
 	q.stride = min(max(q.stride*3, 2), maxStride)
@@ -164,8 +165,9 @@ func (e *engine) evaluateAhead(ctx context.Context, q *query, t time.Time) (err 
 
 // A treeCopy copies an expression for the engine, which changes the tree that it evaluates.
 type treeCopy struct {
-	store *store
-	now   int64
+	store   *store
+	scrapes time.Duration
+	now     int64
 }
 
 // of returns a copy without the parts that have no series from now on, or nil if nothing is left. moves is true if the result can
@@ -182,11 +184,11 @@ func (c treeCopy) of(tree parser.Expr, reach int64) (copied parser.Expr, moves b
 	case *parser.MatrixSelector:
 		m := *n
 		// Functions such as rate need two samples.
-		m.VectorSelector, moves = c.of(n.VectorSelector, reach+n.Range.Milliseconds()+scrapeInterval.Milliseconds())
+		m.VectorSelector, moves = c.of(n.VectorSelector, reach+n.Range.Milliseconds()+c.scrapes.Milliseconds())
 		return nilWithout(&m, m.VectorSelector), moves
 	case *parser.SubqueryExpr:
 		s := *n
-		s.Expr, moves = c.of(n.Expr, reach+(n.Range+n.OriginalOffset+scrapeInterval).Milliseconds())
+		s.Expr, moves = c.of(n.Expr, reach+(n.Range+n.OriginalOffset+c.scrapes).Milliseconds())
 		return nilWithout(&s, s.Expr), moves
 	case *parser.ParenExpr:
 		return c.of(n.Expr, reach)

@@ -7,13 +7,10 @@ import (
 	"strings"
 	"time"
 
-	prommodel "github.com/prometheus/common/model"
-	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql"
 
-	"github.com/quorate/quorate/collector"
-	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
 )
@@ -42,26 +39,16 @@ func newJournalReader(v viewpoint) *journalReader {
 	return &journalReader{Watch: bootwatch.New(config), readAt: v.now, changes: -1}
 }
 
-// stepJournalReaders lets the exporters read their journals as often as the real ones do, if there is something new.
-func (s *sequence) stepJournalReaders(ctx context.Context) {
-	for _, t := range s.targets {
-		if t.exporter == nil {
-			continue
-		}
-		if r := t.exporter.journal; (s.world.now-r.readAt)%bootwatch.Every == 0 && r.changes != t.node.journal.changes {
-			r.Update(ctx)
-			r.readAt = s.world.now
-			r.changes = t.node.journal.changes
-			t.settled = false
-		}
+// readJournal reads the journal as often as the real exporter does, if there is something new. It returns whether it has.
+func (e *exporter) readJournal(ctx context.Context) bool {
+	r := e.journal
+	if (e.now-r.readAt)%bootwatch.Every != 0 || r.changes == e.self.journal.changes {
+		return false
 	}
-}
-
-// writeSentBoot writes the record of a message about a boot.
-func (s *sequence) writeSentBoot(m collector.PagerMessage) {
-	l := labels.FromStrings(prommodel.MetricNameLabel, "quorate_pager_boot_sent_timestamp_seconds",
-		"boot", m.Boot.Number, "cluster", clusterName, "node", m.Boot.Node, "to", m.Boot.To)
-	s.store.write(s.store.get(l, scrapeInterval.Milliseconds()), time.Now().UnixMilli(), float64(m.At.Unix()))
+	r.Update(ctx)
+	r.readAt = e.now
+	r.changes = e.self.journal.changes
+	return true
 }
 
 // stepIncidents checks that each unexpected boot and each near miss that Prometheus has seen gets a message in time.
@@ -69,12 +56,12 @@ func (s *sequence) stepIncidents() {
 	w := s.world
 	for _, n := range w.members() {
 		step := func(i *incident, alert string) {
-			const seenAfter = bootwatch.Every + 2*scrapeInterval
-			if i.seenFor += tick; !n.exporterRuns || n.bootedAt > i.at || w.monitor.prometheusOff {
+			seenAfter := bootwatch.Every + 2*s.scrape
+			if i.seenFor += tick; !s.watches(n) || n.bootedAt > i.at {
 				i.seenFor = 0
 			}
 			i.seen = i.seen || i.seenFor > seenAfter && w.now-i.at < eventLasts-2*eventLimit
-			if i.waited += tick; !i.seen || s.restarts() || w.monitor.pagerOff {
+			if i.waited += tick; !i.seen || s.unwatched() {
 				i.waited = 0
 			}
 			if i.waited == eventLimit && !i.told && !i.covered {
@@ -83,7 +70,7 @@ func (s *sequence) stepIncidents() {
 		}
 		for _, b := range where(n.journal.history, (*bootTruth).unexpected) {
 			step(&b.incident, rebootAlert)
-			if b.told && w.now-b.toldAt <= scrapeInterval && w.monitor.prometheusOff {
+			if b.told && w.now-b.toldAt <= s.scrape && !(b.toldBy.prometheusRuns() && b.toldBy.ownNode().exporterRuns) {
 				b.unnoted = true
 			}
 		}
@@ -96,15 +83,23 @@ func (s *sequence) stepIncidents() {
 	}
 }
 
+// lastGap returns the last time at which the Prometheus of any pager did not run.
+func (s *sequence) lastGap() (last time.Duration) {
+	for _, m := range where(s.monitors, func(m *monitor) bool { return m.installs > 0 }) {
+		last = max(last, m.offAt())
+	}
+	return last
+}
+
 // readEvents checks a message about boots and near misses. The relay leaves out some alerts of the webhook.
-func (r *reader) readEvents(hook pager.Message, text string) {
+func (r *reader) readEvents(hook relay.Message, text string) {
 	title, _, _ := strings.Cut(text, "\n")
 	if strings.Contains(strings.ToLower(text), "solved") || strings.HasPrefix(title, "Ended") {
 		r.report(ends, "an event is solved", "%q", text)
 	}
 	news := false
 	newBoots := map[string]int{} // by summary
-	for _, a := range where(hook.Alerts, func(a pager.Alert) bool { return a.Status == "firing" }) {
+	for _, a := range where(hook.Alerts, func(a relay.Alert) bool { return a.Status == "firing" }) {
 		j, summary := r.world.nodeNamed(a.Labels["node"]).journal, a.Annotations["summary"]
 		listed := strings.Contains(text, summary) || strings.Contains(text, "… and ")
 		if a.Labels["alertname"] == nearMissAlert {
@@ -127,13 +122,17 @@ func (r *reader) readEvents(hook pager.Message, text string) {
 		case listed && !j.history[i].told:
 			j.history[i].told = true
 			j.history[i].toldAt = r.world.now
+			j.history[i].toldBy = r.monitor
 			newBoots[summary]++
 			news = true
-		case listed && j.history[i].unnoted && r.pagerOffAt > j.history[i].toldAt:
+		case listed && j.history[i].unnoted && j.history[i].toldBy.relayOffAt > j.history[i].toldAt:
 			r.report(noise, rebootAlert+" is sent twice, because the pager stopped right after the message", "%q", summary)
 			j.history[i].unnoted = false
 			newBoots[summary]++
 		}
+	}
+	if r.plan.shape.setup == outsidePlain {
+		return // it lists all alerts of the group each time
 	}
 	for _, a := range hook.Alerts {
 		if summary := a.Annotations["summary"]; a.Labels["alertname"] == rebootAlert && strings.Count(text, summary) > newBoots[summary] {
@@ -141,15 +140,15 @@ func (r *reader) readEvents(hook pager.Message, text string) {
 		}
 	}
 	if !news && strings.Contains(title, "nearly") {
-		r.report(noise, nearMissAlert+" is repeated"+r.afterRestart(r.world.now-eventLasts), "nothing is new in %q", title)
+		r.report(noise, nearMissAlert+" is repeated", "nothing is new in %q", title)
 	}
 }
 
 // checkGuestReason checks that a new alert about a guest has the reason, and no wrong one.
-func (r *reader) checkGuestReason(a pager.Alert) {
+func (r *reader) checkGuestReason(a relay.Alert) {
 	name, text := a.Labels["alertname"], a.Annotations["description"]
 	i := slices.IndexFunc(r.world.guests, func(g *guest) bool { return g.id() == a.Labels["id"] })
-	if i < 0 || r.targets == nil || name != "GuestDown" && name != "HAServiceError" { // a lab has no journal of the model
+	if i < 0 || r.hosts == nil || name != "GuestDown" && name != "HAServiceError" { // a lab has no journal of the model
 		return
 	}
 	g, now := r.world.guests[i], r.world.now
@@ -170,7 +169,8 @@ func (r *reader) checkGuestReason(a pager.Alert) {
 	const lag = 2 * time.Minute // the journal, a scrape, the rules, and the next update of the alert in Alertmanager
 	known := func(at time.Duration) bool {
 		n := g.node
-		return at > max(g.startedAt, n.bootedAt, n.exporterStartedAt, n.joinedAt, r.prometheusOffAt) && now-at > lag && n.exporterRuns && r.world.writes(n) && !n.apiOff
+		return at > max(g.startedAt, n.bootedAt, n.exporterStartedAt, n.joinedAt, r.monitor.offAt()) && now-at > lag &&
+			n.exporterRuns && reaches(r.monitor.node, n) && r.world.writes(n) && n.apiAnswers()
 	}
 	if !saysKill && !saysStart && !g.busy && (known(g.killedAt) && g.killedOn == g.node || known(failedAt) && g.broken) {
 		r.report(silence, name+" lacks the reason", "%q", text)
@@ -202,14 +202,15 @@ func (b *bootTruth) sentence() string {
 }
 
 // checkBootOnPage checks the row of a node in the table of nodes.
-func (s *sequence) checkBootOnPage(row string) {
+func (s viewer) checkBootOnPage(row string) {
 	for _, n := range s.world.members() {
 		all := n.journal.history
-		if s.targets == nil || all == nil || !strings.HasPrefix(row, "|"+n.name+"|online|") || !s.steady(n) {
+		if s.hosts == nil || all == nil || !strings.HasPrefix(row, "|"+n.name+"|online|") || !s.steady(n) {
 			continue
 		}
 		last := all[len(all)-1]
-		mustShow := n.exporterRuns && s.world.now-max(n.exporterStartedAt, s.prometheusOffAt) > settleTime && !s.pageNode().apiOff
+		read := n == s.node || (s.plan.shape.setup != outsidePlain && s.informed && s.watches(n) && s.world.now-s.lastGap() > settleTime)
+		mustShow := n.exporterRuns && s.world.now-n.exporterStartedAt > settleTime && s.node.apiAnswers() && read
 		if (mustShow || strings.Contains(row, "last boot: ")) && !strings.Contains(row, "last boot: "+last.sentence()) {
 			s.report(views, "page: lacks the reason for a boot", "%q is not in %q", last.sentence(), row)
 		}
@@ -217,8 +218,8 @@ func (s *sequence) checkBootOnPage(row string) {
 }
 
 // checkBootsInHistory checks that the events have each unexpected boot that Prometheus has seen, and no wrong one.
-func (s *sequence) checkBootsInHistory(events []history.Event) {
-	for _, n := range where(s.world.nodes, func(*node) bool { return s.targets != nil }) {
+func (s viewer) checkBootsInHistory(events []history.Event) {
+	for _, n := range where(s.world.nodes, func(*node) bool { return s.hosts != nil }) {
 		shown := where(events, func(e history.Event) bool { return strings.HasPrefix(e.Text, n.name+" booted: ") })
 		for _, b := range n.journal.history {
 			i := slices.IndexFunc(shown, func(e history.Event) bool {

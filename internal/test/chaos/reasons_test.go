@@ -47,7 +47,7 @@ func TestMessagesNameTheReason(t *testing.T) {
 		{
 			name: "32: the kernel kills a guest", events: []event{{at: 10 * minute, lasts: never, action: "guest-crash"}}, plain: true,
 			want:  map[string]int{"The kernel of pve1 killed it for lack of memory": 1},
-			event: "the kernel of pve1 killed 100 srv-aa for lack of memory",
+			event: "the kernel of pve1 killed ct:100 (srv-aa) for lack of memory",
 		},
 		{
 			name: "a guest does not start", events: []event{{at: 10 * minute, lasts: never, action: "start-fails"}},
@@ -74,7 +74,7 @@ func TestMessagesNameTheReason(t *testing.T) {
 				if tt.event == "" {
 					return nil
 				}
-				events, err := history.Read(t.Context(), prometheusURL(), s.client, s.start, time.Now())
+				events, err := history.Read(t.Context(), s.monitors[0].pager(), s.start, time.Now())
 				if len(where(events, func(e history.Event) bool { return e.Text == tt.event })) != 1 {
 					t.Errorf("the history does not have %q once: %+v", tt.event, events)
 				}
@@ -89,9 +89,7 @@ func TestMessagesNameTheReason(t *testing.T) {
 					t.Errorf("%q is sent %d times, want %d:\n%s%s", text, got, want, s.diary(s.world.now), &all)
 				}
 			}
-			for _, v := range s.violations {
-				t.Errorf("%s\n%s", v.sort(), s.story(v))
-			}
+			reportNew(t, s)
 		})
 	}
 }

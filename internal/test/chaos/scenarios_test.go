@@ -10,7 +10,9 @@ import (
 // Random plans have these sequences seldom or never.
 func TestSequencesThatMustSendAMessage(t *testing.T) {
 	const minute = time.Minute
-	plain := shape{nodes: 3, guestsPerNode: 3, links: 2, bootTime: 2 * minute}
+	plain := shape{nodes: 3, guestsPerNode: 3, links: 2, bootTime: 2 * minute, setup: onNodes}
+	watchedFromOutside := plain
+	watchedFromOutside.setup = outsideWithRelay
 	twoNodes := plain
 	twoNodes.nodes = 2
 	withHA := plain
@@ -57,24 +59,24 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 		{
 			name: "a long power cut takes the pager too", shape: plain, first: byHand,
 			events: []event{{at: 10 * minute, lasts: 20 * minute, action: "blackout-with-pager"}},
-			want:   "srv-aa is still off after the failure of pve1",
+			want:   "ct:100 (srv-aa) is still off after the failure of pve1",
 		},
 		{
 			name: "a short power cut takes the pager too", shape: plain, first: byHand,
 			events: []event{{at: 10 * minute, lasts: 20 * time.Second, action: "blackout-with-pager"}},
-			want:   "srv-aa is still off after the failure of pve1",
+			want:   "ct:100 (srv-aa) is still off after the failure of pve1",
 		},
 		{
 			name: "the pager is reset before its message about quorum can leave", shape: withHA, first: underHA,
-			events: []event{{at: 10 * minute, lasts: 90 * time.Second, action: "outage-resets-pager"}},
+			events: []event{{at: 10 * minute, lasts: 90 * time.Second, action: "outage-with-router"}},
 			want:   "CRITICAL Quorum was lost on pve1, and the cluster has quorum now",
 		},
 		{
 			name: "a guest with an old lock crashes", shape: plain, first: atBoot,
 			events: []event{{at: 10 * minute, lasts: never, action: "guest-crash", pick: 27}},
-			want:   "srv-aa does not run",
+			want:   "ct:100 (srv-aa) does not run",
 		},
-		{name: "an HA guest crashes again and again", shape: withHA, first: underHA, events: crashes, want: "srv-aa ends again and again"},
+		{name: "an HA guest crashes again and again", shape: withHA, first: underHA, events: crashes, want: "ct:100 (srv-aa) ends again and again"},
 		{
 			name: "an OSD fails on a node in maintenance mode", shape: withCeph, first: underHA,
 			prepare: func(w *world) { w.nodes[0].maintenance = true },
@@ -89,10 +91,10 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 		{
 			name: "a node dies during a loss of quorum", shape: plain, first: atBoot,
 			events: append(slices.Clone(noQuorum), event{at: 20 * minute, lasts: 3 * minute, action: "power-loss"}),
-			want:   "pve1 stopped answering Prometheus while the cluster had no quorum, and no other node reaches it. Its guests are probably off: srv-aa",
+			want:   "pve1 stopped answering Prometheus while the cluster had no quorum, and no other node reaches it. Its guests are probably off: ct:100 (srv-aa)",
 		},
 		{
-			name: "all nodes die during a loss of quorum", shape: plain, first: atBoot,
+			name: "all nodes die during a loss of quorum", shape: watchedFromOutside, first: atBoot,
 			events: append(slices.Clone(noQuorum), event{at: 20 * minute, lasts: 3 * minute, action: "blackout", pick: 2}),
 			want:   "CRITICAL No node of the cluster answers",
 		},
@@ -140,9 +142,7 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 			if !slices.ContainsFunc(s.messages, func(m entry) bool { return strings.Contains(m.text, tt.want) }) {
 				t.Errorf("no message says %q:\n%s", tt.want, s.diary(s.world.now))
 			}
-			for _, v := range s.violations {
-				t.Errorf("%s\n%s", v.sort(), s.story(v))
-			}
+			reportNew(t, s)
 		})
 	}
 }

@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -34,30 +33,49 @@ const (
 	votesAtRisk  kind = "quorum at risk"
 	monsAtRisk   kind = "monitors at risk"
 	copyMissing  kind = "copies missing"
+
+	haError       kind = "HA guest in error"
+	recoveryStuck kind = "HA recovery stuck"
+	fenceStuck    kind = "fence not confirmed"
+	badTarget     kind = "an HA node cannot start guests"
+	frozen        kind = "HA guest frozen on a dead node"
+	notRecovered  kind = "HA guest lost while HA is disarmed"
 )
 
 // limit returns the time within which a message must name a trouble, 0 if none is needed. Limits of 8 minutes and more are for
 // warnings, which can wait 5 minutes for the next message of their group.
 func (k kind) limit() time.Duration {
+	const minute = time.Minute
 	switch k {
 	case guestLost, quorumLost:
-		return time.Minute
-	case guestHalted:
-		return 3 * time.Minute
-	case allOff, noExporter, nodeLost, dataBlocked, monsLost:
-		return 4 * time.Minute
-	case guestOff:
-		return 6 * time.Minute
-	case linkDown, linkFlaps, noManager:
-		return 8 * time.Minute
-	case osdDown, monDown, qdeviceDown, exporterDown:
-		return 12 * time.Minute
-	case apiDown:
-		return 14 * time.Minute
-	case nodeOverdue:
-		return 22 * time.Minute
+		return minute
+	case guestHalted, cephNetworkDown, cephSwitchDown, haError, twoQuorums, osdFull:
+		return 3 * minute
+	case allOff, noExporter, nodeLost, dataBlocked, monsLost, recoveryStuck, notRecovered, monDiskFull, poolFull:
+		return 4 * minute
+	case guestOff, noMaster, badPath, firewalled, zfsSuspended, thinPoolFull, overheated, storageAway:
+		return 6 * minute
+	case linkDown, linkFlaps, unplugged, noManager, fenceStuck, frozen, managerDead, cephError, cephPaused, repairFailed, unfound,
+		storageFull, votesForced, starved, migrationFailed, migrationPaused:
+		return 8 * minute
+	case bondDegraded, wrongMTU, agentDead, slowOps:
+		return 10 * minute
+	case osdDown, monDown, qdeviceDown, exporterDown, oldConfig, backfillFull, pgsDamaged, migrationStalls:
+		return 12 * minute
+	case apiDown, osdFlaps, tokensLost, pinned:
+		return 14 * minute
+	case linkLossy, linkSlow, heavyRecovery:
+		return 18 * minute
+	case nodeOverdue, osdSlow:
+		return 22 * minute
+	case osdNearFull, pgsUndersized, pgsDegraded, pgsStuck:
+		return 37 * minute
+	case disarmed:
+		return 67 * minute
+	case forgotten:
+		return 8*time.Hour + 7*minute
 	}
-	return networkLimit(k)
+	return 0
 }
 
 func (k kind) in(all ...kind) bool { return slices.Contains(all, k) }
@@ -82,15 +100,16 @@ type trouble struct {
 	guestsNamed bool          // a message about its node has named the guests
 	silentSince time.Duration // no message has named it since then, and no exemption has applied
 	seenSince   time.Duration // no exemption has applied since then
-	shownSince  time.Duration // the same without restarts of Prometheus after it was settled
+	hiddenUntil time.Duration // the last time at which an exemption applied before the first message
 }
 
-func (t *trouble) String() string {
-	text := string(t.kind)
-	if name := t.name(); name != "" {
-		text += " (" + name + ")"
+func (t *trouble) String() string { return t.subject.String() + " since " + t.since.String() }
+
+func (s subject) String() string {
+	if name := s.name(); name != "" {
+		return string(s.kind) + " (" + name + ")"
 	}
-	return text + " since " + t.since.String()
+	return string(s.kind)
 }
 
 // name returns the word by which people know the subject, or "".
@@ -105,6 +124,8 @@ func (s subject) name() string {
 	}
 	return ""
 }
+
+func (s subject) isOfCluster() bool { return s.name() == "" }
 
 // home returns the node of the subject, or that of its guest.
 func (s subject) home() *node {
@@ -134,13 +155,21 @@ type truth struct {
 	world  *world
 	all    []*trouble
 	open   []*trouble
-	workAt time.Duration // the last time at which a node or guest was off or moved on purpose
-	// linksUnclearAt is the last time at which a link was broken, and fewer than two nodes in the ring had good ones.
-	linksUnclearAt time.Duration
+	states map[subject][]span // when a trouble or a fact was true
+	workAt time.Duration      // the last time at which a node or guest was off or moved on purpose
+}
+
+func newTruth(w *world) *truth {
+	return &truth{world: w, states: map[subject][]span{}}
 }
 
 func (t *truth) observe() {
 	w := t.world
+	t.observeFacts()
+	t.observeSplits()
+	for _, c := range w.conditions {
+		t.addIf(c.kind != migrationStalls || c.guest.lock == "migrate", c)
+	}
 	t.observeCluster()
 	t.observeNetwork()
 	for _, n := range w.members() {
@@ -157,10 +186,11 @@ func (t *truth) observe() {
 
 func (t *truth) add(s subject, how string) {
 	now := t.world.now
+	t.note(true, s)
 	i := slices.IndexFunc(t.open, func(one *trouble) bool { return one.subject == s })
 	if i < 0 {
 		i = len(t.open)
-		t.open = append(t.open, &trouble{subject: s, how: how, since: now, changedAt: now, silentSince: now, seenSince: now, shownSince: now})
+		t.open = append(t.open, &trouble{subject: s, how: how, since: now, changedAt: now, silentSince: now, seenSince: now, hiddenUntil: now})
 		t.all = append(t.all, t.open[i])
 	}
 	one := t.open[i]
@@ -191,7 +221,7 @@ func (n *node) lost() string {
 	switch {
 	case !n.on && !n.planned:
 		return "off"
-	case n.on && n.exporterOff && (n.cutOff || n.corosyncOff && !n.joins):
+	case n.on && (n.exporterOff || !onManagementNetwork(n)) && (n.cutOff || (n.corosyncOff && !n.joins)):
 		return "without an answer"
 	case n.on && n.cutOff:
 		return "cut off"
@@ -218,10 +248,13 @@ func (t *truth) observeCluster() {
 	silent := !slices.ContainsFunc(members, func(n *node) bool { return n.exporterRuns })
 	t.addIf(silent && slices.ContainsFunc(members, func(n *node) bool { return n.on && n.exporterOff }), subject{kind: noExporter})
 	t.addIf(fault && 2*(present-1) <= expected, subject{kind: votesAtRisk})
-	good := where(w.ring(), hasGoodLinks)
-	if observers := where(good, func(n *node) bool { return n.exporterRuns }); (len(good) < 2 || observers == nil) && len(good) < len(w.ring()) {
-		t.linksUnclearAt = w.now
-	}
+	// A port without a carrier shows which end is broken.
+	good := where(w.ring(), func(n *node) bool {
+		return !n.linkOff && !n.flapping && !w.hasOn(n, linkLossy) && !w.hasOn(n, linkSlow)
+	})
+	observers := where(good, func(n *node) bool { return n.exporterRuns })
+	t.note((len(good) < 2 || observers == nil) && len(good) < len(w.ring()), subject{kind: linksUnclear})
+	t.addIf(w.master != nil && slices.ContainsFunc(members, func(n *node) bool { return n.on && !w.canStart(n) }), subject{kind: badTarget})
 	t.addIf(w.qdeviceOff, subject{kind: qdeviceDown})
 }
 
@@ -238,6 +271,7 @@ func (t *truth) observeNode(n *node) {
 	for _, task := range n.tasks {
 		t.addIf(task.end == w.now && task.status != "OK", subject{kind: taskFailed, node: n})
 	}
+	t.addIf(n.haState == "fence" && w.hasOn(n, lockStuck), subject{kind: fenceStuck, node: n})
 	if n.planned || n.maintenance {
 		t.workAt = w.now
 	}
@@ -247,12 +281,17 @@ func (t *truth) observeGuest(g *guest) {
 	if g.excused || g.busy || g.haTarget != nil {
 		t.workAt = t.world.now
 	}
+	if g.ha {
+		t.observeHAGuest(g)
+	}
 	switch {
 	case g.halted != "":
 		t.add(subject{kind: guestHalted, guest: g}, g.halted)
 	case g.running || !g.wanted || g.excused || g.haRequested == "disabled":
 	case g.diedWith == g.node && g.node.lost() == "off" && g.node.bootedAt < g.diedAt:
 		t.add(subject{kind: guestLost, node: g.node, guest: g}, "")
+	case g.ha && t.world.has(disarmed, managerDead, noMaster, agentDead):
+		t.add(subject{kind: guestOff, guest: g}, "while HA does not work")
 	case g.ha:
 		t.add(subject{kind: guestOff, guest: g}, "under HA")
 	case g.onBoot:
@@ -264,9 +303,18 @@ func (t *truth) observeGuest(g *guest) {
 	}
 }
 
+func (t *truth) observeHAGuest(g *guest) {
+	w, n := t.world, g.node
+	isLeft := !n.inRing && n.missing() && g.haRequested == "started"
+	t.addIf(g.haState == "error", subject{kind: haError, guest: g})
+	t.addIf(g.haState == "recovery" && w.nodeFor(g) == nil, subject{kind: recoveryStuck, guest: g})
+	t.addIf(isLeft && g.haState == "freeze" && !w.has(disarmed) && n.lrmMode != "restart", subject{kind: frozen, guest: g})
+	t.addIf(isLeft && g.haState == "freeze" && w.has(disarmed), subject{kind: notRecovered, guest: g})
+}
+
 func (t *truth) observeCeph(c *cephCluster) {
 	faulty := func(d *daemon) bool {
-		return !d.destroyed && !d.runs && (d.failed || !d.node.planned && !d.restarts || d.node.overdue)
+		return !d.destroyed && !d.runs && (d.failed || d.flapped || !d.node.planned && !d.restarts || d.node.overdue)
 	}
 	for _, part := range []struct {
 		kind kind
@@ -288,8 +336,12 @@ func (t *truth) observeCeph(c *cephCluster) {
 
 // code returns a text that is the same for troubles of the same sort.
 func (t *trouble) code() string {
-	if t.how == "" {
-		return string(t.kind)
+	code := string(t.kind)
+	if t.how != "" {
+		code += ", " + t.how
 	}
-	return fmt.Sprintf("%s, %s", t.kind, t.how)
+	if t.kind.in(nodeLost, guestLost) && t.node.failedAfterStopAt > t.node.inRingAt {
+		code += ", right after its corosync was stopped"
+	}
+	return code
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/prometheus/prometheus/promql"
 
-	"github.com/quorate/quorate/dashboards"
+	dashboardjson "github.com/quorate/quorate/dashboards/json"
 )
 
 // A panel is a part of the dashboard Cluster, as Grafana gets it.
@@ -30,7 +30,7 @@ type panel struct {
 }
 
 func loadPanels() ([]panel, error) {
-	text, err := fs.ReadFile(dashboards.Files(), "quorate-cluster.json")
+	text, err := fs.ReadFile(dashboardjson.Files(), "quorate-cluster.json")
 	if err != nil {
 		return nil, err
 	}
@@ -55,28 +55,46 @@ func (p panel) word(result promql.Vector) string {
 }
 
 // queryPanel returns the first panel with a title, and the result of its first query.
-func (s *sequence) queryPanel(ctx context.Context, title string) (panel, promql.Vector, error) {
-	panels := s.prometheus.bundle.panels
+func (s viewer) queryPanel(ctx context.Context, title string) (panel, promql.Vector, error) {
+	panels := s.bundle.panels
 	i := slices.IndexFunc(panels, func(p panel) bool { return p.Title == title && len(p.Targets) > 0 })
 	if i < 0 {
 		return panel{}, nil, fmt.Errorf("the dashboard Cluster has no panel %q", title)
 	}
-	result, err := s.views.instant(ctx, strings.ReplaceAll(panels[i].Targets[0].Expr, "$cluster", s.cluster))
+	result, err := s.views.instant(ctx, s.monitor, strings.ReplaceAll(panels[i].Targets[0].Expr, "$cluster", s.cluster))
 	return panels[i], result, err
 }
 
+// A tile shows one word or number.
+type tile struct {
+	title, good string
+	bad         func(*trouble) bool
+}
+
+// couldBe returns a test for the troubles that a tile may count now.
+func (t tile) couldBe(s viewer) func(*trouble) bool {
+	return func(one *trouble) bool {
+		return s.world.now-one.until <= noticeLag+s.slack() && (t.bad(one) || one.kind == nodeOverdue)
+	}
+}
+
+// checkDashboard reads each time another Prometheus that has run for a while.
 func (s *sequence) checkDashboard(ctx context.Context) error {
-	if s.world.now-s.prometheusOffAt < settleTime {
+	m := picked(event{pick: int(s.world.now / tick)}, s.monitors, func(m *monitor) bool {
+		return m.hasRunFor(settleTime+s.slack()) && onManagementNetwork(m.node)
+	})
+	if m == nil || s.hasNeighbour() { // the tiles are about one cluster
 		return nil
 	}
-	for _, tile := range []struct {
-		title, good string
-		bad         func(*trouble) bool
-	}{
+	return viewer{reporter{s, "dashboard", m.node, m}, true}.checkPanels(ctx)
+}
+
+func (s viewer) checkPanels(ctx context.Context) error {
+	for _, tile := range []tile{
 		{"Quorum", "yes", func(t *trouble) bool { return t.kind.in(quorumLost, allOff) }},
 		{"Nodes down", "0", func(t *trouble) bool { return t.kind == nodeLost }},
-		{"Guests down", "0", func(t *trouble) bool { return t.guest != nil }},
-		{"HA guests", "OK", func(t *trouble) bool { return t.guest != nil && t.guest.ha }},
+		{"Guests down", "0", func(t *trouble) bool { return t.kind.in(guestLost, guestOff, guestHalted) }},
+		{"HA guests", "OK", func(t *trouble) bool { return t.kind.in(guestLost, guestOff, guestHalted) && t.guest.ha }},
 		{"Ceph", "OK", func(t *trouble) bool { return t.kind.in(dataBlocked, monsLost, osdDown, monDown) }},
 	} {
 		p, result, err := s.queryPanel(ctx, tile.title)
@@ -93,15 +111,56 @@ func (s *sequence) checkDashboard(ctx context.Context) error {
 			s.report(views, name+" is bad without a trouble", "it shows %q", word)
 		case err == nil && count < len(troubles):
 			s.report(views, name+" is too low", "it shows %d, in spite of: %s", count, troubles)
+		case err == nil && count > len(where(s.truth.all, tile.couldBe(s))):
+			s.report(truthful, name+" is too high"+s.whyTooHigh(), "it shows %d, and %s", count, s.situation())
+		case word == "LOST" && !s.truth.lacked(subject{kind: hasQuorum}, s.truth.last(noticeLag+s.slack())):
+			s.report(truthful, name+" is LOST", "%s", s.situation())
 		}
+	}
+	_, guests, err := s.queryPanel(ctx, "Guests that are off")
+	if err != nil {
+		return err
+	}
+	for _, row := range guests {
+		about := s.about(row, "the table Guests that are off has "+row.Metric.String())
+		guestsAreOff(&about)
+		guestsShouldRun(&about)
 	}
 	_, problems, err := s.queryPanel(ctx, "What is wrong")
 	s.checkProblems(s.withoutEvents(problems))
 	return err
 }
 
+// whyTooHigh returns a part of the code of a violation.
+func (s viewer) whyTooHigh() string {
+	if slices.ContainsFunc(s.world.nodes, func(n *node) bool { return s.truth.held(subject{kind: nodeAlone, node: n}, s.truth.last(noticeLag)) }) {
+		return ", beside a node that is cut off"
+	}
+	for _, n := range s.world.nodes {
+		if unseen := s.afterUnseenShutdown(n.name, s.world.now); unseen != "" {
+			return unseen
+		}
+	}
+	return ""
+}
+
+// about returns a sentence with the subject of a row.
+func (s viewer) about(row promql.Sample, text string) sentence {
+	return sentence{
+		reporter: s.reporter, text: text, in: s.truth.last(noticeLag + s.slack()),
+		guests: where(s.world.guests, func(g *guest) bool { return g.id() == row.Metric.Get("id") }),
+	}
+}
+
+// labelsOfRow returns the labels that the alert of a row has.
+func labelsOfRow(row promql.Sample) map[string]string {
+	labels := row.Metric.Map()
+	labels["vmid"] = strings.TrimPrefix(labels["id"], "qemu/")
+	return labels
+}
+
 // checkProblems checks the table of problems. The value of a row is its start in milliseconds.
-func (s *sequence) checkProblems(rows promql.Vector) {
+func (s viewer) checkProblems(rows promql.Vector) {
 	const name = "dashboard: What is wrong"
 	if len(rows) > 0 && s.quiet() {
 		s.report(views, name+" has a row without a trouble", "%s", rows)
@@ -110,25 +169,29 @@ func (s *sequence) checkProblems(rows promql.Vector) {
 		return t.kind.in(quorumLost, nodeLost, guestHalted, dataBlocked, monsLost, osdDown)
 	}) {
 		i := slices.IndexFunc(rows, func(row promql.Sample) bool {
-			labels := row.Metric.Map()
-			labels["vmid"] = strings.TrimPrefix(labels["id"], "qemu/")
-			return about(labels, t) || isNetworkCause(labels, t)
+			return about(labelsOfRow(row), t) || isCause(labelsOfRow(row), t)
 		})
 		if i < 0 {
 			s.report(views, name+" lacks "+t.code(), "%s is not in %s", t, rows)
-			continue
-		}
-		// A trouble that was hidden only by a restart of Prometheus keeps its start.
-		start := time.UnixMilli(int64(rows[i].F)).Sub(s.start)
-		began := max(t.changedAt, t.shownSince)
-		// The row about a network takes the place of those about the daemons behind it, also of older ones. It has its own start.
-		for _, cause := range s.truth.all {
-			if row := rows[i].Metric.Map(); isNetworkCause(row, t) && about(row, cause) {
-				began = max(began, cause.changedAt, cause.shownSince)
-			}
-		}
-		if start > began+settleTime {
-			s.report(views, name+" has a late start", "%s for: %s", start, t)
 		}
 	}
+	for _, row := range rows {
+		labels := labelsOfRow(row)
+		alert := labels["alertname"]
+		lag := noticeLag + s.slack() + claims[alert].past
+		troubles := where(s.truth.all, func(t *trouble) bool { return s.world.now-t.until <= lag && aboutRow(labels, t) })
+		switch {
+		case alert == "QuorateScrapeIntervalTooLong" && s.scrape > usualInterval:
+		case troubles == nil && !s.linksAreUnclear(alert):
+			s.report(truthful, "dashboard: "+alert+" without its fault"+s.afterUnseenShutdown(labels["node"], s.world.now), "%s, and %s", row, s.situation())
+		case claims[alert].past == 0:
+			s.checkStart(troubles, time.UnixMilli(int64(row.F)).Sub(s.start), time.Second, row.Metric.String())
+		}
+	}
+}
+
+// aboutRow is about for a row, which shows what is down before its alert fires, also as the effect of another trouble.
+func aboutRow(labels map[string]string, t *trouble) bool {
+	isCause := t.kind.in(claims[labels["alertname"]].causes...) && (t.isOfCluster() || t.node.name == labels["node"])
+	return isCause || about(labels, t)
 }

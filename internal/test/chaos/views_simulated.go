@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/prometheus/promql"
 
-	"github.com/quorate/quorate/internal/activealerts"
 	"github.com/quorate/quorate/internal/exporter/server"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/operate"
 )
@@ -18,32 +18,65 @@ import (
 // simulatedViews are the views of the product that runs on the model.
 type simulatedViews struct{ *sequence }
 
+// get sends a request to the exporter of a node.
+func (s simulatedViews) get(ctx context.Context, n *node, path string) (*httptest.ResponseRecorder, error) {
+	h := s.hostOf(n)
+	if h.exporter == nil {
+		return nil, errNoAnswer
+	}
+	local := s.monitorOn(n).pager()
+	config := server.Config{
+		Scraper: h.exporter.Exporter, History: &history.Recent{Pager: local},
+		DefaultTimeout: 10 * time.Second, MaxRequests: 1, Log: slog.New(slog.DiscardHandler),
+	}
+	if setup := s.plan.shape.setup; setup != outsidePlain {
+		config.Alerts = &client.Finder{Local: local, Expected: func() bool { return setup != onNodes || hasPager(n) }}
+		if setup == onNodes {
+			config.Alerts.Members = h.membersFile
+			config.Alerts.Get = func(ctx context.Context, ip string) (*http.Response, error) { return s.getAlerts(ctx, n, ip) }
+		}
+	}
+	pages, err := server.New(config)
+	if err != nil {
+		return nil, err
+	}
+	answer := httptest.NewRecorder()
+	pages.Handler().ServeHTTP(answer, httptest.NewRequestWithContext(context.WithValue(ctx, skipRanges{}, true), http.MethodGet, path, nil))
+	return answer, nil
+}
+
+// getAlerts asks the exporter of another node for the alerts of its pager.
+func (s simulatedViews) getAlerts(ctx context.Context, from *node, ip string) (*http.Response, error) {
+	for _, n := range s.world.members() {
+		if addressOf(n) != ip || !reaches(from, n) {
+			continue
+		}
+		answer, err := s.get(ctx, n, client.FinderPath)
+		if err != nil {
+			return nil, err
+		}
+		return answer.Result(), nil
+	}
+	return nil, errNoAnswer
+}
+
 func (s simulatedViews) page(ctx context.Context, n *node) (string, error) {
-	pages, err := server.New(server.Config{
-		Scraper:        s.targets[n.id-1].exporter.Exporter,
-		History:        &history.Recent{URL: prometheusURL(), Client: s.client},
-		Alerts:         &activealerts.Finder{Local: s.pager(), Expected: func() bool { return true }},
-		DefaultTimeout: 10 * time.Second,
-		MaxRequests:    1,
-		Log:            slog.New(slog.DiscardHandler),
-	})
+	answer, err := s.get(ctx, n, "/")
 	if err != nil {
 		return "", err
 	}
-	answer := httptest.NewRecorder()
-	pages.Handler().ServeHTTP(answer, httptest.NewRequestWithContext(context.WithValue(ctx, skipRanges{}, true), http.MethodGet, "/", nil))
 	return answer.Body.String(), nil
 }
 
-func (s simulatedViews) status(ctx context.Context) (*operate.Status, error) {
-	w := s.world
-	c := &operate.Cluster{Name: clusterName, Nodes: pagerNodes{nodeSet{w}, s.sequence}, Clock: nodeSet{w}}
-	for _, n := range w.members() {
+func (s simulatedViews) status(ctx context.Context, from *node) (*operate.Status, error) {
+	set := nodeSet{s.world, from}
+	c := &operate.Cluster{Name: clusterName, Nodes: productNodes{set, s.sequence}, Clock: set}
+	for _, n := range s.world.members() {
 		c.Names = append(c.Names, n.name)
 	}
 	return c.Status(ctx)
 }
 
-func (s simulatedViews) instant(ctx context.Context, expr string) (promql.Vector, error) {
-	return s.prometheus.instant(ctx, expr, time.Now())
+func (s simulatedViews) instant(ctx context.Context, m *monitor, expr string) (promql.Vector, error) {
+	return m.prometheus.instant(ctx, expr, time.Now())
 }

@@ -9,10 +9,10 @@ import (
 // calm returns whether a careful administrator would begin larger work.
 func (w *world) calm() bool {
 	disturbed := func(n *node) bool {
-		return !w.writes(n) || n.planned || n.maintenance || n.haState != "online" || !n.startedGuests
+		return !w.writes(n) || n.unplugged || n.planned || n.maintenance || n.haState != "online" || !n.startedGuests
 	}
 	moves := func(g *guest) bool { return g.busy || g.lock != "" || g.haTarget != nil || g.haHome != nil }
-	return !w.qdeviceOff && !slices.ContainsFunc(w.members(), disturbed) && !slices.ContainsFunc(w.guests, moves) &&
+	return !w.qdeviceOff && len(w.conditions) == 0 && !slices.ContainsFunc(w.members(), disturbed) && !slices.ContainsFunc(w.guests, moves) &&
 		(w.ceph == nil || w.ceph.clean())
 }
 
@@ -30,7 +30,9 @@ func (w *world) reboot(e event) {
 
 // targetFor returns a node to which a guest can be moved, or nil.
 func (w *world) targetFor(g *guest) *node {
-	usable := func(n *node) bool { return n != g.node && w.writes(n) && !n.planned && !n.maintenance }
+	usable := func(n *node) bool {
+		return n != g.node && w.writes(n) && reaches(g.node, n) && w.canStart(n) && !n.planned && !n.maintenance && !w.hasFor(g, pinned)
+	}
 	return picked(event{pick: g.vmid}, w.nodes, usable)
 }
 
@@ -78,8 +80,17 @@ func (w *world) maintain(e event) {
 			end()
 			return
 		}
-		w.note("%s is shut down", n.name)
-		w.powerDown(n, func() { w.after(min(e.lasts, 40*time.Minute), func() { w.bootLater(n) }) })
+		powerOn := func() { w.after(min(e.lasts, 40*time.Minute), func() { w.bootLater(n) }) }
+		if e.pick%2 == 0 && !n.lrmLock {
+			w.note("%s is switched off with its power button", n.name)
+			n.planned = true
+			n.forcedOff = true
+			w.switchOff(n)
+			powerOn()
+		} else {
+			w.note("%s is shut down", n.name)
+			w.powerDown(n, powerOn)
+		}
 		w.after(time.Minute, func() { w.when(func() bool { return n.on && !n.planned }, end) })
 	})
 }
@@ -127,7 +138,9 @@ func (w *world) startAgain(e event, g *guest) {
 	})
 }
 
-func (w *world) isPlainVM(g *guest) bool { return isWorkingVM(g) && !g.ha && w.writes(g.node) }
+func (w *world) isPlainVM(g *guest) bool {
+	return isWorkingVM(g) && !g.ha && w.writes(g.node) && w.canStart(g.node)
+}
 
 func (w *world) backUp(e event, g *guest, mode string) {
 	g.lock = "backup"
@@ -228,6 +241,7 @@ func (w *world) joinNode(event) {
 		n.exporterOff = false
 		n.planned = false
 		n.joins = false
+		w.installPagers()
 	})
 }
 
@@ -256,20 +270,5 @@ func (w *world) retireNode(e event) {
 func (w *world) restartExporter(e event) {
 	if n := w.pickNode(e, func(n *node) bool { return n.exporterRuns }); n != nil {
 		w.hold(atMost(e, 2*tick), &n.exporterOff, "the exporter on "+n.name+" is restarted")
-	}
-}
-
-func (w *world) restartPrometheus(e event) {
-	if !w.monitor.prometheusOff {
-		w.hold(atMost(e, time.Duration(1+e.pick%6)*tick), &w.monitor.prometheusOff, "Prometheus is restarted")
-	}
-}
-
-const longestPagerReboot = 3 * time.Minute
-
-func (w *world) rebootPager(e event) {
-	if !w.monitor.prometheusOff {
-		w.hold(atMost(e, longestPagerReboot), &w.monitor.prometheusOff, "Prometheus is off")
-		w.hold(atMost(e, longestPagerReboot), &w.monitor.pagerOff, "Alertmanager and the relay are off")
 	}
 }

@@ -3,8 +3,9 @@ package chaos
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // tick is the step of the simulated time. Times of the model are durations since the epoch.
@@ -19,7 +20,8 @@ const (
 	exporterStart = 10 * time.Second // after a boot
 	cephStart     = 20 * time.Second
 	guestsStart   = 30 * time.Second
-	statusLasts   = 5 * time.Minute // Proxmox VE repeats the last status of a lost node for this time
+	statusLasts   = 5 * time.Minute  // Proxmox VE repeats the last status of a lost node for this time
+	apiWaits      = 90 * time.Second // after a boot, for quorum
 	longAgo       = -48 * time.Hour
 )
 
@@ -35,9 +37,12 @@ type world struct {
 	masterWroteAt time.Duration
 	ringChangedAt time.Duration
 
-	jobs    []job
-	diary   []entry
-	monitor monitorState
+	conditions []subject
+	outside    pagerState // on a machine that is no node
+	routerOff  bool
+
+	jobs  []job
+	diary []entry
 }
 
 // clusterState, nodeState and guestState have all that an exporter can see. If they stay equal, so do the metrics.
@@ -49,13 +54,7 @@ type clusterState struct {
 	configVersion uint64
 	master        *node // of HA
 	masterWorks   bool
-}
-
-// monitorState is the machine with Prometheus, Alertmanager and the relay, which is outside of the cluster.
-type monitorState struct {
-	prometheusOff bool
-	pagerOff      bool // Alertmanager and the relay
-	noWayOut      bool // to the service for messages
+	changes       int // of all else that an exporter can see
 }
 
 type node struct {
@@ -64,7 +63,10 @@ type node struct {
 	name  string
 	tasks []task
 
-	journal *nodeJournal
+	oldFiles *clusterFiles // nil while it can write
+	stamps   []stamp
+	pager    pagerState
+	journal  *nodeJournal
 
 	inRingAt, reachableAt, quorateAt time.Duration // the last times
 	lrmWroteAt, lockRenewedAt        time.Duration
@@ -76,30 +78,33 @@ type node struct {
 
 type nodeState struct {
 	portState
+	splitState
 	member        bool // in the configuration of the cluster
 	on            bool
 	boots         int
 	bootedAt      time.Duration
 	unpowered     bool
 	planned       bool // it shuts down, is off or boots, because somebody asked for it
+	forcedOff     bool // for its maintenance, without a shutdown
 	joins         bool // it is new, and its services start
 	overdue       bool // it does not come back from a planned reboot
 	leaving       bool // corosync announces that it stops
 	inRing        bool // for the nodes that reach each other
 	corosyncOff   bool
-	cutOff        bool // from the corosync network
 	linkOff       bool // the last link
 	flapping      bool
-	linkDowns     [maxNodes]uint64 // by peer, of the last link
-	peerLosses    [maxNodes]uint64 // by peer, of all links
+	linkDowns     [2][maxNodes]uint64 // by link and peer
+	peerLosses    [maxNodes]uint64    // by peer, of all links
 	tokenLosses   uint64
 	ringChanges   uint64
 	exporterOff   bool
 	exporterRuns  bool
 	exporterStart int // number of its starts
 	apiOff        bool
-	startedGuests bool // those that start at boot
-	reports       bool // Proxmox VE has a status of it that is not too old
+	apiStarts     bool          // pveproxy waits for quorum after a boot
+	starvedAt     time.Duration // the last time at which corosync got no CPU; 0 if never
+	startedGuests bool          // those that start at boot
+	reports       bool          // Proxmox VE has a status of it that is not too old
 	taskChanges   int
 
 	maintenance bool   // requested
@@ -123,6 +128,10 @@ type guest struct {
 	runs     []time.Duration // when it was started
 	diedWith *node           // its node was lost while it ran, and it has not run since
 	diedAt   time.Duration
+
+	startHasFailed bool // at any time
+
+	cannotMove, pausesLong, staysPaused bool // in its next migration
 
 	crashes, startsByHand int // for a lab that follows the world
 }
@@ -149,7 +158,7 @@ type guestState struct {
 	busy        bool // a task starts or moves it
 }
 
-func (g *guest) id() string { return fmt.Sprintf("%s/%d", g.kind, g.vmid) }
+func (g *guest) id() string { return pve.GuestID{Kind: g.kind, VMID: g.vmid}.Label() }
 
 func (g *guest) works() bool { return g.running && g.halted == "" }
 
@@ -206,6 +215,7 @@ func newWorld(s shape, seed uint64) *world {
 	if s.osdsPerNode > 0 {
 		w.ceph = newCeph(w, seed)
 	}
+	w.installPagers()
 	return w
 }
 
@@ -222,7 +232,7 @@ func (w *world) addNode() *node {
 func (w *world) addGuest(n *node, kind string) *guest {
 	vmid := 100 + len(w.guests)
 	g := &guest{vmid: vmid, kind: kind, name: fmt.Sprintf("srv-%c%c", 'a'+len(w.guests)/26, 'a'+len(w.guests)%26)}
-	g.haID = strings.NewReplacer("qemu/", "vm:", "lxc/", "ct:").Replace(g.id())
+	g.haID = pve.SIDOfLabel(g.id())
 	g.node = n
 	w.guests = append(w.guests, g)
 	return g
@@ -272,6 +282,7 @@ func (w *world) step() {
 			j.do()
 		}
 	}
+	w.stepConditions()
 	w.stepCorosync()
 	for _, n := range w.nodes {
 		w.stepNode(n)
@@ -280,11 +291,14 @@ func (w *world) step() {
 	if w.ceph != nil {
 		w.ceph.step()
 	}
+	w.keepFiles()
 }
 
 func (n *node) corosyncRuns() bool { return n.member && n.on && !n.corosyncOff }
 
 func (n *node) reachable() bool { return n.corosyncRuns() && !n.cutOff }
+
+func (n *node) apiAnswers() bool { return n.on && !n.apiOff && !n.apiStarts }
 
 // hasQuorum returns whether the node itself reports quorum.
 func (w *world) hasQuorum(n *node) bool { return n.corosyncRuns() && n.inRing && w.quorate }
@@ -330,7 +344,7 @@ func (w *world) changeRing(lost *node) {
 			continue
 		}
 		n.ringChanges++
-		if lost == nil {
+		if lost == nil || together(n, lost) {
 			continue
 		}
 		n.peerLosses[lost.id-1]++
@@ -366,6 +380,8 @@ func (w *world) stepNode(n *node) {
 	if w.hasQuorum(n) && n.reachable() {
 		n.quorateAt = w.now
 	}
+	n.forced = n.forced && w.quorate // it would be the right thing to do then, and the node would be the cluster
+	n.apiStarts = n.apiStarts && !w.hasQuorum(n) && w.now-n.bootedAt < apiWaits
 	if n.lrmLock && w.now-n.quorateAt > watchdogTime {
 		w.note("the watchdog resets %s", n.name)
 		w.crash(n)
@@ -411,6 +427,7 @@ func (w *world) crash(n *node) {
 func (w *world) switchOff(n *node) {
 	n.on = false
 	n.boots++
+	n.forced = false
 	n.lrmLock = false
 	n.exporterRuns = false
 	for _, g := range w.guestsOn(n) {
@@ -438,13 +455,16 @@ func (w *world) boot(n *node) {
 	n.bootedAt = w.now
 	n.quorateAt = w.now
 	n.leaving = false
+	n.forcedOff = false
 	n.overdue = false
 	n.joins = false
 	n.corosyncOff = false
 	n.exporterOff = false
 	n.apiOff = false
+	n.apiStarts = true
+	n.starvedAt = 0
 	n.startedGuests = false
-	n.linkDowns = [maxNodes]uint64{}
+	n.linkDowns = [2][maxNodes]uint64{}
 	n.peerLosses = [maxNodes]uint64{}
 	n.tokenLosses = 0
 	n.ringChanges = 0
@@ -477,26 +497,6 @@ func (w *world) endTask(n *node, kind string, g *guest, status string) {
 	n.taskChanges++
 }
 
-func (w *world) start(g *guest) {
-	n := g.node
-	g.busy = true
-	w.afterOn(n, tick, func() {
-		g.busy = false
-		g.excused = false
-		g.waits = false
-		if g.node != n || g.running {
-			return
-		}
-		if g.broken {
-			g.failedHere++
-			w.endTask(n, g.taskPrefix()+"start", g, "start failed: QEMU exited with code 1")
-			return
-		}
-		w.endTask(n, g.taskPrefix()+"start", g, "OK")
-		w.run(g)
-	})
-}
-
 func (w *world) run(g *guest) {
 	g.running = true
 	g.startedAt = w.now
@@ -513,40 +513,6 @@ func (w *world) shutDown(g *guest) {
 	}
 	g.running = false
 	g.halted = ""
-}
-
-// migrate moves a guest: a VM while it runs, a container with a restart. It fails if the target is lost.
-func (w *world) migrate(g *guest, to *node, done func(ok bool)) {
-	from := g.node
-	g.busy = true
-	g.lock = "migrate"
-	w.afterOn(from, 4*tick, func() {
-		g.busy = false
-		g.lock = ""
-		if g.node != from {
-			return
-		}
-		if !to.reachable() || !w.hasQuorum(from) || !from.reachable() || to.leaving || to.lrmMode == "restart" {
-			w.endTask(from, g.taskPrefix()+"migrate", g, "migration aborted")
-			done(false)
-			return
-		}
-		restarts := g.kind == "lxc" && g.running
-		if restarts {
-			w.shutDown(g)
-			g.excused = true
-		}
-		w.endTask(from, g.taskPrefix()+"migrate", g, "OK")
-		g.node = to
-		g.halted = "" // Proxmox VE resumes it
-		g.failedHere = 0
-		if restarts {
-			w.start(g)
-		} else if g.running {
-			w.endTask(to, "qmstart", g, "OK")
-		}
-		done(true)
-	})
 }
 
 // powerDown shuts a node down in good order, and calls off when it is off.

@@ -26,6 +26,7 @@ type cephCluster struct {
 	pgs              []*placementGroup
 	cephState
 	electionEnds time.Duration
+	writes       time.Duration // for which clients have written, once a second
 }
 
 type cephState struct {
@@ -47,6 +48,7 @@ type daemon struct {
 type daemonState struct {
 	failed    bool
 	restarts  bool // on purpose
+	flapped   bool // it is down for a minute
 	runs      bool
 	up, in    bool // in the maps of the monitors
 	destroyed bool
@@ -120,21 +122,28 @@ func (c *cephCluster) daemons() []*daemon { return slices.Concat(c.mons, c.mgrs,
 
 func (c *cephCluster) hasMajority() bool { return 2*len(where(c.mons, isRunning)) > len(c.mons) }
 
-// blocked returns whether guests cannot read or write a part of their data.
+// blocked returns whether guests cannot read or write a part of their data. Without monitors, nothing replaces an OSD that has ended.
 func (c *cephCluster) blocked() bool {
 	running := c.osdsThat(isRunning)
+	if c.world.has(pgsPeering) || (!c.hasMajority() && c.osdsThat(isUp)&^running != 0) {
+		return true
+	}
 	return slices.ContainsFunc(c.pgs, func(pg *placementGroup) bool { return pg.copies(running) < poolMinSize })
 }
 
 func (c *cephCluster) clean() bool {
-	return c.answers && !slices.ContainsFunc(c.daemons(), func(d *daemon) bool { return !d.destroyed && !(d.runs && d.up) }) &&
-		!slices.ContainsFunc(c.pgs, func(pg *placementGroup) bool { return pg.backfills })
+	return c.answers && !slices.ContainsFunc(c.daemons(), func(d *daemon) bool { return !d.destroyed && !(d.runs && d.up) }) && !c.movesData()
+}
+
+func (c *cephCluster) movesData() bool {
+	return slices.ContainsFunc(c.pgs, func(pg *placementGroup) bool { return pg.backfills })
 }
 
 func (c *cephCluster) step() {
 	now := c.world.now
 	for _, d := range c.daemons() {
-		d.runs = d.node.on && now-d.node.bootedAt >= cephStart && !d.failed && !d.restarts && !d.destroyed && c.world.onCephNetwork(d.node)
+		d.runs = d.node.on && now-d.node.bootedAt >= cephStart && !d.failed && !d.restarts && !d.flapped && !d.destroyed &&
+			c.world.reachesCeph(d.node)
 		if d.runs {
 			d.ranAt = now
 		}
@@ -149,7 +158,7 @@ func (c *cephCluster) step() {
 		case o.runs:
 			o.up = true
 			o.in = true
-		case o.node.on && c.world.onCephNetwork(o.node) || o.node.leaving || now-o.ranAt > osdGrace:
+		case o.node.on && c.world.reachesCeph(o.node) || o.node.leaving || now-o.ranAt > osdGrace:
 			o.up = false
 			o.in = o.in && (now-o.ranAt < osdOutAfter || !c.canMarkOut())
 		}

@@ -19,9 +19,15 @@ func (w *world) stepHA() {
 	for _, n := range w.nodes {
 		w.stepLRM(n)
 	}
+	worked := w.masterWorks
 	w.masterWorks = w.electMaster()
 	if !w.masterWorks {
 		return
+	}
+	if !worked {
+		for _, n := range w.nodes {
+			n.onlineForHAAt = w.now // a master that starts gives each node the whole delay
+		}
 	}
 	w.masterWroteAt = w.now
 	if w.now%haRound != 0 {
@@ -35,6 +41,14 @@ func (w *world) stepHA() {
 			w.manageGuest(g)
 		}
 	}
+}
+
+// isDisarmed returns whether HA has carried out the command to disarm. It ends each fence, recovery and migration first.
+func (w *world) isDisarmed() bool {
+	isBusy := func(g *guest) bool {
+		return slices.Contains([]string{"fence", "recovery", "migrate", "relocate"}, g.haState)
+	}
+	return w.has(disarmed) && !slices.ContainsFunc(w.guests, isBusy)
 }
 
 // wakeHA gives a cluster without HA guests a master, as each command to the manager does.
@@ -54,6 +68,9 @@ func (w *world) lockHasExpired(renewedAt time.Duration) bool {
 }
 
 func (w *world) electMaster() bool {
+	if w.has(managerDead, noMaster) {
+		return false
+	}
 	if w.writes(w.master) && w.master.bootedAt <= w.masterWroteAt {
 		return true
 	}
@@ -63,13 +80,13 @@ func (w *world) electMaster() bool {
 	}
 	w.master = candidates[0]
 	for _, n := range w.nodes {
-		n.onlineForHAAt = w.now // a new master gives each node the whole delay
+		n.onlineForHAAt = w.now // also if it takes over at once
 	}
 	return true
 }
 
 func (w *world) stepLRM(n *node) {
-	n.lrmWrites = w.writes(n)
+	n.lrmWrites = w.writes(n) && !w.hasOn(n, agentDead)
 	if !n.lrmWrites {
 		return
 	}
@@ -77,11 +94,14 @@ func (w *world) stepLRM(n *node) {
 	switch {
 	case n.maintenance:
 		n.lrmMode = "maintenance"
-	case n.lrmMode != "restart" || !n.planned || w.now-n.bootedAt < guestsStart+3*tick:
+	case n.lrmMode == "restart" && n.planned && w.now-n.bootedAt >= guestsStart+3*tick:
+	case w.isDisarmed():
+		n.lrmMode = "disarm"
+	default:
 		n.lrmMode = "active"
 	}
 	guests := where(w.guests, func(g *guest) bool { return g.ha && g.node == n })
-	if n.haState == "fence" || n.lrmMode == "restart" {
+	if n.haState == "fence" || n.lrmMode == "restart" || n.lrmMode == "disarm" {
 		n.lrmLock = false
 		return
 	}
@@ -127,7 +147,7 @@ func (w *world) manageNode(n *node) {
 	}
 	switch {
 	case n.haState == "fence":
-		if !w.lockHasExpired(n.lockRenewedAt) {
+		if !w.lockHasExpired(n.lockRenewedAt) || w.hasOn(n, lockStuck) {
 			return
 		}
 		n.haState = "unknown"
@@ -153,7 +173,7 @@ func (w *world) nodeFor(g *guest) (best *node) {
 		return len(where(w.guests, func(g *guest) bool { return g.ha && g.haState != "stopped" && (g.node == n || g.haTarget == n) }))
 	}
 	for _, n := range w.nodes {
-		if n != g.node && n.haState == "online" && n.inRing && (best == nil || load(n) < load(best)) {
+		if n != g.node && n.haState == "online" && n.inRing && !w.hasFor(g, pinned) && (best == nil || load(n) < load(best)) {
 			best = n
 		}
 	}
@@ -179,12 +199,15 @@ func (w *world) manageGuest(g *guest) {
 	case "recovery":
 		w.recoverGuest(g)
 	case "freeze":
-		if n.lrmMode == "active" {
+		if n.lrmMode == "active" && !w.isDisarmed() {
 			g.haState = "started"
+			if g.haRequested != "started" {
+				g.haState = "request_stop"
+			}
 		}
 	default:
 		switch {
-		case n.lrmMode == "restart" && g.haTarget == nil:
+		case (n.lrmMode == "restart" || w.isDisarmed()) && g.haTarget == nil:
 			g.haState = "freeze"
 		case !n.inRing && w.now-n.onlineForHAAt >= fenceDelay && g.haState != "stopped":
 			g.haState = "fence"

@@ -2,7 +2,6 @@ package chaos
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/test/journalsim"
@@ -51,6 +50,7 @@ type bootTruth struct {
 	number  string
 	unnoted bool // Prometheus has stopped before it could store that the message was sent
 	toldAt  time.Duration
+	toldBy  *monitor
 	reason  string // "" if the node has no journal of the boot before
 }
 
@@ -67,12 +67,10 @@ type guestJournal struct {
 // withNearMisses adds near misses at the times of some faults, so that the views are looked at no more often.
 func withNearMisses(p plan) plan {
 	r := newRandom(p.seed, "near misses")
-	all := actions()
 	var events []event
 	for _, e := range p.events {
 		events = append(events, e)
-		isFault := slices.ContainsFunc(all, func(a action) bool { return a.name == e.action && !a.work })
-		if r.IntN(8) == 0 && isFault && p.shape.ha {
+		if r.IntN(8) == 0 && !actionNamed(e.action).work && p.shape.ha {
 			e.action = "near-miss"
 			events = append(events, e)
 		}
@@ -151,7 +149,7 @@ func (w *world) endJournal(n *node, seed uint64) {
 	j := n.journal
 	r := newRandom(seed, fmt.Sprint("end of ", n.name, n.boots))
 	switch {
-	case n.planned:
+	case n.planned && !n.forcedOff:
 		j.end = byShutdown
 		j.Shutdown(w.clock(w.now))
 	case j.warned: // a power loss in the last 10 s before the reset looks the same

@@ -43,7 +43,7 @@ func TestLabTour(t *testing.T) {
 	lost := time.Now()
 	d.Shell(t, tour[1]).Want(t, 0)
 	const subject = "CRITICAL Node pve3 is down (quorate-lab)"
-	d.Shell(t, tour[2]).Want(t, 0, subject, "HA restarts 1 guest: db1 (qemu/103)", "ci-runner", "First step:")
+	d.Shell(t, tour[2]).Want(t, 0, subject, "HA restarts 1 guest: vm:103 (db1)", "ci-runner", "First step:")
 	t.Logf("the message came %.0f s after the loss", time.Since(lost).Seconds())
 	WaitPage(t, pages.Messages, subject, "are simulated")
 	Eventually(t, func() error { // the message can be faster than the next step of the history

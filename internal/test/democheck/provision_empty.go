@@ -95,7 +95,7 @@ func applyChangedFiles(t *testing.T, d *Demo) {
 	}
 
 	const guest = "  guests: [{vmid: 100, name: web, node: pve1, memory: 1024, disks: [{bus: scsi0, storage: vm-pool, size: 8G}], ha: {state: started}}]\n"
-	applyWith("\nspec:\n", guest).Want(t, 0, "create VM 100", "ok ha-services")
+	applyWith("\nspec:\n", guest).Want(t, 0, "create vm:100", "ok ha-services")
 	d.typed(t, "rbd info vm-pool/vm-100-disk-0").Want(t, 0, "size 8 GiB")
 }
 

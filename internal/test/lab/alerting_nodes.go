@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/activealerts"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
@@ -48,11 +47,8 @@ func (l *Lab) showPager(ctx context.Context, c *pvesim.Cluster) error {
 		dial := func(ctx context.Context, network, address string) (net.Conn, error) {
 			return l.Dial(ctx, node, network, address)
 		}
-		get := activealerts.HTTP(&http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}, Timeout: 3 * time.Second})
-		c.ServeLocal(node, func(url string) (string, error) {
-			body, err := get(ctx, url)
-			return string(body), err
-		})
+		onNode := &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}, Timeout: 3 * time.Second}
+		c.ServeLocal(node, func(url string) (string, error) { return pvesim.Curl(ctx, onNode, url) })
 	}
 	return nil
 }

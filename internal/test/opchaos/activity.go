@@ -64,6 +64,14 @@ func (w *world) runActivities() {
 	})
 }
 
+// endActivities frees all coroutines.
+func (w *world) endActivities() {
+	for _, a := range w.activities {
+		a.kill()
+	}
+	w.runActivities()
+}
+
 func (a *activity) kill() {
 	if a != nil {
 		a.ended = true

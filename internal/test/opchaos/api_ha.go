@@ -81,12 +81,9 @@ func putHAResource(q request) (any, error) {
 func haCurrent(q request) any {
 	rows := []object{{"id": "quorum", "type": "quorum", "node": q.n.name, "quorate": bit(q.quorate(q.n))}}
 	if q.shape.version != version8 {
-		row := object{"id": "fencing", "type": "fencing", "armed-state": "standby"}
-		switch {
-		case q.ha.disarm != "":
-			row["armed-state"], row["resource_mode"] = q.ha.disarm, q.ha.disarmMode
-		case q.ha.master != nil && q.now-q.ha.written <= 30*time.Second:
-			row["armed-state"] = "armed"
+		row := object{"id": "fencing", "type": "fencing", "armed-state": q.armedState()}
+		if q.ha.disarm != "" {
+			row["resource_mode"] = q.ha.disarmMode
 		}
 		rows = append(rows, row)
 	}
@@ -101,6 +98,16 @@ func haCurrent(q request) any {
 		rows = append(rows, row)
 	}
 	return rows
+}
+
+func (w *world) armedState() string {
+	switch {
+	case w.ha.disarm != "":
+		return w.ha.disarm
+	case w.ha.master != nil && w.now-w.ha.written <= 30*time.Second:
+		return "armed"
+	}
+	return "standby"
 }
 
 func haManagerStatus(q request) any {

@@ -52,6 +52,7 @@ func (w *world) restartCFS(n *node, lasts time.Duration, during []string) {
 	w.note("FAULT %s: %s, during %s", pmxcfsRestarts, n.name, during[0])
 	n.pmxcfs = false
 	n.remounts = true
+	w.restartedAt = w.now
 	w.pendingEvents++
 	w.after(nil, lasts, func() {
 		w.pendingEvents--

@@ -40,7 +40,7 @@ func (w *world) leftovers() []violation {
 	var all []violation
 	for _, n := range w.nodes {
 		if !n.api && !n.broken {
-			all = append(all, violation{check: "off with mains on", code: "node", node: n, text: n.name + " is off"})
+			all = append(all, w.staysOff(n, n.name+" is off"))
 		}
 	}
 	if !w.hasQuorum() {
@@ -52,6 +52,15 @@ func (w *world) leftovers() []violation {
 		}
 	}
 	return slices.Concat(all, w.leftInCluster(), w.leftOnNodes())
+}
+
+// staysOff is the violation of a node that is off with the mains on.
+func (w *world) staysOff(n *node, text string) violation {
+	v := violation{check: "off with mains on", code: "node", node: n, text: text}
+	if w.upsNodeLost && w.ups.primary.api {
+		v.code = "the UPS node is back"
+	}
+	return v
 }
 
 // canFailOver reports whether HA can start a guest on another node.
@@ -106,7 +115,11 @@ func (w *world) leftInCluster() (all []violation) {
 		}
 		busy := slices.ContainsFunc(w.tasks, func(t *task) bool { return t.id == fmt.Sprint(g.vmid) && t.worker.runs() })
 		if g.lock != "" && g.node.api && !busy {
-			left(violation{code: "lock " + g.lock, guest: g, text: g.sid()})
+			code := "lock " + g.lock
+			if g.lock == "backup" && g.lockRemains {
+				code += " after a restart of pmxcfs"
+			}
+			left(violation{code: code, guest: g, text: g.sid()})
 		}
 	}
 	return all

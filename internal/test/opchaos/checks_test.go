@@ -38,6 +38,11 @@ func TestTheChecksNoticeWhatGoesWrong(t *testing.T) {
 		"left: requested HA state":         func(w *world) { w.guest(underHA).haState = "ignored" },
 		"left: lock migrate":               func(w *world) { w.guest(plain).lock = "migrate" },
 		"off with mains on: node":          func(w *world) { w.halt(w.nodes[1], false, byQuorate) },
+		"off with mains on: the UPS node is back": func(w *world) {
+			w.spawn(nil, func(a *activity) { powerCut(w, a, event{lasts: 2 * time.Minute}) })
+			w.after(nil, 10*time.Second, func() { w.crash(w.ups.primary) })
+			w.after(nil, 5*time.Minute, func() { w.powerOn(w.ups.primary) })
+		},
 		"order: shutdown": func(w *world) {
 			w.want(true)
 			stop(w, 2*time.Minute)

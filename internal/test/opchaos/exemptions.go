@@ -36,10 +36,8 @@ func exemptions() []exemption {
 		},
 		{
 			name: "the time is over", checks: []string{"killed"},
-			reason: "The guest was asked, and the nodes need the rest of --within.",
-			applies: func(w *world, v violation) bool {
-				return v.guest.askedAt != 0 && w.offDeadline != 0 && w.offDeadline-w.now <= w.offReserve+20*time.Second
-			},
+			reason:  "The guest was asked, and the nodes need the rest of --within. Idle time of the shutdown has made no difference.",
+			applies: func(w *world, v violation) bool { return w.guestTimeIsOver(v.guest) && v.code != afterIdleTime },
 		},
 		{
 			name: "HA has its own timeout", checks: []string{"killed"},
@@ -72,10 +70,8 @@ func exemptions() []exemption {
 		},
 		{
 			name: "the order needs too long", checks: []string{"order"},
-			reason: "Near the end of --within, all guests shut down together, so that each has its timeout.",
-			applies: func(w *world, v violation) bool {
-				return w.offDeadline != 0 && w.offDeadline-w.now <= w.offReserve+noticeTime+stopallTimeout
-			},
+			reason:  "In the last minute of their time, all guests shut down together. Idle time of the shutdown has made no difference.",
+			applies: func(w *world, v violation) bool { return w.inLastCall() && v.code != afterIdleTime },
 		},
 		{
 			name: "the request has died", checks: []string{"starts while off is wanted"},
@@ -104,8 +100,12 @@ func exemptions() []exemption {
 		},
 		{
 			name: "nothing switches the UPS", checks: []string{"off with mains on"},
-			reason:  "The node with the cable of the UPS has crashed, was reset after another crash, or has rebooted on battery. So nothing switches the UPS off and on.",
-			applies: func(w *world, _ violation) bool { return w.upsNodeLost },
+			reason: "The node with the cable of the UPS was lost on battery or during a shutdown, and is still off. " +
+				"No other node can switch the UPS, and no node runs that could use Wake-on-LAN.",
+			applies: func(w *world, _ violation) bool {
+				canWake := w.shape.wakeOnLAN && slices.ContainsFunc(w.nodes, func(n *node) bool { return n.api })
+				return w.upsNodeLost && !w.ups.primary.api && !canWake
+			},
 		},
 		{
 			name: "it has crashed", checks: []string{"does not run", "exit 0"},

@@ -1,6 +1,7 @@
 package opchaos
 
 import (
+	"errors"
 	"slices"
 	"time"
 )
@@ -155,7 +156,8 @@ func batteryDies(w *world, _ *activity, _ event) {
 func (w *world) crash(n *node) {
 	w.note("FAULT: %s crashes", n.name)
 	w.crashes++
-	w.upsNodeLost = w.upsNodeLost || n == w.ups.primary
+	w.crashedAt = w.now
+	w.ups.nodeFails(n)
 	w.cephFaults++
 	w.powerOff(n, killedByCrash)
 }
@@ -226,6 +228,7 @@ func processCrashes(w *world, _ *activity, e event) {
 	if all := w.running(); len(all) > 0 {
 		p := all[e.pick%len(all)]
 		w.note("FAULT: %s crashes", p)
+		w.crashedAt = w.now
 		p.kill()
 	}
 }
@@ -247,6 +250,7 @@ func signalTerminal(signal error) func(*world, *activity, event) {
 	return func(w *world, _ *activity, e event) {
 		if p := w.person.terminal; p != nil && !p.ended {
 			w.note("%s: %s", p, e.action)
+			p.gotCtrlC = p.gotCtrlC || errors.Is(signal, errCtrlC)
 			p.signal(signal)
 		}
 	}

@@ -16,6 +16,8 @@ type guest struct {
 	lock    string // in its configuration
 	haState string // in resources.cfg; "" without HA
 
+	maxRestart, maxRelocate int // in resources.cfg
+
 	running   bool
 	wasOff    bool          // since the beginning
 	dueAtBoot bool          // its node has booted as usual with onboot set, and Quorate had not switched it off
@@ -284,6 +286,7 @@ func (w *world) backUp(g *guest, lasts time.Duration) {
 		g.prelaunch = !g.running && !g.container
 		t.cleanUp = func() {
 			g.prelaunch = false
+			g.lockRemains = t.node.remounts
 			if w.quorate(t.node) {
 				g.lock = ""
 			}

@@ -33,7 +33,7 @@ type service struct {
 }
 
 type crmCommand struct {
-	verb    string // migrate, stop, enable, disable, disarm, arm
+	verb    string // migrate, relocate, stop, enable, disable, disarm, arm
 	guest   *guest
 	node    *node
 	mode    string
@@ -44,12 +44,15 @@ type crmCommand struct {
 type crm struct {
 	*activity
 	stop       bool
+	idleRounds int
 	lastOnline map[*node]time.Duration // nil unless it is the master
 }
 
 const (
 	haRound    = 10 * time.Second
 	fenceDelay = 60 * time.Second
+
+	crmIdleRounds = 90 // until a master without resources releases its lock and its watchdog
 )
 
 var errNoQuorum = errors.New("cluster not ready - no quorum?")
@@ -97,6 +100,17 @@ func (w *world) startCRM(n *node) {
 				delete(n.watchdog, "crm")
 				continue
 			}
+			c.idleRounds++
+			if !w.haIsUnused() {
+				c.idleRounds = 0
+			}
+			if c.idleRounds > crmIdleRounds {
+				c.idleRounds = 0
+				c.lastOnline = nil
+				delete(n.watchdog, "crm")
+				w.releaseLock(n, lock)
+				continue
+			}
 			if c.lastOnline == nil {
 				w.note("%s: HA master", n.name)
 				c.lastOnline = map[*node]time.Duration{}
@@ -122,7 +136,13 @@ func (w *world) crmHasWork(n *node) bool {
 			return true
 		}
 	}
-	return len(w.ha.commands) > 0 || w.ha.disarm != "" || slices.ContainsFunc(w.guests, func(g *guest) bool { return g.haState != "" })
+	return len(w.ha.commands) > 0 || !w.haIsUnused()
+}
+
+// haIsUnused reports whether HA is armed, and has no resource.
+func (w *world) haIsUnused() bool {
+	hasResource := slices.ContainsFunc(w.guests, func(g *guest) bool { return g.haState != "" })
+	return w.ha.disarm == "" && !hasResource && len(w.ha.services) == 0
 }
 
 // fences reports whether services wait for the fence of a node.
@@ -235,7 +255,7 @@ func (m manager) newUID() int {
 func (m manager) runCommands() {
 	for _, c := range m.commands {
 		switch s := m.services[c.guest]; c.verb {
-		case "migrate", "stop":
+		case "migrate", "relocate", "stop":
 			if s != nil && (c.verb == "stop" || m.nodes[c.node] == "online" && c.node != s.node) {
 				s.command = &c
 			}
@@ -326,8 +346,8 @@ func (m manager) nextState(g *guest, s *service) {
 		c := s.command
 		s.command = nil
 		switch {
-		case c != nil && c.verb == "migrate" && m.nodes[c.node] == "online":
-			m.change(g, "migrate").target = c.node
+		case c != nil && c.verb != "stop" && m.nodes[c.node] == "online":
+			m.change(g, c.verb).target = c.node
 		case g.haState == "disabled":
 		case m.isOffline(s.node) && m.nodes[s.node] != "maintenance":
 			m.change(g, "fence")
@@ -391,7 +411,7 @@ func (m manager) nextAfterStarted(g *guest, s *service) {
 		g.haState = "stopped"
 	case c != nil:
 		if m.nodes[c.node] == "online" && c.node != s.node {
-			m.change(g, "migrate").target = c.node
+			m.change(g, c.verb).target = c.node
 		}
 	default:
 		m.place(g, s)
@@ -400,7 +420,6 @@ func (m manager) nextAfterStarted(g *guest, s *service) {
 
 // place follows the result of a start, and moves a service whose node is not the right one.
 func (m manager) place(g *guest, s *service) {
-	const maxRelocate = 1
 	r, reported := m.result(s)
 	var tried []*node
 	if reported && r.exit == exitSuccess {
@@ -409,7 +428,7 @@ func (m manager) place(g *guest, s *service) {
 	} else if reported {
 		s.running = false
 		s.failedNodes = append(s.failedNodes, s.node)
-		if len(s.failedNodes) > maxRelocate {
+		if len(s.failedNodes) > g.maxRelocate {
 			m.change(g, "error")
 			return
 		}
@@ -447,17 +466,30 @@ func (m manager) selectNode(g *guest, except []*node, stay bool) (best *node) {
 	case stay && allowed(s.node):
 		return s.node
 	}
-	load := map[*node]int{}
-	for _, o := range m.services {
-		load[o.node]++
-		load[o.target]++
-	}
+	load := m.load()
 	for _, n := range m.w.nodes {
 		if allowed(n) && (best == nil || load[n] < load[best]) {
 			best = n
 		}
 	}
 	return best
+}
+
+// load counts the guests of each node. Proxmox VE 9.2 leaves out stopped services, and counts running guests without HA.
+func (m manager) load() map[*node]int {
+	load := map[*node]int{}
+	for _, g := range m.w.guests {
+		switch s := m.services[g]; {
+		case s == nil && m.w.shape.version == version9:
+			load[g.node] += bit(g.running)
+		case s == nil:
+		case m.w.shape.version == version9 && (s.state == "stopped" || s.state == "request_start"):
+		default:
+			load[s.node]++
+			load[s.target]++
+		}
+	}
+	return load
 }
 
 // fenceNodes takes the locks of lost nodes, and reports whether it has got one.

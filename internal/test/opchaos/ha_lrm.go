@@ -275,12 +275,11 @@ func (l *lrm) startWorker(g *guest, s service) {
 }
 
 func (l *lrm) finish(g *guest, s service, exit int) {
-	const maxRestart = 1
 	if s.uid == 0 {
 		l.stopErrors += exit
 		return
 	}
-	if s.state == "started" && exit == exitError && l.restarts[g] < maxRestart {
+	if s.state == "started" && exit == exitError && l.restarts[g] < g.maxRestart {
 		l.restarts[g]++
 		return
 	}

@@ -39,8 +39,13 @@ type history struct {
 	wantedSince  time.Duration // of wantsOff
 	offDeadline  time.Duration // the earliest of the requests that count; 0 for none
 	offReserve   time.Duration // the part of that time which the nodes need
+	offLastCall  time.Duration // the part of that time in which all guests shut down together
+	interrupted  bool          // Ctrl-C has stopped the shutdown, until the next request
+	idle         idleTime      // since wantedSince
+	crashedAt    time.Duration // a node, or a process of quorate
+	restartedAt  time.Duration // pmxcfs
 	crashes      int           // of nodes
-	upsNodeLost  bool          // in a crash, in a reset after a crash, or in a reboot on battery
+	upsNodeLost  bool          // it has crashed, was reset or has rebooted, on battery or during a shutdown; until the nodes are switched on
 	requestLost  bool          // the only command that has asked to go off was killed in its first seconds
 	cephFaults   int
 	dead         *node  // never boots again
@@ -59,6 +64,7 @@ type guestHistory struct {
 	couldRunSince time.Duration
 	unprepared    bool // its node has crashed at the beginning of a shutdown, before it had got the files for its next boot
 	lackedStorage bool // a start has failed for that reason
+	lockRemains   bool // its backup has ended during a restart of pmxcfs, and could not remove its lock
 	failedAlone   bool // HA has given it up after a crash, and no shutdown or start has come in between
 }
 
@@ -76,9 +82,11 @@ func (w *world) processStarted(p *process) {
 	default:
 		w.want(true)
 		w.requestLost = false
+		w.interrupted = false
 		if end := w.now + line.within; line.within > 0 && (w.offDeadline == 0 || end < w.offDeadline) {
 			w.offDeadline = end
 			w.offReserve = min(90*time.Second, line.within/2)
+			w.offLastCall = lastCall(line.within, w.offReserve)
 		}
 	}
 }
@@ -87,6 +95,7 @@ func (w *world) want(off bool) {
 	if w.wantsOff != off {
 		w.wantsOff = off
 		w.wantedSince = w.now
+		w.idle = idleTime{waits: map[idleWait]time.Duration{}}
 	}
 	if off && w.wantedSince == w.now {
 		w.offDeadline = 0
@@ -122,6 +131,9 @@ func (w *world) processEnded(p *process) {
 	line, _ := parseArguments(p.args) // processStarted has reported an error
 	if p.killed && w.wantsOff && p.began == w.wantedSince && w.now-p.began <= 3*time.Second {
 		w.requestLost = true
+	}
+	if line.command == opShutdown && p.exit == exitInterrupted && p.gotCtrlC {
+		w.interrupted = true
 	}
 	if p == w.person.terminal && !w.hasCommanded {
 		w.hasCommanded = true
@@ -194,7 +206,11 @@ func (w *world) guestAsked(g *guest, by actor) {
 	})
 	if w.wantsOff && by == byQuorate && later != nil {
 		text := fmt.Sprintf("%s is asked while %s runs; %s", g.sid(), later.sid(), w.timeLeft())
-		w.violate(violation{check: "order", code: "shutdown", guest: g, text: text})
+		v := violation{check: "order", code: "shutdown", guest: g, text: text}
+		if w.inLastCall() && w.idleTimeBreaksOrder(g) {
+			v.code = afterIdleTime
+		}
+		w.violate(v)
 	}
 }
 
@@ -221,7 +237,11 @@ func (w *world) guestKilled(g *guest, cause killCause, by actor) {
 	}
 	if cause != killedByCrash {
 		text := fmt.Sprintf("%s %s; %s", g.sid(), asked, w.timeLeft())
-		w.violate(violation{check: "killed", code: string(cause), guest: g, by: by, text: text})
+		v := violation{check: "killed", code: string(cause), guest: g, by: by, text: text}
+		if w.guestTimeIsOver(g) && w.lacksIdleTime(g) {
+			v.code = afterIdleTime
+		}
+		w.violate(v)
 	}
 	w.guestOff(g)
 	g.lost = by == byNode && cause != killedByHalt && !g.forShutdown

@@ -208,7 +208,9 @@ func (w *world) tickNode(n *node) {
 	}
 	for _, client := range []string{"lrm", "crm"} {
 		if updated, open := n.watchdog[client]; open && w.now-updated > watchdogTimeout {
-			w.upsNodeLost = w.upsNodeLost || n == w.ups.primary && w.crashes > 0
+			if w.crashes > 0 {
+				w.ups.nodeFails(n)
+			}
 			w.powerOff(n, killedByWatchdog)
 			w.powerOn(n)
 		}

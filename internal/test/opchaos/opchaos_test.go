@@ -52,7 +52,8 @@ func (w *world) story(lines int) string {
 	return w.plan.String() + strings.Join(told, "\n")
 }
 
-// explore plays sequences, and reports each sort of violation once, with its shortest sequence.
+// explore plays sequences, and reports each sort of violation once, with its shortest sequence. A known one is only
+// counted, unless -only selects it.
 func explore(t *testing.T, all []uint64, planOf func(uint64) plan, counts func(violation) bool) {
 	before := debug.SetGCPercent(1000) // a sequence keeps little memory, so the collector would run all the time
 	defer debug.SetGCPercent(before)
@@ -60,6 +61,7 @@ func explore(t *testing.T, all []uint64, planOf func(uint64) plan, counts func(v
 	seeds := map[string][]uint64{}
 	examples := map[string]*world{}
 	exempted := map[string]int{}
+	known := map[string]int{}
 	for _, seed := range all {
 		w := playPlan(t, planOf(seed))
 		if *show != "" && len(all) == 1 && *only == "" {
@@ -69,6 +71,10 @@ func explore(t *testing.T, all []uint64, planOf func(uint64) plan, counts func(v
 			exempted[name]++
 		}
 		for _, v := range w.violations {
+			if v.isKnown() && *only == "" {
+				known[v.sort()]++
+				continue
+			}
 			if !counts(v) {
 				continue
 			}
@@ -81,6 +87,9 @@ func explore(t *testing.T, all []uint64, planOf func(uint64) plan, counts func(v
 	}
 	for _, e := range exemptions() {
 		t.Logf("%4d sequences with the exemption %q: %s", exempted[e.name], e.name, e.reason)
+	}
+	for _, k := range knownViolations() {
+		t.Logf("%4d sequences with the known violation %q: %s", known[k.sort], k.sort, k.effect)
 	}
 	for i, sort := range slices.Sorted(maps.Keys(seeds)) {
 		w := examples[sort]

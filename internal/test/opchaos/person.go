@@ -116,6 +116,7 @@ func (p *person) switchOn(a *activity) {
 	for _, n := range w.nodes {
 		w.powerOn(n)
 	}
+	w.upsNodeLost = false
 	p.wantsOff = false
 }
 
@@ -128,7 +129,7 @@ func (p *person) watchPower(a *activity) {
 		a.until(stuck)
 		if !a.within(offLimit, func() bool { return !stuck() }) {
 			n := find(w.nodes, isOff)
-			w.violate(violation{check: "off with mains on", code: "node", node: n, text: fmt.Sprintf("%s is off for %s", n.name, offLimit)})
+			w.violate(w.staysOff(n, fmt.Sprintf("%s is off for %s", n.name, offLimit)))
 			p.switchOn(a)
 		}
 	}

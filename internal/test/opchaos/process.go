@@ -20,13 +20,14 @@ type process struct {
 	args  []string
 	began time.Duration
 
-	signal context.CancelCauseFunc
-	alive  context.Context // ends with SIGKILL
-	die    context.CancelFunc
-	killed bool // it reaches nothing any more
-	ended  bool
-	exit   int
-	output string
+	signal   context.CancelCauseFunc
+	alive    context.Context // ends with SIGKILL
+	die      context.CancelFunc
+	killed   bool // it reaches nothing any more
+	gotCtrlC bool
+	ended    bool
+	exit     int
+	output   string
 }
 
 // Signals, and the exit code after SIGKILL.

@@ -65,16 +65,24 @@ func (u *ups) switchOff(cause killCause) {
 func (u *ups) switchOn() {
 	u.w.note("UPS: output on")
 	u.output = true
+	u.w.upsNodeLost = false
 	u.w.powerReturned()
 	for _, n := range u.w.nodes {
 		u.w.powerOn(n)
 	}
 }
 
+// nodeFails notes the loss of the primary at a time when it would have to switch the UPS.
+func (u *ups) nodeFails(n *node) {
+	if n == u.primary && (!u.mains() || u.w.wantsOff) {
+		u.w.upsNodeLost = true
+	}
+}
+
 // hostHalts is the last step of a node. After FSD, the primary tells the UPS to switch its output off and on again.
 func (u *ups) hostHalts(n *node, reboot bool) {
-	if n == u.primary && reboot && !u.mains() {
-		u.w.upsNodeLost = true
+	if reboot && !u.mains() {
+		u.nodeFails(n)
 	}
 	if n != u.primary || !u.killPower || reboot {
 		return

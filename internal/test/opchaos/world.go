@@ -99,7 +99,7 @@ func (w *world) addNode(id int) {
 }
 
 func (w *world) addGuest(vmid int, s guestShape) {
-	g := &guest{guestShape: s, vmid: vmid, node: w.nodes[s.home-1], running: !s.off, wasOff: s.off}
+	g := &guest{guestShape: s, vmid: vmid, node: w.nodes[s.home-1], running: !s.off, wasOff: s.off, maxRestart: 1, maxRelocate: 1}
 	g.haState = g.firstHAState()
 	if s.pinned {
 		g.only = g.node
@@ -161,10 +161,7 @@ func (w *world) playAll() {
 		for _, p := range w.processes {
 			p.kill()
 		}
-		for _, a := range w.activities {
-			a.kill()
-		}
-		w.runActivities()
+		w.endActivities()
 		w.diary = w.diary[:told]
 	})
 	w.goroutines.Wait()
@@ -202,6 +199,7 @@ func (w *world) tick() {
 	}
 	w.runActivities()
 	w.watchStarts()
+	w.watchIdleTime()
 }
 
 // isSteady reports whether all nodes run that can run.

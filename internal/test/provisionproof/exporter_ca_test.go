@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/secure"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -74,7 +74,7 @@ func refusal(w *World, trusted string, node int, host string) error {
 func monitoringGaps(w *World, exporters int) error {
 	var gaps []error
 	for i := 1; i <= 3; i++ {
-		for unit, path := range map[string]string{"quorate": secure.CAFile, "quorate-prometheus": pager.CAFile} {
+		for unit, path := range map[string]string{"quorate": secure.CAFile, "quorate-prometheus": install.CAFile} {
 			if _, runs := w.Fake.Runs(i, unit); !runs {
 				gaps = append(gaps, fmt.Errorf("%s does not run on pve%d", unit, i))
 			}
@@ -153,7 +153,7 @@ func TestACAOfAnEarlierReleaseIsReplacedWithoutAGap(t *testing.T) {
 	runInterrupted(t, w, monitoringWith(steps.Flags{DropOldCA: true}))
 	for node := 1; node <= 3; node++ {
 		must(t, refusal(w, both, node, fmt.Sprint("pve", node)))
-		for _, path := range []string{secure.CAFile, pager.CAFile} {
+		for _, path := range []string{secure.CAFile, install.CAFile} {
 			if have := output(t, w, node, "cat "+path); have != strings.TrimSuffix(both, old) {
 				t.Errorf("%s on pve%d has\n%s", path, node, have)
 			}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
 	"github.com/quorate/quorate/packaging"
@@ -208,7 +209,7 @@ func TestThePagerIsPutOnNodesOnceAndChangedWithItsFile(t *testing.T) {
 		if there != (i < 2) || there && (mode != "0600" || !strings.Contains(text, "me@example.com")) {
 			t.Errorf("%s: addresses %q, mode %s", names[i], text, mode)
 		}
-		for _, unit := range pager.Units() {
+		for _, unit := range install.Units() {
 			if _, runs := w.Fake.Runs(i+1, strings.TrimSuffix(unit, ".service")); runs != (i < 2) {
 				t.Errorf("%s: %s runs: %t", names[i], unit, runs)
 			}
@@ -238,7 +239,7 @@ func TestThePagerIsPutOnNodesOnceAndChangedWithItsFile(t *testing.T) {
 	}
 	applied(t, w, "an exporter with TLS and a login", -1)
 	prometheus, _, _ := w.Fake.FileOf(1, "/etc/quorate-pager/prometheus.yml")
-	targets, _, _ := w.Fake.FileOf(1, pager.TargetsFile)
+	targets, _, _ := w.Fake.FileOf(1, install.TargetsFile)
 	prometheus += targets
 	for _, want := range []string{`:9100"`, `"__scheme__": "https"`, "username: quorate-pager"} {
 		if !strings.Contains(prometheus, want) {

@@ -70,7 +70,7 @@ func faults() []fault {
 				w.Fake.HoldTasks("qmcreate", false)
 				return w.Fake.FinishTask(held, "")
 			},
-			says: []string{"pve1: step guests: create VM 100", "UPID:pve1:", "qmcreate", "may still be running"}, code: engine.ExitPartial},
+			says: []string{"pve1: step guests: create vm:100", "UPID:pve1:", "qmcreate", "may still be running"}, code: engine.ExitPartial},
 		{name: "a node is gone after its network was changed", do: func(w *World) error { return w.Fake.SetServicesDown(2, true) }, at: event(engine.EventTask, "network", "pve2"),
 			mend: func(w *World) error { w.Fake.Advance(nodes.DeadManTime); return w.Fake.SetServicesDown(2, false) },
 			says: []string{"pve2: step network", "the node restores its old network after 2m0s"}, code: engine.ExitPartial},

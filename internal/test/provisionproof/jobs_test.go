@@ -247,22 +247,22 @@ func proveKills(t *testing.T, s scenario) {
 func proveFailedReads(t *testing.T, s scenario, destroys ...string) {
 	type read struct {
 		what string
-		call int
+		call int // among the calls of this read; some reads run at the same time, so their order differs from run to run
 	}
 	isDestructive := func(what string) bool {
 		return slices.ContainsFunc(destroys, func(text string) bool { return strings.Contains(what, text) })
 	}
 	var points, since []read
-	calls := 0
+	calls := map[string]int{}
 	start(t.Context(), t, s.world(t), s.run, func(what string, reads bool) error {
-		calls++
+		calls[what]++
 		if isDestructive(what) {
 			points = append(points, since...)
 		}
 		if !reads {
 			since = nil
 		} else if !strings.Contains(what, "/cluster/status") && !strings.Contains(what, "/tasks") { // other nodes answer these too
-			since = append(slices.DeleteFunc(since, func(r read) bool { return r.what == what }), read{what, calls})
+			since = append(slices.DeleteFunc(since, func(r read) bool { return r.what == what }), read{what, calls[what]})
 		}
 		return nil
 	}).must(t, engine.ExitOK)
@@ -274,7 +274,10 @@ func proveFailedReads(t *testing.T, s scenario, destroys ...string) {
 			t.Parallel()
 			calls, failed := 0, false
 			o := start(t.Context(), t, s.world(t), s.run, func(what string, _ bool) error {
-				if calls++; calls >= p.call && what == p.what {
+				if what == p.what {
+					calls++
+				}
+				if what == p.what && calls >= p.call {
 					failed = true
 					return &nodes.CommandError{Command: what, Code: 5, Stderr: "Input/output error"}
 				}

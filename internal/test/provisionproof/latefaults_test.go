@@ -48,7 +48,7 @@ func TestAGuestThatDoesNotStartIsToldWithTheReason(t *testing.T) {
 	w.Fake.FailStart("vm:100", true) // as on machines whose BIOS has virtualisation off
 	run, err := w.Apply(t.Context(), nil)
 	var step *engine.StepError
-	if !errors.As(err, &step) || step.Step != "ha" || !strings.Contains(err.Error(), `HA state of vm:100 is "error"`) ||
+	if !errors.As(err, &step) || step.Step != "ha" || !strings.Contains(err.Error(), `HA state of vm:100 (dns) is "error"`) ||
 		!strings.Contains(err.Error(), "start failed: QEMU exited with code 1") || !strings.Contains(err.Error(), "ha-manager set vm:100 --state disabled") {
 		t.Errorf("error %v, want one that says why vm:100 does not start, and what to do", err)
 	}

@@ -117,7 +117,7 @@ func TestNodeAddGivesTheGuestsOfAnInterruptedRemovalBackToHA(t *testing.T) {
 	}).must(t, engine.ExitPartial)
 	must(t, w.Fake.Reinstall(3))
 	w.Fake.Advance(time.Minute)
-	expect(t, w, addNode(3, 4, "pve3"), engine.ExitOK, "set the HA state of vm:100 to started")
+	expect(t, w, addNode(3, 4, "pve3"), engine.ExitOK, "set the HA state of vm:100 (ha) to started")
 	if have := haStates(w, 100); !strings.HasPrefix(have, "100 started runs=true") {
 		t.Error(have)
 	}

@@ -121,7 +121,8 @@ func isPacked(name string, args []string) bool {
 }
 
 func programVersion(s *shell) string {
-	s.needFile(s.args[1])
+	_, exists := s.files[s.args[1]]
+	refuseIf(!exists, 127, "env: ‘%s’: No such file or directory", s.args[1])
 	refuseIf(s.files[s.args[1]].mode != "0755", 126, "%s: Permission denied", s.args[1])
 	return "quorate, version 0 (simulated)\n"
 }

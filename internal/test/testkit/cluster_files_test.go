@@ -63,7 +63,7 @@ func privateFileAccess(f file, names map[string]bool) (calls []string) {
 	return calls
 }
 
-var accessesFile = regexp.MustCompile(`^(nodes\.(ReadFile|WriteFile|ReplaceFile|AppendFile)|\w+\.readFile)\(|^nodes\.(Query|Change)\("(cat|ls|test|stat|cp|install)"`)
+var accessesFile = regexp.MustCompile(`^nodes\.(ReadFile|WriteFile|ReplaceFile|AppendFile)\(|^nodes\.(Query|Change)\("(cat|ls|test|stat|cp|install)"`)
 
 func isClusterPath(f file, e ast.Expr, names map[string]bool) bool {
 	found := clusterPath.MatchString(types.ExprString(e))
@@ -83,7 +83,7 @@ func isClusterPath(f file, e ast.Expr, names map[string]bool) bool {
 func TestOnlyNodesReadsAndWritesClusterFiles(t *testing.T) {
 	all := files(t)
 	names := clusterPathNames(all)
-	for _, name := range []string{"secure.PasswordFile", "operate.maintenanceFile"} {
+	for _, name := range []string{"secure.PasswordFile", "maintenance.maintenanceFile"} {
 		if !names[name] {
 			t.Errorf("%s is not recognised as a path in /etc/pve", name)
 		}
@@ -93,7 +93,7 @@ func TestOnlyNodesReadsAndWritesClusterFiles(t *testing.T) {
 			continue
 		}
 		for _, call := range privateFileAccess(f, names) {
-			t.Errorf("%s has %s: use nodes.ReadClusterFile, nodes.ReplaceClusterFile or nodes.PathsExist", f.name, call)
+			t.Errorf("%s has %s: use nodes.Read, nodes.ReplaceClusterFile or nodes.PathsExist", f.name, call)
 		}
 	}
 }

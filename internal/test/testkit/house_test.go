@@ -75,76 +75,6 @@ func files(t *testing.T) []file {
 	return all
 }
 
-// rule forbids imports that match banned in folders that match dir.
-type rule struct {
-	claim       string
-	dir, banned string
-}
-
-// operations are the packages below internal/ that are behind the API of operate.
-const operations = `operation|runner|migrate|drill|shutdown|backup|postmortem`
-
-var rules = []rule{
-	{"operations do not import their exported API", `^internal/(` + operations + `)$`, `quorate/operate$`},
-	{"operations use only the engine of provision", `^(operate|internal/(` + operations + `))$`, `quorate/provision(/steps|/preflight)?$`},
-	{"what operations share imports no operation", `^internal/operation$`, `quorate/internal/(` + operations + `)$`},
-	{"collectors and the judgement of a cluster do no I/O", `^(collector|internal/cluster)$`, `^(os|os/.*|net|net/.*|syscall|io/fs|io/ioutil|path/filepath|log|golang\.org/x/sys.*|.*go-ceph.*)$`},
-	{"sources know no Prometheus", `^internal/(source|corosync|ceph|qemu|pve|linkprobe|hardware)(/|$)`, `prometheus`},
-	{"sources know no collectors", `^internal/(source|corosync|ceph|qemu|pve|linkprobe|hardware)(/|$)`, `quorate/(collector|provision|operate|alerts|dashboards|internal/(` + operations + `)$)`},
-	{"flags stand in cmd only", `^(collector|alerts|dashboards|provision|operate|internal)(/|$)`, `^(flag|github\.com/alecthomas/kingpin/v2|github\.com/prometheus/exporter-toolkit/web/kingpinflag)$`},
-	{"nothing imports cmd", ``, `quorate/cmd`},
-	{"only sources speak to librados", `^(cmd|collector|alerts|dashboards|provision|operate|internal/(server|test|` + operations + `))(/|$)`, `go-ceph`},
-}
-
-func TestImportsFollowTheLayout(t *testing.T) {
-	all := files(t)
-	for _, r := range rules {
-		t.Run(r.claim, func(t *testing.T) {
-			dir, banned := regexp.MustCompile(r.dir), regexp.MustCompile(r.banned)
-			for _, f := range all {
-				for _, i := range f.imports {
-					if dir.MatchString(f.dir) && banned.MatchString(i) {
-						t.Errorf("%s imports %s", f.name, i)
-					}
-				}
-			}
-		})
-	}
-}
-
-// The exporter runs on every node without pause. It must not contain code that changes a cluster, not even indirectly.
-func TestExporterDoesNotImportWhatChangesACluster(t *testing.T) {
-	exporter := regexp.MustCompile(`^(collector|internal/(exporter|privsep|server))$`)
-	banned := regexp.MustCompile(`^(internal/(pve/nodes|` + operations + `)|provision|operate)(/|$)`)
-	imports, via := map[string][]string{}, map[string]string{}
-	var next []string
-	for _, f := range files(t) {
-		for _, i := range f.imports {
-			if dir, ours := strings.CutPrefix(i, module); ours {
-				imports[f.dir] = append(imports[f.dir], dir)
-			}
-		}
-		if exporter.MatchString(f.dir) && via[f.dir] == "" {
-			via[f.dir] = f.dir
-			next = append(next, f.dir)
-		}
-	}
-	for len(next) > 0 {
-		dir := next[0]
-		next = next[1:]
-		for _, i := range imports[dir] {
-			if via[i] != "" {
-				continue
-			}
-			via[i] = via[dir] + " -> " + i
-			next = append(next, i)
-			if banned.MatchString(i) {
-				t.Error(via[i])
-			}
-		}
-	}
-}
-
 // Only quorate-lab and tests may use what is below internal/test.
 func TestProductImportsNothingFromTest(t *testing.T) {
 	allowed := regexp.MustCompile(`^(cmd/quorate-lab|internal/test)(/|$)`)
@@ -159,7 +89,7 @@ func TestProductImportsNothingFromTest(t *testing.T) {
 
 func TestCgoStandsInTwoPackagesBehindItsTag(t *testing.T) {
 	cgo := regexp.MustCompile(`"C"|github\.com/ceph/go-ceph/.*`)
-	allowed := regexp.MustCompile(`^internal/(corosync|ceph)$`)
+	allowed := regexp.MustCompile(`^internal/source/(corosync|ceph)$`)
 	for _, f := range files(t) {
 		for _, i := range f.imports {
 			if !cgo.MatchString(strconv.Quote(i)) && !cgo.MatchString(i) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A State says whether an operation runs.
@@ -73,17 +73,17 @@ func (r Record) show(now time.Time) Operation {
 	add := func(format string, args ...any) { o.Details = append(o.Details, fmt.Sprintf(format, args...)) }
 	switch o.State {
 	case Running:
-		o.Text = fmt.Sprintf("%s runs on %s since %s", name, r.Host, clock(r.Began, now))
+		o.Text = fmt.Sprintf("%s runs on %s since %s", name, r.Host, human.ExactClock(r.Began, now))
 		o.Wait = r.Wait
 	case Rebooting:
 		o.Text = fmt.Sprintf("%s is paused while %s reboots", name, r.Host)
 		o.Wait = &Wait{For: r.Host + " to boot", Until: r.Back}
 	case Silent:
-		o.Text = fmt.Sprintf("%s on %s is not finished, and has not reported since %s", name, r.Host, clock(r.Alive, now))
+		o.Text = fmt.Sprintf("%s on %s is not finished, and has not reported since %s", name, r.Host, human.ExactClock(r.Alive, now))
 	case Failed:
-		o.Text = fmt.Sprintf("%s on %s ended at %s with exit code %d", name, r.Host, clock(r.Alive, now), r.Exit)
+		o.Text = fmt.Sprintf("%s on %s ended at %s with exit code %d", name, r.Host, human.ExactClock(r.Alive, now), r.Exit)
 	case Done:
-		o.Text = fmt.Sprintf("%s on %s finished at %s", name, r.Host, clock(r.Alive, now))
+		o.Text = fmt.Sprintf("%s on %s finished at %s", name, r.Host, human.ExactClock(r.Alive, now))
 	}
 	if r.Step != "" && !r.Ended {
 		add("last step: %s", r.Step)
@@ -95,7 +95,7 @@ func (r Record) show(now time.Time) Operation {
 	case o.Wait != nil && o.Wait.Until.IsZero():
 		add("waits for %s, without a time limit", o.Wait.For)
 	case o.Wait != nil:
-		add("waits for %s, until %s at most (%s left)", o.Wait.For, clock(o.Wait.Until, now), pve.Lasted(max(o.Wait.Until.Sub(now), 0)))
+		add("waits for %s, until %s at most (%s left)", o.Wait.For, human.ExactClock(o.Wait.Until, now), human.Duration(max(o.Wait.Until.Sub(now), 0)))
 	}
 	switch {
 	case o.Wait != nil:
@@ -111,13 +111,4 @@ func (r Record) show(now time.Time) Operation {
 		add("%s removes these lines", stopCommand)
 	}
 	return o
-}
-
-// clock returns a time of day, with the date if that is not today.
-func clock(t, now time.Time) string {
-	t = t.In(now.Location())
-	if t.Format(time.DateOnly) == now.Format(time.DateOnly) {
-		return t.Format(time.TimeOnly)
-	}
-	return t.Format(time.DateTime)
 }

@@ -182,8 +182,8 @@ class Probe:
         self.lost = set()  # turns
         self.acknowledged = 0
         self.errors = 0
-        self.latencies = {"warm-up": [], "rest": [], "load": []}
-        self.stall = dict.fromkeys(self.latencies, 0)
+        self.latencies: dict[str, list[float]] = {"warm-up": [], "rest": [], "load": []}
+        self.stall = dict.fromkeys(self.latencies, 0.0)
 
     def data(self, turn):
         return hashlib.shake_128(self.secret + b"%d" % turn).digest(BLOCK)
@@ -272,7 +272,7 @@ class Load:
         self.answers = answers
         self.data = [os.urandom(LOAD_BLOCK) for _ in range(7)]  # BlueStore cannot compress it
         self.stage = "waiting"
-        self.began = self.ended = 0
+        self.began = self.ended = 0.0
         self.due = math.inf
         self.turn = self.waiting = self.bytes = self.errors = 0
 
@@ -323,7 +323,8 @@ class Writer:
         self.name = name
         self.plan = plan
         self.state = {"stage": "starting"}
-        self.answers = queue.Queue()  # a SimpleQueue of Python 3.11 can wait forever if its timeout ends early in the wait
+        # A SimpleQueue of Python 3.11 can wait forever if its timeout ends early in the wait.
+        self.answers: queue.Queue[tuple] = queue.Queue()
         self.connections = []
         self.probe = self.load = None
         self.order = "write"
@@ -420,7 +421,7 @@ class Writer:
         probe, load = self.probe, self.load
         end = now() + self.plan["lifetime"]
         series = "warm-up"  # the first write to each object opens connections, and creates the object
-        report = 0
+        report = 0.0
         while self.order != "finish":
             if now() >= report:
                 report = now() + 0.25

@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/boot/journal"
 )
 
@@ -18,19 +19,19 @@ var (
 	scopeOfVM       = regexp.MustCompile(`^(\d{1,9})\.scope$`)
 )
 
-// KilledGuest returns the guest that the kernel has killed for lack of memory, such as qemu/100, or "".
-func KilledGuest(e journal.Entry) string {
+// KilledGuest returns the guest that the kernel has killed for lack of memory.
+func KilledGuest(e journal.Entry) (id pve.GuestID, killed bool) {
 	if e.Kernel && strings.Count(e.Message, ",task_memcg=") == 1 { // a container chooses the names of its cgroups
 		if found := killedVM.FindStringSubmatch(e.Message); found != nil {
-			return "qemu/" + found[1]
+			return pve.GuestIDOfKind(pve.KindVM, found[1]), true
 		}
 		if found := killedContainer.FindStringSubmatch(e.Message); found != nil {
-			return "lxc/" + found[1]
+			return pve.GuestIDOfKind(pve.KindContainer, found[1]), true
 		}
 	}
 	// The kernel limits the rate of its summaries. systemd reports each kill in a unit.
 	if found := scopeOfVM.FindStringSubmatch(e.Unit); found != nil && fromSystemd(e) && strings.Contains(e.Message, "killed by the OOM killer") {
-		return "qemu/" + found[1]
+		return pve.GuestIDOfKind(pve.KindVM, found[1]), true
 	}
-	return ""
+	return pve.GuestID{}, false
 }

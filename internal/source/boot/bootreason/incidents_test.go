@@ -26,7 +26,11 @@ func TestKilledGuests(t *testing.T) {
 	} {
 		e := entries("1 " + line)[0]
 		e.Unit = "100.scope"
-		if got := KilledGuest(e); got != want {
+		got := ""
+		if id, killed := KilledGuest(e); killed {
+			got = id.Label()
+		}
+		if got != want {
 			t.Errorf("%s: %q, want %q", line, got, want)
 		}
 	}

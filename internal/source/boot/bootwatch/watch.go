@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 	"github.com/quorate/quorate/internal/source/boot/journal"
@@ -63,7 +64,7 @@ type Watch struct {
 	retryAt  time.Time
 	cursor   string
 	nearMiss time.Duration // times since the boot, which stay right if the clock is set
-	killed   map[string]time.Duration
+	killed   map[pve.GuestID]time.Duration
 }
 
 type result struct {
@@ -73,7 +74,7 @@ type result struct {
 
 // New returns a Watch that has read nothing yet.
 func New(c Config) *Watch {
-	w := &Watch{config: c, killed: map[string]time.Duration{}}
+	w := &Watch{config: c, killed: map[pve.GuestID]time.Duration{}}
 	w.flight = source.NewFlight[output](source.NewStats("journalctl", nil), commandLimit+commandLimit/2)
 	w.last.Store(&result{view: View{Node: c.Node}})
 	return w
@@ -113,23 +114,26 @@ func (w *Watch) view(b boot) View {
 	if w.nearMiss > 0 {
 		v.NearMiss = b.at.Add(w.nearMiss)
 	}
-	maps.DeleteFunc(w.killed, func(_ string, at time.Duration) bool { return w.config.Now().Sub(b.at.Add(at)) > killLasts })
+	maps.DeleteFunc(w.killed, func(_ pve.GuestID, at time.Duration) bool { return w.config.Now().Sub(b.at.Add(at)) > killLasts })
 	for id, at := range w.killed {
-		v.Killed[id] = b.at.Add(at)
+		v.Killed[id.Label()] = b.at.Add(at)
 	}
 	return v
 }
 
 // readIncidents continues where the last call has ended, also if that was at the limit of the size.
 func (w *Watch) readIncidents(ctx context.Context, b boot) error {
-	isIncident := func(e journal.Entry) bool { return bootreason.IsNearMiss(e) || bootreason.KilledGuest(e) != "" }
+	isIncident := func(e journal.Entry) bool {
+		_, killed := bootreason.KilledGuest(e)
+		return killed || bootreason.IsNearMiss(e)
+	}
 	out, err := w.readEntries(ctx, journal.Incidents(b.id, w.cursor, firstEntries), isIncident)
 	if err != nil {
 		w.cursor = "" // it may be the cause
 		return fmt.Errorf("read the journal of this boot: %w", err)
 	}
 	for _, e := range out.entries {
-		if id := bootreason.KilledGuest(e); id != "" {
+		if id, killed := bootreason.KilledGuest(e); killed {
 			w.killed[id] = max(w.killed[id], e.Uptime)
 		} else {
 			w.nearMiss = max(w.nearMiss, e.Uptime)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
@@ -41,11 +42,11 @@ func TestOSDsAreDestroyedOnlyWithSpareCopiesElsewhere(t *testing.T) {
 		{"an unknown erasure code", `{"pool":1,"pool_name":"p","type":3}`, "active+clean", []int{1, 2, 3}, "is not known"},
 		{"a pool without reports", three + `,{"pool":2,"pool_name":"new"}`, "active+clean", []int{1, 2, 3}, "no placement group of pool new"},
 	} {
-		m, err := ParseMap([]byte(osdMap + tt.pool + "]}"))
+		m, err := ceph.ParseOSDMap([]byte(osdMap + tt.pool + "]}"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := Cluster{Map: m, PGs: []PG{{ID: "1.1f", State: tt.state, Acting: tt.acting}}}
+		c := Cluster{OSDMap: m, PGs: []PG{{ID: "1.1f", State: tt.state, Acting: tt.acting}}}
 		got := c.Without([]int{0}, []int{0, 1, 2, 3}).Reason()
 		if !strings.Contains(got, tt.want) || tt.want == "" && got != "" {
 			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
@@ -55,7 +56,7 @@ func TestOSDsAreDestroyedOnlyWithSpareCopiesElsewhere(t *testing.T) {
 
 func TestAnIncompleteAnswerIsAnError(t *testing.T) {
 	for _, text := range []string{"", "{}", "null", `{"osds":[]}`, `{"pg_ready":false,"pg_stats":[]}`} {
-		if _, err := ParseMap([]byte(text)); err == nil {
+		if _, err := ceph.ParseOSDMap([]byte(text)); err == nil {
 			t.Errorf("%q counts as an OSD map", text)
 		}
 		if _, err := ParsePGs([]byte(text)); err == nil {

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
@@ -63,7 +64,7 @@ func (p PG) clean() bool { return p.settled() && p.is("clean") }
 
 // A Cluster is what Ceph reports at one moment.
 type Cluster struct {
-	Map
+	ceph.OSDMap
 	PGs []PG
 }
 
@@ -97,7 +98,7 @@ func (c Cluster) Without(leaving, running []int) Verdict {
 		}
 		listed := false
 		for _, p := range c.PGs {
-			if p.pool() == pool.ID {
+			if int64(p.pool()) == pool.ID {
 				listed = true
 				v.add(p, pool.Name, needed, p.copies(leaving, running))
 			}

@@ -1,0 +1,13 @@
+// Package provisioning has the files that make Grafana load the dashboards from a folder.
+package provisioning
+
+import (
+	"embed"
+	"io/fs"
+)
+
+//go:embed dashboards datasources
+var files embed.FS
+
+// Files are datasources/quorate.yaml and dashboards/quorate.yaml.
+func Files() fs.FS { return files }

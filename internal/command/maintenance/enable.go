@@ -1,0 +1,201 @@
+package maintenance
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/command/migrate"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// Enable puts a node into maintenance mode, and waits until no guest runs on it. The HA manager moves the HA
+// guests. The others are migrated one after the other.
+func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, error) {
+	what := "put " + m.Node + " into maintenance mode"
+	c, s, unlock, err := Begin(ctx, c, "maintenance enable "+m.Node, what)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if m.Force {
+		m.Accept = operation.Acceptable()
+	}
+	began := c.Clock.Now()
+	e := &enableRun{c: c, s: s, m: m, log: c.Log("maintenance"), report: &Report{Cluster: c.Name, Node: m.Node, On: true, guests: s.Guests}}
+	e.node, _ = s.Node(m.Node)
+
+	if err := e.read(ctx); err != nil {
+		return nil, err
+	}
+	if err := e.cleanUp(ctx); err != nil {
+		return nil, err
+	}
+	if err := e.plan(ctx); err != nil {
+		return nil, err
+	}
+	if e.isComplete() {
+		if err := e.recheck(ctx); err != nil {
+			return nil, stillInMaintenance(ctx, c, e.m, err)
+		}
+		return e.report, nil
+	}
+	reasons, err := e.reasons(ctx)
+	if err := cmp.Or(err, operation.Refuse(what, reasons)); err != nil {
+		return nil, err
+	}
+
+	if err := e.request(ctx); err != nil {
+		return nil, err
+	}
+	e.report.Stay = append(e.report.Stay, e.staying()...)
+	if m.NoWait {
+		return e.report, nil
+	}
+	if err := e.evacuate(ctx); err != nil {
+		return nil, stillInMaintenance(ctx, c, e.m, err)
+	}
+	e.report.Waited = true
+	e.report.Duration = operation.SecondsOf(c.Clock.Now().Sub(began))
+	return e.report, nil
+}
+
+// An enableRun is one call of Enable.
+type enableRun struct {
+	c      *operation.Cluster
+	s      cluster.State // at its start
+	m      Request
+	node   cluster.Node
+	log    *operation.EventLog
+	report *Report
+
+	rules     []pve.HARule
+	requested bool // the HA manager had the request before this run
+	list      *GuestList
+	leaving   []pve.Guest
+}
+
+// read reads the HA manager, its rules and the saved list of guests. Guests that HA moves cannot stay.
+func (e *enableRun) read(ctx context.Context) error {
+	manager, err := ReadHAManager(ctx, e.c, e.s.Reader)
+	if err != nil {
+		return err
+	}
+	e.requested = manager.Requested(e.m.Node)
+	if e.rules, err = migrate.ReadHARules(ctx, e.c, e.s.Reader); err != nil {
+		return err
+	}
+	e.m.Leave = MayStay(e.rules, e.s, e.m.Leave)
+	e.list = &GuestList{c: e.c, node: e.m.Node}
+	if e.node.Name != "" { // it exists, so its name can be part of a path
+		e.list, err = ReadGuestList(ctx, e.c, e.m.Node)
+	}
+	return err
+}
+
+// cleanUp removes what earlier runs have left: old entries of the list, and the locks of failed migrations.
+func (e *enableRun) cleanUp(ctx context.Context) (err error) {
+	if !e.requested && !e.list.EndedOffline { // the last maintenance was ended by other means
+		e.list.forget()
+	}
+	if e.report.Stay, err = e.list.dropStarted(ctx, e.s); err != nil {
+		return err
+	}
+	unlocked, err := e.list.removeStaleLocks(ctx, e.s, e.log)
+	if err != nil {
+		return stillInMaintenance(ctx, e.c, e.m, err)
+	}
+	e.report.Changed = len(unlocked) > 0
+	return nil
+}
+
+// plan finds the guests that have to move.
+func (e *enableRun) plan(ctx context.Context) (err error) {
+	if e.node.Online {
+		e.leaving, err = LeavingGuests(ctx, e.c, e.s, e.m)
+	}
+	return err
+}
+
+// isComplete reports whether the node is in maintenance mode, and no guest has to move.
+func (e *enableRun) isComplete() bool {
+	return e.requested && e.node.HA == pve.HANodeMaintenance && len(e.leaving) == 0 && len(busyServices(e.s, e.m)) == 0
+}
+
+// recheck updates the list of a maintenance that is complete, and checks that its guests run.
+func (e *enableRun) recheck(ctx context.Context) (err error) {
+	if e.node.Online {
+		if err := e.list.remember(ctx, e.s, e.m); err != nil {
+			return err
+		}
+	}
+	e.report.NotRunning, err = e.list.checkMoved(ctx)
+	return err
+}
+
+// reasons are the reasons to refuse the maintenance.
+func (e *enableRun) reasons(ctx context.Context) (operation.Reasons, error) {
+	reasons, err := maintenanceReasons(ctx, e.c, e.s, e.m, e.leaving, e.requested)
+	if err != nil || !e.requested || e.m.NoWait {
+		return reasons, err
+	}
+	for _, g := range e.leaving {
+		if why := migrate.Pinned(e.rules, e.s, g); why != "" {
+			reasons = append(reasons, cannotMove(g, why)...)
+		}
+	}
+	return reasons, nil
+}
+
+// request saves the guests of the node, and sends the request to the HA manager.
+func (e *enableRun) request(ctx context.Context) error {
+	if err := e.list.remember(ctx, e.s, e.m); err != nil {
+		return err
+	}
+	e.report.Changed = true
+	if !e.requested {
+		e.log.Change(e.m.Node, "put the node into maintenance mode")
+		if err := setMaintenance(ctx, e.c, e.s, e.m.Node, true); err != nil {
+			return err
+		}
+	}
+	e.list.EndedOffline = false // only now: without the request, the next run would forget the guests
+	if err := e.list.save(ctx); err != nil {
+		return stillInMaintenance(ctx, e.c, e.m, err)
+	}
+	return nil
+}
+
+// staying returns the sentences about the guests that this run does not move.
+func (e *enableRun) staying() (sentences []string) {
+	for _, g := range e.s.Running(e.m.Node) {
+		if !slices.Contains(e.m.Leave, g.VMID) {
+			continue
+		}
+		sentences = append(sentences, fmt.Sprintf("%s stays on %s and stops when the node shuts down", g, e.m.Node))
+		if e.s.UnderHA(g) {
+			sentences = append(sentences, fmt.Sprintf("%s does not shut down while HA runs %s: "+
+				"before a reboot, run `ha-manager set %s --state stopped`", e.m.Node, g, g.SID()))
+		}
+	}
+	if others := slices.DeleteFunc(slices.Clone(e.leaving), e.s.UnderHA); e.m.NoWait && len(others) > 0 {
+		sentences = append(sentences, fmt.Sprintf("not moved, because not under HA: %s; run this command without --no-wait to move them",
+			cluster.WithMemory(others)))
+	}
+	return sentences
+}
+
+// evacuate waits until the guests have left the node, and checks that they run.
+func (e *enableRun) evacuate(ctx context.Context) (err error) {
+	if err := waitHAState(ctx, e.c, e.m.Node, pve.HANodeMaintenance, e.log); err != nil {
+		return err
+	}
+	if e.report.Moved, err = evacuate(ctx, e.c, e.s.Reader, e.m, e.leaving, e.log); err != nil {
+		return e.list.afterFailedMove(ctx, err, e.log)
+	}
+	e.report.NotRunning, err = e.list.checkMoved(ctx)
+	return err
+}

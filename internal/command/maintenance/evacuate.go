@@ -1,0 +1,86 @@
+package maintenance
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/command/migrate"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// LeavingGuests are the guests that run on a node and are not to stay there.
+func LeavingGuests(ctx context.Context, c *operation.Cluster, s cluster.State, m Request) ([]pve.Guest, error) {
+	guests, err := c.RunningOn(ctx, s.Reader, m.Node)
+	return slices.DeleteFunc(guests, func(g pve.Guest) bool { return slices.Contains(m.Leave, g.VMID) }), err
+}
+
+// evacuate waits until no guest runs on a node in maintenance mode, and moves the guests without HA.
+func evacuate(
+	ctx context.Context, c *operation.Cluster, reader string, m Request, all []pve.Guest, log *operation.EventLog,
+) (moved []MovedGuest, err error) {
+	began := c.Clock.Now()
+	watch := watchMoves(ctx, c, reader, log, func(t pve.Task) bool { return t.Node == m.Node })
+	tries := map[int]int{} // of this run, by VMID
+	empty := func(ctx context.Context, s cluster.State) (bool, string, error) {
+		if n, _ := s.Node(m.Node); !n.Online {
+			return false, "", wentOffline(m.Node)
+		}
+		guests, err := LeavingGuests(ctx, c, s, m)
+		if err != nil {
+			return false, "", err
+		}
+		gone := max(len(all)-len(guests), 0)
+		log.Percent = 100 * gone / max(len(all), 1)
+		state := fmt.Sprintf("%d of %d guests moved after %s", gone, len(all), c.Clock.Now().Sub(began).Round(time.Second))
+		log.Progress(m.Node, state)
+		left := busyServices(s, m)
+		for _, g := range guests {
+			switch {
+			case s.UnderHA(g):
+			case g.Lock == "migrate": // an interrupted run has started this migration
+				left = append(left, g.String()+" is locked for a migration")
+			default:
+				err := moveAway(ctx, c, s, g, m.Accept)
+				if tries[g.VMID]++; operation.Passing(err) && ctx.Err() == nil && tries[g.VMID] >= maxFailures {
+					err = fmt.Errorf("the migration of %s has failed %d times: %s", g, maxFailures, err.Error()) // no longer passing
+				}
+				return false, state, err
+			}
+		}
+		if len(guests)+len(left) > 0 {
+			waiting := "still on the node: " + strings.Join(left, ", ")
+			if len(left) == 0 {
+				waiting += cluster.WithMemory(guests)
+			}
+			return false, state + "; " + waiting, watch.check(ctx, s, waiting)
+		}
+		for _, g := range all {
+			if now, ok := s.Guest(g.VMID); ok {
+				moved = append(moved, MovedGuest{Guest: g.SID(), Node: now.Node})
+			}
+		}
+		return true, "", nil
+	}
+	err = c.WaitState(ctx, "guests to leave "+m.Node, operation.PollEvery, movesLimit, empty)
+	return moved, err
+}
+
+// moveAway migrates a guest to the node that fits best.
+func moveAway(ctx context.Context, c *operation.Cluster, s cluster.State, g pve.Guest, accept []string) error {
+	target, why, err := migrate.FindTarget(ctx, c, s, g, accept)
+	if err != nil {
+		return err
+	}
+	if why != "" {
+		return fmt.Errorf("%s cannot move: %s", g, why)
+	}
+	return operation.Within(ctx, movesLimit, func(ctx context.Context) error {
+		_, err := migrate.Run(ctx, c, migrate.Move{VMID: g.VMID, Target: target, Accept: accept})
+		return err
+	})
+}

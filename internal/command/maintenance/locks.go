@@ -1,0 +1,166 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// rememberVolumes adds the volumes of the guests that are going to move. Those from before an earlier try stay.
+func (l *GuestList) rememberVolumes(ctx context.Context, s cluster.State, guests []pve.Guest) (err error) {
+	all := map[int]string{}
+	maps.Copy(all, l.Volumes)
+	for _, g := range guests {
+		if _, known := all[g.VMID]; known || !slices.Contains(l.Moving, g.VMID) {
+			continue
+		}
+		if all[g.VMID], err = l.readVolumes(ctx, s, g); err != nil {
+			return err
+		}
+	}
+	if len(all) > 0 {
+		l.Volumes = all
+	}
+	return nil
+}
+
+// readVolumes returns the volumes in the configuration of a guest, as "scsi0=local-lvm:vm-100-disk-0 scsi1=…".
+func (l *GuestList) readVolumes(ctx context.Context, s cluster.State, g pve.Guest) (string, error) {
+	config, err := pve.Read[pve.Settings](ctx, l.c.Nodes.API(s.Reader), pve.NodePath(g.Node, fmt.Sprintf("%s/%d/config", g.Kind, g.VMID)))
+	if err != nil {
+		return "", err
+	}
+	var volumes []string
+	for _, need := range pve.NeedsOf(g.Kind, g.Node, config).Needs {
+		if need.Kind == pve.NeedVolume {
+			volumes = append(volumes, need.Key+"="+need.Name)
+		}
+	}
+	return strings.Join(volumes, " "), nil
+}
+
+// staleLocks returns the guests that this maintenance was moving, and whose failed migration has left its lock. That happens if the
+// node crashes or loses quorum. Such a guest does not run on the target: Proxmox VE moves the configuration before it resumes the
+// guest there (PVE::QemuMigrate, phase3_cleanup). Its local disks are intact too, but the configuration can have the names that
+// their copies have on the target. On this node, these names are those of other disks, or of none.
+func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operation.EventLog) (stale []pve.Guest, err error) {
+	if n, _ := s.Node(l.node); !n.Online || len(l.Moving) == 0 {
+		return nil, nil
+	}
+	guests, err := pve.ReadNodeGuests(ctx, l.c.Nodes.API(s.Reader), l.node)
+	if err != nil {
+		return nil, err
+	}
+	guests = slices.DeleteFunc(guests, func(g pve.Guest) bool { return g.Lock != "migrate" || !slices.Contains(l.Moving, g.VMID) })
+	if len(guests) == 0 {
+		return nil, nil
+	}
+	tasks, err := l.c.ClusterTasks(ctx, s.Reader)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range guests {
+		if !migrationHasFailed(tasks, g) {
+			continue
+		}
+		volumes, err := l.readVolumes(ctx, s, g)
+		if err != nil {
+			return nil, err
+		}
+		if before := l.Volumes[g.VMID]; volumes != before {
+			log.Warning(l.node, "", fmt.Sprintf("%s stays locked: its disks are %q, and were %q before its migration; "+
+				"check its configuration, then run `%s unlock %d` on %s", g, volumes, before, guestProgram(g), g.VMID, l.node), nil)
+			continue
+		}
+		now, err := l.c.GuestStatus(ctx, g)
+		if err != nil {
+			return nil, err
+		}
+		if now.Lock == "migrate" && !now.Paused() { // the memory of a paused VM can be on both nodes, and a person has to decide
+			stale = append(stale, now.Guest)
+		}
+	}
+	return stale, nil
+}
+
+// migrationHasFailed reports whether the last migration of a guest has failed on its node, and none runs. The newest task is the
+// first. A migration to another cluster that succeeds leaves its lock on purpose.
+func migrationHasFailed(tasks []pve.Task, g pve.Guest) bool {
+	var own []pve.Task
+	for _, t := range tasks {
+		if operation.IsMigration(t) && string(t.ID) == strconv.Itoa(g.VMID) {
+			own = append(own, t)
+		}
+	}
+	return len(own) > 0 && own[0].Node == g.Node && own[0].Failed() && !slices.ContainsFunc(own, pve.Task.Runs)
+}
+
+// removeStaleLocks unlocks the guests of staleLocks, and starts those that are off. It returns the guests that it has unlocked.
+func (l *GuestList) removeStaleLocks(ctx context.Context, s cluster.State, log *operation.EventLog) ([]pve.Guest, error) {
+	stale, err := l.staleLocks(ctx, s, log)
+	if err != nil || len(stale) == 0 {
+		return nil, err
+	}
+	for _, g := range stale {
+		if g.Status != "running" && !s.UnderHA(g) {
+			l.Off = operation.Union(l.Off, []int{g.VMID})
+		}
+	}
+	if err := l.save(ctx); err != nil { // without its lock, nothing else shows that the guest has to start
+		return nil, err
+	}
+	for _, g := range stale {
+		log.Change(l.node, fmt.Sprintf("unlock %s, whose migration has failed", g))
+		if err := l.c.Run(ctx, l.node, nodes.Change(guestProgram(g), "unlock", strconv.Itoa(g.VMID))); err != nil {
+			return nil, err
+		}
+	}
+	if err := l.startStopped(ctx, log); err != nil {
+		return stale, err
+	}
+	return stale, l.noticeStarts(ctx, s)
+}
+
+// afterFailedMove removes the locks that failed migrations have left. If there was one, the result no longer has the state and the
+// next step of the migration.
+func (l *GuestList) afterFailedMove(ctx context.Context, failure error, log *operation.EventLog) error {
+	if ctx.Err() != nil {
+		return failure
+	}
+	s, err := l.c.ReadState(ctx)
+	if err != nil { // the next run tries it again
+		return failure
+	}
+	unlocked, err := l.removeStaleLocks(ctx, s, log)
+	if err != nil {
+		log.Warning(l.node, "", err.Error(), nil)
+	}
+	if len(unlocked) == 0 {
+		return failure
+	}
+	if migration, ok := errors.AsType[*operation.UnfinishedError](failure); ok {
+		failure = migration.Unwrap()
+	}
+	var names []string
+	for _, g := range unlocked {
+		names = append(names, g.String())
+	}
+	return fmt.Errorf("%w; the lock of %s was removed", failure, strings.Join(names, ", "))
+}
+
+// guestProgram is the program of Proxmox VE for a guest.
+func guestProgram(g pve.Guest) string {
+	if g.Kind == "lxc" {
+		return "pct"
+	}
+	return "qm"
+}

@@ -1,0 +1,89 @@
+package maintenance
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// disableOffline ends the maintenance of a node that is offline. It does not wait, because the HA manager keeps such a node in the
+// state "maintenance" until it is back (PVE::HA::NodeStatus). What needs the node stays in the list for a later run.
+func (l *GuestList) disableOffline(ctx context.Context, s cluster.State, requested bool, r *Report) error {
+	log := l.c.Log("maintenance")
+	r.Changed = requested || len(l.HAStopped) > 0
+	if requested {
+		l.EndedOffline = slices.ContainsFunc(s.Guests, func(g pve.Guest) bool {
+			return !s.UnderHA(g) && slices.Contains(slices.Concat(l.Left, l.Off), g.VMID)
+		})
+		l.EndedAt = l.c.Clock.Now().Unix()
+	}
+	if err := l.restoreHAStates(ctx, s, log); err != nil {
+		return err
+	}
+	if requested {
+		log.Change(l.node, "end the maintenance mode")
+		if err := setMaintenance(ctx, l.c, s, l.node, false); err != nil {
+			return err
+		}
+	}
+	r.offline = true
+	r.Stay = l.Describe(s)
+	if l.EndedOffline || len(l.NoBoot) > 0 {
+		r.Stay = append(r.Stay, fmt.Sprintf("when %s is back, run this command again: it starts its guests and restores their settings", l.node))
+	}
+	var err error
+	r.NotRunning, err = operation.NotRunning(ctx, l.c, s, l.all())
+	return err
+}
+
+// endedOfflineLimit is how long after such an end guests are still started. Proxmox VE forgets old tasks.
+const endedOfflineLimit = 7 * 24 * time.Hour
+
+// dropStarted removes the guests from the list of a maintenance that was ended offline, if they can have run since: a person may
+// have stopped them. It returns a sentence for each of them that is off.
+func (l *GuestList) dropStarted(ctx context.Context, s cluster.State) (sentences []string, err error) {
+	if n, _ := s.Node(l.node); !l.EndedOffline || !n.Online {
+		return nil, nil
+	}
+	guests, err := pve.ReadNodeGuests(ctx, l.c.Nodes.API(s.Reader), l.node)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range guests {
+		if s.UnderHA(g) || !slices.Contains(slices.Concat(l.Left, l.Off), g.VMID) {
+			continue
+		}
+		ran, err := l.canHaveRun(ctx, s, g)
+		if err != nil {
+			return nil, err
+		}
+		if !ran {
+			continue
+		}
+		l.Left = withoutID(l.Left, g.VMID)
+		l.Off = withoutID(l.Off, g.VMID)
+		if g.Status != "running" {
+			sentences = append(sentences, fmt.Sprintf("%s stays off: a person can have stopped it since the last maintenance; "+
+				"start it if it should run", g))
+		}
+	}
+	return sentences, nil
+}
+
+// canHaveRun reports whether a guest was started after EndedAt, or whether that is too long ago to know.
+func (l *GuestList) canHaveRun(ctx context.Context, s cluster.State, g pve.Guest) (bool, error) {
+	if l.c.Clock.Now().Sub(time.Unix(l.EndedAt, 0)) > endedOfflineLimit {
+		return true, nil
+	}
+	query := fmt.Sprintf("tasks?vmid=%d&source=all&since=%d&limit=1000", g.VMID, l.EndedAt)
+	tasks, err := pve.Read[[]pve.Task](ctx, l.c.Nodes.API(s.Reader), pve.NodePath(l.node, query))
+	return slices.ContainsFunc(tasks, func(t pve.Task) bool {
+		return pve.StartsGuest(t.Type) && !t.Failed() && string(t.ID) == strconv.Itoa(g.VMID) && int64(t.StartTime.V) >= l.EndedAt
+	}), err
+}

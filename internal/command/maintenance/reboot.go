@@ -1,0 +1,168 @@
+package maintenance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// rebootSettings are the settings of guests that were changed for the reboot of their node, and that have to be restored.
+type rebootSettings struct {
+	// HAStopped are HA guests that stay on the node. In maintenance mode, the LRM delays the reboot as long as one of them is started
+	// (PVE::HA::LRM, state maintenance).
+	HAStopped []int `json:"haStopped,omitempty"`
+	// NoBoot are guests that are off and have "Start at boot". The boot would start them.
+	NoBoot []int `json:"noBoot,omitempty"`
+}
+
+// Describe returns the changed settings, for the state in an error.
+func (r rebootSettings) Describe(s cluster.State) (state []string) {
+	if len(r.HAStopped) > 0 {
+		state = append(state, "the requested HA state of "+namedList(s, r.HAStopped)+" is stopped")
+	}
+	if len(r.NoBoot) > 0 {
+		state = append(state, "\"Start at boot\" of "+namedList(s, r.NoBoot)+" is switched off")
+	}
+	return state
+}
+
+// offWithBoot returns the guests of a node that are off, and that its boot would start. The boot also starts an HA guest while HA
+// ignores it, as during a shutdown of the cluster.
+func offWithBoot(ctx context.Context, c *operation.Cluster, s cluster.State, node string) (guests []pve.Guest, err error) {
+	all, err := pve.ReadNodeGuests(ctx, c.Nodes.API(s.Reader), node)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range all {
+		if v, _ := s.HA.Service(g.SID()); g.Status != "stopped" || g.Template || v.Requested == "started" {
+			continue
+		}
+		config, err := pve.Read[struct {
+			OnBoot pve.Bool `json:"onboot"`
+		}](ctx, c.Nodes.API(s.Reader), pve.NodePath(node, fmt.Sprintf("%s/%d/config", g.Kind, g.VMID)))
+		if err != nil {
+			return nil, err
+		}
+		if config.OnBoot.V {
+			guests = append(guests, g)
+		}
+	}
+	return guests, nil
+}
+
+// PrepareReboot stops the HA guests that stay on the node, and keeps the boot from starting guests that are off.
+func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *operation.EventLog) error {
+	off, err := offWithBoot(ctx, l.c, s, l.node)
+	if err != nil {
+		return err
+	}
+	off = slices.DeleteFunc(off, func(g pve.Guest) bool { return slices.Contains(l.Off, g.VMID) })
+	for _, g := range off {
+		l.NoBoot = operation.Union(l.NoBoot, []int{g.VMID})
+	}
+	var stop []pve.Guest
+	for _, g := range s.Guests {
+		v, _ := s.HA.Service(g.SID())
+		if g.Node == l.node && s.UnderHA(g) && v.Requested == "started" && slices.Contains(slices.Concat(l.Left, l.Off), g.VMID) {
+			stop = append(stop, g)
+			l.HAStopped = operation.Union(l.HAStopped, []int{g.VMID})
+		}
+	}
+	l.Off = operation.Union(l.Off, l.HAStopped)
+	if err := l.save(ctx); err != nil {
+		return err
+	}
+	for _, g := range off {
+		log.Change(l.node, fmt.Sprintf("switch off \"Start at boot\" of %s until after the reboot, because the guest is off", g))
+		if err := l.setOnBoot(ctx, g, false, log); err != nil {
+			return err
+		}
+	}
+	for _, g := range stop {
+		log.Change(l.node, fmt.Sprintf("stop %s, which HA rules allow on no other node", g))
+		if err := l.requestHAState(ctx, s, g, "stopped"); err != nil {
+			return err
+		}
+	}
+	return nil // the LRM delays the reboot until they are stopped
+}
+
+// setOnBoot only warns if Proxmox VE refuses the change, as it does for a locked guest.
+func (l *GuestList) setOnBoot(ctx context.Context, g pve.Guest, on bool, log *operation.EventLog) error {
+	value := "0"
+	if on {
+		value = "1"
+	}
+	err := l.c.Run(ctx, g.Node, nodes.Change(guestProgram(g), "set", strconv.Itoa(g.VMID), "--onboot", value))
+	if _, refused := errors.AsType[*nodes.CommandError](err); refused && !on {
+		log.Warning(l.node, "", fmt.Sprintf("the reboot may start %s: %v", g, err), nil)
+		l.NoBoot = withoutID(l.NoBoot, g.VMID)
+		return l.save(ctx)
+	}
+	return err
+}
+
+func (l *GuestList) requestHAState(ctx context.Context, s cluster.State, g pve.Guest, state string) error {
+	return l.c.Nodes.API(s.Reader).Do(ctx, "PUT", "/cluster/ha/resources/"+g.SID(), pve.Params{"state": state}, nil)
+}
+
+// restoreHAStates lets HA start the guests that PrepareReboot has stopped. The node can be offline.
+func (l *GuestList) restoreHAStates(ctx context.Context, s cluster.State, log *operation.EventLog) error {
+	for _, g := range s.Guests {
+		if v, _ := s.HA.Service(g.SID()); slices.Contains(l.HAStopped, g.VMID) && v.Requested == "stopped" {
+			log.Change(l.node, fmt.Sprintf("let HA start %s again", g))
+			if err := l.requestHAState(ctx, s, g, "started"); err != nil {
+				return err
+			}
+		}
+	}
+	l.HAStopped = nil
+	return l.save(ctx)
+}
+
+// restoreSettings takes PrepareReboot back. The node has to be online.
+func (l *GuestList) restoreSettings(ctx context.Context, s cluster.State, log *operation.EventLog) error {
+	if err := l.restoreHAStates(ctx, s, log); err != nil || len(l.NoBoot) == 0 {
+		return err
+	}
+	if err := l.waitBooted(ctx); err != nil {
+		return err
+	}
+	for _, g := range s.Guests {
+		if slices.Contains(l.NoBoot, g.VMID) {
+			log.Change(l.node, fmt.Sprintf("switch on \"Start at boot\" of %s again", g))
+			if err := l.setOnBoot(ctx, g, true, log); err != nil {
+				return err
+			}
+		}
+	}
+	l.NoBoot = nil
+	return l.save(ctx)
+}
+
+// waitBooted waits until the node has started its guests, which it does after a configurable delay. Another unit that never
+// finishes its start does not stop the operation.
+func (l *GuestList) waitBooted(ctx context.Context) error {
+	booted := func(ctx context.Context, _ cluster.State) (bool, string, error) {
+		out, err := l.c.Nodes.Shell(l.node).Run(ctx, nodes.SystemState())
+		if _, ran := errors.AsType[*nodes.CommandError](err); err != nil && !ran {
+			return false, "", err
+		}
+		state := strings.TrimSpace(out.Stdout)
+		return !slices.Contains([]string{"initializing", "starting", "stopping"}, state), "systemd is " + state, nil
+	}
+	err := l.c.WaitState(ctx, l.node+" to finish its boot", operation.PollEvery, guestStartLimit, booted)
+	if errors.Is(err, wait.ErrTimeout) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,95 @@
+package maintenance
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/plaintext"
+)
+
+// A Report is the result of a Request.
+type Report struct {
+	Cluster  string             `json:"cluster"`
+	Node     string             `json:"node"`
+	On       bool               `json:"maintenance"` // as requested
+	Changed  bool               `json:"changed"`
+	Waited   bool               `json:"waited"`
+	Moved    []MovedGuest       `json:"moved"`
+	Stay     []string           `json:"stay,omitempty"` // guests that do not move, a sentence each
+	Duration *operation.Seconds `json:"durationSeconds,omitempty"`
+	// NotRunning has a sentence for each guest that ran before and does not run now.
+	NotRunning []string `json:"notRunning,omitempty"`
+
+	offline bool        // the node, at the end of a maintenance
+	guests  []pve.Guest // of the cluster, for their names
+}
+
+// A MovedGuest is a guest and its new node.
+type MovedGuest struct {
+	Guest string `json:"guest"`
+	Node  string `json:"node"`
+}
+
+// OK reports whether all guests run that ran before.
+func (r *Report) OK() bool { return len(r.NotRunning) == 0 }
+
+// Text returns the report for people.
+func (r *Report) Text() string {
+	state := "online"
+	verb := "leaves"
+	where := "back"
+	if r.On {
+		state = "in maintenance mode"
+		verb = "enters"
+		where = "away"
+	}
+	var b strings.Builder
+	switch {
+	case r.offline:
+		fmt.Fprintf(&b, "%s is offline, and is not in maintenance mode when it is back\n", r.Node)
+	case !r.Changed:
+		fmt.Fprintf(&b, "%s is %s; nothing was changed\n", r.Node, state)
+	case !r.Waited:
+		fmt.Fprintf(&b, "%s %s maintenance mode; `quorate status` shows the progress\n", r.Node, verb)
+	default:
+		fmt.Fprintf(&b, "%s is %s; %s moved %s in %s\n", r.Node, state, human.Count(len(r.Moved), "guest"), where, r.Duration)
+	}
+	for _, s := range r.NotRunning {
+		fmt.Fprintf(&b, "  ! %s\n", plaintext.Line(s))
+	}
+	for _, m := range r.Moved {
+		fmt.Fprintf(&b, "  %s is now on %s\n", plaintext.Line(named(r.guests, m.Guest)), m.Node)
+	}
+	for _, s := range r.Stay {
+		fmt.Fprintf(&b, "  %s\n", plaintext.Line(s))
+	}
+	if r.On {
+		fmt.Fprintf(&b, "Next step: when your work on %s is done, run `quorate maintenance disable %s`\n", r.Node, r.Node)
+	}
+	return b.String()
+}
+
+// named returns a guest with its name, or only its ID if it is not one of guests.
+func named(guests []pve.Guest, sid string) string {
+	for _, g := range guests {
+		if g.SID() == sid {
+			return g.String()
+		}
+	}
+	return sid
+}
+
+// namedList returns guests with their names. A guest that was removed has only its VMID.
+func namedList(s cluster.State, vmids []int) string {
+	var names []string
+	for _, id := range vmids {
+		g, _ := s.Guest(id)
+		g.VMID = id
+		names = append(names, g.String())
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,101 @@
+package rolling
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// setNoout keeps Ceph from copying the data of the node to other nodes during the reboot.
+func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
+	switch {
+	case v.noout && slices.Contains(s.Ceph.Flags, "noout"):
+		return nil
+	case slices.Contains(s.Ceph.Flags, "noout"):
+		return v.adoptNoout(ctx, s)
+	case !slices.ContainsFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.Node == v.Node }):
+		return nil
+	}
+	v.log.Change(v.Node, "set the OSD flag noout")
+	v.noout = true // also after an error, because only the reply can be lost
+	if err := v.save(ctx); err != nil {
+		return err
+	}
+	return v.writeNoout(ctx, s, true)
+}
+
+// adoptNoout decides whether a flag that is set belongs to this update. An interrupted run has saved that. An earlier
+// release has not: then it does if the node is also in maintenance mode.
+func (v *nodeRun) adoptNoout(_ context.Context, s cluster.State) error {
+	set := slices.Contains(s.Ceph.Flags, "noout")
+	v.noout = set && (v.noout || v.Resumed && v.earlier == nil)
+	const note = "the OSD flag noout was already set before the update, and stays set"
+	if set && !v.noout && !slices.Contains(v.Notes, note) {
+		v.Notes = append(v.Notes, note)
+	}
+	return nil
+}
+
+// unsetNoout removes the flag if it belongs to this update.
+func (v *nodeRun) unsetNoout(ctx context.Context, s cluster.State) error {
+	if !v.noout {
+		return nil
+	}
+	v.log.Change(v.Node, "remove the OSD flag noout")
+	err := v.writeNoout(ctx, s, false)
+	v.noout = err != nil
+	return err
+}
+
+func (v *nodeRun) writeNoout(ctx context.Context, s cluster.State, on bool) error {
+	return v.c.Nodes.API(s.Reader).Do(ctx, "PUT", "/cluster/ceph/flags/noout", pve.Params{"value": on}, nil)
+}
+
+// waitCeph waits until Ceph has recovered. This has to be true twice, because the state of placement groups is some seconds
+// old.
+func (v *nodeRun) waitCeph(ctx context.Context, _ cluster.State) error {
+	recovered := false
+	recoveredTwice := func(_ context.Context, s cluster.State) (bool, string, error) {
+		missing := notRecovered(s, v.Node, v.accept()).String()
+		if missing != "" {
+			v.log.Progress(v.Node, missing)
+		}
+		before := recovered
+		recovered = missing == ""
+		return before && recovered, missing, nil
+	}
+	return v.c.WaitState(ctx, "Ceph to recover after the update of "+v.Node, recoveryEvery, recoveryLimit, recoveredTwice)
+}
+
+// notRecovered returns what the node and Ceph still lack.
+func notRecovered(s cluster.State, node string, accept []string) operation.Reasons {
+	if n, _ := s.Node(node); !n.Usable() && n.HA != pve.HANodeMaintenance {
+		return operation.Because(cluster.NodeNotOnlineInHA, "the HA state of the node is %q", n.HA)
+	}
+	if !s.Ceph.Runs() {
+		return nil
+	}
+	var missing operation.Reasons
+	if up := len(s.Ceph.Quorum); up < s.Ceph.Monitors {
+		missing.Add(operation.MonitorDown, "%d of %d monitors in quorum", up, s.Ceph.Monitors)
+	}
+	for _, o := range s.Ceph.OSDs {
+		if o.Node == node && o.In && !o.Up {
+			missing.Add(operation.OSDDown, "%s is down", pve.OSDID(o.ID))
+		}
+	}
+	if s.Ceph.Unclean > 0 {
+		states := strings.Join(s.Ceph.States, ", ")
+		missing.Add(cluster.PGsNotClean, "%d of %d placement groups not clean (%s)", s.Ceph.Unclean, s.Ceph.PGs, states)
+	}
+	for _, k := range s.Accept(accept).Ceph.Checks {
+		if k.Blocks() {
+			missing.Add(cluster.CephNotHealthy, "%s: %s", k.Code, k.Message)
+		}
+	}
+	return missing
+}

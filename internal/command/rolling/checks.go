@@ -1,0 +1,190 @@
+package rolling
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/command/maintenance"
+	"github.com/quorate/quorate/internal/command/migrate"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/ui/progress"
+)
+
+// checkAll refreshes the package lists of the nodes, and refuses the update if one of them cannot be updated.
+func (r *rollingRun) checkAll(ctx context.Context) error {
+	s, err := steadyState(ctx, r.c)
+	if err != nil {
+		return err
+	}
+	r.c.Log("rolling-update").Progress("", "refresh the package lists of "+strings.Join(r.left, ", ")+", and check the nodes")
+	done := r.c.Waiting(progress.Wait{For: "the package lists of all nodes", Until: r.c.Clock.Now().Add(operation.TaskLimit)})
+	failures, _ := parallel.Map(r.left, func(node string) (error, error) {
+		if n, _ := s.Node(node); !n.Online {
+			return nil, nil // the plan has this reason
+		}
+		return refreshLists(ctx, r.c, node, operation.Reporter{Send: func(ui.Event) {}}), nil
+	})
+	done()
+	var refused operation.RefusedError
+	var blocked []string
+	for i, err := range failures {
+		if err != nil && (ctx.Err() != nil || !isRepositoryError(err)) {
+			return err
+		}
+		if err != nil {
+			blocked = append(blocked, r.left[i])
+			refused.Reasons = append(refused.Reasons, err.Error())
+		}
+	}
+	// After a change by this update, the first node waits until the cluster has calmed down.
+	check := func(ctx context.Context, s cluster.State) (bool, string, error) {
+		r.plan, err = planNodes(ctx, r.c, r.update, s, r.left, "")
+		return err == nil && (r.plan.OK() || !r.changed()), strings.Join(r.plan.obstacles(), "; "), err
+	}
+	limit := steadyLimit
+	if r.changed() {
+		limit = checkLimit
+	}
+	if err := r.c.WaitState(ctx, "the checks of all nodes to succeed", recoveryEvery, limit, check); err != nil {
+		return err
+	}
+	for _, n := range r.plan.Nodes {
+		if n.Blocks {
+			blocked = append(blocked, n.Node)
+		}
+	}
+	if blocked == nil {
+		return nil
+	}
+	slices.Sort(blocked)
+	refused.What = "update " + strings.Join(slices.Compact(blocked), ", ")
+	refused.Reasons = append(refused.Reasons, r.plan.obstacles()...)
+	return &refused
+}
+
+// planNodes plans the update of nodes. current is the node that an earlier run has rebooted, if there is one.
+func planNodes(
+	ctx context.Context, c *operation.Cluster, u Update, s cluster.State, left []string, current string,
+) (*Report, error) {
+	r := &Report{Cluster: c.Name, Planned: true}
+	continues := false
+	for len(left) > 0 {
+		node, resumed, err := nextNode(ctx, c, s, left, current)
+		if err != nil {
+			return r, err
+		}
+		left = without(left, node)
+		v := &nodeRun{NodeUpdate: &NodeUpdate{Node: node, Resumed: resumed}, c: c, update: u}
+		continues = continues || resumed
+		if err := v.planNode(ctx, s, r.unchanged(), continues); err != nil {
+			return r, err
+		}
+		r.Nodes = append(r.Nodes, *v.NodeUpdate)
+	}
+	return r, nil
+}
+
+// planNode fills in the plan of a node. A task that runs now stops the update only on its first node. If the update continues, a node
+// is in maintenance mode, and the other nodes can be judged only after that has ended.
+func (v *nodeRun) planNode(ctx context.Context, s cluster.State, first, continues bool) (err error) {
+	n, _ := s.Node(v.Node)
+	if n.Online {
+		if v.Host, err = readHost(ctx, v.c, v.Node); err != nil {
+			return err
+		}
+	}
+	v.Reboot = v.update.willReboot(v.Host, v.Resumed)
+	v.Skipped = n.Online && !v.Resumed && !v.hasUpdates() && !v.Reboot
+	if v.Skipped {
+		return nil
+	}
+	reasons, err := v.reasons(ctx, s)
+	if err != nil {
+		return err
+	}
+	if v.Reboot && n.Online {
+		rules, err := migrate.ReadHARules(ctx, v.c, s.Reader)
+		if err != nil {
+			return err
+		}
+		m := maintenance.Request{Node: v.Node, Leave: maintenance.MayStay(rules, s, v.update.Leave), Accept: v.update.Accept}
+		v.noteReboot(s, m.Leave)
+		if !continues {
+			guests, err := v.guestReasons(ctx, s, m, first)
+			if err != nil {
+				return err
+			}
+			reasons = append(reasons, guests...)
+		}
+	}
+	for _, reason := range reasons {
+		if !slices.Contains(v.Reasons, reason.Text) {
+			v.Reasons = append(v.Reasons, reason.Text)
+		}
+	}
+	lasts := func(r operation.Reason) bool { return r.Code != operation.TaskRunning }
+	switch {
+	case first:
+		v.Blocks = len(reasons) > 0
+	case continues:
+		v.Blocks = len(v.Host.reasons(v.Node)) > 0
+	default:
+		v.Blocks = slices.ContainsFunc(reasons, lasts)
+	}
+	return nil
+}
+
+// guestReasons are the guests that cannot leave the node. A lock counts on a later node only if no task explains it.
+func (v *nodeRun) guestReasons(ctx context.Context, s cluster.State, m maintenance.Request, first bool) (operation.Reasons, error) {
+	guests, err := maintenance.LeavingGuests(ctx, v.c, s, m)
+	if err != nil {
+		return nil, err
+	}
+	tasks, err := v.c.ClusterTasks(ctx, s.Reader)
+	if err != nil {
+		return nil, err
+	}
+	if !first && slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Node == v.Node && t.Runs() && !operation.IsHarmless(t) }) {
+		for i := range guests {
+			guests[i].Lock = ""
+		}
+	}
+	reasons, err := maintenance.MoveReasons(ctx, v.c, s, m, guests)
+	return append(maintenance.MemoryReasons(s, m, guests), reasons...), err
+}
+
+// noteReboot notes what the reboot of the node does beside the update.
+func (v *nodeRun) noteReboot(s cluster.State, stay []int) {
+	for _, g := range s.Guests {
+		if g.Node == v.Node && slices.Contains(stay, g.VMID) && g.Status == "running" {
+			v.Notes = append(v.Notes, fmt.Sprintf("%s is off during the reboot, and is started afterwards", g))
+		}
+	}
+	switch {
+	case v.Node != v.c.OwnNode:
+	case v.c.Job.AtBoot:
+		v.Notes = append(v.Notes, "this node runs the update, which continues after the reboot")
+	default:
+		v.Notes = append(v.Notes, endsAtReboot)
+	}
+}
+
+const endsAtReboot = "this command runs on this node and ends at the reboot; run it again afterwards to finish the update"
+
+// obstacles are the reasons of a plan that stop the update, each once.
+func (r *Report) obstacles() (all []string) {
+	for _, n := range r.Nodes {
+		for _, text := range n.Reasons {
+			if n.Blocks && !slices.Contains(all, text) {
+				all = append(all, text)
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,435 @@
+package rolling
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/command/maintenance"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/ui/progress"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// A nodeRun is the update of one node. Its steps can be repeated after an interrupt: a step that is done already has no
+// effect.
+type nodeRun struct {
+	*NodeUpdate // the result so far
+	c           *operation.Cluster
+	update      Update
+	log         *operation.EventLog
+	checkLimit  time.Duration // until the checks have to succeed
+	touched     bool          // this run or an interrupted one has changed the node
+	noout       bool          // the OSD flag noout belongs to this update, which has to remove it
+	fresh       bool          // its package lists were just refreshed
+	saved       *savedUpdate
+	earlier     *savedNode // of an interrupted run; nil if that has not saved this node
+	sameJob     bool       // that run belongs to this job
+	rebooted    bool       // by that run, after the installation
+	began       time.Time
+	notStarted  []string // guests that the reboot has stopped and that do not run, a sentence each
+}
+
+// run chooses the steps that the node needs, and carries them out.
+func (v *nodeRun) run(ctx context.Context) error {
+	v.began = v.c.Clock.Now()
+	if v.sameJob {
+		v.began = v.earlier.Began
+	}
+	v.noout = v.earlier != nil && v.earlier.Noout && v.Resumed
+	if err := v.begin(ctx); err != nil {
+		return v.failed(ctx, err)
+	}
+	work := v.hasUpdates() || v.update.reboots(v.Host, v.Resumed) || v.started != "" && !v.Resumed
+	work = work && !v.rebooted
+	if !work && !v.Resumed {
+		v.log.Progress(v.Node, "nothing to do")
+		v.Skipped = true
+		v.Done = true
+		return nil
+	}
+	steps := []func(context.Context, cluster.State) error{v.adoptNoout}
+	switch {
+	case !work:
+	case v.Resumed || v.update.willReboot(v.Host, false):
+		steps = append(steps, v.check, v.remember, v.enterMaintenance, v.setNoout, v.check, v.upgrade, v.reboot)
+	default: // the guests can stay
+		steps = []func(context.Context, cluster.State) error{v.check, v.remember, v.upgrade, v.reboot}
+	}
+	steps = append(steps, v.startLeftGuests, v.waitCeph, v.unsetNoout, v.leaveMaintenance)
+	err := v.do(ctx, steps...)
+	*v.NodeUpdate = v.result()
+	if err != nil {
+		return v.failed(ctx, err)
+	}
+	v.Done = true
+	v.Duration = operation.SecondsOf(v.c.Clock.Now().Sub(v.began))
+	v.log.Send(ui.Event{Event: ui.EventDone, Node: v.Node, Text: "(" + human.Count(len(v.Updates), "update") + ")"})
+	return nil
+}
+
+// result returns the result so far. It includes what this job has done before the reboot of its own node.
+func (v *nodeRun) result() NodeUpdate {
+	n := *v.NodeUpdate
+	if !v.sameJob {
+		return n
+	}
+	n.Resumed = v.earlier.Resumed
+	n.Updates = v.earlier.Updates
+	n.Removes = v.earlier.Removes
+	if v.earlier.Reboot && !n.Reboot {
+		n.Reboot = true
+		n.Kernel = v.earlier.Kernel
+		n.Boots = v.earlier.Boots
+	}
+	n.Notes = slices.Clone(v.earlier.Notes)
+	for _, note := range v.Notes {
+		if !slices.Contains(n.Notes, note) {
+			n.Notes = append(n.Notes, note)
+		}
+	}
+	return n
+}
+
+// save saves the state of the node before a change.
+func (v *nodeRun) save(ctx context.Context) error {
+	v.saved.Current = &savedNode{NodeUpdate: v.result(), Began: v.began, Noout: v.noout}
+	return v.saved.save(ctx, v.c)
+}
+
+// remember saves which guests run.
+func (v *nodeRun) remember(ctx context.Context, _ cluster.State) error {
+	read := func(ctx context.Context, s cluster.State) (bool, string, error) {
+		running, err := operation.RunningGuests(ctx, v.c, s)
+		if err != nil {
+			return false, "", err
+		}
+		ids, err := operation.InUse(ctx, v.c, running)
+		v.saved.Ran = operation.Union(v.saved.Ran, ids)
+		return err == nil, "", err
+	}
+	if err := v.c.WaitState(ctx, "the list of running guests", operation.PollEvery, steadyLimit, read); err != nil {
+		return err
+	}
+	return v.save(ctx)
+}
+
+// do carries out steps. Each one gets a new state.
+func (v *nodeRun) do(ctx context.Context, steps ...func(context.Context, cluster.State) error) error {
+	for _, step := range steps {
+		s, err := steadyState(ctx, v.c)
+		if err == nil {
+			err = cmp.Or(step(ctx, s), ctx.Err())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// begin reads what has to be done. An interrupted run may have requested a reboot just before, so the node can still go offline.
+func (v *nodeRun) begin(ctx context.Context) error {
+	if !v.Resumed {
+		return v.refresh(ctx)
+	}
+	if v.sameJob {
+		v.log.Change(v.Node, "continue the update")
+	} else {
+		v.log.Change(v.Node, "continue the update of an earlier run, which left the node in maintenance mode")
+	}
+	return wait.Retry(ctx, wait.Policy{Clock: v.c.Clock, Tries: 3, Again: func(err error) bool { return !errors.Is(err, nodes.ErrLockLost) }}, func(ctx context.Context) error {
+		if err := v.waitOnline(ctx, v.Node+" to be back in the cluster", ""); err != nil {
+			return err
+		}
+		if done, err := v.hasRebooted(ctx); done || err != nil {
+			return err
+		}
+		return v.refresh(ctx)
+	})
+}
+
+// hasRebooted reports whether an earlier run has installed the updates and rebooted the node. What is left then needs no repository,
+// whose router can be a guest of this node. Newer updates are for the next rolling update.
+func (v *nodeRun) hasRebooted(ctx context.Context) (bool, error) {
+	if v.earlier == nil || !v.earlier.Reboot {
+		return false, nil
+	}
+	h, err := readHost(ctx, v.c, v.Node)
+	if err != nil || h.started == h.bootID || !v.sameJob && (h.hasUpdates() || h.Kernel != h.Boots) {
+		return false, err
+	}
+	v.noteKernel(h)
+	v.Host = Host{Kernel: h.Kernel, Boots: h.Boots, bootID: h.bootID}
+	v.rebooted = true
+	return true, nil
+}
+
+// refresh updates the package lists, and reads the updates.
+func (v *nodeRun) refresh(ctx context.Context) (err error) {
+	if !v.fresh {
+		v.log.Progress(v.Node, "refresh the package lists")
+		defer v.c.Waiting(progress.Wait{For: "the package lists of " + v.Node, Until: v.c.Clock.Now().Add(operation.TaskLimit)})()
+		if err = refreshLists(ctx, v.c, v.Node, v.log.Reporter); err != nil {
+			return err
+		}
+	}
+	v.Host, err = readHost(ctx, v.c, v.Node)
+	return err
+}
+
+// reasons are the reasons why the node cannot be updated now.
+func (v *nodeRun) reasons(ctx context.Context, s cluster.State) (operation.Reasons, error) {
+	reasons, err := v.c.LossReasons(ctx, s, v.Node, v.accept()...)
+	if err != nil {
+		return nil, err
+	}
+	tasks, err := v.c.TaskReasons(ctx, s, v.Node, v.update.Accept)
+	return slices.Concat(reasons, tasks, v.Host.reasons(v.Node)), err
+}
+
+// accept are the accepted risks, and OSD flags: this update sets one itself.
+func (v *nodeRun) accept() []string { return append([]string{cluster.FlagsCheck}, v.update.Accept...) }
+
+// check waits until the node can be updated.
+func (v *nodeRun) check(ctx context.Context, _ cluster.State) error {
+	var reasons operation.Reasons
+	tolerates := func(ctx context.Context, s cluster.State) (_ bool, _ string, err error) {
+		reasons, err = v.reasons(ctx, s)
+		text := reasons.String()
+		if text != "" {
+			v.log.Progress(v.Node, "waiting, because "+text)
+		}
+		return err == nil && text == "", text, err
+	}
+	err := v.c.WaitState(ctx, "the cluster to tolerate the loss of "+v.Node, recoveryEvery, v.checkLimit, tolerates)
+	if errors.Is(err, wait.ErrTimeout) && len(reasons) > 0 {
+		return operation.Refuse("update "+v.Node, reasons)
+	}
+	return err
+}
+
+// enterMaintenance moves the guests away.
+func (v *nodeRun) enterMaintenance(ctx context.Context, _ cluster.State) error {
+	_, err := maintenance.Enable(ctx, v.c, maintenance.Request{Node: v.Node, Leave: v.update.Leave, Accept: v.update.Accept})
+	var refused *operation.RefusedError
+	if !errors.As(err, &refused) {
+		v.touched = true
+		v.checkLimit = checkLimit
+	}
+	return err
+}
+
+// upgrade installs the updates. After an interrupt, it first waits for apt, because packages would be half installed.
+func (v *nodeRun) upgrade(ctx context.Context, _ cluster.State) error {
+	v.touched = true
+	if v.Resumed || v.started != "" {
+		if err := v.finishPackages(ctx); err != nil {
+			return err
+		}
+	}
+	if v.hasUpdates() || v.started == "" || !v.Resumed {
+		if err := v.c.Run(ctx, v.Node, nodes.WriteFile(startedFile, "0644", []byte(v.bootID+"\n"))); err != nil {
+			return err
+		}
+	}
+	if !v.hasUpdates() {
+		return nil
+	}
+	v.log.Change(v.Node, "install "+human.Count(len(v.Updates), "update")+" (apt-get dist-upgrade)")
+	stop := context.AfterFunc(ctx, func() { v.log.Change(v.Node, "interrupted; stopping when apt has finished") })
+	defer stop()
+	end := "nothing does, because packages would be half installed; `quorate operation stop` stops the update when apt has finished"
+	defer v.c.Waiting(progress.Wait{For: "apt on " + v.Node, Until: v.c.Clock.Now().Add(upgradeLimit), End: end})()
+	err := operation.Within(context.WithoutCancel(ctx), upgradeLimit, func(ctx context.Context) error {
+		return v.c.Run(ctx, v.Node, nodes.InstallPackages())
+	})
+	if err != nil {
+		return &operation.Advice{Node: v.Node, Err: err, Do: "run `apt-get dist-upgrade` on this node to see the problem"}
+	}
+	return nil
+}
+
+// finishPackages configures what an interrupted run has unpacked. The apt of that run can still be at work.
+func (v *nodeRun) finishPackages(ctx context.Context) error {
+	locked := func(err error) bool {
+		failed, ok := errors.AsType[*nodes.CommandError](err)
+		return ok && strings.Contains(failed.Stderr, "locked by another process")
+	}
+	poll := wait.Poll{Clock: v.c.Clock, What: "another apt or dpkg on " + v.Node, Every: recoveryEvery, Limit: upgradeLimit, Again: locked}
+	defer v.c.Waiting(progress.Wait{For: poll.What, Until: v.c.Clock.Now().Add(poll.Limit)})()
+	return poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
+		err := v.c.Run(ctx, v.Node, nodes.FinishPackages())
+		return err == nil, "", err
+	})
+}
+
+// reboot reboots the node if necessary, and waits until it is online.
+func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
+	h, err := readHost(ctx, v.c, v.Node)
+	if err != nil {
+		return err
+	}
+	if len(h.Updates) > 0 {
+		v.Notes = append(v.Notes, human.Count(len(h.Updates), "update")+" still available")
+	}
+	if v.Reboot = v.update.reboots(h, v.Resumed); !v.Reboot {
+		v.noteOldVersions(h)
+		return nil
+	}
+	v.Kernel = h.Kernel
+	v.Boots = h.Boots
+	// The upgrade has taken time, in which a guest may have started on the node, or another node may have failed.
+	if err := v.do(ctx, v.enterMaintenance, v.setNoout, v.check, v.prepareReboot); err != nil {
+		return err
+	}
+	if err := v.save(ctx); err != nil {
+		return err
+	}
+	if v.Node == v.c.OwnNode && v.c.Job.AtBoot {
+		v.log.Change(v.Node, "this node runs the update, which continues after the boot; `quorate operation follow` then shows it")
+	} else if v.Node == v.c.OwnNode {
+		v.log.Warning(v.Node, "", endsAtReboot, nil)
+	}
+	v.log.Change(v.Node, "reboot")
+	var lost *nodes.LostError
+	if err := v.c.Run(ctx, v.Node, nodes.Change("systemctl", "reboot")); err != nil && !errors.As(err, &lost) {
+		return err
+	}
+	if err := v.waitOnline(ctx, v.Node+" to reboot", h.bootID); err != nil {
+		return &operation.Advice{Node: v.Node, Err: err, Do: "check the console of this node"}
+	}
+	if h, err = readHost(ctx, v.c, v.Node); err == nil {
+		v.noteKernel(h)
+	}
+	return err
+}
+
+func (v *nodeRun) prepareReboot(ctx context.Context, s cluster.State) error {
+	guests, err := maintenance.ReadGuestList(ctx, v.c, v.Node)
+	if err != nil {
+		return err
+	}
+	return guests.PrepareReboot(ctx, s, v.log)
+}
+
+// noteKernel notes if the node has booted another kernel than it should.
+func (v *nodeRun) noteKernel(h Host) {
+	if h.Kernel != h.Boots {
+		v.Notes = append(v.Notes,
+			fmt.Sprintf("the running kernel is %s, although %s is installed; check `proxmox-boot-tool kernel list` on this node",
+				h.Kernel, h.Boots))
+	}
+}
+
+// startLeftGuests starts the guests that stayed on the node, because the recovery of Ceph can take long.
+func (v *nodeRun) startLeftGuests(ctx context.Context, s cluster.State) error {
+	if !v.Reboot && !v.Resumed {
+		return nil
+	}
+	guests, err := maintenance.ReadGuestList(ctx, v.c, v.Node)
+	if err != nil {
+		return err
+	}
+	return guests.AfterReboot(ctx, s, v.log)
+}
+
+// noteOldVersions notes which programs run in their old version until the next restart.
+func (v *nodeRun) noteOldVersions(h Host) {
+	if h.Kernel != h.Boots {
+		v.Notes = append(v.Notes, fmt.Sprintf("kernel %s runs until you reboot the node into %s", h.Kernel, h.Boots))
+	}
+	if slices.ContainsFunc(v.Updates, func(p Package) bool { return p.Name == "ceph" || strings.HasPrefix(p.Name, "ceph-") }) {
+		v.Notes = append(v.Notes,
+			"the Ceph daemons run the old version until you restart them with `systemctl restart ceph.target` on this node")
+	}
+}
+
+// waitOnline waits until the node is in the cluster, has quorum, and answers through its API and SSH. Its boot ID must differ
+// from oldBootID.
+func (v *nodeRun) waitOnline(ctx context.Context, what, oldBootID string) error {
+	began := v.c.Clock.Now()
+	back := func(ctx context.Context, s cluster.State) (online bool, state string, _ error) {
+		v.log.Progress(v.Node, fmt.Sprintf("waiting for %s since %s", what, v.c.Clock.Now().Sub(began).Round(time.Second)))
+		if n, _ := s.Node(v.Node); !n.Online {
+			return false, "it is offline", nil
+		}
+		err := operation.Within(ctx, answerLimit, func(ctx context.Context) error {
+			m, err := nodes.MembersAt(ctx, v.c.Nodes, v.Node)
+			if err != nil || !m.Quorate {
+				return cmp.Or(err, nodes.ErrNoQuorum)
+			}
+			id, err := v.c.Nodes.Shell(v.Node).Run(ctx, nodes.BootID())
+			online = strings.TrimSpace(id.Stdout) != oldBootID
+			state = "it has not shut down"
+			return err
+		})
+		if err != nil { // also an unusual one, because the services of the node are starting
+			return false, err.Error(), nil
+		}
+		return online, state, nil
+	}
+	return v.c.WaitState(ctx, what, operation.PollEvery, rebootLimit, back, v.Node)
+}
+
+// leaveMaintenance lets the HA guests return, and ends the update of the node.
+func (v *nodeRun) leaveMaintenance(ctx context.Context, _ cluster.State) error {
+	r, err := maintenance.Disable(ctx, v.c, maintenance.Request{Node: v.Node})
+	if err != nil {
+		return err
+	}
+	v.notStarted = r.NotRunning
+	v.touched = false
+	return v.c.Run(ctx, v.Node, nodes.RemoveFile(startedFile))
+}
+
+// failed adds the state of the node and the next step to an error.
+func (v *nodeRun) failed(ctx context.Context, err error) error {
+	if !v.touched {
+		return err
+	}
+	ctx, cancel := operation.AfterEnd(ctx)
+	defer cancel()
+	var state, undo []string
+	if s, serr := v.c.ReadState(ctx, v.Node); serr != nil {
+		state = []string{"the state of " + v.Node + " is unknown"}
+	} else {
+		n, _ := s.Node(v.Node)
+		if m, merr := maintenance.ReadHAManager(ctx, v.c, s.Reader); merr != nil || m.Requested(v.Node) || n.HA == pve.HANodeMaintenance {
+			state = append(state, v.Node+" is in maintenance mode")
+			undo = append(undo, "`quorate maintenance disable "+v.Node+"`")
+		}
+		if !n.Online {
+			state = append(state, v.Node+" is offline")
+		}
+		if slices.Contains(s.Ceph.Flags, "noout") {
+			state = append(state, "the OSD flag noout is set")
+			if v.noout || v.Resumed && v.earlier == nil {
+				undo = append(undo, "`ceph osd unset noout`")
+			}
+		}
+		if guests, err := maintenance.ReadGuestList(ctx, v.c, v.Node); err == nil {
+			state = append(state, guests.Describe(s)...)
+		}
+		if state == nil {
+			state = []string{v.Node + " is online"}
+		}
+	}
+	next := "correct the cause, then run this command again to continue with " + v.Node
+	if undo != nil {
+		next += "; or stop the update here with " + strings.Join(undo, " and ")
+	}
+	if inner, ok := err.(*operation.UnfinishedError); ok { // of the maintenance, whose state is part of this one
+		err = inner.Unwrap()
+	}
+	return operation.Unfinished(err, strings.Join(state, ", "), next)
+}

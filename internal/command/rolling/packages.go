@@ -1,0 +1,136 @@
+package rolling
+
+import (
+	"cmp"
+	"context"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+)
+
+// A Package is one that apt would install or update.
+type Package struct {
+	Name string `json:"name"`
+	From string `json:"from,omitempty"` // "" for a new package
+	To   string `json:"to"`
+}
+
+// A Host are the packages and kernels of a node.
+type Host struct {
+	Updates []Package `json:"updates"`
+	Removes []string  `json:"removes,omitempty"` // packages that the update would remove
+	Kernel  string    `json:"kernel"`            // that runs
+	Boots   string    `json:"boots"`             // that runs after the next reboot, without the updates
+	bootID  string
+	started string // boot ID at the start of an update that has not ended, "" if there is none
+}
+
+// startedFile contains the boot ID of a node at the start of its update. It shows to the next run whether an interrupted one
+// has rebooted the node.
+const startedFile = "/var/lib/quorate/rolling-update"
+
+// pinFile contains the kernel that proxmox-boot-tool has pinned.
+const pinFile = "/etc/kernel/proxmox-boot-pin"
+
+// readHost reads from a node over SSH. It changes nothing there.
+func readHost(ctx context.Context, c *operation.Cluster, node string) (h Host, err error) {
+	var upgrade, boot, pinned string
+	for _, r := range []struct {
+		into         *string
+		command      nodes.Command
+		optionalFile string // need not exist
+	}{
+		{into: &upgrade, command: nodes.Query("apt-get", "--simulate", "dist-upgrade")},
+		{into: &h.Kernel, command: nodes.Query("uname", "-r")},
+		{into: &boot, command: nodes.Query("ls", "/boot")},
+		{into: &pinned, command: nodes.ReadFile(pinFile), optionalFile: pinFile},
+		{into: &h.bootID, command: nodes.BootID()},
+		{into: &h.started, command: nodes.ReadFile(startedFile), optionalFile: startedFile},
+	} {
+		out, err := nodes.Run(ctx, c.Nodes.Shell(node), r.command)
+		missing := r.optionalFile != "" && nodes.IsMissing(err, r.optionalFile)
+		if err != nil && !missing {
+			return Host{}, err
+		}
+		*r.into = strings.TrimSpace(out)
+	}
+	h.Updates, h.Removes = parseUpgrade(upgrade)
+	h.Boots = cmp.Or(pinned, newestKernel(boot), h.Kernel)
+	return h, nil
+}
+
+// hasUpdates reports whether apt would change packages.
+func (h Host) hasUpdates() bool { return len(h.Updates)+len(h.Removes) > 0 }
+
+// newKernel reports whether the update installs a kernel.
+func (h Host) newKernel() bool {
+	return slices.ContainsFunc(h.Updates, func(p Package) bool {
+		return strings.HasSuffix(p.Name, "-pve-signed") || strings.HasSuffix(p.Name, "-pve") && p.From == ""
+	})
+}
+
+// required are packages that a node needs. apt wants to remove them if its repositories are wrong.
+var required = []string{
+	"proxmox-ve", "pve-manager", "pve-cluster", "corosync", "pve-ha-manager", "qemu-server", "pve-qemu-kvm",
+	"ceph", "ceph-mon", "ceph-osd",
+}
+
+// reasons are the reasons why the node must not be updated.
+func (h Host) reasons(node string) operation.Reasons {
+	lost := slices.DeleteFunc(slices.Clone(h.Removes), func(p string) bool { return !slices.Contains(required, p) })
+	reasons := h.majorReasons(node)
+	if len(lost) > 0 {
+		reasons.Add(operation.PackagesWouldBeRemoved,
+			"apt would remove %s from %s; correct its repositories first, `apt-get --simulate dist-upgrade` on this node shows the problem",
+			strings.Join(lost, ", "), node)
+	}
+	return reasons
+}
+
+// parseUpgrade reads the output of apt-get --simulate: "Inst NAME [OLD] (NEW ORIGIN [ARCH])", without [OLD] for a new
+// package, and "Remv NAME [OLD]".
+func parseUpgrade(text string) (updates []Package, removes []string) {
+	for line := range strings.Lines(text) {
+		words := strings.Fields(line)
+		switch {
+		case len(words) < 2:
+		case words[0] == "Remv":
+			removes = append(removes, words[1])
+		case words[0] == "Inst":
+			p := Package{Name: words[1]}
+			for _, w := range words[2:] {
+				if strings.HasPrefix(w, "(") {
+					p.To = strings.Trim(w, "()")
+					break
+				}
+				p.From = strings.Trim(w, "[]")
+			}
+			updates = append(updates, p)
+		}
+	}
+	return updates, removes
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+// newestKernel is the highest version of the kernels in /boot, "" if there is none. 6.8.12-10-pve is newer than 6.8.12-9-pve.
+func newestKernel(boot string) (newest string) {
+	var highest []int
+	for _, file := range strings.Fields(boot) {
+		name, is := strings.CutPrefix(file, "vmlinuz-")
+		var version []int
+		for _, number := range digits.FindAllString(name, -1) {
+			n, _ := strconv.Atoi(number)
+			version = append(version, n)
+		}
+		if is && slices.Compare(version, highest) >= 0 {
+			newest = name
+			highest = version
+		}
+	}
+	return newest
+}

@@ -1,0 +1,119 @@
+package rolling
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/plaintext"
+)
+
+// A Report is the result or the plan of a Update.
+type Report struct {
+	Cluster  string             `json:"cluster"`
+	Planned  bool               `json:"planned"` // it is a plan
+	Nodes    []NodeUpdate       `json:"nodes"`   // in the order of their updates
+	Duration *operation.Seconds `json:"durationSeconds,omitempty"`
+	// NotRunning has a sentence for each guest that ran before the update and does not run now.
+	NotRunning []string `json:"notRunning,omitempty"`
+}
+
+// A NodeUpdate is the result or the plan for one node.
+type NodeUpdate struct {
+	Node     string             `json:"node"`
+	Host                        // before the update
+	Resumed  bool               `json:"resumed,omitempty"` // it continues an interrupted run
+	Skipped  bool               `json:"skipped"`           // there was nothing to do
+	Reboot   bool               `json:"reboot"`
+	Done     bool               `json:"done"`
+	Reasons  []string           `json:"against,omitempty"` // in a plan: the reasons why the update cannot start now
+	Blocks   bool               `json:"blocks,omitempty"`  // in a plan: because of these reasons, no node is updated
+	Notes    []string           `json:"notes,omitempty"`
+	Duration *operation.Seconds `json:"durationSeconds,omitempty"`
+}
+
+// OK reports whether there is no problem. A plan is OK if the update can start. A result is OK if all guests run that ran before.
+func (r *Report) OK() bool {
+	for _, n := range r.Nodes {
+		if !n.Skipped && len(n.Reasons) > 0 {
+			return false
+		}
+		if !n.Skipped {
+			break
+		}
+	}
+	return len(r.NotRunning) == 0 && !slices.ContainsFunc(r.Nodes, func(n NodeUpdate) bool { return n.Blocks })
+}
+
+// unchanged reports whether no node was updated.
+func (r *Report) unchanged() bool {
+	return !slices.ContainsFunc(r.Nodes, func(n NodeUpdate) bool { return !n.Skipped })
+}
+
+// shownPackages is how many updates of a node the text contains. JSON contains all.
+const shownPackages = 8
+
+// Text returns the report for people.
+func (r *Report) Text() string {
+	var b strings.Builder
+	switch {
+	case r.Planned:
+		fmt.Fprintf(&b, "Plan of the rolling update of %s. A node that reboots is in maintenance mode during its update:\n", r.Cluster)
+	case r.Duration == nil:
+		fmt.Fprintf(&b, "%s: the update is not finished\n", r.Cluster)
+	case r.unchanged():
+		fmt.Fprintf(&b, "%s is up to date; nothing was changed\n", r.Cluster)
+	default:
+		fmt.Fprintf(&b, "%s is up to date; the update took %s\n", r.Cluster, r.Duration)
+	}
+	for _, t := range r.NotRunning {
+		fmt.Fprintf(&b, "  ! %s\n", plaintext.Line(t))
+	}
+	for i, n := range r.Nodes {
+		fmt.Fprintf(&b, "%d. %s: %s\n", i+1, n.Node, n.text(r.Planned))
+		for _, p := range n.Updates[:min(len(n.Updates), shownPackages)] {
+			fmt.Fprintf(&b, "     %s %s\n", p.Name, strings.TrimPrefix(p.From+" → "+p.To, " → "))
+		}
+		if more := len(n.Updates) - shownPackages; more > 0 {
+			fmt.Fprintf(&b, "     and %d more\n", more)
+		}
+		if len(n.Removes) > 0 {
+			fmt.Fprintf(&b, "     removed packages: %s\n", strings.Join(n.Removes, ", "))
+		}
+		for _, t := range n.Notes {
+			fmt.Fprintf(&b, "     note: %s\n", plaintext.Line(t))
+		}
+		for _, t := range n.Reasons {
+			fmt.Fprintf(&b, "     cannot start now: %s\n", plaintext.Line(t))
+		}
+	}
+	return b.String()
+}
+
+func (n NodeUpdate) text(planned bool) string {
+	if n.Skipped {
+		return "nothing to do"
+	}
+	words := []string{human.Count(len(n.Updates), "update")}
+	if n.Resumed {
+		words = append([]string{"continued from an earlier run"}, words...)
+	}
+	switch {
+	case !planned && !n.Done:
+		return strings.Join(append(words, "not finished"), ", ")
+	case n.Reboot && planned && n.Kernel == n.Boots && n.newKernel():
+		words = append(words, "reboot into the new kernel")
+	case n.Reboot && n.Kernel != n.Boots:
+		words = append(words, fmt.Sprintf("reboot from %s into %s", n.Kernel, n.Boots))
+	case n.Reboot:
+		words = append(words, "reboot")
+	default:
+		words = append(words, "no reboot")
+	}
+	if n.Duration != nil {
+		words = append(words, "done in "+n.Duration.String())
+	}
+	return strings.Join(words, ", ")
+}

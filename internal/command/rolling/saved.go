@@ -1,0 +1,60 @@
+package rolling
+
+import (
+	"context"
+	"time"
+
+	"github.com/quorate/quorate/internal/operation"
+)
+
+// rollingFile has the savedUpdate.
+const rollingFile = "/etc/pve/priv/quorate-rolling-update.json"
+
+// savedLife is how long a new command takes over the guests and the flag of an update that has not ended.
+const savedLife = 24 * time.Hour
+
+// A savedUpdate is what a rolling update needs to continue, on any node. It is saved before the first change.
+type savedUpdate struct {
+	ID      string       `json:"id,omitempty"` // of the job
+	Began   time.Time    `json:"began"`
+	Saved   time.Time    `json:"saved"`
+	Ran     []int        `json:"ran,omitempty"`  // guests that have to run at the end
+	Done    []NodeUpdate `json:"done,omitempty"` // by this job
+	Current *savedNode   `json:"current,omitempty"`
+}
+
+// A savedNode is the node whose update has begun.
+type savedNode struct {
+	NodeUpdate
+	Began time.Time `json:"began"`
+	Noout bool      `json:"noout"` // the update has to remove this OSD flag
+}
+
+// readSavedUpdate returns the saved state of this job, or a new one that has what an unfinished update has left.
+func readSavedUpdate(ctx context.Context, c *operation.Cluster) (s *savedUpdate, sameJob bool, err error) {
+	old, err := operation.ReadSaved[savedUpdate](ctx, c, rollingFile)
+	if err != nil {
+		return nil, false, err
+	}
+	if old.ID != "" && old.ID == c.Job.ID {
+		return &old, true, nil
+	}
+	s = &savedUpdate{ID: c.Job.ID, Began: c.Clock.Now(), Current: old.Current}
+	if c.Clock.Now().Sub(old.Saved) < savedLife {
+		s.Ran = old.Ran
+	}
+	return s, false, nil
+}
+
+func (s *savedUpdate) save(ctx context.Context, c *operation.Cluster) error {
+	s.Saved = c.Clock.Now()
+	return operation.WriteSaved(ctx, c, rollingFile, s)
+}
+
+// unfinishedNode returns the node that an earlier run has begun to reboot, or for which it has set noout.
+func (s *savedUpdate) unfinishedNode(now time.Time) string {
+	if n := s.Current; n != nil && (n.Reboot || n.Noout) && now.Sub(n.Began) < savedLife {
+		return n.Node
+	}
+	return ""
+}

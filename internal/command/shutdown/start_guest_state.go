@@ -1,0 +1,100 @@
+package shutdown
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// whyBackup is what a guest waits for while a backup uses it.
+const whyBackup = "its backup"
+
+// updateGuest sets the state of a guest, without a look at its storages. It notes a guest that runs as started.
+func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now clusterNow) {
+	if state, decided := v.stateBeforeStatus(g, *s, now); decided {
+		s.state = state
+		return
+	}
+	node := now.nodes[g.Node]
+	current := node.guest(g.VMID)
+	if current.Status != "running" {
+		_, backsUp := node.task(0, "vzdump")
+		s.locked = backsUp && current.Lock == "backup"
+		s.state, s.why = v.stateOfStopped(g, *s, now)
+		return
+	}
+
+	idle, _ := v.startedByBackup(ctx, current)
+	_, begins := node.task(g.VMID, "qmstart", "vzstart")
+	switch {
+	case idle:
+		s.state = guestBlocked
+		s.why = whyBackup
+	case begins || s.state == guestStopping: // it can still fail or stop
+		s.state = guestStarting
+	default:
+		s.state = guestDone
+		if requested, managed := now.managed[g.sid()]; !managed || v.state.OnlyLateNodesLeft || requested == "started" {
+			v.state.Started[g.VMID] = v.bootOf(g.Node)
+		}
+	}
+}
+
+// stateBeforeStatus returns the state of a guest if it does not depend on whether the guest runs.
+func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterNow) (state guestState, decided bool) {
+	node := now.nodes[g.Node]
+	_, ran := v.state.Started[g.VMID]
+	listed := slices.Contains(v.state.Nodes, g.Node)
+	requested, managed := now.managed[g.sid()]
+	_, stopping := node.stopTask(g.VMID)
+	_, startsAll := node.task(0, "startall")
+	requestedStart := s.state == guestStarting && s.tries > 0 && v.Clock.Now().Sub(s.tried) < guestStartTimeout
+	switch {
+	case v.state.OnlyLateNodesLeft && ran && !listed:
+		return guestDone, true
+	case v.state.OnlyLateNodesLeft && managed && requested != "started":
+		return guestDone, true
+	case v.ready[g.Node] == "" && managed:
+		return guestOfHA, true
+	case v.ready[g.Node] == "":
+		return guestAway, true
+	case startsAll && requestedStart: // also for the pause after it
+		return guestStarting, true
+	case v.ranSinceBoot(v.state, g):
+		return guestDone, true
+	case stopping && !v.ranAtUnknownBoot(v.state, g):
+		return guestStopping, true
+	}
+	return s.state, false
+}
+
+// stateOfStopped returns the state of a guest that is off, and for guestBlocked what it waits for.
+func (v *startRun) stateOfStopped(g Guest, s guestStart, now clusterNow) (state guestState, why string) {
+	_, managed := now.managed[g.sid()]
+	switch {
+	case managed:
+		return guestOfHA, ""
+	case v.ranAtUnknownBoot(v.state, g):
+		return guestFailed, ""
+	case s.locked:
+		return guestBlocked, whyBackup
+	case v.state.OnlyLateNodesLeft && !slices.Contains(v.state.Nodes, g.Node):
+		return guestFailed, ""
+	}
+	return s.stateAfterTries(v.Clock.Now().Sub(s.tried))
+}
+
+// stateAfterTries returns the state of a guest that may be started, some time after its last try.
+func (g guestStart) stateAfterTries(since time.Duration) (state guestState, why string) {
+	switch {
+	case g.tries-g.refused >= startTries && since >= startPause:
+		return guestFailed, ""
+	case g.tries > 0 && since < 2*pollInterval: // the task may not be listed yet
+		return guestStarting, ""
+	case since >= time.Duration(min(g.tries, startTries-1))*startPause:
+		return guestReady, ""
+	case g.refused >= startTries:
+		return guestBlocked, "a request to start it that succeeds: " + g.refusal.Error()
+	}
+	return guestRetry, ""
+}

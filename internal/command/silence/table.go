@@ -1,0 +1,30 @@
+package silence
+
+import (
+	"fmt"
+	"io"
+	"text/tabwriter"
+	"time"
+
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/plaintext"
+)
+
+// WriteTable writes silences for people, with times in the zone of now.
+func WriteTable(w io.Writer, all []client.Silence, now time.Time) error {
+	if len(all) == 0 {
+		_, err := fmt.Fprintln(w, "There are no silences.")
+		return err
+	}
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "ID\tFOR\tUNTIL\tBY\tCOMMENT")
+	for _, s := range all {
+		until := human.Zoned(s.Ends, now)
+		if s.Begins.After(now.Add(time.Minute)) {
+			until += " (from " + human.Zoned(s.Begins, now) + ")"
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", plaintext.Line(s.ID()), plaintext.Line(s.Subject), until, plaintext.Line(s.By), plaintext.Line(s.Comment))
+	}
+	return table.Flush()
+}

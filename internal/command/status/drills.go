@@ -1,0 +1,69 @@
+package status
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// A Drill has the last run of one kind of drill, and the last one that has passed.
+type Drill = pve.DrillRecord
+
+// A DrillRun is one run of a drill.
+type DrillRun = pve.DrillRun
+
+// readDrills reads the results of the drills from the node with quorum.
+func readDrills(ctx context.Context, c *operation.Cluster, r *Report) error {
+	text, err := nodes.ReadDrillsFile(ctx, c.Nodes.Shell(r.Reader))
+	if err == nil {
+		r.Drills, err = pve.ParseDrills(text)
+	}
+	return err
+}
+
+// drillSection has a line for each kind of drill that has run.
+func (r *Report) drillSection() (s cluster.Section) {
+	if len(r.Drills) == 0 {
+		return s
+	}
+	when := func(run DrillRun) string {
+		return run.At.In(r.At.Location()).Format(time.DateTime) + " (" + human.Duration(max(r.At.Sub(run.At), 0)) + " ago)"
+	}
+	var notPassed []string
+	for _, d := range r.Drills {
+		var text string
+		switch d.Last.Result {
+		case pve.DrillPassed:
+			text = "passed "
+		case pve.DrillFailed:
+			text = "FAILED "
+		default:
+			text = "NOT FINISHED, started "
+		}
+		text += when(d.Last)
+		if d.Last.What != "" {
+			text += ": " + d.Last.What + operation.Brackets(d.Last.Way)
+		}
+		if d.Last.Result != pve.DrillPassed {
+			notPassed = append(notPassed, d.Drill)
+			if d.Passed == nil {
+				text += "; never passed"
+			} else {
+				text += "; last passed " + when(*d.Passed)
+			}
+		}
+		s.Lines = append(s.Lines, cluster.Line{Name: d.Drill, Text: text})
+	}
+	s.Title = "Drills"
+	s.Text = "the last run of each of these has passed"
+	if notPassed != nil {
+		s.Text = "the last run has not passed: " + strings.Join(notPassed, ", ")
+	}
+	return s
+}

@@ -1,0 +1,105 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+)
+
+// exporterFacts is what only the exporter of a node knows.
+const exporterFacts = "the disks, local pools, ports and halted VMs"
+
+// curlTimedOut is the exit code of curl if the server does not answer in time.
+const curlTimedOut = 28
+
+// collectorOff is in the error of curl if the exporter does not have a collector.
+const collectorOff = "returned error: 400"
+
+// readExporter reads the disks, the local pools, the ports and the halted VMs of a node.
+func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node string) {
+	process, err := shell.Run(ctx, nodes.ExporterProcess())
+	if nodes.ExitedWith(err, 1) && strings.TrimSpace(nodes.Stderr(err)) == "" {
+		n.readWhyNoExporter(ctx, shell, node)
+		return
+	}
+	if err != nil {
+		n.skip(fmt.Sprintf("%s of %s: %v", exporterFacts, node, err))
+		return
+	}
+	exporter := nodes.FindExporter(ctx, shell, process.Stdout)
+	var refused []string
+	read := func(name, what string) collector.Facts {
+		out, err := exporter.Read(ctx, name)
+		// After `setup --secure`, the login and the certificate must work.
+		failed, ok := errors.AsType[*nodes.CommandError](err)
+		if ok && failed.Code != curlTimedOut && (!exporter.Secure || strings.Contains(failed.Stderr, collectorOff)) {
+			refused = append(refused, what)
+			return nil
+		}
+		if ok && failed.Code != curlTimedOut {
+			reason, _, _ := strings.Cut(failed.Stderr, "\n")
+			n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: "the " + what, Why: "the exporter cannot be read (" + reason + ")"})
+			return nil
+		}
+		facts, err := parseCollector(out.Stdout, err)
+		if err != nil {
+			n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: "the " + what, Why: "the collector " + name + " " + err.Error()})
+		}
+		return facts
+	}
+	n.halted = read("migration", "halted VMs").HaltedVMs()
+	n.disks = read("disk", "disks").ClusterDisks()
+	n.pools = read("pools", "local pools").ClusterPools()
+	n.readReasons(ctx, exporter)
+	network := read("network", "ports")
+	n.networks = network.ClusterNetworks()
+	n.badPorts = network.ClusterBadPorts()
+	if refused != nil {
+		n.skip(fmt.Sprintf("the %s of %s: the collector is off or needs a login; run `quorate check` there", strings.Join(refused, ", "), node))
+	}
+}
+
+// parseCollector returns the metrics in the answer of a collector. A collector that fails can still have some.
+func parseCollector(answer string, readErr error) (collector.Facts, error) {
+	if readErr != nil {
+		return nil, errors.New("does not answer")
+	}
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(strings.NewReader(answer))
+	if err != nil {
+		return nil, fmt.Errorf("sends no valid metrics (%w)", err)
+	}
+	facts := collector.Facts(families)
+	if facts.Is("quorate_scrape_collector_success", 0) {
+		return facts, errors.New("fails")
+	}
+	return facts, nil
+}
+
+// readWhyNoExporter finds out whether the exporter should run on a node that has no such process.
+func (n *nodeReport) readWhyNoExporter(ctx context.Context, shell nodes.Shell, node string) {
+	const unit = "quorate"
+	units, err := nodes.ReadUnits(ctx, shell, unit)
+	switch {
+	case err != nil:
+		n.skip(fmt.Sprintf("%s of %s: %v", exporterFacts, node, err))
+	case units[unit].Enabled:
+		n.blind = append(n.blind, cluster.BlindExporter{Node: node, What: exporterFacts, Why: "the exporter does not run"})
+	default:
+		n.noExporter = true
+	}
+}
+
+// skip records something that was not read, although nothing shows that a part of the node is broken.
+func (n *nodeReport) skip(text string) {
+	n.notRead = append(n.notRead, text)
+	n.unchecked = append(n.unchecked, text)
+}

@@ -1,0 +1,52 @@
+package status
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/test/pvesim"
+)
+
+func TestStatusSaysWhatItCouldNotReadFromAnExporter(t *testing.T) {
+	const failing = `quorate_scrape_collector_success{collector="pools"} 0` + "\n"
+	for _, tt := range []struct {
+		name    string
+		answer  string
+		rule    pvesim.Rule
+		healthy bool
+		want    string
+	}{
+		{name: "other nodes have none", healthy: true, want: "halted VMs of pve1, pve3: `quorate setup` installs"},
+		{name: "it has crashed", rule: pvesim.Rule{Command: "pgrep", Status: 1}, want: "halted VMs of pve2: the exporter does not run"},
+		{name: "it hangs", rule: pvesim.Rule{Command: "=disk", Status: curlTimedOut}, want: "? unknown: the disks of pve2: the collector disk does not answer"},
+		{name: "a collector fails", answer: failing, want: "? unknown: the local pools of pve2: the collector pools fails"},
+		{name: "it sends something else", answer: "<html>\n", want: "? unknown: the halted VMs of pve2: the collector migration sends no valid metrics"},
+		{name: "it needs a login", rule: pvesim.Rule{Command: "collect[]", Status: 22}, healthy: true, want: "the halted VMs, disks, local pools, ports of pve2: "},
+		{
+			name:   "it reports a port",
+			answer: `quorate_network_port_up{node="pve2",device="eno2",bond="bond0"} 0` + "\n",
+			want:   "bond0 of pve2 has lost its port eno2",
+		},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			l := newLab(t, pvesim.V92)
+			install := []nodes.Command{
+				nodes.WriteFile("/usr/local/bin/quorate", "0755", []byte("program")),
+				nodes.WriteFile("/etc/systemd/system/quorate.service", "0644", []byte("ExecStart=/usr/local/bin/quorate serve\n")),
+			}
+			for _, c := range append(install, nodes.StartService("quorate")...) {
+				if _, err := l.Cluster.Nodes.Shell("pve2").Run(t.Context(), c); err != nil {
+					t.Fatal(err)
+				}
+			}
+			l.Fake.ServeLocal(2, func(string) (string, error) { return tt.answer, nil })
+			if tt.rule.Command != "" {
+				l.Fake.Inject(tt.rule)
+			}
+			if r, text := statusOf(t, l); r.OK() != tt.healthy || !strings.Contains(text, tt.want) {
+				t.Errorf("OK is %t; want %t and %q:\n%s", r.OK(), tt.healthy, tt.want, text)
+			}
+		})
+	}
+}

@@ -1,0 +1,101 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// guestsAtOnce is the number of guests that Read reads at the same time. The API of a node has three workers.
+const guestsAtOnce = 6
+
+// A stoppedGuest is a guest that is off, and what shows whether that is on purpose.
+type stoppedGuest struct {
+	onBoot           bool
+	started, stopped time.Time
+	err              error
+}
+
+// readCrashed reads the configuration and the tasks of guests that are off. It returns the first error.
+func readCrashed(ctx context.Context, c *operation.Cluster, s *cluster.State) (err error) {
+	var off []pve.Guest
+	for _, g := range s.Guests {
+		if s.IsOff(g) {
+			off = append(off, g)
+		}
+	}
+	found, _ := parallel.MapLimit(off, guestsAtOnce, func(g pve.Guest) (stoppedGuest, error) {
+		return readStopped(ctx, c.Nodes.API(s.Reader), g), nil // each has its own error
+	})
+	for i, g := range found {
+		if g.err == nil {
+			s.AddCrashed(off[i], g.onBoot, g.started, g.stopped)
+		} else if err == nil {
+			err = fmt.Errorf("%s: %w", off[i], g.err)
+		}
+	}
+	return err
+}
+
+func readStopped(ctx context.Context, api pve.API, g pve.Guest) stoppedGuest {
+	config, err := pve.Read[struct {
+		OnBoot pve.Bool `json:"onboot"`
+	}](ctx, api, pve.NodePath(g.Node, fmt.Sprintf("%s/%d/config", g.Kind, g.VMID)))
+	if err != nil || !config.OnBoot.V {
+		return stoppedGuest{err: err}
+	}
+	tasks, err := pve.ReadGuestTasks(ctx, api, g)
+	if err != nil {
+		return stoppedGuest{err: err}
+	}
+	started, stopped := tasks.Last()
+	return stoppedGuest{onBoot: true, started: started, stopped: stopped}
+}
+
+// readNames reads the names of guests from their configuration files on a node. The API has no names for the guests of a node that
+// has reported nothing for five minutes.
+func readNames(ctx context.Context, c *operation.Cluster, s *cluster.State, from string) error {
+	var nameless []*pve.Guest
+	for i, g := range s.Guests {
+		if g.Name == "" && g.Status == "unknown" {
+			nameless = append(nameless, &s.Guests[i])
+		}
+	}
+	_, err := parallel.MapLimit(nameless, guestsAtOnce, func(g *pve.Guest) (struct{}, error) {
+		dir := "qemu-server"
+		if g.Kind == "lxc" {
+			dir = "lxc"
+		}
+		config, err := nodes.Read(ctx, c.Nodes.Shell(from), fmt.Sprintf("/etc/pve/nodes/%s/%s/%d.conf", g.Node, dir, g.VMID))
+		if errors.Is(err, fs.ErrNotExist) { // the guest has moved
+			return struct{}{}, nil
+		}
+		g.Name = nameIn(config)
+		return struct{}{}, err
+	})
+	if err != nil {
+		first, _, _ := strings.Cut(err.Error(), "\n")
+		return errors.New(first)
+	}
+	return nil
+}
+
+// nameIn returns the name in the configuration of a VM or container.
+func nameIn(config string) string {
+	current, _, _ := strings.Cut(config, "\n[") // without snapshots and pending changes
+	for line := range strings.Lines(current) {
+		if key, value, _ := strings.Cut(line, ":"); key == "name" || key == "hostname" {
+			return strings.TrimSpace(value)
+		}
+	}
+	return ""
+}

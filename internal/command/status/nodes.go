@@ -1,0 +1,125 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/remote"
+	"github.com/quorate/quorate/internal/parallel"
+)
+
+// A nodeReport is what the exporter and the pager of one node report.
+type nodeReport struct {
+	halted      []cluster.HaltedVM
+	disks       []cluster.Disk
+	pools       []cluster.LocalPool
+	boots       []cluster.Boot
+	failures    []cluster.GuestFailure
+	networks    []cluster.Network
+	badPorts    []cluster.BadPort
+	undelivered []cluster.Undelivered
+	pager       *cluster.Pager
+	pagerErr    error // the node has a pager or may have one, which cannot be read
+	notRead     []string
+	unchecked   []string // see cluster.State.Unchecked
+	blind       []cluster.BlindExporter
+	noExporter  bool // none is installed
+}
+
+// readFromNodes reads the exporters and pagers over SSH. Nodes that do not answer are not asked again.
+func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
+	var names []string
+	for _, a := range r.Answers {
+		if a.SSH || a.API && a.Cluster == c.Name {
+			names = append(names, a.Node)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, partLimit)
+	defer cancel()
+	reports, _ := parallel.Map(names, func(node string) (report nodeReport, _ error) {
+		if report.readPager(ctx, c, node) {
+			report.readExporter(ctx, c.Nodes.Shell(node), node)
+		}
+		return report, nil // it has its own errors
+	})
+	s := &r.state
+	var pagers []*cluster.Pager
+	var errs []error
+	var withoutExporter []string
+	for i, report := range reports {
+		if report.noExporter {
+			withoutExporter = append(withoutExporter, names[i])
+		}
+		s.Blind = append(s.Blind, report.blind...)
+		s.Halted = append(s.Halted, report.halted...)
+		s.Disks = append(s.Disks, report.disks...)
+		s.LocalPools = append(s.LocalPools, report.pools...)
+		s.Boots = append(s.Boots, report.boots...)
+		s.GuestFailures = append(s.GuestFailures, report.failures...)
+		s.Networks = append(s.Networks, report.networks...)
+		s.BadPorts = append(s.BadPorts, report.badPorts...)
+		s.Undelivered = append(s.Undelivered, report.undelivered...)
+		s.Unchecked = append(s.Unchecked, report.unchecked...)
+		r.NotRead = append(r.NotRead, report.notRead...)
+		errs = append(errs, report.pagerErr)
+		// A pager that is cut off from the cluster sees only its own node.
+		if n, _ := s.Node(pagerNode(report)); n.Online {
+			pagers = append([]*cluster.Pager{report.pager}, pagers...)
+		} else {
+			pagers = append(pagers, report.pager)
+		}
+	}
+	if withoutExporter != nil {
+		text := exporterFacts + " of " + strings.Join(withoutExporter, ", ") + ": `quorate setup` installs the exporter that reads them"
+		r.NotRead = append(r.NotRead, text)
+		s.Unchecked = append(s.Unchecked, text)
+	}
+	s.SetPager(client.Best(pagers))
+	if s.Pager == nil {
+		s.Unread[cluster.PartPager] = client.OneLine(errors.Join(errs...))
+	}
+}
+
+func pagerNode(report nodeReport) string {
+	if report.pager == nil {
+		return ""
+	}
+	return report.pager.Node
+}
+
+// readPager reads the alerts of a node's pager, and the receivers that get no messages. It reports whether SSH works.
+func (n *nodeReport) readPager(ctx context.Context, c *operation.Cluster, node string) bool {
+	shell := c.Nodes.Shell(node)
+	_, err := nodes.Read(ctx, shell, pager.AlertmanagerUnitFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return true
+	}
+	if _, ran := errors.AsType[*nodes.CommandError](err); ran {
+		n.pagerErr = fmt.Errorf("%s may have one, and its unit cannot be read: %w", node, err)
+		return true
+	}
+	if err != nil {
+		n.skip(fmt.Sprintf("the exporter and the pager of %s, if it has them: %v", node, err))
+		n.pagerErr = fmt.Errorf("%s may have one, and SSH to it fails: %w", node, err)
+		return false
+	}
+	if n.pager, err = remote.ReadOnly(shell).Problems(ctx, c.Name); err != nil {
+		n.pagerErr = fmt.Errorf("%s: %w", node, err)
+	} else {
+		n.pager.Node = node
+	}
+	if text, err := nodes.Read(ctx, shell, pager.UndeliveredFile); err == nil { // else the relay does not run
+		for line := range strings.Lines(text) {
+			n.undelivered = append(n.undelivered, cluster.Undelivered{Node: node, To: strings.TrimSpace(line)})
+		}
+	}
+	return true
+}

@@ -1,0 +1,39 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/operation/runner"
+	"github.com/quorate/quorate/internal/text/plaintext"
+	"github.com/quorate/quorate/internal/ui/progress"
+)
+
+// An Operation is a rolling update, a maintenance or a shutdown, and what it waits for.
+type Operation = progress.Operation
+
+// readOperations reads the long operations. Without quorum their records get old, and are then not shown as running.
+func readOperations(ctx context.Context, c *operation.Cluster, r *Report) {
+	node := r.Reader
+	if i := slices.IndexFunc(r.Answers, func(a cluster.Answer) bool { return a.SSH || a.API && a.Cluster == c.Name }); node == "" && i >= 0 {
+		node = r.Answers[i].Node
+	}
+	r.read(ctx, "operations", func(ctx context.Context) error {
+		records, now, err := runner.ReadRecords(ctx, c.Nodes.Shell(node))
+		r.Operations = progress.Show(records, now.In(r.At.Location()))
+		return err
+	})
+}
+
+func (r *Report) writeOperations(w io.Writer) {
+	for _, o := range r.Operations {
+		fmt.Fprintf(w, "  > %s\n", plaintext.Line(o.Text))
+		for _, line := range o.Details {
+			fmt.Fprintf(w, "    %s\n", plaintext.Line(line))
+		}
+	}
+}

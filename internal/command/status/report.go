@@ -1,0 +1,119 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A Report is the current state of a cluster. Values that could not be read are missing.
+type Report struct {
+	At       time.Time `json:"at"`
+	Cluster  string    `json:"cluster"`
+	Problems []string  `json:"problems"`          // a sentence each, causes first
+	Unknown  []string  `json:"unknown,omitempty"` // values that the health depends on and that could not be read
+	NotRead  []string  `json:"notRead,omitempty"` // other values that could not be read
+
+	// Operations are the long operations that have not ended, and unread results.
+	Operations []Operation `json:"operations,omitempty"`
+
+	Answers []cluster.Answer `json:"voices"` // of the nodes in the cluster file
+	// The following values come from one node with quorum. Without quorum, nodes have only outdated values of each other.
+	Reader  string         `json:"toldBy,omitempty"`
+	Votes   *pve.Votes     `json:"votes,omitempty"`
+	Nodes   []cluster.Node `json:"nodes,omitempty"`
+	HA      *HA            `json:"ha,omitempty"`
+	Ceph    *cluster.Ceph  `json:"ceph,omitempty"`
+	Locked  []string       `json:"lockedGuests,omitempty"`
+	Running []Task         `json:"runningTasks,omitempty"`
+	Failed  []Task         `json:"failedTasks,omitempty"` // in the last 24 hours
+	Losses  []Loss         `json:"losses,omitempty"`
+	Next    []string       `json:"next,omitempty"` // risks that are no problem yet
+
+	// Drills has the kinds of drills that have run. It is missing if it could not be read.
+	Drills []Drill `json:"drills,omitzero"`
+
+	// Details has Problems and Unknown as data, in the order of the text. Risks has Next as data.
+	Details []cluster.Problem `json:"details,omitempty"`
+	Risks   []cluster.Problem `json:"risks,omitempty"`
+	Pager   *cluster.Pager    `json:"pager,omitempty"` // its alerts; missing if no pager was read
+
+	state cluster.State
+}
+
+// An HA is the state of the HA manager.
+type HA struct {
+	Master         string   `json:"master,omitempty"`
+	Arming         string   `json:"arming"`
+	Services       int      `json:"services"`
+	NotAsRequested []string `json:"amiss,omitempty"` // guests that are not in the requested state, a sentence each
+}
+
+// A Task is a task of Proxmox VE.
+type Task struct {
+	UPID   string    `json:"upid"`
+	Node   string    `json:"node"`
+	Type   string    `json:"type"`
+	ID     string    `json:"id,omitempty"`
+	Start  time.Time `json:"start"`
+	Status string    `json:"status,omitempty"` // "" while it runs
+}
+
+// A Loss says whether the cluster tolerates the loss of a node.
+type Loss struct {
+	Node      string   `json:"node"`
+	Tolerated bool     `json:"bearable"`
+	Reasons   []string `json:"reasons,omitempty"` // why not
+}
+
+// OK reports whether there is no problem, and the cluster tolerates the loss of a node. The second is only a risk, but scripts
+// check the exit code before they take a node down. It does not count if users have accepted all its reasons.
+func (r *Report) OK() bool {
+	notTolerated := func(p cluster.Problem) bool {
+		return p.Code == cluster.NodeLossNotTolerated && !p.Accepted || p.Code == cluster.FailoverUnknown
+	}
+	return len(r.Details) == 0 && !slices.ContainsFunc(r.Risks, notTolerated)
+}
+
+// State returns all that was read.
+func (r *Report) State() cluster.State { return r.state }
+
+// fill finds the problems, and fills the fields for programs.
+func (r *Report) fill(accept []string) {
+	s := r.state
+	verdict := s.Accept(accept).Verdict()
+	r.Details = verdict.Problems
+	r.Problems, r.Unknown = cluster.Sentences(verdict.Problems)
+	r.Risks = verdict.Risks
+	r.Next, _ = cluster.Sentences(verdict.Risks)
+	r.Pager = s.Pager
+	r.Votes = s.Votes
+	r.Nodes = s.Nodes
+	if s.HA != nil {
+		r.HA = &HA{Master: s.HA.Master, Arming: s.HA.Arming, Services: len(s.HA.Services)}
+		for _, l := range s.NotAsRequested() {
+			r.HA.NotAsRequested = append(r.HA.NotAsRequested, l.Name+" "+l.Text)
+		}
+	}
+	if s.Ceph.Runs() {
+		r.Ceph = s.Ceph
+	}
+	for _, g := range s.Guests {
+		if g.Lock != "" {
+			r.Locked = append(r.Locked, fmt.Sprintf("%s (%s)", g.SID(), g.Lock))
+		}
+	}
+	for _, l := range s.Losses() {
+		if l.Unknown == "" {
+			r.Losses = append(r.Losses, Loss{
+				Node:      l.Node,
+				Tolerated: len(l.Reasons) == 0,
+				Reasons:   operation.Unaccepted(l.Reasons, nil).Texts(),
+			})
+		}
+	}
+}

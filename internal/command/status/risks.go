@@ -1,0 +1,69 @@
+package status
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// readRisks adds to the state what only its risks need. It returns a sentence for each part that could not be read.
+func readRisks(ctx context.Context, c *operation.Cluster, s *cluster.State) (unread []string) {
+	type riskReader func(context.Context, *operation.Cluster, *cluster.State) []string
+	for _, read := range []riskReader{readPools, readGrowth} {
+		_ = operation.Within(ctx, nodeLimit, func(ctx context.Context) error {
+			unread = append(unread, read(ctx, c, s)...)
+			return nil
+		})
+	}
+	c.ReadFailover(ctx, s)
+	if err := c.ReadLayout(ctx, s.Ceph); err != nil {
+		unread = append(unread, err.Error())
+	}
+	return unread
+}
+
+func readPools(ctx context.Context, c *operation.Cluster, s *cluster.State) []string {
+	if !s.Ceph.Runs() {
+		return nil
+	}
+	pools, err := pve.Read[[]pve.Pool](ctx, c.Nodes.API(s.Ceph.Node), "/nodes/"+s.Ceph.Node+"/ceph/pool")
+	if err != nil {
+		return []string{fmt.Sprintf("cannot read the Ceph pools: %v", err)}
+	}
+	s.Ceph.Pools = pools
+	return nil
+}
+
+// readGrowth reads how a storage on Ceph has grown in the last month.
+func readGrowth(ctx context.Context, c *operation.Cluster, s *cluster.State) []string {
+	if !s.Ceph.Runs() {
+		return nil
+	}
+	storage, _, err := c.RBDStorage(ctx, s.Reader)
+	if err != nil {
+		return nil // Proxmox VE stores nothing on Ceph
+	}
+	points, err := pve.Read[[]struct {
+		Time  pve.Int `json:"time"`
+		Used  float64 `json:"used"`
+		Total float64 `json:"total"`
+	}](ctx, c.Nodes.API(s.Reader), "/nodes/"+s.Reader+"/storage/"+storage+"/rrddata?timeframe=month&cf=AVERAGE")
+	if err != nil {
+		text := fmt.Sprintf("the usage history of storage %s: %v", storage, err)
+		s.Unchecked = append(s.Unchecked, text)
+		return []string{"cannot read " + text}
+	}
+	g := cluster.Growth{Storage: storage}
+	for _, p := range points {
+		if p.Total > 0 { // 0 if nothing was recorded
+			g.Times = append(g.Times, float64(p.Time.V))
+			g.Used = append(g.Used, p.Used)
+			g.Size = p.Total
+		}
+	}
+	s.Growth = g
+	return nil
+}

@@ -1,0 +1,103 @@
+package status
+
+import (
+	"fmt"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/plaintext"
+)
+
+// How many tasks and risks the text contains, so that it fits on a screen. JSON contains all.
+const (
+	shownTasks = 5
+	shownRisks = 6
+)
+
+// Text returns the report for people. The problems are first.
+func (r *Report) Text() string {
+	var b strings.Builder
+	health := "healthy"
+	switch {
+	case len(r.Details) > 0:
+		health = "NOT HEALTHY"
+	case !r.OK():
+		health = "healthy, but the loss of a node is a risk"
+	}
+	fmt.Fprintf(&b, "Cluster %s: %s (%s)\n", plaintext.Line(r.Cluster), health, r.At.Format("2006-01-02 15:04:05 MST"))
+	r.writeOperations(&b)
+	for _, p := range r.Details {
+		mark := "!"
+		if p.IsEffect() {
+			mark = "  !"
+		}
+		if p.Severity == cluster.Unknown {
+			mark = "? unknown:"
+		}
+		fmt.Fprintf(&b, "  %s %s\n", mark, plaintext.Line(p.Sentence()+operation.Brackets(p.Note(r.At))))
+		if len(p.Alerts) > 0 && p.Runbook != "" {
+			fmt.Fprintf(&b, "  %*s %s\n", len(mark), "", plaintext.Line(p.Runbook))
+		}
+	}
+	b.WriteString("\n")
+	for _, s := range append(r.state.Sections(), r.drillSection(), r.taskSection(), r.riskSection()) {
+		if s.Text == "" {
+			continue
+		}
+		fmt.Fprintf(&b, "%-10s %s\n", s.Title, plaintext.Line(s.Text))
+		t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+		for _, l := range s.Lines {
+			fmt.Fprintln(t, strings.TrimRight(fmt.Sprintf("%-10s %s\t%s", "", plaintext.Line(l.Name), plaintext.Line(l.Text)), "\t"))
+		}
+		_ = t.Flush() // to a strings.Builder, which does not fail
+	}
+	return b.String()
+}
+
+// taskSection lists tasks, locked guests and what could not be read.
+func (r *Report) taskSection() (s cluster.Section) {
+	if r.Reader == "" {
+		return s
+	}
+	s = cluster.Section{Title: "Tasks", Text: fmt.Sprintf("%d running, %d failed in the last 24 hours", len(r.Running), len(r.Failed))}
+	add := func(name, text string) { s.Lines = append(s.Lines, cluster.Line{Name: name, Text: text}) }
+	age := func(t Task) string { return human.Duration(max(r.At.Sub(t.Start), 0)) }
+	for _, t := range r.Running[:min(len(r.Running), shownTasks)] {
+		add("running for "+age(t), r.state.NamedTask(t.Type, t.ID)+" on "+t.Node)
+	}
+	for _, t := range r.Failed[:min(len(r.Failed), shownTasks)] {
+		add("failed "+age(t)+" ago", r.state.NamedTask(t.Type, t.ID)+" on "+t.Node+": "+pve.Outcome(t.Status))
+	}
+	if r.Locked != nil {
+		var locked []string
+		for _, g := range r.state.Guests {
+			if g.Lock != "" {
+				locked = append(locked, g.String()+": "+g.Lock)
+			}
+		}
+		add("locked guests", strings.Join(locked, ", "))
+	}
+	for _, what := range r.NotRead {
+		add("not read", what)
+	}
+	return s
+}
+
+// riskSection lists the first risks.
+func (r *Report) riskSection() (s cluster.Section) {
+	if len(r.Next) == 0 {
+		return s
+	}
+	s = cluster.Section{Title: "Warnings", Text: r.Next[0]}
+	for _, text := range r.Next[1:min(len(r.Next), shownRisks)] {
+		s.Lines = append(s.Lines, cluster.Line{Name: text})
+	}
+	if more := len(r.Next) - shownRisks; more > 0 {
+		s.Lines = append(s.Lines, cluster.Line{Name: fmt.Sprintf("and %d more (-o json shows all)", more)})
+	}
+	return s
+}

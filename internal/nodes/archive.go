@@ -1,0 +1,68 @@
+package nodes
+
+import (
+	"archive/tar"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// PackFiles writes a compressed tar archive of files and directories, which need not exist. Paths are absolute. Options of tar,
+// such as --exclude, come before them.
+func PackFiles(args ...string) Command {
+	var relative []string
+	for _, arg := range args {
+		relative = append(relative, strings.TrimPrefix(arg, "/"))
+	}
+	return pack(relative...)
+}
+
+// A PackedFile is a regular file of an archive.
+type PackedFile struct {
+	Path string // absolute
+	Text string
+}
+
+// ErrArchiveTooLarge means that the files of an archive exceed the limit.
+var ErrArchiveTooLarge = errors.New("the archive is too large")
+
+// Unpack returns the files in the output of PackFiles, up to limit bytes. It returns what it has read also beside an error.
+func Unpack(archive string, limit int64) (files []PackedFile, err error) {
+	unzipped, err := gzip.NewReader(strings.NewReader(archive))
+	if err != nil {
+		return nil, fmt.Errorf("output of tar: %w", err)
+	}
+	limited := &io.LimitedReader{R: unzipped, N: limit}
+	for r := tar.NewReader(limited); ; {
+		header, err := r.Next()
+		if limited.N == 0 {
+			return files, ErrArchiveTooLarge
+		}
+		if errors.Is(err, io.EOF) {
+			return files, nil
+		}
+		var text []byte
+		if err == nil {
+			text, err = io.ReadAll(r)
+		}
+		if err != nil {
+			return files, fmt.Errorf("output of tar: %w", err)
+		}
+		if header.Typeflag == tar.TypeReg {
+			files = append(files, PackedFile{Path: "/" + header.Name, Text: string(text)})
+		}
+	}
+}
+
+// NotPacked returns an error if the error output of PackFiles names a file that exists, but could not be read. tar only warns of it.
+func NotPacked(stderr string) error {
+	for line := range strings.Lines(stderr) {
+		notOpened := strings.Contains(line, "Cannot ") && !strings.Contains(line, noSuchFile)
+		if notOpened || strings.Contains(line, "Read error") {
+			return errors.New(strings.TrimSpace(line))
+		}
+	}
+	return nil
+}

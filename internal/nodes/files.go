@@ -1,0 +1,67 @@
+package nodes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+)
+
+// Sums returns the SHA-256 sums of files on a node, by path. Files that do not exist are missing. A file that cannot be read is
+// an error.
+func Sums(ctx context.Context, shell Shell, paths ...string) (map[string]string, error) {
+	text, err := Run(ctx, shell, Query(append([]string{"sha256sum"}, paths...)...))
+	sums := map[string]string{}
+	for line := range strings.SplitSeq(text, "\n") {
+		if sum, path, ok := strings.Cut(line, "  "); ok {
+			sums[path] = sum
+		}
+	}
+	if err == nil {
+		return sums, nil
+	}
+	if !ExitedWith(err, 1) {
+		return nil, err
+	}
+	for _, path := range paths {
+		if sums[path] == "" && !IsMissing(err, path) {
+			return nil, err
+		}
+	}
+	return sums, nil
+}
+
+// DiskUsage returns the bytes that a directory uses. The directory need not exist, and files can be removed while it is read.
+func DiskUsage(ctx context.Context, shell Shell, dir string) (int64, error) {
+	text, err := Run(ctx, shell, Query("du", "--summarize", "--block-size=1", dir))
+	if err != nil && !strings.Contains(Stderr(err), noSuchFile) {
+		return 0, err
+	}
+	used, _, found := strings.Cut(text, "\t")
+	if !found {
+		return 0, nil
+	}
+	bytes, err := strconv.ParseInt(used, 10, 64)
+	if err != nil {
+		return 0, fmt.Errorf("du prints no size of %s: %q", dir, text)
+	}
+	return bytes, nil
+}
+
+// Stderr returns the error output of a command that has failed, or "" for other errors.
+func Stderr(err error) string {
+	if failed, ok := errors.AsType[*CommandError](err); ok {
+		return failed.Stderr
+	}
+	return ""
+}
+
+// MoveClusterFile renames a file in /etc/pve. For the configuration of a guest, that gives the guest to another node.
+func MoveClusterFile(from, to string) Command { return Change("mv", "-f", from, to) }
+
+// RemoveClusterLock removes a lock of pmxcfs, which is an empty directory in /etc/pve/priv/lock.
+func RemoveClusterLock(path string) Command { return Change("rmdir", path) }
+
+// LinkCephConfig makes CephConfigFile a link to the configuration in /etc/pve.
+func LinkCephConfig() Command { return Change("ln", "-sf", "/etc/pve/ceph.conf", CephConfigFile) }

@@ -1,0 +1,97 @@
+package operation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// runAgainLimit is the time that guests get to run again at the end of an operation. The HA manager may still start them.
+const runAgainLimit = 2 * time.Minute
+
+// nodesAtOnce is the number of nodes whose guests are read at the same time.
+const nodesAtOnce = 6
+
+// RunningGuests returns the guests that run on the nodes that are online.
+func RunningGuests(ctx context.Context, c *Cluster, s cluster.State) ([]pve.Guest, error) {
+	all, err := parallel.MapLimit(s.Nodes, nodesAtOnce, func(n cluster.Node) ([]pve.Guest, error) {
+		if !n.Online {
+			return nil, nil
+		}
+		return c.RunningOn(ctx, s.Reader, n.Name)
+	})
+	return slices.Concat(all...), err
+}
+
+// InUse returns the VMIDs of running guests. For a backup, Proxmox VE starts a paused QEMU for a VM that is off. Such a VM is left out.
+func InUse(ctx context.Context, c *Cluster, running []pve.Guest) ([]int, error) {
+	var ids []int
+	for _, g := range running {
+		if g.Lock == "backup" {
+			now, err := c.GuestStatus(ctx, g)
+			if err != nil {
+				return nil, err
+			}
+			if now.QEMU == "prelaunch" {
+				continue
+			}
+		}
+		ids = append(ids, g.VMID)
+	}
+	return ids, nil
+}
+
+// Union returns the numbers of both lists, sorted.
+func Union(a, b []int) []int {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
+
+// NotRunning returns a sentence for each of these guests that does not run. It leaves out guests that were removed.
+func NotRunning(ctx context.Context, c *Cluster, s cluster.State, vmids []int) (sentences []string, err error) {
+	if len(vmids) == 0 {
+		return nil, nil
+	}
+	running, err := RunningGuests(ctx, c, s)
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range s.Guests {
+		if !slices.Contains(vmids, g.VMID) || slices.ContainsFunc(running, func(r pve.Guest) bool { return r.VMID == g.VMID }) {
+			continue
+		}
+		text := fmt.Sprintf("%s ran before, and does not run on %s now", g, g.Node)
+		if n, _ := s.Node(g.Node); !n.Online {
+			text += ": the node is offline"
+		} else if v, underHA := s.HA.Service(g.SID()); underHA {
+			text += fmt.Sprintf(": its HA state is %q", v.State)
+		}
+		sentences = append(sentences, text)
+	}
+	return sentences, nil
+}
+
+// WaitRunning waits until these guests run, and returns a sentence for each that does not in time.
+func WaitRunning(ctx context.Context, c *Cluster, vmids []int) (sentences []string, err error) {
+	if len(vmids) == 0 {
+		return nil, nil
+	}
+	allRun := func(ctx context.Context, s cluster.State) (bool, string, error) {
+		now, err := NotRunning(ctx, c, s, vmids)
+		if err == nil {
+			sentences = now
+		}
+		return err == nil && len(now) == 0, "", err
+	}
+	err = c.WaitState(ctx, "all guests to run that ran before", PollEvery, runAgainLimit, allRun)
+	if errors.Is(err, wait.ErrTimeout) && len(sentences) > 0 {
+		return sentences, nil
+	}
+	return nil, err
+}

@@ -1,0 +1,65 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A MembersReader reads the members of the cluster as this node sees them, within a time limit.
+type MembersReader func(ctx context.Context, limit time.Duration) (pve.Members, error)
+
+// OwnNode returns the node of the cluster on which this program runs, "" on another machine. The host name is not enough: a node
+// of another cluster can have the same one.
+func OwnNode(ctx context.Context, localMembers MembersReader, clusterName string, names []string) string {
+	m, err := localMembers(ctx, 3*time.Second)
+	if err != nil { // pmxcfs is stopped or hangs, or this is no node
+		if _, err := os.Stat("/var/lib/pve-cluster"); errors.Is(err, fs.ErrNotExist) {
+			return ""
+		}
+		host, _ := os.Hostname() // "" is no node
+		m = pve.Members{Name: clusterName}
+		m.Node, _, _ = strings.Cut(host, ".")
+	}
+	if m.Name != clusterName || !slices.Contains(names, m.Node) {
+		return ""
+	}
+	return m.Node
+}
+
+// CheckQuorum returns an error if a request is resumed after a boot, and this node has no quorum yet. The addresses of the nodes
+// are complete only with quorum.
+func (r Request) CheckQuorum(ctx context.Context, job operation.Job, localMembers MembersReader) error {
+	if !job.Resumed || !r.AtBoot {
+		return nil
+	}
+	m, err := localMembers(ctx, 30*time.Second)
+	if err != nil {
+		return err
+	}
+	if !m.Quorate {
+		return fmt.Errorf("%w on %s", nodes.ErrNoQuorum, m.Node)
+	}
+	return nil
+}
+
+// CheckLogins logs in to all members that are online.
+func CheckLogins(ctx context.Context, set nodes.Set, m pve.Members) error {
+	return parallel.Each(m.Nodes, func(n pve.Member) error {
+		if !n.Online.V {
+			return nil
+		}
+		_, err := nodes.Run(ctx, set.Shell(n.Name), nodes.BootID())
+		return err
+	})
+}

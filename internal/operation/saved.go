@@ -1,0 +1,77 @@
+package operation
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// ReadSaved reads what an operation has saved in the cluster file system. Without a file, the value is zero.
+func ReadSaved[T any](ctx context.Context, c *Cluster, file string) (value T, err error) {
+	err = onNodeWithQuorum(ctx, c, "read "+file, func(ctx context.Context, node string) error {
+		text, err := nodes.Read(ctx, c.Nodes.Shell(node), file)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if err := json.Unmarshal([]byte(text), &value); err != nil {
+			return fmt.Errorf("the file is damaged; remove it: %w", err)
+		}
+		return nil
+	})
+	return value, err
+}
+
+// WriteSaved replaces such a file as a whole, so that an interrupt cannot leave half of it.
+func WriteSaved[T any](ctx context.Context, c *Cluster, file string, value T) error {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return onNodeWithQuorum(ctx, c, "write "+file, func(ctx context.Context, node string) error {
+		for _, command := range nodes.ReplaceClusterFile(file, text) {
+			if err := cmp.Or(c.Run(ctx, node, command), ctx.Err()); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// RemoveSaved removes such a file.
+func RemoveSaved(ctx context.Context, c *Cluster, file string) error {
+	return onNodeWithQuorum(ctx, c, "remove "+file, func(ctx context.Context, node string) error {
+		return c.Run(ctx, node, nodes.RemoveFile(file))
+	})
+}
+
+// onNodeWithQuorum calls do, and repeats it if the node has just failed or lost quorum.
+func onNodeWithQuorum(ctx context.Context, c *Cluster, what string, do func(ctx context.Context, node string) error) error {
+	again := func(err error) bool {
+		_, refused := errors.AsType[*nodes.CommandError](err)
+		return refused || Passing(err)
+	}
+	policy := wait.Policy{Clock: c.Clock, Tries: 4, Pauses: []time.Duration{2 * PollEvery}, Again: again}
+	err := wait.Retry(ctx, policy, func(ctx context.Context) error {
+		return Within(ctx, time.Minute, func(ctx context.Context) error {
+			m, err := c.Members(ctx)
+			if err != nil {
+				return err
+			}
+			return do(ctx, m.Node)
+		})
+	})
+	if err != nil {
+		return fmt.Errorf("%s: %w", what, err)
+	}
+	return ctx.Err()
+}

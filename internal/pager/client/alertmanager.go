@@ -1,0 +1,98 @@
+package client
+
+import (
+	"context"
+	"net/url"
+	"strings"
+	"time"
+)
+
+func (p Pager) alertmanager(l limits) (program, error) {
+	return p.program("Alertmanager", p.Alertmanager, l)
+}
+
+// An Alert is an alert that Alertmanager has.
+type Alert struct {
+	Labels      map[string]string
+	Annotations map[string]string
+	StartsAt    time.Time
+	Receivers   []struct{ Name string }
+	Status      struct {
+		State                   string
+		SilencedBy, InhibitedBy []string
+	}
+}
+
+// Name returns the name of the alert.
+func (a Alert) Name() string { return a.Labels["alertname"] }
+
+// IsSuppressed reports whether Alertmanager sends no message about the alert.
+func (a Alert) IsSuppressed() bool { return a.Status.State == "suppressed" }
+
+// SuppressedBy returns for people what prevents messages, or "".
+func (a Alert) SuppressedBy() string {
+	switch {
+	case len(a.Status.SilencedBy) > 0:
+		return "silence " + strings.Join(a.Status.SilencedBy, ", ")
+	case len(a.Status.InhibitedBy) > 0:
+		return "another alert"
+	case a.IsSuppressed():
+		return "a mute time interval"
+	}
+	return ""
+}
+
+// ReceiverNames returns the receivers to which the alert is routed.
+func (a Alert) ReceiverNames() []string {
+	var names []string
+	for _, r := range a.Receivers {
+		names = append(names, r.Name)
+	}
+	return names
+}
+
+// Alerts returns the alerts that fire, also the suppressed ones. Each filter is a matcher, such as severity="critical".
+func (p Pager) Alerts(ctx context.Context, filters ...string) ([]Alert, error) {
+	alertmanager, err := p.alertmanager(p.limits())
+	if err != nil {
+		return nil, err
+	}
+	r := request{path: "/api/v2/alerts"}
+	if filters != nil {
+		r.query = url.Values{"filter": filters}
+	}
+	return receive[[]Alert](ctx, alertmanager, r)
+}
+
+// AlertsOf returns the alerts of a cluster, or of all clusters for "". Alerts without the label belong to each cluster.
+func (p Pager) AlertsOf(ctx context.Context, cluster string) ([]Alert, error) {
+	all, err := p.Alerts(ctx)
+	var own []Alert
+	for _, a := range all {
+		if of := a.Labels["cluster"]; cluster == "" || of == "" || of == cluster {
+			own = append(own, a)
+		}
+	}
+	return own, err
+}
+
+// A Status is the state of an Alertmanager.
+type Status struct {
+	Cluster struct {
+		Name   string                           // of this Alertmanager
+		Status string                           // ready, or settling after the start
+		Peers  []struct{ Name, Address string } // it is one of them
+	}
+	Config struct {
+		Original string // YAML
+	}
+}
+
+// Status returns the peers and the configuration of Alertmanager.
+func (p Pager) Status(ctx context.Context) (Status, error) {
+	alertmanager, err := p.alertmanager(p.limits())
+	if err != nil {
+		return Status{}, err
+	}
+	return receive[Status](ctx, alertmanager, request{path: "/api/v2/status"})
+}

@@ -1,0 +1,228 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// FinderPath is where an exporter serves the alerts of the pager on its own node, as JSON. The status is 204 if the node has no pager.
+const FinderPath = "/alerts"
+
+const (
+	localLimit = 2 * time.Second
+	peerLimit  = 3 * time.Second // includes localLimit of the other node
+	// keepFor protects the pager from clients that ask all the time.
+	keepFor = 2 * time.Second
+	// maxPeerAnswer limits the size of a list of alerts, in bytes.
+	maxPeerAnswer = 4 << 20
+	// maxScrapers limits the memory for ScrapedBy.
+	maxScrapers = 64
+)
+
+// A Finder reads the alerts for an exporter: from the pager of its own node, else through the exporter of a node that has one. It is
+// safe for concurrent use.
+type Finder struct {
+	Local Pager
+	// Expected reports whether Local must answer. If not, a refused connection means that this node has no pager.
+	Expected func() bool
+	// Members returns the nodes of the cluster. It is nil if this machine is not a node.
+	Members func(context.Context) (pve.Members, error)
+	// Get requests FinderPath from the exporter at an IP address. It is nil if other exporters cannot be asked.
+	Get func(ctx context.Context, ip string) (*http.Response, error)
+
+	local, anywhere recent
+
+	mu     sync.Mutex
+	pagers map[string]bool // IP addresses at which a pager was seen
+}
+
+// A recent keeps an answer for a short time.
+type recent struct {
+	mu    sync.Mutex
+	at    time.Time
+	pager *cluster.Pager
+	err   error
+}
+
+func (r *recent) get(read func() (*cluster.Pager, error)) (*cluster.Pager, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if time.Since(r.at) > keepFor {
+		r.pager, r.err = read()
+		r.at = time.Now()
+	}
+	return r.pager, r.err
+}
+
+// ScrapedBy notes the address of a Prometheus. If it is that of a node, the node has a pager, also if it cannot be asked later.
+func (f *Finder) ScrapedBy(ip string) { f.setPager(ip, true) }
+
+func (f *Finder) setPager(ip string, has bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.pagers == nil {
+		f.pagers = map[string]bool{}
+	}
+	if !has {
+		delete(f.pagers, ip)
+	} else if len(f.pagers) < maxScrapers {
+		f.pagers[ip] = true
+	}
+}
+
+func (f *Finder) hasPager(ip string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.pagers[ip]
+}
+
+// members returns no nodes if they cannot be read.
+func (f *Finder) members(ctx context.Context) pve.Members {
+	if f.Members == nil {
+		return pve.Members{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	m, _ := f.Members(ctx) // the page reports a cluster file system that does not answer
+	return m
+}
+
+// ReadLocal reads the pager of this node. The result is nil if there is none. The caller must not change it.
+func (f *Finder) ReadLocal(ctx context.Context) (*cluster.Pager, error) {
+	ctx = context.WithoutCancel(ctx) // the result is for other requests too
+	return f.local.get(func() (*cluster.Pager, error) {
+		name := f.members(ctx).Name
+		ctx, cancel := context.WithTimeout(ctx, localLimit)
+		defer cancel()
+		p, err := f.Local.Problems(ctx, name)
+		expected := f.Expected != nil && f.Expected()
+		switch {
+		case expected:
+		case errors.Is(err, syscall.ECONNREFUSED):
+			return nil, nil
+		case err == nil:
+			p.Broken = "" // a Prometheus that is not the pager's needs no Alertmanager on this node
+		}
+		return p, err
+	})
+}
+
+// Read reads any pager of the cluster. The result is nil if there is none, and an error if there is one but none can be read. The
+// caller must not change it.
+func (f *Finder) Read(ctx context.Context) (*cluster.Pager, error) {
+	ctx = context.WithoutCancel(ctx)
+	return f.anywhere.get(func() (*cluster.Pager, error) {
+		local, localErr := f.ReadLocal(ctx)
+		if local != nil && local.Broken == "" {
+			return local, nil
+		}
+		others, err := f.readPeers(ctx)
+		if p := Best(append([]*cluster.Pager{local}, others...)); p != nil {
+			return p, nil
+		}
+		return nil, OneLine(errors.Join(localErr, err))
+	})
+}
+
+// Best returns the first pager that works, else the first that answers, else nil.
+func Best(all []*cluster.Pager) *cluster.Pager {
+	var best *cluster.Pager
+	for _, p := range all {
+		if p != nil && p.Broken == "" {
+			return p
+		}
+		best = cmp.Or(best, p)
+	}
+	return best
+}
+
+// OneLine returns joined errors as one line, or nil.
+func OneLine(err error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New(strings.ReplaceAll(err.Error(), "\n", "; "))
+}
+
+// readPeers asks the exporters of the other nodes. Errors count only for nodes that are known to have a pager: the others need not
+// have an exporter.
+func (f *Finder) readPeers(ctx context.Context) ([]*cluster.Pager, error) {
+	if f.Get == nil {
+		return nil, nil
+	}
+	m := f.members(ctx)
+	ctx, cancel := context.WithTimeout(ctx, peerLimit)
+	defer cancel()
+	return parallel.Map(m.Nodes, func(n pve.Member) (*cluster.Pager, error) {
+		if n.Name == m.Node || n.IP == "" {
+			return nil, nil
+		}
+		p, err := f.readPeer(ctx, n)
+		switch {
+		case err == nil:
+			f.setPager(n.IP, p != nil)
+			if p != nil && p.Broken == "" {
+				cancel() // one is enough
+			}
+			return p, nil
+		case f.hasPager(n.IP):
+			return nil, fmt.Errorf("%s: %w", n.Name, err)
+		}
+		return nil, nil
+	})
+}
+
+func (f *Finder) readPeer(ctx context.Context, n pve.Member) (*cluster.Pager, error) {
+	answer, err := f.Get(ctx, n.IP)
+	if err != nil {
+		return nil, fmt.Errorf("its exporter does not answer: %w", withoutURL(err))
+	}
+	defer func() { _ = answer.Body.Close() }()
+	switch answer.StatusCode {
+	case http.StatusOK:
+	case http.StatusNoContent:
+		return nil, nil
+	case http.StatusBadGateway:
+		f.setPager(n.IP, true)
+		text, _ := io.ReadAll(io.LimitReader(answer.Body, 300)) // the status is enough without it
+		return nil, errors.New(strings.TrimSpace(string(text)))
+	default:
+		return nil, fmt.Errorf("its exporter answers %s", answer.Status)
+	}
+	var p cluster.Pager
+	if err := json.NewDecoder(io.LimitReader(answer.Body, maxPeerAnswer)).Decode(&p); err != nil {
+		return nil, fmt.Errorf("the answer of its exporter: %w", err)
+	}
+	p.Node = n.Name
+	p.Alerts = slices.DeleteFunc(p.Alerts, isNoProblem)
+	return &p, nil
+}
+
+// Answer returns the handler that writes a result of ReadLocal as the answer for FinderPath.
+func Answer(p *cluster.Pager, err error) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		switch {
+		case err != nil:
+			http.Error(w, err.Error(), http.StatusBadGateway)
+		case p == nil:
+			w.WriteHeader(http.StatusNoContent)
+		default:
+			w.Header().Set("Content-Type", "application/json")
+			_ = json.NewEncoder(w).Encode(p) // it fails only if the client has gone
+		}
+	})
+}

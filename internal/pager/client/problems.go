@@ -1,0 +1,193 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/docs/runbooks"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
+)
+
+// Problems returns what the pager reports about a cluster, for `quorate status` and the status page. Prometheus has the problems with
+// their start, and Alertmanager has the silences. The name matters only if Prometheus monitors several clusters, and may be "".
+func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager, error) {
+	rows, err := p.Query(ctx, problemsQuery(clusterName), time.Time{})
+	if err != nil {
+		return nil, fmt.Errorf("its Prometheus does not answer: %w", err)
+	}
+	out := &cluster.Pager{Alerts: []cluster.Alert{}}
+	var problems []*model.Sample
+	firing := map[identity]bool{}
+	causes := networkCauses{}
+	for _, row := range rows {
+		switch row.Metric["part"] {
+		case "problem":
+			problems = append(problems, row)
+		case "firing":
+			firing[identify(row.Metric)] = true
+		case "guest":
+			if id, ok := pve.ParseGuestID(string(row.Metric["id"])); ok {
+				out.Lost = append(out.Lost, cluster.LastSeen{VMID: id.VMID, Name: string(row.Metric["name"]), Ran: true})
+			}
+		case "boot":
+			why := bootreason.SummaryOf(string(row.Metric["reason"]), string(row.Metric["before"]), string(row.Metric["journal"]))
+			out.Boots = append(out.Boots, cluster.Boot{Node: string(row.Metric["node"]), At: time.Unix(int64(row.Value), 0), Why: why})
+		case "failure":
+			id, node, cause := string(row.Metric["id"]), string(row.Metric["node"]), string(row.Metric["cause"])
+			out.Failures = append(out.Failures, cluster.NewGuestFailure(id, node, cause, time.Unix(int64(row.Value), 0)))
+		case "shutdown":
+			out.Shutdown = time.Unix(int64(row.Value), 0)
+		case "port fault":
+			causes.add(row, string(row.Metric["text"]))
+		case "small only":
+			causes.add(row, cluster.FaultOfMTU)
+		case "bad path":
+			causes.add(row, cluster.FaultOfPath)
+		}
+	}
+
+	var managed []Alert
+	if p.Alertmanager != "" {
+		if managed, err = p.Alerts(ctx); err != nil {
+			out.Broken = "Alertmanager does not answer: " + err.Error()
+		}
+	}
+	out.Alerts = mergeAlerts(problems, firing, managed)
+	for i, a := range out.Alerts {
+		if a.Code == cluster.CephNetworkDown {
+			out.Alerts[i].Reason = causes[nodeNetwork{a.Node, a.Network}].text
+		}
+	}
+	return out, nil
+}
+
+// problemsQuery reads all that is needed from Prometheus at one time. The label part says what a row is. The value of a cause of a
+// network's fault is its rank: the newest fault of a port is the highest.
+func problemsQuery(clusterName string) string {
+	expr := `label_replace(quorate:problem, "part", "problem", "", "")
+		or label_replace(ALERTS{alertstate="firing", severity=~"critical|warning"}, "part", "firing", "", "")
+		or label_replace(quorate:guest_off, "part", "guest", "", "")
+		or label_replace(quorate_boot_timestamp_seconds, "part", "boot", "", "")
+		or label_replace(quorate:guest_failure:timestamp_seconds, "part", "failure", "", "")
+		or label_replace(quorate_shutdown_timestamp_seconds{state="off"}, "part", "shutdown", "", "")
+		or label_replace(timestamp(quorate_network_fault_info), "part", "port fault", "", "")
+		or label_replace(quorate:ceph_network_small_only * 0 + 2, "part", "small only", "", "")
+		or label_replace(quorate:ceph_network_bad_path * 0 + 1, "part", "bad path", "", "")`
+	if clusterName != "" {
+		id := strconv.Quote("cluster/" + clusterName)
+		expr = fmt.Sprintf(`(%s) unless on (cluster) (pve_cluster_info unless on (cluster) pve_cluster_info{id=%s})`, expr, id)
+	}
+	return strings.Join(strings.Fields(expr), " ")
+}
+
+type nodeNetwork struct{ node, network string }
+
+type rankedCause struct {
+	rank model.SampleValue
+	text string
+}
+
+// networkCauses has the best known cause for each network that is down.
+type networkCauses map[nodeNetwork]rankedCause
+
+func (c networkCauses) add(row *model.Sample, text string) {
+	key := nodeNetwork{string(row.Metric["node"]), string(row.Metric["network"])}
+	if row.Value > c[key].rank {
+		c[key] = rankedCause{row.Value, text}
+	}
+}
+
+// An identity has the labels that quorate:problem keeps of an alert.
+type identity struct{ name, node, link, daemon, id string }
+
+func identify(labels model.Metric) identity {
+	i := identity{
+		name:   string(labels["alertname"]),
+		node:   string(labels["node"]),
+		link:   string(labels["link"]),
+		daemon: string(labels["ceph_daemon"]),
+		id:     string(labels["id"]),
+	}
+	if vmid := labels["vmid"]; vmid != "" {
+		i.id = pve.GuestIDOfKind(pve.KindVM, string(vmid)).Label()
+	}
+	return i
+}
+
+// mergeAlerts returns the alerts of Alertmanager with their start from Prometheus, and the problems that Alertmanager does not have.
+func mergeAlerts(problems []*model.Sample, firing map[identity]bool, managed []Alert) []cluster.Alert {
+	starts := map[identity]time.Time{}
+	for _, row := range problems {
+		starts[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
+	}
+	all := []cluster.Alert{}
+	sent := map[identity]bool{}
+	for _, m := range managed {
+		labels := model.Metric{}
+		for name, value := range m.Labels {
+			labels[model.LabelName(name)] = model.LabelValue(value)
+		}
+		id := identify(labels)
+		a := newAlert(labels)
+		a.Since = cmp.Or(starts[id], m.StartsAt)
+		a.Firing = true
+		a.Silenced = len(m.Status.SilencedBy) > 0
+		a.Inhibited = len(m.Status.InhibitedBy) > 0
+		// The page and the status are about one cluster, and do not repeat its name.
+		a.Summary = cmp.Or(strings.TrimSuffix(m.Annotations["summary"], " ("+m.Labels["cluster"]+")"), a.Summary)
+		sent[id] = true
+		all = append(all, a)
+	}
+	for _, row := range problems {
+		if id := identify(row.Metric); !sent[id] {
+			a := newAlert(row.Metric)
+			a.Since = starts[id]
+			a.Firing = firing[id]
+			all = append(all, a)
+		}
+	}
+	all = slices.DeleteFunc(all, isNoProblem)
+	slices.SortFunc(all, func(a, b cluster.Alert) int {
+		return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.Code, b.Code), cmp.Compare(a.Summary, b.Summary))
+	})
+	return all
+}
+
+// isNoProblem reports whether an alert is only a notice, or is sent by the pager about itself.
+func isNoProblem(a cluster.Alert) bool {
+	switch a.Code {
+	case pager.TestAlert, pager.ShutdownAlert:
+		return true
+	case pager.StartedAlert:
+		return a.Severity != cluster.Critical
+	}
+	return a.Severity != cluster.Critical && a.Severity != cluster.Warning
+}
+
+// newAlert returns the alert with some labels. Its summary is the first sentence of its runbook.
+func newAlert(labels model.Metric) cluster.Alert {
+	id := identify(labels)
+	a := cluster.Alert{Code: cluster.Code(id.name), Severity: cluster.Severity(labels["severity"]), Node: id.node, Daemon: id.daemon}
+	a.Network = string(labels["network"])
+	a.Detail = string(cmp.Or(labels["storage"], labels["pool"]))
+	if a.Code == cluster.CephHealthWarning || a.Code == cluster.CephHealthError {
+		a.Detail = string(labels["name"])
+	}
+	a.Summary = cmp.Or(strings.TrimSuffix(runbooks.PlainText(runbooks.Meaning(id.name)), "."), id.name)
+	if guest, _ := pve.ParseGuestID(id.id); guest.Kind != "" {
+		a.Guest = cluster.Guest{ID: guest.String(), Name: string(labels["name"])}
+	} else if what := labels["what"]; what != "" && what != "cluster" {
+		a.Summary = string(what) + ": " + a.Summary
+	}
+	return a
+}

@@ -1,0 +1,184 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/plaintext"
+)
+
+// silenceLimits allow Alertmanager more time, because a person waits for the answer and no message does.
+func (p Pager) silenceLimits() limits { return limits{time: 10 * time.Second, bytes: p.limits().bytes} }
+
+// A Silence keeps the messages of some alerts from being sent. Alertmanager passes it on to its peers.
+//
+// An alert names a guest with the label id or with the label vmid, and a silence of Alertmanager cannot match one or the other. So a
+// Silence for a guest consists of two of them.
+type Silence struct {
+	IDs     []string  `json:"ids"`     // in Alertmanager; the first one stands for all
+	Matches []string  `json:"matches"` // its conditions, such as "node pve2"
+	Begins  time.Time `json:"begins"`
+	Ends    time.Time `json:"ends"`
+	By      string    `json:"by"`
+	Comment string    `json:"comment"`
+
+	Subject string `json:"-"` // Matches for people
+}
+
+// shortID is the number of characters of an ID that people see.
+const shortID = 8
+
+// ID returns the beginning of the first ID, which is enough to end the silence.
+func (s Silence) ID() string { return s.IDs[0][:min(shortID, len(s.IDs[0]))] }
+
+// Describe returns one line about a silence, with times in the zone of now.
+func (s Silence) Describe(now time.Time) string {
+	text := fmt.Sprintf("%s for %s, until %s", s.ID(), s.Subject, human.Zoned(s.Ends, now))
+	if s.Comment != "" {
+		text += ": " + s.Comment
+	}
+	return plaintext.Line(text)
+}
+
+// An apiSilence is a silence in the API of Alertmanager.
+type apiSilence struct {
+	ID        string     `json:"id,omitempty"`
+	Matchers  []matcher  `json:"matchers"`
+	StartsAt  time.Time  `json:"startsAt"`
+	EndsAt    time.Time  `json:"endsAt"`
+	CreatedBy string     `json:"createdBy"`
+	Comment   string     `json:"comment"`
+	Status    *apiStatus `json:"status,omitempty"`
+}
+
+type apiStatus struct {
+	State string `json:"state"`
+}
+
+// Silences returns the silences that have not ended.
+func (p Pager) Silences(ctx context.Context) ([]Silence, error) {
+	alertmanager, err := p.alertmanager(p.silenceLimits())
+	if err != nil {
+		return nil, err
+	}
+	stored, err := receive[[]apiSilence](ctx, alertmanager, request{path: "/api/v2/silences"})
+	if err != nil {
+		return nil, fmt.Errorf("read the silences from Alertmanager: %w", err)
+	}
+	stored = slices.DeleteFunc(stored, func(s apiSilence) bool { return s.Status != nil && s.Status.State == "expired" })
+	return mergeSilences(stored, p.guestsIn(ctx, stored)), nil
+}
+
+// guestsIn returns the guests that Prometheus has, if one of some silences is about a guest. Silences work also without them.
+func (p Pager) guestsIn(ctx context.Context, stored []apiSilence) []pve.Guest {
+	isAboutGuest := func(s apiSilence) bool {
+		return slices.ContainsFunc(s.Matchers, func(m matcher) bool { return m.guest() != 0 })
+	}
+	if p.Prometheus == "" || !slices.ContainsFunc(stored, isAboutGuest) {
+		return nil
+	}
+	guests, _ := p.Guests(ctx)
+	return guests
+}
+
+// A NewSilence describes a silence that is to be added.
+type NewSilence struct {
+	Selector
+	Begins, Ends time.Time
+	By, Comment  string
+}
+
+// AddSilence adds a silence, which is active at once. After an error, it tries to leave no part of it.
+func (p Pager) AddSilence(ctx context.Context, n NewSilence) (Silence, error) {
+	alternatives := n.matchers()
+	if len(alternatives[0]) == 0 {
+		return Silence{}, errors.New("add the silence: it has no condition")
+	}
+	var added []apiSilence
+	for _, matchers := range alternatives {
+		// Alertmanager replaces a start in the past by its own time. So the silence does not wait if the clock here is ahead.
+		s := apiSilence{Matchers: matchers, StartsAt: n.Begins.Add(-24 * time.Hour), EndsAt: n.Ends, CreatedBy: n.By, Comment: n.Comment}
+		id, err := p.postSilence(ctx, s)
+		if err != nil {
+			for _, part := range mergeSilences(added, nil) {
+				err = errors.Join(err, p.EndSilence(ctx, part))
+			}
+			return Silence{}, fmt.Errorf("add the silence to Alertmanager: %w", err)
+		}
+		s.ID = id
+		s.StartsAt = n.Begins
+		added = append(added, s)
+	}
+	return mergeSilences(added, p.guestsIn(ctx, added))[0], nil
+}
+
+func (p Pager) postSilence(ctx context.Context, s apiSilence) (id string, err error) {
+	alertmanager, err := p.alertmanager(p.silenceLimits())
+	if err != nil {
+		return "", err
+	}
+	body, err := json.Marshal(s)
+	if err != nil {
+		return "", err
+	}
+	post := request{method: http.MethodPost, path: "/api/v2/silences", body: body}
+	answer, err := receive[struct{ SilenceID string }](ctx, alertmanager, post)
+	if err == nil && answer.SilenceID == "" {
+		return "", errors.New("the answer has no ID")
+	}
+	return answer.SilenceID, err
+}
+
+// EndSilence ends a silence now.
+func (p Pager) EndSilence(ctx context.Context, s Silence) error {
+	alertmanager, err := p.alertmanager(p.silenceLimits())
+	if err != nil {
+		return err
+	}
+	for _, id := range s.IDs {
+		if _, err := alertmanager.send(ctx, request{method: http.MethodDelete, path: "/api/v2/silence/" + url.PathEscape(id)}); err != nil {
+			return fmt.Errorf("end the silence %s in Alertmanager: %w", s.ID(), err)
+		}
+	}
+	return nil
+}
+
+// mergeSilences makes one Silence of those that differ only in their ID. The first to end is first.
+func mergeSilences(stored []apiSilence, guests []pve.Guest) []Silence {
+	type key struct {
+		subject, by, comment string
+		ends                 int64
+	}
+	index := map[key]int{}
+	var all []Silence
+	for _, s := range stored {
+		one := Silence{IDs: []string{s.ID}, Begins: s.StartsAt, Ends: s.EndsAt, By: s.CreatedBy, Comment: s.Comment}
+		var subjects []string
+		for _, m := range slices.SortedFunc(slices.Values(s.Matchers), compareMatchers) {
+			one.Matches = append(one.Matches, m.String())
+			subjects = append(subjects, m.forPeople(guests))
+		}
+		one.Subject = strings.Join(subjects, ", ")
+
+		k := key{one.Subject, one.By, one.Comment, one.Ends.Unix()}
+		if i, known := index[k]; known {
+			all[i].IDs = append(all[i].IDs, s.ID)
+			slices.Sort(all[i].IDs)
+			continue
+		}
+		index[k] = len(all)
+		all = append(all, one)
+	}
+	slices.SortFunc(all, func(a, b Silence) int { return cmp.Or(a.Ends.Compare(b.Ends), cmp.Compare(a.IDs[0], b.IDs[0])) })
+	return all
+}

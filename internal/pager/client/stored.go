@@ -1,0 +1,79 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/pager"
+)
+
+// Stored is what the Prometheus of a pager has on its disk.
+type Stored struct {
+	Age       time.Duration // of the oldest sample
+	Retention time.Duration
+	Full      bool // the limit of the size deletes data
+}
+
+// ReadStored reads the metrics and the flags of Prometheus.
+func (p Pager) ReadStored(ctx context.Context, now time.Time) (Stored, error) {
+	prometheus, err := p.program("Prometheus", p.Prometheus, p.limits())
+	if err != nil {
+		return Stored{}, err
+	}
+	metrics, err := prometheus.send(ctx, request{path: "/metrics"})
+	if err != nil {
+		return Stored{}, err
+	}
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(bytes.NewReader(metrics))
+	if err != nil {
+		return Stored{}, fmt.Errorf("its metrics: %w", err)
+	}
+	facts := collector.Facts(families)
+	oldest, known := facts.One("prometheus_tsdb_lowest_timestamp_seconds")
+	if !known {
+		return Stored{}, errors.New("it is still reading its data")
+	}
+	number := func(name string) float64 {
+		v, _ := facts.One("prometheus_tsdb_" + name)
+		return v
+	}
+	flags, err := v1.NewAPI(explained{prometheus}).Flags(ctx)
+	if err != nil {
+		return Stored{}, err
+	}
+	retention, err := model.ParseDuration(flags["storage.tsdb.retention.time"])
+	if err != nil {
+		return Stored{}, fmt.Errorf("its retention: %w", err)
+	}
+	// The counter begins again with each start. Prometheus deletes whole blocks, of up to a tenth of the retention.
+	limit := number("retention_limit_bytes")
+	used := number("storage_blocks_bytes") + number("wal_storage_size_bytes") + number("head_chunks_storage_size_bytes")
+	return Stored{
+		Age:       time.Duration(max(float64(now.Unix())-oldest, 0)) * time.Second, // without data, the time is far in the future
+		Retention: time.Duration(retention),
+		Full:      number("size_retentions_total") > 0 || limit > 0 && used > 0.8*limit,
+	}, nil
+}
+
+// ReadPagers returns the number of pagers that work together, and the number that the cluster should have. That one is 0 if the
+// nodes are unknown.
+func (p Pager) ReadPagers(ctx context.Context) (have, want int, err error) {
+	status, err := p.Status(ctx)
+	if err != nil {
+		return 0, 0, fmt.Errorf("ask Alertmanager: %w", err)
+	}
+	nodes, err := p.Query(ctx, "quorate:node_up", time.Time{})
+	if err != nil {
+		return 0, 0, fmt.Errorf("ask Prometheus: %w", err)
+	}
+	return max(len(status.Cluster.Peers), 1), min(len(nodes), pager.Wanted), nil
+}

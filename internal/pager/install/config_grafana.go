@@ -1,0 +1,42 @@
+package install
+
+import (
+	"io/fs"
+	"strings"
+
+	dashboardjson "github.com/quorate/quorate/dashboards/json"
+	"github.com/quorate/quorate/dashboards/provisioning"
+	"github.com/quorate/quorate/internal/pager"
+)
+
+// Paths and unit of Grafana's Debian package.
+const (
+	GrafanaConfig = "/etc/grafana/grafana.ini"
+	GrafanaUnit   = "grafana-server.service"
+	grafanaDir    = "/etc/grafana/provisioning/"
+)
+
+// GrafanaProvisioning returns the files that make Grafana load the dashboards and data sources.
+func GrafanaProvisioning() []string {
+	return []string{grafanaDir + "datasources/quorate.yaml", grafanaDir + "dashboards/quorate.yaml"}
+}
+
+// Grafana returns the files for a Grafana on the node: the dashboards, and the pager as data source.
+func Grafana() ([]File, error) {
+	here := strings.NewReplacer(
+		"localhost:9090", pager.Local(pager.PrometheusPort), "localhost:9093", pager.Local(pager.AlertmanagerPort), "/etc/prometheus/quorate", pager.Dir,
+		// Grafana replaces a data source of the same name, and does not start with two default ones.
+		"name: Prometheus", "name: Quorate Prometheus", "name: Alertmanager", "name: Quorate Alertmanager",
+		"uid: quorate-", "uid: quorate-pager-", "isDefault: true", "isDefault: false",
+	)
+	var out []File
+	for _, path := range GrafanaProvisioning() {
+		text, err := fs.ReadFile(provisioning.Files(), strings.TrimPrefix(path, grafanaDir))
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, File{path, "0644", []byte(here.Replace(string(text))), GrafanaUnit})
+	}
+	pages, err := readFiles(dashboardjson.Files())
+	return append(out, inDir(pages, "/dashboards/", "")...), err // Grafana looks for changes itself
+}

@@ -1,0 +1,76 @@
+package install
+
+import (
+	"bytes"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/collector"
+	dashboardjson "github.com/quorate/quorate/dashboards/json"
+	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+)
+
+// readByCommands are the metrics that `quorate history`, the relay and the status page read, but no rule and no dashboard.
+func readByCommands() []string {
+	return []string{"quorate_pager_sent_timestamp_seconds", "quorate_pager_boot_sent_timestamp_seconds", "quorate_updates_pending"}
+}
+
+// finerBuckets are the limits of the round-trip times that a large cluster does without. It has 760 such histograms with 20 nodes.
+// Those from 0.5 to 50 ms stay, because Prometheus estimates the time in an alert from them.
+const finerBuckets = `5e-05|0\.0001|0\.0002|0\.1|1|1\.0`
+
+var word = regexp.MustCompile(`[A-Za-z_:][A-Za-z0-9_:]*`)
+
+// dropUnread returns the rules of Prometheus that keep only the metrics that a rule file, a dashboard or a command names.
+func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
+	texts, err := readFiles(dashboardjson.Files())
+	if err != nil {
+		return nil, err
+	}
+	named := map[string]bool{}
+	for _, text := range slices.Concat(slices.Collect(maps.Values(rules)), slices.Collect(maps.Values(texts))) {
+		// In JSON, a name can follow the escape of a line end.
+		for _, name := range word.FindAllString(strings.ReplaceAll(string(text), `\n`, " "), -1) {
+			named[name] = true
+		}
+	}
+	keep := readByCommands()
+	for _, name := range exportedNames() {
+		if named[name] {
+			keep = append(keep, name)
+		}
+	}
+	for name := range named { // of the libraries, which have no list
+		if strings.HasPrefix(name, "go_") || strings.HasPrefix(name, "process_") || name == "quorate_build_info" {
+			keep = append(keep, name)
+		}
+	}
+	slices.Sort(keep)
+	all := []relabelConfig{
+		{Source: []string{"__name__"}, Regex: strings.Join(slices.Compact(keep), "|"), Action: "keep"},
+		{Source: []string{"__name__", "le"}, Regex: "corosync_link_probe_rtt_seconds_bucket;(?:" + finerBuckets + ")", Action: "drop"},
+	}
+	// The shipped rules and dashboards read these two only of nodes and storages.
+	if !bytes.Contains(rules[alertconfig.OwnFile], []byte("pve_disk_")) {
+		all = append(all, relabelConfig{Source: []string{"__name__", "id"}, Regex: "pve_disk_(?:usage|size)_bytes;(?:qemu|lxc)/.+", Action: "drop"})
+	}
+	return all, nil
+}
+
+// exportedNames returns the names of all series of the collectors.
+func exportedNames() (names []string) {
+	families := collector.SelfFamilies()
+	for _, s := range collector.Specs() {
+		families = append(families, s.Families...)
+	}
+	for _, f := range families {
+		if f.Kind == collector.Histogram {
+			names = append(names, f.Name+"_bucket", f.Name+"_sum", f.Name+"_count")
+		} else {
+			names = append(names, f.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,206 @@
+package install
+
+import (
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/secure"
+	"github.com/quorate/quorate/packaging"
+)
+
+// copies is the number of nodes from which a pager stores what all nodes have in common, beside its own node.
+const copies = 3
+
+type scrapeConfig struct {
+	Job     string              `yaml:"job_name"`
+	Path    string              `yaml:"metrics_path,omitempty"`
+	Params  map[string][]string `yaml:"params,omitempty"`
+	Static  []staticConfig      `yaml:"static_configs,omitempty"`
+	Files   []fileConfig        `yaml:"file_sd_configs,omitempty"`
+	TLS     *tlsConfig          `yaml:"tls_config,omitempty"`
+	Login   *basicAuth          `yaml:"basic_auth,omitempty"`
+	Targets []relabelConfig     `yaml:"relabel_configs,omitempty"`
+	Metrics []relabelConfig     `yaml:"metric_relabel_configs,omitempty"`
+}
+
+type staticConfig struct {
+	Targets []string          `yaml:"targets"`
+	Labels  map[string]string `yaml:"labels,omitempty"`
+}
+
+type fileConfig struct {
+	Files []string `yaml:"files"`
+}
+
+type tlsConfig struct {
+	CA         string `yaml:"ca_file,omitempty"`
+	ServerName string `yaml:"server_name,omitempty"`
+	Unverified bool   `yaml:"insecure_skip_verify,omitempty"`
+}
+
+type basicAuth struct {
+	User         string `yaml:"username"`
+	PasswordFile string `yaml:"password_file"`
+}
+
+type relabelConfig struct {
+	Source      []string `yaml:"source_labels,omitempty"`
+	Regex       string   `yaml:"regex,omitempty"`
+	Action      string   `yaml:"action,omitempty"`
+	Target      string   `yaml:"target_label,omitempty"`
+	Replacement string   `yaml:"replacement,omitempty"`
+}
+
+type remoteWriteConfig struct {
+	URL    string          `yaml:"url"`
+	Login  *basicAuth      `yaml:"basic_auth,omitempty"`
+	Labels []relabelConfig `yaml:"write_relabel_configs"`
+	Queue  struct {
+		MaxShards  int    `yaml:"max_shards"`
+		Batch      int    `yaml:"max_samples_per_send"`
+		Capacity   int    `yaml:"capacity"`
+		MaxBackoff string `yaml:"max_backoff"`
+	} `yaml:"queue_config"`
+}
+
+type alertmanagerConfig struct {
+	Static []staticConfig `yaml:"static_configs"`
+}
+
+type prometheusConfig struct {
+	Global   yaml.Node `yaml:"global"`
+	Rules    []string  `yaml:"rule_files"`
+	Alerting struct {
+		Alertmanagers []alertmanagerConfig `yaml:"alertmanagers"`
+	} `yaml:"alerting"`
+	Scrapes     []scrapeConfig      `yaml:"scrape_configs"`
+	RemoteWrite []remoteWriteConfig `yaml:"remote_write,omitempty"`
+}
+
+// credential returns the path at which Prometheus finds a credential of its unit.
+func credential(name string) string { return "/run/credentials/" + pager.PrometheusUnit + "/" + name }
+
+// prometheus returns prometheus.yml. rules are the rule files, whose metrics it keeps.
+func (c Config) prometheus(self Node, limits Limits, rules map[string][]byte) ([]byte, error) {
+	var shipped struct {
+		Global  map[string]string `yaml:"global"`
+		Scrapes []scrapeConfig    `yaml:"scrape_configs"`
+	}
+	if err := example(packaging.Prometheus, &shipped); err != nil {
+		return nil, err
+	}
+	doc := prometheusConfig{Rules: []string{pager.Dir + "/rules/*.yaml"}}
+	if err := doc.Global.Encode(shipped.Global); err != nil {
+		return nil, err
+	}
+	doc.Alerting.Alertmanagers = []alertmanagerConfig{{Static: []staticConfig{{Targets: []string{pager.Local(pager.AlertmanagerPort)}}}}}
+	var unread []relabelConfig
+	if limits.Lean {
+		var err error
+		if unread, err = dropUnread(rules); err != nil {
+			return nil, err
+		}
+	}
+	for _, job := range shipped.Scrapes {
+		job = c.exporterJob(job, self, limits.Lean)
+		job.Metrics = unread
+		doc.Scrapes = append(doc.Scrapes, job)
+	}
+	doc.Scrapes = append(doc.Scrapes,
+		c.ownJob(self, pager.RelayJob, pager.RelayPort, ""),
+		c.ownJob(self, pager.PrometheusJob, pager.PrometheusPort, "go_memstats_next_gc_bytes|prometheus_tsdb_head_series|prometheus_rule_evaluation_failures_total|"+
+			"prometheus_rule_group_iterations_missed_total|prometheus_remote_storage_(samples_failed_total|queue_highest_sent_timestamp_seconds)"),
+		c.ownJob(self, pager.AlertmanagerJob, pager.AlertmanagerPort, "alertmanager_cluster_members"),
+	)
+	if c.Settings.RemoteWrite != "" {
+		remote, err := c.remoteWrite(self)
+		if err != nil {
+			return nil, err
+		}
+		doc.RemoteWrite = []remoteWriteConfig{remote}
+	}
+	return marshal(doc)
+}
+
+// exporterJob returns a job of the shipped configuration for this cluster. The exporter beside Prometheus sends all its copies: it
+// answers also if the network does not work.
+func (c Config) exporterJob(job scrapeConfig, self Node, lean bool) scrapeConfig {
+	job.Static = nil
+	job.Files = []fileConfig{{Files: []string{TargetsFile}}}
+	if job.Params == nil {
+		job.Params = map[string][]string{}
+	}
+	ofOwnNode := func(parameter, value string) relabelConfig {
+		return relabelConfig{Source: []string{"instance"}, Regex: regexp.QuoteMeta(self.Name) + ":[0-9]+", Target: "__param_" + parameter, Replacement: value}
+	}
+	job.Params["copies"] = []string{strconv.Itoa(copies)}
+	job.Targets = []relabelConfig{ofOwnNode("copies", "all")}
+	if lean {
+		job.Params["states"] = []string{"seen"}
+		job.Params["usage"] = []string{"no"}
+		job.Targets = append(job.Targets, ofOwnNode("usage", "yes"))
+	}
+	switch {
+	case c.CA != "":
+		job.TLS = &tlsConfig{CA: CAFile, ServerName: secure.ServerName}
+	case slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.TLS }):
+		// The user's own certificate is for the name of a node, and often from a CA that only the user knows.
+		job.TLS = &tlsConfig{Unverified: true}
+	}
+	if c.Password != "" {
+		job.Login = &basicAuth{User: secure.PagerUser, PasswordFile: credential("exporters")}
+	}
+	return job
+}
+
+// ownJob scrapes a service of the pager. metrics is a regular expression for the names to keep, or "" for all.
+func (c Config) ownJob(self Node, name string, port int, metrics string) scrapeConfig {
+	labels := map[string]string{"cluster": c.Cluster, "instance": self.Name}
+	job := scrapeConfig{Job: name, Static: []staticConfig{{Targets: []string{pager.Local(port)}, Labels: labels}}}
+	if metrics != "" {
+		job.Metrics = []relabelConfig{{Source: []string{"__name__"}, Regex: metrics, Action: "keep"}}
+	}
+	return job
+}
+
+// remoteWrite uses no external labels: they would be on the alerts too, and Alertmanager would send those of each pager.
+func (c Config) remoteWrite(self Node) (remoteWriteConfig, error) {
+	var r remoteWriteConfig
+	u, err := url.Parse(c.Settings.RemoteWrite)
+	if err != nil {
+		return r, fmt.Errorf("%s has no valid URL: run `quorate pager install --remote-write URL`", SettingsFile)
+	}
+	if u.User != nil {
+		r.Login = &basicAuth{User: u.User.Username(), PasswordFile: credential("remote-write")}
+		u.User = nil
+	}
+	r.URL = u.String()
+	literal := strings.NewReplacer("$", "$$")
+	r.Labels = []relabelConfig{{Target: "cluster", Replacement: literal.Replace(c.Cluster)}} // some recorded series have no cluster
+	if c.Settings.ReplicaLabel != "" {
+		r.Labels = append(r.Labels, relabelConfig{Target: c.Settings.ReplicaLabel, Replacement: literal.Replace(self.Name)})
+	}
+	// While the store is down, Prometheus would start up to 200 queues, and take the memory of the alerts.
+	r.Queue.MaxShards = 4
+	r.Queue.Batch = 2000
+	r.Queue.Capacity = 4000
+	r.Queue.MaxBackoff = "30s"
+	return r, nil
+}
+
+// remotePassword returns the password in the URL of the remote store.
+func (c Config) remotePassword() (password string, hasLogin bool) {
+	u, err := url.Parse(c.Settings.RemoteWrite)
+	if err != nil || u.User == nil {
+		return "", false
+	}
+	password, _ = u.User.Password()
+	return password, true
+}

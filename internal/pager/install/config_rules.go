@@ -1,0 +1,36 @@
+package install
+
+import (
+	_ "embed"
+	"fmt"
+
+	"github.com/quorate/quorate/alerts"
+)
+
+//go:embed rules.yaml
+var ownRules []byte
+
+// ruleFiles returns the rules of a pager by the name of their file, with the changes of the user.
+func (c Config) ruleFiles(limits Limits) (map[string][]byte, error) {
+	files, err := readFiles(alerts.Rules())
+	if err != nil {
+		return nil, err
+	}
+	files["pager.yaml"] = ownRules
+	if files["pager-facts.yaml"], err = c.facts(limits); err != nil {
+		return nil, err
+	}
+	return c.Alerts.Apply(files)
+}
+
+// facts returns recording rules with what the installation knows, for the alerts about the pager.
+func (c Config) facts(limits Limits) ([]byte, error) {
+	group := alerts.Group{Name: "quorate-pager-facts", Interval: "15s", Rules: []alerts.Rule{{
+		Record: "quorate:pager_memory_limit:bytes", Expr: fmt.Sprintf("vector(%d)", limits.Memory), Labels: map[string]string{"cluster": c.Cluster},
+	}}}
+	for _, p := range c.Pagers {
+		labels := map[string]string{"cluster": c.Cluster, "node": p.Name}
+		group.Rules = append(group.Rules, alerts.Rule{Record: "quorate:pager_node", Expr: "vector(1)", Labels: labels})
+	}
+	return marshal(struct{ Groups []alerts.Group }{[]alerts.Group{group}})
+}

@@ -1,0 +1,141 @@
+package install
+
+import (
+	"bytes"
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/relay"
+)
+
+// service returns a unit that can write only to its own directory, and that systemd always restarts. It does not start without the
+// program: a pager that cannot send must not count as one.
+func (c Config) service(about string, memory string, more ...string) []byte {
+	return []byte(pager.FileHeader + `[Unit]
+Description=Quorate pager: ` + about + `
+Documentation=https://github.com/quorate/quorate/blob/main/docs/pager.md
+After=network-online.target pve-cluster.service
+Wants=network-online.target
+ConditionFileIsExecutable=` + c.Program + `
+StartLimitIntervalSec=0
+
+[Service]
+Type=exec
+DynamicUser=yes
+Restart=always
+RestartSec=5
+TimeoutStopSec=30
+MemoryMax=` + memory + `
+CapabilityBoundingSet=
+ProtectSystem=strict
+ProtectHome=yes
+PrivateDevices=yes
+ProtectKernelTunables=yes
+ProtectControlGroups=yes
+RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK
+` + strings.Join(more, "\n") + `
+
+[Install]
+WantedBy=multi-user.target
+`)
+}
+
+// A query that is too large must fail, and not end the Prometheus that evaluates the alerts. The default limits are 50 million
+// samples in each of 20 queries. The rules wait in the same queue as all other queries, so these must also end soon.
+const queryLimits = " --query.max-concurrency=8 --query.timeout=15s"
+
+func (c Config) prometheusService(limits Limits) []byte {
+	settings := []string{"StateDirectory=quorate-prometheus"}
+	if c.Password != "" {
+		settings = append(settings, "LoadCredential=exporters:"+passwordFile)
+	}
+	if _, hasLogin := c.remotePassword(); hasLogin {
+		settings = append(settings, "LoadCredential=remote-write:"+remotePasswordFile)
+	}
+	memory := limits.Memory / mebibyte
+	settings = append(settings,
+		"# Collect garbage before the kernel ends the process.",
+		fmt.Sprintf("Environment=GOMEMLIMIT=%dMiB", memory*8/10),
+		"ExecStart=/usr/bin/prometheus --config.file="+pager.Dir+"/prometheus.yml --web.listen-address="+pager.Local(pager.PrometheusPort)+
+			" --storage.tsdb.path=/var/lib/quorate-prometheus"+
+			fmt.Sprintf(" --storage.tsdb.retention.time=%s --storage.tsdb.retention.size=%dMB", limits.Retention, limits.Disk/mebibyte)+
+			// By default, an alert with a "for" below 10 minutes begins again after a restart, and Alertmanager reports its end.
+			" --rules.alert.for-grace-period=0s"+
+			// A remote store that is down must not delay a restart, in which no alert is evaluated.
+			" --storage.remote.flush-deadline=5s"+
+			fmt.Sprintf(" --query.max-samples=%d", memory*samplesPerGibibyte/1024)+queryLimits,
+		"ExecReload=/bin/kill -HUP $MAINPID")
+	unit := c.service("Prometheus", fmt.Sprint(memory, "M"), settings...)
+	return bytes.Replace(unit, []byte("\nWants="), []byte("\nWants="+pager.TargetsUnit+" "), 1)
+}
+
+// targetsService runs as root, because only root and the web server may read /etc/pve.
+func (c Config) targetsService() []byte {
+	return []byte(pager.FileHeader + `[Unit]
+Description=Quorate pager: list of the nodes for Prometheus
+Documentation=https://github.com/quorate/quorate/blob/main/docs/pager.md
+PartOf=` + pager.PrometheusUnit + `
+StartLimitIntervalSec=0
+
+[Service]
+Type=exec
+Restart=always
+RestartSec=5
+TimeoutStopSec=5
+MemoryMax=128M
+CapabilityBoundingSet=
+NoNewPrivileges=yes
+ProtectSystem=strict
+ReadWritePaths=` + targetsDir + `
+ProtectHome=yes
+PrivateDevices=yes
+ProtectKernelTunables=yes
+ProtectControlGroups=yes
+RestrictAddressFamilies=none
+ExecStart=` + c.Program + ` pager targets
+`)
+}
+
+func (c Config) alertmanagerService(self Node) []byte {
+	gossip := " --cluster.listen-address=" // alone
+	if len(c.Pagers) > 1 {
+		gossip += netip.AddrPortFrom(self.Addr, pager.GossipPort).String()
+		// A busy node may answer late. The others would take it for dead, and send the same message.
+		gossip += " --cluster.probe-timeout=2s --cluster.probe-interval=3s"
+		// After a message, Alertmanager sends a note to the others by UDP. If there are many at once, 1 % of the notes do
+		// not arrive, and another pager would send the message again. So they also compare all notes by TCP.
+		gossip += " --cluster.pushpull-interval=5s"
+		for _, p := range c.Pagers {
+			if p.Name != self.Name {
+				gossip += " --cluster.peer=" + netip.AddrPortFrom(p.Addr, pager.GossipPort).String()
+			}
+		}
+	}
+	allowed := []string{"localhost"}
+	for _, p := range c.Pagers {
+		allowed = append(allowed, p.Addr.WithZone("").String())
+	}
+	return c.service("Alertmanager", "256M",
+		"StateDirectory=quorate-alertmanager",
+		"# The port for the other pagers has no login, and each peer can silence alerts.",
+		"IPAddressDeny=any",
+		"IPAddressAllow="+strings.Join(allowed, " "),
+		"# An alert can end while no pager runs. With the old log of messages, its next start would count as sent.",
+		"ExecStartPre=/bin/rm -f /var/lib/quorate-alertmanager/nflog",
+		"ExecStart=/usr/bin/prometheus-alertmanager --config.file="+pager.Dir+"/alertmanager.yml --web.listen-address="+pager.Local(pager.AlertmanagerPort)+
+			" --storage.path=/var/lib/quorate-alertmanager --cluster.peer-timeout="+relay.PeerTimeout.String()+gossip,
+		"ExecReload=/bin/kill -HUP $MAINPID")
+}
+
+func (c Config) relayService() []byte {
+	return c.service("relay that sends the messages of Alertmanager", "128M",
+		"LoadCredential=notify:"+pager.NotifyFile,
+		"# The sender of mail is in this file. The second line is for nodes without it.",
+		"LoadCredential=datacenter:"+relay.DatacenterConfig,
+		"SetCredential=datacenter:none",
+		"RuntimeDirectory=quorate-relay",
+		"StateDirectory=quorate-relay",
+		"ExecStart="+c.Program+" pager relay --notify=${CREDENTIALS_DIRECTORY}/notify --datacenter=${CREDENTIALS_DIRECTORY}/datacenter --state="+pager.UndeliveredFile)
+}

@@ -1,0 +1,155 @@
+package install
+
+import (
+	"fmt"
+	"math/bits"
+	"regexp"
+	"strconv"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// The series that a pager stores, for each part of a cluster. A node counts with ten disks and OSDs. `make bench` shows the real
+// number beside this estimate.
+type seriesPer struct{ node, link, guest int }
+
+func allSeries() seriesPer  { return seriesPer{node: 1900, link: 32, guest: 105} }
+func leanSeries() seriesPer { return seriesPer{node: 550, link: 18, guest: 50} }
+
+func (per seriesPer) of(nodes, guests int) int {
+	const linksPerPeer = 2
+	return per.node*nodes + per.link*linksPerPeer*nodes*(nodes-1) + per.guest*guests
+}
+
+const (
+	// leanAbove is the number of series above which a pager stores only what is read.
+	leanAbove = 30000
+
+	defaultRetention = model.Duration(30 * 24 * time.Hour)
+	// A series has 5,760 samples a day. In a block, with its part of the index, a sample takes about 1 byte.
+	bytesPerSeriesAndDay = 5760
+	// The write-ahead log has the last 3 hours with 5 bytes a sample, and counts towards the limit.
+	logBytesPerSeries = 720 * 5
+
+	// The memory limit is more than twice of what Prometheus needs without queries, so the cluster can grow.
+	baseMemory      = 256 * mebibyte
+	memoryPerSeries = 10 << 10
+	// samplesPerGibibyte limits a query. Eight queries of this size take a third of the memory.
+	samplesPerGibibyte = 2_500_000
+)
+
+// A Disk is the file system of a node that has the data of Prometheus. All numbers are bytes. The zero value is an unknown disk.
+type Disk struct {
+	Free  int64
+	Used  int64 // by Prometheus
+	Limit int64 // in the installed unit of Prometheus
+}
+
+// Limits are those of the Prometheus on one node.
+type Limits struct {
+	Lean      bool // only series that are read
+	Series    int  // estimated
+	Retention model.Duration
+	Disk      int64 // bytes
+	Memory    int64 // bytes
+}
+
+// Limits returns the limits for the size of the cluster, the disk of a node and the settings.
+func (c Config) Limits(disk Disk) Limits {
+	l := Limits{Series: allSeries().of(len(c.Nodes), c.Guests), Retention: c.Settings.Retention, Disk: c.Settings.DiskLimit, Memory: c.Settings.MemoryLimit}
+	if l.Series > leanAbove && !c.Settings.KeepAllSeries {
+		l.Lean = true
+		l.Series = leanSeries().of(len(c.Nodes), c.Guests)
+	}
+	if l.Retention == 0 {
+		l.Retention = defaultRetention
+	}
+	if l.Memory == 0 {
+		l.Memory = (baseMemory + int64(l.Series)*memoryPerSeries + gibibyte - 1) / gibibyte * gibibyte
+	}
+	if l.Disk == 0 {
+		l.Disk = disk.limitFor(l.bytesFor(time.Duration(l.Retention)))
+	}
+	return l
+}
+
+func (l Limits) bytesFor(d time.Duration) int64 {
+	return int64(float64(l.Series) * (logBytesPerSeries + bytesPerSeriesAndDay*d.Hours()/24))
+}
+
+// limitFor returns a limit for some data, of at most a quarter of the room. It is a power of two, so that each run of setup does not
+// find another one. It is not below the installed limit while that is safe, because Prometheus would delete data.
+func (d Disk) limitFor(needed int64) int64 {
+	limit := max(gibibyte, int64(1)<<bits.Len64(uint64(needed)))
+	if d == (Disk{}) {
+		return limit
+	}
+	room := (d.Free + d.Used) / 4
+	limit = max(leastDisk, min(limit, int64(1)<<bits.Len64(uint64(room))>>1))
+	if d.Limit > limit && d.Fits(d.Limit) {
+		return d.Limit
+	}
+	return limit
+}
+
+// Fits reports whether data up to a limit leaves half of the free space.
+func (d Disk) Fits(limit int64) bool { return d == (Disk{}) || limit-d.Used <= d.Free/2 }
+
+// Kept returns the estimated time for which the pager has data.
+func (l Limits) Kept() time.Duration {
+	days := (float64(l.Disk)/float64(max(l.Series, 1)) - logBytesPerSeries) / bytesPerSeriesAndDay
+	if days >= time.Duration(l.Retention).Hours()/24 {
+		return time.Duration(l.Retention)
+	}
+	return time.Duration(max(days, 0) * 24 * float64(time.Hour))
+}
+
+// String describes the limits for a plan.
+func (l Limits) String() string {
+	return fmt.Sprintf("Prometheus stores about %d series for %s, in at most %s on disk and %s of memory",
+		(l.Series+500)/1000*1000, human.Days(l.Kept()), human.Size(l.Disk), human.Size(l.Memory))
+}
+
+var diskFlag = regexp.MustCompile(`--storage\.tsdb\.retention\.size=(\d+)([MG])B`)
+
+// InstalledDiskLimit returns the limit in a unit of Prometheus, or 0.
+func InstalledDiskLimit(unit string) int64 {
+	found := diskFlag.FindStringSubmatch(unit)
+	if found == nil {
+		return 0
+	}
+	n, _ := strconv.ParseInt(found[1], 10, 32) // the largest value if there are too many digits
+	if found[2] == "G" {
+		return n * gibibyte
+	}
+	return n * mebibyte
+}
+
+// A HistoryNeed says how far back the rule of an alert reads.
+type HistoryNeed struct {
+	Alert string
+	Needs time.Duration
+}
+
+// HistoryNeeds returns the alerts that compare with earlier days, the longest first. The other rules read at most 25 hours.
+func HistoryNeeds() []HistoryNeed {
+	const day = 24 * time.Hour
+	return []HistoryNeed{
+		{"DiskWearOut", 14 * day}, {"TemperatureUnusual", 8 * day}, {"DiskErrors", 7 * day}, {"NetworkPortSlow", 7 * day},
+		{pager.OffAlert, 3 * day}, {"CephPoolGrowth", 2 * day}, {"StorageGrowth", 2 * day},
+	}
+}
+
+// Lacking returns the alerts that need more history than some time.
+func Lacking(history time.Duration) (alerts []string) {
+	for _, n := range HistoryNeeds() {
+		if n.Needs > history {
+			alerts = append(alerts, n.Alert)
+		}
+	}
+	return alerts
+}

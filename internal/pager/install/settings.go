@@ -1,0 +1,173 @@
+package install
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/alecthomas/units"
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/text/textfile"
+)
+
+// SettingsFile has the Settings of a cluster. It is in /etc/pve, so a new pager gets them also if all old ones are lost.
+const SettingsFile = "/etc/pve/priv/quorate-pager.json"
+
+// Settings are what the user has chosen with flags of `quorate pager install`. A zero value leaves the choice to Quorate.
+type Settings struct {
+	Retention     model.Duration `json:"retention,omitempty"`
+	DiskLimit     int64          `json:"diskLimit,omitempty"`   // bytes
+	MemoryLimit   int64          `json:"memoryLimit,omitempty"` // bytes
+	KeepAllSeries bool           `json:"keepAllSeries,omitempty"`
+	RemoteWrite   string         `json:"remoteWrite,omitempty"`  // URL, which can have a user and a password
+	ReplicaLabel  string         `json:"replicaLabel,omitempty"` // gets the name of the pager's node in the remote store
+}
+
+const settingsVersion = 1
+
+type storedSettings struct {
+	Version int `json:"version"`
+	Settings
+}
+
+// ParseSettings reads SettingsFile. An empty text has no settings.
+func ParseSettings(text string) (Settings, error) {
+	if text == "" {
+		return Settings{}, nil
+	}
+	var stored storedSettings
+	if json.Unmarshal([]byte(text), &stored) != nil || stored.Version != settingsVersion { // the error could quote a password
+		return Settings{}, errors.New(SettingsFile + " is damaged, or is of a newer version: remove it, and give the flags of `quorate pager install` again")
+	}
+	return stored.Settings, nil
+}
+
+// Text returns the content of SettingsFile.
+func (s Settings) Text() []byte {
+	text, _ := json.MarshalIndent(storedSettings{settingsVersion, s}, "", "  ") // all types have a JSON form
+	return append(text, '\n')
+}
+
+// Secrets returns what no output may show.
+func (s Settings) Secrets() []string {
+	u, err := url.Parse(s.RemoteWrite)
+	if err != nil || u.User == nil {
+		return nil
+	}
+	password, _ := u.User.Password()
+	return []string{password, u.User.String()}
+}
+
+// SettingFlags are the flags as the user has written them. An empty one keeps the stored setting.
+type SettingFlags struct {
+	Retention, DiskLimit, MemoryLimit string // "auto" removes the setting
+	RemoteWrite, ReplicaLabel         string // "none" removes the setting
+	KeepAllSeries                     *bool
+}
+
+const (
+	mebibyte = 1 << 20
+	gibibyte = 1 << 30
+
+	leastRetention = 24 * time.Hour
+	leastDisk      = 256 * mebibyte
+	leastMemory    = 256 * mebibyte
+)
+
+// With returns the settings after some flags. read reads a file on the machine of the user.
+func (s Settings) With(f SettingFlags, read func(path string) ([]byte, error)) (_ Settings, err error) {
+	switch f.Retention {
+	case "":
+	case "auto":
+		s.Retention = 0
+	default:
+		if s.Retention, err = model.ParseDuration(f.Retention); err != nil || time.Duration(s.Retention) < leastRetention {
+			return s, fmt.Errorf("--retention: expected auto, or a time of at least one day such as 90d or 1y, got %q", f.Retention)
+		}
+	}
+	if s.DiskLimit, err = parseLimit("--disk-limit", f.DiskLimit, s.DiskLimit, leastDisk); err != nil {
+		return s, err
+	}
+	if s.MemoryLimit, err = parseLimit("--memory-limit", f.MemoryLimit, s.MemoryLimit, leastMemory); err != nil {
+		return s, err
+	}
+	if f.KeepAllSeries != nil {
+		s.KeepAllSeries = *f.KeepAllSeries
+	}
+	switch f.RemoteWrite {
+	case "":
+	case "none":
+		s.RemoteWrite = ""
+		s.ReplicaLabel = ""
+	default:
+		if s.RemoteWrite, err = parseRemoteWrite(f.RemoteWrite, read); err != nil {
+			return s, fmt.Errorf("--remote-write: %w", err)
+		}
+	}
+	switch label := f.ReplicaLabel; {
+	case label == "":
+	case label == "none":
+		s.ReplicaLabel = ""
+	case s.RemoteWrite == "":
+		return s, errors.New("--remote-write-replica-label needs --remote-write")
+	case !model.LegacyValidation.IsValidLabelName(label) || !strings.Contains(label, "replica"):
+		return s, fmt.Errorf("--remote-write-replica-label: expected the name of a label with the word replica, such as __replica__, got %q", label)
+	default:
+		s.ReplicaLabel = label
+	}
+	return s, nil
+}
+
+// parseLimit reads a size such as 2G, 2GB or 1.5GiB. All mean powers of 1024, as for systemd and Prometheus.
+func parseLimit(flag, text string, stored, least int64) (int64, error) {
+	switch text {
+	case "":
+		return stored, nil
+	case "auto":
+		return 0, nil
+	}
+	number := strings.TrimSuffix(strings.TrimSuffix(strings.ToUpper(strings.ReplaceAll(text, " ", "")), "B"), "I")
+	size, err := units.ParseBase2Bytes(number + "iB")
+	if err != nil || int64(size) < least {
+		return 0, fmt.Errorf("%s: expected auto, or a size of at least %dM such as 4G, got %q", flag, least/mebibyte, text)
+	}
+	return int64(size) / mebibyte * mebibyte, nil
+}
+
+// parseRemoteWrite returns a URL that is given, or is in a file. Errors do not quote it.
+func parseRemoteWrite(given string, read func(string) ([]byte, error)) (string, error) {
+	address, inFile := given, !strings.Contains(given, "://")
+	if inFile {
+		data, err := read(given)
+		if err != nil && strings.Contains(given, "@") {
+			return "", errors.New("expected a URL that begins with http:// or https://, or a file with such a URL")
+		}
+		if err != nil {
+			return "", fmt.Errorf("expected a URL that begins with http:// or https://, or a file with such a URL: %w", err)
+		}
+		lines := strings.Fields(strings.Join(textfile.Lines(data), " "))
+		if len(lines) != 1 {
+			return "", fmt.Errorf("%s must have one line with a URL", given)
+		}
+		address = textfile.Unquote(lines[0])
+	}
+	if cause := textfile.Cause(address); cause != "" {
+		return "", errors.New("the URL " + cause)
+	}
+	u, err := url.Parse(address)
+	switch {
+	case err != nil || u.Fragment != "" || strings.Contains(u.Path+u.RawQuery, "@"):
+		return "", errors.New("the URL is not valid; in a password, write %23 for #, %25 for %, %2F for / and %3F for ?")
+	case u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+		return "", errors.New("expected a URL such as http://HOST:8428/api/v1/write")
+	case u.Path == "" || u.Path == "/":
+		return "", errors.New("the URL has no path: add /api/v1/write for VictoriaMetrics, /api/v1/push for Mimir, or /api/v1/receive for Thanos")
+	case u.User != nil && !inFile:
+		return "", errors.New("other users can see a password in the list of processes: write the URL into a file, and give the name of the file")
+	}
+	return address, nil
+}

@@ -1,0 +1,82 @@
+package install
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestAlertsOfAShutdown(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs promtool")
+	}
+	rules, err := filepath.Abs("rules.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var test strings.Builder
+	fmt.Fprintf(&test, "rule_files: [%s]\ntests:\n", rules)
+	type moment struct {
+		minute int
+		firing string
+	}
+	for _, tt := range []struct {
+		name, up, off, back string // values for each minute
+		want                []moment
+	}{
+		{
+			"off at 10, without power from 13 to 59, started at 64",
+			"1x12 _x47 1x30", "_x10 600x2 _x47 600x3 stale", "_x64 3840x26",
+			[]moment{{9, ""}, {10, "ClusterOff ClusterShutdown"}, {61, "ClusterOff"}, {65, "ClusterOff ClusterStarted"}, {67, "ClusterStarted"}, {80, ""}},
+		},
+		{
+			"the first rules after the boot run before the relay was scraped",
+			"1x12 _x47 1x30", "_x10 600x2 _x47 600x30", "_",
+			[]moment{{59, "ClusterOff"}},
+		},
+		{
+			"the nodes are back three minutes after the shutdown began",
+			"1x20", "_x10 600x10", "_",
+			[]moment{{11, "ClusterOff ClusterShutdown"}, {13, "ClusterOff"}},
+		},
+		{
+			"no quorum after the boot",
+			"1x12 _x47 1x30", "_x10 600x2 _x47 600x30", "_",
+			[]moment{{79, "ClusterOff"}, {82, "ShutdownNotOver"}},
+		},
+		{
+			"the script of the node has started the cluster, and removed the metric",
+			"1x12 _x47 1x30", "_x10 600x2 _x47 600 stale", "_",
+			[]moment{{62, ""}},
+		},
+	} {
+		fmt.Fprintf(&test, `  - name: %s
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="home",job="pager"}', values: %s}
+      - {series: 'quorate_shutdown_timestamp_seconds{cluster="home",job="pager",state="off"}', values: %s}
+      - {series: 'quorate_shutdown_timestamp_seconds{cluster="home",job="pager",state="back"}', values: %s}
+    promql_expr_test:
+`, tt.name, tt.up, tt.off, tt.back)
+		for _, m := range tt.want {
+			var samples []string
+			for name := range strings.FieldsSeq(m.firing) {
+				samples = append(samples, fmt.Sprintf(`{labels: '{alertname="%s"}', value: 1}`, name))
+			}
+			fmt.Fprintf(&test, `      - expr: count by (alertname) (ALERTS{alertstate="firing", alertname!="Heartbeat"})
+        eval_time: %dm
+        exp_samples: [%s]
+`, m.minute, strings.Join(samples, ", "))
+		}
+	}
+	file := filepath.Join(t.TempDir(), "test.yaml")
+	if err := os.WriteFile(file, []byte(test.String()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", file).CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}

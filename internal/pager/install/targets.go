@@ -1,0 +1,159 @@
+package install
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+const (
+	targetsDir = pager.Dir + "/targets"
+	// TargetsFile lists the exporters for Prometheus, which reads it again after a change.
+	TargetsFile = targetsDir + "/nodes.json"
+)
+
+// A target is an entry of TargetsFile.
+type target struct {
+	Addresses []string          `json:"targets"` // one
+	Labels    map[string]string `json:"labels"`
+}
+
+// newTarget uses the address, as names may not resolve when it matters. The rules take the name of the node from instance.
+func (c Config) newTarget(n Node) target {
+	port := cmp.Or(n.Port, c.Exporter)
+	labels := map[string]string{"cluster": c.Cluster, "instance": net.JoinHostPort(n.Name, strconv.Itoa(port))}
+	if n.TLS {
+		labels["__scheme__"] = "https"
+	}
+	return target{[]string{netip.AddrPortFrom(n.Addr, uint16(port)).String()}, labels}
+}
+
+func (t target) node() (name, port string) {
+	name, port, _ = net.SplitHostPort(t.Labels["instance"]) // both are empty for an entry that Quorate did not write
+	return name, port
+}
+
+type targets []target
+
+func (c Config) targets(self Node) []byte {
+	var all targets
+	for _, n := range c.Nodes {
+		all = append(all, c.newTarget(n))
+	}
+	// A cluster file need not list all nodes. The service would add the others again.
+	return all.withNew(self.Name, c.Members).text()
+}
+
+func (all targets) text() []byte {
+	sorted := slices.SortedFunc(slices.Values(all), func(a, b target) int { return cmp.Compare(a.Labels["instance"], b.Labels["instance"]) })
+	text, _ := json.MarshalIndent(sorted, "", "  ") // there are only texts
+	return append(text, '\n')
+}
+
+func (all targets) find(node string) (target, bool) {
+	for _, t := range all {
+		if name, _ := t.node(); name == node {
+			return t, true
+		}
+	}
+	return target{}, false
+}
+
+// withNew adds the members that have no target, with the port and the scheme of the pager's own node. A node has no address before
+// it has been online.
+func (all targets) withNew(self string, m pve.Members) targets {
+	own, ok := all.find(self)
+	if !ok {
+		return all
+	}
+	_, port := own.node()
+	for _, n := range m.Nodes {
+		address, err := netip.ParseAddr(n.IP)
+		if _, known := all.find(n.Name); known || err != nil {
+			continue
+		}
+		labels := maps.Clone(own.Labels)
+		labels["instance"] = net.JoinHostPort(n.Name, port)
+		all = append(all, target{[]string{net.JoinHostPort(address.String(), port)}, labels})
+	}
+	return all
+}
+
+// follow returns the targets for the members of the cluster. Only a node with quorum knows them. A node that has left the cluster
+// keeps its targets, because a pager without any would end all alerts.
+func (all targets) follow(m pve.Members) targets {
+	_, isOwn := all.find(m.Node)
+	if isMember, _ := m.Has(m.Node); m.Name == "" || !m.Quorate || !isMember || !isOwn {
+		return all
+	}
+	var kept targets
+	for _, t := range all {
+		name, _ := t.node()
+		if isMember, _ := m.Has(name); isMember {
+			kept = append(kept, t)
+		}
+	}
+	return kept.withNew(m.Node, m)
+}
+
+// A Follower keeps a file of targets equal to the members of the cluster.
+type Follower struct {
+	File    string
+	Members func() (pve.Members, error) // may hang
+	Log     *slog.Logger
+}
+
+const followEvery = 10 * time.Second
+
+// Run updates the file until ctx ends. While the members cannot be read, the file stays as it is.
+func (f Follower) Run(ctx context.Context) {
+	reading := source.NewFlight[pve.Members](source.NewStats("pmxcfs", nil), 0)
+	problems := source.NewChangeLog(f.Log, "cannot update the list of nodes", "the list of nodes is updated again")
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, followEvery) {
+		limited, cancel := context.WithTimeout(ctx, followEvery)
+		m, err := reading.Do(limited, f.Members)
+		cancel()
+		if err == nil {
+			err = f.update(m)
+		}
+		if ctx.Err() == nil {
+			problems.Report(err)
+		}
+	}
+}
+
+func (f Follower) update(m pve.Members) error {
+	text, err := os.ReadFile(f.File)
+	if err != nil {
+		return fmt.Errorf("%w: run `quorate setup`", err)
+	}
+	var old targets
+	if err := json.Unmarshal(text, &old); err != nil {
+		return fmt.Errorf("%s is damaged (%w): run `quorate setup`", f.File, err)
+	}
+	now := old.follow(m)
+	if slices.Equal(now.text(), old.text()) {
+		return nil
+	}
+	var names []string
+	for _, t := range now {
+		name, _ := t.node()
+		names = append(names, name)
+	}
+	f.Log.Info("the nodes of the cluster have changed", "nodes", names)
+	return pager.ReplaceFile(f.File, now.text())
+}

@@ -1,0 +1,211 @@
+package relay
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/nicholas-fedor/shoutrrr/pkg/router"
+	"github.com/nicholas-fedor/shoutrrr/pkg/types"
+
+	"github.com/quorate/quorate/internal/pager"
+)
+
+// An Address is where messages go: one line of a notify file.
+type Address struct {
+	For string // page, day or heartbeat; "" is page and day
+	URL string // may hold a password: it is never shown
+
+	// problem says why a line of an installed file cannot be used. URL is the whole line then.
+	problem string
+}
+
+// Problem returns why no message can be sent to an address of ParseInstalled, or "".
+func (a Address) Problem() string { return a.problem }
+
+// Same reports whether two addresses get the same messages in the same place.
+func (a Address) Same(b Address) bool { return a.For == b.For && a.URL == b.URL }
+
+// IsHeartbeat reports whether the address gets the heartbeat, and no messages.
+func (a Address) IsHeartbeat() bool { return a.For == pager.HeartbeatReceiver }
+
+func (a Address) receivers() []string {
+	if a.For == "" {
+		return []string{pager.PageReceiver, pager.DayReceiver}
+	}
+	return []string{a.For}
+}
+
+func (a Address) Kind() string {
+	if a.problem != "" {
+		return "invalid" // any part of the line can be a secret
+	}
+	if a.isMail() {
+		return "smtp"
+	}
+	kind, _, _ := strings.Cut(a.URL, ":")
+	return kind
+}
+
+// isMail reports whether this is an e-mail address and not a URL. Its messages go through the mail server of the node.
+func (a Address) isMail() bool { return !strings.Contains(a.URL, ":") && strings.Contains(a.URL, "@") }
+
+// queues reports whether the node's own mail server accepts the messages, which says nothing about their delivery.
+func (a Address) queues() bool {
+	if a.isMail() {
+		return true
+	}
+	u, err := url.Parse(a.URL)
+	return err == nil && u.Scheme == "smtp" && (u.Hostname() == "localhost" || net.ParseIP(u.Hostname()).IsLoopback())
+}
+
+// split returns an address for each chat, room or mailbox, so that a refusal of one does not repeat the others.
+func (a Address) split() []Address {
+	if a.problem == "" && a.isMail() {
+		var out []Address
+		for one := range strings.SplitSeq(a.URL, ",") {
+			out = append(out, Address{For: a.For, URL: one})
+		}
+		return out
+	}
+	names := map[string][]string{"telegram": {"chats", "channels"}, "matrix": {"rooms", "room"}, "smtp": {"to", "toaddresses"}}[a.Kind()]
+	u, err := url.Parse(a.URL)
+	if err != nil || len(names) == 0 {
+		return []Address{a}
+	}
+	query := u.Query()
+	for key, values := range query {
+		all := strings.FieldsFunc(strings.Join(values, ","), func(r rune) bool { return r == ',' })
+		if !slices.Contains(names, strings.ToLower(key)) || len(all) < 2 {
+			continue
+		}
+		var out []Address
+		for _, one := range all {
+			query.Set(key, one)
+			u.RawQuery = query.Encode()
+			out = append(out, Address{For: a.For, URL: u.String()})
+		}
+		return out
+	}
+	return []Address{a}
+}
+
+func (a Address) check() error {
+	if a.For == pager.HeartbeatReceiver {
+		if u, err := url.Parse(a.URL); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+			return errors.New("the heartbeat needs a URL that begins with https:// or http://")
+		}
+		return nil
+	}
+	if a.isMail() {
+		for _, one := range a.split() {
+			if !mailAddress.MatchString(one.URL) {
+				return errors.New("not an e-mail address: write it without a name, quotes and brackets")
+			}
+		}
+		return nil
+	}
+	if !strings.Contains(a.URL, "://") {
+		return errors.New("not an address: write an e-mail address or a URL such as ntfy://ntfy.sh/TOPIC")
+	}
+	if k := a.Kind(); k == "https" || k == "http" {
+		_, rest, _ := strings.Cut(a.URL, "://")
+		host, _, _ := strings.Cut(rest, "/")
+		services := map[string]string{"ntfy.sh": "ntfy", "hooks.slack.com": "slack", "discord.com": "discord", "api.telegram.org": "telegram"}
+		if kind := services[host]; kind != "" {
+			return fmt.Errorf("write the address of %s as %s", kind, form(kind))
+		}
+		return errors.New("for a webhook, write generic+https://…?template=json; for a service, write the address as in docs/pager.md, such as ntfy://ntfy.sh/TOPIC")
+	}
+	if u, err := url.Parse(a.URL); err != nil || u.Fragment != "" && !namesChannel(u) {
+		return fmt.Errorf("%s: a password or token has a character with a special meaning in URLs: write %%23 for #, %%25 for %%, %%2F for / and %%3F for ? (expected: %s)", a.Kind(), form(a.Kind()))
+	}
+	var err error
+	if a.Kind() == "matrix" {
+		_, err = a.matrixConfig()
+	} else {
+		_, err = a.service()
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %s (expected: %s)", a.Kind(), a.clean(err), form(a.Kind()))
+	}
+	return nil
+}
+
+// namesChannel reports whether the part of a URL after # is a channel, as two services have it. Otherwise, the # is in a secret.
+func namesChannel(u *url.URL) bool {
+	return (u.Scheme == "rocketchat" || u.Scheme == "pushbullet") && !strings.Contains(u.Fragment, "@")
+}
+
+// form returns an example of an address, as in docs/pager.md.
+func form(kind string) string {
+	forms := map[string]string{
+		"telegram": "telegram://123456789:TOKEN@telegram?chats=CHAT",
+		"discord":  "discord://TOKEN@WEBHOOK",
+		"slack":    "slack://hook:T00000000-B00000000-XXXXXXXXXXXXXXXXXXXXXXXX@webhook",
+		"gotify":   "gotify://gotify.example.com/TOKEN",
+		"pushover": "pushover://shoutrrr:TOKEN@USER",
+		"smtp":     "smtp://USER:PASSWORD@mail.example.com:587/?from=FROM&to=TO",
+		"ntfy":     "ntfy://ntfy.sh/TOPIC",
+		"matrix":   "matrix://USER:PASSWORD@matrix.example.com/?rooms=!ROOM",
+	}
+	return cmp.Or(forms[kind], "an address of "+strings.Join(slices.Sorted(maps.Keys(forms)), ", ")+", or of a webhook, as in docs/pager.md")
+}
+
+func (a Address) service() (types.Service, error) {
+	u, err := url.Parse(a.URL)
+	if err != nil {
+		return nil, err
+	}
+	scheme, _, custom := strings.Cut(u.Scheme, "+")
+	s, err := (&router.ServiceRouter{}).NewService(scheme)
+	if err != nil {
+		return nil, errors.New("unknown service")
+	}
+	if c, ok := s.(types.CustomURLService); ok && custom {
+		if u, err = c.GetConfigURLFromCustom(u); err != nil {
+			return nil, err
+		}
+	}
+	return s, s.Initialize(u, nil)
+}
+
+// clean returns the text of an error without the address and its secrets.
+func (a Address) clean(err error) string {
+	if a.problem != "" {
+		return a.problem
+	}
+	text := strings.ReplaceAll(err.Error(), a.URL, "the address")
+	u, perr := url.Parse(a.URL)
+	if perr != nil {
+		return "not a valid URL"
+	}
+	var parts []string
+	if a.Kind() != "smtp" { // an e-mail address is no secret
+		parts = strings.FieldsFunc(u.Path+"/"+u.RawQuery, func(r rune) bool { return strings.ContainsRune("/?&=,:@", r) })
+		for _, values := range u.Query() {
+			parts = append(parts, values...)
+		}
+		if !strings.Contains(u.Host, ".") && u.Host != a.Kind() && u.Host != "webhook" { // a key, not the name of a host
+			parts = append(parts, u.Host)
+		}
+	}
+	if u.User != nil {
+		password, _ := u.User.Password()
+		parts = append(parts, password, u.User.Username())
+	}
+	// The longest first, so that no half of a secret is left.
+	slices.SortFunc(parts, func(a, b string) int { return len(b) - len(a) })
+	for _, p := range parts {
+		if len(p) >= 6 {
+			text = strings.ReplaceAll(text, p, "***")
+			text = strings.ReplaceAll(text, url.QueryEscape(p), "***")
+		}
+	}
+	return text
+}

@@ -1,0 +1,166 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/quorate/quorate/internal/pager"
+)
+
+const (
+	// urgentRetry is the time between two attempts to send the urgent alert. After urgentAttempts, only Alertmanager tries.
+	urgentRetry    = 5 * time.Second
+	urgentAttempts = 12
+	// urgentLasts is the time after the urgent message in which its webhook can still come. It is less than each repeat_interval.
+	urgentLasts = 10 * time.Minute
+)
+
+// A courier sends one receiver the messages of the outbox for which no webhook comes in time: the urgent alert, and late messages.
+type courier struct {
+	relay *Relay
+	to    receiver
+
+	urgentID   string // of the alert that the next two fields are about
+	attempts   int
+	nextUrgent time.Time
+	nextLate   time.Time
+}
+
+// sendNext sends at most one message.
+func (c *courier) sendNext(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
+	defer cancel()
+	var gone []outboxEntry
+	for _, e := range c.relay.outbox.list() {
+		switch {
+		case !slices.Contains(e.Owed, c.to.path):
+		case !e.goneAt.IsZero():
+			gone = append(gone, e)
+		case e.Alert.isUrgent():
+			c.sendUrgent(ctx, e.Alert)
+			return
+		}
+	}
+	if now := c.relay.Now(); gone != nil && !now.Before(c.nextLate) {
+		c.nextLate = now.Add(lateEvery)
+		if err := c.relay.sendLate(ctx, c.to, gone); err != nil {
+			c.nextLate = c.relay.Now().Add(lateRetry)
+			c.relay.logFailure(c.to, err)
+		}
+	}
+}
+
+func (c *courier) sendUrgent(ctx context.Context, a Alert) {
+	r := c.relay
+	if c.urgentID != a.id() {
+		c.urgentID = a.id()
+		c.attempts = 0
+	} else if c.attempts >= urgentAttempts || r.Now().Before(c.nextUrgent) {
+		return
+	}
+	err := r.sendBeforeWebhook(ctx, c.to, a)
+	if err == nil {
+		r.outbox.settle(c.to.path, a)
+		return
+	}
+	r.logFailure(c.to, err)
+	c.attempts++
+	c.nextUrgent = r.Now().Add(urgentRetry)
+	if ctx.Err() != nil || isCutOff(err) {
+		// A node without a network has this alert also if the others have quorum. A further attempt would succeed in the seconds
+		// between the return of the network and the end of the alert, with a false message.
+		c.attempts = urgentAttempts
+	}
+}
+
+// isCutOff returns whether an error can mean that this node has no network.
+func isCutOff(err error) bool {
+	if _, isDNS := errors.AsType[*net.DNSError](err); isDNS {
+		return true
+	}
+	if failed, ok := errors.AsType[net.Error](err); ok && failed.Timeout() {
+		return true
+	}
+	return errors.Is(err, syscall.ENETUNREACH) || errors.Is(err, syscall.EHOSTUNREACH)
+}
+
+// sendBeforeWebhook sends the urgent alert, unless its webhook has come first.
+func (r *Relay) sendBeforeWebhook(ctx context.Context, t receiver, a Alert) error {
+	turn := r.urgent.turn(t.path)
+	turn.Lock()
+	defer turn.Unlock()
+	if r.open.id(t.path, a) == a.id() {
+		return nil
+	}
+	if err := r.sendOnce(ctx, t, Message{Status: "firing", Alerts: []Alert{a}}); err != nil {
+		return err
+	}
+	r.urgent.add(t.path, a, r.Now())
+	return nil
+}
+
+// sendWebhook sends a message of Alertmanager, unless the courier has just sent it or a later start.
+func (r *Relay) sendWebhook(ctx context.Context, t receiver, m Message) error {
+	if m.only(pager.QuorumAlert) {
+		turn := r.urgent.turn(t.path)
+		turn.Lock()
+		defer turn.Unlock()
+		if r.urgent.has(t.path, m, r.Now()) {
+			return nil
+		}
+		// Alertmanager waits for its peers with the alerts that it had before, and the courier does not.
+		if m.Status != "firing" && slices.ContainsFunc(m.Alerts, r.outbox.firesAgain) {
+			return errUndecided
+		}
+	}
+	return r.sendOnce(ctx, t, m)
+}
+
+// urgentSends lets the courier and the webhook send the urgent alert once between them. It is safe for concurrent use.
+type urgentSends struct {
+	mu    sync.Mutex
+	turns map[string]*sync.Mutex // by receiver
+	sent  map[string]time.Time   // by receiver and ID of the alert: what the courier has sent
+}
+
+// turn returns the lock that is held while the urgent alert is sent to a receiver.
+func (u *urgentSends) turn(receiver string) *sync.Mutex {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.turns == nil {
+		u.turns = map[string]*sync.Mutex{}
+	}
+	if u.turns[receiver] == nil {
+		u.turns[receiver] = &sync.Mutex{}
+	}
+	return u.turns[receiver]
+}
+
+// add notes that the courier has sent an alert, if that is the urgent one.
+func (u *urgentSends) add(receiver string, a Alert, now time.Time) {
+	if !a.isUrgent() {
+		return
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.sent == nil {
+		u.sent = map[string]time.Time{}
+	}
+	maps.DeleteFunc(u.sent, func(_ string, at time.Time) bool { return now.Sub(at) >= urgentLasts })
+	u.sent[receiver+a.id()] = now
+}
+
+// has returns whether a message has only starts that the courier has just sent.
+func (u *urgentSends) has(receiver string, m Message, now time.Time) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return !slices.ContainsFunc(m.Alerts, func(a Alert) bool {
+		return a.Status != "firing" || now.Sub(u.sent[receiver+a.id()]) >= urgentLasts
+	})
+}

@@ -1,0 +1,367 @@
+package relay
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/alerts"
+)
+
+// An endLab is a relay with a receiver and a Prometheus.
+type endLab struct {
+	t        *testing.T
+	relay    *Relay
+	results  map[string]string // of queries, by a metric in them; "" is an error
+	pending  string            // the result for alerts that are pending now
+	old      string            // the result for alerts from before a restart
+	nodesNow string            // the result for the nodes now, if it differs from that at the end of the alert
+	messages []string          // title|body
+
+	truncated int // alerts that each webhook leaves out
+}
+
+// Parts of the queries for the series of an alert: at its end, in the last moments, and after a rule has ended it.
+const (
+	seriesOfAlert = "\nALERTS"
+	freshSeries   = "}[30s])"
+	endedSeries   = "[5m]) unless"
+)
+
+// tryAgain stands for the answer after which Alertmanager posts the same alerts again.
+const tryAgain = "try again"
+
+func endNow() time.Time { return time.Date(2026, 1, 2, 3, 16, 0, 0, time.UTC) }
+
+func newEndLab(t *testing.T) *endLab {
+	l := &endLab{t: t, results: map[string]string{"quorate_pager_sent": "[]", seriesOfAlert: "[]"}}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+		if req.URL.Path != "/api/v1/query" {
+			var note struct{ Title, Message string }
+			if err := json.NewDecoder(req.Body).Decode(&note); err != nil {
+				t.Error(err)
+			}
+			l.messages = append(l.messages, note.Title+"|"+note.Message)
+			return
+		}
+		if strings.Contains(req.FormValue("query"), `alertstate="pending"`) {
+			fmt.Fprintf(w, `{"data":{"resultType":"vector","result":%s}}`, cmp.Or(l.pending, "[]"))
+			return
+		}
+		if strings.HasSuffix(req.FormValue("query"), "[45s])") {
+			fmt.Fprintf(w, `{"data":{"resultType":"vector","result":%s}}`, cmp.Or(l.old, "[]"))
+			return
+		}
+		if l.nodesNow != "" && strings.HasPrefix(req.FormValue("query"), "quorate:node_up") && req.FormValue("time") == fmt.Sprint(endNow().Unix()) {
+			fmt.Fprintf(w, `{"data":{"resultType":"vector","result":%s}}`, l.nodesNow)
+			return
+		}
+		for metric, result := range l.results {
+			if strings.Contains("\n"+req.FormValue("query"), metric) && result != "" {
+				fmt.Fprintf(w, `{"data":{"resultType":"vector","result":%s}}`, result)
+				return
+			}
+		}
+		http.Error(w, "starting", http.StatusServiceUnavailable)
+	}))
+	t.Cleanup(server.Close)
+	l.relay = New(Config{
+		Notify:     ParseInstalled("generic+" + server.URL + "/?template=json"),
+		Now:        endNow,
+		Log:        slog.New(slog.DiscardHandler),
+		Client:     server.Client(),
+		Prometheus: server.URL,
+	})
+	return l
+}
+
+// send posts alerts of the form "STATUS NAME NODE", and returns the title of the message, or "".
+func (l *endLab) send(alerts ...string) string {
+	l.t.Helper()
+	m := Message{Truncated: l.truncated}
+	for _, text := range alerts {
+		words := strings.Fields(text)
+		m.Alerts = append(m.Alerts, Alert{
+			Status:      words[0],
+			Labels:      map[string]string{"alertname": words[1], "node": words[2], "severity": "critical"},
+			Annotations: map[string]string{"summary": words[1] + " on " + words[2]},
+			StartsAt:    endNow().Add(-10 * time.Minute),
+			EndsAt:      endNow(),
+		})
+	}
+	body, err := json.Marshal(m)
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	before := len(l.messages)
+	w := httptest.NewRecorder()
+	l.relay.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/0", strings.NewReader(string(body))))
+	if strings.Contains(w.Body.String(), errUndecided.Error()) && len(l.messages) == before {
+		return tryAgain
+	}
+	if w.Code != http.StatusOK {
+		l.t.Fatal(w.Code, w.Body)
+	}
+	if len(l.messages) == before {
+		return ""
+	}
+	title, _, _ := strings.Cut(l.messages[before], "|")
+	return title
+}
+
+func samples(labels string, value int64) string {
+	return fmt.Sprintf(`[{"metric":{%s},"value":[1,"%d"]}]`, labels, value)
+}
+
+func TestAnEndIsSentOnlyIfItsStartWas(t *testing.T) {
+	l := newEndLab(t)
+	got := []string{l.send("firing CephMonDown pve1")}
+	l.results["quorate_pager_sent"] = samples("", endNow().Unix()) // the record of that message
+	got = append(got,
+		l.send("firing CephMonDown pve1", "resolved CephMonDown pve2"),
+		l.send("firing CephMonDown pve1", "firing CephMonDown pve3"),
+		l.send("resolved CephMonDown pve1", "resolved CephMonDown pve2", "firing CephMonDown pve3"))
+	want := []string{"CRITICAL CephMonDown on pve1", "", "CRITICAL CephMonDown on pve3 (and 1 more)", "Solved: CephMonDown on pve1"}
+	if !slices.Equal(got, want) {
+		t.Errorf("titles %q, want %q", got, want)
+	}
+	if last := l.messages[len(l.messages)-1]; !strings.HasSuffix(last, "Not solved:\n- CephMonDown on pve3") {
+		t.Errorf("the last message does not list what remains:\n%s", last)
+	}
+}
+
+func TestAnEndIsSentIfAnotherPagerMayHaveSentItsStart(t *testing.T) {
+	for name, c := range map[string]struct{ records, title string }{
+		"no pager has sent it":       {"[]", ""},
+		"one has sent it days ago":   {samples("", endNow().Add(-50*time.Hour).Unix()), ""},
+		"one has sent it":            {samples("", endNow().Add(-9*time.Minute).Unix()), "Solved: CephMonDown on pve1"},
+		"its records cannot be read": {"", "Solved: CephMonDown on pve1"},
+	} {
+		l := newEndLab(t)
+		l.results["quorate_pager_sent"] = c.records
+		if got := l.send("resolved CephMonDown pve1"); got != c.title {
+			t.Errorf("%s: title %q, want %q", name, got, c.title)
+		}
+	}
+}
+
+func TestANodeIsBackOnlyIfItIsInTheCluster(t *testing.T) {
+	const unknown = "Ended: the alert about node pve1 has ended, but the state of the node is unknown"
+	for name, c := range map[string]struct{ nodes, title string }{
+		"online":                     {samples(`"node":"pve1"`, 1), "Solved: node pve1 is back"},
+		"removed":                    {samples(`"node":"pve2"`, 1), "Ended: node pve1 was removed from the cluster"},
+		"offline":                    {samples(`"node":"pve1"`, 0), unknown},
+		"no node has quorum":         {"[]", unknown},
+		"Prometheus does not answer": {"", unknown},
+	} {
+		l := newEndLab(t)
+		l.results["quorate:node_up"] = c.nodes
+		l.send("firing NodeDown pve1")
+		if got := l.send("resolved NodeDown pve1"); got != c.title {
+			t.Errorf("%s: title %q, want %q", name, got, c.title)
+		}
+	}
+}
+
+// `quorate node add` removes the old installation of a node a minute before the new one joins.
+func TestANodeThatHasJoinedAgainIsNotCalledRemoved(t *testing.T) {
+	for up, want := range []string{"Ended: the alert about node pve1 has ended, but the state of the node is unknown", "Solved: node pve1 is back"} {
+		l := newEndLab(t)
+		l.results["quorate:node_up"] = samples(`"node":"pve2"`, 1)
+		l.nodesNow = samples(`"node":"pve1"`, int64(up))
+		l.send("firing NodeDown pve1")
+		if got := l.send("resolved NodeDown pve1"); got != want {
+			t.Errorf("title %q, want %q", got, want)
+		}
+	}
+}
+
+const monDownLabels = `"alertname":"CephMonDown","node":"pve1","severity":"critical","alertstate":"firing"`
+
+func TestAnAlertThatExpiresIsNotCalledSolved(t *testing.T) {
+	const unknown = "Ended: Prometheus no longer reports this, and it may not be solved: CephMonDown on pve1"
+	series, other := samples(monDownLabels, 1), samples(strings.Replace(monDownLabels, "pve1", "pve2", 1), 1)
+	for name, c := range map[string]struct{ atEnd, fresh, up, title string }{
+		"a rule has ended it":           {other, "", "", "Solved: CephMonDown on pve1"},
+		"Prometheus does not answer":    {"", "", "", unknown},
+		"Prometheus has just started":   {series, "[]", "[]", unknown},
+		"it has ended during a restart": {series, other, samples("", 1), "Solved: CephMonDown on pve1"},
+		"it is pending after a restart": {series, series, samples("", 1), tryAgain},
+	} {
+		l := newEndLab(t)
+		l.send("firing CephMonDown pve1")
+		l.results[seriesOfAlert] = c.atEnd
+		l.results[freshSeries] = c.fresh
+		l.results["(up["] = c.up
+		if got := l.send("resolved CephMonDown pve1"); got != c.title {
+			t.Errorf("%s: title %q, want %q", name, got, c.title)
+		}
+	}
+}
+
+func TestTheClusterHasQuorumAgainOnlyIfANodeReportsIt(t *testing.T) {
+	for quorum, want := range map[string]string{
+		samples("", 1): "Solved: the cluster has quorum again",
+		"[]":           "Ended: Prometheus no longer reports this, and it may not be solved: ClusterQuorumLost on all",
+	} {
+		l := newEndLab(t)
+		l.results["quorate:cluster_quorate"] = quorum
+		l.send("firing ClusterQuorumLost all")
+		if got := l.send("resolved ClusterQuorumLost all"); got != want {
+			t.Errorf("title %q, want %q", got, want)
+		}
+	}
+}
+
+func TestASecondPagerDoesNotRepeatAnAlertThatIsOver(t *testing.T) {
+	const start = "CRITICAL CephMonDown on pve1"
+	sentByOther := samples("", endNow().Add(-9*time.Minute).Unix())
+	for name, c := range map[string]struct {
+		ended, records string
+		want           []string
+	}{
+		"another pager has sent it": {samples(monDownLabels, 1), sentByOther, []string{"", ""}},
+		"it still fires":            {"[]", sentByOther, []string{start, "Solved: CephMonDown on pve1"}},
+		"no pager has sent it":      {samples(monDownLabels, 1), "[]", []string{start, "Solved: CephMonDown on pve1"}},
+	} {
+		l := newEndLab(t)
+		l.results[endedSeries] = c.ended
+		l.results["quorate_pager_sent"] = c.records
+		if got := []string{l.send("firing CephMonDown pve1"), l.send("resolved CephMonDown pve1")}; !slices.Equal(got, c.want) {
+			t.Errorf("%s: titles %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestAKnownEndDoesNotRepeatTheOtherAlerts(t *testing.T) {
+	l := newEndLab(t)
+	l.send("firing GuestDown a")
+	l.send("resolved GuestDown a")
+	l.send("firing GuestDown b")
+	if got := l.send("resolved GuestDown a", "firing GuestDown b"); got != "" {
+		t.Errorf("a message is sent: %q", got)
+	}
+}
+
+func TestTheEndOfAnOutageNamesWhatIsNotBack(t *testing.T) {
+	l := newEndLab(t)
+	l.results["quorate:cluster_quorate"] = samples("", 1)
+	l.results["quorate:node_up"] = samples(`"node":"pve3"`, 0)
+	l.results["quorate:guest_off"] = `[
+		{"metric":{"id":"qemu/1000"},"value":[1,"1"]},
+		{"metric":{"id":"lxc/101","name":"CT101"},"value":[1,"1"]},
+		{"metric":{"id":"qemu/100","name":"mail"},"value":[1,"1"]}]`
+	l.send("firing ClusterQuorumLost all")
+	l.send("resolved ClusterQuorumLost all")
+	const want = "\nNodes that are not back yet: pve3. Guests that do not run yet: vm:100 (mail), ct:101, vm:1000."
+	if got := l.messages[1]; !strings.HasSuffix(got, want) {
+		t.Errorf("the message is %q", got)
+	}
+}
+
+func TestAFaultThatHasComeAgainIsNotCalledSolved(t *testing.T) {
+	l := newEndLab(t)
+	l.send("firing CephMonDown pve1")
+	l.pending = samples(monDownLabels, 1)
+	if got := l.send("resolved CephMonDown pve1"); got != tryAgain {
+		t.Errorf("while the alert is pending: %q", got)
+	}
+	l.pending = ""
+	if got := l.send("resolved CephMonDown pve1"); got != "Solved: CephMonDown on pve1" {
+		t.Errorf("after it is no longer pending: %q", got)
+	}
+}
+
+func TestAnUndecidedEndIsListedInAMessageThatCannotWait(t *testing.T) {
+	l := newEndLab(t)
+	l.send("firing CephMonDown pve1")
+	l.pending = samples(monDownLabels, 1)
+	l.send("resolved CephMonDown pve1", "firing CephMonDown pve2")
+	if got := l.messages[len(l.messages)-1]; !strings.HasSuffix(got, "may not be solved: CephMonDown on pve1") {
+		t.Errorf("the message is %q", got)
+	}
+}
+
+func TestAFaultIsNotCalledSolvedIfItIsUnknownWhetherItHasComeAgain(t *testing.T) {
+	l := newEndLab(t)
+	l.send("firing CephMonDown pve1")
+	l.pending = "not JSON"
+	if got := l.send("resolved CephMonDown pve1"); !strings.Contains(got, "may not be solved") {
+		t.Errorf("title %q", got)
+	}
+}
+
+func TestAnAlertFromBeforeARestartOfPrometheusWaits(t *testing.T) {
+	const start = "CRITICAL CephMonDown on pve1"
+	for name, c := range map[string]struct{ old, up, title string }{
+		"it has ended during the restart": {samples(monDownLabels, 1), samples("", 1), tryAgain},
+		"Prometheus has just started":     {samples(monDownLabels, 1), "[]", start},
+		"Prometheus has it again":         {"[]", samples("", 1), start},
+		"Prometheus does not answer":      {"not JSON", "", start},
+	} {
+		l := newEndLab(t)
+		l.old = c.old
+		l.results["(up["] = c.up
+		if got := l.send("firing CephMonDown pve1"); got != c.title {
+			t.Errorf("%s: title %q, want %q", name, got, c.title)
+		}
+	}
+}
+
+func TestAnAlertOfASlowGroupIsNotTakenForAnOldOne(t *testing.T) {
+	groups, err := alerts.Load(alerts.Rules())
+	if err != nil {
+		t.Fatal(err)
+	}
+	checked := 0
+	for _, g := range groups {
+		interval, _ := time.ParseDuration(g.Interval) // 0 for the default of 15 s
+		for _, r := range g.Rules {
+			if r.Alert == "" || interval <= 15*time.Second {
+				continue
+			}
+			checked++
+			a := Alert{Labels: map[string]string{"alertname": r.Alert, "subject": r.Labels["subject"]}}
+			l := newEndLab(t)
+			l.old = samples(fmt.Sprintf(`"alertname":%q,"subject":%q`, r.Alert, r.Labels["subject"]), 1)
+			l.results["(up["] = samples("", 1)
+			if newEvidence(l.relay).isFromBeforeRestart(t.Context(), a) {
+				t.Errorf("%s waits whenever its series is 45 s old", r.Alert)
+			}
+			if newEvidence(l.relay).endOfExpired(t.Context(), a) == endSolved {
+				t.Errorf("%s is solved if it has expired, and its series is 30 s old", r.Alert)
+			}
+		}
+	}
+	if checked == 0 {
+		t.Error("no alert is in a slow group")
+	}
+}
+
+func TestATruncatedGroupIsNeitherDroppedNorCalledSolved(t *testing.T) {
+	l := newEndLab(t)
+	l.truncated = 7
+	l.send("firing GuestDown a", "firing GuestDown b")
+	if got := l.send("resolved GuestDown a", "firing GuestDown b"); got != "Partly solved: GuestDown on a" {
+		t.Errorf("the title is %q", got)
+	}
+	l.truncated = 8
+	if got := l.send("resolved GuestDown a", "firing GuestDown b"); got == "" || !strings.Contains(l.messages[2], "8 further alerts") {
+		t.Errorf("after a start among the alerts that are not listed: %q", l.messages[2:])
+	}
+}
+
+func TestTheEndsOfATruncatedGroupNeedEvidenceToo(t *testing.T) {
+	l := newEndLab(t)
+	l.truncated = 7
+	if got := l.send("resolved GuestDown a"); !strings.Contains(got, "may not be solved") {
+		t.Errorf("the title is %q", got)
+	}
+}

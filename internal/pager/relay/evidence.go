@@ -1,0 +1,242 @@
+package relay
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// An evidence asks the pager's Prometheus about the alerts of one message. It makes each query once.
+type evidence struct {
+	relay   *Relay
+	now     time.Time
+	answers map[question]model.Vector
+}
+
+type question struct {
+	query string
+	at    model.Time
+}
+
+func newEvidence(r *Relay) *evidence {
+	return &evidence{relay: r, now: r.Now(), answers: map[question]model.Vector{}}
+}
+
+func (e *evidence) query(ctx context.Context, query string, at time.Time) (model.Vector, error) {
+	if e.relay.Prometheus == "" {
+		return nil, errors.New("the relay has no Prometheus")
+	}
+	q := question{query, model.TimeFromUnixNano(at.UnixNano())}
+	if result, known := e.answers[q]; known {
+		return result, nil
+	}
+	result, err := e.relay.pager().Query(ctx, query, q.at.Time())
+	if err != nil {
+		return nil, err
+	}
+	e.answers[q] = result
+	return result, nil
+}
+
+// has returns whether an expression has a series with the labels of an alert. In format, %q stands for the name of the alert.
+func (e *evidence) has(ctx context.Context, a Alert, format string, at time.Time) (bool, error) {
+	all, err := e.query(ctx, fmt.Sprintf(format, a.Labels["alertname"]), at)
+	return slices.ContainsFunc(all, func(s *model.Sample) bool {
+		labels := s.Metric.Clone()
+		delete(labels, model.MetricNameLabel)
+		delete(labels, "alertstate")
+		for name, value := range a.Labels {
+			if string(labels[model.LabelName(name)]) != value {
+				return false
+			}
+		}
+		return len(labels) == len(a.Labels)
+	}), err
+}
+
+// isOver returns whether Prometheus has ended an alert in the last minutes.
+func (e *evidence) isOver(ctx context.Context, a Alert) bool {
+	const ended = `present_over_time(ALERTS{alertname=%q, alertstate="firing"}[5m]) unless ignoring (alertstate) ALERTS`
+	over, err := e.has(ctx, a, ended, e.now)
+	return over && err == nil
+}
+
+// slowSubject is that of the alerts whose rules run only once a minute. Their series are often older than 45 s.
+const slowSubject = "hardware"
+
+// isFromBeforeRestart returns whether an alert has ended during a restart of Prometheus. Alertmanager keeps it for some minutes, and
+// sends it if another alert no longer suppresses it.
+func (e *evidence) isFromBeforeRestart(ctx context.Context, a Alert) bool {
+	if a.Labels["subject"] == slowSubject {
+		return false
+	}
+	const old = `ALERTS{alertname=%[1]q, alertstate="firing"} unless ignoring (alertstate) present_over_time(ALERTS{alertname=%[1]q}[45s])`
+	is, err := e.has(ctx, a, old, e.now)
+	return is && err == nil && e.writesAlerts(ctx)
+}
+
+// writesAlerts returns whether Prometheus has run long enough: after its start, it needs a scrape and three evaluations until it
+// writes its alerts again.
+func (e *evidence) writesAlerts(ctx context.Context) bool {
+	ran, err := e.query(ctx, `group(present_over_time(up[20s] offset 70s))`, e.now)
+	return len(ran) > 0 && err == nil
+}
+
+// sentTimes returns when other pagers, or this one before its restart, last sent an alert. Their records have only its name.
+func (e *evidence) sentTimes(ctx context.Context, a Alert, at time.Time) (all []time.Time, err error) {
+	name := a.Labels["alertname"]
+	query := fmt.Sprintf("max_over_time(quorate_pager_sent_timestamp_seconds{alertname=%q}[%ds])", name, int(longestRepeat.Seconds()))
+	records, err := e.query(ctx, query, at)
+	for _, record := range records {
+		if sent := time.Unix(int64(record.Value), 0); !e.relay.hasSent(name, sent) {
+			all = append(all, sent)
+		}
+	}
+	return all, err
+}
+
+// pagersDiffer is the time by which an alert can start earlier on another pager, which evaluates its rules at other times.
+const pagersDiffer = 30 * time.Second
+
+// othersHaveSent returns whether another pager has sent an alert of this name since the start of this one.
+func (e *evidence) othersHaveSent(ctx context.Context, a Alert) bool {
+	times, err := e.sentTimes(ctx, a, e.now)
+	return err == nil && slices.ContainsFunc(times, func(sent time.Time) bool { return sent.After(a.StartsAt.Add(-pagersDiffer)) })
+}
+
+// othersMayHaveSent returns whether the start of an alert may have been sent before this process began at since, or by another
+// pager. If Prometheus does not answer, the result is true.
+func (e *evidence) othersMayHaveSent(ctx context.Context, a Alert, since time.Time) bool {
+	recent := func(sent time.Time) bool { return e.now.Sub(sent) < longestRepeat || !sent.Before(a.StartsAt) }
+	for _, at := range []time.Time{e.now, since} {
+		if times, err := e.sentTimes(ctx, a, at); err != nil || slices.ContainsFunc(times, recent) {
+			return true
+		}
+	}
+	return false
+}
+
+// An end is the reason why Alertmanager reports an alert as resolved.
+type end int
+
+const (
+	endSolved      end = iota
+	endNodeRemoved     // from the cluster
+	endNodeUnknown     // the alert about a lost node has ended, but the node is not known to be online
+	endUnknown         // the alert has expired because Prometheus did not repeat it, or its series are missing
+	endNotOver         // Prometheus has it again
+)
+
+func (e *evidence) endOf(ctx context.Context, a Alert) end {
+	if e.relay.Prometheus == "" {
+		return endSolved
+	}
+	// The end can be minutes ago, and the fault may have come again.
+	afterEnd := a.EndsAt.Add(time.Second)
+	switch a.Labels["alertname"] {
+	case "NodeDown", "NodeNotBack", "NodeCorosyncDown":
+		return e.endOfNode(ctx, a, afterEnd)
+	case pager.QuorumAlert:
+		quorum, err := e.query(ctx, fmt.Sprintf("quorate:cluster_quorate{cluster=%q} == 1", a.Labels["cluster"]), afterEnd)
+		if err != nil || len(quorum) == 0 {
+			return endUnknown
+		}
+		return endSolved
+	}
+	// If a rule ends an alert, its series ends too. After the end of Prometheus it stays for longer than Alertmanager keeps the alert.
+	expired, err := e.has(ctx, a, `ALERTS{alertname=%q}`, afterEnd)
+	switch {
+	case err != nil:
+		return endUnknown
+	case expired:
+		return e.endOfExpired(ctx, a)
+	}
+	switch again, err := e.has(ctx, a, `ALERTS{alertname=%q, alertstate="pending"}`, e.now); {
+	case err != nil:
+		return endUnknown
+	case again:
+		return endNotOver
+	}
+	return endSolved
+}
+
+// stillMissing returns the nodes that are offline at the end of an outage, and the guests that are off. It is "" for other alerts.
+// The nodes get some minutes to boot before NodeDown fires.
+func (e *evidence) stillMissing(ctx context.Context, a Alert) string {
+	if name := a.Labels["alertname"]; name != pager.QuorumAlert && name != "ClusterUnreachable" {
+		return ""
+	}
+	var sentences []string
+	if nodes := e.offlineNodes(ctx, a.Labels["cluster"]); nodes != nil {
+		sentences = append(sentences, "Nodes that are not back yet: "+strings.Join(nodes, ", ")+".")
+	}
+	if guests := e.guestsOff(ctx, a.Labels["cluster"]); guests != nil {
+		sentences = append(sentences, "Guests that do not run yet: "+strings.Join(guests, ", ")+".")
+	}
+	return strings.Join(sentences, " ")
+}
+
+func (e *evidence) offlineNodes(ctx context.Context, cluster string) (names []string) {
+	all, _ := e.query(ctx, fmt.Sprintf("quorate:node_up{cluster=%q} == 0", cluster), e.now) // the end is right without this
+	for _, s := range all {
+		names = append(names, string(s.Metric["node"]))
+	}
+	slices.Sort(names)
+	return names
+}
+
+func (e *evidence) guestsOff(ctx context.Context, cluster string) (names []string) {
+	all, _ := e.query(ctx, fmt.Sprintf("quorate:guest_off{cluster=%q}", cluster), e.now) // the end is right without this
+	var guests []pve.Guest
+	for _, s := range all {
+		if id, ok := pve.ParseGuestID(string(s.Metric["id"])); ok {
+			guests = append(guests, pve.Guest{Kind: id.Kind, VMID: id.VMID, Name: string(s.Metric["name"])})
+		}
+	}
+	slices.SortFunc(guests, func(a, b pve.Guest) int { return cmp.Compare(a.VMID, b.VMID) })
+	for _, g := range guests {
+		names = append(names, g.String())
+	}
+	return names
+}
+
+func (e *evidence) endOfExpired(ctx context.Context, a Alert) end {
+	if active, err := e.has(ctx, a, `present_over_time(ALERTS{alertname=%q}[30s])`, e.now); active && err == nil {
+		return endNotOver
+	}
+	if a.Labels["subject"] == slowSubject || !e.writesAlerts(ctx) {
+		return endUnknown
+	}
+	return endSolved
+}
+
+// endOfNode looks again at a node that was removed: its new installation may have joined since.
+func (e *evidence) endOfNode(ctx context.Context, a Alert, at time.Time) end {
+	if then := e.stateOfNode(ctx, a, at); then != endNodeRemoved {
+		return then
+	}
+	return e.stateOfNode(ctx, a, e.now)
+}
+
+func (e *evidence) stateOfNode(ctx context.Context, a Alert, at time.Time) end {
+	nodes, err := e.query(ctx, fmt.Sprintf("quorate:node_up{cluster=%q}", a.Labels["cluster"]), at)
+	i := slices.IndexFunc(nodes, func(s *model.Sample) bool { return string(s.Metric["node"]) == a.Labels["node"] })
+	switch {
+	case err != nil || len(nodes) == 0:
+		return endNodeUnknown
+	case i < 0:
+		return endNodeRemoved
+	case nodes[i].Value == 0:
+		return endNodeUnknown
+	}
+	return endSolved
+}

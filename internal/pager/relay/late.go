@@ -1,0 +1,180 @@
+package relay
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/plaintext"
+)
+
+// A late message is about an alert of the outbox that Alertmanager no longer has.
+const (
+	// settleTime is the time in which Prometheus starts, reads each exporter, and evaluates the rules about quorum.
+	settleTime = 45 * time.Second
+	// quorumWait is the time for which the late message about quorum waits for the alert to fire again, or for quorum.
+	quorumWait = 2 * time.Minute
+	// otherWait is the time for which other alerts can take to fire again.
+	otherWait = 5 * time.Minute
+	// lateEvery is the time between two checks of these conditions, and lateRetry the time after a failed attempt.
+	lateEvery = 5 * time.Second
+	lateRetry = 30 * time.Second
+)
+
+// sendLate sends one message about the entries that have waited long enough, and that no other pager has reported.
+func (r *Relay) sendLate(ctx context.Context, t receiver, gone []outboxEntry) error {
+	if last := r.lastFailure(t); last.pauses(r.Now()) {
+		return nil
+	}
+	due, n := r.lateMessage(ctx, t, gone)
+	if due == nil {
+		return nil
+	}
+	if err := r.deliver(ctx, t, n); err != nil {
+		return err
+	}
+	r.mu.Lock()
+	for _, entry := range due {
+		r.sent[message{entry.Alert.Labels["alertname"], t.to.Kind()}] = r.Now()
+	}
+	r.mu.Unlock()
+	for _, entry := range due {
+		r.urgent.add(t.path, entry.Alert, r.Now())
+		r.outbox.settle(t.path, entry.Alert)
+	}
+	return nil
+}
+
+// lateMessage returns the next message and its entries, or no entries. It settles those that need no message.
+func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry) ([]outboxEntry, note) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	e := newEvidence(r)
+	var others []outboxEntry
+	for _, entry := range gone {
+		switch waited := e.now.Sub(entry.goneAt); {
+		case waited < settleTime:
+		case e.wasReported(ctx, t, entry):
+			r.outbox.settle(t.path, entry.Alert)
+		case entry.Alert.isUrgent():
+			if back := e.hasQuorum(ctx, entry.Alert); back || waited >= quorumWait {
+				return []outboxEntry{entry}, e.lateQuorumNote(ctx, entry, back)
+			}
+		case waited >= otherWait && !e.isPending(ctx, entry.Alert):
+			others = append(others, entry)
+		}
+	}
+	// The pagers can have the same entries. As in Alertmanager, each waits for those before it.
+	if others == nil || e.now.Sub(others[0].goneAt) < otherWait+time.Duration(r.position(ctx))*PeerTimeout {
+		return nil, note{}
+	}
+	return others, e.lateNote(others)
+}
+
+// position returns the number of Alertmanagers before this one, or 0 if it is unknown.
+func (r *Relay) position(ctx context.Context) (before int) {
+	status, err := r.pager().Status(ctx)
+	if err != nil {
+		return 0
+	}
+	for _, p := range status.Cluster.Peers {
+		if p.Name < status.Cluster.Name {
+			before++
+		}
+	}
+	return before
+}
+
+// wasReported returns whether another pager has sent the alert of an entry, or has reported this node as lost while the cluster went
+// on without it. Without an answer of Prometheus, the result is false.
+func (e *evidence) wasReported(ctx context.Context, t receiver, entry outboxEntry) bool {
+	name := entry.Alert.Labels["alertname"]
+	// For the urgent alert, only running relays count: an old record can be one of this node, about another receiver.
+	window := longestRepeat
+	if entry.Alert.isUrgent() {
+		window = 30 * time.Second
+	}
+	const sameAlert = `max_over_time(quorate_pager_sent_timestamp_seconds{alertname=%q, kind=%q}[%ds])`
+	// A node that has booted since then was a part of the outage, and has not seen it.
+	const lostNode = `quorate_pager_sent_timestamp_seconds{alertname=~"NodeDown|NodeCorosyncDown", kind=%q}
+		and on (cluster, instance) (last_over_time(quorate_boot_timestamp_seconds[30s]) < %d)`
+	byOthersSince := func(query string) bool {
+		records, _ := e.query(ctx, query, e.now) // two messages are better than none
+		return slices.ContainsFunc(records, func(record *model.Sample) bool {
+			sent := time.Unix(int64(record.Value), 0)
+			return sent.After(entry.Since.Add(-pagersDiffer)) && !e.relay.hasSent(string(record.Metric["alertname"]), sent)
+		})
+	}
+	return byOthersSince(fmt.Sprintf(sameAlert, name, t.to.Kind(), int(window.Seconds()))) ||
+		byOthersSince(fmt.Sprintf(lostNode, t.to.Kind(), entry.Since.Unix()))
+}
+
+func (e *evidence) hasQuorum(ctx context.Context, a Alert) bool {
+	quorum, err := e.query(ctx, fmt.Sprintf("last_over_time(quorate:cluster_quorate{cluster=%q}[15s]) == 1", a.Labels["cluster"]), e.now)
+	return err == nil && len(quorum) > 0
+}
+
+// isPending returns whether Prometheus has an alert again, so that Alertmanager is going to send it.
+func (e *evidence) isPending(ctx context.Context, a Alert) bool {
+	is, err := e.has(ctx, a, `present_over_time(ALERTS{alertname=%q}[90s])`, e.now)
+	return is && err == nil
+}
+
+// lateQuorumNote says only what this node has seen: it cannot tell an outage from the loss of its own network.
+func (e *evidence) lateQuorumNote(ctx context.Context, entry outboxEntry, back bool) note {
+	node := e.relay.nodeName()
+	title := "CRITICAL Quorum was lost on " + node
+	state := "The pager does not know whether quorum is back: run `quorate status`."
+	if back {
+		title += ", and the cluster has quorum now"
+		state = strings.TrimSpace("The cluster has quorum now. " + e.stillMissing(ctx, entry.Alert))
+	}
+	if cluster := entry.Alert.Labels["cluster"]; cluster != "" {
+		title += " (" + cluster + ")"
+	}
+	lines := []string{
+		fmt.Sprintf("At %s, the cluster had no quorum, or %s was cut off from it. This message could not be sent then.", human.Clock(entry.Since, e.now), node),
+		state,
+	}
+	return note{title, strings.Join(append(lines, entry.Alert.earlierText()...), "\n"), true}
+}
+
+func (e *evidence) lateNote(entries []outboxEntry) note {
+	first := entries[0]
+	title := "CRITICAL Earlier alert: " + first.Alert.summary()
+	lines := []string{
+		fmt.Sprintf("The pager on %s had this alert at %s, and restarted before it was sent.", e.relay.nodeName(), human.Clock(first.Since, e.now)),
+		"The alert has not fired again. `quorate status` shows the current state.",
+	}
+	lines = append(lines, first.Alert.earlierText()...)
+	if others := entries[1:]; len(others) > 0 {
+		title += fmt.Sprintf(" (and %d more)", len(others))
+		lines = append(lines, "", "Other earlier alerts:")
+		for _, entry := range others[:min(len(others), maxListed)] {
+			lines = append(lines, "- "+plaintext.Line(entry.Alert.summary()))
+		}
+		if len(others) > maxListed {
+			lines = append(lines, fmt.Sprintf("… and %d more", len(others)-maxListed))
+		}
+	}
+	return note{title, strings.Join(lines, "\n"), true}
+}
+
+// earlierText returns the lines of a late message that come from the rule.
+func (a Alert) earlierText() (lines []string) {
+	if d := strings.TrimSpace(a.Annotations["description"]); d != "" {
+		lines = append(lines, "The alert at that time: "+d)
+	}
+	if u := a.Annotations["runbook_url"]; u != "" {
+		lines = append(lines, "Runbook: "+u)
+	}
+	return lines
+}
+
+func (r *Relay) nodeName() string { return cmp.Or(r.Node, "a node") }

@@ -1,0 +1,189 @@
+package relay
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/http"
+	"net/mail"
+	"net/netip"
+	"net/textproto"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	library "github.com/nicholas-fedor/shoutrrr/pkg/services/email/smtp"
+	gomail "github.com/wneessen/go-mail"
+	"github.com/wneessen/go-mail/smtp"
+)
+
+// DatacenterConfig has the sender of Proxmox VE's own mail, as email_from.
+const DatacenterConfig = "/etc/pve/datacenter.cfg"
+
+// mailAddress matches one e-mail address without a name, brackets or quotes.
+var mailAddress = regexp.MustCompile(`^[^<>()",;:=@'][^<>()",;:=@]*@[^<>()",;:=@']+$`)
+
+func mailURL(to string, from mail.Address) string {
+	q := url.Values{
+		"from": {from.Address}, "fromname": {cmp.Or(from.Name, "Quorate")},
+		"to": {to}, "auth": {"None"}, "encryption": {"None"}, "starttls": {"No"},
+	}
+	return "smtp://127.0.0.1:25/?" + q.Encode()
+}
+
+// ReadDatacenter returns two options of the datacenter.cfg at path: the sender of Proxmox VE's own mail, else root, and the
+// HTTP proxy, or nil. The mail server adds the node's domain to a sender without one.
+func ReadDatacenter(path string) (sender mail.Address, proxy *url.URL) {
+	sender.Address = "root"
+	text, _ := os.ReadFile(path) // without the file, the defaults apply
+	for line := range strings.Lines(string(text)) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), ":")
+		switch key {
+		case "http_proxy":
+			if u, err := url.Parse(strings.Trim(value, `"' `)); err == nil && u.Host != "" {
+				proxy = u
+			}
+		case "email_from": // a name before the address and quotes are allowed
+			const around = `"'<> `
+			name, address, ok := strings.Cut(value, "<")
+			if !ok {
+				name, address = "", value
+			}
+			if address = strings.Trim(address, around); mailAddress.MatchString(address) {
+				sender = mail.Address{Name: strings.Trim(name, around), Address: address}
+			}
+		}
+	}
+	return sender, proxy
+}
+
+// NewClient returns a client that uses proxy for hosts on the internet. Hosts in private networks are reached directly.
+func NewClient(proxy *url.URL) *http.Client {
+	t := &http.Transport{IdleConnTimeout: time.Minute, TLSHandshakeTimeout: 10 * time.Second, ForceAttemptHTTP2: true}
+	t.Proxy = http.ProxyFromEnvironment
+	if proxy != nil {
+		vpn := netip.MustParsePrefix("100.64.0.0/10") // of Tailscale, and of providers
+		t.Proxy = func(req *http.Request) (*url.URL, error) {
+			addresses, err := (&net.Resolver{}).LookupNetIP(req.Context(), "ip", req.URL.Hostname())
+			if err == nil && len(addresses) > 0 {
+				to := addresses[0].Unmap()
+				if to.IsPrivate() || to.IsLoopback() || vpn.Contains(to) {
+					return nil, nil
+				}
+			}
+			return proxy, nil
+		}
+	}
+	return &http.Client{Transport: t}
+}
+
+// sendMail sends a message to the mailbox of an address smtp://. It ends with ctx.
+//
+// It uses the package smtp of go-mail, but not its Client, which sends the default sender root as <root@>.
+func sendMail(ctx context.Context, c *library.Config, n note) error {
+	if len(c.ToAddresses) == 0 {
+		return &refusedError{"the address has no recipient"}
+	}
+	c.FixEmailTags() // a plus sign in a URL is read as a blank
+	server := net.JoinHostPort(c.Host, strconv.Itoa(int(c.Port)))
+	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", server)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close() }()
+	end := context.AfterFunc(ctx, func() { _ = conn.Close() })
+	defer end()
+	security := &tls.Config{ServerName: c.Host, InsecureSkipVerify: c.SkipTLSVerify}
+	fromStart := c.Encryption == library.EncMethods.ImplicitTLS || c.Encryption == library.EncMethods.Auto && c.Port == library.ImplicitTLSPort
+	if fromStart {
+		conn = tls.Client(conn, security)
+	}
+	client, err := smtp.NewClient(conn, c.Host)
+	if err != nil {
+		return mailError(err)
+	}
+	name := c.ClientHost
+	if name == "auto" {
+		name, _ = os.Hostname()
+	}
+	if err := client.Hello(cmp.Or(name, "localhost")); err != nil {
+		return mailError(err)
+	}
+	if offered, _ := client.Extension("STARTTLS"); c.UseStartTLS && !fromStart && offered {
+		if err := client.StartTLS(security); err != nil {
+			return mailError(err)
+		}
+	} else if c.RequireStartTLS && !fromStart {
+		return &refusedError{"the mail server does not offer STARTTLS"}
+	}
+	if c.Username != "" && c.Auth != library.AuthTypes.None {
+		_, methods := client.Extension("AUTH")
+		if err := client.Auth(mailLogin(c, strings.Fields(methods))); err != nil {
+			return mailError(err)
+		}
+	}
+	if err := client.Mail("<" + c.FromAddress + ">"); err != nil {
+		return mailError(err)
+	}
+	if err := client.Rcpt("<" + c.ToAddresses[0] + ">"); err != nil {
+		return mailError(err)
+	}
+	data, err := client.Data()
+	if err != nil {
+		return mailError(err)
+	}
+	if _, err := mailMessage(c, n).WriteTo(data); err != nil {
+		return err
+	}
+	if err := data.Close(); err != nil {
+		return mailError(err)
+	}
+	_ = client.Quit() // the server has accepted the mail
+	return nil
+}
+
+// mailLogin chooses one of the methods that the server offers. Microsoft 365 and Exchange offer LOGIN, but not PLAIN.
+func mailLogin(c *library.Config, offered []string) smtp.Auth {
+	const withoutTLS = false // except on localhost
+	switch {
+	case c.Auth == library.AuthTypes.CRAMMD5:
+		return smtp.CRAMMD5Auth(c.Username, c.Password)
+	case slices.Contains(offered, "LOGIN") && !slices.Contains(offered, "PLAIN"):
+		return smtp.LoginAuth(c.Username, c.Password, c.Host, withoutTLS)
+	}
+	return smtp.PlainAuth("", c.Username, c.Password, c.Host, withoutTLS)
+}
+
+// mailError returns a *refusedError for an answer of the mail server that stays (5xx).
+func mailError(err error) error {
+	if answer, ok := errors.AsType[*textproto.Error](err); ok && answer.Code >= 500 {
+		return &refusedError{answer.Error()}
+	}
+	return withCertificateHelp(err)
+}
+
+// mailMessage returns the mail for a note. go-mail adds the date and a Message-ID.
+func mailMessage(c *library.Config, n note) *gomail.Msg {
+	m := gomail.NewMsg(gomail.WithNoDefaultUserAgent())
+	// go-mail refuses an address without a domain, which the mail server completes.
+	from := mail.Address{Name: c.FromName, Address: c.FromAddress}
+	m.SetGenHeaderPreformatted("From", strings.ReplaceAll(from.String(), "@>", ">"))
+	m.SetGenHeaderPreformatted("To", "<"+c.ToAddresses[0]+">")
+	m.Subject(strings.Join(strings.Fields(n.title), " "))
+	m.SetGenHeader("Auto-Submitted", "auto-generated")
+	if n.rings {
+		m.SetImportance(gomail.ImportanceHigh)
+	}
+	if c.UseHTML {
+		m.SetBodyString(gomail.TypeTextHTML, htmlLines(n.body))
+	} else {
+		m.SetBodyString(gomail.TypeTextPlain, n.body)
+	}
+	return m
+}

@@ -1,0 +1,172 @@
+package relay
+
+import (
+	"html"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf16"
+
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/telegram"
+	"github.com/nicholas-fedor/shoutrrr/pkg/types"
+
+	"github.com/quorate/quorate/internal/text/plaintext"
+)
+
+// The limits of the services, which docs/limits.md lists. A service refuses a longer message, or shows it as an attachment.
+const (
+	maxTitle       = 250    // characters: Pushover allows 250, Discord 256 and ntfy 1,024 bytes
+	maxZulipTitle  = 60     // characters of a topic
+	maxPushover    = 1024   // characters
+	maxDiscord     = 4096   // characters with their escapes
+	maxTelegram    = 4096   // UTF-16 units of title and body, without markup
+	maxSlack       = 4000   // characters
+	maxSlackLines  = 100    // each line is an attachment
+	maxNtfy        = 4095   // bytes: the server takes a body that fills its 4,096 for an attachment
+	maxMatrix      = 8000   // bytes: an event has 65,536, and contains the text twice, once with the escapes of HTML
+	maxWeCom       = 2048   // bytes
+	maxPagerDuty   = 1024   // characters of the summary, counted here as bytes
+	maxOtherBody   = 4000   // bytes for the services of the library
+	maxUnlimited   = 60_000 // bytes for mail, Gotify and webhooks
+	minCutLine     = 100    // characters that remain of a line that is too long
+	wordJoiner     = "\u2060"
+	markdownSyntax = "\\*_~`|[]<>#"
+)
+
+// plain returns the note without control characters, and with a title and a body of a length that is useful anywhere.
+func (n note) plain() note {
+	n.title = plaintext.Cut(plaintext.Line(n.title), maxTitle)
+	n.body = fit(plaintext.Lines(n.body), maxUnlimited, inBytes)
+	return n
+}
+
+func inBytes(text string) int { return len(text) }
+
+// inUnits counts as JavaScript does: an emoji is two characters. That is safe also where it is one.
+func inUnits(text string) int {
+	n := 0
+	for _, r := range text {
+		n += utf16.RuneLen(r)
+	}
+	return n
+}
+
+// fit shortens a text until its size is at most limit. It cuts the longest lines first, so that a long description does not
+// displace the first step and the other alerts below it.
+func fit(text string, limit int, size func(string) int) string {
+	for width := limit; size(text) > limit && width >= minCutLine; width = width * 9 / 10 {
+		lines := strings.Split(text, "\n")
+		for i, line := range lines {
+			lines[i] = plaintext.Cut(line, width)
+		}
+		text = strings.Join(lines, "\n")
+	}
+	for length := limit; size(text) > limit; length = length * 19 / 20 {
+		text = plaintext.Cut(text, max(length, 1))
+	}
+	return text
+}
+
+// fitEscaped returns a text with escapes that has at most limit UTF-16 units. It never cuts an escape.
+func fitEscaped(text string, limit int, escape func(string) string) string {
+	return escape(fit(text, limit, func(text string) int { return inUnits(escape(text)) }))
+}
+
+// backslashes puts a backslash before each character of special.
+func backslashes(text, special string) string {
+	var b strings.Builder
+	for _, r := range text {
+		if strings.ContainsRune(special, r) {
+			b.WriteByte('\\')
+		}
+		b.WriteRune(r)
+	}
+	return b.String()
+}
+
+// link matches a URL that services show as it is. A backslash in it would become a part of the link.
+var link = regexp.MustCompile(`\bhttps?://[A-Za-z0-9][A-Za-z0-9._~/%#?=&:+@-]*`)
+
+// escapeMarkdown returns Markdown that shows a text as it is.
+func escapeMarkdown(text string) string {
+	var b strings.Builder
+	done := 0
+	for _, at := range link.FindAllStringIndex(text, -1) {
+		b.WriteString(backslashes(text[done:at[0]], markdownSyntax))
+		b.WriteString(text[at[0]:at[1]])
+		done = at[1]
+	}
+	b.WriteString(backslashes(text[done:], markdownSyntax))
+	return b.String()
+}
+
+// escapeSlack escapes the characters that begin mentions and links. Slack decodes no other entities.
+func escapeSlack(text string) string {
+	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(text)
+}
+
+// htmlLines returns HTML that shows the lines of a text.
+func htmlLines(text string) string {
+	return strings.ReplaceAll(html.EscapeString(text), "\n", "<br>\n")
+}
+
+// telegramText returns a note in the format that the address asks for, and the name of that format. The default is HTML.
+func telegramText(c *telegram.Config, n note) (text, format string) {
+	switch c.ParseMode {
+	case telegram.ParseModes.Markdown:
+		return backslashes(n.title+"\n"+n.body, "_*`["), c.ParseMode.String()
+	case telegram.ParseModes.MarkdownV2:
+		return backslashes(n.title+"\n"+n.body, "\\_*[]()~`>#+-=|{}.!"), c.ParseMode.String()
+	}
+	return "<b>" + html.EscapeString(n.title) + "</b>\n" + html.EscapeString(n.body), "HTML"
+}
+
+// mention matches the beginning of what notifies a whole channel in Mattermost, Rocket.Chat, Zulip and Google Chat.
+var mention = regexp.MustCompile(`(?i)(@)((?:all|channel|here|everyone)\b|\*)|(<)(users/|https?:)`)
+
+// withoutMentions puts an invisible character into mentions, for services that have no escape for them.
+func withoutMentions(text string) string {
+	return mention.ReplaceAllString(text, "${1}${3}"+wordJoiner+"${2}${4}")
+}
+
+// withoutTitle are the services for which the library drops a title, or refuses a message that has one.
+var withoutTitle = []string{"googlechat", "hangouts", "ifttt", "mattermost", "pagerduty", "rocketchat", "signal", "wecom", "zulip"}
+
+// forLibrary returns a note as the library must get it for a kind of service. The library escapes nothing.
+func (n note) forLibrary(kind string) note {
+	escape := func(text string) string { return text }
+	limit := maxOtherBody
+	switch kind {
+	case "mattermost", "rocketchat", "teams":
+		escape = func(text string) string { return withoutMentions(escapeMarkdown(text)) }
+	case "googlechat", "hangouts":
+		escape = withoutMentions
+	case "zulip":
+		escape = func(text string) string { return strings.ReplaceAll(withoutMentions(text), "](", "]"+wordJoiner+"(") }
+	case "wecom":
+		limit = maxWeCom
+	case "pagerduty":
+		limit = maxPagerDuty
+	}
+	if slices.Contains(withoutTitle, kind) { // only the title says what has happened
+		n.body = n.title + "\n" + n.body
+		n.title = ""
+	}
+	n.title = escape(n.title)
+	n.body = escape(fit(n.body, limit, func(text string) int { return len(escape(text)) }))
+	return n
+}
+
+// libraryMessage returns the arguments with which the library sends a note to an address.
+func (a Address) libraryMessage(n note) (string, *types.Params) {
+	kind, _, _ := strings.Cut(a.Kind(), "+")
+	params := types.Params{}
+	if kind == "zulip" && a.option("topic") == "" {
+		params["topic"] = plaintext.Cut(n.title, maxZulipTitle) // a topic has no markup
+	}
+	n = n.forLibrary(kind)
+	if n.title != "" {
+		params["title"] = n.title
+	}
+	return n.body, &params
+}

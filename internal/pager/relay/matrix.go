@@ -1,0 +1,118 @@
+package relay
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"html"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/matrix"
+)
+
+// matrixConfig reads the address. The library would log in for that.
+func (a Address) matrixConfig() (*matrix.Config, error) {
+	u, err := url.Parse(a.URL)
+	if err != nil {
+		return nil, err
+	}
+	c := &matrix.Config{}
+	if err := c.SetURL(u); err != nil {
+		return nil, err
+	}
+	if c.Host == "" || c.Password == "" {
+		return nil, errors.New("the host, the password or the access token is missing")
+	}
+	return c, nil
+}
+
+// matrix sends a message to a room, or to all rooms of the user. It logs in once, because servers allow few logins.
+func (r *Relay) matrix(ctx context.Context, c *matrix.Config, n note) error {
+	server := matrixServer{relay: r, base: url.URL{Scheme: pick(c.DisableTLS, "http", "https"), Host: c.Host}}
+	r.mu.Lock()
+	server.token = r.tokens[c.Host+c.User]
+	r.mu.Unlock()
+	if c.User == "" {
+		server.token = c.Password
+	}
+	if server.token != "" {
+		err := server.send(ctx, c.Rooms, n)
+		if c.User == "" || err == nil || !strings.Contains(err.Error(), "token") { // another login helps only if the token has expired
+			return err
+		}
+	}
+	if err := server.login(ctx, c.User, c.Password); err != nil {
+		return err
+	}
+	r.mu.Lock()
+	r.tokens[c.Host+c.User] = server.token
+	r.mu.Unlock()
+	return server.send(ctx, c.Rooms, n)
+}
+
+type matrixServer struct {
+	relay *Relay
+	base  url.URL
+	token string
+}
+
+// call sends a request and reads the field of the answer that confirms it.
+func (s matrixServer) call(ctx context.Context, method, path string, body any, field string, into any) error {
+	u := s.base
+	u.Path, u.RawPath = "/_matrix/client/v3/"+path, ""
+	header := http.Header{}
+	if s.token != "" {
+		header.Set("Authorization", "Bearer "+s.token)
+	}
+	return s.relay.do(ctx, method, request{url: u.String(), header: header, body: body, confirmed: func(_ int, answer []byte) bool {
+		var fields map[string]json.RawMessage
+		return json.Unmarshal(answer, &fields) == nil && len(fields[field]) > 0 && json.Unmarshal(bytes.TrimSpace(fields[field]), into) == nil
+	}})
+}
+
+func (s *matrixServer) login(ctx context.Context, user, password string) error {
+	s.token = ""
+	return s.call(ctx, http.MethodPost, "login", map[string]any{
+		"type": "m.login.password", "identifier": map[string]string{"type": "m.id.user", "user": user}, "password": password,
+	}, "access_token", &s.token)
+}
+
+type matrixMessage struct {
+	Type     string   `json:"msgtype"`
+	Body     string   `json:"body"`
+	Format   string   `json:"format"`
+	HTML     string   `json:"formatted_body"`
+	Mentions struct{} `json:"m.mentions"` // without it, @room in the text notifies the whole room
+}
+
+func (s matrixServer) send(ctx context.Context, rooms []string, n note) error {
+	if len(rooms) == 0 {
+		if err := s.call(ctx, http.MethodGet, "joined_rooms", nil, "joined_rooms", &rooms); err != nil {
+			return err
+		}
+	}
+	n.body = fit(n.body, maxMatrix, inBytes)
+	message := matrixMessage{
+		Type:   pick(n.rings, "m.text", "m.notice"),
+		Body:   n.title + "\n" + n.body,
+		Format: "org.matrix.custom.html",
+		HTML:   "<b>" + html.EscapeString(n.title) + "</b><br>" + strings.ReplaceAll(html.EscapeString(n.body), "\n", "<br>"),
+	}
+	var failed []error
+	for _, room := range rooms {
+		var id, event string
+		if err := s.call(ctx, http.MethodPost, "join/"+room, map[string]any{}, "room_id", &id); err != nil {
+			failed = append(failed, err)
+			continue
+		}
+		// The server ignores a second message with the same transaction.
+		transaction := fmt.Sprintf("%x", sha256.Sum256([]byte(id+n.title+n.body)))
+		failed = append(failed, s.call(ctx, http.MethodPut, "rooms/"+id+"/send/m.room.message/"+transaction, message, "event_id", &event))
+	}
+	return errors.Join(failed...)
+}

@@ -1,0 +1,234 @@
+package relay
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/docs/runbooks"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/plaintext"
+)
+
+// A Message is a group of alerts, in the format of Alertmanager's webhooks.
+type Message struct {
+	Status string  `json:"status"`
+	Alerts []Alert `json:"alerts"`
+	// Truncated is the number of further alerts of the group, which Alertmanager has left out.
+	Truncated int `json:"truncatedAlerts,omitempty"`
+}
+
+type Alert struct {
+	Status      string            `json:"status"` // firing or resolved
+	Labels      map[string]string `json:"labels"`
+	Annotations map[string]string `json:"annotations"`
+	StartsAt    time.Time         `json:"startsAt"`
+	EndsAt      time.Time         `json:"endsAt"`
+
+	known   bool   // it fires, and the receiver has got its start
+	end     end    // why it is resolved
+	missing string // what is not back at its end
+}
+
+// id distinguishes an alert from others, and from the same alert at another time. The API of Alertmanager has only milliseconds.
+func (a Alert) id() string { return fmt.Sprint(a.Labels, a.StartsAt.UnixMilli()) }
+
+func (m Message) only(name string) bool {
+	return len(m.Alerts) > 0 && !slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Labels["alertname"] != name })
+}
+
+// rings returns whether the message needs action now, also at night.
+func (m Message) rings() bool {
+	critical := func(a Alert) bool { return a.Status == "firing" && a.Labels["severity"] == "critical" }
+	return !m.onlyEndsAreNew() && slices.ContainsFunc(m.Alerts, critical)
+}
+
+// onlyEndsAreNew returns whether the message has an end, and the receiver knows all of its alerts that fire.
+func (m Message) onlyEndsAreNew() bool {
+	return slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Status != "firing" }) &&
+		!slices.ContainsFunc(m.Alerts, func(a Alert) bool { return a.Status == "firing" && !a.known })
+}
+
+const maxListed = 8
+
+// Text returns a title for a lock screen, and a body with the time, the description, the first step and the other alerts. The title
+// is about what is new.
+func (m Message) Text(now time.Time) (title, body string) {
+	var firing, known, ended []Alert
+	for _, a := range m.Alerts {
+		switch {
+		case a.Status != "firing":
+			ended = append(ended, a)
+		case a.known:
+			known = append(known, a)
+		default:
+			firing = append(firing, a)
+		}
+	}
+	firing = append(firing, known...)
+	var b strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	list := func(head string, all []Alert, text func(Alert) string) {
+		if len(all) == 0 {
+			return
+		}
+		line("\n%s", head)
+		for i, a := range all {
+			if i == maxListed-1 && len(all) > maxListed {
+				line("… and %d more", len(all)-i)
+				break
+			}
+			line("- %s", plaintext.Line(text(a)))
+		}
+	}
+	if len(firing) > 0 && !m.onlyEndsAreNew() {
+		a := firing[0]
+		title = a.summary()
+		if a.Labels["severity"] == "critical" {
+			title = "CRITICAL " + title
+		}
+		line("Since %s (%s).", human.Clock(a.began(), now), human.RoundedDuration(now.Sub(a.began())))
+		if d := strings.TrimSpace(a.Annotations["description"]); d != "" {
+			line("%s", d)
+		}
+		if do := firstStep(a.Labels["alertname"]); do != "" {
+			line("First step: %s", do)
+		}
+		if u := a.Annotations["runbook_url"]; u != "" {
+			line("Runbook: %s", u)
+		}
+		if len(firing) > 1 {
+			title += fmt.Sprintf(" (and %d more)", len(firing)-1)
+		}
+		list("Other alerts:", firing[1:], Alert.summary)
+		list("Solved:", ended, Alert.solved)
+	} else if len(ended) > 0 {
+		a := ended[0]
+		title = "Solved: " + a.solved()
+		if a.end != endSolved {
+			title = "Ended: " + a.solved()
+		} else if m.Truncated > 0 {
+			title = "Partly solved: " + a.solved()
+		}
+		line("From %s to %s (%s).", human.Clock(a.began(), now), human.Clock(a.EndsAt, now), human.RoundedDuration(a.EndsAt.Sub(a.began())))
+		if a.missing != "" {
+			line("%s", a.missing)
+		}
+		if len(ended) > 1 {
+			title += fmt.Sprintf(" (and %d more)", len(ended)-1)
+		}
+		list("Also solved:", ended[1:], Alert.solved)
+		list("Not solved:", firing, Alert.summary)
+	}
+	if m.Truncated > 0 {
+		line("\nThe group has %d further alerts. `quorate status` shows what is not solved.", m.Truncated)
+	}
+	return title, strings.TrimSpace(b.String())
+}
+
+// summary is one line about the alert, with the name of the cluster.
+func (a Alert) summary() string {
+	text, cluster := cmp.Or(a.Annotations["summary"], a.Labels["alertname"]), a.Labels["cluster"]
+	if cluster == "" || strings.Contains(text, cluster) {
+		return text
+	}
+	return cluster + ": " + text
+}
+
+// solved is one line about the end of the alert. For most alerts, that is their summary.
+func (a Alert) solved() string {
+	text := map[string]string{
+		"CephClientsBlocked":      "guests no longer wait for their disks in Ceph",
+		"CephIOPaused":            "Ceph reads and writes again",
+		"CephMonitorsUnreachable": "the Ceph monitors answer again",
+		"CephNetworkDown":         "the network $network of node $node works again",
+		"CephNetworkLossy":        "the network $network no longer loses packets",
+		"CephNetworkMTUWrong":     "the MTU of node $node on the network $network is right again",
+		"CephNetworkOutage":       "the network $network works again",
+		"CephNetworkPartial":      "the nodes reach each other again on the network $network",
+		"CephNoActiveMgr":         "a Ceph manager answers again",
+		"CephPGsInactive":         "all data in Ceph is available again",
+		"ClusterQuorumLost":       "the cluster has quorum again",
+		"ClusterUnreachable":      "the nodes answer again",
+		"HAManagerDead":           "the HA manager works again",
+		"HANoMaster":              "HA has a master again",
+		"NetworkPortDown":         "port $device of node $node works again, or is no longer used",
+		"NetworkPortErrors":       "port $device of node $node has had no damaged packets for an hour",
+		"NetworkPortMissing":      "port $device of node $node exists, or is no longer configured",
+		"NetworkPortSlow":         "port $device of node $node has its highest speed of the last 7 days",
+		"NodeCorosyncDown":        "corosync runs again on node $node",
+		"NodeDown":                "node $node is back",
+		"NodeNotBack":             "node $node is back",
+		"NodeNotMonitored":        "node $node is monitored, or was removed",
+		"PagersMissing":           "the cluster has enough pagers",
+		"QuorateDown":             "the exporter on node $node answers again",
+	}[a.Labels["alertname"]]
+	switch a.end {
+	case endUnknown:
+		return "Prometheus no longer reports this, and it may not be solved: " + a.summary()
+	case endNodeRemoved:
+		text = "node $node was removed from the cluster"
+	case endNodeUnknown:
+		text = "the alert about node $node has ended, but the state of the node is unknown"
+	}
+	if text == "" {
+		return a.summary()
+	}
+	text = os.Expand(text, func(label string) string { return a.Labels[label] })
+	if cluster := a.Labels["cluster"]; cluster != "" {
+		text += " (" + cluster + ")"
+	}
+	return text
+}
+
+// began is the time of the fault. An alert fires later, after the "for" of its rule.
+func (a Alert) began() time.Time {
+	return a.StartsAt.Add(-waits()[ruleOf(a.Labels["alertname"], a.Labels)])
+}
+
+// A ruleID distinguishes rules. NodeDown has two, of which one sets the label guests.
+type ruleID struct{ alert, guests string }
+
+func ruleOf(alert string, labels map[string]string) ruleID { return ruleID{alert, labels["guests"]} }
+
+// waits has the "for" of each rule.
+var waits = sync.OnceValue(func() map[ruleID]time.Duration {
+	all := map[ruleID]time.Duration{}
+	groups, err := alerts.Load(alerts.Rules())
+	if err != nil {
+		return all // tests load the same rules
+	}
+	for _, g := range groups {
+		for _, r := range g.Rules {
+			if d, err := model.ParseDuration(r.For); err == nil {
+				all[ruleOf(r.Alert, r.Labels)] = time.Duration(d)
+			}
+		}
+	}
+	return all
+})
+
+// firstStep returns the first step of an alert's runbook, or "".
+func firstStep(alert string) string {
+	page, err := fs.ReadFile(runbooks.Pages(), alert+".md")
+	if err != nil {
+		return "" // an alert of the user
+	}
+	_, todo, _ := strings.Cut(string(page), "\n## What to do\n1. ")
+	var words []string
+	for line := range strings.Lines(todo) {
+		if len(words) > 0 && !strings.HasPrefix(line, " ") { // the further lines of a step are indented
+			break
+		}
+		words = append(words, strings.Fields(line)...)
+	}
+	return strings.Join(words, " ")
+}

@@ -1,0 +1,175 @@
+package relay
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/text/textfile"
+)
+
+// ParseNotify reads one address in each line: a URL of shoutrrr, or e-mail addresses with commas between them. It can follow
+// `page` or `day`, if it gets only these messages, or `heartbeat`. Errors contain the number of the line, but not the address.
+func ParseNotify(text string) ([]Address, error) {
+	var out []Address
+	for n, line := range textfile.Lines([]byte(text)) {
+		if line == "" {
+			continue
+		}
+		a, err := parseLine(line)
+		if err != nil {
+			return nil, fmt.Errorf("line %d: %w", n+1, err)
+		}
+		out = append(out, a)
+	}
+	return out, nil
+}
+
+// ParseInstalled reads the notify file of a pager, which an earlier version can have written. One bad line must not stop the
+// messages to other addresses. So such a line becomes an address with a Problem, and the others keep their numbers.
+func ParseInstalled(text string) []Address {
+	var out []Address
+	for n, line := range textfile.Lines([]byte(text)) {
+		if line == "" {
+			continue
+		}
+		a, err := parseLine(line)
+		if err != nil {
+			a.problem = fmt.Sprintf("line %d of %s: %v", n+1, pager.NotifyFile, err)
+		}
+		out = append(out, a)
+	}
+	return out
+}
+
+// parseLine reads a line of textfile.Lines. It returns the address also beside an error.
+func parseLine(line string) (Address, error) {
+	var a Address
+	words := strings.Fields(textfile.Unquote(line))
+	if len(words) > 1 && slices.Contains([]string{pager.PageReceiver, pager.DayReceiver, pager.HeartbeatReceiver}, strings.ToLower(words[0])) {
+		a.For = strings.ToLower(words[0])
+		words = words[1:]
+	}
+	a.URL = textfile.Unquote(strings.Join(words, " "))
+	if cause := textfile.Cause(a.essentialPart()); cause != "" {
+		return a, errors.New("the line " + cause)
+	}
+	if strings.HasPrefix(line, "```") {
+		return a, errors.New("the line belongs to Markdown: remove it")
+	}
+	if len(words) != 1 {
+		return a, errors.New("write one address in a line; only page, day or heartbeat may stand before it")
+	}
+	if a.isMail() && strings.ContainsFunc(a.URL, notInMail) {
+		sign := []rune(a.URL[strings.IndexFunc(a.URL, notInMail):])[0]
+		return a, fmt.Errorf("the e-mail address contains the character %U: remove it", sign)
+	}
+	if hasLoneQuote(a.essentialPart()) {
+		return a, errors.New("the line contains a quote without its partner: remove it")
+	}
+	if a.isMail() { // a sentence ends with a dot, but a domain does not
+		a.URL = strings.ReplaceAll(strings.TrimSuffix(a.URL, "."), ".,", ",")
+	}
+	return a, a.check()
+}
+
+// shownText matches the options of an address that are names or texts for people.
+var shownText = regexp.MustCompile(`(?i)[?&](title|subject|fromname|botname|username|tags|actions|stream|topic|channel|devices?|` +
+	`group|category|filename|source|client|description|note|entity|alias|details|value\d|\$[^=&]*)=[^&]*`)
+
+// hasLoneQuote returns whether an address begins or ends with a quote that was copied with it.
+func hasLoneQuote(address string) bool {
+	inner := strings.Trim(address, "\"'`")
+	return len(address)-len(inner) == 1 && !strings.ContainsAny(inner, "\"'`")
+}
+
+// notInMail returns whether a character is a sign that no e-mail address has, such as a quote of another language.
+func notInMail(r rune) bool {
+	return r > unicode.MaxASCII && !unicode.In(r, unicode.L, unicode.M, unicode.N)
+}
+
+// essentialPart returns the address without the options in which any character is harmless.
+func (a Address) essentialPart() string { return shownText.ReplaceAllString(a.URL, "") }
+
+// Upgraded returns the address as this version writes it. The first release stored an e-mail address as a URL of the local mail
+// server, with a sender without a domain, which many servers refuse.
+func (a Address) Upgraded() Address {
+	u, err := url.Parse(a.URL)
+	if err != nil || a.problem != "" {
+		return a
+	}
+	from, to := u.Query().Get("from"), u.Query().Get("to")
+	stored := url.Values{"from": {from}, "to": {to}, "auth": {"None"}, "encryption": {"None"}, "starttls": {"No"}}
+	plain := Address{For: a.For, URL: to}
+	if a.URL == "smtp://127.0.0.1:25/?"+stored.Encode() && strings.HasPrefix(from, "quorate@") && plain.isMail() && plain.check() == nil {
+		return plain
+	}
+	return a
+}
+
+// Addresses reads the entries of --notify: e-mail addresses, ntfy://HOST/TOPIC and files for ParseNotify. An address that can
+// contain a secret must be in a file. heartbeat can be "".
+func Addresses(notify []string, heartbeat string, read func(path string) ([]byte, error)) ([]Address, error) {
+	var out []Address
+	for _, entry := range notify {
+		more, err := readEntry(entry, read)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, more...)
+	}
+	if heartbeat != "" {
+		a := Address{For: pager.HeartbeatReceiver, URL: heartbeat}
+		if err := a.check(); err != nil {
+			return nil, err
+		}
+		out = append(out, a)
+	}
+	return out, nil
+}
+
+func readEntry(entry string, read func(path string) ([]byte, error)) ([]Address, error) {
+	isTopic := strings.HasPrefix(entry, "ntfy://") && !strings.Contains(entry, "@")
+	isMail := strings.Contains(entry, "@") && !strings.ContainsAny(entry, ":/")
+	switch {
+	case isTopic, isMail:
+		all, err := ParseNotify(entry)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", entry, errors.Unwrap(err)) // without the number of the line
+		}
+		if len(all) == 0 {
+			return nil, fmt.Errorf("%s: not an address", entry)
+		}
+		return all, nil
+	case strings.HasPrefix(entry, "https://"), strings.HasPrefix(entry, "http://"):
+		return nil, Address{URL: entry}.check()
+	case strings.Contains(entry, "://"):
+		return nil, fmt.Errorf("an address of %s can contain a secret: write it into a file with mode 600, and use --notify FILE", Address{URL: entry}.Kind())
+	}
+	text, err := read(entry)
+	if err != nil {
+		return nil, fmt.Errorf("%w (if this is not a file but an address, write an e-mail address or ntfy://HOST/TOPIC)", err)
+	}
+	all, err := ParseNotify(string(text))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", entry, err)
+	}
+	if len(all) == 0 {
+		return nil, fmt.Errorf("%s contains no address, so no alert would be sent: write one address in each line, or leave out the file to keep the installed addresses", entry)
+	}
+	return all, nil
+}
+
+func NotifyText(all []Address) []byte {
+	var b strings.Builder
+	b.WriteString(pager.FileHeader)
+	for _, a := range all {
+		fmt.Fprintf(&b, "%s\n", strings.TrimSpace(a.For+" "+a.URL))
+	}
+	return []byte(b.String())
+}

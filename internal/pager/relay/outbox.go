@@ -1,0 +1,226 @@
+package relay
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/pager"
+)
+
+// A Storage keeps the outbox of a relay across a reset of its node.
+type Storage interface {
+	// Load returns the data of the last Save, or nil if there was none.
+	Load() ([]byte, error)
+	Save(data []byte) error
+}
+
+// A StateDir is a Storage in a directory.
+type StateDir string
+
+func (d StateDir) file() string { return filepath.Join(string(d), "outbox.json") }
+
+// Load implements Storage.
+func (d StateDir) Load() ([]byte, error) {
+	data, err := os.ReadFile(d.file())
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return data, err
+}
+
+// Save implements Storage. The data is on the disk when it returns: a watchdog does not wait for the kernel to write it.
+func (d StateDir) Save(data []byte) error {
+	if err := pager.ReplaceFile(d.file(), data); err != nil {
+		return err
+	}
+	dir, err := os.Open(string(d))
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Sync(), dir.Close())
+}
+
+const (
+	outboxVersion = 1
+	// turnOfAllPagers is the time after the start of an alert in which each Alertmanager has tried to send it.
+	turnOfAllPagers = 2 * time.Minute
+	// outboxLasts is the age at which a message is given up.
+	outboxLasts = 7 * 24 * time.Hour
+)
+
+type outboxFile struct {
+	Version int           `json:"version"`
+	Entries []outboxEntry `json:"entries"`
+}
+
+// An outboxEntry is a critical alert that a receiver may not have got.
+type outboxEntry struct {
+	Alert Alert     `json:"alert"`
+	Since time.Time `json:"since"` // the first start: a restart of Prometheus changes that of the alert
+	Owed  []string  `json:"owed"`  // paths of the receivers
+
+	restored bool      // it is from before the start of this process
+	goneAt   time.Time // since when Alertmanager does not have the alert; zero while it has it
+}
+
+// An outbox has the critical alerts that are on their way. It is safe for concurrent use.
+type outbox struct {
+	mu      sync.Mutex
+	entries map[string]outboxEntry // by labels
+	saved   []byte
+}
+
+func (a Alert) key() string { return fmt.Sprint(a.Labels) }
+
+// load reads the entries of the last process. receivers are the paths that exist now.
+func (o *outbox) load(from Storage, receivers []string, now time.Time) error {
+	data, err := from.Load()
+	if err != nil || data == nil {
+		return err
+	}
+	var file outboxFile
+	if err := json.Unmarshal(data, &file); err != nil {
+		return err
+	}
+	if file.Version != outboxVersion {
+		return fmt.Errorf("it has version %d, and this program reads version %d", file.Version, outboxVersion)
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, e := range file.Entries {
+		e.restored = true
+		e.goneAt = now
+		e.Owed = onlyThose(e.Owed, receivers)
+		o.put(e)
+	}
+	return nil
+}
+
+// save writes the entries if they have changed. It must not run twice at the same time.
+func (o *outbox) save(to Storage) error {
+	data, err := json.Marshal(outboxFile{Version: outboxVersion, Entries: o.list()})
+	if err != nil || bytes.Equal(data, o.saved) {
+		return err
+	}
+	if err := to.Save(data); err != nil {
+		return err
+	}
+	o.saved = data
+	return nil
+}
+
+// put stores an entry. The caller holds o.mu.
+func (o *outbox) put(e outboxEntry) {
+	if o.entries == nil {
+		o.entries = map[string]outboxEntry{}
+	}
+	o.entries[e.Alert.key()] = e
+}
+
+// list returns the entries, the oldest first.
+func (o *outbox) list() []outboxEntry {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	var all []outboxEntry
+	for _, key := range slices.Sorted(maps.Keys(o.entries)) {
+		all = append(all, o.entries[key])
+	}
+	slices.SortStableFunc(all, func(a, b outboxEntry) int { return a.Since.Compare(b.Since) })
+	return all
+}
+
+// A listing is the answer of Alertmanager about one class of alerts, with the state of the receivers.
+type listing struct {
+	at         time.Time
+	covers     func(Alert) bool // whether an alert is of this class
+	active     []Alert
+	suppressed []Alert
+	lacking    func(Alert) []string // the receivers to which this process has not sent an alert
+	failing    []string             // the receivers whose last message failed
+}
+
+// update makes the entries of one class of alerts agree with Alertmanager.
+func (o *outbox) update(l listing) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, a := range l.suppressed {
+		delete(o.entries, a.key()) // a silence, or the message about its cause replaces it
+	}
+	active := map[string]bool{}
+	for _, a := range l.active {
+		active[a.key()] = true
+		o.updateActive(a, l)
+	}
+	for key, e := range o.entries {
+		switch {
+		case active[key], !l.covers(e.Alert):
+		case e.restored && l.at.Sub(e.goneAt) < settleTime: // Prometheus may not run yet
+		case len(e.Owed) == 0, l.at.Sub(e.Since) > outboxLasts:
+			delete(o.entries, key)
+		case !e.restored && !e.Alert.isUrgent():
+			delete(o.entries, key) // it has ended, and Alertmanager decides about its message
+		case e.goneAt.IsZero():
+			e.goneAt = l.at
+			o.put(e)
+		}
+	}
+}
+
+// updateActive notes an alert that fires. The caller holds o.mu.
+func (o *outbox) updateActive(a Alert, l listing) {
+	e, exists := o.entries[a.key()]
+	if e.restored && l.at.Sub(e.goneAt) < settleTime {
+		return // the alert can be made of values from before the reset
+	}
+	if !exists || e.Alert.id() != a.id() {
+		if len(e.Owed) == 0 {
+			e.Since = a.StartsAt
+		}
+		e.Owed = l.lacking(a)
+	}
+	if !a.isUrgent() && l.at.Sub(a.StartsAt) > turnOfAllPagers {
+		// If no attempt of this relay has failed, another pager has sent it.
+		if e.Owed = onlyThose(e.Owed, l.failing); len(e.Owed) == 0 {
+			delete(o.entries, a.key())
+			return
+		}
+	}
+	o.put(outboxEntry{Alert: a, Since: e.Since, Owed: e.Owed})
+}
+
+// firesAgain returns whether Alertmanager has an alert with a later start.
+func (o *outbox) firesAgain(a Alert) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	e, exists := o.entries[a.key()]
+	return exists && e.goneAt.IsZero() && e.Alert.StartsAt.After(a.StartsAt)
+}
+
+// settle notes that a receiver needs no further message about an alert.
+func (o *outbox) settle(receiver string, a Alert) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if e, exists := o.entries[a.key()]; exists {
+		e.Owed = slices.DeleteFunc(slices.Clone(e.Owed), func(path string) bool { return path == receiver })
+		o.put(e)
+	}
+}
+
+// onlyThose returns the paths that are also in allowed.
+func onlyThose(paths, allowed []string) (both []string) {
+	for _, path := range paths {
+		if slices.Contains(allowed, path) {
+			both = append(both, path)
+		}
+	}
+	return both
+}

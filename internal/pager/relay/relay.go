@@ -1,0 +1,490 @@
+// Package relay receives the webhooks of Alertmanager, words the messages, and delivers them by mail, chat services and webhooks.
+package relay
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/mail"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
+)
+
+// A Config has the settings of a Relay.
+type Config struct {
+	Notify []Address
+	Now    func() time.Time
+	Log    *slog.Logger
+	Client *http.Client
+	Sender mail.Address // of e-mail
+	State  string       // path of the file that lists receivers without messages, for UndeliveredFile; may be empty
+	// Shutdown is the path of a file with the metrics of the last `quorate shutdown`, which can be missing.
+	Shutdown string
+	// Prometheus is the URL of the pager's Prometheus, with which the ends of alerts are checked. Without it, each end is sent.
+	Prometheus string
+	// Alertmanager is the URL of the pager's Alertmanager. Without it, the relay sends only webhooks.
+	Alertmanager string
+	// Storage keeps the outbox. Without it, a restart loses the messages that were not sent.
+	Storage Storage
+	// Node is the name of the pager's node.
+	Node string
+}
+
+// A Relay receives the webhooks of Alertmanager and sends each message to one receiver. Alertmanager has one webhook
+// for each receiver, so a receiver that fails does not affect the others.
+//
+// After a failure, the relay answers with a status for which Alertmanager does not repeat the request at once. The next
+// attempt comes with the next interval of the alert's group, and begins with the question whether another pager has sent
+// the message in the meantime. So a message arrives once, also after an outage that all pagers saw.
+//
+// The message about a loss of quorum is the exception: each relay sends it at once, because its node is about to be reset. Critical
+// alerts that may not have been sent stay in an outbox, which outlasts the reset.
+type Relay struct {
+	Config
+
+	mu       sync.Mutex
+	test     Trial
+	failures map[string]failure   // by path: receivers that did not get the last message
+	ended    map[string]time.Time // ends of alerts that a receiver knows
+	tokens   map[string]string    // of Matrix, by address
+	sent     map[message]time.Time
+	boots    map[bootMessage]time.Time
+	repeats  repeats
+	open     openAlerts
+	outbox   outbox
+	urgent   urgentSends
+}
+
+// New returns a relay that has sent nothing.
+func New(c Config) *Relay {
+	return &Relay{
+		Config:   c,
+		failures: map[string]failure{},
+		ended:    map[string]time.Time{},
+		tokens:   map[string]string{},
+		sent:     map[message]time.Time{},
+		boots:    map[bootMessage]time.Time{},
+	}
+}
+
+// pager returns the client for the Prometheus and the Alertmanager of the relay.
+func (r *Relay) pager() client.Pager {
+	return client.Pager{Prometheus: r.Prometheus, Alertmanager: r.Alertmanager, Client: r.Client}
+}
+
+type message struct{ alert, kind string }
+
+// writeSent writes the last messages that were accepted. The exporter of the node exports them, so that each Prometheus knows the
+// messages of all pagers.
+func (r *Relay) writeSent(w io.Writer) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	all := []collector.PagerMessage{}
+	for m, at := range r.sent {
+		all = append(all, collector.PagerMessage{Alert: m.alert, Kind: m.kind, At: at})
+	}
+	all = append(all, r.sentBoots()...)
+	_ = json.NewEncoder(w).Encode(all) // the client may have closed the connection
+}
+
+// A failure is the reason why a receiver did not get the last message.
+type failure struct {
+	since, at time.Time // first and last failed attempt since the last success
+	err       error
+	refused   bool // by the service, for example because of a wrong token
+}
+
+// lasts returns whether the failure must be reported. Many services are unreachable for some minutes.
+func (f failure) lasts(now time.Time) bool {
+	return f.refused || f.at.Sub(f.since) >= outageLimit && now.Sub(f.at) < failureLasts
+}
+
+// pauses returns whether the service has just refused a message, and gets no further one yet.
+func (f failure) pauses(now time.Time) bool { return f.refused && now.Sub(f.at) < refusedPause }
+
+const (
+	// sendTimeout is the time limit of one message. After PeerTimeout, the next pager sends it.
+	sendTimeout = 25 * time.Second
+	PeerTimeout = 30 * time.Second
+	// stopTimeout is the time in which running messages end when the relay stops. It is less than TimeoutStopSec of the unit.
+	stopTimeout = sendTimeout + 2*time.Second
+	// RetryInterval is the time between two attempts of one pager. The attempts of three pagers are then PeerTimeout apart.
+	// After one minute, the first and the third pager would send at the same time, and the message would come twice.
+	RetryInterval = 3 * PeerTimeout
+
+	// MaxAlerts is the number of alerts that Alertmanager lists in a webhook. They fit into maxMessage, which is in bytes.
+	MaxAlerts  = 1000
+	maxMessage = 8 << 20
+
+	// refusedPause is the time without further messages to a service that refused one.
+	refusedPause = 10 * time.Minute
+	// outageLimit is the time after which an unreachable service is reported, and failureLasts the time without further
+	// attempts after which it no longer is.
+	outageLimit, failureLasts = 15 * time.Minute, 30 * time.Minute
+	// endLasts is longer than Prometheus repeats the end of an alert.
+	endLasts = 20 * time.Minute
+)
+
+// A receiver is one chat, room, topic or mailbox. path is its path at the relay.
+type receiver struct {
+	path    string
+	address int // number of the line, from 1
+	part    int // number within the line, from 1; 0 if the line has one receiver
+	to      Address
+}
+
+func (r receiver) String() string {
+	if r.part > 0 {
+		return fmt.Sprintf("address %d, receiver %d", r.address, r.part)
+	}
+	return fmt.Sprintf("address %d", r.address)
+}
+
+func receiversOf(notify []Address) []receiver {
+	var all []receiver
+	for i, a := range notify {
+		parts := a.split()
+		if len(parts) == 1 {
+			all = append(all, receiver{path: strconv.Itoa(i), address: i + 1, to: a})
+			continue
+		}
+		for j, part := range parts {
+			all = append(all, receiver{path: fmt.Sprintf("%d/%d", i, j+1), address: i + 1, part: j + 1, to: part})
+		}
+	}
+	return all
+}
+
+// A Webhook is where Alertmanager sends the messages for one chat, room, topic or mailbox.
+type Webhook struct {
+	Path      string   // at the relay
+	Receivers []string // of Alertmanager, which have this webhook
+}
+
+// Webhooks returns the webhooks that a relay with these addresses serves.
+func Webhooks(notify []Address) []Webhook {
+	var all []Webhook
+	for _, t := range receiversOf(notify) {
+		names := t.to.receivers()
+		if !t.to.IsHeartbeat() {
+			names = append(names, pager.EveryReceiver)
+		}
+		all = append(all, Webhook{Path: t.path, Receivers: names})
+	}
+	return all
+}
+
+// ServeHTTP sends a message to the receiver of the path. POST /test begins a test, GET /test returns its result, and
+// /metrics has the metrics of the pager's own rules.
+func (r *Relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	switch req.Method + " " + req.URL.Path {
+	case "GET /metrics":
+		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
+		shutdown, _ := os.ReadFile(r.Shutdown)
+		fmt.Fprint(w, r.testMetric(), r.reportFailures(), string(shutdown))
+		return
+	case "GET " + collector.PagerMessagesPath:
+		r.writeSent(w)
+		return
+	case "POST /test":
+		r.beginTest()
+		fallthrough
+	case "GET /test":
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		_ = json.NewEncoder(w).Encode(r.test) // the client may have closed the connection
+		return
+	}
+	path := strings.TrimPrefix(req.URL.Path, "/")
+	// An alertmanager.yml of an earlier version has one webhook for an address with several receivers.
+	to := slices.DeleteFunc(receiversOf(r.Notify), func(t receiver) bool { return t.path != path && !strings.HasPrefix(t.path, path+"/") })
+	if len(to) == 0 || path == "" || req.Method != http.MethodPost {
+		http.NotFound(w, req)
+		return
+	}
+	var m Message
+	if err := json.NewDecoder(io.LimitReader(req.Body, maxMessage)).Decode(&m); err != nil {
+		r.Log.Error("message not delivered, because it cannot be read", "limit_bytes", maxMessage, "err", err)
+		http.Error(w, "the request is not a webhook of Alertmanager: "+err.Error(), http.StatusBadRequest)
+		return
+	}
+	if m.Status != "firing" && (m.only(pager.TestAlert) || m.only(pager.StartedAlert) || m.only(pager.ShutdownAlert)) {
+		return // the end of these is no news
+	}
+	ctx, cancel := context.WithTimeout(req.Context(), sendTimeout)
+	defer cancel()
+	var failed []string
+	for _, t := range to {
+		err := r.sendWebhook(ctx, t, m)
+		r.recordTest(t, m, err)
+		if err == nil {
+			continue
+		}
+		failed = append(failed, fmt.Sprintf("%s: %s", t.to.Kind(), t.to.clean(err)))
+		r.logFailure(t, err)
+	}
+	if failed != nil {
+		http.Error(w, strings.Join(failed, "; "), http.StatusUnprocessableEntity)
+	}
+}
+
+func (r *Relay) logFailure(t receiver, err error) {
+	if errors.Is(err, errUndecided) {
+		r.Log.Info("message waits", "to", t.String(), "reason", err)
+	} else {
+		r.Log.Error("message not delivered, the next attempt follows", "to", t.String(), "kind", t.to.Kind(), "err", t.to.clean(err))
+	}
+}
+
+// sendOnce sends what the receiver does not know yet, and records the result.
+func (r *Relay) sendOnce(ctx context.Context, t receiver, m Message) error {
+	if t.to.problem != "" {
+		return &refusedError{t.to.problem}
+	}
+	if t.to.For == pager.HeartbeatReceiver {
+		if err := r.undelivered(); err != nil {
+			return err
+		}
+		return r.do(ctx, http.MethodGet, request{url: t.to.URL, confirmed: func(status int, _ []byte) bool { return status < 300 }})
+	}
+	if last := r.lastFailure(t); last.pauses(r.Now()) && !m.only(pager.TestAlert) {
+		return last.err
+	}
+	m, err := r.withOnlyNews(ctx, t, m)
+	if len(m.Alerts) == 0 {
+		return err
+	}
+	if r.repeats.tooSoon(t.path, m, r.Now()) {
+		return errRepeated
+	}
+	title, body := m.Text(r.Now())
+	if err := r.deliver(ctx, t, note{title, body, m.rings()}); err != nil {
+		return err
+	}
+	r.repeats.add(t.path, m, r.Now())
+	r.open.update(t.path, m)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, a := range m.Alerts {
+		if a.Status == "resolved" {
+			r.ended[t.path+a.id()] = r.Now()
+		} else {
+			r.sent[message{a.Labels["alertname"], t.to.Kind()}] = r.Now()
+			r.noteBoot(t, a)
+			r.outbox.settle(t.path, a)
+		}
+	}
+	return nil
+}
+
+// deliver sends a text, and records whether the receiver works.
+func (r *Relay) deliver(ctx context.Context, t receiver, n note) error {
+	last := r.lastFailure(t)
+	err := withoutURL(r.send(ctx, t.to, n))
+	if err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("no answer within %s", sendTimeout)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err == nil {
+		delete(r.failures, t.path)
+		return nil
+	}
+	_, refused := errors.AsType[*refusedError](err)
+	now := r.Now()
+	if last.err == nil {
+		last.since = now
+	}
+	r.failures[t.path] = failure{last.since, now, err, refused}
+	return err
+}
+
+func (r *Relay) lastFailure(t receiver) failure {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.failures[t.path]
+}
+
+// withoutKnownEnds removes alerts whose end the receiver knows. Prometheus repeats the end of an alert for 15 minutes, and
+// Alertmanager includes it in each message of the group.
+func (r *Relay) withoutKnownEnds(t receiver, m Message) Message {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for id, at := range r.ended {
+		if r.Now().Sub(at) > endLasts {
+			delete(r.ended, id)
+		}
+	}
+	m.Alerts = slices.DeleteFunc(slices.Clone(m.Alerts), func(a Alert) bool {
+		_, known := r.ended[t.path+a.id()]
+		return known && a.Status == "resolved"
+	})
+	return m
+}
+
+// undelivered stops the heartbeat if a critical alert would not reach a receiver, so that the service outside reports it.
+func (r *Relay) undelivered() error {
+	for _, f := range r.currentFailures() {
+		if slices.Contains(f.to.receivers(), pager.PageReceiver) {
+			return fmt.Errorf("heartbeat not sent, because the last message to %s was not delivered", f.receiver)
+		}
+	}
+	return nil
+}
+
+type receiverFailure struct {
+	receiver
+	failure
+}
+
+func (r *Relay) currentFailures() []receiverFailure {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var all []receiverFailure
+	for _, t := range receiversOf(r.Notify) {
+		if t.to.problem != "" {
+			all = append(all, receiverFailure{t, failure{err: &refusedError{t.to.problem}, refused: true}})
+		} else if f, ok := r.failures[t.path]; ok && f.lasts(r.Now()) {
+			all = append(all, receiverFailure{t, f})
+		}
+	}
+	return all
+}
+
+// reportFailures returns the metric of receivers that get no messages, and writes them to the state file.
+func (r *Relay) reportFailures() string {
+	metric := "# HELP quorate_pager_undelivered The receiver gets no messages.\n# TYPE quorate_pager_undelivered gauge\n"
+	text := ""
+	for _, f := range r.currentFailures() {
+		metric += fmt.Sprintf("quorate_pager_undelivered{to=%q,kind=%q} 1\n", f.receiver, f.to.Kind())
+		text += fmt.Sprintf("%s (%s): %s\n", f.receiver, f.to.Kind(), f.to.clean(f.err))
+	}
+	if r.State != "" {
+		if err := os.WriteFile(r.State, []byte(text), 0o600); err != nil {
+			r.Log.Error("cannot write the state file", "err", err)
+		}
+	}
+	return metric
+}
+
+// Serve answers requests and watches Alertmanager until ctx ends. It returns when the running messages have ended.
+func (r *Relay) Serve(ctx context.Context, l net.Listener) error {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	if r.Alertmanager != "" {
+		w := newWatch(r)
+		var watching sync.WaitGroup
+		watching.Go(func() { w.run(ctx) })
+		defer func() {
+			stop()
+			watching.Wait()
+			w.save()
+		}()
+	}
+	s := &http.Server{Handler: r, ReadTimeout: 10 * time.Second, WriteTimeout: sendTimeout + 5*time.Second, ErrorLog: slog.NewLogLogger(r.Log.Handler(), slog.LevelWarn)}
+	failed := make(chan error, 1)
+	go func() { failed <- s.Serve(l) }()
+	select {
+	case err := <-failed:
+		return err
+	case <-ctx.Done():
+	}
+	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
+	defer cancel()
+	if s.Shutdown(end) != nil {
+		_ = s.Close()
+	}
+	if err := <-failed; !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
+
+// A Trial is a test of the pager, as the relay sees it.
+type Trial struct {
+	ID      string    `json:"id"` // label of the test alert; each test has its own alert
+	Began   time.Time `json:"began"`
+	Results []Result  `json:"results"` // of the receivers of critical alerts
+}
+
+type Result struct {
+	Address  int       `json:"address"`            // number of the line, from 1
+	Receiver int       `json:"receiver,omitempty"` // number within the line, if it has several
+	Kind     string    `json:"kind"`
+	Accepted time.Time `json:"accepted"`         // zero: not yet
+	Queued   bool      `json:"queued,omitempty"` // accepted by the mail server of the node, which has not delivered it yet
+	Error    string    `json:"error,omitempty"`
+}
+
+// To names the receiver, such as "address 2".
+func (r Result) To() string { return receiver{address: r.Address, part: r.Receiver}.String() }
+
+// AcceptedBy describes what has accepted the message. Another mail server can still refuse an accepted mail.
+func (r Result) AcceptedBy() string {
+	switch {
+	case r.Queued:
+		return "queued by this node's mail server, not delivered yet (`mailq` and `journalctl -u 'postfix*' -n 20` show whether it left)"
+	case r.Kind == "smtp":
+		return "accepted by the mail server"
+	case strings.HasPrefix(r.Kind, "generic"):
+		return "accepted by the webhook"
+	}
+	return "accepted by " + r.Kind
+}
+
+// trialLasts is the time for which a test alert fires. It is longer than the whole way of the alert may take.
+const trialLasts = 4 * time.Minute
+
+// testMetric is the metric on which the rule of the test alert fires.
+func (r *Relay) testMetric() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.Now().Sub(r.test.Began) >= trialLasts {
+		return ""
+	}
+	return fmt.Sprintf("# TYPE quorate_pager_test gauge\nquorate_pager_test{test=%q} 1\n", r.test.ID)
+}
+
+func (r *Relay) beginTest() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	now := r.Now()
+	r.test = Trial{ID: now.UTC().Format("20060102T150405.000"), Began: now, Results: []Result{}}
+	for _, t := range receiversOf(r.Notify) {
+		if slices.Contains(t.to.receivers(), pager.PageReceiver) {
+			r.test.Results = append(r.test.Results, Result{Address: t.address, Receiver: t.part, Kind: t.to.Kind(), Queued: t.to.queues()})
+		}
+	}
+}
+
+func (r *Relay) recordTest(t receiver, m Message, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !slices.ContainsFunc(m.Alerts, func(a Alert) bool { return r.test.ID != "" && a.Labels["test"] == r.test.ID }) {
+		return
+	}
+	for i := range r.test.Results {
+		result := &r.test.Results[i]
+		if result.Address != t.address || result.Receiver != t.part {
+			continue
+		}
+		if result.Error = ""; err != nil {
+			result.Error = t.to.clean(err)
+		} else {
+			result.Accepted = r.Now()
+		}
+	}
+}

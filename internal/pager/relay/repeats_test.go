@@ -1,0 +1,94 @@
+package relay
+
+import (
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Alertmanager sends a group at each interval if another pager has other alerts in it.
+func TestRelayLimitsRepetitions(t *testing.T) {
+	people := &inbox{}
+	hook := httptest.NewServer(people)
+	defer hook.Close()
+	now := time.Date(2026, 1, 2, 3, 16, 0, 0, time.UTC)
+	r := New(Config{
+		Notify: ParseInstalled("generic+" + hook.URL + "/"),
+		Now:    func() time.Time { return now },
+		Log:    slog.New(slog.DiscardHandler),
+		Client: http.DefaultClient,
+	})
+	send := func(message string) {
+		t.Helper()
+		w := httptest.NewRecorder()
+		r.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/0", strings.NewReader(message)))
+		if w.Code != http.StatusOK && !strings.Contains(w.Body.String(), errRepeated.Error()) {
+			t.Fatal(w.Code, w.Body)
+		}
+	}
+	expect := func(when string, want int) {
+		t.Helper()
+		if got := people.with(""); got != want {
+			t.Errorf("%s: %d messages, want %d", when, got, want)
+		}
+	}
+	for range 24 * 60 {
+		send(lost)
+		now = now.Add(time.Minute)
+		if now.Format("2 15:04") == "2 03:23" {
+			expect("after 7 minutes", 3)
+		}
+	}
+	expect("after a day", 17)
+	if failures := r.currentFailures(); len(failures) > 0 {
+		t.Errorf("a message that waits counts as a failure: %v", failures)
+	}
+	send(strings.Replace(lost, "03:12:00", "04:10:00", 1))
+	expect("after the alert has fired again", 18)
+	now = now.Add(4 * time.Hour)
+	send(lost)
+	send(lost)
+	expect("at the repeat_interval", 20)
+	send(strings.ReplaceAll(lost, "firing", "resolved"))
+	expect("at its end", 21)
+}
+
+func TestUndeliveredAlertIsTheSameOnAllPagers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs promtool")
+	}
+	rules, err := filepath.Abs("../install/rules.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	test := `rule_files: [` + rules + `]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_pager_undelivered{cluster="home",job="pager",instance="pve2",to="address 1",kind="ntfy"}', values: 1x5}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: AlertsNotDelivered
+        exp_alerts:
+          - exp_labels: {cluster: home, to: address 1, kind: ntfy, severity: warning}
+            exp_annotations:
+              summary: The pager cannot send alerts to address 1 (ntfy)
+              description: >-
+                ` + "`journalctl -u quorate-relay` on pve2 shows the reason. Correct the address with `quorate pager install --notify`," + `
+                ` + "and then run `quorate pager test`." + `
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/pager.md#if-no-message-arrives
+`
+	file := filepath.Join(t.TempDir(), "test.yaml")
+	if err := os.WriteFile(file, []byte(test), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if out, err := exec.CommandContext(t.Context(), "promtool", "test", "rules", file).CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}

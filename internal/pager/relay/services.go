@@ -1,0 +1,408 @@
+package relay
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"mime"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/discord"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/slack"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/chat/telegram"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/email/smtp"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/push/gotify"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/push/ntfy"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/push/pushover"
+	"github.com/nicholas-fedor/shoutrrr/pkg/services/specialized/generic"
+	"github.com/nicholas-fedor/shoutrrr/pkg/types"
+)
+
+// A note is a message for a receiver. rings is true if the phone must ring, unless the address says otherwise.
+type note struct {
+	title, body string
+	rings       bool
+}
+
+// A request sends a note. The service confirms it with a documented answer; other answers come from a proxy or a login
+// page, and are no success.
+type request struct {
+	url       string
+	header    http.Header
+	body      any // a string or url.Values as it is, else JSON
+	confirmed func(status int, answer []byte) bool
+	insecure  bool // do not verify the certificate, because the address says so
+}
+
+// A refusedError is the answer of a service that will refuse the same message again.
+type refusedError struct{ reason string }
+
+func (e *refusedError) Error() string { return "message refused: " + e.reason }
+
+// send returns when the service has confirmed the message.
+func (r *Relay) send(ctx context.Context, a Address, n note) error {
+	n = n.plain()
+	if a.isMail() {
+		a.URL = mailURL(a.URL, r.Sender)
+	}
+	if a.Kind() == "matrix" {
+		c, err := a.matrixConfig()
+		if err != nil {
+			return &refusedError{err.Error()}
+		}
+		return r.matrix(ctx, c, n)
+	}
+	s, err := a.service()
+	if err != nil {
+		return &refusedError{err.Error()}
+	}
+	switch s := s.(type) {
+	case *telegram.Service:
+		return r.telegram(ctx, s.Config, n)
+	case *slack.Service:
+		return r.post(ctx, slackRequest(s.Config, n))
+	case *discord.Service:
+		return r.post(ctx, discordRequest(s.Config, n))
+	case *pushover.Service:
+		return r.post(ctx, pushoverRequest(s.Config, n, a.option("priority") != ""))
+	case *gotify.Service:
+		return r.post(ctx, gotifyRequest(s.Config, n, a.option("priority") != ""))
+	case *ntfy.Service:
+		return r.post(ctx, ntfyRequest(s.Config, n, a.option("priority") != ""))
+	case *generic.Service:
+		return r.webhook(ctx, a, s, n)
+	case *smtp.Service:
+		if s.Config.Auth != smtp.AuthTypes.OAuth2 {
+			return sendMail(ctx, s.Config, n)
+		}
+		if s.Config.UseHTML {
+			n.body = htmlLines(fit(n.body, maxOtherBody, func(text string) int { return len(htmlLines(text)) }))
+		}
+	}
+	// The library sends to all other services. It does not end with ctx.
+	done := make(chan error, 1)
+	go func() { done <- s.Send(a.libraryMessage(n)) }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// option returns an option of the address, or "" if the address does not set it.
+func (a Address) option(name string) string {
+	u, err := url.Parse(a.URL)
+	if err != nil {
+		return ""
+	}
+	for key, values := range u.Query() {
+		if strings.EqualFold(key, name) {
+			return values[0]
+		}
+	}
+	return ""
+}
+
+func hasID(_ int, answer []byte) bool {
+	var a struct{ ID json.RawMessage }
+	return json.Unmarshal(answer, &a) == nil && len(a.ID) > 0
+}
+
+// A slackMessage is the message of the library with Slack's own markup switched off, for which Slack has no escapes.
+type slackMessage struct {
+	slack.MessagePayload
+	Markup bool        `json:"mrkdwn"`
+	Lines  []slackLine `json:"attachments,omitempty"`
+}
+
+type slackLine struct {
+	Text     string   `json:"text"`
+	Color    string   `json:"color,omitempty"`
+	MarkupIn []string `json:"mrkdwn_in"` // the fields with markup
+}
+
+func slackRequest(c *slack.Config, n note) request {
+	var m slackMessage
+	m.Text = escapeSlack(n.title)
+	m.BotName = c.BotName
+	m.ThreadTS = c.ThreadTS
+	m.SetIcon(c.Icon)
+	if c.Channel != "webhook" {
+		m.Channel = c.Channel
+	}
+	if n.body != "" {
+		for _, line := range strings.SplitN(fitEscaped(n.body, maxSlack, escapeSlack), "\n", maxSlackLines) {
+			m.Lines = append(m.Lines, slackLine{Text: line, Color: c.Color, MarkupIn: []string{}})
+		}
+	}
+	q := request{url: c.Token.WebhookURL(), body: m, confirmed: func(_ int, answer []byte) bool { return string(answer) == "ok" }}
+	if c.Token.IsAPIToken() {
+		q.url, q.header = "https://slack.com/api/chat.postMessage", http.Header{"Authorization": {c.Token.Authorization()}}
+		q.confirmed = isOK
+	}
+	return q
+}
+
+// isOK returns whether the answer has "ok": true, as the APIs of Slack and Telegram do.
+func isOK(_ int, answer []byte) bool {
+	var a struct{ OK bool }
+	return json.Unmarshal(answer, &a) == nil && a.OK
+}
+
+func discordRequest(c *discord.Config, n note) request {
+	const suppressNotifications = 1 << 12
+	message := map[string]any{
+		"username": cmp.Or(c.Username, "Quorate"),
+		"embeds": []any{map[string]any{
+			"title":       fitEscaped(n.title, maxTitle, escapeMarkdown),
+			"description": fitEscaped(n.body, maxDiscord, escapeMarkdown),
+			"color":       pick(n.rings, c.ColorError, c.Color),
+		}},
+		"allowed_mentions": map[string][]string{"parse": {}},
+	}
+	if c.Avatar != "" {
+		message["avatar_url"] = c.Avatar
+	}
+	if !n.rings {
+		message["flags"] = suppressNotifications
+	}
+	query := url.Values{"wait": {"true"}} // else Discord confirms messages that it drops
+	if c.ThreadID != "" {
+		query.Set("thread_id", c.ThreadID)
+	}
+	return request{
+		url:  "https://discord.com/api/webhooks/" + url.PathEscape(c.WebhookID) + "/" + url.PathEscape(c.Token) + "?" + query.Encode(),
+		body: message, confirmed: func(status int, answer []byte) bool { return status == http.StatusNoContent || hasID(status, answer) },
+	}
+}
+
+func pushoverRequest(c *pushover.Config, n note, fixedPriority bool) request {
+	priority := int(c.Priority)
+	if !fixedPriority {
+		priority = pick(n.rings, 1, -1)
+	}
+	form := url.Values{
+		"token":    {c.Token},
+		"user":     {c.User},
+		"title":    {n.title},
+		"message":  {fit(cmp.Or(n.body, n.title), maxPushover, utf8.RuneCountInString)},
+		"priority": {strconv.Itoa(priority)},
+	}
+	if priority == 2 { // the service repeats such a message until somebody confirms it
+		form.Set("retry", "60")
+		form.Set("expire", "3600")
+	}
+	if len(c.Devices) > 0 {
+		form.Set("device", strings.Join(c.Devices, ","))
+	}
+	return request{url: "https://api.pushover.net/1/messages.json", body: form, confirmed: func(_ int, answer []byte) bool {
+		var a struct{ Status int }
+		return json.Unmarshal(answer, &a) == nil && a.Status == 1
+	}}
+}
+
+func gotifyRequest(c *gotify.Config, n note, fixedPriority bool) request {
+	priority := c.Priority
+	if !fixedPriority {
+		priority = pick(n.rings, 8, 3) // the app rings from 4 on, and vibrates from 8 on
+	}
+	message := map[string]any{"title": n.title, "message": cmp.Or(n.body, n.title), "priority": priority}
+	if len(c.Extras) > 0 {
+		message["extras"] = c.Extras
+	}
+	if display, _ := c.Extras["client::display"].(map[string]any); display["contentType"] == "text/markdown" {
+		message["message"] = fitEscaped(cmp.Or(n.body, n.title), maxUnlimited, escapeMarkdown)
+	}
+	u := url.URL{Scheme: pick(c.DisableTLS, "http", "https"), Host: c.Host, Path: c.Path + "/message"}
+	return request{url: u.String(), header: http.Header{"X-Gotify-Key": {c.Token}}, body: message, confirmed: hasID, insecure: c.InsecureSkipVerify}
+}
+
+func ntfyRequest(c *ntfy.Config, n note, fixedPriority bool) request {
+	priority := strings.ToLower(c.Priority.String())
+	if !fixedPriority {
+		priority = pick(n.rings, "urgent", "low")
+	}
+	h := http.Header{"Priority": {priority}}
+	for name, value := range map[string]string{
+		"Title": n.title, "Tags": strings.Join(c.Tags, ","), "Delay": c.Delay, "Actions": strings.Join(c.Actions, ";"), "Click": c.Click,
+		"Attach": c.Attach, "Icon": c.Icon, "Filename": c.Filename, "Email": c.Email, "Cache": pick(c.Cache, "", "no"), "Firebase": pick(c.Firebase, "", "no"),
+	} {
+		if value != "" {
+			h.Set(name, mime.BEncoding.Encode("utf-8", value))
+		}
+	}
+	if c.Username != "" || c.Password != "" {
+		req := http.Request{Header: h}
+		req.SetBasicAuth(c.Username, c.Password)
+	}
+	return request{url: c.GetAPIURL(), header: h, body: fit(n.body, maxNtfy, inBytes), confirmed: hasID, insecure: c.DisableTLSVerification}
+}
+
+var upperCase = regexp.MustCompile(`([a-z])([A-Z])`)
+
+// webhook sends to an address generic://. Options that begin with @ are HTTP headers.
+func (r *Relay) webhook(ctx context.Context, a Address, s *generic.Service, n note) error {
+	body, err := s.GetPayload(s.Config, types.Params{s.Config.TitleKey: n.title, s.Config.MessageKey: n.body})
+	if err != nil {
+		return &refusedError{err.Error()}
+	}
+	text, err := io.ReadAll(body)
+	if err != nil {
+		return err
+	}
+	h := http.Header{"Content-Type": {pick(s.Config.Template == "", "text/plain", s.Config.ContentType)}}
+	if u, err := url.Parse(a.URL); err == nil {
+		for key, values := range u.Query() {
+			if name, ok := strings.CutPrefix(key, "@"); ok && name != "" {
+				h.Set(upperCase.ReplaceAllString(name, "$1-$2"), values[0])
+			}
+		}
+	}
+	return r.do(ctx, s.Config.RequestMethod, request{url: s.Config.WebhookURL().String(), header: h, body: string(text), confirmed: func(status int, _ []byte) bool { return status < 300 }})
+}
+
+func (r *Relay) post(ctx context.Context, q request) error { return r.do(ctx, http.MethodPost, q) }
+
+const maxAnswer = 1 << 20
+
+// do sends a request. It returns a *refusedError if the service refused the message for a reason that stays.
+func (r *Relay) do(ctx context.Context, method string, q request) error {
+	var body []byte
+	kind := "application/json"
+	switch b := q.body.(type) {
+	case nil:
+	case string:
+		body, kind = []byte(b), "text/plain; charset=utf-8"
+	case url.Values:
+		body, kind = []byte(b.Encode()), "application/x-www-form-urlencoded"
+	default:
+		var err error
+		if body, err = json.Marshal(b); err != nil {
+			return err
+		}
+	}
+	req, err := http.NewRequestWithContext(ctx, method, q.url, bytes.NewReader(body))
+	if err != nil {
+		return &refusedError{"the address is not a valid URL"}
+	}
+	req.Header.Set("Content-Type", kind)
+	maps.Copy(req.Header, q.header)
+	client := r.Client
+	if q.insecure {
+		client = insecure(r.Client)
+	}
+	resp, err := client.Do(req)
+	if err != nil {
+		return withoutURL(err)
+	}
+	defer func() { _ = resp.Body.Close() }()
+	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	switch {
+	case err != nil:
+		return err
+	case q.confirmed(resp.StatusCode, answer) && resp.StatusCode < 300:
+		return nil
+	}
+	return answerError(resp, answer)
+}
+
+func insecure(c *http.Client) *http.Client {
+	t, ok := c.Transport.(*http.Transport)
+	if !ok {
+		return c
+	}
+	t = t.Clone()
+	t.TLSClientConfig, t.DisableKeepAlives = &tls.Config{InsecureSkipVerify: true}, true
+	return &http.Client{Transport: t}
+}
+
+func answerError(resp *http.Response, answer []byte) error {
+	reason := ""
+	var fields map[string]any
+	if json.Unmarshal(answer, &fields) == nil {
+		for _, name := range []string{"errorDescription", "description", "error", "message", "errors"} {
+			if v := fields[name]; v != nil && reason == "" {
+				reason = fmt.Sprint(v)
+			}
+		}
+	} else if text := strings.TrimSpace(string(answer)); len(text) < 100 && !strings.Contains(text, "<") {
+		reason = text
+	}
+	switch {
+	case reason == "":
+		return fmt.Errorf("the service did not confirm the message (it answered %s, %s): check the address, and whether a proxy or a login page answers instead",
+			resp.Status, cmp.Or(resp.Header.Get("Content-Type"), "without content"))
+	case resp.StatusCode >= 500, resp.StatusCode == http.StatusTooManyRequests, resp.StatusCode == http.StatusRequestTimeout:
+		return fmt.Errorf("the service answered %s: %s", resp.Status, reason)
+	}
+	return &refusedError{reason}
+}
+
+// withoutURL returns the error of a request without its URL, which may contain a token.
+func withoutURL(err error) error {
+	if request, ok := errors.AsType[*url.Error](err); ok {
+		err = request.Err
+	}
+	return withCertificateHelp(err)
+}
+
+// withCertificateHelp adds what to do if the certificate of a service has an unknown CA.
+func withCertificateHelp(err error) error {
+	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {
+		return fmt.Errorf("%w (if it is your own CA, copy its certificate to /usr/local/share/ca-certificates/NAME.crt on each node with a pager, and run: update-ca-certificates && systemctl restart quorate-relay)", err)
+	}
+	return err
+}
+
+// telegram sends a message to one chat. If the text does not fit the format in the address, it sends plain text.
+func (r *Relay) telegram(ctx context.Context, c *telegram.Config, n note) error {
+	if len(c.Chats) == 0 {
+		return &refusedError{"the address has no chat"}
+	}
+	chat, thread, _ := strings.Cut(c.Chats[0], ":")
+	n.body = fit(n.body, maxTelegram-inUnits(n.title+"\n"), inUnits)
+	m := map[string]any{"chat_id": chat, "disable_web_page_preview": !c.Preview, "disable_notification": !c.Notification || !n.rings}
+	if id, err := strconv.Atoi(thread); err == nil {
+		m["message_thread_id"] = id
+	}
+	m["text"], m["parse_mode"] = telegramText(c, n)
+	var answer struct {
+		Parameters struct {
+			NewChat json.Number `json:"migrate_to_chat_id"`
+		}
+	}
+	q := request{url: "https://api.telegram.org/bot" + c.Token + "/sendMessage", body: m, confirmed: func(status int, text []byte) bool {
+		return json.Unmarshal(text, &answer) == nil && isOK(status, text)
+	}}
+	err := r.post(ctx, q)
+	if id := answer.Parameters.NewChat.String(); err != nil && id != "" { // the group has become a supergroup
+		m["chat_id"] = id
+		err = r.post(ctx, q)
+	}
+	if err != nil && strings.Contains(err.Error(), "can't parse entities") {
+		delete(m, "parse_mode")
+		m["text"] = n.title + "\n" + n.body
+		err = r.post(ctx, q)
+	}
+	return err
+}
+
+func pick[T any](first bool, a, b T) T {
+	if first {
+		return a
+	}
+	return b
+}

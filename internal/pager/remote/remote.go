@@ -1,0 +1,88 @@
+// Package remote finds the pagers of a cluster, and gives the client a way to them through SSH.
+package remote
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
+)
+
+// ProgramOf returns the path of quorate in the pager of a node, or "" if the node has no pager.
+func ProgramOf(ctx context.Context, node nodes.Shell) (string, error) {
+	unit, err := nodes.Read(ctx, node, pager.UnitDir+pager.RelayUnit)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	for line := range strings.Lines(unit) {
+		if start, ok := strings.CutPrefix(line, "ExecStart="); ok {
+			program, _, _ := strings.Cut(start, " ")
+			return program, nil
+		}
+	}
+	return "", err
+}
+
+// Shells are the nodes of a cluster.
+type Shells interface {
+	Shell(node string) nodes.Shell
+}
+
+// tunnels are Shells that can forward connections.
+type tunnels interface {
+	Dial(ctx context.Context, node, address string) (net.Conn, error)
+}
+
+// FindPager returns the pager of the first of some nodes that has one, or nil. It is reached through a tunnel.
+func FindPager(ctx context.Context, shells Shells, names ...string) *client.Pager {
+	through, ok := shells.(tunnels)
+	if !ok {
+		return nil
+	}
+	for _, node := range names {
+		if program, err := ProgramOf(ctx, shells.Shell(node)); err != nil || program == "" {
+			continue
+		}
+		dial := func(ctx context.Context, _, address string) (net.Conn, error) {
+			return through.Dial(ctx, node, address)
+		}
+		found := client.Local(&http.Transport{DialContext: dial, DisableKeepAlives: true})
+		return &found
+	}
+	return nil
+}
+
+// ReadOnly returns the pager of a node for a few reads. It needs no tunnel, so it works also if sshd forbids forwarding.
+func ReadOnly(node nodes.Shell) client.Pager {
+	p := client.Local(curl{node})
+	p.Timeout = 10 * time.Second // longer than the limit of curl, whose error has the cause
+	return p
+}
+
+// curl is a transport that runs curl on a node.
+type curl struct{ node nodes.Shell }
+
+func (c curl) RoundTrip(request *http.Request) (*http.Response, error) {
+	if request.Body != nil {
+		defer func() { _ = request.Body.Close() }()
+	}
+	if request.Method != http.MethodGet {
+		return nil, errors.New("this way to the pager can only read")
+	}
+	body, err := nodes.Run(request.Context(), c.node, nodes.Get(request.URL.String()))
+	if failed, ok := errors.AsType[*nodes.CommandError](err); ok {
+		return nil, errors.New(strings.TrimSpace(failed.Stderr)) // the command has the whole query
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &http.Response{StatusCode: http.StatusOK, Status: "200 OK", Body: io.NopCloser(strings.NewReader(body))}, nil
+}

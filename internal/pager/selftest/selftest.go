@@ -1,0 +1,145 @@
+// Package selftest sends a test alert through the pager of a node: from Prometheus through Alertmanager to the relay.
+package selftest
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// A Chain is the way of an alert on one node.
+type Chain struct {
+	client.Pager
+	Peers  []string     // addresses of the other Alertmanagers
+	Report func(string) // called with each successful step
+}
+
+// Local returns the chain of this node.
+func Local(report func(string)) Chain {
+	return Chain{Pager: client.Here(), Peers: installedPeers(), Report: report}
+}
+
+// Time limits of the steps. A scrape and an evaluation take up to 15 s each. Alertmanager may wait for the group_interval, and
+// for the other pagers, and try a second time.
+const (
+	ruleLimit   = 60 * time.Second
+	handOver    = 30 * time.Second
+	acceptLimit = 2 * time.Minute
+)
+
+// setAddresses is how to change an address.
+const setAddresses = "run `quorate pager install` with --notify for each address that you want to keep, because they replace the installed ones"
+
+// Test sends an alert through the chain until the receivers accept it. It returns a *BrokenError for the first failed step.
+func (c Chain) Test(ctx context.Context) error {
+	began := time.Now()
+	report := func(format string, args ...any) {
+		c.Report(fmt.Sprintf("%5.1f s  ", time.Since(began).Seconds()) + fmt.Sprintf(format, args...))
+	}
+	trial, err := client.AskRelay[relay.Trial](ctx, c.Pager, http.MethodPost, "/test")
+	if err != nil {
+		return broken("relay", err.Error(), "install the pager with `quorate pager install`, or check `journalctl -u "+pager.RelayUnit+"`")
+	}
+	if len(trial.Results) == 0 {
+		return broken("receivers", "no address receives critical alerts", "add one: "+setAddresses)
+	}
+	if err := c.fires(ctx, trial.ID); err != nil {
+		return err
+	}
+	report("Prometheus fires the test alert")
+	if err := c.arrives(ctx, trial.ID); err != nil {
+		return err
+	}
+	report("Alertmanager has received the alert and sends it to the receiver %s", pager.PageReceiver)
+	c.ReportNeighbors(ctx)
+	c.ReportSilences(ctx)
+	return c.accepted(ctx, report)
+}
+
+// until calls ask each second until it succeeds. At the time limit, it returns the last error.
+func until(ctx context.Context, limit time.Duration, ask func() error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return wait.Retry(ctx, wait.Policy{Tries: math.MaxInt, Pauses: []time.Duration{time.Second}}, func(context.Context) error { return ask() })
+}
+
+func (c Chain) fires(ctx context.Context, id string) error {
+	return until(ctx, ruleLimit, func() error {
+		r, err := c.Rule(ctx, pager.TestAlert)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(r.Alerts, func(a *v1.Alert) bool { return string(a.Labels["test"]) == id }) {
+			return nil // the rule has no "for", so the alert fires
+		}
+		return broken("rule", "the test alert does not fire, because Prometheus cannot scrape the relay", "see "+c.Prometheus+"/targets for the reason")
+	})
+}
+
+func (c Chain) arrives(ctx context.Context, id string) error {
+	return until(ctx, handOver, func() error {
+		all, err := c.Alerts(ctx)
+		if err != nil {
+			return broken("Alertmanager", err.Error(), "check `journalctl -u "+pager.AlertmanagerUnit+"`")
+		}
+		i := slices.IndexFunc(all, func(t client.Alert) bool { return t.Labels["test"] == id })
+		switch {
+		case i < 0:
+			return broken("Alertmanager", "the alert fires, but Alertmanager has not received it", "check `journalctl -u "+pager.PrometheusUnit+"`")
+		case all[i].SuppressedBy() != "":
+			return broken("route", "the test alert is suppressed by "+all[i].SuppressedBy(), "end a silence with `quorate silence end ID`")
+		case !slices.Contains(all[i].ReceiverNames(), pager.PageReceiver):
+			return broken("route", "Alertmanager does not send critical alerts to the receiver "+pager.PageReceiver, "run `quorate pager install` to restore its configuration")
+		}
+		return nil
+	})
+}
+
+func (c Chain) accepted(ctx context.Context, report func(string, ...any)) error {
+	reported := map[string]bool{}
+	return until(ctx, acceptLimit, func() error {
+		trial, err := client.AskRelay[relay.Trial](ctx, c.Pager, http.MethodGet, "/test")
+		if err != nil {
+			return broken("relay", err.Error(), "check `journalctl -u "+pager.RelayUnit+"`")
+		}
+		for _, r := range trial.Results {
+			if to := r.To(); !r.Accepted.IsZero() && !reported[to] {
+				reported[to] = true
+				report("%s: %s", to, r.AcceptedBy())
+			}
+		}
+		i := slices.IndexFunc(trial.Results, func(r relay.Result) bool { return r.Accepted.IsZero() })
+		if i < 0 {
+			return nil
+		}
+		r := trial.Results[i]
+		do := "correct the address: " + setAddresses
+		if r.Error == "" {
+			r.Error, do = "Alertmanager has not sent the message yet", "check `journalctl -u "+pager.AlertmanagerUnit+"`"
+		}
+		return broken(fmt.Sprintf("%s, %s", r.To(), r.Kind), r.Error, do)
+	})
+}
+
+// ReportSilences names the silences. The test alert passes them, but real alerts do not.
+func (c Chain) ReportSilences(ctx context.Context) {
+	all, err := c.Silences(ctx)
+	if err != nil {
+		c.Report("WARNING: cannot " + err.Error())
+	}
+	for _, s := range all {
+		c.Report("NOTE: there is the silence " + s.Describe(time.Now()))
+	}
+}
+
+func broken(link, why, do string) error { return &client.BrokenError{Link: link, Why: why, Do: do} }

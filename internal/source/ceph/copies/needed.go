@@ -1,0 +1,22 @@
+// Package copies judges whether the data of a Ceph cluster has enough complete copies without some of its OSDs. It does no I/O:
+// commands that remove OSDs read its input over SSH.
+package copies
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/quorate/quorate/internal/source/ceph"
+)
+
+// needed returns how many copies a pool needs to accept writes and to survive the loss of one more.
+func (c Cluster) needed(p ceph.Pool) (int, error) {
+	if p.Type != ceph.ErasureCoded {
+		return max(p.MinSize, 2), nil
+	}
+	dataChunks, err := strconv.Atoi(c.Profiles[p.Profile]["k"])
+	if err != nil || dataChunks < 1 {
+		return 0, fmt.Errorf("the erasure code %q of pool %s is not known", p.Profile, p.Name)
+	}
+	return max(p.MinSize, dataChunks+1), nil
+}

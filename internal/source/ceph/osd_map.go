@@ -1,0 +1,129 @@
+package ceph
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/source/ceph/crush"
+)
+
+// OSDMap is the answer to `osd dump`.
+type OSDMap struct {
+	Flags             []string                     `json:"flags_set"`
+	HostFlags         map[string][]string          `json:"crush_node_flags"`
+	FullRatio         float64                      `json:"full_ratio"`
+	NearfullRatio     float64                      `json:"nearfull_ratio"`
+	BackfillFullRatio float64                      `json:"backfillfull_ratio"`
+	Blocklist         map[string]any               // by address
+	Profiles          map[string]map[string]string `json:"erasure_code_profiles"`
+	OSDs              []OSD
+	Pools             []Pool
+
+	// The answers to other commands. ParseOSDMap leaves them nil.
+	Metadata map[int]OSDMetadata  `json:"-"` // by ID of the OSD
+	Tree     Tree                 `json:"-"` // nil if it could not be read
+	Domains  map[int]string       `json:"-"` // failure domain of each CRUSH rule, nil if it could not be read
+	Rules    map[int][]crush.Step `json:"-"` // nil if they could not be read
+}
+
+// An OSD is an entry of the OSDMap. Ceph gives the ID of a removed OSD to the next new one, so only the UUID identifies it.
+type OSD struct {
+	ID     int    `json:"osd"`
+	UUID   string // all zeros after `ceph osd destroy`
+	State  []string
+	Up, In Flag
+	Weight float64 // reweight, from 0 to 1
+
+	// Where it listens, or did before it went down: 10.0.0.1:6801/1234.
+	PublicAddr  string `json:"public_addr"`
+	ClusterAddr string `json:"cluster_addr"`
+}
+
+// Destroyed reports whether only the ID and the place in the CRUSH map are left of the OSD.
+func (o OSD) Destroyed() bool { return slices.Contains(o.State, "destroyed") }
+
+// Serves reports whether the OSD is up and in.
+func (o OSD) Serves() bool { return bool(o.Up && o.In) }
+
+// A Flag is 0 or 1 in JSON.
+type Flag bool
+
+func (f *Flag) UnmarshalJSON(text []byte) error {
+	*f = string(text) == "1"
+	return nil
+}
+
+// The values of Pool.Type.
+const (
+	Replicated   = 1
+	ErasureCoded = 3
+)
+
+// A Pool is an entry of the OSDMap.
+type Pool struct {
+	ID      int64  `json:"pool"`
+	Name    string `json:"pool_name"`
+	Type    int
+	Size    int
+	MinSize int    `json:"min_size"`
+	Rule    int    `json:"crush_rule"`
+	PGNum   int    `json:"pg_num"`
+	Profile string `json:"erasure_code_profile"`
+	Options struct {
+		Compression string `json:"compression_mode"`
+	}
+	Applications map[string]any `json:"application_metadata"`
+}
+
+// ParseOSDMap reads the output of `ceph osd dump --format json`, as the Client reads the answer of librados.
+func ParseOSDMap(text []byte) (OSDMap, error) {
+	var m OSDMap
+	if err := unmarshal(text, &m); err != nil {
+		return OSDMap{}, fmt.Errorf("the OSD map of Ceph: %w", err)
+	}
+	if m.OSDs == nil || m.Pools == nil {
+		return OSDMap{}, errors.New("the OSD map of Ceph has no list of OSDs or pools")
+	}
+	return m, nil
+}
+
+// OSD returns the OSD with an ID.
+func (m OSDMap) OSD(id int) (OSD, bool) {
+	i := slices.IndexFunc(m.OSDs, func(o OSD) bool { return o.ID == id })
+	if i < 0 {
+		return OSD{}, false
+	}
+	return m.OSDs[i], true
+}
+
+// WithUUID returns the OSD with a UUID.
+func (m OSDMap) WithUUID(uuid string) (OSD, bool) {
+	i := slices.IndexFunc(m.OSDs, func(o OSD) bool { return o.UUID == uuid && !o.Destroyed() })
+	if i < 0 {
+		return OSD{}, false
+	}
+	return m.OSDs[i], true
+}
+
+// Up returns the IDs of the OSDs that are up.
+func (m OSDMap) Up() []int {
+	var ids []int
+	for _, o := range m.OSDs {
+		if o.Up {
+			ids = append(ids, o.ID)
+		}
+	}
+	return ids
+}
+
+// Hindrances returns the flags with which Ceph moves no data, or with which the map does not show which OSDs run.
+func (m OSDMap) Hindrances() []string {
+	var found []string
+	for _, flag := range []string{"nobackfill", "norebalance", "norecover", "nodown", "noup", "noin"} {
+		if slices.Contains(m.Flags, flag) {
+			found = append(found, flag)
+		}
+	}
+	return found
+}

@@ -1,0 +1,154 @@
+package chaos
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/docs/runbooks"
+)
+
+// A form is a kind of sentence. In its pattern, N stands for nodes, G for guests, D for daemons, T for a time of day, P for a period, X for
+// a number, and C for a command, each in braces.
+type form struct {
+	pattern    *regexp.Regexp
+	assertions []assertion
+}
+
+func says(pattern string, all ...assertion) form {
+	pattern = strings.NewReplacer("{", `\{`, "}", `\}`).Replace(pattern)
+	return form{regexp.MustCompile("^(?i:" + pattern + ")$"), all}
+}
+
+// details are sentences that repeat the claim of their alert with its measured values. They are true if the alert is.
+func details(patterns ...string) form { return says(strings.Join(patterns, "|")) }
+
+// advice are sentences that explain, warn or instruct. They claim nothing about the state of the cluster.
+func advice(patterns ...string) form { return says(strings.Join(patterns, "|")) }
+
+// A grammar has all forms of some reporters.
+type grammar struct {
+	forms []form
+	found map[string]int // index of the form, by the shape of a sentence; -1 if there is none
+}
+
+func newGrammar(forms ...[]form) *grammar {
+	return &grammar{forms: slices.Concat(forms...), found: map[string]int{}}
+}
+
+func (g *grammar) find(shape string) (form, bool) {
+	i, known := g.found[shape]
+	if !known {
+		i = slices.IndexFunc(g.forms, func(f form) bool { return f.pattern.MatchString(shape) })
+		g.found[shape] = i
+	}
+	if i < 0 {
+		return form{}, false
+	}
+	return g.forms[i], true
+}
+
+// meanings are the first sentences of the runbooks. A view shows one for an alert that does not fire yet.
+func meanings() (all []form) {
+	for _, name := range slices.Sorted(maps.Keys(claims)) {
+		for _, text := range splitSentences(runbooks.PlainText(runbooks.Meaning(name))) {
+			all = append(all, form{regexp.MustCompile("^" + regexp.QuoteMeta(shapeOf(text, nil)) + "$"), []assertion{alert(name)}})
+		}
+	}
+	return all
+}
+
+// otherForms are the sentences about times, storages, hardware and the product itself.
+func otherForms() []form {
+	const withGuests = `(, and {X} running guests? (has|have) disks there(: {G})?)?`
+	return []form{
+		says(`Since {T} \({P}\)|for {P} since {T}`, beganAgo),
+		says(`for {P} since {T}(, alert \w+ fires)+`, namedAlertIsTrue, beganAgo),
+		says(`From {T} to {T} \({P}\)`, beganAt),
+
+		says(`Guests (on {N} )?have lost their storage nas|Storage nas is not available( on (several nodes|{N}))?`+withGuests, thereIs(storageAway)),
+		says(`storage rbd is not available( on {N})?`+withGuests, cannotOpenDisks),
+		says(`Guests with disks there hang or get I/O errors: {G}`, guestsHang),
+		says(`Storage local of {N} is full|storage local on {N} is full: {X} % of {X} TiB are used`, alert("StorageFull")),
+		says(`ZFS pool tank on {N} is (not available|suspended)`, alert("ZFSPoolUnavailable")),
+		says(`The metadata of thin pool pve/data on {N} is full or damaged|thin pool pve/data on {N} has failed, or its metadata is full`,
+			alert("ThinPoolMetadataFull")),
+		says(`{N} is too hot`, alert("TemperatureCritical")),
+
+		says(`Ceph: (connection refused|no API answers)|why guests are off: {G}: .*HTTP {X} Connection refused`, anyNodeLacks(apiAnswers)),
+		says(`no API answers on a node with quorum|unknown: nodes and guests: the API of Proxmox VE cannot be read on this node`, anyNodeLacks(apiAnswers)),
+		says(`over SSH, {N} reports quorum`, nodesHold(nodeInCluster)),
+		says(`(unknown: )?the alerts of the pager: .*`, aPagerIsUnread),
+		says(`{N}: its Prometheus does not answer: connection refused`, aPagerIsUnread),
+		says(`seen from {N}, {X}-{X}-{X} {T} UTC`),
+		// The reader checks an end.
+		says(`the cluster has quorum again|the nodes answer again|the exporter on node {N} answers again|the HA manager works again|` +
+			`HA has a master again|the Ceph monitors answer again|a Ceph manager answers again|all data in Ceph is available again|` +
+			`Ceph reads and writes again|guests no longer wait for their disks in Ceph|the network ceph-public( of node {N})? works again|` +
+			`the nodes reach each other again on the network ceph-public|port \w+ of node {N} works again, or is no longer used|` +
+			`the MTU of node {N} on the network ceph-public is right again|the alert about node {N} has ended, but the state of the node is unknown`),
+		details(
+			`Sensor temp1 of platform_coretemp_0 measures {X} °C, which is its critical temperature`,
+			`The limit is {P}`,
+			`Too many disks of tank have failed`,
+			`{X}% of the space is used`,
+			`The pager on {N} had this alert at {T}, and restarted before it was sent`,
+			`The alert has not fired again`,
+			`This message could not be sent then`,
+			`… and {X} more`,
+		),
+		advice(
+			`{C} shows the (current state|error|forecast)`,
+			`(check|run) {C} (there|on this node)`,
+			`Guests with disks there stop at their next write, and can lose data`,
+			`guests stop when they write new data`,
+			`such guests hang or get I/O errors, and HA does not move them`,
+			`The node can switch itself off`,
+			`Writes of guests with disks in pve/data fail now or soon, even if the storage shows free space`,
+		),
+	}
+}
+
+var alertName = regexp.MustCompile(`\balert (\w+)`)
+
+// namedAlertIsTrue asserts the claim of the alert in the note below a problem. The last sentence of the problem can have other subjects.
+func namedAlertIsTrue(s *sentence) {
+	name := alertName.FindStringSubmatch(s.text)[1]
+	if !slices.ContainsFunc(s.troubles, func(t *trouble) bool { return t.kind.in(claims[name].kinds...) }) {
+		s.nodes, s.guests, s.daemons = nil, nil, nil
+		alert(name)(s)
+	}
+}
+
+func anyNodeLacks(k kind) assertion {
+	return func(s *sentence) {
+		lacksIt := func(n *node) bool {
+			return !s.always(subject{kind: k, node: n}) || s.truth.held(subject{kind: nodeApart, node: n}, s.in)
+		}
+		if !slices.ContainsFunc(s.world.members(), lacksIt) {
+			s.isFalse("denies that "+string(k), "it is true of each node")
+		}
+	}
+}
+
+// cannotOpenDisks asserts that a node of the sentence, or any, cannot use the storage in Ceph.
+func cannotOpenDisks(s *sentence) {
+	isCutOff := func(n *node) bool {
+		return !s.always(subject{kind: onCephNetwork, node: n}) && (s.nodes == nil || slices.Contains(s.nodes, n))
+	}
+	if s.always(subject{kind: cephAnswers}) && !slices.ContainsFunc(s.world.members(), isCutOff) {
+		s.isFalse("a storage is not available that is", s.situation())
+	}
+}
+
+// aPagerIsUnread asserts that the reporter has no pager that it can read.
+func aPagerIsUnread(s *sentence) {
+	canRead := func(m *monitor) bool {
+		reached := m.node == nil || (reaches(s.node, m.node) && (s.view == "status" || m.node.exporterRuns))
+		return m.hasRunFor(viewLag) && m.alertmanagerRuns() && reached
+	}
+	if slices.ContainsFunc(s.monitors, canRead) {
+		s.isFalse("the alerts are unknown although a pager answers", "one does")
+	}
+}

@@ -1,0 +1,139 @@
+package chaos
+
+import (
+	"slices"
+	"strings"
+)
+
+// guestForms are the sentences about guests, HA and migrations.
+func guestForms() []form {
+	const list = `(: {G})?` // `quorate status` has the guests beside the text
+	lost := []assertion{countsGuests, guestsAreOff, guestsShouldRun, guestsAreOfLostNodes}
+	lostAnd := func(more ...assertion) []assertion { return slices.Concat(lost, more) }
+	return []form{
+		says(`(Their|Its) guests are probably off: {G}`, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes),
+		says(`{N} is not reached, and {X} guests? there may be off`+list, nodesAreNotReached, guestsMayBeOff, countsGuests),
+		says(`{N} does not answer, neither its API nor SSH, and {X} guests? there may be off`+list, nodesAreSilent, guestsMayBeOff, countsGuests),
+		says(`Guests that do not run yet: {G}`, guestsAreOff, guestsShouldRun),
+		says(`Guests without HA: {G}`, guestsShouldRun, guestsAreOfLostNodes, underHA(false)),
+		says(`{X} guests? without HA (stays?|is|are) off`+list, lostAnd(underHA(false))...),
+		says(`{X} guests? without HA may still run, but cannot be managed`+list, guestsShouldRun, guestsAreOfLostNodes, underHA(false)),
+		says(`{X} HA guests? (is|are) off`+list, lostAnd(underHA(true))...),
+		says(`{X} HA guests? (is|are) on {N}, which resets itself if it still runs`+list, guestsAreOfLostNodes, underHA(true)),
+		says(`About {P} after the loss, HA restarts {X} guests?: {G}`, guestsAreOfLostNodes, underHA(true), countsGuests, restartsAfterLoss),
+		says(`HA is disarmed, and does not restart {X} guests?: {G}`, thereIs(disarmed), guestsAreOfLostNodes, underHA(true), staysOff),
+		says(`{X} HA guests? cannot start on another node: {G}`, guestsAreOfLostNodes, underHA(true), staysOff),
+		says(`{X} HA guests? may not start on another node: {G}`, guestsAreOfLostNodes, underHA(true)),
+		says(`HA starts its HA guests on other nodes`, haWorks),
+		says(`HA restarts (it|them) in about {P}`, restartsInPeriod),
+		says(`HA restarts (it|them) when the node is fenced, usually within a minute from now`, restartsSoon),
+		says(`HA cannot start (it|them) on another node: .*|nothing starts (it|them) before {N} is back, and then only with "Start at boot"`, staysOff),
+		says(`nothing restarts (it|them) while HA is disarmed`, thereIs(disarmed), staysOff),
+		says(`HA has frozen (it|them) until the node is back`, guestsHold(haStateIs("freeze"))),
+		says(`HA tries to start it`, underHA(true), guestsHold(haStateIs("started"))),
+		says(`HA should have restarted (it|them) by now: check {C}`, guestsAreOff),
+
+		says(`Guest {G} does not run|{G} does not run, although no task has stopped it`, guestsAreOff, guestsShouldRun),
+		says(`It should run on {N}, and no task has stopped it`, guestsAreOn),
+		says(`Guest {G} is still off after the failure of {N}`, guestsAreOff, guestsShouldRun),
+		says(`HA guest {G} ends again and again`, alert("GuestRestartLoop")),
+		says(`the kernel of {N} killed it for lack of memory`, guestsWereKilled),
+		says(`its start on {N} failed(, class of the error: \w+|: start failed: .*)`, startsHaveFailed),
+
+		says(`HA guest {G} (on {N} )?is in state error( on {N})?`, guestsHold(haStateIs("error")), guestsShouldRun),
+		says(`HA guest {G} should be started, but does not run on {N}`, underHA(true), guestsAreOff, guestsAreOn),
+		says(`HA guest {G} should be \w+, but its HA state is \w+ on {N}`, hasNamedHAState, guestsAreOn),
+		says(`HA guest {G} should be \w+, but the HA manager has not started to manage it`, thereIs(noMaster)),
+		says(`HA guest {G} is off: no other node may run it`, alert("HARecoveryStuck"), guestsAreOff),
+		says(`Failover of HA guest {G} takes longer than {P}`, alert("HAFailoverSlow")),
+		says(`The node of {G} was lost {P}( {P})? ago, and the guest does not run on another node yet`, guestsAreOfLostNodes),
+		says(`HA guest {G} is off because HA is disarmed`, alert("HAFailoverDisarmed"), guestsAreOff),
+		says(`HA guest {G} is stuck on the offline node {N}`, alert("HAServiceFrozenOnDeadNode"), guestsAreOn),
+		says(`Fencing of node {N} is not confirmed`, alert("HAFenceNotConfirmed")),
+		says(`HA failover of guests of node {N} failed`, alert("HAFailoverFailed")),
+		says(`Node {N} has been in HA maintenance for over {P}`, alert("HAMaintenanceLeftOn")),
+		says(`(risk: {G}: )?Guest {G} may not start on another node`, alert("HAFailoverImpossible")),
+		says(`(risk: )?if {N} fails, (HA cannot start these guests|these HA guests may not start) on another node: {G}`, underHA(true), guestsAreOn),
+		says(`the HA state of {N} is "\w+"`, nodeHasNamedHAState),
+		says(`The HA manager does not work|HA has no active master`, lacks(managerWorks)),
+		says(`HA has no master|Guests are managed by HA( \(number: {X}\))?, but no node has (ever )?become HA master`, alert("HANoMaster")),
+		says(`the HA master was on {N}`, nodesAreOutside),
+		says(`The HA agent of node {N} does not work`, alert("HALRMDead")),
+		says(`HA is disarmed: no guest fails over`, thereIs(disarmed)),
+		says(`HA has been disarmed for over an hour`, alert("HADisarmed")),
+
+		says(`{G} was stopped by an error|QEMU has stopped {G} with the status io-error, (because it could not write to a disk|but Proxmox VE shows it as running)`,
+			guestsHave(guestHalted)),
+		says(`{G} has been paused since its migration|{G} has not answered for {P}, although Proxmox VE shows it as running`, guestsHave(guestHalted)),
+		says(`{G} can freeze for a long time at the end of its migration`, alert("MigrationNotConverging")),
+		says(`{G} was paused for more than {P} by its migration`, alert("MigrationLongPause")),
+		says(`A migration away from node {N} failed`, alert("HAMigrationFailed")),
+		says(`Migrations away from node {N} fail again and again`, alert("MigrationFailing")),
+		details(
+			`It has ended at least {X} times in {P}, although no task has stopped it`,
+			`HA started it again each time`,
+			`In the last {P}, guests of {N} were not restarted on another node in time, or ended in state error \(number: about {X}\)`,
+			`Failed migrations in the last (hour|{P}): {X}(, of {G})?`,
+			`The HA manager has tried to fence {N} for more than {P}`,
+			`The node of {G} was lost, and HA was disarmed before the guest ran on another node`,
+			`{N} has been offline for {P}, and the HA manager does not start {G} on another node`,
+			`Node {N} was lost, and HA finds no online node that may run its guest {G}`,
+			`The HA manager could not start, stop or move {G}, and has given up`,
+			`HA has given up, and ignores it until you disable it and start it again`,
+			`No HA master has been active for {P}`,
+			`{N} is online, but its HA agent \(pve-ha-lrm\) has not reported for {P}`,
+			`HA was disarmed by hand and is not armed again`,
+			`If the node of {G} fails, HA cannot be relied on to start it: .*`,
+			`It ran when the node failed`,
+			`The node is back, but the guest does not start at boot`,
+			`It crashed, was killed for lack of memory, did not start, or was shut down from inside`,
+			`{G} did not answer for {P} while it migrated`,
+			`{G} writes to its memory faster than the network can copy it`,
+			`The VM does not answer, although Proxmox VE shows it as running`,
+		),
+		advice(
+			`it has the lock "snapshot", although no task runs(, and stays off until you unlock and start it)?`,
+			`HA does not report this error`,
+			`If another node fails, there is less room for its guests`,
+			`It will not do this later either: you must act`,
+			`No HA guest runs on {N} during maintenance`,
+			`The guest stays off until you run "ha-manager crm-command arm-ha"`,
+			`The guests (continue to run on {N}, but you cannot empty this node for maintenance|usually still run on {N})`,
+			`The node may still run and write to shared disks, so its HA guests are not started on other nodes`,
+			`Another node becomes HA master( in about {P})?`,
+			`guests fail over only when a node has become HA master, which usually takes up to {P}`,
+			`HA restarts (it|them) as soon as an online node is allowed to take over`,
+			`HA cannot start or stop guests there`,
+			`HA does not (move (the guests|guests because of this)|react to this)`,
+			`HA does not start these guests, and does not restart them when a node fails`,
+			`If a node fails now, its HA guests are not restarted`,
+			`It ignores this guest until you disable it and start it again`,
+			`The guest stays off until there is one`,
+			`it (stays off until you start it|does not continue by itself)`,
+			`Do not stop it: you can resume it without data loss`,
+			`It runs again, but clients may have lost their connections`,
+			`Proxmox VE allows a longer and longer pause, until it can copy the rest at once`,
+			`The VM does not answer during this pause`,
+			`Usually the storage is full`,
+		),
+	}
+}
+
+func guestsWereKilled(s *sentence) {
+	for _, g := range where(s.guests, func(g *guest) bool { return g.killedAt == 0 }) {
+		s.isFalse("a guest was killed that was not", "not "+g.name)
+	}
+}
+
+func startsHaveFailed(s *sentence) {
+	for _, g := range where(s.guests, func(g *guest) bool { return !g.startHasFailed }) {
+		s.isFalse("a start has failed that has not", "none of "+g.name)
+	}
+}
+
+func hasNamedHAState(s *sentence) {
+	_, state, _ := strings.Cut(s.text, "its HA state is ")
+	guestsHold(haStateIs(strings.Fields(state)[0]))(s)
+}
+
+func nodeHasNamedHAState(s *sentence) { nodesHold(haStateIs(strings.Split(s.text, `"`)[1]))(s) }

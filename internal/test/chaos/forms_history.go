@@ -1,0 +1,140 @@
+package chaos
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// historyForms are the sentences of `quorate history`. Their time is the start of their event.
+func historyForms() []form {
+	return []form{
+		says(`no data: Prometheus did not run( yet, or has deleted its data|, or had no targets)`, monitorWasOff),
+		says(`no node had quorum`, lacks(hasQuorum), aboutQuorum, eventBegan),
+		says(`no node answered`, thereIs(allOff, noExporter, quorumLost)),
+		says(`{N} did not answer`, whileItLasted(nodesAreSilent)),
+		says(`{N} lost contact with the cluster`, nodesWereLost, eventBegan),
+		says(`corosync did not run on {N}`, nodesLack(corosyncRuns)),
+		says(`{N} was (shut down or rebooted|off for maintenance)`, nodesAreOutside, nodesLeftOnPurpose),
+		says(`{N} (was|went offline) in maintenance mode`, nodesHold(inMaintenance)),
+		says(`{N} was added to the cluster, and was not online yet`, nodesAreOutside),
+		says(`HA (fenced {N}|waits until {N} is fenced)`, whileItLasted(nodesAreOutside)),
+		// checkBootsInHistory compares these with the journal.
+		says(`{N} booted: .*|before that, the (node lost quorum|kernel logged a hardware error)|the HA watchdog of {N} nearly expired`),
+		says(`corosync link {X} of {N} (was down|went down {X} times)`, linkWasDown),
+
+		says(`guests (still )?off: {G} \(not under HA\)`, whileItLasted(guestsAreOff), whileItLasted(guestsShouldRun), underHA(false)),
+		says(`guests (still )?off: {G} \((under HA|HA moved them, but they did not start in time)\)`, whileItLasted(guestsAreOff), underHA(true)),
+		says(`{G}( on {N})? did not run`, guestsAreOff, guestsShouldRun),
+		says(`{G} on {N} did not run, and no task had stopped it`, guestsHave(guestOff, guestLost)),
+		says(`HA restarted {G} on {N}`, underHA(true), guestsRanAgain),
+		says(`{G} moved from {N} to {N}`, guestsHaveMoved),
+		says(`(the migration of {G}|a migration) from {N} failed or was cancelled|the task \w+ failed on {N}`, nodesHave(migrationFailed, taskFailed)),
+		says(`the start of {G} failed on {N}`, startsHaveFailed),
+		says(`the kernel of {N} killed {G} for lack of memory`, guestsWereKilled),
+		says(`QEMU had stopped {G} with the status io-error|{G} stayed paused after its migration`, guestsHave(guestHalted)),
+
+		says(`Ceph did not answer`, cephWasUnread),
+		says(`Ceph: a part of the data had too few copies`, holds(healthCheck("PG_DEGRADED"))),
+		says(`Ceph: guests could not use a part of the data`, thereIs(dataBlocked)),
+		says(`Ceph: {D} (not in quorum|on {N} down)`, daemonsAreDown),
+		says(`bond0 of {N} had lost its port eno[12]`, thereIs(bondDegraded, cephNetworkDown, cephSwitchDown)),
+		says(`the network ceph-public of {N} was down: eno1 has no carrier, eno2 has no carrier`, thereIs(cephNetworkDown, cephSwitchDown)),
+		says(`the network corosync0 of {N} was down: eth0 has no carrier`, nodesHave(unplugged)),
+		says(`{N} was cut off from the network ceph-public, although no port was known to be down`, whileItLasted(nodesLack(onCephNetwork))),
+		says(`probably a switch had failed`, thereIs(cephSwitchDown)),
+		says(`alert \w+( for {G})?(, sent by generic)?`, alertHasFired),
+	}
+}
+
+// whileItLasted asserts something about any time of an event.
+func whileItLasted(a assertion) assertion {
+	return func(s *sentence) {
+		start := s.in
+		s.in.to = s.world.now
+		if s.event.End != nil {
+			s.in.to = max(start.to, s.event.End.Sub(s.start))
+		}
+		a(s)
+		s.in = start
+	}
+}
+
+func eventBegan(s *sentence) {
+	s.checkStart(s.troubles, s.event.Start.Sub(s.start), usualInterval, s.text)
+}
+
+func monitorWasOff(s *sentence) {
+	if !s.monitor.missed(s.in.from, s.in.to) {
+		s.isFalse("Prometheus was off although it ran", "it has no gap then")
+	}
+}
+
+func nodesWereLost(s *sentence) {
+	for _, n := range s.nodes {
+		if s.find([]kind{nodeLost}, 0, func(t *trouble) bool { return t.node == n }) == nil {
+			s.isFalse("a node was lost that was not"+s.afterUnseenShutdown(n.name, s.in.from), n.name+" was not")
+		}
+	}
+}
+
+func nodesLeftOnPurpose(s *sentence) {
+	start := s.event.Start.Sub(s.start)
+	for _, t := range s.truth.all {
+		switch {
+		case t.kind != nodeLost || !slices.Contains(s.nodes, t.node) || (start-t.since).Abs() >= 40*time.Second:
+		case (start - t.node.failedAfterStopAt).Abs() < 2*time.Minute:
+			s.isFalse("a lost node was off on purpose, after its corosync was stopped", t.String())
+		default:
+			s.isFalse("a lost node was off on purpose", t.String())
+		}
+	}
+}
+
+func linkWasDown(s *sentence) {
+	isSplit := s.truth.lacked(subject{kind: hasQuorum}, s.in) // then no half is the broken one
+	if !isSplit && !s.linksWereUnclear(s.in) {
+		nodesHave(linkDown, linkFlaps, unplugged, nodeLost)(s)
+	}
+}
+
+// guestsRanAgain asserts that the guests were started during an event, or shortly after.
+func guestsRanAgain(s *sentence) {
+	from := s.event.Start.Sub(s.start)
+	if s.monitor.missed(from-time.Minute, from) { // what happens while Prometheus is off has the time of its start
+		from -= longestPagerReboot + time.Minute
+	}
+	for _, g := range s.guests {
+		if s.event.End == nil || !slices.ContainsFunc(g.runs, func(at time.Duration) bool { return at > from && at < s.event.End.Sub(s.start)+settleTime }) {
+			s.isFalse("HA restarted a guest that it did not", g.name+" did not start then")
+		}
+	}
+}
+
+// guestsHaveMoved asserts that each guest was on both nodes. One event has all guests that have moved within some minutes.
+func guestsHaveMoved(s *sentence) {
+	const merged = 10 * time.Minute
+	for _, g := range s.guests {
+		for _, n := range slices.Concat(s.nodes, s.more) {
+			if !s.truth.held(subject{kind: guestIsOn, guest: g, node: n}, span{s.in.from, s.in.to + merged}) {
+				s.isFalse("a guest has moved at another time", g.name+" was not on "+n.name+" then")
+			}
+		}
+	}
+}
+
+func cephWasUnread(s *sentence) {
+	if s.always(subject{kind: cephAnswers}) && (s.node == nil || s.always(subject{kind: onCephNetwork, node: s.node})) {
+		s.isFalse("Ceph does not answer although it does", "it answered then")
+	}
+}
+
+func alertHasFired(s *sentence) {
+	name := alertName.FindStringSubmatch(s.text)[1]
+	if _, fired := s.coverage[name]; !fired && s.hosts != nil { // a lab has no coverage
+		s.isFalse("an alert has fired that has not", "no Prometheus has sent it")
+	}
+	if strings.Contains(s.text, "sent by") && s.messages == nil {
+		s.isFalse("a message was sent that was not", "there was none")
+	}
+}

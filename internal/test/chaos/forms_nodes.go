@@ -1,0 +1,117 @@
+package chaos
+
+// nodeForms are the sentences about quorum, nodes and corosync.
+func nodeForms() []form {
+	const noStart = `: no guest can start, and nothing can be changed`
+	return append([]form{
+		says(`(The cluster has no quorum|no node has quorum`+noStart+`|Some nodes answer, but none of them has quorum)`, lacks(hasQuorum), aboutQuorum),
+		says(`{N} has no quorum`+noStart, nodesLack(nodeInCluster)),
+		says(`The cluster has quorum now|Quorum was lost on {N}, and the cluster has quorum now`, holds(hasQuorum)),
+		says(`Quorum was lost on {N}|At {T}, the cluster had no quorum, or {N} was cut off from it`), // the reader checks a late message
+		says(`The pager does not know whether quorum is back: run {C}`),
+		says(`Guests continue to run, but you cannot start, change or migrate them`, noGuestIsLost),
+		says(`No node of the cluster answers`, alert("ClusterUnreachable")),
+		says(`Nodes that do not answer: {N}|{N} does not answer, neither its API nor SSH`, nodesAreSilent),
+		says(`{N} is not reached`, nodesAreNotReached),
+		says(`Nodes that are not back yet: {N}`, nodesAreOutside),
+		says(`The cluster loses quorum with the next failure`, alert("ClusterQuorumAtRisk")),
+		says(`Split brain: several parts of the cluster have quorum`, alert("ClusterSplitView")),
+		says(`The cluster needs fewer votes for quorum than configured`, alert("CorosyncExpectedVotesForced")),
+		says(`The quorum device does not vote`, thereIs(qdeviceDown, quorumLost, nodeLost)),
+		says(`Nodes use different versions of corosync.conf`, alert("CorosyncConfigDiffers")),
+
+		says(`Node {N} (is down|went down during the loss of quorum)`, nodesAreDown),
+		says(`{N} is offline|The cluster lost contact with {N}( more than {P} ago)?`, nodesAreOutside),
+		says(`The cluster lost contact with {N}, and it does not answer Prometheus`, nodesAreOutside, nodesAreSilent),
+		says(`{N} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it`, nodesAreOutside, nodesAreSilent),
+		says(`Node {N} is cut off from the cluster`, nodesAreOutside),
+		says(`{N} still (answers Prometheus, but the other nodes do not reach it|runs, but has no quorum and reaches only {N})`, nodesAreOutside, nodesRun),
+		says(`Corosync does not (run on node|answer on) {N}|The cluster lost {N}, because corosync does not run there`, nodesLack(corosyncRuns)),
+		says(`Guests on {N} still run, but Proxmox VE cannot manage them|The node itself seems to run`, nodesRun),
+		says(`Node {N} was shut down and is not back|{N} was shut down or rebooted more than {P} ago`, nodesAreOutside),
+		says(`Node {N} does not answer|{N} belongs to no cluster, and has not answered Prometheus for {P}`, nodesAreSilent),
+		says(`{N} is in maintenance mode`, nodesHold(inMaintenance)),
+		says(`node {N} is back|corosync runs again on node {N}`, nodesAreMembers(true)),
+		says(`node {N} was removed from the cluster`, nodesAreMembers(false)),
+		says(`the API of {N} does not answer, but SSH does`, nodesLack(apiAnswers)),
+		says(`The exporter of node {N} does not answer`, alert("QuorateDown")),
+		says(`The exporter on node {N} gets no data from pve`, alert("QuorateSourceDown")),
+		says(`the disks, local pools, ports and halted VMs of {N}: the exporter does not run`, nodesLack(exporterRuns)),
+
+		says(`Corosync link {X} of node {N} is down`, alert("CorosyncLinkDown")),
+		says(`corosync link {X} to {N} is down(: on {N}, eth0 has no carrier)?`, linkToNodeIsDown),
+		says(`Corosync link {X} of node {N} goes down again and again`, alert("CorosyncLinkFlapping")),
+		says(`Corosync link {X} of node {N} is slow`, alert("CorosyncLinkSlow")),
+		says(`Corosync link {X} of node {N} loses packets`, alert("CorosyncLinkLossy")),
+		says(`Corosync loses its token again and again`, alert("CorosyncTokenLosses")),
+		says(`Corosync on node {N} had to wait for a CPU`, alert("CorosyncStarved")),
+		says(`On {N}, eth0 has no carrier|port eth0 of {N} is down(, and with it the network corosync0)?`, nodesHave(unplugged)),
+	},
+		// The reader compares the reason for a boot with the journal.
+		says(`(risk: )?(Node {N} (rebooted (after a hardware error|after a kernel panic|without a shutdown)|was reset by the HA watchdog))`, nodesHaveBooted),
+		says(`(risk: )?(The HA watchdog nearly reset node {N}|{N}: The HA watchdog of a node was less than {P} from its expiry)`),
+		details(
+			`{N} has booted again`,
+			`Its journal shows no reason: a power loss, a reset or a freeze`,
+			`In the last {P} of its journal, (the node lost quorum|the kernel logged a hardware error)`,
+			`HA did not update the watchdog of {N} for more than {P}`,
+			`All nodes are down, or Prometheus cannot reach them`,
+			`The cluster has split into {X} parts, and each has quorum`,
+			`Votes are missing`,
+			`Nodes without its vote: {X}`,
+			`Some nodes use an older corosync.conf than others`,
+			`It is off or cannot be reached, or its exporter does not run`,
+			`The metrics of pve are missing for {N}, so alerts about them cannot fire`,
+			`{X}% of the other nodes do not reach {N} on this link`,
+			`The link went down {X} times in {P}`,
+			`{X}% of the packets to {N} are lost`,
+			`{X} % of the round trips to {N} take longer than {P}`,
+			`Corosync lost its token {X} times in {P}, although no node failed`,
+			`Corosync waited for {P} in the last {P}`,
+		),
+		advice(
+			`A switch has probably failed`,
+			`After {P}, the node and its guests are reset`,
+			`But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there`,
+			`Check its corosync network`,
+			`Do not reset {N}: (re)?start corosync`,
+			`Each part can start the same guests and destroy their disks`,
+			`Each time the cluster (can stop|stops) for some seconds`,
+			`Guests are not affected (now, but the next failure of a node can end the quorum|while another link works)`,
+			`Guests are not affected yet(, but the cluster can become unstable)?`,
+			`Guests on other nodes run while they can use their disks, but you cannot start, change or migrate them`,
+			`If it stops for longer, nodes with HA guests reset themselves`,
+			`If (it waits longer|the last link fails), the cluster loses {N}`,
+			`If the missing nodes still run, both sides can have quorum and start the same guests`,
+			`If one more node or the quorum device fails, all nodes lose quorum`,
+			`If the loss increases, the cluster can lose {N}`,
+			`Its guests are off, unless they were moved to other nodes`,
+			`Its guests may still run, so do not reset it`,
+			`Its other guests are off, unless {N} still runs`,
+			`No other alert of this cluster can fire`,
+			`Nodes with (active )?HA guests reset themselves {P} after the loss(, and quorum returns only with {X} more votes?)?`,
+			`The cluster still works, but these nodes may not find the others after their next restart`,
+			`The guests on {N} probably stood still too`,
+			`The service may be down, or the exporter has no access`,
+			`The state of the guests is unknown`,
+			`The usual cause is a loss of quorum, or a node that hangs`,
+			`Then you cannot start or change guests, and nodes with HA guests reset themselves`,
+			`(risk: )?the cluster does not tolerate the loss of {N}`,
+		),
+	)
+}
+
+// linkToNodeIsDown asserts that a link is broken at one of its ends, or that corosync does not run at the other one.
+func linkToNodeIsDown(s *sentence) {
+	if s.always(subject{kind: corosyncRuns, node: s.nodes[0]}) {
+		thereIs(linkDown, linkFlaps, unplugged, nodeLost)(s)
+	}
+}
+
+func aboutQuorum(s *sentence) { s.find([]kind{quorumLost, allOff}, 0, anyTrouble) }
+
+func nodesHaveBooted(s *sentence) {
+	for _, n := range where(s.nodes, func(n *node) bool { return n.boots == 0 }) {
+		s.isFalse("a node has rebooted that has not", n.name+" has never been off")
+	}
+}

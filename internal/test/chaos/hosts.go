@@ -1,0 +1,70 @@
+package chaos
+
+import (
+	"context"
+
+	"github.com/quorate/quorate/collector"
+)
+
+// A host is a machine that can run an exporter.
+type host struct {
+	viewpoint
+	exporter *exporter // nil while none runs
+}
+
+// newNeighbour returns a second single node without faults. StandaloneNodeDown fires only if another node answers.
+func newNeighbour(seed uint64) *host {
+	w := newWorld(shape{nodes: 1}, seed)
+	w.nodes[0].name = "spare"
+	return &host{viewpoint: viewpoint{w, w.nodes[0]}}
+}
+
+func (s *sequence) hasNeighbour() bool {
+	return s.plan.shape.setup == outsidePlain && s.plan.shape.nodes == 1
+}
+
+// hostOf returns the host of a node. It is nil in a lab.
+func (s *sequence) hostOf(n *node) *host {
+	for _, h := range s.hosts {
+		if h.self == n {
+			return h
+		}
+	}
+	return nil
+}
+
+// stepHosts starts and stops the exporters, and lets them do what they do between the scrapes.
+func (s *sequence) stepHosts(ctx context.Context) (err error) {
+	for _, n := range s.world.nodes {
+		if s.hostOf(n) == nil {
+			s.hosts = append(s.hosts, &host{viewpoint: viewpoint{s.world, n}})
+		}
+	}
+	for _, h := range s.hosts {
+		if h.world != s.world {
+			h.now = s.world.now
+			h.step()
+			h.stepJournals(s.plan.seed)
+		}
+		if !h.self.exporterRuns {
+			h.exporter = nil
+			continue
+		}
+		if h.exporter == nil || h.exporter.start != h.self.exporterStart {
+			sent := func(context.Context) ([]collector.PagerMessage, error) { return s.monitorOn(h.self).sentMessages() }
+			if h.exporter, err = newExporter(h.viewpoint, sent); err != nil {
+				return err
+			}
+		}
+		if h.master != nil {
+			h.exporter.tracker.Observe(h.haStatus())
+		}
+		if h.exporter.probes != nil {
+			h.exporter.probeLinks()
+		}
+		if h.exporter.readJournal(ctx) {
+			s.version++
+		}
+	}
+	return nil
+}

@@ -1,0 +1,74 @@
+package chaos
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pager/relay"
+)
+
+var (
+	// frame matches what the relay puts around the summary of an alert.
+	frame     = regexp.MustCompile(`^(CRITICAL |- )?(Earlier alert: |Solved: |Ended: |Partly solved: )?(` + clusterName + `: )?`)
+	afterward = regexp.MustCompile(`( \(` + clusterName + `\))?( \(and \d+ more\))?$`)
+)
+
+// checkText compares the sentences of a message with the truth.
+func (r *reader) checkText(m message) {
+	s := &sentence{reporter: r.reporter, in: r.truth.last(noticeLag + r.slack())}
+	inEnds := false
+	for i, line := range strings.Split(m.text, "\n") {
+		if plain, isEnd := strings.CutPrefix(line, resolvedMark); isEnd {
+			line = "Solved: " + plain
+		}
+		head := frame.FindStringSubmatch(line)
+		text := afterward.ReplaceAllString(strings.TrimPrefix(line[len(head[0]):], firingMark), "")
+		if i == 0 || head[0] != "" || strings.HasPrefix(line, firingMark) {
+			r.beginAlert(s, m.hook, text)
+		}
+		earlier, isEarlier := strings.CutPrefix(text, "The alert at that time: ")
+		switch {
+		case strings.HasPrefix(line, "First step: "), strings.HasPrefix(line, "Runbook: "): // these are the same for each incident
+		case line == "Solved:" || line == "Also solved:" || line == "Other earlier alerts:":
+			inEnds = true
+		case line == "Other alerts:" || line == "Not solved:":
+			inEnds = false
+		case isEarlier:
+			s.checkForms(earlier)
+		case (head[2] != "" || inEnds) && quotesAlert(m, text):
+			_, summary, isOpen := strings.Cut(text, "may not be solved: ")
+			if !isOpen {
+				summary = text
+			}
+			s.checkForms(summary)
+		default:
+			s.check(text)
+		}
+	}
+}
+
+func summaryOf(a relay.Alert) string { return afterward.ReplaceAllString(a.Annotations["summary"], "") }
+
+// quotesAlert returns whether a line about an end has the words of the start. Other ends have sentences of their own.
+func quotesAlert(m message, text string) bool {
+	isQuoted := func(a relay.Alert) bool { return strings.HasSuffix(text, summaryOf(a)) }
+	return isLate(m.text) || slices.ContainsFunc(m.hook.Alerts, isQuoted)
+}
+
+// beginAlert gives the next sentences the subject of the alert that a line is about.
+func (r *reader) beginAlert(s *sentence, hook relay.Message, line string) {
+	*s = sentence{reporter: s.reporter, in: s.in}
+	for _, a := range hook.Alerts {
+		ends := a.Status != "firing" && strings.Contains(solvedLine(a), line)
+		if !ends && !strings.Contains(line, summaryOf(a)) {
+			continue
+		}
+		s.nodes = where(r.world.nodes, func(n *node) bool { return n.name == a.Labels["node"] })
+		s.guests = where(r.world.guests, func(g *guest) bool {
+			return g.id() == a.Labels["id"] || (subject{guest: g}).label("vmid") == a.Labels["vmid"]
+		})
+		s.troubles = where(r.truth.all, func(t *trouble) bool { return about(a.Labels, t) })
+		return
+	}
+}

@@ -1,0 +1,123 @@
+package chaos
+
+import (
+	"context"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	dto "github.com/prometheus/client_model/go"
+	prommodel "github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
+)
+
+// A target is a host as one Prometheus scrapes it, with the jobs proxmox and ceph.
+type target struct {
+	*host
+	own      bool // Prometheus runs on this host
+	jobs     []scrapeJob
+	phase    time.Duration
+	interval time.Duration
+	series   map[string]*series // nil for one that Prometheus drops
+	last     []*series
+	version  int  // of the world at the last scrape
+	settled  bool // the last scrape brought only expected samples
+	key      []byte
+}
+
+// scrape writes the metrics of a host for the Prometheus on a machine. It reads them only if they can be other than expected.
+func (t *target) scrape(ctx context.Context, s *store, from *node, version int) error {
+	at := time.Now().UnixMilli()
+	if t.settled && t.version == version && !s.plain {
+		return nil
+	}
+	changes := s.changes
+	last := t.last
+	t.last = make([]*series, 0, len(last))
+	// The job ceph is first, because the other one uses its result.
+	for _, job := range slices.Backward(t.jobs) {
+		if err := t.scrapeJob(ctx, s, at, job, t.exporter != nil && reaches(from, t.self)); err != nil {
+			return err
+		}
+	}
+	for _, one := range last {
+		if one.written != at {
+			s.markStale(one, at)
+		}
+	}
+	t.version = version
+	t.settled = s.changes == changes && (t.exporter == nil || len(t.exporter.tracker.Counts().InProgress) == 0)
+	return nil
+}
+
+func (t *target) scrapeJob(ctx context.Context, s *store, at int64, job scrapeJob, answers bool) error {
+	if !t.self.member {
+		return nil // the pager was installed again without this node
+	}
+	if !answers {
+		t.write(s, at, job, "up", nil, 0)
+		return nil
+	}
+	t.write(s, at, job, "up", nil, 1)
+	if job.Name == "proxmox" {
+		t.write(s, at, job, "quorate_build_info", nil, 1)
+		t.write(s, at, job, "process_start_time_seconds", nil, float64(t.clock(t.self.exporterStartedAt).Unix()))
+	}
+	filter, reduction, err := job.request(t.own)
+	if err != nil {
+		return err
+	}
+	families, err := t.exporter.Scrape(ctx, filter).Reduced(ctx, reduction).Gather()
+	for _, f := range families {
+		for _, m := range f.Metric {
+			if f.GetType() == dto.MetricType_HISTOGRAM {
+				t.writeBuckets(s, at, job, f.GetName(), m)
+				continue
+			}
+			t.write(s, at, job, f.GetName(), m.Label, m.GetGauge().GetValue()+m.GetCounter().GetValue()+m.GetUntyped().GetValue())
+		}
+	}
+	return err
+}
+
+// writeBuckets writes the buckets of a histogram that has counted something. No rule reads the others.
+func (t *target) writeBuckets(s *store, at int64, job scrapeJob, name string, m *dto.Metric) {
+	h := m.GetHistogram()
+	if h.GetSampleCount() == 0 {
+		return
+	}
+	write := func(limit float64, count uint64) {
+		le := &dto.LabelPair{Name: new("le"), Value: new(strconv.FormatFloat(limit, 'g', -1, 64))}
+		t.write(s, at, job, name+"_bucket", append(slices.Clip(m.Label), le), float64(count))
+	}
+	for _, b := range h.Bucket {
+		write(b.GetUpperBound(), b.GetCumulativeCount())
+	}
+	write(math.Inf(1), h.GetSampleCount())
+}
+
+func (t *target) write(s *store, at int64, job scrapeJob, name string, pairs []*dto.LabelPair, v float64) {
+	t.key = append(append(t.key[:0], job.Name...), name...)
+	for _, p := range pairs {
+		t.key = append(append(t.key, 0), p.GetValue()...)
+	}
+	one, known := t.series[string(t.key)]
+	if !known {
+		all := []string{prommodel.MetricNameLabel, name, "cluster", clusterName, "instance", t.self.name + ":9921", "job", job.Name}
+		for _, p := range pairs {
+			if p.GetValue() != "" {
+				all = append(all, p.GetName(), p.GetValue())
+			}
+		}
+		if l := labels.FromStrings(all...); name == "up" || job.keeps(l) {
+			one = s.get(l, t.interval.Milliseconds())
+		}
+		t.series[string(t.key)] = one
+	}
+	if one == nil {
+		return
+	}
+	s.write(one, at, v)
+	t.last = append(t.last, one)
+}

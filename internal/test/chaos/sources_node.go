@@ -1,0 +1,58 @@
+package chaos
+
+import (
+	"context"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/hardware"
+	"github.com/quorate/quorate/internal/source/qemu"
+)
+
+func (v viewpoint) qemuView() qemu.View {
+	view := qemu.View{
+		Halted: map[int]string{}, Stopped: map[int]time.Duration{},
+		SourceStopped: map[int]time.Time{}, DestinationRunning: map[int]time.Time{},
+	}
+	for _, g := range v.guestsOn(v.self) {
+		switch {
+		case g.halted == pausedByMigration:
+			view.Stopped[g.vmid] = v.now - g.haltedAt
+		case g.halted != "":
+			view.Halted[g.vmid] = g.halted
+		case g.lock == "migrate" && g.kind == "qemu":
+			converges := pve.Bool{V: !v.hasFor(g, migrationStalls), Known: true}
+			view.Running = append(view.Running, qemu.Running{VMID: g.vmid, Status: "active", Converging: converges})
+		}
+	}
+	for _, s := range v.self.stamps {
+		switch {
+		case s.at < v.self.exporterStartedAt: // an exporter has only what it has seen
+		case s.arrived:
+			view.DestinationRunning[s.guest.vmid] = v.clock(s.at)
+		default:
+			view.SourceStopped[s.guest.vmid] = v.clock(s.at)
+		}
+	}
+	return view
+}
+
+func (v viewpoint) localPools(context.Context) (hardware.Pools, error) {
+	zfs := hardware.ZFSPool{Name: "tank", State: "online"}
+	if v.hasOn(v.self, zfsSuspended) {
+		zfs.State = "suspended"
+	}
+	thin := hardware.ThinPool{Name: "pve/data", MetadataUsed: 10, MetadataTotal: 100}
+	if v.hasOn(v.self, thinPoolFull) {
+		thin.MetadataUsed = 98
+	}
+	return hardware.Pools{Node: v.self.name, ReadAt: v.clock(v.now), ZFS: []hardware.ZFSPool{zfs}, Thin: []hardware.ThinPool{thin}}, nil
+}
+
+func (v viewpoint) sensors(context.Context) ([]hardware.Sensor, error) {
+	values := map[string]float64{"temp_input": 45_000, "temp_crit": 100_000} // in the units of the kernel
+	if v.hasOn(v.self, overheated) {
+		values["temp_input"] = 101_000
+	}
+	return []hardware.Sensor{{Chip: "platform_coretemp_0", ChipName: "coretemp", Name: "temp1", Label: "Package id 0", Values: values}}, nil
+}

@@ -1,0 +1,180 @@
+package chaos
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	migrationTime = 4 * tick
+	// stampLasts is the time for which an exporter reports when a VM has left its node, or has arrived.
+	stampLasts = 10 * time.Minute
+	// longPause is the time for which a VM does not answer in a bad migration.
+	longPause = 8 * time.Second
+
+	pausedByMigration = "paused after its migration"
+)
+
+const (
+	migrationStalls kind = "migration does not end"
+	migrationFailed kind = "migration failed"
+	migrationPaused kind = "long pause in a migration"
+)
+
+func (g *guest) migrateTask() string {
+	if g.kind == "lxc" {
+		return "vzmigrate"
+	}
+	return "qmigrate"
+}
+
+// A stamp is a VM that has stopped on a node because of its migration, or has begun to run there.
+type stamp struct {
+	guest   *guest
+	arrived bool
+	at      time.Duration
+}
+
+func (w *world) stamp(n *node, s stamp) {
+	n.stamps = append(slices.DeleteFunc(n.stamps, func(old stamp) bool { return old.guest == s.guest && old.arrived == s.arrived }), s)
+	w.changes++
+	w.after(stampLasts, func() {
+		n.stamps = slices.DeleteFunc(n.stamps, func(old stamp) bool { return old == s })
+		w.changes++
+	})
+}
+
+// migrate moves a guest: a VM while it runs, a container with a restart. It fails if the target is lost.
+func (w *world) migrate(g *guest, to *node, done func(ok bool)) {
+	from := g.node
+	g.busy = true
+	g.lock = "migrate"
+	var finish func()
+	finish = func() {
+		if g.running && w.hasFor(g, migrationStalls) && w.canMigrate(from, to) {
+			w.afterOn(from, tick, finish)
+			return
+		}
+		g.busy = false
+		g.lock = ""
+		if g.node == from {
+			done(w.handOver(g, to))
+		}
+	}
+	w.afterOn(from, migrationTime, finish)
+}
+
+func (w *world) canMigrate(from, to *node) bool {
+	return w.writes(from) && to.reachable() && reaches(from, to) && !to.leaving && to.lrmMode != "restart"
+}
+
+// handOver ends a migration, and returns whether it has worked.
+func (w *world) handOver(g *guest, to *node) bool {
+	from := g.node
+	if !w.canMigrate(from, to) || g.cannotMove {
+		w.endTask(from, g.migrateTask(), g, "migration aborted")
+		w.holdCondition(subject{kind: migrationFailed, node: from}, 9*time.Minute)
+		return false
+	}
+	restarts := g.kind == "lxc" && g.running
+	if restarts {
+		w.shutDown(g)
+		g.excused = true
+	}
+	w.endTask(from, g.migrateTask(), g, "OK")
+	g.node = to
+	g.halted = "" // Proxmox VE resumes it
+	g.failedHere = 0
+	if restarts {
+		w.start(g)
+	} else if g.running {
+		w.endTask(to, "qmstart", g, "OK")
+		w.stampPause(g, from)
+	}
+	return true
+}
+
+func (w *world) stampPause(g *guest, from *node) {
+	pause := time.Second
+	if g.pausesLong {
+		pause = longPause
+		w.holdCondition(subject{kind: migrationPaused, guest: g}, 9*time.Minute)
+	}
+	w.stamp(from, stamp{guest: g, at: w.now - pause})
+	if !g.staysPaused {
+		w.stamp(g.node, stamp{guest: g, arrived: true, at: w.now})
+	}
+}
+
+// movableVM returns a VM that can be migrated, or nil.
+func (w *world) movableVM(e event) *guest {
+	return w.pickGuest(e, func(g *guest) bool { return w.isPlainVM(g) && w.targetFor(g) != nil })
+}
+
+// migrateWith migrates a VM while one of its flags is set.
+func (w *world) migrateWith(g *guest, flag *bool, done func(ok bool)) {
+	w.note("%s %s is moved from %s to %s", g.id(), g.name, g.node.name, w.targetFor(g).name)
+	*flag = true
+	w.after(migrationTime+tick, func() { *flag = false })
+	w.migrate(g, w.targetFor(g), done)
+}
+
+func (w *world) pausedAfterMigration(e event) {
+	g := w.movableVM(e)
+	if g == nil {
+		return
+	}
+	w.migrateWith(g, &g.staysPaused, func(ok bool) {
+		if ok && g.running {
+			w.halt(e, g, pausedByMigration)
+		}
+	})
+}
+
+func (w *world) pauseInMigration(e event) {
+	if g := w.movableVM(e); g != nil {
+		w.migrateWith(g, &g.pausesLong, func(bool) {})
+	}
+}
+
+// failMigrations lets up to four attempts of a migration fail.
+func (w *world) failMigrations(e event) {
+	g := w.movableVM(e)
+	if g == nil {
+		return
+	}
+	for i := range 1 + e.pick%4 {
+		w.afterOn(g.node, time.Duration(i)*2*time.Minute, func() {
+			if w.isPlainVM(g) && !g.busy && g.lock == "" && w.targetFor(g) != nil {
+				w.migrateWith(g, &g.cannotMove, func(bool) {})
+			}
+		})
+	}
+}
+
+func (w *world) stallMigration(e event) {
+	if g := w.movableVM(e); g != nil {
+		w.holdCondition(subject{kind: migrationStalls, guest: g}, e.lasts)
+		w.move(g)
+	}
+}
+
+// moveAndBack moves a VM to another node, and soon back. In half of the cases, the exporter of that node is being updated.
+func (w *world) moveAndBack(e event) {
+	g := w.movableVM(e)
+	if g == nil {
+		return
+	}
+	home, away := g.node, w.targetFor(g)
+	if e.pick%2 == 0 && away.exporterRuns {
+		w.hold(event{lasts: 4 * time.Minute}, &away.exporterOff, "the exporter on "+away.name+" is down")
+	}
+	w.note("%s %s is moved from %s to %s", g.id(), g.name, home.name, away.name)
+	w.move(g)
+	w.afterOn(away, 2*time.Minute, func() {
+		if g.node == away && w.isPlainVM(g) && !g.busy && g.lock == "" && w.writes(home) && !home.planned {
+			w.note("%s is moved back", g.id())
+			w.migrate(g, home, func(bool) {})
+		}
+	})
+}

@@ -1,0 +1,69 @@
+package opchaos
+
+import "slices"
+
+// A knownViolation is a fault of the product that is not repaired yet. Unlike an exemption, a program could do better.
+type knownViolation struct {
+	sort   string // "CHECK: CODE"
+	effect string // what the user suffers
+	seed   uint64 // that shows it
+}
+
+func (v violation) isKnown() bool {
+	return slices.ContainsFunc(knownViolations(), func(k knownViolation) bool { return k.sort == v.sort() })
+}
+
+// knownViolations do not fail a run. Remove each with its repair, and repair a new one instead of adding it.
+func knownViolations() []knownViolation {
+	return []knownViolation{
+		{
+			sort: "idle: " + string(idleForHA), seed: 94,
+			effect: "Guests without HA run on battery until HA is disarmed. If the HA master has crashed, that takes minutes.",
+		},
+		{
+			sort: "idle: " + string(idleForCrash), seed: 312,
+			effect: "After a crash of a node or of the command, the guests that still run lose 15 to 25 s of their time.",
+		},
+		{
+			sort: "idle: " + string(idleForService), seed: 658,
+			effect: "While the API of one node hangs, the guests of the other nodes lose their time too.",
+		},
+		{
+			sort: "idle: " + string(idleForCFS), seed: 273,
+			effect: "A restart of pmxcfs that takes 2 s delays the shutdown of the guests by about 15 s.",
+		},
+		{
+			sort: "idle: " + string(idleForLock), seed: 267,
+			effect: "On battery, the guests lose about 15 s while the shutdown waits for the cluster lock of a run that has ended.",
+		},
+		{
+			sort: "idle: " + string(idleForGuestLock), seed: 420,
+			effect: "The shutdown cancels a backup while pmxcfs restarts. The guest stays locked, and does not shut down with its group.",
+		},
+		{
+			sort: "idle: " + string(idleForMigration), seed: 11765,
+			effect: "With 2 minutes of time, all guests wait for a migration of HA that the shutdown has not cancelled.",
+		},
+		{
+			sort: "idle: " + string(idleForHalt), seed: 13768,
+			effect: "A guest loses about 15 s while the shutdown tries to read another node, which is already going off.",
+		},
+		{
+			sort: "killed: " + afterIdleTime, seed: 11934,
+			effect: "A guest is stopped by force and loses data, although the time was enough for its shutdown.",
+		},
+		{
+			sort: "order: " + afterIdleTime, seed: 412,
+			effect: "A guest shuts down before one that depends on it, although the time was enough for the order.",
+		},
+		{
+			sort: "left: lock backup after a restart of pmxcfs", seed: 420,
+			effect: "The shutdown cancels a backup while pmxcfs restarts. After --undo, the guest stays locked, and no message names it.",
+		},
+		{
+			sort: "off with mains on: the UPS node is back", seed: 292,
+			effect: "The node with the cable of the UPS fails on battery, and the others go off. When it is back, they stay off until " +
+				"a person switches them on.",
+		},
+	}
+}

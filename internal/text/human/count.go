@@ -1,0 +1,40 @@
+package human
+
+import (
+	"fmt"
+	"strings"
+)
+
+// Count returns a number of things: "1 change", "2 changes".
+func Count(n int, thing string) string {
+	return fmt.Sprintf("%d %s", n, Plural(n, thing, thing+"s"))
+}
+
+// Plural returns one if n is 1, and else many.
+func Plural(n int, one, many string) string {
+	if n == 1 {
+		return one
+	}
+	return many
+}
+
+// ShortList lists a few names, and the number of the others: "a, b, c, d and 2 more".
+func ShortList(names []string) string {
+	const few = 4
+	if len(names) <= few+1 {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:few], ", "), len(names)-few)
+}
+
+// Size formats a number of bytes: 60.0 GiB.
+func Size[N int64 | float64](bytes N) string {
+	v, units := float64(bytes), []string{"B", "KiB", "MiB", "GiB", "TiB", "PiB"}
+	for ; v >= 1024 && len(units) > 1; units = units[1:] {
+		v /= 1024
+	}
+	if units[0] == "B" {
+		return fmt.Sprintf("%.0f B", v)
+	}
+	return fmt.Sprintf("%.1f %s", v, units[0])
+}
