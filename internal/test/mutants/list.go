@@ -1,0 +1,204 @@
+package mutants
+
+// Faults returns the faults to plant. Each changes what a user is told after an ordinary fault in a cluster of 3 to 5 nodes.
+//
+// If the code changes, adapt its fault. Do not replace a fault because the test misses it.
+func Faults() []Fault {
+	return []Fault{
+		// These twelve were chosen with knowledge of the exemptions of the test.
+		{
+			Name: "node_up trusts a minority",
+			File: "alerts/rules/quorum.yaml",
+			Old: `corosync_member_up
+            and on (cluster, instance) (corosync_quorate == 1)`,
+			New: `corosync_member_up`,
+		},
+		{
+			Name: "guest_up forgets stopped containers",
+			File: "alerts/rules/guests.yaml",
+			Old:  `(pve_up{id=~"(qemu|lxc)/.+"} == 0)`,
+			New:  `(pve_up{id=~"qemu/.+"} == 0)`,
+		},
+		{
+			Name: "NodeDown suppresses the alerts of all nodes",
+			File: "packaging/alertmanager/alertmanager.yml",
+			Old: `['subject =~ "links|exporter|ceph"']
+    equal: [cluster, node]`,
+			New: `['subject =~ "links|exporter|ceph"']
+    equal: [cluster]`,
+		},
+		{
+			Name: `ceph_osd_up has the value of "in"`,
+			File: "collector/ceph_osd.go",
+			Old:  `m.Add(cephOSDUp, boolean(o.Up), name)`,
+			New:  `m.Add(cephOSDUp, boolean(o.In), name)`,
+		},
+		{
+			Name: "the stop time of a guest is in milliseconds",
+			File: "collector/tasks.go",
+			Old:  `m.Add(guestStopped, float64(at.Unix()), id)`,
+			New:  `m.Add(guestStopped, float64(at.UnixMilli()), id)`,
+		},
+		{
+			Name: "an OSD that is out is no problem",
+			File: "internal/cluster/problems_ceph.go",
+			Old:  `if !o.Up {`,
+			New:  `if !o.Up && o.In {`,
+		},
+		{
+			Name: "NodeDown ignores maintenance mode",
+			File: "alerts/rules/quorum.yaml",
+			Old: `last_over_time(quorate:node_maintenance[10s])
+          unless on (cluster, node)
+          last_over_time(quorate:node_boots[10s])`,
+			New: `last_over_time(quorate:node_boots[10s])`,
+		},
+		{
+			Name: "CephOSDDown ends when Ceph is silent",
+			File: "alerts/rules/ceph-osd.yaml",
+			Old:  `alertname=~"CephOSD(Down|HostDown|Flapping|Slow)"`,
+			New:  `alertname=~"CephOSD(HostDown|Flapping|Slow)"`,
+		},
+		{
+			Name: "old OSD values of a dead exporter count",
+			File: "alerts/rules/ceph-recording.yaml",
+			Old: `(up == 0 or quorate_scrape_copies_omitted == 1))
+            * on (cluster, ceph_daemon) group_left (node) ceph_daemon:ceph_osd_metadata:info`,
+			New: `(quorate_scrape_copies_omitted == 1))
+            * on (cluster, ceph_daemon) group_left (node) ceph_daemon:ceph_osd_metadata:info`,
+		},
+		{
+			Name: "pve_cluster_quorum is absent without corosync",
+			File: "collector/corosync.go",
+			Old:  `m.Add(clusterQuorum, 0)`,
+			New:  ``,
+		},
+		{
+			Name: "stopped guests count as lost",
+			File: "internal/cluster/problems_guests.go",
+			Old:  `!g.Template && g.Status != "stopped" && !s.UnderHA(g)`,
+			New:  `!g.Template && !s.UnderHA(g)`,
+		},
+		{
+			Name: "NodeDown names the guests of all nodes",
+			File: "alerts/rules/quorum.yaml",
+			Old:  `printf "quorate:guest_ran{%s, node=%q}" $in $labels.node`,
+			New:  `printf "quorate:guest_ran{%s}" $in`,
+		},
+
+		// The other eighteen were chosen without a look at the test. First the rules, their texts and the inhibition rules.
+		{
+			Name: "ClusterQuorumLost also names nodes that answer",
+			File: "alerts/rules/quorum.yaml",
+			Old:  `(up{job='proxmox'} == 0)`,
+			New:  `up{job='proxmox'}`,
+		},
+		{
+			Name: "NodeDown takes each lost node for the HA master",
+			File: "alerts/rules/quorum.yaml",
+			Old:  `printf "pve_ha_manager_info{%s, node=%q}" $in $labels.node`,
+			New:  `printf "pve_ha_manager_info{%s}" $in`,
+		},
+		{
+			Name: "a crash of a node counts as a shutdown",
+			File: "alerts/rules/quorum.yaml",
+			Old:  `changes(corosync_consensus_timeouts_total[75s]) == 0`,
+			New:  `changes(corosync_consensus_timeouts_total[75s]) == bool 0`,
+		},
+		{
+			Name: "CorosyncLinkDown leaves out the enabled links",
+			File: "alerts/rules/links.yaml",
+			Old:  `1 - (corosync_link_connected unless corosync_link_enabled == 0)`,
+			New:  `1 - (corosync_link_connected unless corosync_link_enabled)`,
+		},
+		{
+			Name: "HARecoveryStuck waits for an hour",
+			File: "alerts/rules/ha.yaml",
+			Old:  `for: 1m # the guest of a fenced node`,
+			New:  `for: 1h # the guest of a fenced node`,
+		},
+		{
+			Name: "GuestDown does not end when the guest runs again",
+			File: "alerts/rules/guests.yaml",
+			Old: `quorate:guest_runs
+              or quorate:guest_stopped`,
+			New: `quorate:guest_stopped`,
+		},
+		{
+			Name: "CephOSDHostDown fires for a single OSD",
+			File: "alerts/rules/ceph-osd.yaml",
+			Old:  `== count by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""})`,
+			New:  `<= count by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""})`,
+		},
+		{
+			Name: "lost nodes suppress CephPGsInactive",
+			File: "packaging/alertmanager/alertmanager.yml",
+			Old:  `"CephNextHostLossInactive|CephPGsUndersized|CephPGsDegraded"`,
+			New:  `"CephNextHostLossInactive|CephPGs.+"`,
+		},
+		{
+			Name: "HAMigrationFailed counts all migrations",
+			File: "alerts/rules/migration.yaml",
+			Old:  `increase(pve_vm_migrate_failed_total[10m])`,
+			New:  `increase(pve_vm_migrate_total[10m])`,
+		},
+
+		// The collectors.
+		{
+			Name: "the monitors with the lowest ranks count as in quorum",
+			File: "collector/ceph.go",
+			Old:  `boolean(slices.Contains(mon.Status.Quorum, d.Rank))`,
+			New:  `boolean(d.Rank < len(mon.Status.Quorum))`,
+		},
+		{
+			Name: "PGs in different states are not added up",
+			File: "collector/ceph_pool.go",
+			Old:  `count[bit] += n`,
+			New:  `count[bit] = n`,
+		},
+		{
+			Name: "the requested HA state has the value of the current one",
+			File: "collector/ha.go",
+			Old:  `addHAState(m, haRequestedState, id, s.Requested,`,
+			New:  `addHAState(m, haRequestedState, id, s.State,`,
+		},
+		{
+			Name: "a failed migration of a VM is not counted",
+			File: "internal/pve/watch/tasks_watch.go",
+			Old:  `t.Type == "qmigrate" ||`,
+			New:  `t.Type == "qmmigrate" ||`,
+		},
+
+		// The verdict and the views.
+		{
+			Name: "the verdict asks for all missing votes to regain quorum",
+			File: "internal/cluster/problems_nodes.go",
+			Old:  `human.Count(v.Majority-v.Present, "more vote")`,
+			New:  `human.Count(v.Expected-v.Present, "more vote")`,
+		},
+		{
+			Name: "the verdict says that guests of a dead node may still run",
+			File: "internal/cluster/problems_guests.go",
+			Old:  `s.Ceph.Runs() && slices.Contains(s.Ceph.MonNodes, node)`,
+			New:  `s.Ceph.Runs()`,
+		},
+		{
+			Name: "the history says that HA restarted guests on the lost node",
+			File: "internal/pager/history/guests.go",
+			Old:  `restarted[a.after] = append(restarted[a.after], a)`,
+			New:  `restarted[a.before] = append(restarted[a.before], a)`,
+		},
+		{
+			Name: "the history swaps the nodes of a migration",
+			File: "internal/pager/history/guests.go",
+			Old:  `way{s[i-1].node, s[i].node}`,
+			New:  `way{s[i].node, s[i-1].node}`,
+		},
+		{
+			Name: "a message adds the waiting time of a rule to the start of the fault",
+			File: "internal/pager/relay/message.go",
+			Old:  `a.StartsAt.Add(-waits()`,
+			New:  `a.StartsAt.Add(waits()`,
+		},
+	}
+}
