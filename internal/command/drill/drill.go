@@ -79,9 +79,20 @@ func (d *drill) cause(ctx context.Context) error {
 		run()
 		return <-d.result
 	case d.commands != nil: // it takes the node down, so its connection may hang
-		d.background.Go(run)
+		d.startInBackground(ctx, run)
 	}
 	return nil
+}
+
+// startInBackground returns when run has ended, or after sendTime. That is real time: a simulated clock must not run ahead of the command.
+func (d *drill) startInBackground(ctx context.Context, run func()) {
+	const sendTime = 2 * time.Second // corosync needs longer to give up a node
+	sending, ended := context.WithTimeout(ctx, sendTime)
+	d.background.Go(func() {
+		defer ended()
+		run()
+	})
+	<-sending.Done()
 }
 
 func (d *drill) started() bool { return !d.began.IsZero() }
