@@ -52,7 +52,8 @@ func (w *world) inLastCall() bool { return w.offDeadline != 0 && w.offDeadline-w
 
 // guestTimeIsOver reports whether a guest was asked, and the nodes need the rest of --within.
 func (w *world) guestTimeIsOver(g *guest) bool {
-	return g.askedAt != 0 && w.offDeadline != 0 && w.offDeadline-w.now <= w.offReserve+stopByForceTime
+	limitApplies := w.wantsOff || w.now-w.wantedSince <= noticeTime // a shutdown needs time to notice --undo
+	return limitApplies && g.askedAt != 0 && w.offDeadline != 0 && w.offDeadline-w.now <= w.offReserve+stopByForceTime
 }
 
 // watchIdleTime counts the seconds of a shutdown with a time limit in which a guest waits although it could be asked.
@@ -73,6 +74,10 @@ func (w *world) watchIdleTime() {
 			w.idle.tooLong = true
 			text := fmt.Sprintf("%s could be asked to shut down for more than %s; %s", g.sid(), idleLimit, w.timeLeft())
 			w.violate(violation{check: "idle", code: string(cause), guest: g, text: text})
+		}
+		if limit := knownIdleLimit(cause); cause != idleWithoutCause && w.idle.waits[wait] > limit {
+			text := fmt.Sprintf("%s could be asked to shut down for more than %s; %s", g.sid(), limit, w.timeLeft())
+			w.violate(violation{check: "idle", code: string(cause) + ", longer than known", guest: g, text: text})
 		}
 	}
 	if idle {

@@ -13,6 +13,8 @@ func TestIdleTimeIsNotExempted(t *testing.T) {
 	for name, c := range map[string]struct {
 		stopTime            time.Duration // of the guest that shuts down first
 		askFirst, askSecond time.Duration
+		sshDown             bool // on a node without guests
+		undo                bool // after 30 s
 		want                []string
 	}{
 		"both are asked in time":     {stopTime: 10 * s, askFirst: 3 * s, askSecond: 16 * s},
@@ -28,6 +30,14 @@ func TestIdleTimeIsNotExempted(t *testing.T) {
 			stopTime: 65 * s, askFirst: 20 * s, askSecond: 26 * s,
 			want: []string{"idle: no cause", "killed: after idle time"},
 		},
+		"a known cause does not excuse a long pause": {
+			stopTime: s, askFirst: 50 * s, askSecond: 55 * s, sshDown: true,
+			want: []string{"idle: API or SSH of a node fails", "idle: API or SSH of a node fails, longer than known"},
+		},
+		"the time limit ends with --undo": {
+			stopTime: 100 * s, askFirst: 3 * s, askSecond: 26 * s, undo: true,
+			want: []string{"killed: " + string(killedByStop)},
+		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(plan{shape: shape{
@@ -39,6 +49,10 @@ func TestIdleTimeIsNotExempted(t *testing.T) {
 			w.after(nil, c.askFirst, func() { w.pressPowerButton(w.guests[0], byQuorate) })
 			w.after(nil, c.askSecond, func() { w.pressPowerButton(w.guests[1], byQuorate) })
 			w.after(nil, 75*s, func() { w.guestKilled(w.guests[0], killedByStop, byQuorate) })
+			w.nodes[2].sshDown = c.sshDown
+			if c.undo {
+				w.after(nil, 30*s, func() { w.want(false) })
+			}
 			for range 90 {
 				w.tick()
 			}

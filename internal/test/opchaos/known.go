@@ -1,6 +1,9 @@
 package opchaos
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
 
 // A knownViolation is a fault of the product that is not repaired yet. Unlike an exemption, a program could do better.
 type knownViolation struct {
@@ -13,6 +16,14 @@ func (v violation) isKnown() bool {
 	return slices.ContainsFunc(knownViolations(), func(k knownViolation) bool { return k.sort == v.sort() })
 }
 
+// knownIdleLimit is the longest wait of a guest that counts as a known violation.
+func knownIdleLimit(cause idleCause) time.Duration {
+	if cause == idleForHA {
+		return 3 * time.Minute // another node may have to become the HA master first
+	}
+	return 45 * time.Second
+}
+
 // knownViolations do not fail a run. Remove each with its repair, and repair a new one instead of adding it.
 func knownViolations() []knownViolation {
 	return []knownViolation{
@@ -22,7 +33,7 @@ func knownViolations() []knownViolation {
 		},
 		{
 			sort: "idle: " + string(idleForCrash), seed: 312,
-			effect: "After a crash of a node or of the command, the guests that still run lose 15 to 25 s of their time.",
+			effect: "After a crash of a node or of the command, the guests that still run lose 15 to 30 s of their time.",
 		},
 		{
 			sort: "idle: " + string(idleForService), seed: 658,
