@@ -144,6 +144,10 @@ func (r Runner) runProgram(ctx context.Context, program string) (*violation, err
 	if !exited || exit.ExitCode() != 1 || line == nil {
 		return nil, fmt.Errorf("the test ended without a result: %w\n%s", err, excerpt(output))
 	}
+	// The test also reports a sequence that it cannot play as a violation, such as one with a rule that cannot be evaluated.
+	if regexp.MustCompile(`VIOLATION seed \d+: error: `).MatchString(output) {
+		return nil, fmt.Errorf("a sequence ended with an error\n%s", excerpt(output))
+	}
 	return &violation{seed: line[1], kind: line[2]}, nil
 }
 

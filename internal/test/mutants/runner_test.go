@@ -29,6 +29,7 @@ func TestOnlyAViolationIsAFind(t *testing.T) {
 	got, err := runStandIn(t, 13, 1,
 		behave("violate"), behave("pass again"), behave("fail"), behave("panic"),
 		Fault{Name: "in Go", File: source, Old: "switch strings.TrimSpace(behavior)", New: `switch strings.TrimSpace("violate")`},
+		Fault{Name: "cannot play", File: source, Old: `case "fail":`, New: `case "pass": t.Error("VIOLATION seed 13: error: a rule fails")`},
 		Fault{Name: "no build", File: source, Old: "func TestChaos", New: "fun TestChaos"},
 		Fault{Name: "outdated", File: source, Old: "no such text"},
 	)
@@ -38,9 +39,10 @@ MISSED  pass again
 ERROR   fail (the test ended without a result: exit status 1)
 ERROR   panic (the test ended without a result: exit status 2)
 found   in Go (seed 17: messages: false-node: pve2 is not down)
+ERROR   cannot play (a sequence ended with an error)
 ERROR   no build (cannot build the test: exit status 1)
 ERROR   outdated (` + standIn + `/standin_test.go has the old text 0 times instead of once: adapt the fault to the file)
-found 2 of 7
+found 2 of 8
 `
 	if got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
