@@ -164,9 +164,9 @@ chaos-operations:
 .PHONY: mutants
 
 # Without a package among its arguments, go test prints each line at once.
-mutants: ## plant faults one at a time, and list which of them the random-fault test finds: make mutants [ONLY=regexp] SEED=1 RUNS=40 JOBS=1
+mutants: ## plant faults one at a time, and list which of them the random-fault test finds: make mutants [ONLY=regexp] SEED=1 RUNS=100 JOBS=1
 	@$(TIED) $(GO) test -C internal/test/mutants -vet=off -timeout 0 -run '^TestMutants$$' -plant -only '$(value ONLY)' \
-	  -seed '$(or $(SEED),1)' -runs '$(or $(RUNS),40)' -jobs '$(or $(JOBS),1)'
+	  -seed '$(or $(SEED),1)' -runs '$(or $(RUNS),100)' -jobs '$(or $(JOBS),1)'
 
 fuzz: ## run each fuzz target for FUZZTIME (default 5s)
 	@$(TIED) bash .ci/fuzz $(FUZZTIME)

@@ -65,6 +65,7 @@ func actions() []action {
 		fault("split", 3, splittable, (*world).split),
 		fault("management-cable-pulled", 2, inCluster, (*world).unplug).needing(watchPorts),
 		fault("corosync-crash", 2, inCluster, (*world).corosyncCrash),
+		fault("loss-after-corosync-stop", 0, inCluster, (*world).lossAfterCorosyncStop),
 		fault("link-down", 2, withTwoLinks, (*world).linkDown),
 		fault("link-flaps", 2, withTwoLinks, (*world).linkFlaps),
 		fault("qdevice-down", 2, withQDevice, (*world).qdeviceDown),

@@ -133,10 +133,14 @@ func (s *sentence) canKnowItRuns(n *node) bool {
 		return true
 	}
 	c := s.world.ceph
-	readsCeph := c != nil && s.always(subject{kind: cephAnswers}) && (s.node == nil || s.always(subject{kind: onCephNetwork, node: s.node}))
-	return readsCeph && slices.ContainsFunc(slices.Concat(c.mons, c.osds), func(d *daemon) bool {
+	return s.readsCeph() && slices.ContainsFunc(slices.Concat(c.mons, c.osds), func(d *daemon) bool {
 		return d.node == n && s.always(subject{kind: daemonRuns, daemon: d})
 	})
+}
+
+// readsCeph returns whether the monitors have answered the reporter all the time.
+func (s *sentence) readsCeph() bool {
+	return s.always(subject{kind: cephAnswers}) && (s.node == nil || s.always(subject{kind: onCephNetwork, node: s.node}))
 }
 
 // nodesAreDown asserts that nothing shows that the nodes run.
@@ -234,14 +238,28 @@ func guestsMayBeOff(s *sentence) {
 	}
 }
 
-// guestsShouldRun asserts that the guests were not stopped on purpose.
-func guestsShouldRun(s *sentence) {
-	if s.lacksPager() {
-		return // Proxmox VE forgets which guests of a lost node have run
+// guestsMayRun asserts that the reporter cannot know that the nodes of the guests are off. It can if Ceph has lost them too.
+func guestsMayRun(s *sentence) {
+	if !s.readsCeph() {
+		return
 	}
 	for _, g := range s.guests {
+		isOff := !s.truth.lacked(subject{kind: nodeIsOff, node: g.node}, span{s.in.from - osdGrace, s.in.to})
+		if isOff && slices.ContainsFunc(s.world.ceph.osds, func(o *daemon) bool { return o.node == g.node }) {
+			s.isFalse("guests may run on a node that is known to be off", g.node.name+" is")
+		}
+	}
+}
+
+// guestsShouldRun asserts that the guests were not stopped on purpose.
+func guestsShouldRun(s *sentence) {
+	for _, g := range s.guests {
 		failed := s.find([]kind{guestLost, guestOff, guestHalted}, 0, func(t *trouble) bool { return t.guest == g }) != nil
-		if !failed && !s.truth.held(subject{kind: guestWanted, guest: g}, s.in) {
+		switch {
+		case failed, s.truth.held(subject{kind: guestWanted, guest: g}, s.in):
+		case s.event == nil && g.node.reports && !g.reported && (s.node == nil || s.node.reports):
+			s.isFalse("names a guest that Proxmox VE shows as stopped", g.name+" was stopped on purpose")
+		case !s.lacksPager(): // only a pager remembers which guests of a lost node have run
 			s.isFalse("names a guest that was stopped on purpose", g.name+" was")
 		}
 	}

@@ -63,7 +63,7 @@ type shippedRule struct {
 
 func loadBundle() (b *bundle, err error) {
 	b = &bundle{notify: []relay.Address{{URL: "generic://" + phoneHost + "/?template=json"}}}
-	b.present = newGrammar(nodeForms(), guestForms(), cephForms(), otherForms(), meanings())
+	b.present = newGrammar(nodeForms(), guestForms(), cephForms(), otherForms(), outlookForms(), meanings())
 	b.past = newGrammar(historyForms())
 	small, err := b.pagerFiles(0)
 	if err != nil {

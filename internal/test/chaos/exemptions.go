@@ -89,18 +89,6 @@ func clusterExemptions() []exemption {
 			},
 		},
 		{
-			reason: "A node that fails in the minute after its corosync was stopped looks shut down, for 15 minutes.",
-			hides: func(s *sequence, t *trouble) bool {
-				n := t.home()
-				return t.kind.in(nodeLost, guestLost, guestOff) && n.failedAfterStopAt > n.inRingAt && s.world.now-n.failedAfterStopAt < 15*time.Minute
-			},
-		},
-		{
-			reason: "As above.",
-			check:  truthful,
-			code:   "history: a lost node was off on purpose, after its corosync was stopped",
-		},
-		{
 			reason: "If only nodes outside of the cluster answer, an exporter that is down or not yet started looks like a lost node.",
 			check:  noise,
 			code:   "ClusterQuorumLost without its fault, while no exporter in the cluster answers",

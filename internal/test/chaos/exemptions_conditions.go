@@ -11,21 +11,30 @@ func conditionExemptions() []exemption {
 		{
 			reason: "Ceph reports nothing without its monitors, and nothing about placement groups and latencies without a manager.",
 			hides: func(s *sequence, t *trouble) bool {
-				ofCeph := t.kind.in(pgConditions()...) || t.kind.in(monDiskFull, cephError, cephPaused, firewalled, osdSlow, osdFlaps, poolFull, slowOps)
-				return ofCeph && !(s.world.ceph.answers && s.world.ceph.mgrRuns)
+				c := s.world.ceph
+				if t.kind.in(monDiskFull, cephError, firewalled, osdFlaps, osdFull, backfillFull, osdNearFull, poolFull) {
+					return !c.answers
+				}
+				ofManager := t.kind.in(pgConditions()...) || t.kind.in(cephPaused, osdSlow, slowOps)
+				return ofManager && !(c.answers && c.mgrRuns)
 			},
 		},
 		{
-			reason: "While an OSD or a monitor is missing or data moves, and for 10 minutes after that, these states of Ceph are effects of that.",
+			reason: "While data moves, and for 10 minutes after an OSD or a monitor has come or gone, these states of Ceph are effects of that.",
 			hides: func(s *sequence, t *trouble) bool {
 				const settles = 10 * time.Minute
 				if !t.kind.in(pgsUndersized, pgsDegraded, pgsStuck, heavyRecovery, slowOps, osdSlow) {
 					return false
 				}
 				c := s.world.ceph
-				return c.movesData() || slices.ContainsFunc(slices.Concat(c.mons, c.existingOSDs()), func(d *daemon) bool {
-					return s.truth.lacked(subject{kind: daemonRuns, daemon: d}, s.truth.last(settles))
-				})
+				hasChanged := func(d *daemon) bool { return s.truth.changed(subject{kind: daemonRuns, daemon: d}, s.truth.last(settles)) }
+				return c.movesData() || slices.ContainsFunc(slices.Concat(c.mons, c.osds), hasChanged)
+			},
+		},
+		{
+			reason: "An OSD is slow only while it runs, and only beside two others.",
+			hides: func(s *sequence, t *trouble) bool {
+				return t.kind == osdSlow && (!t.daemon.runs || len(where(s.world.ceph.osds, isRunning)) < 3)
 			},
 		},
 		{
@@ -33,18 +42,27 @@ func conditionExemptions() []exemption {
 			hides: func(s *sequence, t *trouble) bool {
 				c := s.world.ceph
 				lacksCopies := func() bool { return c.movesData() || c.fewestCopies(c.osdsThat(isUp)) < poolSize }
-				return (t.kind.in(repairFailed, unfound) && lacksCopies()) || (t.kind == cephPaused && (c.blocked() || s.world.has(osdFull)))
+				if t.kind == cephPaused {
+					return c.blocked() || s.world.has(osdFull)
+				}
+				return t.kind.in(repairFailed, unfound, pgsUndersized, pgsDegraded, pgsStuck, heavyRecovery) && lacksCopies()
 			},
 		},
 		{
 			reason: "A condition of a node shows only while the node is in the cluster. Those that are counted need 15 minutes of that.",
 			hides: func(s *sequence, t *trouble) bool {
-				const counted = 15 * time.Minute
-				isMissing := func(n *node) bool {
-					return s.truth.lacked(subject{kind: nodeInCluster, node: n}, s.truth.last(counted)) || !s.watches(n) || !hasGoodLinks(n)
-				}
-				if t.kind.in(tokensLost, linkLossy, linkSlow, osdFlaps) {
-					return slices.ContainsFunc(s.world.members(), isMissing)
+				counted := s.truth.last(15 * time.Minute)
+				isSteady := func(n *node) bool { return !s.truth.lacked(subject{kind: nodeInCluster, node: n}, counted) }
+				measures := func(n *node) bool { return isSteady(n) && s.watches(n) && hasGoodLinks(n) }
+				switch t.kind {
+				case osdFlaps:
+					return !isSteady(t.node) || t.daemon.failed || !s.world.reachesCeph(t.node)
+				case linkLossy, linkSlow: // of two nodes, nothing shows which end is bad
+					return !measures(t.node) || len(where(s.world.members(), measures)) < 3
+				case tokensLost: // a node that comes or goes loses tokens too
+					cameOrWent := func(n *node) bool { return s.truth.changed(subject{kind: nodeInCluster, node: n}, counted) }
+					ring := s.world.ring()
+					return len(ring) < 2 || len(where(ring, measures)) < len(ring) || slices.ContainsFunc(s.world.nodes, cameOrWent)
 				}
 				return t.kind.in(oldConfig, starved, agentDead, forgotten, storageFull, firewalled, migrationFailed) && !s.world.writes(t.node)
 			},

@@ -83,6 +83,9 @@ func explore(t *testing.T, plans []plan, o options, counts func(violation) bool)
 		if i < *shrinks {
 			story = shortStory(t, b, e, o)
 		}
+		if k, known := knownAs(e.violation); known {
+			story += "    known: " + k.effect + "\n"
+		}
 		t.Errorf("VIOLATION seed %d: %s\n    in %d of %d sequences, first %v; make chaos SEED=%[1]d RUNS=1 ONLY='%[6]s'\n%[7]s",
 			e.plan.seed, sort, len(seeds), f.played, seeds[:min(len(seeds), 5)], regexp.QuoteMeta(sort), story)
 	}

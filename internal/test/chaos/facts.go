@@ -24,6 +24,9 @@ const (
 	guestRuns      kind = "a guest runs"
 	guestWanted    kind = "a guest should run"
 	managerWorks   kind = "the HA manager works"
+	isMaster       kind = "a node is the HA master"
+	threeHostsUp   kind = "three hosts have OSDs that are up"
+	cephRecovers   kind = "Ceph moves data"
 	daemonRuns     kind = "a daemon runs"
 	cephAnswers    kind = "the monitors answer"
 	managerAnswers kind = "the Ceph manager answers"
@@ -64,6 +67,9 @@ func (t *truth) lacked(s subject, in span) bool {
 	return !slices.ContainsFunc(t.states[s], func(s span) bool { return s.from <= from && to <= s.to })
 }
 
+// changed returns whether something was true in only a part of a time.
+func (t *truth) changed(s subject, in span) bool { return t.held(s, in) && t.lacked(s, in) }
+
 // last returns the time that ends now.
 func (t *truth) last(d time.Duration) span { return span{t.world.now - d, t.world.now} }
 
@@ -81,6 +87,7 @@ func (t *truth) observeFacts() {
 		t.note(n.corosyncRuns(), subject{kind: corosyncRuns, node: n})
 		t.note(n.maintenance || n.haState == "maintenance", subject{kind: inMaintenance, node: n})
 		t.note(w.master != nil, subject{kind: haStateIs(n.haState), node: n})
+		t.note(w.master == n, subject{kind: isMaster, node: n})
 		t.note(n.exporterRuns, subject{kind: exporterRuns, node: n})
 		t.note(n.apiAnswers(), subject{kind: apiAnswers, node: n})
 		t.note(n.on && w.reachesCeph(n), subject{kind: onCephNetwork, node: n})
@@ -97,6 +104,9 @@ func (t *truth) observeFacts() {
 	}
 	t.note(w.ceph.answers, subject{kind: cephAnswers})
 	t.note(w.ceph.answers && w.ceph.mgrRuns, subject{kind: managerAnswers})
+	t.note(w.ceph.movesData() || w.has(heavyRecovery), subject{kind: cephRecovers})
+	hosts := where(w.nodes, func(n *node) bool { return w.ceph.osdsThat(func(o *daemon) bool { return o.up && o.node == n }) != 0 })
+	t.note(len(hosts) >= poolSize, subject{kind: threeHostsUp})
 	for name := range w.ceph.health().Checks {
 		t.note(true, subject{kind: healthCheck(name)})
 	}

@@ -112,21 +112,30 @@ func (w *world) lossInMaintenance(e event) {
 	w.after(e.lasts+10*time.Minute, func() { n.maintenance = false })
 }
 
-// corosyncCrash ends corosync. In one of four cases it leaves in good order, as in a restart that fails. Some of these nodes die right after.
+// corosyncCrash ends corosync. In one of four cases it leaves in good order, as in a restart that fails.
 func (w *world) corosyncCrash(e event) {
 	n := w.pickNode(e, (*node).reachable)
 	switch {
 	case n == nil:
 	case e.pick%4 == 3 && n.exporterRuns && !n.planned:
-		n.leaving = true
-		n.corosyncStoppedAt = w.now
-		w.afterOn(n, 2*tick, func() { n.leaving = false })
-		w.hold(e, &n.corosyncOff, "corosync has stopped on "+n.name)
-		if e.pick%8 == 7 && w.shape.setup == onNodes {
-			w.afterOn(n, 3*tick, func() { w.cutPower(n, e.lasts+10*time.Minute) })
-		}
+		w.stopCorosync(e, n)
 	default:
 		w.hold(e, &n.corosyncOff, "corosync has crashed on "+n.name)
+	}
+}
+
+func (w *world) stopCorosync(e event, n *node) {
+	n.leaving = true
+	n.corosyncStoppedAt = w.now
+	w.afterOn(n, 2*tick, func() { n.leaving = false })
+	w.hold(e, &n.corosyncOff, "corosync has stopped on "+n.name)
+}
+
+// lossAfterCorosyncStop lets a node die with its guests, right after it has left the cluster in good order.
+func (w *world) lossAfterCorosyncStop(e event) {
+	if n := w.pickNode(e, (*node).reachable); n != nil {
+		w.stopCorosync(e, n)
+		w.afterOn(n, 3*tick, func() { w.cutPower(n, e.lasts) })
 	}
 }
 

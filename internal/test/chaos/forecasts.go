@@ -49,7 +49,7 @@ func (s *sequence) isVoid(f forecast) bool {
 		switch {
 		case t.guest != nil && t.kind != pinned, t.kind.limit() == 0, t.kind == exporterDown:
 			return false
-		case t.kind.in(lockStuck, fenceStuck, agentDead):
+		case t.kind.in(lockStuck, fenceStuck, agentDead) && f.restarts:
 			return lasts
 		case t.kind.in(nodeLost, quorumLost, disarmed) && t.since > f.known:
 			return true

@@ -27,7 +27,7 @@ func historyForms() []form {
 		says(`guests (still )?off: {G} \((under HA|HA moved them, but they did not start in time)\)`, whileItLasted(guestsAreOff), underHA(true)),
 		says(`{G}( on {N})? did not run`, guestsAreOff, guestsShouldRun),
 		says(`{G} on {N} did not run, and no task had stopped it`, guestsHave(guestOff, guestLost)),
-		says(`HA restarted {G} on {N}`, underHA(true), guestsRanAgain),
+		says(`HA restarted {G} on {N}`, underHA(true), guestsRanAgain, atItsEnd(guestsAreOn)),
 		says(`{G} moved from {N} to {N}`, guestsHaveMoved),
 		says(`(the migration of {G}|a migration) from {N} failed or was cancelled|the task \w+ failed on {N}`, nodesHave(migrationFailed, taskFailed)),
 		says(`the start of {G} failed on {N}`, startsHaveFailed),
@@ -55,6 +55,19 @@ func whileItLasted(a assertion) assertion {
 		if s.event.End != nil {
 			s.in.to = max(start.to, s.event.End.Sub(s.start))
 		}
+		a(s)
+		s.in = start
+	}
+}
+
+// atItsEnd asserts something about the end of an event.
+func atItsEnd(a assertion) assertion {
+	return func(s *sentence) {
+		if s.event.End == nil {
+			return
+		}
+		start, end := s.in, s.event.End.Sub(s.start)
+		s.in = span{end - tick, end + s.scrape}
 		a(s)
 		s.in = start
 	}
@@ -111,20 +124,28 @@ func guestsRanAgain(s *sentence) {
 	}
 }
 
-// guestsHaveMoved asserts that each guest was on both nodes. One event has all guests that have moved within some minutes.
+// guestsHaveMoved asserts that each guest came from the first node to the second. One event has all guests that have moved within some
+// minutes.
 func guestsHaveMoved(s *sentence) {
 	const merged = 10 * time.Minute
+	from, to := s.nodes[0], s.more[0]
+	in := span{s.in.from, s.in.to + merged}
 	for _, g := range s.guests {
-		for _, n := range slices.Concat(s.nodes, s.more) {
-			if !s.truth.held(subject{kind: guestIsOn, guest: g, node: n}, span{s.in.from, s.in.to + merged}) {
-				s.isFalse("a guest has moved at another time", g.name+" was not on "+n.name+" then")
-			}
+		onFirst, onSecond := subject{kind: guestIsOn, guest: g, node: from}, subject{kind: guestIsOn, guest: g, node: to}
+		follows := func(stay span) bool {
+			return in.from < stay.from && stay.from <= in.to && s.truth.held(onFirst, span{in.from, stay.from})
+		}
+		switch {
+		case !s.truth.held(onFirst, in) || !s.truth.held(onSecond, in):
+			s.isFalse("a guest has moved at another time", g.name+" was not on both nodes then")
+		case !slices.ContainsFunc(s.truth.states[onSecond], follows):
+			s.isFalse("a guest has moved the other way", g.name+" went from "+to.name+" to "+from.name)
 		}
 	}
 }
 
 func cephWasUnread(s *sentence) {
-	if s.always(subject{kind: cephAnswers}) && (s.node == nil || s.always(subject{kind: onCephNetwork, node: s.node})) {
+	if s.readsCeph() {
 		s.isFalse("Ceph does not answer although it does", "it answered then")
 	}
 }

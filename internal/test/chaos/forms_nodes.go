@@ -6,6 +6,7 @@ func nodeForms() []form {
 	return append([]form{
 		says(`(The cluster has no quorum|no node has quorum`+noStart+`|Some nodes answer, but none of them has quorum)`, lacks(hasQuorum), aboutQuorum),
 		says(`{N} has no quorum`+noStart, nodesLack(nodeInCluster)),
+		says(`Nodes with HA guests reset themselves {P} after the loss, and quorum returns only with {X} more votes?`, countsOnNodes(missingVotes)),
 		says(`The cluster has quorum now|Quorum was lost on {N}, and the cluster has quorum now`, holds(hasQuorum)),
 		says(`Quorum was lost on {N}|At {T}, the cluster had no quorum, or {N} was cut off from it`), // the reader checks a late message
 		says(`The pager does not know whether quorum is back: run {C}`),
@@ -89,7 +90,7 @@ func nodeForms() []form {
 			`Its guests may still run, so do not reset it`,
 			`Its other guests are off, unless {N} still runs`,
 			`No other alert of this cluster can fire`,
-			`Nodes with (active )?HA guests reset themselves {P} after the loss(, and quorum returns only with {X} more votes?)?`,
+			`Nodes with (active )?HA guests reset themselves {P} after the loss`,
 			`The cluster still works, but these nodes may not find the others after their next restart`,
 			`The guests on {N} probably stood still too`,
 			`The service may be down, or the exporter has no access`,

@@ -46,8 +46,9 @@ func knownViolations() []knownViolation {
 			`truth: \w+: (a node is down that is known to run|guests are off on a node that is known to run|guests are off that may run)` + anyone,
 			`truth: dashboard: (Guests|Nodes) down is too high, beside a node that is cut off` + anyone,
 		}},
-		{"A node that has booted without quorum has old files, and the guests that HA has moved from it count as off.", 193, []string{
+		{"A node that has booted without quorum has old files, and the guests that HA has moved from it count as off or as back.", 66, []string{
 			`truth: (dashboard|history): guests are off that run in the cluster`,
+			`truth: history: a guest has moved (at another time|the other way)`,
 		}},
 		{"Guests are called probably off, although Ceph or the exporter shows that their node runs.", 6, []string{
 			`truth: \w+: guests may be off on a node that is known to run` + anyone,
@@ -55,11 +56,15 @@ func knownViolations() []knownViolation {
 		{"The message about the monitors says that guests keep their disks, while they hang.", 14, []string{
 			`truth: message: guests keep their disks that hang` + anyone,
 		}},
+		{"The dashboard says that guests hang without the monitors, while their disks work.", 45, []string{
+			`truth: dashboard: guests hang that do not` + anyone,
+		}},
 		{"A restart by HA is promised for a guest that cannot open its disk.", 24, []string{
 			`truth: \w+: HA does not restart a guest in time, because it cannot open its disk` + anyone,
 		}},
-		{"A restart by HA is promised that comes later, or not at all because HA does not work.", 50, []string{
+		{"A restart by HA is promised that comes later, or not at all because HA does not work.", 124, []string{
 			`truth: \w+: (HA does not restart a guest in time|promises a failover while HA does not work)` + anyone,
+			`truth: dashboard: says that the HA state is started`,
 		}},
 		{"After a repair, the page and `status` still say that guests hang.", 29, []string{
 			`truth: (page|status): guests hang that do not` + anyone,
@@ -67,6 +72,7 @@ func knownViolations() []knownViolation {
 		{"An alert about a part of a node stays on the views after its fault, while that node is away.", 14, []string{
 			view + `(CephNetworkMTUWrong|CephNetworkDown|NetworkPortDown|VMStoppedByError|VMPausedAfterMigration) without its fault` + anyone,
 			view + `blames a guest for: guest halted` + anyone,
+			`truth: dashboard: a guest does not stay off` + anyone,
 		}},
 		{"The views and messages give different seconds for the loss of a node.", 6, []string{
 			`truth: \w+: the start of node lost is wrong by seconds` + anyone,
@@ -78,19 +84,20 @@ func knownViolations() []knownViolation {
 			`truth: message: the start of .* is too late`,
 			`truth: history: the start of (node|quorum) lost is too late`,
 			view + `the start of (Ceph network down|Ceph switch down|all nodes off|node lost|quorum lost|link flaps) is too early`,
-			view + `the start of (guest (off|halted|lost with its node)|quorum lost|HA manager dead|Ceph paused|OSD flaps|link flaps) is too late`,
+			view + `the start of (guest (off|halted|lost with its node)|quorum lost|HA manager dead|Ceph paused|OSD flaps|link flaps|link down) is too late`,
 			view + `the start of (ZFS pool suspended|exporter down|management cable pulled|migration failed|tokens get lost) is too late`,
 		}},
 		{"`history` depends on the node: it lacks what its pager has missed, and guesses wrong.", 16, []string{
 			`(views|truth): history: .*` + gap,
 		}},
-		{"A pager that has missed a loss does not know which guests it has hit.", 20, []string{
-			`(views|all-clear): \w+: .*(guest off|guest lost with its node|Guests down is too low).*` + gap,
+		{"A pager that has missed a loss does not know which guests it has hit.", 23, []string{
+			`(views|all-clear): \w+: .*(guest off|guest lost with its node|Guests down is too low).*` + partial,
 			view + `names a guest that was stopped on purpose` + partial,
-			`views: (dashboard: (Guests down is too low|What is wrong lacks .*)|status: does not name guest off, starts at boot)` + partial,
+			view + `names a guest that Proxmox VE shows as stopped` + gap,
+			`views: dashboard: What is wrong lacks (guest halted|node lost), .*` + partial,
 			`views: page: lacks the reason for a boot` + anyone,
 		}},
-		{"`status` counts guests that were stopped on purpose among those that a lost node has taken with it.", 153, []string{
+		{"`status` counts guests that were stopped on purpose among those that a lost node has taken with it.", 113, []string{
 			`truth: status: names a guest that was stopped on purpose`,
 		}},
 		{"A pager that returns reports a failed failover, although the node has not failed.", 59, []string{
@@ -98,6 +105,9 @@ func knownViolations() []knownViolation {
 		}},
 		{"The stamps of two migrations are paired, which gives a long pause that did not happen.", 16, []string{
 			`(noise: |` + view + `)MigrationLongPause without its fault` + anyone,
+		}},
+		{"A pager that restarts while an exporter ends takes a node in maintenance mode for lost.", 115, []string{
+			view + `ClusterQuorumAtRisk without its fault`,
 		}},
 		{"A pager that returns reports a fault that is over, or the effects of a loss as faults of their own.", 39, []string{
 			`(noise: |truth: \w+: ).*without its fault.*` + partial,
@@ -111,10 +121,12 @@ func knownViolations() []knownViolation {
 			`(silence|views|all-clear): .*guest off, while HA does not work(, after an outage)?` + anyone,
 			`silence: (late: )?HA guest lost while HA is disarmed(, after an outage)?`,
 		}},
-		{"A node that dies right after its corosync has stopped counts as shut down, and its guests are never named.", 160, []string{
+		{"A node that dies right after its corosync has stopped counts as shut down, and its guests are never named.", 55, []string{
 			`(silence|views|all-clear): .*, right after its corosync was stopped.*`,
+			`truth: history: a lost node was off on purpose, after its corosync was stopped`,
+			`noise: NodeNotBack after NodeDown`,
 		}},
-		{"The guests of a node that was lost in an outage are named late, or never.", 40, []string{
+		{"The guests of a node that was lost in an outage are named late, or never.", 167, []string{
 			`silence: (late: )?guest (lost with its node|off, since the loss of its node), after an outage`,
 		}},
 		{"The message about quorum comes late or never if its first attempt has no way out.", 39, []string{
@@ -157,17 +169,16 @@ func knownViolations() []knownViolation {
 			`silence: (late: )?Ceph blocked by a firewall`,
 			`views: (page|status): does not name guest off, (starts at boot|under HA)`,
 		}},
-		{"Rare: a sentence is false.", 32, []string{
+		{"Rare: a sentence is false.", 107, []string{
 			view + `(CephOSDHostDown|GuestDown|NodeDown) without its fault`,
 			view + `the start of (guest off|monitors without quorum|no two nodes on the Ceph network) is too early`,
 			view + `the start of (monitors at risk|node lost) is too late`,
 			`truth: dashboard: (Guests down is too high.*|Nodes down is too high|Quorum is LOST)`,
 			`truth: (page|status): guests are off that run in the cluster`,
 			`truth: page: (names a guest that was stopped on purpose|without its fault: one path of the Ceph network broken)`,
-			`truth: history: (a guest has moved at another time|blames a node for: link down|denies that a node reaches Ceph)`,
+			`truth: history: (blames a node for: link down|denies that a node reaches Ceph)`,
 			`truth: history: without its fault: Ceph switch down`,
 			`truth: message: (confuses guests with and without HA|names a guest that was stopped on purpose)` + gap,
-			`truth: \w+: a guest does not stay off` + anyone,
 		}},
 	}
 }

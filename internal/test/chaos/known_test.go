@@ -26,3 +26,16 @@ func TestEachKnownViolationStillOccurs(t *testing.T) {
 		}
 	}
 }
+
+func TestTheListOfKnownViolationsDoesNotGrow(t *testing.T) {
+	const most = 6642 // lower it with each repair
+	letters := 0
+	for _, k := range knownViolations() {
+		for _, pattern := range k.sorts {
+			letters += len(pattern)
+		}
+	}
+	if letters > most {
+		t.Errorf("the patterns in known.go have %d letters, and had %d: repair the violation instead of listing it", letters, most)
+	}
+}

@@ -90,6 +90,9 @@ func newShape(r *rand.Rand) shape {
 }
 
 func newPlan(seed uint64) plan {
+	if seed%pairsEvery == 0 {
+		return newPairsPlan(seed)
+	}
 	p := plan{seed: seed, shape: newShape(newRandom(seed, "shape")), aftermath: longAftermath}
 	p.shape.master = int(seed % uint64(p.shape.nodes))
 	r := newRandom(seed, "events")

@@ -150,7 +150,7 @@ func (e *engine) evaluateAhead(ctx context.Context, q *query, t time.Time) (err 
 		q.ahead = []promql.Vector{nil}
 		return nil
 	}
-	if q.stays {
+	if q.stays || choosesSeries(tree) {
 		q.stride = 1
 	}
 	e.parser.next = tree
@@ -161,6 +161,17 @@ func (e *engine) evaluateAhead(ctx context.Context, q *query, t time.Time) (err 
 		q.ahead, err = e.steps(ctx, q.text, t, q.interval, 1)
 	}
 	return err
+}
+
+// choosesSeries returns whether an expression has topk. In a query of several steps, that chooses among equal values by chance.
+func choosesSeries(tree parser.Expr) (chooses bool) {
+	parser.Inspect(tree, func(n parser.Node, _ []parser.Node) error {
+		if a, is := n.(*parser.AggregateExpr); is && a.Op == parser.TOPK {
+			chooses = true
+		}
+		return nil
+	})
+	return chooses
 }
 
 // A treeCopy copies an expression for the engine, which changes the tree that it evaluates.

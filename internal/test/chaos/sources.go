@@ -32,6 +32,16 @@ func (v viewpoint) quorate() bool {
 	return v.hasQuorum(v.self) || (v.self.forced && v.self.corosyncRuns())
 }
 
+// partitionVotes returns the votes of the nodes that this one reaches, and all votes.
+func (v viewpoint) partitionVotes() (present, expected int) {
+	partition := len(where(v.members(), v.sees))
+	present, expected = v.votes(partition)
+	if !v.self.inRing {
+		return partition, expected
+	}
+	return present, expected
+}
+
 func (v viewpoint) corosync(context.Context) (corosync.Snapshot, error) {
 	if v.standalone() {
 		return corosync.Snapshot{Standalone: true}, nil
@@ -40,10 +50,7 @@ func (v viewpoint) corosync(context.Context) (corosync.Snapshot, error) {
 		return corosync.Snapshot{}, errNoAnswer
 	}
 	partition := where(v.members(), v.sees)
-	present, expected := v.votes(len(partition))
-	if !v.self.inRing {
-		present = len(partition)
-	}
+	present, expected := v.partitionVotes()
 	configured, version := expected, v.configVersion
 	if v.self.forced {
 		expected = 1

@@ -166,6 +166,7 @@ func newTruth(w *world) *truth {
 func (t *truth) observe() {
 	w := t.world
 	t.observeFacts()
+	t.observeAmounts()
 	t.observeSplits()
 	for _, c := range w.conditions {
 		t.addIf(c.kind != migrationStalls || c.guest.lock == "migrate", c)
@@ -340,7 +341,7 @@ func (t *trouble) code() string {
 	if t.how != "" {
 		code += ", " + t.how
 	}
-	if t.kind.in(nodeLost, guestLost) && t.node.failedAfterStopAt > t.node.inRingAt {
+	if t.kind.in(nodeLost, guestLost, guestOff) && t.home().failedAfterStopAt > t.home().inRingAt {
 		code += ", right after its corosync was stopped"
 	}
 	return code

@@ -111,7 +111,7 @@ func (s viewer) settled() []*trouble {
 	return where(s.truth.open, func(t *trouble) bool {
 		age := s.world.now - max(t.changedAt, t.seenSince) - s.slack()
 		switch {
-		case !s.informed || t.kind.in(votesAtRisk, monsAtRisk, copyMissing, linkFlaps, noCephNetwork, taskFailed, badTarget):
+		case !s.informed || t.kind.in(votesAtRisk, monsAtRisk, copyMissing, linkFlaps, noCephNetwork, taskFailed, badTarget, pinned):
 			return false
 		case s.lacksPager() && t.kind == guestOff && !t.guest.ha:
 			return false

@@ -2,68 +2,13 @@ package chaos
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
-	"io/fs"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/prometheus/prometheus/promql"
-
-	dashboardjson "github.com/quorate/quorate/dashboards/json"
 )
-
-// A panel is a part of the dashboard Cluster, as Grafana gets it.
-type panel struct {
-	Title       string
-	Targets     []struct{ Expr string }
-	FieldConfig struct {
-		Defaults struct {
-			Mappings []struct {
-				Type    string
-				Options map[string]json.RawMessage
-			}
-		}
-	}
-}
-
-func loadPanels() ([]panel, error) {
-	text, err := fs.ReadFile(dashboardjson.Files(), "quorate-cluster.json")
-	if err != nil {
-		return nil, err
-	}
-	var board struct{ Panels []panel }
-	err = json.Unmarshal(text, &board)
-	return board.Panels, err
-}
-
-// word returns what a tile shows for a result, "" for none.
-func (p panel) word(result promql.Vector) string {
-	if len(result) == 0 {
-		return ""
-	}
-	number := strconv.FormatFloat(result[0].F, 'f', -1, 64)
-	for _, m := range p.FieldConfig.Defaults.Mappings {
-		var option struct{ Text string }
-		if m.Type == "value" && json.Unmarshal(m.Options[number], &option) == nil && option.Text != "" {
-			return option.Text
-		}
-	}
-	return number
-}
-
-// queryPanel returns the first panel with a title, and the result of its first query.
-func (s viewer) queryPanel(ctx context.Context, title string) (panel, promql.Vector, error) {
-	panels := s.bundle.panels
-	i := slices.IndexFunc(panels, func(p panel) bool { return p.Title == title && len(p.Targets) > 0 })
-	if i < 0 {
-		return panel{}, nil, fmt.Errorf("the dashboard Cluster has no panel %q", title)
-	}
-	result, err := s.views.instant(ctx, s.monitor, strings.ReplaceAll(panels[i].Targets[0].Expr, "$cluster", s.cluster))
-	return panels[i], result, err
-}
 
 // A tile shows one word or number.
 type tile struct {
@@ -117,7 +62,11 @@ func (s viewer) checkPanels(ctx context.Context) error {
 			s.report(truthful, name+" is LOST", "%s", s.situation())
 		}
 	}
-	_, guests, err := s.queryPanel(ctx, "Guests that are off")
+	return s.checkTables(ctx)
+}
+
+func (s viewer) checkTables(ctx context.Context) error {
+	table, guests, err := s.queryPanel(ctx, "Guests that are off")
 	if err != nil {
 		return err
 	}
@@ -126,8 +75,37 @@ func (s viewer) checkPanels(ctx context.Context) error {
 		guestsAreOff(&about)
 		guestsShouldRun(&about)
 	}
-	_, problems, err := s.queryPanel(ctx, "What is wrong")
+	if err := s.checkOutlook(ctx, table, "Restart in"); err != nil {
+		return err
+	}
+	table, problems, err := s.queryPanel(ctx, "What is wrong")
+	if err != nil {
+		return err
+	}
 	s.checkProblems(s.withoutEvents(problems))
+	return s.checkOutlook(ctx, table, "What happens next")
+}
+
+// checkOutlook checks each cell of a column as a sentence. A value without a word is the time until a restart.
+func (s viewer) checkOutlook(ctx context.Context, table panel, column string) error {
+	query, err := table.queryOf(column)
+	if err != nil {
+		return err
+	}
+	words, err := table.wordsOf(column)
+	if err != nil {
+		return err
+	}
+	rows, err := s.queryDashboard(ctx, query)
+	for _, row := range rows {
+		text := words.word(row.F)
+		if _, err := strconv.Atoi(text); err == nil {
+			text = "restart in " + text + " s"
+		}
+		about := s.about(row, text)
+		about.nodes = where(s.world.nodes, func(n *node) bool { return n.name == row.Metric.Get("node") })
+		about.check(text)
+	}
 	return err
 }
 

@@ -16,7 +16,7 @@ var (
 	plant = flag.Bool("plant", false, "run the random-fault test with each fault")
 	only  = flag.String("only", "", "plant only the faults whose name matches this regular expression")
 	seed  = flag.Int("seed", 1, "seed of the first sequence")
-	runs  = flag.Int("runs", 40, "most sequences for each fault")
+	runs  = flag.Int("runs", 100, "most sequences for each fault")
 	jobs  = flag.Int("jobs", 1, "number of faults that are tested at the same time")
 )
 
