@@ -16,6 +16,7 @@ const (
 	osdsUpOnNode    amount = "OSDs of a node that are up"
 	osdsDownOnNode  amount = "OSDs of a node that are down"
 	inactivePGs     amount = "inactive PGs"
+	undersizedPGs   amount = "undersized PGs"
 	pgsLackingACopy amount = "PGs with too few copies"
 )
 
@@ -28,7 +29,9 @@ func (t *truth) observeAmounts() {
 	for _, n := range w.members() {
 		if n.corosyncRuns() && !w.hasQuorum(n) {
 			present, expected := viewpoint{w, n}.partitionVotes()
-			t.note(true, subject{kind: missingVotes.is(expected/2 + 1 - present), node: n})
+			missing := missingVotes.is(expected/2 + 1 - present)
+			t.note(true, subject{kind: missing, node: n})
+			t.note(true, subject{kind: missing})
 		}
 	}
 	c := w.ceph
@@ -44,6 +47,7 @@ func (t *truth) observeAmounts() {
 		t.note(true, subject{kind: osdsDownOnNode.is(len(osds) - up), node: n})
 	}
 	t.note(true, subject{kind: inactivePGs.is(c.countPGs(poolMinSize, pgsPeering))})
+	t.note(true, subject{kind: undersizedPGs.is(c.countPGs(poolSize, pgsUndersized))})
 	t.note(true, subject{kind: pgsLackingACopy.is(c.countPGs(poolSize, pgsUndersized, pgsDegraded))})
 }
 
@@ -76,9 +80,12 @@ func countsInCluster(a amount) assertion {
 	return func(s *sentence) { s.checkAmount(a, nil) }
 }
 
-// countsOnNodes asserts an amount of each node of the sentence.
+// countsOnNodes asserts an amount of each node of the sentence, or of the cluster if it names none.
 func countsOnNodes(a amount) assertion {
 	return func(s *sentence) {
+		if s.nodes == nil {
+			s.checkAmount(a, nil)
+		}
 		for _, n := range s.nodes {
 			s.checkAmount(a, n)
 		}

@@ -27,7 +27,9 @@ func conditionExemptions() []exemption {
 					return false
 				}
 				c := s.world.ceph
-				hasChanged := func(d *daemon) bool { return s.truth.changed(subject{kind: daemonRuns, daemon: d}, s.truth.last(settles)) }
+				hasChanged := func(d *daemon) bool {
+					return s.truth.changed(subject{kind: daemonRuns, daemon: d}, s.truth.last(settles))
+				}
 				return c.movesData() || slices.ContainsFunc(slices.Concat(c.mons, c.osds), hasChanged)
 			},
 		},

@@ -7,29 +7,30 @@ import (
 
 // Facts are states that are no troubles by themselves. The sentences of the product are compared with them.
 const (
-	hasQuorum      kind = "the cluster has quorum"
-	routerOff      kind = "no message can leave"
-	nodeIsOff      kind = "a node is off"
-	nodeInCluster  kind = "a node is in a partition with quorum"
-	nodeAlone      kind = "a node lacks corosync or its management network"
-	nodeApart      kind = "a node lacks its management network"
-	linksUnclear   kind = "a link is broken, and fewer than two nodes have good ones"
-	corosyncRuns   kind = "corosync runs"
-	inMaintenance  kind = "a node is in maintenance mode"
-	exporterRuns   kind = "the exporter runs"
-	apiAnswers     kind = "the API answers"
-	onCephNetwork  kind = "a node reaches Ceph"
-	disksHang      kind = "disks hang on a node"
-	guestIsOn      kind = "a guest is on a node"
-	guestRuns      kind = "a guest runs"
-	guestWanted    kind = "a guest should run"
-	managerWorks   kind = "the HA manager works"
-	isMaster       kind = "a node is the HA master"
-	threeHostsUp   kind = "three hosts have OSDs that are up"
-	cephRecovers   kind = "Ceph moves data"
-	daemonRuns     kind = "a daemon runs"
-	cephAnswers    kind = "the monitors answer"
-	managerAnswers kind = "the Ceph manager answers"
+	hasQuorum       kind = "the cluster has quorum"
+	routerOff       kind = "no message can leave"
+	nodeIsOff       kind = "a node is off"
+	nodeInCluster   kind = "a node is in a partition with quorum"
+	nodeAlone       kind = "a node lacks corosync or its management network"
+	nodeApart       kind = "a node lacks its management network"
+	linksUnclear    kind = "a link is broken, and fewer than two nodes have good ones"
+	corosyncRuns    kind = "corosync runs"
+	inMaintenance   kind = "a node is in maintenance mode"
+	exporterRuns    kind = "the exporter runs"
+	apiAnswers      kind = "the API answers"
+	onCephNetwork   kind = "a node reaches Ceph"
+	disksHang       kind = "disks hang on a node"
+	guestIsOn       kind = "a guest is on a node"
+	guestInOldFiles kind = "a node has a guest in its old place"
+	guestRuns       kind = "a guest runs"
+	guestWanted     kind = "a guest should run"
+	managerWorks    kind = "the HA manager works"
+	isMaster        kind = "a node is the HA master"
+	threeHostsUp    kind = "three hosts have OSDs that are up"
+	cephRecovers    kind = "Ceph moves data"
+	daemonRuns      kind = "a daemon runs"
+	cephAnswers     kind = "the monitors answer"
+	managerAnswers  kind = "the Ceph manager answers"
 )
 
 func haStateIs(state string) kind { return kind("the HA state is " + state) }
@@ -95,6 +96,8 @@ func (t *truth) observeFacts() {
 	}
 	for _, g := range w.guests {
 		t.note(true, subject{kind: guestIsOn, guest: g, node: g.node})
+		isOutdated := func(n *node) bool { return n.on && n.oldFiles != nil && n.oldFiles.homes[g] != g.node }
+		t.note(slices.ContainsFunc(w.nodes, isOutdated), subject{kind: guestInOldFiles, guest: g})
 		t.note(g.works(), subject{kind: guestRuns, guest: g})
 		t.note(g.wanted || g.running, subject{kind: guestWanted, guest: g})
 		t.note(g.ha, subject{kind: haStateIs(g.haState), guest: g})

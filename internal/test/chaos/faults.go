@@ -112,11 +112,13 @@ func (w *world) lossInMaintenance(e event) {
 	w.after(e.lasts+10*time.Minute, func() { n.maintenance = false })
 }
 
-// corosyncCrash ends corosync. In one of four cases it leaves in good order, as in a restart that fails.
+// corosyncCrash ends corosync. In one of four cases it leaves in good order, as in a restart that fails. Some of these nodes die right after.
 func (w *world) corosyncCrash(e event) {
 	n := w.pickNode(e, (*node).reachable)
 	switch {
 	case n == nil:
+	case e.pick%8 == 7 && w.shape.setup == onNodes && !n.planned:
+		w.lossAfterCorosyncStop(e)
 	case e.pick%4 == 3 && n.exporterRuns && !n.planned:
 		w.stopCorosync(e, n)
 	default:
@@ -190,7 +192,7 @@ func (w *world) qdeviceDown(e event) {
 }
 
 func (w *world) daemonFails(e event, all []*daemon) {
-	if d := picked(e, all, isRunning); d != nil {
+	if d := picked(e, all, func(d *daemon) bool { return d.runs && !d.failed }); d != nil {
 		w.hold(e, &d.failed, d.name+" on "+d.node.name+" has failed")
 	}
 }

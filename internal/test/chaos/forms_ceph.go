@@ -38,7 +38,7 @@ func cephForms() []form {
 		says(`guests cannot read or write: ({X} of {X} placement groups in Ceph are inactive|OSDs are down on more hosts than a pool in Ceph tolerates)`,
 			thereIs(dataBlocked), countsInCluster(inactivePGs)),
 		says(`Inactive PGs: {X}`, countsInCluster(inactivePGs)),
-		says(`Undersized placement groups \(PGs\): {X}`, countsInCluster(pgsLackingACopy)),
+		says(`Undersized placement groups \(PGs\): {X}`, countsInCluster(undersizedPGs)),
 		says(`{X} of {X} placement groups have too few copies`, holds(healthCheck("PG_DEGRADED")), countsInCluster(pgsLackingACopy)),
 		says(`Guests hang if one more host or OSD fails`, alert("CephNextHostLossInactive")),
 		says(`Some data in Ceph has too few copies`, alert("CephPGsUndersized")),

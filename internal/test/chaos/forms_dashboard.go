@@ -16,7 +16,8 @@ func outlookForms() []form {
 		says(`no change until you start it|no restart`, noRestartByHA),
 		says(`any moment`, restartsSoon),
 		says(`restart in {P}`, restartsInPeriod),
-		advice(`Ceph makes new copies after {P}`, `repair the OSD`, `start it yourself`, `see the runbook`),
+		says(`Ceph makes new copies after {P}`, holds(threeHostsUp), holds(healthCheck("OSD_DOWN"))),
+		advice(`repair the OSD`, `start it yourself`, `see the runbook`),
 	}
 }
 

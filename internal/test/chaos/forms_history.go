@@ -128,6 +128,10 @@ func guestsRanAgain(s *sentence) {
 // minutes.
 func guestsHaveMoved(s *sentence) {
 	const merged = 10 * time.Minute
+	if s.nodes == nil || s.more == nil {
+		s.isFalse("a node does not exist", "the cluster has no such node")
+		return
+	}
 	from, to := s.nodes[0], s.more[0]
 	in := span{s.in.from, s.in.to + merged}
 	for _, g := range s.guests {
@@ -135,11 +139,15 @@ func guestsHaveMoved(s *sentence) {
 		follows := func(stay span) bool {
 			return in.from < stay.from && stay.from <= in.to && s.truth.held(onFirst, span{in.from, stay.from})
 		}
+		cause := ""
+		if s.truth.held(subject{kind: guestInOldFiles, guest: g}, s.in) {
+			cause = ", beside a node with old files"
+		}
 		switch {
 		case !s.truth.held(onFirst, in) || !s.truth.held(onSecond, in):
-			s.isFalse("a guest has moved at another time", g.name+" was not on both nodes then")
+			s.isFalse("a guest has moved at another time"+cause, g.name+" was not on both nodes then")
 		case !slices.ContainsFunc(s.truth.states[onSecond], follows):
-			s.isFalse("a guest has moved the other way", g.name+" went from "+to.name+" to "+from.name)
+			s.isFalse("a guest has moved the other way"+cause, g.name+" went from "+to.name+" to "+from.name)
 		}
 	}
 }

@@ -30,6 +30,7 @@ func knownViolations() []knownViolation {
 		partial = ` \[(cut off|after a gap)\]` // the reporter has seen only a part
 		anyone  = `( \[.*\])?`
 		view    = `truth: (page|status|dashboard): `
+		promise = `truth: (\w+|dashboard \((restart in \{P\}|any moment|HA restarts its HA guests)\)): `
 	)
 	return []knownViolation{
 		{"A node that is cut off says that the whole cluster has no quorum.", 6, []string{
@@ -48,7 +49,7 @@ func knownViolations() []knownViolation {
 		}},
 		{"A node that has booted without quorum has old files, and the guests that HA has moved from it count as off or as back.", 66, []string{
 			`truth: (dashboard|history): guests are off that run in the cluster`,
-			`truth: history: a guest has moved (at another time|the other way)`,
+			`truth: history: a guest has moved (at another time|the other way), beside a node with old files`,
 		}},
 		{"Guests are called probably off, although Ceph or the exporter shows that their node runs.", 6, []string{
 			`truth: \w+: guests may be off on a node that is known to run` + anyone,
@@ -57,14 +58,17 @@ func knownViolations() []knownViolation {
 			`truth: message: guests keep their disks that hang` + anyone,
 		}},
 		{"The dashboard says that guests hang without the monitors, while their disks work.", 45, []string{
-			`truth: dashboard: guests hang that do not` + anyone,
+			`truth: dashboard \(guests hang until monitors are back\): guests hang that do not` + anyone,
 		}},
 		{"A restart by HA is promised for a guest that cannot open its disk.", 24, []string{
-			`truth: \w+: HA does not restart a guest in time, because it cannot open its disk` + anyone,
+			promise + `HA does not restart a guest in time, because it cannot open its disk` + anyone,
 		}},
 		{"A restart by HA is promised that comes later, or not at all because HA does not work.", 124, []string{
-			`truth: \w+: (HA does not restart a guest in time|promises a failover while HA does not work)` + anyone,
-			`truth: dashboard: says that the HA state is started`,
+			promise + `(HA does not restart a guest in time|promises a failover while HA does not work)` + anyone,
+			`truth: dashboard \(HA tries to start it\): says that the HA state is started`,
+		}},
+		{"The dashboard says that no restart comes, and HA restarts the guest.", 68, []string{
+			`truth: dashboard \((no restart|no change until the node is back)\): a guest does not stay off` + anyone,
 		}},
 		{"After a repair, the page and `status` still say that guests hang.", 29, []string{
 			`truth: (page|status): guests hang that do not` + anyone,
@@ -72,7 +76,7 @@ func knownViolations() []knownViolation {
 		{"An alert about a part of a node stays on the views after its fault, while that node is away.", 14, []string{
 			view + `(CephNetworkMTUWrong|CephNetworkDown|NetworkPortDown|VMStoppedByError|VMPausedAfterMigration) without its fault` + anyone,
 			view + `blames a guest for: guest halted` + anyone,
-			`truth: dashboard: a guest does not stay off` + anyone,
+			`truth: dashboard \(no change until you start it\): a guest does not stay off` + anyone,
 		}},
 		{"The views and messages give different seconds for the loss of a node.", 6, []string{
 			`truth: \w+: the start of node lost is wrong by seconds` + anyone,
@@ -91,7 +95,9 @@ func knownViolations() []knownViolation {
 			`(views|truth): history: .*` + gap,
 		}},
 		{"A pager that has missed a loss does not know which guests it has hit.", 23, []string{
-			`(views|all-clear): \w+: .*(guest off|guest lost with its node|Guests down is too low).*` + partial,
+			`(views|all-clear): \w+: .*(guest off|guest lost with its node|Guests down is too low).*` + gap,
+			`(views|all-clear): \w+: (healthy with|Guests down is 0 with|does not name) guest off, since the loss of its node` + cutOff,
+			`views: (dashboard: Guests down is too low|status: does not name guest off, starts at boot)` + cutOff,
 			view + `names a guest that was stopped on purpose` + partial,
 			view + `names a guest that Proxmox VE shows as stopped` + gap,
 			`views: dashboard: What is wrong lacks (guest halted|node lost), .*` + partial,

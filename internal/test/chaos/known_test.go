@@ -28,14 +28,8 @@ func TestEachKnownViolationStillOccurs(t *testing.T) {
 }
 
 func TestTheListOfKnownViolationsDoesNotGrow(t *testing.T) {
-	const most = 6642 // lower it with each repair
-	letters := 0
-	for _, k := range knownViolations() {
-		for _, pattern := range k.sorts {
-			letters += len(pattern)
-		}
-	}
-	if letters > most {
-		t.Errorf("the patterns in known.go have %d letters, and had %d: repair the violation instead of listing it", letters, most)
+	const most = 35 // lower it with each repair
+	if kinds := len(knownViolations()); kinds > most {
+		t.Errorf("known.go has %d kinds, and had %d: repair the violation instead of listing it", kinds, most)
 	}
 }

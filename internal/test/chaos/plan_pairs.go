@@ -28,12 +28,12 @@ func commonActions() []string {
 type complication func(fault event, s shape) []event
 
 func complications() []complication {
-	return []complication{noComplication, cephFallsSilent, oldValuesStay, nextNodeFails, quorumGoes, onEachNode}
+	return []complication{noComplication, cephFallsSilent, oldValuesStay, aNodeFails, quorumGoes, manyAtOnce}
 }
 
 func noComplication(event, shape) []event { return nil }
 
-// afterMessage returns an event that begins when the alert of a fault fires, and ends before the fault does.
+// afterMessage returns an event that begins when most alerts fire, and ends before a lasting fault does.
 func afterMessage(fault event, action string) event {
 	return event{at: fault.at + 8*time.Minute, lasts: 5 * time.Minute, action: action, pick: fault.pick + 1}
 }
@@ -50,13 +50,14 @@ func oldValuesStay(fault event, _ shape) []event {
 	return append(slices.Repeat([]event{restart}, wantedPagers), exporter)
 }
 
-func nextNodeFails(fault event, _ shape) []event { return []event{afterMessage(fault, "power-loss")} }
+func aNodeFails(fault event, _ shape) []event { return []event{afterMessage(fault, "power-loss")} }
 
 func quorumGoes(fault event, s shape) []event {
 	return slices.Repeat([]event{afterMessage(fault, "cut-off")}, s.nodes-1)
 }
 
-func onEachNode(fault event, s shape) (more []event) {
+// manyAtOnce repeats a fault once for each node. Work, and a fault that the world has only once, stay single.
+func manyAtOnce(fault event, s shape) (more []event) {
 	for range s.nodes - 1 {
 		fault.pick++
 		more = append(more, fault)
@@ -85,6 +86,9 @@ func newPairsPlan(seed uint64) plan {
 			lasts:  pairLasts,
 			action: names[turn/len(all)%len(names)],
 			pick:   r.IntN(420),
+		}
+		if fault.action == "start-fails" || fault.action == string(pinned) {
+			fault.pick *= 2 // with an odd one, the guest runs on
 		}
 		if needs := actionNamed(fault.action).needs; needs != nil {
 			needs(&p.shape)

@@ -68,7 +68,7 @@ func (s *sequence) noteUnseenShutdowns() {
 			return !s.watches(o) || w.now-max(o.exporterStartedAt, o.joinedAt) <= 2*s.scrape
 		}
 		blind := !(n.leaving || n.forcedOff) || !w.quorate || failure || slices.ContainsFunc(w.ring(), unread)
-		if n.haState == "maintenance" { // each node with quorum reports that
+		if n.haState == "maintenance" && !w.has(noMaster) { // each node with quorum reads that in the status of HA
 			blind = !w.quorate
 		}
 		if at, is := s.leftUnseen[n.name]; (is && at == w.now-tick) || (blind && w.now-n.reachableAt < seenAfter) {

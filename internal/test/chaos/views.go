@@ -43,7 +43,7 @@ func (s *sequence) lookTimes() map[time.Duration]bool {
 			wait = 7 * time.Minute
 		}
 		all[e.at+wait] = true
-		if e.lasts > 16*time.Minute && actionNamed(e.action).rare {
+		if e.lasts > 16*time.Minute && (actionNamed(e.action).rare || e.lasts == pairLasts) {
 			all[e.at+e.lasts-tick] = true
 		}
 		if e.pick%2 == 0 {
@@ -111,7 +111,9 @@ func (s viewer) settled() []*trouble {
 	return where(s.truth.open, func(t *trouble) bool {
 		age := s.world.now - max(t.changedAt, t.seenSince) - s.slack()
 		switch {
-		case !s.informed || t.kind.in(votesAtRisk, monsAtRisk, copyMissing, linkFlaps, noCephNetwork, taskFailed, badTarget, pinned):
+		case !s.informed || t.kind.in(votesAtRisk, monsAtRisk, copyMissing, linkFlaps, noCephNetwork, taskFailed, badTarget):
+			return false
+		case t.kind == pinned: // a risk does not make a cluster unhealthy
 			return false
 		case s.lacksPager() && t.kind == guestOff && !t.guest.ha:
 			return false
