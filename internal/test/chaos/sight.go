@@ -68,8 +68,11 @@ func (s *sequence) noteUnseenShutdowns() {
 			return !s.watches(o) || w.now-max(o.exporterStartedAt, o.joinedAt) <= 2*s.scrape
 		}
 		blind := !(n.leaving || n.forcedOff) || !w.quorate || failure || slices.ContainsFunc(w.ring(), unread)
-		if n.haState == "maintenance" && !w.has(noMaster) { // each node with quorum reads that in the status of HA
+		if n.haState == "maintenance" { // each node with quorum reads that in the status file of HA, unless it was deleted
 			blind = !w.quorate
+			if w.has(noMaster) {
+				s.leftUnseen[n.name] = w.now
+			}
 		}
 		if at, is := s.leftUnseen[n.name]; (is && at == w.now-tick) || (blind && w.now-n.reachableAt < seenAfter) {
 			s.leftUnseen[n.name] = w.now
