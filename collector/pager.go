@@ -12,6 +12,16 @@ var pagerBootSent = NewGauge("quorate_pager_boot_sent_timestamp_seconds",
 	"Time when the pager of this node sent the reason for a boot to a receiver. Present for 2 hours. boot is the value of quorate_boot_id.",
 	"to", "node", "boot")
 
+var pagerAlertSent = NewGauge("quorate_pager_alert_sent_timestamp_seconds",
+	"Time when the pager of this node last sent the start (firing) or the end (resolved) of one alert to a receiver. Present until a day after the end.",
+	"alertname", "fingerprint", "to", "status")
+
+var pagerAlertStart = NewGauge("quorate_pager_alert_start_timestamp_seconds",
+	"Start of an alert that the Alertmanager of this node has now.", "alertname", "fingerprint")
+
+// PagerAlertsParameter in the query of PagerMessagesPath also asks for the PagerMessages about single alerts.
+const PagerAlertsParameter = "alerts"
+
 // PagerMessagesPath lists PagerMessages as JSON, on PagerPort of a node with the pager.
 const (
 	PagerMessagesPath = "/sent"
@@ -20,10 +30,18 @@ const (
 
 // A PagerMessage is the last message about an alert that a kind of service accepted.
 type PagerMessage struct {
-	Alert string    `json:"alert"`
-	Kind  string    `json:"kind"`
-	At    time.Time `json:"at"`
-	Boot  *SentBoot `json:"boot,omitempty"` // instead of Alert and Kind
+	Alert string      `json:"alert"`
+	Kind  string      `json:"kind"`
+	At    time.Time   `json:"at"`
+	Boot  *SentBoot   `json:"boot,omitempty"` // instead of Alert and Kind
+	One   *PagerAlert `json:"one,omitempty"`  // instead of Kind
+}
+
+// A PagerAlert is one alert that was sent to a receiver. Without To, it is one that fires, and At is its start.
+type PagerAlert struct {
+	Fingerprint string `json:"fingerprint"`
+	To          string `json:"to,omitempty"`
+	Status      string `json:"status"` // firing or resolved
 }
 
 // A SentBoot is a boot whose reason a receiver has got.
@@ -37,19 +55,29 @@ func PagerSpec() Spec {
 	return Spec{
 		Name: "pager", Scope: Node, On: true,
 		Help:     "Messages that the pager of this node has sent. Without a pager, there are no metrics.",
-		Families: []*Family{pagerSent, pagerBootSent},
+		Families: []*Family{pagerSent, pagerBootSent, pagerAlertSent, pagerAlertStart},
 		Has:      func(s Sources) bool { return s.Pager != nil },
 		Lacks:    "no Proxmox VE on this machine: run the exporter on a node",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
 			all, err := s.Pager(ctx)
 			for _, p := range all {
-				if b := p.Boot; b != nil {
-					m.Add(pagerBootSent, float64(p.At.Unix()), b.To, b.Node, b.Number)
-				} else {
-					m.Add(pagerSent, float64(p.At.Unix()), p.Alert, p.Kind)
-				}
+				addPagerMessage(m, p)
 			}
 			return err
 		},
+	}
+}
+
+func addPagerMessage(m *Metrics, p PagerMessage) {
+	exact := float64(p.At.UnixMilli()) / 1000
+	switch {
+	case p.Boot != nil:
+		m.Add(pagerBootSent, float64(p.At.Unix()), p.Boot.To, p.Boot.Node, p.Boot.Number)
+	case p.One == nil:
+		m.Add(pagerSent, float64(p.At.Unix()), p.Alert, p.Kind)
+	case p.One.To == "":
+		m.Add(pagerAlertStart, exact, p.Alert, p.One.Fingerprint)
+	default:
+		m.Add(pagerAlertSent, exact, p.Alert, p.One.Fingerprint, p.One.To, p.One.Status)
 	}
 }

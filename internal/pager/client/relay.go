@@ -5,23 +5,29 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"syscall"
 
 	"github.com/quorate/quorate/collector"
 )
 
 // AskRelay returns the answer of the relay to a request without a body.
-func AskRelay[T any](ctx context.Context, p Pager, method, path string) (answer T, err error) {
+func AskRelay[T any](ctx context.Context, p Pager, method, path string) (T, error) {
+	return askRelay[T](ctx, p, request{method: method, path: path})
+}
+
+func askRelay[T any](ctx context.Context, p Pager, r request) (answer T, err error) {
 	relay, err := p.program("the relay", p.Relay, p.limits())
 	if err != nil {
 		return answer, err
 	}
-	return receive[T](ctx, relay, request{method: method, path: path})
+	return receive[T](ctx, relay, r)
 }
 
 // SentMessages returns the last messages that the relay has sent. There are none if no relay runs, or one of an earlier version.
 func (p Pager) SentMessages(ctx context.Context) ([]collector.PagerMessage, error) {
-	all, err := AskRelay[[]collector.PagerMessage](ctx, p, http.MethodGet, collector.PagerMessagesPath)
+	r := request{path: collector.PagerMessagesPath, query: url.Values{collector.PagerAlertsParameter: {"1"}}}
+	all, err := askRelay[[]collector.PagerMessage](ctx, p, r)
 	status, answered := errors.AsType[*statusError](err)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED), answered && status.code == http.StatusNotFound:

@@ -14,7 +14,10 @@ import (
 
 // readByCommands are the metrics that `quorate history`, the relay and the status page read, but no rule and no dashboard.
 func readByCommands() []string {
-	return []string{"quorate_pager_sent_timestamp_seconds", "quorate_pager_boot_sent_timestamp_seconds", "quorate_updates_pending"}
+	return []string{
+		"quorate_pager_sent_timestamp_seconds", "quorate_pager_boot_sent_timestamp_seconds",
+		"quorate_pager_alert_sent_timestamp_seconds", "quorate_pager_alert_start_timestamp_seconds", "quorate_updates_pending",
+	}
 }
 
 // finerBuckets are the limits of the round-trip times that a large cluster does without. It has 760 such histograms with 20 nodes.

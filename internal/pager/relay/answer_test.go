@@ -74,7 +74,7 @@ func TestOnlyTheServicesOwnAnswerIsASuccess(t *testing.T) {
 				t.Errorf("the service's own answer: %d %s", code, text)
 			}
 			for _, give = range append(c.wrong, page, answer{200, ""}) {
-				code, text := post(t, s.URL+"/0", lost)
+				code, text := post(t, s.URL+"/0", strings.Replace(lost, "03:12:00", "04:10:00", 1))
 				if code != http.StatusUnprocessableEntity {
 					t.Errorf("%v counts as a success", give)
 				}

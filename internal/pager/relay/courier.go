@@ -3,7 +3,6 @@ package relay
 import (
 	"context"
 	"errors"
-	"maps"
 	"net"
 	"slices"
 	"sync"
@@ -17,8 +16,6 @@ const (
 	// urgentRetry is the time between two attempts to send the urgent alert. After urgentAttempts, only Alertmanager tries.
 	urgentRetry    = 5 * time.Second
 	urgentAttempts = 12
-	// urgentLasts is the time after the urgent message in which its webhook can still come. It is less than each repeat_interval.
-	urgentLasts = 10 * time.Minute
 )
 
 // A courier sends one receiver the messages of the outbox for which no webhook comes in time: the urgent alert, and late messages.
@@ -95,25 +92,18 @@ func (r *Relay) sendBeforeWebhook(ctx context.Context, t receiver, a Alert) erro
 	turn := r.urgent.turn(t.path)
 	turn.Lock()
 	defer turn.Unlock()
-	if r.open.id(t.path, a) == a.id() {
+	if r.sentLog.has(t, a) {
 		return nil
 	}
-	if err := r.sendOnce(ctx, t, Message{Status: "firing", Alerts: []Alert{a}}); err != nil {
-		return err
-	}
-	r.urgent.add(t.path, a, r.Now())
-	return nil
+	return r.sendOnce(ctx, t, Message{Status: "firing", Alerts: []Alert{a}})
 }
 
-// sendWebhook sends a message of Alertmanager, unless the courier has just sent it or a later start.
+// sendWebhook sends a message of Alertmanager, unless the courier has sent it or a later start.
 func (r *Relay) sendWebhook(ctx context.Context, t receiver, m Message) error {
 	if m.only(pager.QuorumAlert) {
 		turn := r.urgent.turn(t.path)
 		turn.Lock()
 		defer turn.Unlock()
-		if r.urgent.has(t.path, m, r.Now()) {
-			return nil
-		}
 		// Alertmanager waits for its peers with the alerts that it had before, and the courier does not.
 		if m.Status != "firing" && slices.ContainsFunc(m.Alerts, r.outbox.firesAgain) {
 			return errUndecided
@@ -122,15 +112,14 @@ func (r *Relay) sendWebhook(ctx context.Context, t receiver, m Message) error {
 	return r.sendOnce(ctx, t, m)
 }
 
-// urgentSends lets the courier and the webhook send the urgent alert once between them. It is safe for concurrent use.
-type urgentSends struct {
+// urgentTurns let the courier and the webhook send the urgent alert once between them. They are safe for concurrent use.
+type urgentTurns struct {
 	mu    sync.Mutex
 	turns map[string]*sync.Mutex // by receiver
-	sent  map[string]time.Time   // by receiver and ID of the alert: what the courier has sent
 }
 
 // turn returns the lock that is held while the urgent alert is sent to a receiver.
-func (u *urgentSends) turn(receiver string) *sync.Mutex {
+func (u *urgentTurns) turn(receiver string) *sync.Mutex {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.turns == nil {
@@ -140,27 +129,4 @@ func (u *urgentSends) turn(receiver string) *sync.Mutex {
 		u.turns[receiver] = &sync.Mutex{}
 	}
 	return u.turns[receiver]
-}
-
-// add notes that the courier has sent an alert, if that is the urgent one.
-func (u *urgentSends) add(receiver string, a Alert, now time.Time) {
-	if !a.isUrgent() {
-		return
-	}
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if u.sent == nil {
-		u.sent = map[string]time.Time{}
-	}
-	maps.DeleteFunc(u.sent, func(_ string, at time.Time) bool { return now.Sub(at) >= urgentLasts })
-	u.sent[receiver+a.id()] = now
-}
-
-// has returns whether a message has only starts that the courier has just sent.
-func (u *urgentSends) has(receiver string, m Message, now time.Time) bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return !slices.ContainsFunc(m.Alerts, func(a Alert) bool {
-		return a.Status != "firing" || now.Sub(u.sent[receiver+a.id()]) >= urgentLasts
-	})
 }

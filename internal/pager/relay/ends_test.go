@@ -41,7 +41,7 @@ const tryAgain = "try again"
 func endNow() time.Time { return time.Date(2026, 1, 2, 3, 16, 0, 0, time.UTC) }
 
 func newEndLab(t *testing.T) *endLab {
-	l := &endLab{t: t, results: map[string]string{"quorate_pager_sent": "[]", seriesOfAlert: "[]"}}
+	l := &endLab{t: t, results: map[string]string{"quorate_pager_sent": "[]", startSent: "[]", endSent: "[]", seriesOfAlert: "[]"}}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if req.URL.Path != "/api/v1/query" {
 			var note struct{ Title, Message string }
@@ -123,7 +123,7 @@ func samples(labels string, value int64) string {
 func TestAnEndIsSentOnlyIfItsStartWas(t *testing.T) {
 	l := newEndLab(t)
 	got := []string{l.send("firing CephMonDown pve1")}
-	l.results["quorate_pager_sent"] = samples("", endNow().Unix()) // the record of that message
+	l.results[startSent] = timeFor(monDown(), endNow()) // the record of that message
 	got = append(got,
 		l.send("firing CephMonDown pve1", "resolved CephMonDown pve2"),
 		l.send("firing CephMonDown pve1", "firing CephMonDown pve3"),
@@ -137,7 +137,19 @@ func TestAnEndIsSentOnlyIfItsStartWas(t *testing.T) {
 	}
 }
 
-func TestAnEndIsSentIfAnotherPagerMayHaveSentItsStart(t *testing.T) {
+func monDown() Alert {
+	return Alert{Labels: map[string]string{"alertname": "CephMonDown", "node": "pve1", "severity": "critical"}}
+}
+
+func TestAnEndIsSentIfAnotherPagerHasSentItsStart(t *testing.T) {
+	l := newEndLab(t)
+	l.results[startSent] = timeFor(monDown(), endNow().Add(-9*time.Minute))
+	if got := l.send("resolved CephMonDown pve1", "resolved CephMonDown pve2"); got != "Solved: CephMonDown on pve1" {
+		t.Errorf("title %q", got)
+	}
+}
+
+func TestAnEndIsSentIfAnEarlierVersionMayHaveSentItsStart(t *testing.T) {
 	for name, c := range map[string]struct{ records, title string }{
 		"no pager has sent it":       {"[]", ""},
 		"one has sent it days ago":   {samples("", endNow().Add(-50*time.Hour).Unix()), ""},
@@ -222,18 +234,18 @@ func TestTheClusterHasQuorumAgainOnlyIfANodeReportsIt(t *testing.T) {
 
 func TestASecondPagerDoesNotRepeatAnAlertThatIsOver(t *testing.T) {
 	const start = "CRITICAL CephMonDown on pve1"
-	sentByOther := samples("", endNow().Add(-9*time.Minute).Unix())
+	sentByOther := timeFor(monDown(), endNow().Add(-time.Second))
 	for name, c := range map[string]struct {
 		ended, records string
 		want           []string
 	}{
 		"another pager has sent it": {samples(monDownLabels, 1), sentByOther, []string{"", ""}},
-		"it still fires":            {"[]", sentByOther, []string{start, "Solved: CephMonDown on pve1"}},
+		"it still fires":            {"[]", timeFor(monDown(), endNow().Add(-9*time.Minute)), []string{start, "Solved: CephMonDown on pve1"}},
 		"no pager has sent it":      {samples(monDownLabels, 1), "[]", []string{start, "Solved: CephMonDown on pve1"}},
 	} {
 		l := newEndLab(t)
 		l.results[endedSeries] = c.ended
-		l.results["quorate_pager_sent"] = c.records
+		l.results[endSent] = c.records
 		if got := []string{l.send("firing CephMonDown pve1"), l.send("resolved CephMonDown pve1")}; !slices.Equal(got, c.want) {
 			t.Errorf("%s: titles %q, want %q", name, got, c.want)
 		}

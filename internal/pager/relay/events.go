@@ -3,10 +3,10 @@ package relay
 import (
 	"context"
 	"fmt"
-	"maps"
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/pager"
 )
 
 // EventSubject is that of the alerts about something that has happened. They end after some time, and that solves nothing.
@@ -15,11 +15,13 @@ const EventSubject = "boot"
 // bootLasts is longer than the alert about a boot fires.
 const bootLasts = 2 * time.Hour
 
-// A bootMessage is the message about one boot to one receiver.
-type bootMessage struct{ receiver, node, boot string }
-
-func bootMessageOf(t receiver, a Alert) bootMessage {
-	return bootMessage{receiver: t.path, node: a.Labels["node"], boot: a.Labels["boot"]}
+// hasEnd returns whether the end of an alert is news.
+func (a Alert) hasEnd() bool {
+	switch a.Labels["alertname"] {
+	case pager.TestAlert, pager.StartedAlert, pager.ShutdownAlert:
+		return false
+	}
+	return a.Labels["subject"] != EventSubject
 }
 
 // isOldEvent returns whether an alert is the end of an event, or a boot that the receiver knows. Alertmanager forgets what it has
@@ -32,32 +34,25 @@ func (e *evidence) isOldEvent(ctx context.Context, t receiver, a Alert) bool {
 		return true
 	case a.Labels["boot"] == "":
 		return false
-	}
-	m := bootMessageOf(t, a)
-	e.relay.mu.Lock()
-	_, sent := e.relay.boots[m]
-	e.relay.mu.Unlock()
-	if sent {
+	case !e.relay.sentLog.last(t, a).At.IsZero():
 		return true
 	}
 	const record = `present_over_time(quorate_pager_boot_sent_timestamp_seconds{to=%q, node=%q, boot=%q}[%ds])`
-	records, err := e.query(ctx, fmt.Sprintf(record, m.receiver, m.node, m.boot, int(bootLasts.Seconds())), e.now)
+	records, err := e.query(ctx, fmt.Sprintf(record, t.path, a.Labels["node"], a.Labels["boot"], int(bootLasts.Seconds())), e.now)
 	return err == nil && len(records) > 0
 }
 
-// noteBoot notes that a receiver has got an alert, if that is about a boot. The caller holds r.mu.
-func (r *Relay) noteBoot(t receiver, a Alert) {
-	if a.Labels["subject"] != EventSubject || a.Labels["boot"] == "" {
-		return
+// sentBoots returns the recent messages about boots. Each has the last time of its alerts.
+func sentBoots(records []sentRecord, now time.Time) (all []collector.PagerMessage) {
+	boots := map[collector.SentBoot]time.Time{}
+	for _, r := range records {
+		if labels := r.Alert.Labels; labels["subject"] == EventSubject && labels["boot"] != "" && now.Sub(r.At) <= bootLasts {
+			boot := collector.SentBoot{To: r.To, Node: labels["node"], Number: labels["boot"]}
+			boots[boot] = later(boots[boot], r.At)
+		}
 	}
-	r.boots[bootMessageOf(t, a)] = r.Now()
-}
-
-// sentBoots returns the recent messages about boots. The caller holds r.mu.
-func (r *Relay) sentBoots() (all []collector.PagerMessage) {
-	maps.DeleteFunc(r.boots, func(_ bootMessage, at time.Time) bool { return r.Now().Sub(at) > bootLasts })
-	for m, at := range r.boots {
-		all = append(all, collector.PagerMessage{At: at, Boot: &collector.SentBoot{To: m.receiver, Node: m.node, Number: m.boot}})
+	for boot, at := range boots {
+		all = append(all, collector.PagerMessage{At: at, Boot: &boot})
 	}
 	return all
 }

@@ -20,6 +20,7 @@ type evidence struct {
 	relay   *Relay
 	now     time.Time
 	answers map[question]model.Vector
+	times   map[string]map[string]time.Time // by query and fingerprint
 }
 
 type question struct {
@@ -28,7 +29,7 @@ type question struct {
 }
 
 func newEvidence(r *Relay) *evidence {
-	return &evidence{relay: r, now: r.Now(), answers: map[question]model.Vector{}}
+	return &evidence{relay: r, now: r.Now(), answers: map[question]model.Vector{}, times: map[string]map[string]time.Time{}}
 }
 
 func (e *evidence) query(ctx context.Context, query string, at time.Time) (model.Vector, error) {
@@ -91,39 +92,8 @@ func (e *evidence) writesAlerts(ctx context.Context) bool {
 	return len(ran) > 0 && err == nil
 }
 
-// sentTimes returns when other pagers, or this one before its restart, last sent an alert. Their records have only its name.
-func (e *evidence) sentTimes(ctx context.Context, a Alert, at time.Time) (all []time.Time, err error) {
-	name := a.Labels["alertname"]
-	query := fmt.Sprintf("max_over_time(quorate_pager_sent_timestamp_seconds{alertname=%q}[%ds])", name, int(longestRepeat.Seconds()))
-	records, err := e.query(ctx, query, at)
-	for _, record := range records {
-		if sent := time.Unix(int64(record.Value), 0); !e.relay.hasSent(name, sent) {
-			all = append(all, sent)
-		}
-	}
-	return all, err
-}
-
 // pagersDiffer is the time by which an alert can start earlier on another pager, which evaluates its rules at other times.
 const pagersDiffer = 30 * time.Second
-
-// othersHaveSent returns whether another pager has sent an alert of this name since the start of this one.
-func (e *evidence) othersHaveSent(ctx context.Context, a Alert) bool {
-	times, err := e.sentTimes(ctx, a, e.now)
-	return err == nil && slices.ContainsFunc(times, func(sent time.Time) bool { return sent.After(a.StartsAt.Add(-pagersDiffer)) })
-}
-
-// othersMayHaveSent returns whether the start of an alert may have been sent before this process began at since, or by another
-// pager. If Prometheus does not answer, the result is true.
-func (e *evidence) othersMayHaveSent(ctx context.Context, a Alert, since time.Time) bool {
-	recent := func(sent time.Time) bool { return e.now.Sub(sent) < longestRepeat || !sent.Before(a.StartsAt) }
-	for _, at := range []time.Time{e.now, since} {
-		if times, err := e.sentTimes(ctx, a, at); err != nil || slices.ContainsFunc(times, recent) {
-			return true
-		}
-	}
-	return false
-}
 
 // An end is the reason why Alertmanager reports an alert as resolved.
 type end int
@@ -136,16 +106,24 @@ const (
 	endNotOver         // Prometheus has it again
 )
 
+func (a Alert) isAboutLostNode() bool {
+	return slices.Contains([]string{"NodeDown", "NodeNotBack", "NodeCorosyncDown"}, a.Labels["alertname"])
+}
+
+func (a Alert) isAboutOutage() bool {
+	return slices.Contains([]string{pager.QuorumAlert, "ClusterUnreachable"}, a.Labels["alertname"])
+}
+
 func (e *evidence) endOf(ctx context.Context, a Alert) end {
 	if e.relay.Prometheus == "" {
 		return endSolved
 	}
 	// The end can be minutes ago, and the fault may have come again.
 	afterEnd := a.EndsAt.Add(time.Second)
-	switch a.Labels["alertname"] {
-	case "NodeDown", "NodeNotBack", "NodeCorosyncDown":
+	switch {
+	case a.isAboutLostNode():
 		return e.endOfNode(ctx, a, afterEnd)
-	case pager.QuorumAlert:
+	case a.isUrgent():
 		quorum, err := e.query(ctx, fmt.Sprintf("quorate:cluster_quorate{cluster=%q} == 1", a.Labels["cluster"]), afterEnd)
 		if err != nil || len(quorum) == 0 {
 			return endUnknown
@@ -172,7 +150,7 @@ func (e *evidence) endOf(ctx context.Context, a Alert) end {
 // stillMissing returns the nodes that are offline at the end of an outage, and the guests that are off. It is "" for other alerts.
 // The nodes get some minutes to boot before NodeDown fires.
 func (e *evidence) stillMissing(ctx context.Context, a Alert) string {
-	if name := a.Labels["alertname"]; name != pager.QuorumAlert && name != "ClusterUnreachable" {
+	if !a.isAboutOutage() {
 		return ""
 	}
 	var sentences []string

@@ -45,7 +45,7 @@ func (r *Relay) sendLate(ctx context.Context, t receiver, gone []outboxEntry) er
 	}
 	r.mu.Unlock()
 	for _, entry := range due {
-		r.urgent.add(t.path, entry.Alert, r.Now())
+		r.sentLog.addEnd(t, entry.Alert, r.Now())
 		r.outbox.settle(t.path, entry.Alert)
 	}
 	return nil
@@ -113,6 +113,18 @@ func (e *evidence) wasReported(ctx context.Context, t receiver, entry outboxEntr
 	}
 	return byOthersSince(fmt.Sprintf(sameAlert, name, t.to.Kind(), int(window.Seconds()))) ||
 		byOthersSince(fmt.Sprintf(lostNode, t.to.Kind(), entry.Since.Unix()))
+}
+
+// hasSent returns whether the last message of this process about an alert was sent in a second.
+func (r *Relay) hasSent(alert string, second time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for m, at := range r.sent {
+		if m.alert == alert && at.Unix() == second.Unix() {
+			return true
+		}
+	}
+	return false
 }
 
 func (e *evidence) hasQuorum(ctx context.Context, a Alert) bool {

@@ -36,6 +36,8 @@ type Alert struct {
 	known   bool   // it fires, and the receiver has got its start
 	end     end    // why it is resolved
 	missing string // what is not back at its end
+	// firstStart is the start in an earlier message that had no end. It can be zero.
+	firstStart time.Time
 }
 
 // id distinguishes an alert from others, and from the same alert at another time. The API of Alertmanager has only milliseconds.
@@ -118,7 +120,7 @@ func (m Message) Text(now time.Time) (title, body string) {
 		} else if m.Truncated > 0 {
 			title = "Partly solved: " + a.solved()
 		}
-		line("From %s to %s (%s).", human.Clock(a.began(), now), human.Clock(a.EndsAt, now), human.RoundedDuration(a.EndsAt.Sub(a.began())))
+		line("%s", a.period(now))
 		if a.missing != "" {
 			line("%s", a.missing)
 		}
@@ -132,6 +134,16 @@ func (m Message) Text(now time.Time) (title, body string) {
 		line("\nThe group has %d further alerts. `quorate status` shows what is not solved.", m.Truncated)
 	}
 	return title, strings.TrimSpace(b.String())
+}
+
+// period says when an alert has begun, and when it has ended if that is known.
+func (a Alert) period(now time.Time) string {
+	a.StartsAt = cmp.Or(a.firstStart, a.StartsAt)
+	from := human.Clock(a.began(), now)
+	if a.EndsAt.IsZero() {
+		return "It began at " + from + "."
+	}
+	return fmt.Sprintf("From %s to %s (%s).", from, human.Clock(a.EndsAt, now), human.RoundedDuration(a.EndsAt.Sub(a.began())))
 }
 
 // summary is one line about the alert, with the name of the cluster.

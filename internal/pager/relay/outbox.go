@@ -3,53 +3,15 @@ package relay
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/quorate/quorate/internal/pager"
 )
 
-// A Storage keeps the outbox of a relay across a reset of its node.
-type Storage interface {
-	// Load returns the data of the last Save, or nil if there was none.
-	Load() ([]byte, error)
-	Save(data []byte) error
-}
-
-// A StateDir is a Storage in a directory.
-type StateDir string
-
-func (d StateDir) file() string { return filepath.Join(string(d), "outbox.json") }
-
-// Load implements Storage.
-func (d StateDir) Load() ([]byte, error) {
-	data, err := os.ReadFile(d.file())
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	return data, err
-}
-
-// Save implements Storage. The data is on the disk when it returns: a watchdog does not wait for the kernel to write it.
-func (d StateDir) Save(data []byte) error {
-	if err := pager.ReplaceFile(d.file(), data); err != nil {
-		return err
-	}
-	dir, err := os.Open(string(d))
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
-}
-
 const (
+	outboxName    = "outbox.json"
 	outboxVersion = 1
 	// turnOfAllPagers is the time after the start of an alert in which each Alertmanager has tried to send it.
 	turnOfAllPagers = 2 * time.Minute
@@ -83,7 +45,7 @@ func (a Alert) key() string { return fmt.Sprint(a.Labels) }
 
 // load reads the entries of the last process. receivers are the paths that exist now.
 func (o *outbox) load(from Storage, receivers []string, now time.Time) error {
-	data, err := from.Load()
+	data, err := from.Load(outboxName)
 	if err != nil || data == nil {
 		return err
 	}
@@ -111,7 +73,7 @@ func (o *outbox) save(to Storage) error {
 	if err != nil || bytes.Equal(data, o.saved) {
 		return err
 	}
-	if err := to.Save(data); err != nil {
+	if err := to.Save(outboxName, data); err != nil {
 		return err
 	}
 	o.saved = data
@@ -144,7 +106,7 @@ type listing struct {
 	covers     func(Alert) bool // whether an alert is of this class
 	active     []Alert
 	suppressed []Alert
-	lacking    func(Alert) []string // the receivers to which this process has not sent an alert
+	lacking    func(Alert) []string // the receivers to which this relay has not sent an alert
 	failing    []string             // the receivers whose last message failed
 }
 

@@ -211,7 +211,8 @@ func TestAnOutageIsReportedAfterTheReset(t *testing.T) {
 	l.results["quorate:node_up"] = samples(`"node":"pve2"`, 0)
 	l.pass(time.Minute)
 	want := []string{"phone: " + quorumLate + "|At 03:15, the cluster had no quorum, or pve3 was cut off from it. This message could not be sent then.\n" +
-		"The cluster has quorum now. Nodes that are not back yet: pve2.\nThe alert at that time: Nodes that do not answer: pve1, pve2."}
+		"The cluster has quorum now. Nodes that are not back yet: pve2.\nThe alert at that time: Nodes that do not answer: pve1, pve2.",
+		"chat: Solved: the cluster has quorum again (home)|It began at 03:15.\nNodes that are not back yet: pve2."}
 	l.reset()
 	l.pass(10 * time.Minute)
 	if !slices.Equal(l.messages, want) {
@@ -312,7 +313,7 @@ func TestAnotherCriticalAlertIsSentAfterAResetOnlyIfItWouldBeLost(t *testing.T) 
 func TestABadOutboxDoesNotStopTheMessages(t *testing.T) {
 	for _, text := range []string{"", "{", `{"version":2,"entries":7}`, `{"version":1,"entries":[{},{"owed":["9"]}]}`} {
 		l := newResetLab(t)
-		if err := os.WriteFile(l.disk.file(), []byte(text), 0o600); err != nil {
+		if err := os.WriteFile(l.disk.file(outboxName), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		l.reset()

@@ -37,7 +37,7 @@ type Config struct {
 	Prometheus string
 	// Alertmanager is the URL of the pager's Alertmanager. Without it, the relay sends only webhooks.
 	Alertmanager string
-	// Storage keeps the outbox. Without it, a restart loses the messages that were not sent.
+	// Storage keeps the outbox and the log of sent alerts. Without it, a restart loses the messages and the ends that were not sent.
 	Storage Storage
 	// Node is the name of the pager's node.
 	Node string
@@ -57,15 +57,13 @@ type Relay struct {
 
 	mu       sync.Mutex
 	test     Trial
-	failures map[string]failure   // by path: receivers that did not get the last message
-	ended    map[string]time.Time // ends of alerts that a receiver knows
-	tokens   map[string]string    // of Matrix, by address
+	failures map[string]failure // by path: receivers that did not get the last message
+	tokens   map[string]string  // of Matrix, by address
 	sent     map[message]time.Time
-	boots    map[bootMessage]time.Time
-	repeats  repeats
-	open     openAlerts
+	sentLog  sentLog
+	firing   firingAlerts
 	outbox   outbox
-	urgent   urgentSends
+	urgent   urgentTurns
 }
 
 // New returns a relay that has sent nothing.
@@ -73,10 +71,8 @@ func New(c Config) *Relay {
 	return &Relay{
 		Config:   c,
 		failures: map[string]failure{},
-		ended:    map[string]time.Time{},
 		tokens:   map[string]string{},
 		sent:     map[message]time.Time{},
-		boots:    map[bootMessage]time.Time{},
 	}
 }
 
@@ -86,19 +82,6 @@ func (r *Relay) pager() client.Pager {
 }
 
 type message struct{ alert, kind string }
-
-// writeSent writes the last messages that were accepted. The exporter of the node exports them, so that each Prometheus knows the
-// messages of all pagers.
-func (r *Relay) writeSent(w io.Writer) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	all := []collector.PagerMessage{}
-	for m, at := range r.sent {
-		all = append(all, collector.PagerMessage{Alert: m.alert, Kind: m.kind, At: at})
-	}
-	all = append(all, r.sentBoots()...)
-	_ = json.NewEncoder(w).Encode(all) // the client may have closed the connection
-}
 
 // A failure is the reason why a receiver did not get the last message.
 type failure struct {
@@ -134,8 +117,6 @@ const (
 	// outageLimit is the time after which an unreachable service is reported, and failureLasts the time without further
 	// attempts after which it no longer is.
 	outageLimit, failureLasts = 15 * time.Minute, 30 * time.Minute
-	// endLasts is longer than Prometheus repeats the end of an alert.
-	endLasts = 20 * time.Minute
 )
 
 // A receiver is one chat, room, topic or mailbox. path is its path at the relay.
@@ -197,7 +178,7 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		fmt.Fprint(w, r.testMetric(), r.reportFailures(), string(shutdown))
 		return
 	case "GET " + collector.PagerMessagesPath:
-		r.writeSent(w)
+		r.writeSent(w, req.URL.Query().Has(collector.PagerAlertsParameter))
 		return
 	case "POST /test":
 		r.beginTest()
@@ -221,8 +202,8 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		http.Error(w, "the request is not a webhook of Alertmanager: "+err.Error(), http.StatusBadRequest)
 		return
 	}
-	if m.Status != "firing" && (m.only(pager.TestAlert) || m.only(pager.StartedAlert) || m.only(pager.ShutdownAlert)) {
-		return // the end of these is no news
+	if m.Status == "resolved" && len(m.Alerts) > 0 && !slices.ContainsFunc(m.Alerts, Alert.hasEnd) {
+		return
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), sendTimeout)
 	defer cancel()
@@ -267,23 +248,22 @@ func (r *Relay) sendOnce(ctx context.Context, t receiver, m Message) error {
 	if len(m.Alerts) == 0 {
 		return err
 	}
-	if r.repeats.tooSoon(t.path, m, r.Now()) {
-		return errRepeated
-	}
+	return r.sendAlerts(ctx, t, m)
+}
+
+// sendAlerts sends a message, and records its alerts.
+func (r *Relay) sendAlerts(ctx context.Context, t receiver, m Message) error {
 	title, body := m.Text(r.Now())
 	if err := r.deliver(ctx, t, note{title, body, m.rings()}); err != nil {
 		return err
 	}
-	r.repeats.add(t.path, m, r.Now())
-	r.open.update(t.path, m)
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	now := r.Now()
 	for _, a := range m.Alerts {
-		if a.Status == "resolved" {
-			r.ended[t.path+a.id()] = r.Now()
-		} else {
-			r.sent[message{a.Labels["alertname"], t.to.Kind()}] = r.Now()
-			r.noteBoot(t, a)
+		r.sentLog.add(t, a, now)
+		if a.Status == "firing" {
+			r.sent[message{a.Labels["alertname"], t.to.Kind()}] = now
 			r.outbox.settle(t.path, a)
 		}
 	}
@@ -316,23 +296,6 @@ func (r *Relay) lastFailure(t receiver) failure {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.failures[t.path]
-}
-
-// withoutKnownEnds removes alerts whose end the receiver knows. Prometheus repeats the end of an alert for 15 minutes, and
-// Alertmanager includes it in each message of the group.
-func (r *Relay) withoutKnownEnds(t receiver, m Message) Message {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for id, at := range r.ended {
-		if r.Now().Sub(at) > endLasts {
-			delete(r.ended, id)
-		}
-	}
-	m.Alerts = slices.DeleteFunc(slices.Clone(m.Alerts), func(a Alert) bool {
-		_, known := r.ended[t.path+a.id()]
-		return known && a.Status == "resolved"
-	})
-	return m
 }
 
 // undelivered stops the heartbeat if a critical alert would not reach a receiver, so that the service outside reports it.

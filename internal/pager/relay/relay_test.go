@@ -163,7 +163,7 @@ func TestAnEndIsReportedOnce(t *testing.T) {
 		alert("firing", "pve2"),
 		alert("resolved", "pve2") + "," + alert("firing", "pve3"),
 		alert("resolved", "pve2") + "," + alert("firing", "pve3"), // nothing is new
-		alert("firing", "pve3"),                                   // a reminder
+		alert("firing", "pve3"),                                   // too early for a reminder
 		alert("resolved", "pve2") + "," + alert("resolved", "pve3"),
 		alert("resolved", "pve2") + "," + alert("resolved", "pve3"),
 	} {
@@ -172,7 +172,7 @@ func TestAnEndIsReportedOnce(t *testing.T) {
 		}
 	}
 	all := strings.Join(got, "\n")
-	if len(got) != 4 || strings.Count(all, "node pve2 is back") != 1 || strings.Count(all, "Solved: node pve3 is back") != 1 || strings.Contains(all, "more)") {
+	if len(got) != 3 || strings.Count(all, "node pve2 is back") != 1 || strings.Count(all, "Solved: node pve3 is back") != 1 || strings.Contains(all, "more)") {
 		t.Errorf("%d messages:\n%s", len(got), all)
 	}
 	resp, err := http.Get(s.URL + collector.PagerMessagesPath)

@@ -28,7 +28,7 @@ func TestRelayLimitsRepetitions(t *testing.T) {
 		t.Helper()
 		w := httptest.NewRecorder()
 		r.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/0", strings.NewReader(message)))
-		if w.Code != http.StatusOK && !strings.Contains(w.Body.String(), errRepeated.Error()) {
+		if w.Code != http.StatusOK {
 			t.Fatal(w.Code, w.Body)
 		}
 	}
@@ -42,21 +42,21 @@ func TestRelayLimitsRepetitions(t *testing.T) {
 		send(lost)
 		now = now.Add(time.Minute)
 		if now.Format("2 15:04") == "2 03:23" {
-			expect("after 7 minutes", 3)
+			expect("after 7 minutes", 1)
 		}
 	}
-	expect("after a day", 17)
+	expect("after a day", 8)
 	if failures := r.currentFailures(); len(failures) > 0 {
-		t.Errorf("a message that waits counts as a failure: %v", failures)
+		t.Errorf("a message that is left out counts as a failure: %v", failures)
 	}
 	send(strings.Replace(lost, "03:12:00", "04:10:00", 1))
-	expect("after the alert has fired again", 18)
+	expect("after the alert has fired again", 9)
 	now = now.Add(4 * time.Hour)
 	send(lost)
 	send(lost)
-	expect("at the repeat_interval", 20)
+	expect("at the repeat_interval", 10)
 	send(strings.ReplaceAll(lost, "firing", "resolved"))
-	expect("at its end", 21)
+	expect("at its end", 11)
 }
 
 func TestUndeliveredAlertIsTheSameOnAllPagers(t *testing.T) {

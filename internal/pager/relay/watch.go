@@ -2,24 +2,27 @@ package relay
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/wait"
 )
 
 const (
-	// urgentEvery is the time between two requests for the urgent alert, and criticalEvery for the other critical alerts,
+	// urgentEvery is the time between two requests for the urgent alert, and othersEvery for the other alerts,
 	// of which there can be thousands.
-	urgentEvery   = time.Second
-	criticalEvery = 10 * time.Second
+	urgentEvery = time.Second
+	othersEvery = 10 * time.Second
 )
 
-// A watch reads the critical alerts of the pager's own Alertmanager into the outbox, and has a courier for each receiver.
+// A watch reads the critical alerts of the pager's own Alertmanager into the outbox, and has a courier and an endKeeper for
+// each receiver.
 //
 // Before a webhook, Alertmanager waits PeerTimeout for each peer before it, also for one that has just lost power. It has no setting
 // for one route. A node without quorum is reset before that time is over, and Alertmanager keeps alerts only in memory. Its API has
@@ -27,27 +30,37 @@ const (
 type watch struct {
 	relay        *Relay
 	couriers     []*courier
+	senders      []func(context.Context) // of the couriers and the endKeepers
 	readProblems *source.ChangeLog
 	saveProblems *source.ChangeLog
-	nextCritical time.Time
+	nextOthers   time.Time
 }
 
 func newWatch(r *Relay) *watch {
 	w := &watch{
 		relay:        r,
 		readProblems: source.NewChangeLog(r.Log, "cannot read the alerts of Alertmanager", "the alerts of Alertmanager are read again"),
-		saveProblems: source.NewChangeLog(r.Log, "cannot save the outbox, so a reset can lose a message", "the outbox is saved again"),
+		saveProblems: source.NewChangeLog(r.Log, "cannot save the state, so a reset can lose a message", "the state is saved again"),
 	}
 	var paths []string
 	for _, t := range receiversOf(r.Notify) {
-		if t.to.problem == "" && slices.Contains(t.to.receivers(), pager.PageReceiver) {
-			w.couriers = append(w.couriers, &courier{relay: r, to: t})
+		if t.to.problem != "" {
+			continue
+		}
+		if slices.Contains(t.to.receivers(), pager.PageReceiver) {
+			c := &courier{relay: r, to: t}
+			w.couriers = append(w.couriers, c)
+			w.senders = append(w.senders, c.sendNext)
 			paths = append(paths, t.path)
 		}
+		w.senders = append(w.senders, (&endKeeper{relay: r, to: t}).sendNext)
 	}
 	if r.Storage != nil {
 		if err := r.outbox.load(r.Storage, paths, r.Now()); err != nil {
 			r.Log.Error("cannot read the outbox, so messages from before the restart are lost", "err", err)
+		}
+		if err := r.sentLog.load(r.Storage, receiversOf(r.Notify), r.Now()); err != nil {
+			r.Log.Error("cannot read the log of sent alerts, so some ends can be missing", "file", sentLogName, "err", err)
 		}
 	}
 	return w
@@ -56,10 +69,10 @@ func newWatch(r *Relay) *watch {
 // run returns when ctx has ended, and the running messages too. A slow receiver delays no other.
 func (w *watch) run(ctx context.Context) {
 	var running sync.WaitGroup
-	for _, c := range w.couriers {
+	for _, sendNext := range w.senders {
 		running.Go(func() {
 			for ; ctx.Err() == nil; _ = wait.Sleep(ctx, urgentEvery/4) {
-				c.sendNext(context.WithoutCancel(ctx))
+				sendNext(context.WithoutCancel(ctx))
 			}
 		})
 	}
@@ -75,28 +88,55 @@ func (r *Relay) Stepper() func(context.Context) {
 	w := newWatch(r)
 	return func(ctx context.Context) {
 		w.read(ctx)
-		for _, c := range w.couriers {
-			c.sendNext(ctx)
+		for _, sendNext := range w.senders {
+			sendNext(ctx)
 		}
 		w.save()
 	}
 }
 
 func (w *watch) save() {
-	if w.relay.Storage != nil {
-		w.saveProblems.Report(w.relay.outbox.save(w.relay.Storage))
+	if r := w.relay; r.Storage != nil {
+		w.saveProblems.Report(errors.Join(r.outbox.save(r.Storage), r.sentLog.save(r.Storage)))
 	}
 }
 
 func (w *watch) read(ctx context.Context) {
-	err := w.readClass(ctx, fmt.Sprintf("alertname=%q", pager.QuorumAlert), Alert.isUrgent)
-	if now := w.relay.Now(); err == nil && !now.Before(w.nextCritical) {
-		w.nextCritical = now.Add(criticalEvery)
-		err = w.readClass(ctx, `severity="critical"`, Alert.isOtherCritical)
+	err := w.readUrgent(ctx)
+	if now := w.relay.Now(); err == nil && !now.Before(w.nextOthers) {
+		w.nextOthers = now.Add(othersEvery)
+		err = w.readOthers(ctx)
 	}
 	if ctx.Err() == nil {
 		w.readProblems.Report(err)
 	}
+}
+
+func (w *watch) readUrgent(ctx context.Context) error {
+	answer, err := w.relay.pager().Alerts(ctx, fmt.Sprintf("alertname=%q", pager.QuorumAlert))
+	if err == nil {
+		w.updateOutbox(answer, Alert.isUrgent)
+	}
+	return err
+}
+
+func (w *watch) readOthers(ctx context.Context) error {
+	answer, err := w.relay.pager().Alerts(ctx)
+	if err != nil {
+		return err
+	}
+	w.updateOutbox(answer, Alert.isOtherCritical)
+	firing := map[string]Alert{}
+	for _, one := range answer {
+		a := firingAlert(one)
+		firing[a.key()] = a
+	}
+	w.relay.firing.set(firing, w.relay.Now())
+	return nil
+}
+
+func firingAlert(a client.Alert) Alert {
+	return Alert{Status: "firing", Labels: a.Labels, Annotations: a.Annotations, StartsAt: a.StartsAt}
 }
 
 // isUrgent returns whether an alert must not wait for other pagers.
@@ -106,16 +146,12 @@ func (a Alert) isOtherCritical() bool {
 	return a.Labels["severity"] == "critical" && !a.isUrgent() && a.Labels["alertname"] != pager.TestAlert
 }
 
-// readClass updates the outbox with the alerts that covers selects. filter is a matcher of Alertmanager for at least these.
-func (w *watch) readClass(ctx context.Context, filter string, covers func(Alert) bool) error {
+// updateOutbox takes the alerts that covers selects.
+func (w *watch) updateOutbox(answer []client.Alert, covers func(Alert) bool) {
 	r := w.relay
-	answer, err := r.pager().Alerts(ctx, filter)
-	if err != nil {
-		return err
-	}
 	l := listing{at: r.Now(), covers: covers, lacking: w.lacking}
 	for _, one := range answer {
-		a := Alert{Status: "firing", Labels: one.Labels, Annotations: one.Annotations, StartsAt: one.StartsAt}
+		a := firingAlert(one)
 		switch {
 		case !covers(a):
 		case one.IsSuppressed():
@@ -130,12 +166,11 @@ func (w *watch) readClass(ctx context.Context, filter string, covers func(Alert)
 		}
 	}
 	r.outbox.update(l)
-	return nil
 }
 
 func (w *watch) lacking(a Alert) (paths []string) {
 	for _, c := range w.couriers {
-		if w.relay.open.id(c.to.path, a) != a.id() {
+		if !w.relay.sentLog.has(c.to, a) {
 			paths = append(paths, c.to.path)
 		}
 	}

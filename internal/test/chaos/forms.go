@@ -65,7 +65,7 @@ func otherForms() []form {
 	return []form{
 		says(`Since {T} \({P}\)|for {P} since {T}`, beganAgo),
 		says(`for {P} since {T}(, alert \w+ fires)+`, namedAlertIsTrue, beganAgo),
-		says(`From {T} to {T} \({P}\)`, beganAt),
+		says(`From {T} to {T} \({P}\)|It began at {T}`, beganAt),
 
 		says(`Guests (on {N} )?have lost their storage nas|Storage nas is not available( on (several nodes|{N}))?`+withGuests, thereIs(storageAway)),
 		says(`storage rbd is not available( on {N})?`+withGuests, cannotOpenDisks),

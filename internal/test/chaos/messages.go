@@ -29,6 +29,7 @@ const (
 // A notice is an alert whose start a reader has got, and whose end not.
 type notice struct {
 	labels         map[string]string
+	summary        string // in the last message
 	text           string // of the messages that listed it
 	sentAt, trueAt time.Duration
 	listedAt       time.Duration // in the last message
@@ -47,6 +48,7 @@ type message struct {
 type reader struct {
 	reporter                          // of the message that is being read
 	standing map[string]*notice       // by labels
+	closed   map[string]*notice       // by labels: the last one that is over
 	ended    map[string]time.Duration // when the last end was read, by labels
 	missed   []relay.Alert            // critical alerts that were not sent when a pager stopped
 }
@@ -114,6 +116,7 @@ func (r *reader) readAlerts(m message, title string) {
 		case n != nil:
 			before := *n
 			repeated = &before
+			n.summary = a.Annotations["summary"]
 			n.text += m.text
 			n.listedAt = now
 			n.from = m.from
@@ -121,7 +124,10 @@ func (r *reader) readAlerts(m message, title string) {
 			news = r.announce(a) || news
 		default:
 			news = true
-			r.standing[id] = &notice{labels: a.Labels, text: m.text, sentAt: now, trueAt: now, listedAt: now, from: m.from, senders: []*monitor{m.from}}
+			r.standing[id] = &notice{
+				labels: a.Labels, summary: a.Annotations["summary"], text: m.text,
+				sentAt: now, trueAt: now, listedAt: now, from: m.from, senders: []*monitor{m.from},
+			}
 			r.readStart(a)
 			r.checkGuestReason(a)
 		}
@@ -251,7 +257,9 @@ func (s *sequence) situation() string {
 
 // forget notes the end of an alert. If its trouble goes on, that needs a new message.
 func (r *reader) forget(a relay.Alert) {
-	delete(r.standing, fmt.Sprint(a.Labels))
+	id := fmt.Sprint(a.Labels)
+	r.closed[id] = &notice{labels: a.Labels, summary: a.Annotations["summary"]}
+	delete(r.standing, id)
 	for _, t := range r.troubles(a.Labels) {
 		if t.announcedBy == a.Labels["alertname"] {
 			t.announcedBy = ""

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/relay"
 )
@@ -28,7 +29,8 @@ type monitor struct {
 	relay        *relay.Relay // nil while it does not run
 	relayStep    func(context.Context)
 	relayDisk    relayDisk
-	hook         relay.Message // that the relay is working on
+	exported     []collector.PagerMessage // about single alerts, in the last step
+	hook         relay.Message            // that the relay is working on
 
 	gaps       []span        // in which Prometheus did not run, or whose data it has lost
 	relayOffAt time.Duration // the last time
@@ -134,7 +136,9 @@ func (s *sequence) stepMonitors(ctx context.Context) error {
 	time.Sleep(2 * time.Second) // after the rules of this tick
 	for _, m := range where(s.monitors, func(m *monitor) bool { return m.alertmanager != nil }) {
 		m.hearPeers()
-		m.stepRelay(ctx)
+		if err := m.stepRelay(ctx); err != nil {
+			return err
+		}
 		if err := m.alertmanager.flush(time.Now()); err != nil {
 			return err
 		}

@@ -6,8 +6,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,14 +18,14 @@ import (
 )
 
 // A relayDisk is the state directory of the relay, which outlasts its restarts.
-type relayDisk struct{ data []byte }
+type relayDisk map[string][]byte
 
 // Load implements relay.Storage.
-func (d *relayDisk) Load() ([]byte, error) { return d.data, nil }
+func (d relayDisk) Load(name string) ([]byte, error) { return d[name], nil }
 
 // Save implements relay.Storage.
-func (d *relayDisk) Save(data []byte) error {
-	d.data = data
+func (d relayDisk) Save(name string, data []byte) error {
+	d[name] = data
 	return nil
 }
 
@@ -35,18 +37,26 @@ func (m *monitor) startRelay() {
 		Client:       m.client,
 		Prometheus:   prometheusURL(),
 		Alertmanager: alertmanagerURL(),
-		Storage:      &m.relayDisk,
+		Storage:      m.relayDisk,
 		Node:         m.ownNode().name,
 	})
 	m.relayStep = m.relay.Stepper()
 }
 
 // stepRelay lets the relay read Alertmanager, and send the messages that need no webhook.
-func (m *monitor) stepRelay(ctx context.Context) {
-	if m.relay != nil {
-		m.hook = relay.Message{}
-		m.relayStep(ctx)
+func (m *monitor) stepRelay(ctx context.Context) error {
+	if m.relay == nil {
+		return nil
 	}
+	m.hook = relay.Message{}
+	m.relayStep(ctx)
+	all, err := m.sentMessages()
+	single := where(all, func(p collector.PagerMessage) bool { return p.One != nil })
+	if !slices.EqualFunc(single, m.exported, func(a, b collector.PagerMessage) bool { return *a.One == *b.One && a.At.Equal(b.At) }) {
+		m.exported = single
+		m.version++
+	}
+	return err
 }
 
 // sentMessages returns what the exporter beside a relay exports.
@@ -55,7 +65,7 @@ func (m *monitor) sentMessages() (sent []collector.PagerMessage, err error) {
 		return nil, nil
 	}
 	answer := httptest.NewRecorder()
-	m.relay.ServeHTTP(answer, httptest.NewRequest(http.MethodGet, collector.PagerMessagesPath, nil))
+	m.relay.ServeHTTP(answer, httptest.NewRequest(http.MethodGet, collector.PagerMessagesPath+"?"+collector.PagerAlertsParameter, nil))
 	return sent, json.Unmarshal(answer.Body.Bytes(), &sent)
 }
 
@@ -104,7 +114,7 @@ func (m *monitor) postToRelay(address string, hook relay.Message) error {
 	switch {
 	case answer.Code == http.StatusOK:
 		return nil
-	case !m.world.hasWayOut(m.node), strings.Contains(said, "not known yet"), strings.Contains(said, "was sent a short time ago"):
+	case !m.world.hasWayOut(m.node), strings.Contains(said, "not known yet"):
 		return errTryAgain
 	}
 	return fmt.Errorf("the relay answers %d: %s", answer.Code, said)
@@ -137,9 +147,30 @@ func (m *monitor) firing(filter string) (relay.Message, error) {
 func (m *monitor) receive(text string) (err error) {
 	m.version++ // the exporter has the time of the message
 	hook := m.hook
-	if hook.Alerts == nil && !isLate(text) {
+	switch {
+	case hook.Alerts != nil, isLate(text):
+	case strings.HasPrefix(text, "CRITICAL"):
 		hook, err = m.firing(`alertname="ClusterQuorumLost"`)
+	default:
+		hook = m.reader.endsIn(text)
 	}
 	m.reader.read(message{from: m, hook: hook, text: text})
 	return err
+}
+
+// endsIn returns the ends in a message that had no webhook. They must be those of alerts that the reader has got.
+func (r *reader) endsIn(text string) relay.Message {
+	hook := relay.Message{Status: "resolved"}
+	for _, notices := range []map[string]*notice{r.standing, r.closed} {
+		for _, id := range slices.Sorted(maps.Keys(notices)) {
+			n := notices[id]
+			a := relay.Alert{Status: "resolved", Labels: n.labels, Annotations: map[string]string{"summary": n.summary}, EndsAt: time.Now()}
+			hasItsLine := func(other relay.Alert) bool { return solvedLine(other) == solvedLine(a) }
+			isListed := strings.Contains(text, n.summary) || (message{text: text}).lists(a)
+			if isListed && (r.standing[id] == n || !slices.ContainsFunc(hook.Alerts, hasItsLine)) {
+				hook.Alerts = append(hook.Alerts, a)
+			}
+		}
+	}
+	return hook
 }

@@ -83,7 +83,12 @@ func newSequence(b *bundle, p plan, o options) *sequence {
 	s.cluster = clusterName
 	s.views = simulatedViews{s}
 	s.truth = newTruth(s.world)
-	s.reader = &reader{reporter: reporter{sequence: s, view: "message"}, standing: map[string]*notice{}, ended: map[string]time.Duration{}}
+	s.reader = &reader{
+		reporter: reporter{sequence: s, view: "message"},
+		standing: map[string]*notice{},
+		closed:   map[string]*notice{},
+		ended:    map[string]time.Duration{},
+	}
 	s.leftUnseen = map[string]time.Duration{}
 	if p.shape.setup != onNodes {
 		s.addMonitor(nil)

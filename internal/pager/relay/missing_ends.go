@@ -1,0 +1,149 @@
+package relay
+
+import (
+	"context"
+	"sync"
+	"time"
+)
+
+// Alertmanager sends no end of an alert that is suppressed at that moment, or that ends while it is off. The relay then sends it.
+const (
+	// These are longer than Alertmanager needs for an end: a group_interval, and the wait for two peers.
+	criticalEndWait = RetryInterval + 3*PeerTimeout
+	otherEndWait    = 5*time.Minute + 3*PeerTimeout
+	// missingEndsEvery is the time between two checks.
+	missingEndsEvery = 10 * time.Second
+)
+
+// firingAlerts are those of the pager's own Alertmanager, also the suppressed ones. They are safe for concurrent use.
+type firingAlerts struct {
+	mu     sync.Mutex
+	readAt time.Time
+	alerts map[string]Alert // by labels; it is replaced, and never changed
+}
+
+func (f *firingAlerts) set(alerts map[string]Alert, now time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.alerts = alerts
+	f.readAt = now
+}
+
+// current returns false if Alertmanager does not answer.
+func (f *firingAlerts) current(now time.Time) (map[string]Alert, bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if now.Sub(f.readAt) > 2*othersEvery {
+		return nil, false
+	}
+	return f.alerts, true
+}
+
+// An endKeeper sends one receiver the ends for which no webhook has come.
+type endKeeper struct {
+	relay  *Relay
+	to     receiver
+	goneAt map[string]time.Time // by labels: since when no pager has an open alert
+	next   time.Time
+}
+
+// sendNext sends at most one message.
+func (k *endKeeper) sendNext(ctx context.Context) {
+	r := k.relay
+	if r.Now().Before(k.next) || r.lastFailure(k.to).pauses(r.Now()) {
+		return
+	}
+	k.next = r.Now().Add(missingEndsEvery)
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
+	defer cancel()
+	ends := k.missingEnds(ctx)
+	if ends == nil {
+		return
+	}
+	if err := r.sendAlerts(ctx, k.to, Message{Status: "resolved", Alerts: ends}); err != nil {
+		k.next = r.Now().Add(RetryInterval)
+		r.logFailure(k.to, err)
+	}
+}
+
+// missingEnds returns the ends that are due, and notes those that another pager has sent.
+func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	e := newEvidence(k.relay)
+	// The pagers can have the same records. As in Alertmanager, each waits for those before it.
+	turn := sync.OnceValue(func() time.Duration { return time.Duration(k.relay.position(ctx)) * PeerTimeout })
+	before := k.goneAt
+	k.goneAt = map[string]time.Time{}
+	for _, record := range k.openButNotFiring() {
+		a := record.Alert
+		switch state, err := e.stateOf(ctx, k.to, a, longestRepeat); {
+		case err != nil:
+			return nil
+		case state.isEnded():
+			k.relay.sentLog.addEnd(k.to, a, state.end)
+			continue
+		case !e.isGone(ctx, a):
+			continue
+		}
+		goneAt, was := before[a.key()]
+		if !was {
+			goneAt = e.now
+		}
+		k.goneAt[a.key()] = goneAt
+		if gone := e.now.Sub(goneAt); gone >= a.endWait() && gone >= a.endWait()+turn() {
+			ends = append(ends, e.missingEnd(ctx, record))
+		}
+	}
+	if ctx.Err() != nil {
+		return nil // some answers are missing
+	}
+	return ends
+}
+
+func (k *endKeeper) openButNotFiring() (all []sentRecord) {
+	firing, known := k.relay.firing.current(k.relay.Now())
+	if !known {
+		return nil
+	}
+	for _, record := range k.relay.sentLog.list() {
+		if _, fires := firing[record.Alert.key()]; record.To == k.to.path && record.isOpen() && !fires {
+			all = append(all, record)
+		}
+	}
+	return all
+}
+
+func (a Alert) endWait() time.Duration {
+	if a.Labels["severity"] == "critical" {
+		return criticalEndWait
+	}
+	return otherEndWait
+}
+
+// isGone returns whether no pager has an alert, although this one reads a cluster with quorum. That about a node waits for the node.
+func (e *evidence) isGone(ctx context.Context, a Alert) bool {
+	if since, err := e.firesSince(ctx, a); err != nil || !since.IsZero() {
+		return false
+	}
+	if a.isAboutLostNode() && e.stateOfNode(ctx, a, e.now) == endNodeUnknown {
+		return false
+	}
+	return e.hasQuorum(ctx, a) && !e.isPending(ctx, a)
+}
+
+// missingEnd returns an end without its time. Only quorum and nodes show that they are repaired: another alert can lack its data.
+func (e *evidence) missingEnd(ctx context.Context, record sentRecord) Alert {
+	a := record.Alert
+	a.Status = "resolved"
+	a.firstStart = record.Since
+	switch {
+	case a.isAboutLostNode():
+		a.end = e.stateOfNode(ctx, a, e.now)
+	case a.isAboutOutage():
+		a.missing = e.stillMissing(ctx, a)
+	default:
+		a.end = endUnknown
+	}
+	return a
+}

@@ -1,0 +1,124 @@
+package relay
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/collector"
+)
+
+// The relays do not talk to each other. The exporter beside each one exports what it has sent, and the alerts of its Alertmanager. Each
+// relay reads those of all pagers from its own Prometheus. That takes one scrape, which is less than PeerTimeout.
+
+// fingerprint is the same for an alert on all pagers.
+func (a Alert) fingerprint() string {
+	return model.Fingerprint(model.LabelsToSignature(a.Labels)).String()
+}
+
+// writeSent writes what the exporter exports. One of an earlier version does not ask for the single alerts.
+func (r *Relay) writeSent(w io.Writer, withAlerts bool) {
+	all := []collector.PagerMessage{}
+	r.mu.Lock()
+	for m, at := range r.sent {
+		all = append(all, collector.PagerMessage{Alert: m.alert, Kind: m.kind, At: at})
+	}
+	r.mu.Unlock()
+	r.sentLog.expire(r.Now())
+	records := r.sentLog.list()
+	all = append(all, sentBoots(records, r.Now())...)
+	if withAlerts {
+		all = append(all, r.singleAlerts(records)...)
+	}
+	_ = json.NewEncoder(w).Encode(all) // the client may have closed the connection
+}
+
+func (r *Relay) singleAlerts(records []sentRecord) (all []collector.PagerMessage) {
+	add := func(a Alert, to string, at time.Time) {
+		one := &collector.PagerAlert{Fingerprint: a.fingerprint(), To: to, Status: a.Status}
+		all = append(all, collector.PagerMessage{Alert: a.Labels["alertname"], At: at, One: one})
+	}
+	for _, record := range records {
+		add(record.Alert, record.To, record.At)
+	}
+	firing, _ := r.firing.current(r.Now())
+	for _, key := range slices.Sorted(maps.Keys(firing)) {
+		add(firing[key], "", firing[key].StartsAt)
+	}
+	return all
+}
+
+// A receiverState has the times of the last messages of all pagers about one alert to one receiver. A time is zero if there was none.
+type receiverState struct{ start, end time.Time }
+
+func (s receiverState) isOpen() bool  { return s.start.After(s.end) }
+func (s receiverState) isEnded() bool { return !s.end.IsZero() && !s.isOpen() }
+
+// lastScrapes is the age up to which a value is that of a pager that runs.
+const lastScrapes = 30 * time.Second
+
+// stateOf combines the log of this relay with what the pagers have exported in a time. With an error, it has only the former.
+func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert, exportedIn time.Duration) (s receiverState, err error) {
+	if own := e.relay.sentLog.last(t, a); own.Alert.Status == "firing" {
+		s.start = own.At
+	} else {
+		s.end = own.At
+	}
+	const sent = `max by (fingerprint) (max_over_time(quorate_pager_alert_sent_timestamp_seconds{alertname=%q, to=%q, status=%q}[%ds]))`
+	lastSent := func(status string) (time.Time, error) {
+		return e.timeOf(ctx, a, fmt.Sprintf(sent, a.Labels["alertname"], t.path, status, int(exportedIn.Seconds())))
+	}
+	start, err := lastSent("firing")
+	if err != nil {
+		return s, err
+	}
+	end, err := lastSent("resolved")
+	if err != nil {
+		return s, err
+	}
+	return receiverState{start: later(s.start, start), end: later(s.end, end)}, nil
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// firesSince returns the earliest start of an alert on the pagers that have it now, or zero if none has it.
+func (e *evidence) firesSince(ctx context.Context, a Alert) (time.Time, error) {
+	const starts = `min by (fingerprint) (last_over_time(quorate_pager_alert_start_timestamp_seconds{alertname=%q}[%ds]))`
+	return e.timeOf(ctx, a, fmt.Sprintf(starts, a.Labels["alertname"], int(lastScrapes.Seconds())))
+}
+
+// timeOf returns the value that a query has for the fingerprint of an alert, or zero.
+func (e *evidence) timeOf(ctx context.Context, a Alert, query string) (time.Time, error) {
+	if e.times[query] == nil {
+		all, err := e.query(ctx, query, e.now)
+		if err != nil {
+			return time.Time{}, err
+		}
+		e.times[query] = map[string]time.Time{}
+		for _, s := range all {
+			e.times[query][string(s.Metric["fingerprint"])] = time.UnixMilli(int64(math.Round(float64(s.Value) * 1000)))
+		}
+	}
+	return e.times[query][a.fingerprint()], nil
+}
+
+// earlierVersionMayHaveSent returns whether a relay without a log has sent an alert of this name in the last day. If Prometheus does not
+// answer, the result is true.
+func (e *evidence) earlierVersionMayHaveSent(ctx context.Context, a Alert) bool {
+	const beforeTheLog = `max_over_time(quorate_pager_sent_timestamp_seconds{alertname=%[1]q}[%[2]ds])
+		unless on (instance) present_over_time(quorate_pager_alert_sent_timestamp_seconds{alertname=%[1]q, status="firing"}[%[2]ds])`
+	records, err := e.query(ctx, fmt.Sprintf(beforeTheLog, a.Labels["alertname"], int(longestRepeat.Seconds())), e.now)
+	return err != nil || slices.ContainsFunc(records, func(s *model.Sample) bool { return e.now.Sub(time.Unix(int64(s.Value), 0)) < longestRepeat })
+}

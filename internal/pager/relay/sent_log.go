@@ -1,0 +1,147 @@
+package relay
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	sentLogName    = "sent.json"
+	sentLogVersion = 1
+	// longestRepeat is longer than each repeat_interval: an alert that was sent and still fires was sent in this time.
+	longestRepeat = 25 * time.Hour
+)
+
+type sentLogFile struct {
+	Version int          `json:"version"`
+	Records []sentRecord `json:"records"`
+}
+
+// A sentRecord is the last message of this relay about one alert to one receiver.
+type sentRecord struct {
+	To      string    `json:"to"`      // path of the receiver
+	Address string    `json:"address"` // its checksum
+	Alert   Alert     `json:"alert"`   // its status is that in the message
+	Since   time.Time `json:"since"`   // the first start without an end: a restart of Prometheus changes that of the alert
+	At      time.Time `json:"at"`
+}
+
+// isOpen returns whether the end of the alert is still to be sent.
+func (r sentRecord) isOpen() bool { return r.Alert.Status == "firing" && r.Alert.hasEnd() }
+
+type recordKey struct{ to, labels string }
+
+// A sentLog has what this relay has sent in the last day, and each open alert. It is safe for concurrent use.
+type sentLog struct {
+	mu      sync.Mutex
+	records map[recordKey]sentRecord
+	changes int
+	saved   int // the changes that are on the disk
+}
+
+// checksum changes if a path gets another address. It is too short to show the secret of the address.
+func (r receiver) checksum() string {
+	sum := sha256.Sum256([]byte(r.to.URL))
+	return fmt.Sprintf("%x", sum[:2])
+}
+
+// last returns the record of an alert, which is zero if there is none.
+func (l *sentLog) last(t receiver, a Alert) sentRecord {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.records[recordKey{t.path, a.key()}]
+}
+
+// has returns whether the last message about an alert had the same start and status.
+func (l *sentLog) has(t receiver, a Alert) bool {
+	last := l.last(t, a).Alert
+	return last.id() == a.id() && last.Status == a.Status
+}
+
+// add notes that a receiver has got the start or the end of an alert.
+func (l *sentLog) add(t receiver, a Alert, at time.Time) {
+	short := Alert{Status: a.Status, Labels: a.Labels, Annotations: map[string]string{"summary": a.Annotations["summary"]}, StartsAt: a.StartsAt}
+	l.put(sentRecord{To: t.path, Address: t.checksum(), Alert: short, Since: cmp.Or(a.firstStart, a.StartsAt), At: at})
+}
+
+// addEnd notes that a receiver needs no further end of an alert.
+func (l *sentLog) addEnd(t receiver, a Alert, at time.Time) {
+	a.Status = "resolved"
+	l.add(t, a, at)
+}
+
+func (l *sentLog) put(r sentRecord) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.records == nil {
+		l.records = map[recordKey]sentRecord{}
+	}
+	l.records[recordKey{r.To, r.Alert.key()}] = r
+	l.changes++
+}
+
+// expire removes the old records that need no further message.
+func (l *sentLog) expire(now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	maps.DeleteFunc(l.records, func(_ recordKey, r sentRecord) bool { return !r.isOpen() && now.Sub(r.At) > longestRepeat })
+}
+
+// list returns the records, sorted by receiver and labels.
+func (l *sentLog) list() (all []sentRecord) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	inOrder := func(a, b recordKey) int { return cmp.Or(cmp.Compare(a.to, b.to), cmp.Compare(a.labels, b.labels)) }
+	for _, key := range slices.SortedFunc(maps.Keys(l.records), inOrder) {
+		all = append(all, l.records[key])
+	}
+	return all
+}
+
+// load reads the records of the last process. It leaves out those of other addresses, and those that are so old that the other pagers
+// have forgotten whether they have sent the end.
+func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error {
+	data, err := from.Load(sentLogName)
+	if err != nil || data == nil {
+		return err
+	}
+	var file sentLogFile
+	if err := json.Unmarshal(data, &file); err != nil {
+		return err
+	}
+	if file.Version != sentLogVersion {
+		return fmt.Errorf("it has version %d, and this program reads version %d", file.Version, sentLogVersion)
+	}
+	for _, r := range file.Records {
+		exists := slices.ContainsFunc(receivers, func(t receiver) bool { return t.path == r.To && t.checksum() == r.Address })
+		if exists && now.Sub(r.At) <= longestRepeat {
+			l.put(r)
+		}
+	}
+	return nil
+}
+
+// save writes the records if they have changed. It must not run twice at the same time.
+func (l *sentLog) save(to Storage) error {
+	l.mu.Lock()
+	changes := l.changes
+	l.mu.Unlock()
+	if changes == l.saved {
+		return nil
+	}
+	data, err := json.Marshal(sentLogFile{Version: sentLogVersion, Records: l.list()})
+	if err != nil {
+		return err
+	}
+	if err := to.Save(sentLogName, data); err != nil {
+		return err
+	}
+	l.saved = changes
+	return nil
+}

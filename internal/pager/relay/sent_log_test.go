@@ -1,0 +1,182 @@
+package relay
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/pager"
+)
+
+// Parts of the queries for what the pagers export.
+const (
+	startSent     = `status="firing"}[90000s]))`
+	startExported = `status="firing"}[30s]))`
+	endSent       = `status="resolved"}[90000s]))`
+	firesOnAPager = "quorate_pager_alert_start"
+)
+
+const unsureEnd = "Ended: Prometheus no longer reports this, and it may not be solved: home: CephOSDFull"
+
+func timeFor(a Alert, at time.Time) string {
+	return samples(fmt.Sprintf(`"fingerprint":%q`, a.fingerprint()), at.Unix())
+}
+
+// newLabWithOpenAlert returns a lab whose receivers have got the start of an alert a minute ago.
+func newLabWithOpenAlert(t *testing.T, name string) (*resetLab, Alert) {
+	l := newResetLab(t)
+	l.results[quorumNow] = samples("", 1)
+	a := l.fire(name, "active")
+	a.Labels["node"] = "pve1"
+	l.webhook(a, "firing")
+	l.pass(time.Minute)
+	l.want("at the start", toBoth("CRITICAL home: "+name)...)
+	return l, a
+}
+
+func TestAnAlertThatEndsDuringAResetGetsOneEnd(t *testing.T) {
+	for name, title := range map[string]string{
+		pager.QuorumAlert: "Solved: the cluster has quorum again (home)",
+		"NodeDown":        "Solved: node pve1 is back (home)",
+		"CephOSDFull":     unsureEnd,
+	} {
+		l, _ := newLabWithOpenAlert(t, name)
+		l.results[`quorate:node_up{cluster="home"}`] = samples(`"node":"pve1"`, 1)
+		l.reset()
+		l.pass(150 * time.Second)
+		l.want("while Alertmanager can send it")
+		l.pass(time.Minute)
+		l.want(name, toBoth(title)...)
+		l.reset()
+		l.pass(10 * time.Minute)
+		l.want("after the next reset")
+	}
+}
+
+func TestAMissingEndWaitsForEvidence(t *testing.T) {
+	for name, change := range map[string]func(*resetLab, Alert){
+		"the alert is suppressed": func(l *resetLab, a Alert) {
+			a.Status = "suppressed"
+			l.alerts = []Alert{a}
+		},
+		"it is pending": func(l *resetLab, _ Alert) {
+			l.results[alertIsPending] = samples(`"alertname":"NodeDown","cluster":"home","severity":"critical","node":"pve1"`, 1)
+		},
+		"another pager has it":       func(l *resetLab, a Alert) { l.results[firesOnAPager] = timeFor(a, a.StartsAt) },
+		"no node has quorum":         func(l *resetLab, _ Alert) { delete(l.results, quorumNow) },
+		"the node is offline":        func(l *resetLab, _ Alert) { l.results["quorate:node_up"] = samples(`"node":"pve1"`, 0) },
+		"Prometheus does not answer": func(l *resetLab, _ Alert) { l.results[endSent] = "not JSON" },
+		"no message can leave":       func(l *resetLab, _ Alert) { l.cutOff() },
+	} {
+		l, a := newLabWithOpenAlert(t, "NodeDown")
+		repair := func() {
+			l.alerts = nil
+			clear(l.fails)
+			l.results = map[string]string{quorumNow: samples("", 1), "quorate:node_up": samples(`"node":"pve1"`, 1)}
+		}
+		repair()
+		change(l, a)
+		l.pass(10 * time.Minute)
+		l.want(name)
+		repair()
+		l.pass(4 * time.Minute)
+		l.want("after: "+name, toBoth("Solved: node pve1 is back (home)")...)
+	}
+}
+
+func TestAnEndThatAnotherPagerHasSentIsNotRepeated(t *testing.T) {
+	l, a := newLabWithOpenAlert(t, "CephOSDFull")
+	l.alerts = nil
+	l.results[endSent] = timeFor(a, l.now)
+	l.webhook(a, "resolved")
+	l.pass(time.Minute)
+	delete(l.results, endSent)
+	l.pass(10 * time.Minute)
+	l.want("also when that pager has forgotten it")
+}
+
+func TestAStartAfterItsEndIsSentOnlyIfTheAlertGoesOn(t *testing.T) {
+	l := newResetLab(t)
+	a := l.fire("CephOSDFull", "active")
+	l.now = l.now.Add(5 * time.Minute)
+	l.results[endSent] = timeFor(a, l.now.Add(-PeerTimeout))
+	l.webhook(a, "firing")
+	l.want("right after the end")
+	l.now = l.now.Add(RetryInterval)
+	l.webhook(a, "firing")
+	l.want("with the next attempt", toBoth("CRITICAL home: CephOSDFull")...)
+}
+
+func TestAStartIsRepeatedUnlessAPagerHasHadItSinceTheMessage(t *testing.T) {
+	start := toBoth("CRITICAL home: CephOSDFull")
+	for name, c := range map[string]struct {
+		sentAgo, firesFor time.Duration
+		want              []string
+	}{
+		"it has fired since":    {time.Hour, 2 * time.Hour, nil},
+		"it has begun again":    {time.Hour, time.Minute, start},
+		"a reminder is now due": {4 * time.Hour, 5 * time.Hour, start},
+	} {
+		l := newResetLab(t)
+		a := l.fire("CephOSDFull", "active")
+		l.results[startSent] = timeFor(a, l.now.Add(-c.sentAgo))
+		l.results[startExported] = l.results[startSent]
+		l.results[firesOnAPager] = timeFor(a, l.now.Add(-c.firesFor))
+		l.webhook(a, "firing")
+		l.want(name, c.want...)
+	}
+}
+
+func TestTheEndOfAnOutageHasItsStartFromBeforeTheReset(t *testing.T) {
+	l, a := newLabWithOpenAlert(t, pager.QuorumAlert)
+	l.reset()
+	l.now = l.now.Add(2 * time.Minute)
+	a.StartsAt = l.now
+	l.webhook(a, "firing")
+	l.now = l.now.Add(time.Minute)
+	l.webhook(a, "resolved")
+	if want := "phone: Solved: the cluster has quorum again (home)|From 03:15 to 03:20 (4 min)."; !slices.Contains(l.messages, want) {
+		t.Errorf("messages %q, want %q", l.messages, want)
+	}
+}
+
+func TestANewAddressDoesNotInheritTheOpenAlerts(t *testing.T) {
+	l, _ := newLabWithOpenAlert(t, "CephOSDFull")
+	config := l.relay.Config
+	config.Notify = ParseInstalled("page generic://new/?template=json\ngeneric://chat/?template=json")
+	l.relay = New(config)
+	l.step = l.relay.Stepper()
+	l.alerts = nil
+	l.pass(10 * time.Minute)
+	l.want("after the change", "chat: "+unsureEnd)
+}
+
+func TestABadLogOfSentAlertsDoesNotStopTheMessages(t *testing.T) {
+	for _, text := range []string{"", "{", `{"version":2,"records":7}`, `{"version":1,"records":[{},{"to":"0"}]}`} {
+		l := newResetLab(t)
+		if err := os.WriteFile(l.disk.file(sentLogName), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		l.reset()
+		l.fire(pager.QuorumAlert, "active")
+		l.pass(time.Minute)
+		l.want(text, toBoth(quorumStart)...)
+	}
+}
+
+// An exporter of an earlier version would export them as equal series, and fail.
+func TestSingleAlertsAreListedOnlyOnRequest(t *testing.T) {
+	l, a := newLabWithOpenAlert(t, "CephOSDFull")
+	for path, want := range map[string]int{"/sent": 0, "/sent?alerts=1": 3} { // for two receivers, and as firing
+		w := httptest.NewRecorder()
+		l.relay.ServeHTTP(w, httptest.NewRequest(http.MethodGet, path, nil))
+		if got := strings.Count(w.Body.String(), a.fingerprint()); got != want {
+			t.Errorf("%s has the alert %d times, want %d: %s", path, got, want, w.Body)
+		}
+	}
+}
