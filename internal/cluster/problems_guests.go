@@ -157,15 +157,15 @@ func (s State) lostGuestProblems(node string) []Problem {
 	return []Problem{p}
 }
 
-// mayStillRun reports whether a node that the cluster has lost shows a sign of life: it answers, or its Ceph monitor does.
+// mayStillRun reports whether a node that the cluster has lost shows a sign of life: it answers, or it is up in Ceph.
 func (s State) mayStillRun(node string) bool {
+	if s.Ceph.hasUp(node) {
+		return true
+	}
 	if a, asked := find(s.Answers, func(a Answer) bool { return a.Node == node }); asked {
 		return a.API || a.SSH
 	}
-	if s.Pager != nil && slices.ContainsFunc(s.Pager.Alerts, func(a Alert) bool { return a.Code == NodeCorosyncDown && a.Node == node }) {
-		return true
-	}
-	return s.Ceph.Runs() && slices.Contains(s.Ceph.MonNodes, node)
+	return s.Pager != nil && slices.ContainsFunc(s.Pager.Alerts, func(a Alert) bool { return a.Code == NodeCorosyncDown && a.Node == node })
 }
 
 // A GuestCondition is the state of a guest for people.

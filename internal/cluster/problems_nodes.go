@@ -75,11 +75,7 @@ func (s State) quorumProblems() []Problem {
 	case s.Quorate == nil:
 		return s.unread(PartQuorum)
 	default:
-		p.Text = s.reader() + " has no quorum"
-		if s.Answers != nil {
-			p.Text = "no node has quorum"
-		}
-		p.Text += ": no guest can start, and nothing can be changed"
+		p.Text = s.withoutQuorum() + ", and nothing can be changed"
 		p.Next = "nodes with HA guests reset themselves 60 s after the loss"
 		if v := s.Votes; v != nil && v.Present < v.Majority {
 			p.Next += ", and quorum returns only with " + human.Count(v.Majority-v.Present, "more vote")
@@ -89,6 +85,17 @@ func (s State) quorumProblems() []Problem {
 		}
 	}
 	return []Problem{p}
+}
+
+// withoutQuorum says which nodes are known to have no quorum. Those that do not answer can have it.
+func (s State) withoutQuorum() string {
+	switch {
+	case s.Answers == nil:
+		return s.reader() + " has no quorum: no guest can start"
+	case slices.ContainsFunc(s.Answers, func(a Answer) bool { return !a.API && !a.SSH }):
+		return "no node that answers has quorum: no guest can start there"
+	}
+	return "no node has quorum: no guest can start"
 }
 
 // shutdownProblems is the time between `quorate shutdown` and the end of the start that follows it.
@@ -167,8 +174,13 @@ func (s State) withUnknownGuests(p Problem) Problem {
 			p.Guests = append(p.Guests, guestOf(g))
 		}
 	}
+	state := "may be off"
+	if s.Ceph.hasUp(p.Subject) {
+		p.Text += ", but it is up in Ceph"
+		state = "may still run"
+	}
 	if n := len(p.Guests); n > 0 {
-		p.Text += fmt.Sprintf(", and %s there may be off", human.Count(n, "guest"))
+		p.Text += fmt.Sprintf(", and %s there %s", human.Count(n, "guest"), state)
 	}
 	return p
 }

@@ -234,6 +234,19 @@ func (c *Ceph) UpOSDs(node string) (ids []int) {
 	return ids
 }
 
+// hasUp reports whether a node is up in Ceph. If it has a monitor, that decides: Ceph needs 20 s longer to mark an OSD down.
+func (c *Ceph) hasUp(node string) bool {
+	switch {
+	case !c.Runs():
+		return false
+	case slices.Contains(c.MonNodes, node):
+		return true
+	case slices.ContainsFunc(c.MonsDown, func(m Monitor) bool { return m.Node == node }):
+		return false
+	}
+	return c.UpOSDs(node) != nil && !slices.Contains(c.Flags, "nodown")
+}
+
 // Accept returns the state in which some health checks of Ceph are muted.
 func (s State) Accept(codes []string) State {
 	if s.Ceph == nil {

@@ -154,6 +154,16 @@ critical ClusterQuorumLost: pve1 has no quorum: no guest can start, and nothing 
   critical NodeDown: pve2 is not reached
   critical NodeDown: pve3 is not reached, and 1 guest there may be off: vm:104 (db)
 `},
+		{"the reader is cut off from all but Ceph", func(s *State) {
+			s.Quorate = new(false)
+			s.Answers = []Answer{{Node: "pve1", API: true, Quorate: s.Quorate, Cluster: s.Name}, {Node: "pve2"}, {Node: "pve3"}}
+			s.Reader = ""
+		}, `
+critical ClusterQuorumLost: no node that answers has quorum: no guest can start there, and nothing can be changed; ` +
+			`nodes with HA guests reset themselves 60 s after the loss
+  warning NodeDoesNotAnswer: pve2 does not answer, neither its API nor SSH, but it is up in Ceph
+  warning NodeDoesNotAnswer: pve3 does not answer, neither its API nor SSH, but it is up in Ceph, and 1 guest there may still run: vm:104 (db)
+`},
 		{"an HA guest does not start", func(s *State) { s.Guests[0].Status = "stopped" }, `
 warning GuestDown: HA guest vm:100 (web) should be started, but does not run on pve1; HA tries to start it
 `},
@@ -370,6 +380,29 @@ func TestALostNodeExplainsOnlyAlertsThatBeganAfterItsLoss(t *testing.T) {
 		p, _ := find(s.Problems(), func(p Problem) bool { return p.Code == "HAMigrationFailed" })
 		if p.Code == "" || p.IsEffect() != want {
 			t.Errorf("since %s: the problem is %+v", ago, p)
+		}
+	}
+}
+
+func TestTheGuestsOfANodeThatIsUpInCephAreNotCalledOff(t *testing.T) {
+	const mayRun, off = "1 guest without HA may still run", "1 guest without HA is off"
+	for name, c := range map[string]struct {
+		change func(*Ceph)
+		want   string
+	}{
+		"its monitor is in quorum":         {func(c *Ceph) { c.MonNodes = append(c.MonNodes, "pve3") }, mayRun},
+		"it has only OSDs":                 {func(*Ceph) {}, mayRun},
+		"its OSDs are down":                {func(c *Ceph) { c.OSDs[2].Up = false }, off},
+		"its OSDs cannot be marked down":   {func(c *Ceph) { c.Flags = []string{"nodown"} }, off},
+		"its OSDs are not marked down yet": {func(c *Ceph) { c.MonsDown = []Monitor{{Name: "pve3", Node: "pve3"}} }, off},
+	} {
+		s := named()
+		s.Nodes[2].Online = false
+		s.Answers = []Answer{{Node: "pve3"}}
+		s.Ceph.MonNodes = []string{"pve1", "pve2"}
+		c.change(s.Ceph)
+		if got := lines(s); !strings.Contains(got, c.want) {
+			t.Errorf("%s: want %q in:%s", name, c.want, got)
 		}
 	}
 }

@@ -96,7 +96,7 @@ func TestStatusProblems(t *testing.T) {
 			"pve1        Ceph cannot lose the OSDs of pve1 (0, 1): placement groups would go offline\n",
 		}, []string{"does not answer"}},
 		{"quorum is lost", lost(2, 3), []string{
-			"! no node has quorum", "! pve2 does not answer, neither its API nor SSH, and 2 guests there may be off: vm:101 (web), vm:200 (build)", "Quorum     NO", "pve1  no quorum, reaches pve1, running guests: 2",
+			"! no node that answers has quorum", "! pve2 does not answer, neither its API nor SSH, and 2 guests there may be off: vm:101 (web), vm:200 (build)", "Quorum     NO", "pve1  no quorum, reaches pve1, running guests: 2",
 			"pve2  no answer:", "! Ceph does not answer",
 		}, []string{"pve2  online", "master"}},
 		{"a node has been off for so long that the API has no names", func(t *testing.T, l *lab) {

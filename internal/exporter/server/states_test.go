@@ -146,7 +146,7 @@ func TestClusterStates(t *testing.T) {
 			page, other := newView(after[0], l.fake.Now(), known), newView(after[2], l.fake.Now(), known)
 			want := slices.Concat(s.problems, s.status)
 			if status.Reader == "" { // it has asked all nodes
-				asked := strings.NewReplacer("pve1 has no quorum", "no node has quorum", oneMoreVote, "", "is not reached", "does not answer, neither its API nor SSH")
+				asked := strings.NewReplacer("pve1 has no quorum: no guest can start", "no node that answers has quorum: no guest can start there", oneMoreVote, "", "is not reached", "does not answer, neither its API nor SSH")
 				for i := range want {
 					want[i] = asked.Replace(want[i])
 				}

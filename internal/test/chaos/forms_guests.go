@@ -8,12 +8,15 @@ import (
 // guestForms are the sentences about guests, HA and migrations.
 func guestForms() []form {
 	const list = `(: {G})?` // `quorate status` has the guests beside the text
+	const upInCeph = `, but it is up in Ceph(, and {X} guests? there may still run` + list + `)?`
 	lost := []assertion{countsGuests, guestsAreOff, guestsShouldRun, guestsAreOfLostNodes}
 	lostAnd := func(more ...assertion) []assertion { return slices.Concat(lost, more) }
 	return []form{
 		says(`(Their|Its) guests are probably off: {G}`, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes),
 		says(`{N} is not reached, and {X} guests? there may be off`+list, nodesAreNotReached, guestsMayBeOff, countsGuests),
 		says(`{N} does not answer, neither its API nor SSH, and {X} guests? there may be off`+list, nodesAreSilent, guestsMayBeOff, countsGuests),
+		says(`{N} is not reached`+upInCeph, nodesAreNotReached, nodesRun),
+		says(`{N} does not answer, neither its API nor SSH`+upInCeph, nodesAreSilent, nodesRun),
 		says(`Guests that do not run yet: {G}`, guestsAreOff, guestsShouldRun),
 		says(`Guests without HA: {G}`, guestsShouldRun, guestsAreOfLostNodes, underHA(false)),
 		says(`{X} guests? without HA (stays?|is|are) off`+list, lostAnd(underHA(false))...),

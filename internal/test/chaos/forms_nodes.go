@@ -5,6 +5,7 @@ func nodeForms() []form {
 	const noStart = `: no guest can start, and nothing can be changed`
 	return append([]form{
 		says(`(The cluster has no quorum|no node has quorum`+noStart+`|Some nodes answer, but none of them has quorum)`, lacks(hasQuorum), aboutQuorum),
+		says(`no node that answers has quorum: no guest can start there, and nothing can be changed`, answeringNodesLackQuorum),
 		says(`{N} has no quorum`+noStart, nodesLack(nodeInCluster)),
 		says(`Nodes with HA guests reset themselves {P} after the loss, and quorum returns only with {X} more votes?`, countsOnNodes(missingVotes)),
 		says(`The cluster has quorum now|Quorum was lost on {N}, and the cluster has quorum now`, holds(hasQuorum)),
@@ -106,6 +107,15 @@ func nodeForms() []form {
 func linkToNodeIsDown(s *sentence) {
 	if s.always(subject{kind: corosyncRuns, node: s.nodes[0]}) {
 		thereIs(linkDown, linkFlaps, unplugged, nodeLost)(s)
+	}
+}
+
+// answeringNodesLackQuorum asserts that no node that the reporter reaches is in a partition with quorum.
+func answeringNodesLackQuorum(s *sentence) {
+	for _, n := range s.world.members() {
+		if reaches(s.node, n) && s.always(subject{kind: nodeInCluster, node: n}) {
+			s.isFalse("denies that a node that answers has quorum", n.name+" has")
+		}
 	}
 }
 

@@ -179,7 +179,7 @@ func Faults() []Fault {
 		{
 			Name: "the verdict says that guests of a dead node may still run",
 			File: "internal/cluster/problems_guests.go",
-			Old:  `s.Ceph.Runs() && slices.Contains(s.Ceph.MonNodes, node)`,
+			Old:  `s.Ceph.hasUp(node)`,
 			New:  `s.Ceph.Runs()`,
 		},
 		{
