@@ -11,11 +11,13 @@ import (
 
 const allGuests = `{id=~"(qemu|lxc)/.+"}`
 
-// guestUp leaves out old values: those of a node without quorum, and those that were not in the last scrape. Prometheus repeats a
-// series for 5 minutes if it has ended during a restart of Prometheus.
-const guestUp = `max by (cluster, id) (pve_up{GUESTS}
+// fromQuorum leaves out the old values of a selector: those of a node without quorum, and those that were not in the last scrape. Prometheus
+// repeats a series for 5 minutes if it has ended during a restart of Prometheus.
+func fromQuorum(selector string) string {
+	return selector + `
 	unless on (cluster, instance) (up{job="proxmox"} == 0 or pve_up{id=~"cluster/.+"} == 0 or quorate_source_up{source="pve"} == 0)
-	unless (timestamp(pve_up{GUESTS}) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))))`
+	unless (timestamp(` + selector + `) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up)))`
+}
 
 // guestFacts are what Prometheus knows about the guests that stopped, moved or lost their node.
 type guestFacts struct {
@@ -36,6 +38,7 @@ type lostGuest struct {
 
 // readGuests reads the facts about guests. outages are those of nodes.
 func (r reader) readGuests(ctx context.Context, outages []span) (guestFacts, error) {
+	guestUp := `max by (cluster, id) (` + fromQuorum(`pve_up{GUESTS}`) + `)`
 	running := guestStates{
 		inBlock: `label_replace(min by (cluster, id) (min_over_time(pve_up` + allGuests + `[BLOCK])) == 0, "state", "off", "", "")
 			or label_replace(max by (cluster, id) (max_over_time(pve_up` + allGuests + `[BLOCK])) == 1, "state", "on", "", "")`,
@@ -43,7 +46,7 @@ func (r reader) readGuests(ctx context.Context, outages []span) (guestFacts, err
 	}
 	placed := guestStates{
 		inBlock: `max by (cluster, id, node, name) (present_over_time(pve_guest_info[BLOCK]))`,
-		atStep:  `max by (cluster, id, node, name) (pve_guest_info{GUESTS})`,
+		atStep:  `max by (cluster, id, node, name) (` + fromQuorum(`pve_guest_info{GUESTS}`) + `)`,
 	}
 	var f guestFacts
 	steady, err := r.readSteady(ctx, "guests", leastOfGuests)

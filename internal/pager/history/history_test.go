@@ -120,6 +120,9 @@ func TestEventsOfANight(t *testing.T) {
 	guest("qemu/105", "ci", []string{"pve1"}, one, [2]float64{30, 0}, [2]float64{33, 1})
 	n.add(`quorate_guest_stop_timestamp_seconds{cluster="home",id="qemu/105"}`, [2]float64{30, float64(from.Add(30 * time.Minute).Unix())})
 	guest("qemu/106", "dns", []string{"pve1", "pve2"}, one)
+	// pve3 boots without quorum, and has the files from before the failover.
+	n.add(`pve_guest_info{cluster="home",instance="pve3:9921",id="qemu/101",name="web",node="pve3"}`, [2]float64{22, 1}, end(24))
+	n.add(`pve_up{cluster="home",instance="pve3:9921",id="cluster/home"}`, [2]float64{22, 0}, end(24))
 	// A backup fails, and an alert is sent.
 	n.add(`pve_task_failed_total{cluster="home",instance="pve1:9921",type="vzdump"}`, [2]float64{0, 2}, [2]float64{40, 3})
 	// Without the marks that Prometheus writes at the end of a series, it ends 5 minutes later.
