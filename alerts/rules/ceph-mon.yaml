@@ -40,8 +40,13 @@ groups:
           summary: "Ceph monitors do not answer or have no quorum{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
             {{ if eq $value 0.0 }}No node{{ else }}Only {{ $value | humanizePercentage }} of the nodes{{ end }} can reach
-            Ceph monitors that have quorum. Running guests keep their disks until an OSD fails, but no guest can start or
-            migrate. The values in Ceph's own dashboard are old.
+            Ceph monitors that have quorum. No guest can start or migrate.
+            {{- $hadOSDs := printf "last_over_time(ceph_daemon:ceph_osd_up:max{cluster=%q}[1h]) == 1" (or $labels.cluster "") }}
+            {{- $silent := "quorate:instance_node and on (cluster, instance) (up{job='proxmox'} == 0)" }}
+            {{- with printf "group by (node) (%s and on (cluster, node) (%s))" $hadOSDs $silent | query | sortByLabel "node" }}
+            Nodes with OSDs that do not answer: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}.
+            If one of them is down, all guests with disks in Ceph hang.
+            {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }} The values in Ceph's own dashboard are old.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md
 
       # The exporter of a node reaches no monitor although others do, and Proxmox VE on this node has no access to a storage in Ceph

@@ -8,7 +8,10 @@ func cephForms() []form {
 		says(`No node can reach Ceph monitors that have quorum|Only {X} % of the nodes can reach Ceph monitors that have quorum`,
 			thereIs(monsLost, cephNetworkDown, firewalled)),
 		says(`Ceph does not answer: too few of its monitors run, or they cannot be reached|(unknown: )?Ceph does not answer yet`, cephIsUnread),
-		says(`Running guests keep their disks until an OSD fails, but no guest can start or migrate`, noGuestHangs),
+		says(`No guest can start or migrate`, thereIs(monsLost, cephNetworkDown, firewalled)),
+		says(`Running guests hang if an OSD is lost, and Ceph cannot report that now`, noOSDIsKnownToBeLost),
+		says(`Nodes with OSDs that do not answer: {N}`, nodesAreSilent),
+		says(`If one of them is down, all guests with disks in Ceph hang`, guestsHangIfANodeIsOff),
 		says(`Ceph monitor {D} is not in quorum|{D} on {N} is in the monitor map, but not in quorum`, daemonsAreDown),
 		says(`Ceph loses quorum if one more monitor fails`, alert("CephMonQuorumAtRisk")),
 		says(`Only {X} monitors are in quorum`, countsInCluster(monsInQuorum)),
@@ -131,5 +134,20 @@ func cephIsUnread(s *sentence) {
 	// `quorate status` asks through the API of any node.
 	if s.always(subject{kind: cephAnswers}) && !isCutOff(s.node) && (s.view != "status" || where(s.world.members(), isCutOff) == nil) {
 		s.isFalse("Ceph does not answer although it does", s.situation())
+	}
+}
+
+// noOSDIsKnownToBeLost asserts that no node is off whose OSD the monitors still take for up.
+func noOSDIsKnownToBeLost(s *sentence) {
+	for _, o := range where(s.world.ceph.osds, isUp) {
+		if s.always(subject{kind: nodeIsOff, node: o.node}) {
+			s.isFalse("guests keep their disks that hang", o.node.name+" is off")
+		}
+	}
+}
+
+func guestsHangIfANodeIsOff(s *sentence) {
+	if where(s.nodes, func(n *node) bool { return !n.on }) != nil {
+		guestsHang(s)
 	}
 }

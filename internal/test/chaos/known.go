@@ -47,18 +47,11 @@ func knownViolations() []knownViolation {
 			`truth: \w+: (a node is down that is known to run|guests are off on a node that is known to run|guests are off that may run)` + anyone,
 			`truth: dashboard: (Guests|Nodes) down is too high, beside a node that is cut off` + anyone,
 		}},
-		{"A node that has booted without quorum has old files, and the guests that HA has moved from it count as off or as back.", 66, []string{
+		{"A node that has booted without quorum has old files, and the guests that HA has moved from it count as off.", 66, []string{
 			`truth: (dashboard|history): guests are off that run in the cluster`,
-			`truth: history: a guest has moved (at another time|the other way), beside a node with old files`,
 		}},
 		{"Guests are called probably off, although Ceph or the exporter shows that their node runs.", 6, []string{
 			`truth: \w+: guests may be off on a node that is known to run` + anyone,
-		}},
-		{"The message about the monitors says that guests keep their disks, while they hang.", 14, []string{
-			`truth: message: guests keep their disks that hang` + anyone,
-		}},
-		{"The dashboard says that guests hang without the monitors, while their disks work.", 45, []string{
-			`truth: dashboard \(guests hang until monitors are back\): guests hang that do not` + anyone,
 		}},
 		{"A restart by HA is promised for a guest that cannot open its disk.", 24, []string{
 			promise + `HA does not restart a guest in time, because it cannot open its disk` + anyone,
