@@ -17,7 +17,7 @@ var pagerAlertSent = NewGauge("quorate_pager_alert_sent_timestamp_seconds",
 	"alertname", "fingerprint", "to", "status")
 
 var pagerAlertStart = NewGauge("quorate_pager_alert_start_timestamp_seconds",
-	"Start of an alert that the Alertmanager of this node has now.", "alertname", "fingerprint")
+	"Start of a critical alert or a warning that the Alertmanager of this node has now.", "alertname", "fingerprint")
 
 // PagerAlertsParameter in the query of PagerMessagesPath also asks for the PagerMessages about single alerts.
 const PagerAlertsParameter = "alerts"

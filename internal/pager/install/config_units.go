@@ -135,6 +135,7 @@ func (c Config) relayService() []byte {
 		"# The sender of mail is in this file. The second line is for nodes without it.",
 		"LoadCredential=datacenter:"+relay.DatacenterConfig,
 		"SetCredential=datacenter:none",
+		"Environment=GOMEMLIMIT=80MiB",
 		"RuntimeDirectory=quorate-relay",
 		"StateDirectory=quorate-relay",
 		"ExecStart="+c.Program+" pager relay --notify=${CREDENTIALS_DIRECTORY}/notify --datacenter=${CREDENTIALS_DIRECTORY}/datacenter --state="+pager.UndeliveredFile)

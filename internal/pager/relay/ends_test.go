@@ -103,10 +103,11 @@ func (l *endLab) send(alerts ...string) string {
 	before := len(l.messages)
 	w := httptest.NewRecorder()
 	l.relay.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/0", strings.NewReader(string(body))))
-	if strings.Contains(w.Body.String(), errUndecided.Error()) && len(l.messages) == before {
+	undecided := strings.Contains(w.Body.String(), errUndecided.Error())
+	if undecided && len(l.messages) == before {
 		return tryAgain
 	}
-	if w.Code != http.StatusOK {
+	if w.Code != http.StatusOK && !undecided {
 		l.t.Fatal(w.Code, w.Body)
 	}
 	if len(l.messages) == before {

@@ -20,7 +20,7 @@ type evidence struct {
 	relay   *Relay
 	now     time.Time
 	answers map[question]model.Vector
-	times   map[string]map[string]time.Time // by query and fingerprint
+	indexes map[question]map[string]float64
 }
 
 type question struct {
@@ -29,7 +29,7 @@ type question struct {
 }
 
 func newEvidence(r *Relay) *evidence {
-	return &evidence{relay: r, now: r.Now(), answers: map[question]model.Vector{}, times: map[string]map[string]time.Time{}}
+	return &evidence{relay: r, now: r.Now(), answers: map[question]model.Vector{}, indexes: map[question]map[string]float64{}}
 }
 
 func (e *evidence) query(ctx context.Context, query string, at time.Time) (model.Vector, error) {
@@ -50,18 +50,30 @@ func (e *evidence) query(ctx context.Context, query string, at time.Time) (model
 
 // has returns whether an expression has a series with the labels of an alert. In format, %q stands for the name of the alert.
 func (e *evidence) has(ctx context.Context, a Alert, format string, at time.Time) (bool, error) {
-	all, err := e.query(ctx, fmt.Sprintf(format, a.Labels["alertname"]), at)
-	return slices.ContainsFunc(all, func(s *model.Sample) bool {
+	all, err := e.byFingerprint(ctx, fmt.Sprintf(format, a.Labels["alertname"]), at)
+	_, has := all[a.fingerprint()]
+	return has, err
+}
+
+// byFingerprint returns the values of a query whose series have the labels of alerts, or their fingerprints.
+func (e *evidence) byFingerprint(ctx context.Context, query string, at time.Time) (map[string]float64, error) {
+	q := question{query, model.TimeFromUnixNano(at.UnixNano())}
+	if index, known := e.indexes[q]; known {
+		return index, nil
+	}
+	all, err := e.query(ctx, query, at)
+	if err != nil {
+		return nil, err
+	}
+	index := map[string]float64{}
+	for _, s := range all {
 		labels := s.Metric.Clone()
 		delete(labels, model.MetricNameLabel)
 		delete(labels, "alertstate")
-		for name, value := range a.Labels {
-			if string(labels[model.LabelName(name)]) != value {
-				return false
-			}
-		}
-		return len(labels) == len(a.Labels)
-	}), err
+		index[cmp.Or(string(labels["fingerprint"]), labels.Fingerprint().String())] = float64(s.Value)
+	}
+	e.indexes[q] = index
+	return index, nil
 }
 
 // isOver returns whether Prometheus has ended an alert in the last minutes.

@@ -2,6 +2,8 @@ package relay
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"sync"
 	"time"
 )
@@ -39,6 +41,12 @@ func (f *firingAlerts) current(now time.Time) (map[string]Alert, bool) {
 	return f.alerts, true
 }
 
+// hasLater returns whether an alert fires with a later start.
+func (f *firingAlerts) hasLater(a Alert, now time.Time) bool {
+	alerts, _ := f.current(now)
+	return alerts[a.key()].StartsAt.After(a.StartsAt)
+}
+
 // An endKeeper sends one receiver the ends for which no webhook has come.
 type endKeeper struct {
 	relay  *Relay
@@ -60,6 +68,9 @@ func (k *endKeeper) sendNext(ctx context.Context) {
 	if ends == nil {
 		return
 	}
+	if slices.ContainsFunc(ends, func(a Alert) bool { return a.end == endSolved }) { // the others must not stand under "Solved"
+		ends = slices.DeleteFunc(ends, func(a Alert) bool { return a.end != endSolved })
+	}
 	if err := r.sendAlerts(ctx, k.to, Message{Status: "resolved", Alerts: ends}); err != nil {
 		k.next = r.Now().Add(RetryInterval)
 		r.logFailure(k.to, err)
@@ -78,6 +89,7 @@ func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
 	for _, record := range k.openButNotFiring() {
 		a := record.Alert
 		switch state, err := e.stateOf(ctx, k.to, a, longestRepeat); {
+		case errors.Is(err, errClock):
 		case err != nil:
 			return nil
 		case state.isEnded():

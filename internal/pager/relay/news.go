@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 )
@@ -12,6 +13,8 @@ const (
 	checkTimeout = 3 * time.Second
 	// reminderAfter is the time after which an alert may be sent again. It is less than each repeat_interval.
 	reminderAfter = 3 * time.Hour
+	// blindReminderAfter takes its place while another pager may have sent an end unseen.
+	blindReminderAfter = 15 * time.Minute
 	// endSpreads is the time in which an alert that has ended on one pager ends on the others.
 	endSpreads = time.Minute
 )
@@ -26,12 +29,13 @@ const (
 	isNews      relevance = iota
 	isKnown               // it is listed only beside news
 	isUndecided           // the same, but it must be checked again
+	mustWait              // it is not listed, and must be checked again
 	isOutdated            // it would mislead
 )
 
 // withOnlyNews compares a webhook with what its receiver has got from all pagers. Alertmanager knows only the last message of each
-// group, and forgets it when it restarts. The result has no alerts if nothing is new. The error is errUndecided if an alert must then
-// be checked again.
+// group, and forgets it when it restarts. The result has no alerts if nothing is new. The error is errUndecided if an alert must be
+// checked again, also beside news.
 func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Message, error) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -50,13 +54,33 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 			listed = append(listed, a)
 		}
 	case m.Truncated > 0, all[isNews] != nil:
-	case all[isUndecided] != nil:
+	case all[isUndecided] != nil, all[mustWait] != nil:
+		return Message{}, errUndecided
+	case all[isOutdated] == nil && listed != nil && r.needsSecondLook(t, listed[0]):
 		return Message{}, errUndecided
 	default:
 		return Message{}, nil
 	}
 	m.Alerts = listed
+	if all[mustWait] != nil {
+		return m, errUndecided
+	}
 	return m, nil
+}
+
+// needsSecondLook returns true for the first of two webhooks that only repeat an alert. The cause can be that another pager has just
+// sent its end too early, which the next scrape shows. The webhook of the urgent alert always repeats the courier's message.
+func (r *Relay) needsSecondLook(t receiver, a Alert) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.firstLooks, func(_ recordKey, at time.Time) bool { return r.Now().Sub(at) > otherEndWait })
+	key := recordKey{t.path, a.key()}
+	if _, isSecond := r.firstLooks[key]; isSecond || a.isUrgent() {
+		delete(r.firstLooks, key)
+		return false
+	}
+	r.firstLooks[key] = r.Now()
+	return true
 }
 
 // classify returns an alert with what its text needs, and its relevance.
@@ -71,11 +95,18 @@ func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, re
 	if a.Status == "firing" {
 		return e.classifyStart(ctx, t, a, state)
 	}
+	return e.classifyEnd(ctx, t, a, state, err == nil)
+}
+
+// classifyEnd takes an end for news if the state is not known.
+func (e *evidence) classifyEnd(ctx context.Context, t receiver, a Alert, state receiverState, known bool) (Alert, relevance) {
 	switch {
-	case e.relay.sentLog.has(t, a): // Prometheus repeats an end for 15 minutes
+	case e.relay.sentLog.has(t, a), e.relay.firing.hasLater(a, e.now): // Prometheus repeats an end for 15 minutes
 		return a, isOutdated
-	case err != nil, state.isOpen():
-	case state.isEnded(), !e.earlierVersionMayHaveSent(ctx, a): // Alertmanager also lists the end of an alert that was suppressed
+	case !known, state.isOpen():
+	case state.end.After(a.StartsAt):
+		return a, isOutdated
+	case !e.earlierVersionMayHaveSent(ctx, a): // Alertmanager also lists the end of an alert that was suppressed
 		return a, isOutdated
 	}
 	if a.end = e.endOf(ctx, a); a.end == endNotOver {
@@ -88,19 +119,31 @@ func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, re
 
 func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state receiverState) (Alert, relevance) {
 	a.known = state.isOpen() && e.startWasSent(ctx, t, a)
-	wasReported := later(state.start, state.end).After(a.StartsAt.Add(-pagersDiffer))
+	wasReported := state.start.After(a.StartsAt.Add(-pagersDiffer)) || state.end.After(a.StartsAt)
 	hasJustEnded := state.isEnded() && a.StartsAt.Before(state.end) && e.now.Sub(state.end) < endSpreads
 	switch {
 	case wasReported && e.isOver(ctx, a): // a pager waits for the pagers before it with the alerts that it had then
 		return a, isOutdated
 	case a.known && a.Labels["subject"] == EventSubject:
 		return a, isOutdated
-	case a.known && e.now.Sub(state.start) < reminderAfter:
-		return a, isKnown
+	case a.known:
+		return a, e.classifyRepetition(ctx, a, e.now.Sub(state.start))
 	case hasJustEnded && !a.isUrgent(), e.isFromBeforeRestart(ctx, a):
-		return a, isUndecided
+		return a, mustWait
 	}
 	return a, isNews
+}
+
+func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time.Duration) relevance {
+	switch {
+	case sentAgo >= reminderAfter:
+		return isNews
+	case a.isUrgent(), !e.mayMissAPager(ctx):
+		return isKnown
+	case sentAgo >= blindReminderAfter:
+		return isNews
+	}
+	return isUndecided
 }
 
 // startWasSent returns whether an alert has fired without a break, on any pager, since a message about it. Otherwise it can be a new

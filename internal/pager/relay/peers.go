@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -66,9 +67,12 @@ const lastScrapes = 30 * time.Second
 
 // stateOf combines the log of this relay with what the pagers have exported in a time. With an error, it has only the former.
 func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert, exportedIn time.Duration) (s receiverState, err error) {
-	if own := e.relay.sentLog.last(t, a); own.Alert.Status == "firing" {
+	switch own := e.relay.sentLog.last(t, a); {
+	case e.isInFuture(own.At):
+		return s, errClock
+	case own.Alert.Status == "firing":
 		s.start = own.At
-	} else {
+	default:
 		s.end = own.At
 	}
 	const sent = `max by (fingerprint) (max_over_time(quorate_pager_alert_sent_timestamp_seconds{alertname=%q, to=%q, status=%q}[%ds]))`
@@ -83,7 +87,22 @@ func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert, exportedIn 
 	if err != nil {
 		return s, err
 	}
+	if e.isInFuture(later(start, end)) {
+		return s, errClock
+	}
 	return receiverState{start: later(s.start, start), end: later(s.end, end)}, nil
+}
+
+var errClock = errors.New("a message has a time in the future, so the order of the messages is unknown")
+
+// isInFuture returns whether a time is that of a wrong clock. A message can have been sent while the evidence was read.
+func (e *evidence) isInFuture(t time.Time) bool { return t.Sub(e.now) > checkTimeout }
+
+// mayMissAPager returns whether the exporter of a node in the cluster does not answer.
+func (e *evidence) mayMissAPager(ctx context.Context) bool {
+	const unread = `quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0) and on (cluster, node) (quorate:node_up == 1)`
+	nodes, _ := e.query(ctx, unread, e.now) // without Prometheus, the alert ends in 4 minutes
+	return len(nodes) > 0
 }
 
 func later(a, b time.Time) time.Time {
@@ -101,17 +120,12 @@ func (e *evidence) firesSince(ctx context.Context, a Alert) (time.Time, error) {
 
 // timeOf returns the value that a query has for the fingerprint of an alert, or zero.
 func (e *evidence) timeOf(ctx context.Context, a Alert, query string) (time.Time, error) {
-	if e.times[query] == nil {
-		all, err := e.query(ctx, query, e.now)
-		if err != nil {
-			return time.Time{}, err
-		}
-		e.times[query] = map[string]time.Time{}
-		for _, s := range all {
-			e.times[query][string(s.Metric["fingerprint"])] = time.UnixMilli(int64(math.Round(float64(s.Value) * 1000)))
-		}
+	values, err := e.byFingerprint(ctx, query, e.now)
+	seconds, has := values[a.fingerprint()]
+	if !has {
+		return time.Time{}, err
 	}
-	return e.times[query][a.fingerprint()], nil
+	return time.UnixMilli(int64(math.Round(seconds * 1000))), nil
 }
 
 // earlierVersionMayHaveSent returns whether a relay without a log has sent an alert of this name in the last day. If Prometheus does not

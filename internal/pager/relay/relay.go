@@ -2,6 +2,7 @@
 package relay
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -55,24 +56,26 @@ type Config struct {
 type Relay struct {
 	Config
 
-	mu       sync.Mutex
-	test     Trial
-	failures map[string]failure // by path: receivers that did not get the last message
-	tokens   map[string]string  // of Matrix, by address
-	sent     map[message]time.Time
-	sentLog  sentLog
-	firing   firingAlerts
-	outbox   outbox
-	urgent   urgentTurns
+	mu         sync.Mutex
+	test       Trial
+	failures   map[string]failure // by path: receivers that did not get the last message
+	tokens     map[string]string  // of Matrix, by address
+	sent       map[message]time.Time
+	firstLooks map[recordKey]time.Time // see needsSecondLook
+	sentLog    sentLog
+	firing     firingAlerts
+	outbox     outbox
+	urgent     urgentTurns
 }
 
 // New returns a relay that has sent nothing.
 func New(c Config) *Relay {
 	return &Relay{
-		Config:   c,
-		failures: map[string]failure{},
-		tokens:   map[string]string{},
-		sent:     map[message]time.Time{},
+		Config:     c,
+		failures:   map[string]failure{},
+		firstLooks: map[recordKey]time.Time{},
+		tokens:     map[string]string{},
+		sent:       map[message]time.Time{},
 	}
 }
 
@@ -248,7 +251,7 @@ func (r *Relay) sendOnce(ctx context.Context, t receiver, m Message) error {
 	if len(m.Alerts) == 0 {
 		return err
 	}
-	return r.sendAlerts(ctx, t, m)
+	return cmp.Or(r.sendAlerts(ctx, t, m), err)
 }
 
 // sendAlerts sends a message, and records its alerts.

@@ -163,7 +163,6 @@ func TestAnEndIsReportedOnce(t *testing.T) {
 		alert("firing", "pve2"),
 		alert("resolved", "pve2") + "," + alert("firing", "pve3"),
 		alert("resolved", "pve2") + "," + alert("firing", "pve3"), // nothing is new
-		alert("firing", "pve3"),                                   // too early for a reminder
 		alert("resolved", "pve2") + "," + alert("resolved", "pve3"),
 		alert("resolved", "pve2") + "," + alert("resolved", "pve3"),
 	} {

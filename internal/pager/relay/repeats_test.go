@@ -28,7 +28,7 @@ func TestRelayLimitsRepetitions(t *testing.T) {
 		t.Helper()
 		w := httptest.NewRecorder()
 		r.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/0", strings.NewReader(message)))
-		if w.Code != http.StatusOK {
+		if w.Code != http.StatusOK && !strings.Contains(w.Body.String(), errUndecided.Error()) {
 			t.Fatal(w.Code, w.Body)
 		}
 	}

@@ -104,9 +104,8 @@ func (l *sentLog) list() (all []sentRecord) {
 	return all
 }
 
-// load reads the records of the last process. It leaves out those of other addresses, and those that are so old that the other pagers
-// have forgotten whether they have sent the end.
-func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error {
+// load reads the records of the last process. It leaves out those of other addresses.
+func (l *sentLog) load(from Storage, receivers []receiver) error {
 	data, err := from.Load(sentLogName)
 	if err != nil || data == nil {
 		return err
@@ -119,8 +118,7 @@ func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error 
 		return fmt.Errorf("it has version %d, and this program reads version %d", file.Version, sentLogVersion)
 	}
 	for _, r := range file.Records {
-		exists := slices.ContainsFunc(receivers, func(t receiver) bool { return t.path == r.To && t.checksum() == r.Address })
-		if exists && now.Sub(r.At) <= longestRepeat {
+		if slices.ContainsFunc(receivers, func(t receiver) bool { return t.path == r.To && t.checksum() == r.Address }) {
 			l.put(r)
 		}
 	}

@@ -19,6 +19,7 @@ const (
 	startExported = `status="firing"}[30s]))`
 	endSent       = `status="resolved"}[90000s]))`
 	firesOnAPager = "quorate_pager_alert_start"
+	unreadPager   = "quorate:instance_node"
 )
 
 const unsureEnd = "Ended: Prometheus no longer reports this, and it may not be solved: home: CephOSDFull"
@@ -178,5 +179,71 @@ func TestSingleAlertsAreListedOnlyOnRequest(t *testing.T) {
 		if got := strings.Count(w.Body.String(), a.fingerprint()); got != want {
 			t.Errorf("%s has the alert %d times, want %d: %s", path, got, want, w.Body)
 		}
+	}
+}
+
+// Another pager can end an alert too early. Alertmanager then posts the start again, perhaps before the scrape that shows that end.
+func TestAnEndThatWasTooEarlyIsCorrected(t *testing.T) {
+	l := newEndLab(t)
+	now := endNow()
+	l.relay.Now = func() time.Time { return now }
+	l.results[unreadPager] = "[]"
+	got := []string{l.send("firing CephMonDown pve1")}
+	now = now.Add(time.Minute)
+	got = append(got, l.send("firing CephMonDown pve1"))
+	l.results[endSent] = timeFor(monDown(), now)
+	now = now.Add(RetryInterval)
+	got = append(got, l.send("firing CephMonDown pve1"))
+	if want := []string{"CRITICAL CephMonDown on pve1", tryAgain, "CRITICAL CephMonDown on pve1"}; !slices.Equal(got, want) {
+		t.Errorf("titles %q, want %q", got, want)
+	}
+}
+
+func TestAStartIsRepeatedIfTheMessagesOfAPagerAreUnknown(t *testing.T) {
+	l, a := newLabWithOpenAlert(t, "CephOSDFull")
+	l.now = l.now.Add(20 * time.Minute)
+	l.webhook(a, "firing")
+	l.want("while all are known")
+	l.results[unreadPager] = samples("", 1)
+	l.webhook(a, "firing")
+	l.webhook(a, "firing")
+	l.want("while an exporter is down", toBoth("CRITICAL home: CephOSDFull")...)
+}
+
+func TestAWrongClockOfAnotherPagerStopsNoMessage(t *testing.T) {
+	l := newEndLab(t)
+	l.results[endSent] = timeFor(monDown(), endNow().Add(time.Hour))
+	got := []string{l.send("firing CephMonDown pve1"), l.send("resolved CephMonDown pve1")}
+	if want := []string{"CRITICAL CephMonDown on pve1", "Solved: CephMonDown on pve1"}; !slices.Equal(got, want) {
+		t.Errorf("titles %q, want %q", got, want)
+	}
+}
+
+func TestAnOldEndDoesNotCloseANewerStart(t *testing.T) {
+	l, first := newLabWithOpenAlert(t, "CephOSDFull")
+	l.alerts[0].StartsAt = l.now
+	l.pass(15 * time.Second)
+	l.webhook(first, "resolved")
+	l.want("while the alert fires again")
+}
+
+func TestAnUnsureEndIsNotListedAsSolved(t *testing.T) {
+	l, _ := newLabWithOpenAlert(t, "CephOSDFull")
+	l.fire(pager.QuorumAlert, "active")
+	l.pass(time.Minute)
+	l.messages = nil
+	l.reset()
+	l.now = l.now.Add(48 * time.Hour)
+	l.reset()
+	l.pass(4 * time.Minute)
+	l.want("two days later", slices.Concat(toBoth("Solved: the cluster has quorum again (home)"), toBoth(unsureEnd))...)
+}
+
+func TestAStartAfterItsEndIsNotListedBesideNews(t *testing.T) {
+	l := newEndLab(t)
+	l.send("firing CephMonDown pve2")
+	l.results[endSent] = timeFor(monDown(), endNow().Add(-PeerTimeout))
+	if got := l.send("firing CephMonDown pve1", "resolved CephMonDown pve2"); got != "Solved: CephMonDown on pve2" {
+		t.Errorf("title %q", got)
 	}
 }

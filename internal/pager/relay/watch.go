@@ -59,7 +59,7 @@ func newWatch(r *Relay) *watch {
 		if err := r.outbox.load(r.Storage, paths, r.Now()); err != nil {
 			r.Log.Error("cannot read the outbox, so messages from before the restart are lost", "err", err)
 		}
-		if err := r.sentLog.load(r.Storage, receiversOf(r.Notify), r.Now()); err != nil {
+		if err := r.sentLog.load(r.Storage, receiversOf(r.Notify)); err != nil {
 			r.Log.Error("cannot read the log of sent alerts, so some ends can be missing", "file", sentLogName, "err", err)
 		}
 	}
@@ -120,23 +120,24 @@ func (w *watch) readUrgent(ctx context.Context) error {
 	return err
 }
 
+// readOthers reads the warnings last, so that too many of them do not stop the outbox.
 func (w *watch) readOthers(ctx context.Context) error {
-	answer, err := w.relay.pager().Alerts(ctx)
+	critical, err := w.relay.pager().Alerts(ctx, `severity="critical"`)
 	if err != nil {
 		return err
 	}
-	w.updateOutbox(answer, Alert.isOtherCritical)
+	w.updateOutbox(critical, Alert.isOtherCritical)
+	warnings, err := w.relay.pager().Alerts(ctx, `severity="warning"`)
+	if err != nil {
+		return err
+	}
 	firing := map[string]Alert{}
-	for _, one := range answer {
-		a := firingAlert(one)
+	for _, one := range slices.Concat(critical, warnings) {
+		a := Alert{Status: "firing", Labels: one.Labels, StartsAt: one.StartsAt}
 		firing[a.key()] = a
 	}
 	w.relay.firing.set(firing, w.relay.Now())
 	return nil
-}
-
-func firingAlert(a client.Alert) Alert {
-	return Alert{Status: "firing", Labels: a.Labels, Annotations: a.Annotations, StartsAt: a.StartsAt}
 }
 
 // isUrgent returns whether an alert must not wait for other pagers.
@@ -151,7 +152,7 @@ func (w *watch) updateOutbox(answer []client.Alert, covers func(Alert) bool) {
 	r := w.relay
 	l := listing{at: r.Now(), covers: covers, lacking: w.lacking}
 	for _, one := range answer {
-		a := firingAlert(one)
+		a := Alert{Status: "firing", Labels: one.Labels, Annotations: one.Annotations, StartsAt: one.StartsAt}
 		switch {
 		case !covers(a):
 		case one.IsSuppressed():
