@@ -138,10 +138,16 @@ func (e *evidence) isGone(ctx context.Context, a Alert) bool {
 	if since, err := e.firesSince(ctx, a); err != nil || !since.IsZero() {
 		return false
 	}
-	if a.isAboutLostNode() && e.stateOfNode(ctx, a, e.now) == endNodeUnknown {
+	if a.isAboutLostNode() && (e.stateOfNode(ctx, a, e.now) == endNodeUnknown || e.mayBeSplit(ctx)) {
 		return false
 	}
 	return e.hasQuorum(ctx, a) && !e.isPending(ctx, a)
+}
+
+// mayBeSplit returns whether a node can have a quorum of its own. It then counts as online, although it is not back.
+func (e *evidence) mayBeSplit(ctx context.Context) bool {
+	split, err := e.query(ctx, `ALERTS{alertname="ClusterSplitView"}`, e.now)
+	return err != nil || len(split) > 0
 }
 
 // missingEnd returns an end without its time. Only quorum and nodes show that they are repaired: another alert can lack its data.

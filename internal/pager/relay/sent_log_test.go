@@ -69,6 +69,7 @@ func TestAMissingEndWaitsForEvidence(t *testing.T) {
 			l.results[alertIsPending] = samples(`"alertname":"NodeDown","cluster":"home","severity":"critical","node":"pve1"`, 1)
 		},
 		"another pager has it":       func(l *resetLab, a Alert) { l.results[firesOnAPager] = timeFor(a, a.StartsAt) },
+		"quorum was forced":          func(l *resetLab, _ Alert) { l.results["ClusterSplitView"] = samples("", 1) },
 		"no node has quorum":         func(l *resetLab, _ Alert) { delete(l.results, quorumNow) },
 		"the node is offline":        func(l *resetLab, _ Alert) { l.results["quorate:node_up"] = samples(`"node":"pve1"`, 0) },
 		"Prometheus does not answer": func(l *resetLab, _ Alert) { l.results[endSent] = "not JSON" },
