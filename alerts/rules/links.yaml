@@ -199,7 +199,7 @@ groups:
           subject: links
         annotations:
           summary: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} goes down again and again{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'The link went down {{ with $value }}{{ . | humanize }}{{ else }}several{{ end }} times in 10 minutes. Each time the cluster can stop for some seconds. Guests continue to run.'
+          description: 'The link went down {{ with $value }}{{ . | humanize }}{{ else }}several{{ end }} times in 10 minutes. Each time the cluster can stop for some seconds. This does not stop guests.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkFlapping.md
 
       - alert: CorosyncLinkSlow

@@ -243,7 +243,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, link: '0', severity: warning, subject: links}
             exp_annotations:
               summary: 'Corosync link 0 of node pve3 goes down again and again (a)'
-              description: 'The link went down 4 times in 10 minutes. Each time the cluster can stop for some seconds. Guests continue to run.'
+              description: 'The link went down 4 times in 10 minutes. Each time the cluster can stop for some seconds. This does not stop guests.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkFlapping.md'
       - {eval_time: 25m, alertname: CorosyncLinkFlapping}
       - {eval_time: 5m, alertname: CorosyncLinkDown}

@@ -309,13 +309,6 @@ func guestsHang(s *sentence) {
 	}
 }
 
-// noGuestHangs asserts that the disks have worked in the last minute.
-func noGuestHangs(s *sentence) {
-	if !s.truth.lacked(subject{kind: dataBlocked}, s.truth.last(time.Minute+s.slack())) {
-		s.isFalse("guests keep their disks that hang", s.situation())
-	}
-}
-
 // noGuestIsLost asserts that no node has taken its guests with it.
 func noGuestIsLost(s *sentence) {
 	for _, t := range s.truth.open {

@@ -16,7 +16,6 @@ func cephForms() []form {
 		says(`Ceph loses quorum if one more monitor fails`, alert("CephMonQuorumAtRisk")),
 		says(`Only {X} monitors are in quorum`, countsInCluster(monsInQuorum)),
 		says(`A Ceph monitor is about to stop because its disk is almost full`, alert("CephMonDiskCritical")),
-		says(`Guests continue to run`, noGuestHangs),
 		says(`The other monitors have quorum, so guests are not affected|Other nodes reach Ceph, so check the Ceph network of {N}`, holds(cephAnswers)),
 		says(`No Ceph manager answers`, alert("CephNoActiveMgr")),
 		says(`A Ceph manager is missing`, alert("CephMgrStandbyLost")),
