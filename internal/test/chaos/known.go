@@ -34,7 +34,7 @@ func knownViolations() []knownViolation {
 	)
 	return []knownViolation{
 		{"A node that is cut off says that the whole cluster has no quorum.", 6, []string{
-			`truth: \w+: denies that the cluster has quorum` + partial,
+			`truth: (message|page|history): denies that the cluster has quorum` + partial,
 			`(noise: |` + view + `)ClusterQuorumLost without its fault` + cutOff,
 			`noise: a late message about an alert that was not missed` + partial,
 		}},
@@ -50,7 +50,7 @@ func knownViolations() []knownViolation {
 		{"A node that has booted without quorum has old files, and the guests that HA has moved from it count as off.", 66, []string{
 			`truth: (dashboard|history): guests are off that run in the cluster`,
 		}},
-		{"Guests are called probably off, although Ceph or the exporter shows that their node runs.", 6, []string{
+		{"Guests are called probably off, although Ceph or the exporter shows that their node runs.", 27, []string{
 			`truth: \w+: guests may be off on a node that is known to run` + anyone,
 		}},
 		{"A restart by HA is promised for a guest that cannot open its disk.", 24, []string{
@@ -131,7 +131,7 @@ func knownViolations() []knownViolation {
 		{"The message about quorum comes late or never if its first attempt has no way out.", 39, []string{
 			`silence: (late: )?quorum lost, after a time without a way out`,
 		}},
-		{"A start comes after its end, from a pager that has waited for its peers or was away.", 24, []string{
+		{"A start comes after its end, from a pager that was away or counts events longer than another.", 58, []string{
 			`noise: \w+ starts after its end` + anyone,
 		}},
 		{"A message or its end comes again from another pager, or after a restart.", 24, []string{
@@ -141,8 +141,8 @@ func knownViolations() []knownViolation {
 			`ends: \w+ ends twice` + anyone,
 			`ends: \w+ ends without a start` + partial,
 		}},
-		{"An end is never sent if it was suppressed, or if the pager of the start has restarted or was cut off.", 24, []string{
-			`ends: \w+ never ends, (because its end was suppressed|after a restart of the pager|from a pager that was cut off)`,
+		{"An end is never sent without the relay, or if the pager of the start has lost its data or stays off.", 24, []string{
+			`ends: \w+ never ends, (because its end was suppressed|after a restart of the pager)`,
 		}},
 		{"An alert ends while its fault goes on.", 29, []string{
 			`ends: (rule: )?(CephMgrStandbyLost|CephPGsInactive|HAFailoverSlow|HAFailoverImpossible|HAServiceFrozenOnDeadNode) (ends too early|stops firing)` + anyone,
@@ -158,10 +158,8 @@ func knownViolations() []knownViolation {
 		// Each of the following sorts is in fewer than 2 of 100 sequences. Their causes are not analysed: some may be in the model.
 		{"Rare: an alert comes without its fault or twice, or its end is wrong.", 59, []string{
 			`noise: (CephMgrStandbyLost|CephMonDown|CephOSDHostDown|CorosyncTokenLosses) without its fault`,
-			`noise: (CephOSDFlapping|GuestStillDown) is repeated`,
-			`ends: (CephOSDHostDown|CorosyncLinkDown|HAFailoverFailed|QuorateDown) never ends`,
+			`ends: CephOSDHostDown never ends`,
 			`ends: (rule: )?(GuestDown|HAServiceError) (ends too early|stops firing)` + anyone,
-			`ends: CephMonDown ends without a start`,
 		}},
 		{"Rare: a message is late, or a view lacks a guest.", 197, []string{
 			`silence: late: (guest lost with its node|no HA master|(guest off, under HA|management cable pulled), after an outage)`,
