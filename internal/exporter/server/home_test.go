@@ -127,7 +127,7 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 		},
 		"no quorum": {
 			text:     with(healthy, `pve_cluster_quorum 0`, `corosync_member_up{node="pve2",node_id="2"} 0`, `corosync_member_up{node="pve3",node_id="3"} 0`, `pve_ha_quorate 0`),
-			problems: []string{"pve1 has no quorum: " + withoutQuorum + oneMoreVote, "pve2 is not reached", "pve3 is not reached"},
+			problems: []string{"pve1 has no quorum: " + withoutQuorum + oneMoreVote, "pve2 is not reached, but it is up in Ceph", "pve3 is not reached, but it is up in Ceph"},
 			parts:    map[string]string{"Quorum": "NO, 1 of 3 votes; 2 are needed", "Nodes, HA": "unknown without quorum"},
 		},
 		"Ceph does not answer": {
