@@ -128,11 +128,11 @@ func (e *evidence) timeOf(ctx context.Context, a Alert, query string) (time.Time
 	return time.UnixMilli(int64(math.Round(seconds * 1000))), nil
 }
 
-// earlierVersionMayHaveSent returns whether a relay without a log has sent an alert of this name in the last day. If Prometheus does not
-// answer, the result is true.
+// earlierVersionMayHaveSent returns whether the last message with the name of an alert is in no log, and at most a day old. If Prometheus
+// does not answer, the result is true.
 func (e *evidence) earlierVersionMayHaveSent(ctx context.Context, a Alert) bool {
-	const beforeTheLog = `max_over_time(quorate_pager_sent_timestamp_seconds{alertname=%[1]q}[%[2]ds])
-		unless on (instance) present_over_time(quorate_pager_alert_sent_timestamp_seconds{alertname=%[1]q, status="firing"}[%[2]ds])`
-	records, err := e.query(ctx, fmt.Sprintf(beforeTheLog, a.Labels["alertname"], int(longestRepeat.Seconds())), e.now)
+	const afterEachLog = `max_over_time(quorate_pager_sent_timestamp_seconds{alertname=%[1]q}[%[2]ds])
+		> scalar(max(max_over_time(quorate_pager_alert_sent_timestamp_seconds{status="firing", alertname=%[1]q}[%[2]ds])) or vector(0))`
+	records, err := e.query(ctx, fmt.Sprintf(afterEachLog, a.Labels["alertname"], int(longestRepeat.Seconds())), e.now)
 	return err != nil || slices.ContainsFunc(records, func(s *model.Sample) bool { return e.now.Sub(time.Unix(int64(s.Value), 0)) < longestRepeat })
 }
