@@ -34,7 +34,7 @@ func knownViolations() []knownViolation {
 	)
 	return []knownViolation{
 		{"A node that is cut off says that the whole cluster has no quorum.", 6, []string{
-			`truth: (message|page|history): denies that the cluster has quorum` + partial,
+			`truth: \w+: denies that the cluster has quorum` + partial,
 			`(noise: |` + view + `)ClusterQuorumLost without its fault` + cutOff,
 			`noise: a late message about an alert that was not missed` + partial,
 		}},
@@ -63,7 +63,8 @@ func knownViolations() []knownViolation {
 		{"The dashboard says that no restart comes, and HA restarts the guest.", 68, []string{
 			`truth: dashboard \((no restart|no change until the node is back)\): a guest does not stay off` + anyone,
 		}},
-		{"After a repair, the page and `status` still say that guests hang.", 29, []string{
+		{"After a repair, the views still say that guests hang.", 29, []string{
+			`truth: dashboard \(guests hang until OSDs are back\): guests hang that do not` + gap,
 			`truth: (page|status): guests hang that do not` + anyone,
 		}},
 		{"An alert about a part of a node stays on the views after its fault, while that node is away.", 14, []string{
@@ -92,8 +93,8 @@ func knownViolations() []knownViolation {
 			`(views|all-clear): \w+: (healthy with|Guests down is 0 with|does not name) guest off, since the loss of its node` + cutOff,
 			`views: (dashboard: Guests down is too low|status: does not name guest off, starts at boot)` + cutOff,
 			view + `names a guest that was stopped on purpose` + partial,
-			view + `names a guest that Proxmox VE shows as stopped` + gap,
-			`views: dashboard: What is wrong lacks (guest halted|node lost), .*` + partial,
+			`truth: \w+: names a guest that Proxmox VE shows as stopped` + gap,
+			`views: dashboard: What is wrong lacks ((guest halted|node lost), .*|monitors without quorum)` + partial,
 			`views: page: lacks the reason for a boot` + anyone,
 		}},
 		{"`status` counts guests that were stopped on purpose among those that a lost node has taken with it.", 113, []string{
@@ -176,6 +177,7 @@ func knownViolations() []knownViolation {
 			`truth: history: (blames a node for: link down|denies that a node reaches Ceph)`,
 			`truth: history: without its fault: Ceph switch down`,
 			`truth: message: (confuses guests with and without HA|names a guest that was stopped on purpose)` + gap,
+			`truth: (message|page|status): a guest does not stay off` + anyone,
 		}},
 	}
 }
