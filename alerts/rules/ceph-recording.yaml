@@ -175,3 +175,37 @@ groups:
         expr: |
           cluster:ceph_noout:max == 1
           unless (min_over_time(cluster:ceph_noout:max[4h]) == 1 and (cluster:ceph_noout:max offset 4h) == 1)
+
+      # Exists if Ceph has worked for a minute since the nodes with HA guests have reset themselves. The cause of the outage then does
+      # not explain a later failure of Ceph, unless all nodes go off.
+      - record: quorate:outage:ceph_worked
+        expr: |
+          (
+            group by (cluster) (ALERTS_FOR_STATE{alertname="ClusterQuorumLost"} < time() - 150)
+            and on (cluster) (max_over_time(cluster:ceph_pg_inactive:sum[1m]) == 0 and count_over_time(cluster:ceph_pg_inactive:sum[1m]) > 3)
+            or quorate:outage:ceph_worked
+          )
+          and on (cluster) quorate:outage
+          and on (cluster) (up{job="proxmox"} == 1)
+
+      # Exists while an outage explains that Ceph does not work.
+      - record: quorate:outage:ceph
+        expr: quorate:outage unless quorate:outage:ceph_worked
+
+      # Exists while Ceph does not work, with the name of the alert for that.
+      - record: quorate:ceph_blocked
+        expr: |
+          label_replace(group by (cluster) (avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5), "alertname", "CephMonitorsUnreachable", "", "")
+          or label_replace(group by (cluster) (quorate:ceph_data_blocked), "alertname", "CephPGsInactive", "", "")
+
+      - record: quorate:ceph_blocked:since
+        expr: |
+          (quorate:ceph_blocked:since or time() * quorate:ceph_blocked) and quorate:ceph_blocked
+
+      # The time since which an OSD is down.
+      - record: quorate:osd_down:since
+        expr: |
+          (quorate:osd_down:since or time() + (ceph_daemon:ceph_osd_up:max == 0))
+          unless on (cluster, ceph_daemon) (ceph_daemon:ceph_osd_up:max == 1)
+          unless on (cluster, ceph_daemon) (quorate:osd_down:since and on (cluster) ceph_daemon:ceph_osd_up:max unless ceph_daemon:ceph_osd_up:max)
+          unless on (cluster) quorate:cluster_removed

@@ -213,24 +213,6 @@ groups:
           unless on (cluster, node) (quorate:node_offline:since and on (cluster) quorate:node_up unless quorate:node_up)
           unless on (cluster) quorate:cluster_removed
 
-      # Exists while Ceph does not work, with the name of the alert for that.
-      - record: quorate:ceph_blocked
-        expr: |
-          label_replace(group by (cluster) (avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5), "alertname", "CephMonitorsUnreachable", "", "")
-          or label_replace(group by (cluster) (quorate:ceph_data_blocked), "alertname", "CephPGsInactive", "", "")
-
-      - record: quorate:ceph_blocked:since
-        expr: |
-          (quorate:ceph_blocked:since or time() * quorate:ceph_blocked) and quorate:ceph_blocked
-
-      # The time since which an OSD is down.
-      - record: quorate:osd_down:since
-        expr: |
-          (quorate:osd_down:since or time() + (ceph_daemon:ceph_osd_up:max == 0))
-          unless on (cluster, ceph_daemon) (ceph_daemon:ceph_osd_up:max == 1)
-          unless on (cluster, ceph_daemon) (quorate:osd_down:since and on (cluster) ceph_daemon:ceph_osd_up:max unless ceph_daemon:ceph_osd_up:max)
-          unless on (cluster) quorate:cluster_removed
-
       # The problems with the start that they had before a restart of Prometheus. An alert can begin long after its fault: after an
       # outage, or when it takes the place of another one.
       - record: quorate:problem:since

@@ -117,22 +117,6 @@ groups:
           group by (cluster) (ALERTS{alertname=~"ClusterQuorumLost|ClusterUnreachable", alertstate="firing"})
           unless on (cluster) (quorate:cluster_quorate == 1)
 
-      # Exists if Ceph has worked for a minute since the nodes with HA guests have reset themselves. The cause of the outage then does
-      # not explain a later failure of Ceph, unless all nodes go off.
-      - record: quorate:outage:ceph_worked
-        expr: |
-          (
-            group by (cluster) (ALERTS_FOR_STATE{alertname="ClusterQuorumLost"} < time() - 150)
-            and on (cluster) (max_over_time(cluster:ceph_pg_inactive:sum[1m]) == 0 and count_over_time(cluster:ceph_pg_inactive:sum[1m]) > 3)
-            or quorate:outage:ceph_worked
-          )
-          and on (cluster) quorate:outage
-          and on (cluster) (up{job="proxmox"} == 1)
-
-      # Exists while an outage explains that Ceph does not work.
-      - record: quorate:outage:ceph
-        expr: quorate:outage unless quorate:outage:ceph_worked
-
   # One group, so that alerts use new values at once: groups are evaluated up to 15 s after each other.
   - name: quorate-quorum
     interval: 15s
