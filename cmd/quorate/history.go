@@ -20,10 +20,10 @@ import (
 )
 
 func newHistoryCommand(app *kingpin.Application) subcommand {
-	c := app.Command("history", "Show what happened in the last 24 hours. Lists outages, failovers, guests that did not run, failed backups and alerts, from the Prometheus of the pager.")
+	c := app.Command("history", "Show what happened in the last 24 hours. Lists outages, failovers, guests that did not run, failed backups and alerts, from the data of all pagers.")
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
 	since := c.Flag("since", "Show the period from this time until now, such as 12h, 7d or \"2026-03-04 02:00\".").Default("24h").String()
-	prometheus := c.Flag("prometheus", "Read this Prometheus, which needs the alert rules of Quorate (default: that of the pager).").PlaceHolder("URL").String()
+	prometheus := c.Flag("prometheus", "Read this Prometheus, which needs the alert rules of Quorate (default: those of the pagers).").PlaceHolder("URL").String()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		to := time.Now()
 		from, err := human.ParseTime(*since, to)
@@ -33,35 +33,42 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 		if !from.Before(to) {
 			return exitSyntax, fmt.Errorf("--since: %q is not in the past: write it as 12h or 7d", *since)
 		}
-		show := func(ctx context.Context, p client.Pager) (int, error) {
-			events, err := history.Read(ctx, p, from, to)
-			if err != nil {
-				return exitFailed, err
-			}
-			if *f.format == provision.FormatJSON {
-				err = ui.WriteJSONLine(stdout, map[string]any{"from": from, "to": to, "events": append([]history.Event{}, events...)})
-			} else {
-				err = history.Write(provision.Screen(stdout), events, from, to)
-			}
-			return 0, err
+		var report history.Report
+		readOne := func(address string) (code int, err error) {
+			ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
+			defer cancel()
+			report.Events, err = history.Read(ctx, client.Proxied(address, ""), from, to)
+			return exitFailed, err
 		}
-		here := pager.Local(pager.PrometheusPort)
-		switch {
-		case *prometheus != "":
-		case *f.host == "" && *f.file == defaultFile && listens(here):
-			*prometheus = "http://" + here
-		default:
-			return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
-				found := remote.FindPager(ctx, l.fleet, l.spec.NodeNames()...)
-				if found == nil {
-					return exitFailed, errors.New("no node has a pager: install it with `quorate pager install`, or name a Prometheus with --prometheus")
-				}
-				return show(ctx, *found)
-			})
+		readAll := func(ctx context.Context, l connection) (code int, err error) {
+			sources := remote.HistorySources(ctx, l.fleet, l.spec.NodeNames()...)
+			if len(sources) == 0 {
+				return exitFailed, errors.New("no node has a pager: install it with `quorate pager install`, or name a Prometheus with --prometheus")
+			}
+			report, err = history.ReadAll(ctx, sources, from, to)
+			return exitFailed, err
 		}
-		ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
-		defer cancel()
-		return show(ctx, client.Proxied(*prometheus, ""))
+		var code int
+		if *prometheus != "" {
+			code, err = readOne(*prometheus)
+		} else {
+			code, err = f.withConnection(stderr, readAll)
+			// The pager of this node needs neither root nor SSH.
+			if here := pager.Local(pager.PrometheusPort); err != nil && *f.host == "" && *f.file == defaultFile && listens(here) {
+				fmt.Fprintf(stderr, "Only the pager of this node is read, so events can be missing: %v\n", err)
+				code, err = readOne("http://" + here)
+			}
+		}
+		if err != nil {
+			return code, err
+		}
+		if note := report.Note(); note != "" {
+			fmt.Fprintln(stderr, note)
+		}
+		if *f.format == provision.FormatJSON {
+			return 0, ui.WriteJSONLine(stdout, map[string]any{"from": from, "to": to, "events": append([]history.Event{}, report.Events...)})
+		}
+		return 0, history.Write(provision.Screen(stdout), report.Events, from, to)
 	}}
 }
 

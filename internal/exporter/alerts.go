@@ -4,6 +4,8 @@ import (
 	"context"
 	"net"
 	"net/http"
+	"net/url"
+	"time"
 
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/pager/client"
@@ -23,12 +25,20 @@ func (p *Program) alertFinder(root *privsep.Client) *client.Finder {
 		Expected: func() bool { return p.PagerUnit == "" || Exists(p.PagerUnit) },
 		Members:  func(ctx context.Context) (pve.Members, error) { return call[pve.Members](ctx, root, readMembers) },
 	}
-	for _, address := range *p.Web.WebListenAddresses {
-		if _, port, err := net.SplitHostPort(address); err == nil && f.Get == nil {
-			f.Get = peers{port: port, webConfig: *p.Web.WebConfigFile, root: root}.get
-		}
+	if others, known := p.peers(root); known {
+		f.Get = others.get
 	}
 	return f
+}
+
+// peers returns the other exporters. They are unknown if this one listens on no port.
+func (p *Program) peers(root *privsep.Client) (peers, bool) {
+	for _, address := range *p.Web.WebListenAddresses {
+		if _, port, err := net.SplitHostPort(address); err == nil {
+			return peers{port: port, webConfig: *p.Web.WebConfigFile, root: root}, true
+		}
+	}
+	return peers{}, false
 }
 
 // peers are the exporters of the other nodes. They have the port and the kind of web configuration of this one.
@@ -39,32 +49,53 @@ type peers struct {
 
 // get requests the alerts from the exporter at an IP address.
 func (p peers) get(ctx context.Context, ip string) (*http.Response, error) {
+	access, err := p.access(ctx)
+	if err != nil {
+		return nil, err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, access.url(ip, client.FinderPath), nil)
+	if err != nil {
+		return nil, err
+	}
+	request.Close = true
+	return access.client.Do(request)
+}
+
+// A peerAccess has what a request to another exporter needs.
+type peerAccess struct {
+	scheme, port string
+	user         *url.Userinfo // nil without a login
+	client       *http.Client
+}
+
+func (a peerAccess) url(ip, path string) string {
+	address := url.URL{Scheme: a.scheme, User: a.user, Host: net.JoinHostPort(ip, a.port), Path: path}
+	return address.String()
+}
+
+func (p peers) access(ctx context.Context) (peerAccess, error) {
+	a := peerAccess{scheme: "http", port: p.port}
 	needs, err := readAccess(p.webConfig)
 	if err != nil {
-		return nil, err
+		return a, err
 	}
-	scheme := "http://"
 	if needs.tls {
-		scheme = "https://"
-	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+net.JoinHostPort(ip, p.port)+client.FinderPath, nil)
-	if err != nil {
-		return nil, err
+		a.scheme = "https"
 	}
 	var login Login
 	if needs.login {
 		if login, err = call[Login](ctx, p.root, readPagerLogin); err != nil {
-			return nil, err
+			return a, err
 		}
-		request.SetBasicAuth(secure.PagerUser, login.Password)
+		a.user = url.UserPassword(secure.PagerUser, login.Password)
 	}
 	trust, err := login.TLS()
 	if err != nil {
-		return nil, err
+		return a, err
 	}
-	peer := &http.Client{
-		Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: trust},
+	a.client = &http.Client{
+		Transport:     &http.Transport{IdleConnTimeout: 2 * time.Second, TLSHandshakeTimeout: 5 * time.Second, TLSClientConfig: trust},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	return peer.Do(request)
+	return a, nil
 }

@@ -23,7 +23,6 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter/privsep"
 	"github.com/quorate/quorate/internal/exporter/server"
-	"github.com/quorate/quorate/internal/pager/history"
 )
 
 // HalfFlag is the hidden flag that says which of the two processes this one is.
@@ -167,7 +166,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		Scraper:        exporter,
 		Self:           selfMetrics(),
 		PVE:            page,
-		History:        &history.Recent{Pager: p.pager()},
+		History:        p.recentHistory(root),
 		Alerts:         p.alertFinder(root),
 		Operations:     operationsFrom(root),
 		DefaultTimeout: p.DefaultTimeout,

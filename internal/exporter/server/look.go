@@ -91,7 +91,11 @@ func newView(f collector.Facts, now time.Time, known remembered) view {
 // addHistory adds the events and charts of the last 24 hours, or the reason why they are missing.
 func (v *view) addHistory(day history.Day, err error) {
 	v.Charts = day.Charts
-	v.Lists = append(v.Lists, historyTable(day.Events, err, v.At))
+	events := historyTable(day.Events, err, v.At)
+	if err == nil && day.Note != "" {
+		events.Note += " " + day.Note
+	}
+	v.Lists = append(v.Lists, events)
 }
 
 func migrations(f collector.Facts, s cluster.State) section {

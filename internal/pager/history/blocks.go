@@ -53,9 +53,23 @@ func (r reader) readBlocks(ctx context.Context, q guestStates) (map[string][]blo
 	coarse.step = blockSteps * r.step
 	coarse.from = r.blockEnd(r.blockOf(r.from))
 	coarse.part = blocksPerQuery
-	runs, err := coarse.runs(ctx, strings.ReplaceAll(q.inBlock, "BLOCK", fmt.Sprintf("%ds", int(coarse.step.Seconds()))))
+	expr := strings.ReplaceAll(q.inBlock, "BLOCK", fmt.Sprintf("%ds", int(coarse.step.Seconds())))
+	runs, err := coarse.runs(ctx, expr)
 	if err != nil {
 		return nil, err
+	}
+	// A block in which a segment ends also has the states of that pager.
+	for i, next := range r.segments[1:] {
+		one := coarse
+		one.segments = r.segments[i : i+1]
+		one.steady = nil
+		one.from = r.blockEnd(r.blockOf(next.from.Add(-r.step)))
+		one.to = one.from
+		more, err := one.runs(ctx, expr)
+		if err != nil {
+			return nil, err
+		}
+		runs = append(runs, more...)
 	}
 	guests := map[string][]blockSpan{}
 	for _, s := range coarse.join(runs) {

@@ -14,13 +14,13 @@ func (b *builder) boots() {
 		number        float64
 	}
 	const labels = "max by (cluster, node, reason, before, journal) "
-	times := b.queryNodes(labels + "(quorate_boot_timestamp_seconds)")
+	b.bootTimes = b.queryEach(b.whileRunning(labels + "(quorate_boot_timestamp_seconds unless on (cluster, job, instance) (up == 0))"))
 	reported := map[boot]int{} // index in b.events
-	for _, s := range b.queryNodes(labels + "(quorate_boot_id)") {
+	for _, s := range b.queryEach(labels + "(quorate_boot_id)") {
 		// The time changes if the clock is set, so the last one is the best.
 		var at time.Time
-		for _, t := range times {
-			if t.labels.Equal(s.labels) && t.overlaps(s) {
+		for _, t := range b.bootTimes {
+			if t.pager == s.pager && t.labels.Equal(s.labels) && t.overlaps(s) {
 				at = time.Unix(int64(t.value), 0)
 			}
 		}
@@ -39,6 +39,37 @@ func (b *builder) boots() {
 	}
 }
 
+// A power is what happened to a node during its outage.
+type power int
+
+const (
+	wasOff power = iota
+	keptRunning
+	powerUnknown
+)
+
+// powerDuring compares an outage with the boots of its node. Without any recorded boot, a node that is back counts as having been off.
+func (b *builder) powerDuring(outage span) power {
+	result := wasOff
+	if outage.lasts {
+		result = powerUnknown
+	}
+	for _, s := range b.bootTimes {
+		if !sameNode(s, outage) {
+			continue
+		}
+		switch boot := time.Unix(int64(s.value), 0); {
+		case boot.After(outage.from.Add(-b.step)) && boot.Before(outage.to):
+			return wasOff
+		case boot.Before(outage.from) && !s.to.Before(outage.to):
+			result = keptRunning
+		case result == wasOff:
+			result = powerUnknown
+		}
+	}
+	return result
+}
+
 // incidents reports near resets by the watchdog, and guests that the kernel has killed.
 func (b *builder) incidents() {
 	for _, s := range b.moments("max by (cluster, node) (quorate_watchdog_near_miss_timestamp_seconds)") {
@@ -51,7 +82,7 @@ func (b *builder) incidents() {
 
 // moments returns the values of timestamps in the period, each once. They can differ by a second if the clock is adjusted.
 func (b *builder) moments(expr string) (all []span) {
-	for _, s := range b.queryNodes(expr) {
+	for _, s := range b.queryEach(expr) {
 		s.from = time.Unix(int64(s.value), 0)
 		known := slices.ContainsFunc(all, func(o span) bool { return o.labels.Equal(s.labels) && o.around(s.from, 2*time.Second) })
 		if !known && !s.from.Before(b.from) {

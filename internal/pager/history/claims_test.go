@@ -101,7 +101,7 @@ func TestNodesThatDoNotAnswerWithoutQuorumAndNormalWork(t *testing.T) {
 	n.add(`quorate_shutdown_timestamp_seconds{state="off"}`, at(40, float64(n.begin.Add(40*time.Minute).Unix())), at(45, nan))
 	n.guest(100, "dns", "pve1", "", 0, at(0, 1), at(41, 0), at(49, 1))
 	n.expect(t, `
-02:05  4m 0s        no node had quorum
+02:05  4m 0s        no node that answered had quorum
 02:05  4m 0s        pve2 did not answer
 02:05  4m 0s          guests off: vm:104 (db) (not under HA)
 02:15  1m 0s        pve4 was added to the cluster, and was not online yet

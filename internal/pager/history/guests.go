@@ -200,9 +200,16 @@ func (b *builder) lost(node span, guests []absence) {
 		}
 		b.add(kind, longest.span, text, strings.Join(names, ", "))
 	}
-	report(back, "guest", "guests off: %s (not under HA)")
+	state := "guests off"
+	switch b.powerDuring(node) {
+	case keptRunning:
+		state = "guests on the node, which kept running"
+	case powerUnknown:
+		state = "guests off or cut off"
+	}
+	report(back, "guest", state+": %s (not under HA)")
 	report(off, "guest", "guests still off: %s (not under HA)")
-	report(inHA, "ha", "guests off: %s (under HA)")
+	report(inHA, "ha", state+": %s (under HA)")
 	report(failed, "ha", "guests off: %s (HA moved them, but they did not start in time)")
 	for _, to := range slices.Sorted(maps.Keys(restarted)) {
 		report(restarted[to], "ha", "HA restarted %s on "+to)
@@ -213,7 +220,8 @@ func (b *builder) lost(node span, guests []absence) {
 func (b *builder) moves(stays map[string]stay, names map[string]string, stopped []absence) {
 	type way struct{ from, to string }
 	moved := map[way][]place{}
-	for id, s := range stays {
+	for _, id := range slices.Sorted(maps.Keys(stays)) {
+		s := stays[id]
 		slices.SortFunc(s, func(a, b place) int { return a.from.Compare(b.from) })
 		for i := 1; i < len(s); i++ {
 			if s[i].node != s[i-1].node && !slices.ContainsFunc(stopped, func(a absence) bool { return a.id == id && a.from.Before(s[i].from) && !a.to.Before(s[i].from) }) {
@@ -222,8 +230,10 @@ func (b *builder) moves(stays map[string]stay, names map[string]string, stopped 
 			}
 		}
 	}
-	for w, places := range moved {
-		slices.SortFunc(places, func(a, b place) int { return a.from.Compare(b.from) })
+	byNodes := func(a, b way) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) }
+	for _, w := range slices.SortedFunc(maps.Keys(moved), byNodes) {
+		places := moved[w]
+		slices.SortStableFunc(places, func(a, b place) int { return a.from.Compare(b.from) })
 		for len(places) > 0 {
 			// Guests that move one after the other are one event.
 			n := 1

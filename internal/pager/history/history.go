@@ -1,5 +1,8 @@
 // Package history finds out from Prometheus what has happened in a cluster: outages of nodes, links, Ceph and guests, failovers,
 // migrations, failed tasks, and the alerts with their messages. It needs the recording rules of package alerts.
+//
+// A pager has no data while its node is off, and only a part while it is cut off. So the period is divided into segments, each of
+// which is read from the pager with the best view. The events are made from the joined series.
 package history
 
 import (
@@ -42,15 +45,22 @@ var errNoRules = errors.New("this Prometheus has no data of Quorate's rules. Wai
 // together is the time in which Prometheus sees the effects of one fault: corosync, two scrapes and two evaluations.
 const together = 90 * time.Second
 
-// Read returns the events of a period in the order of their start.
+// Read returns the events that one Prometheus has of a period, in the order of their start.
 func Read(ctx context.Context, p client.Pager, from, to time.Time) ([]Event, error) {
-	prometheus, err := p.Unlimited()
+	report, err := ReadAll(ctx, []Source{{Pager: p}}, from, to)
+	return report.Events, err
+}
+
+// ReadAll returns the events of a period from all pagers that answer. The order of the sources does not matter.
+func ReadAll(ctx context.Context, sources []Source, from, to time.Time) (Report, error) {
+	apis, unread, err := connect(ctx, sources)
 	if err != nil {
-		return nil, err
+		return Report{}, err
 	}
-	from = skipEmpty(ctx, prometheus, from, to)
-	b := builder{reader: newReader(prometheus, from, to), ctx: ctx}
-	b.steadyNodes, b.err = b.readSteady(ctx, "nodes", leastOfNodes)
+	b, err := newBuilder(ctx, apis, from, to)
+	if err != nil {
+		return Report{}, err
+	}
 	b.gaps()
 	b.quorum()
 	b.shutdowns()
@@ -67,7 +77,7 @@ func Read(ctx context.Context, p client.Pager, from, to time.Time) ([]Event, err
 	b.ceph()
 	b.tasks()
 	b.alerts()
-	return ordered(b.withoutShutdownEffects()), b.err
+	return Report{Events: ordered(b.withoutShutdownEffects()), Unread: unread}, b.err
 }
 
 // ordered returns the events in the order of their start. The effects of a lost node follow it, also if Prometheus saw them first.
@@ -149,6 +159,8 @@ type builder struct {
 	switchedOff   []span // by `quorate shutdown`
 	unseen        []span // in which Prometheus did not run
 	steadyNodes   []period
+	pagers        []reader // each for the whole period, with its own steadyNodes
+	bootTimes     []span   // the value is the last boot of a node
 }
 
 // query returns the runs of an expression in the whole period.
@@ -198,6 +210,9 @@ func (b *builder) gaps() {
 			if at.Equal(b.from) {
 				text = "no data: Prometheus did not run yet, or has deleted its data"
 			}
+			if len(b.pagers) > 1 {
+				text = fmt.Sprintf("no data: none of %d pagers has data of this time", len(b.pagers))
+			}
 			b.add("data", span{from: at, to: s.from}, "%s", text)
 		}
 		at = s.to
@@ -224,9 +239,30 @@ func (b *builder) quorum() {
 		b.add("quorum", s, "no node answered")
 	}
 	b.withoutQuorum = b.readNodes("quorate:cluster_quorate == 0")
-	for _, s := range b.withoutQuorum {
-		b.add("quorum", s, "no node had quorum")
+	if len(b.withoutQuorum) == 0 {
+		return
 	}
+	quorate := b.readHealthy("quorate:cluster_quorate")
+	// If most nodes do not answer, they can have quorum among themselves.
+	mostAnswered := b.readNodes(`avg by (cluster) (up{job="proxmox"}) > 0.5`)
+	for _, l := range b.withExactStarts(b.withoutQuorum, "quorate:quorum_lost:since", quorate) {
+		text := "no node that answered had quorum"
+		if slices.ContainsFunc(mostAnswered, func(s span) bool { return sameNode(s, l.seen) && s.overlaps(b.middle(l.seen)) }) {
+			text = "no node had quorum"
+		}
+		if !b.follows(l.span, quorate) {
+			text += " (it may have begun earlier)"
+		}
+		b.add("quorum", l.span, "%s", text)
+	}
+}
+
+// middle returns a span without its first and last steps, in which the scrapes of the nodes disagree.
+func (b *builder) middle(s span) span {
+	margin := min(2*b.step, (s.to.Sub(s.from)-b.step)/2)
+	s.from = s.from.Add(margin)
+	s.to = s.to.Add(-margin)
+	return s
 }
 
 // shutdowns reports `quorate shutdown`. The value of the metric is the start, which is the same before and after the time without

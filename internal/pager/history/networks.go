@@ -10,7 +10,7 @@ func (b *builder) networks() {
 		b.events[len(b.events)-1].alone = true
 	}
 	const runs = ` unless on (cluster, job, instance) (up == 0)`
-	for _, group := range groups(b.read("group by (cluster, node, network, text) (quorate_network_fault_info"+runs+")"), "network") {
+	for _, group := range groups(b.readAny("group by (cluster, node, network, text) (quorate_network_fault_info"+runs+")"), "network") {
 		s := whole(group)
 		nodes := names(group, "node")
 		why := names(group, "text")
@@ -25,7 +25,7 @@ func (b *builder) networks() {
 			add(s, "%s was cut off from the network %s, although no port was known to be down", names(group, "node"), s.label("network"))
 		}
 	}
-	for _, s := range b.read(`group by (cluster, node, device, bond) (quorate_network_port_up{bond!=""} == 0` + runs + ")") {
+	for _, s := range b.readAny(`group by (cluster, node, device, bond) (quorate_network_port_up{bond!=""} == 0` + runs + ")") {
 		add(s, "%s of %s had lost its port %s", s.label("bond"), s.label("node"), s.label("device"))
 	}
 }

@@ -22,11 +22,12 @@ func current(series string) string {
 }
 
 func (b *builder) nodes() {
-	online := b.readNodes("quorate:node_up == 1")
+	online := b.readHealthy("quorate:node_up")
 	maintenance := b.read(current("quorate:node_maintenance"))
 	corosyncDown := b.read(current("quorate:node_corosync_down"))
 	left := b.read(current("quorate:node_left"))
-	for _, s := range b.readNodes(outagesQuery) {
+	for _, l := range b.withExactStarts(b.readNodes(outagesQuery), "quorate:node_offline:since", online) {
+		s := l.seen
 		// The rules need a moment to find the reason, and to drop a wrong one.
 		settled := s
 		settled.from = s.from.Add(min(2*b.step, s.to.Sub(s.from)-b.step))
@@ -48,11 +49,13 @@ func (b *builder) nodes() {
 			text = "corosync did not run on %s"
 		case has(left):
 			text = "%s was shut down or rebooted"
-		case during(b.withoutQuorum, s, 0):
+		case during(b.withoutQuorum, s, 0) && s.around(l.from, together):
 			text = "%s did not answer"
+		case !b.follows(l.span, online):
+			text = "%s was not in the cluster (it may have left earlier)"
 		}
-		b.outages = append(b.outages, s)
-		b.add("node", s, text, s.label("node"))
+		b.outages = append(b.outages, l.span)
+		b.add("node", l.span, text, s.label("node"))
 	}
 	for _, s := range b.read(`cluster_node_state:pve_ha_state:max{state="fence"} == 1`) {
 		text := "HA fenced %s"

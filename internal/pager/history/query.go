@@ -22,7 +22,7 @@ const (
 
 // A reader reads a period from Prometheus.
 type reader struct {
-	api      v1.API
+	segments []segment // oldest first
 	from, to time.Time
 	step     time.Duration
 	part     int      // steps in one query
@@ -34,7 +34,7 @@ func newReader(prometheus v1.API, from, to time.Time) reader {
 	for to.Sub(from)/step > maxSteps {
 		step += scrapeInterval
 	}
-	return reader{api: prometheus, from: from.Truncate(step), to: to.Truncate(step), step: step, part: partSteps}
+	return reader{segments: []segment{{api: prometheus}}, from: from.Truncate(step), to: to.Truncate(step), step: step, part: partSteps}
 }
 
 // A span is a time without interruption in which an expression had a value.
@@ -44,6 +44,7 @@ type span struct {
 	value    float64 // the first one
 	before   bool    // it began before the period
 	lasts    bool
+	pager    int // whose data it is, only from queryEach
 }
 
 func (s span) label(name string) string { return string(s.labels[model.LabelName(name)]) }
@@ -69,11 +70,9 @@ func answer[T model.Value](value model.Value, err error) (T, error) {
 // large, the parts become shorter.
 func (r reader) each(ctx context.Context, expr string, f func(*model.SampleStream)) error {
 	for from := r.from; !from.After(r.to); {
-		to := from.Add(time.Duration(r.part-1) * r.step)
-		if to.After(r.to) {
-			to = r.to
-		}
-		value, _, _, err := r.api.QueryRange(ctx, expr, v1.Range{Start: from, End: to, Step: r.step})
+		api, until := r.segmentAt(from)
+		to := from.Add(min(time.Duration(r.part-1), until.Sub(from)/r.step) * r.step)
+		value, _, _, err := api.QueryRange(ctx, expr, v1.Range{Start: from, End: to, Step: r.step})
 		if tooLarge(err) && to.After(from) {
 			r.part = max(int(to.Sub(from)/r.step)/2, 1)
 			continue
@@ -184,6 +183,7 @@ func (r reader) times(runs []span) (all []rise) {
 
 // vector returns the results of an expression at a time.
 func (r reader) vector(ctx context.Context, expr string, at time.Time) (model.Vector, error) {
-	value, _, _, err := r.api.Query(ctx, expr, at)
+	api, _ := r.segmentAt(at)
+	value, _, _, err := api.Query(ctx, expr, at)
 	return answer[model.Vector](value, err)
 }

@@ -15,6 +15,7 @@ const (
 	recentFor   = 24 * time.Hour
 	recentEvery = time.Minute
 	recentLimit = 5 * time.Second
+	aloneLimit  = 3 * time.Second  // after the other pagers have failed; a page has 10 s
 	retryEvery  = 10 * time.Second // while Prometheus starts; other errors can mean that it is overloaded
 )
 
@@ -24,6 +25,8 @@ var ErrNoPrometheus = errors.New("no Prometheus runs on this node")
 // A Recent reads the last 24 hours for the status page. It is safe for concurrent use.
 type Recent struct {
 	Pager client.Pager
+	// Cluster returns all nodes as sources for the events, or none if Pager is the only one. It may be nil.
+	Cluster func(context.Context) ([]Source, error)
 
 	mu  sync.Mutex
 	at  time.Time
@@ -34,6 +37,7 @@ type Recent struct {
 // A Day is what Prometheus knows about the last 24 hours.
 type Day struct {
 	Events []Event
+	Note   string // says why events can be missing
 	Charts []Chart
 	Latest Latest
 }
@@ -60,7 +64,47 @@ func (r *Recent) starting() bool {
 	return errors.Is(r.err, ErrNoPrometheus) || errors.Is(r.err, errNoRules)
 }
 
-func (r *Recent) read(ctx context.Context, now time.Time) (d Day, err error) {
+func (r *Recent) read(ctx context.Context, now time.Time) (Day, error) {
+	from := now.Add(-recentFor)
+	d, localErr := r.readValues(ctx, now)
+	report, err := r.readCluster(ctx, from, now)
+	switch {
+	case report != nil:
+		d.Events = report.Events
+		d.Note = report.Note()
+		return d, nil
+	case localErr != nil:
+		return d, localErr
+	case err != nil:
+		d.Note = "Only the pager of this node was read: " + err.Error() + ". `quorate history` reads all pagers."
+	}
+	if deadline, _ := ctx.Deadline(); err != nil && time.Until(deadline) < aloneLimit {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), aloneLimit)
+		defer cancel()
+	}
+	d.Events, err = Read(ctx, r.Pager, from, now)
+	return d, err
+}
+
+// readCluster reads the events from all pagers. The result is nil if there are no other nodes.
+func (r *Recent) readCluster(ctx context.Context, from, to time.Time) (*Report, error) {
+	if r.Cluster == nil {
+		return nil, nil
+	}
+	sources, err := r.Cluster(ctx)
+	if err != nil || len(sources) == 0 {
+		return nil, err
+	}
+	report, err := ReadAll(ctx, sources, from, to)
+	if err != nil {
+		return nil, err
+	}
+	return &report, nil
+}
+
+// readValues reads all but the events, from the pager of this node.
+func (r *Recent) readValues(ctx context.Context, now time.Time) (d Day, err error) {
 	api, err := r.Pager.Unlimited()
 	if err != nil {
 		return d, err
@@ -69,10 +113,7 @@ func (r *Recent) read(ctx context.Context, now time.Time) (d Day, err error) {
 	if d.Latest, err = prometheus.latest(ctx); err != nil {
 		return d, err
 	}
-	if d.Charts, err = prometheus.charts(ctx); err != nil {
-		return d, err
-	}
-	d.Events, err = Read(ctx, r.Pager, now.Add(-recentFor), now)
+	d.Charts, err = prometheus.charts(ctx)
 	return d, err
 }
 

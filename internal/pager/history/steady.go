@@ -26,7 +26,23 @@ const (
 
 // readSteady returns the periods in which a part (guests or nodes) did not change in any cluster. Where the rule has no data,
 // there is no such period.
-func (r reader) readSteady(ctx context.Context, part string, least time.Duration) ([]period, error) {
+func (r reader) readSteady(ctx context.Context, part string, least time.Duration) (all []period, err error) {
+	for i, s := range r.segments {
+		one := r
+		if i > 0 {
+			one.from = s.from.Add(steadyFrom) // a mark proves nothing about the data of another pager
+		}
+		_, one.to = r.segmentAt(s.from)
+		found, err := one.readSteadyOfSegment(ctx, part, least)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, found...)
+	}
+	return all, nil
+}
+
+func (r reader) readSteadyOfSegment(ctx context.Context, part string, least time.Duration) ([]period, error) {
 	if r.to.Sub(r.from) < least || r.to.Sub(r.from) > maxSteps*steadyStep {
 		return nil, nil
 	}

@@ -8,12 +8,15 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/parallel"
 )
 
 // ProgramOf returns the path of quorate in the pager of a node, or "" if the node has no pager.
@@ -51,13 +54,35 @@ func FindPager(ctx context.Context, shells Shells, names ...string) *client.Page
 		if program, err := ProgramOf(ctx, shells.Shell(node)); err != nil || program == "" {
 			continue
 		}
-		dial := func(ctx context.Context, _, address string) (net.Conn, error) {
-			return through.Dial(ctx, node, address)
-		}
-		found := client.Local(&http.Transport{DialContext: dial, DisableKeepAlives: true})
+		found := tunnelTo(through, node)
 		return &found
 	}
 	return nil
+}
+
+func tunnelTo(through tunnels, node string) client.Pager {
+	dial := func(ctx context.Context, _, address string) (net.Conn, error) {
+		return through.Dial(ctx, node, address)
+	}
+	return client.Local(&http.Transport{DialContext: dial, DisableKeepAlives: true})
+}
+
+// HistorySources returns the nodes that have a pager, and those that cannot be reached.
+func HistorySources(ctx context.Context, shells Shells, names ...string) []history.Source {
+	through, ok := shells.(tunnels)
+	if !ok {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	all, _ := parallel.Map(names, func(node string) (history.Source, error) { // each source has its own error
+		program, err := ProgramOf(ctx, shells.Shell(node))
+		if err == nil && program == "" {
+			return history.Source{}, nil
+		}
+		return history.Source{Node: node, Pager: tunnelTo(through, node), Err: err}, nil
+	})
+	return slices.DeleteFunc(all, func(s history.Source) bool { return s.Node == "" })
 }
 
 // ReadOnly returns the pager of a node for a few reads. It needs no tunnel, so it works also if sshd forbids forwarding.

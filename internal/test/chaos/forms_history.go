@@ -11,6 +11,11 @@ func historyForms() []form {
 	return []form{
 		says(`no data: Prometheus did not run( yet, or has deleted its data|, or had no targets)`, monitorWasOff),
 		says(`no node had quorum`, lacks(hasQuorum), aboutQuorum, eventBegan),
+		says(`no node had quorum \(it may have begun earlier\)`, lacks(hasQuorum)),
+		says(`no node that answered had quorum`, quorumWasUnseen, aboutQuorum, eventBegan),
+		says(`no node that answered had quorum \(it may have begun earlier\)`, quorumWasUnseen),
+		says(`no data: none of {X} pagers has data of this time`, allMonitorsWereOff),
+		says(`{N} was not in the cluster \(it may have left earlier\)`, nodesAreOutside),
 		says(`no node answered`, thereIs(allOff, noExporter, quorumLost)),
 		says(`{N} did not answer`, whileItLasted(nodesAreSilent)),
 		says(`{N} lost contact with the cluster`, nodesWereLost, eventBegan),
@@ -25,6 +30,10 @@ func historyForms() []form {
 
 		says(`guests (still )?off: {G} \(not under HA\)`, whileItLasted(guestsAreOff), whileItLasted(guestsShouldRun), underHA(false)),
 		says(`guests (still )?off: {G} \((under HA|HA moved them, but they did not start in time)\)`, whileItLasted(guestsAreOff), underHA(true)),
+		says(`guests off or cut off: {G} \(not under HA\)`, guestsAreOfLostNodes, whileItLasted(guestsShouldRun), underHA(false)),
+		says(`guests off or cut off: {G} \(under HA\)`, guestsAreOfLostNodes, underHA(true)),
+		says(`guests on the node, which kept running: {G} \(not under HA\)`, guestsAreOfLostNodes, guestsKeptTheirNode, underHA(false)),
+		says(`guests on the node, which kept running: {G} \(under HA\)`, guestsAreOfLostNodes, guestsKeptTheirNode, underHA(true)),
 		says(`{G}( on {N})? did not run`, guestsAreOff, guestsShouldRun),
 		says(`{G} on {N} did not run, and no task had stopped it`, guestsHave(guestOff, guestLost)),
 		says(`HA restarted {G} on {N}`, underHA(true), guestsRanAgain, atItsEnd(guestsAreOn)),
@@ -80,6 +89,39 @@ func eventBegan(s *sentence) {
 func monitorWasOff(s *sentence) {
 	if !s.monitor.missed(s.in.from, s.in.to) {
 		s.isFalse("Prometheus was off although it ran", "it has no gap then")
+	}
+}
+
+func allMonitorsWereOff(s *sentence) {
+	for _, m := range where(s.monitors, (*monitor).prometheusRuns) {
+		if reaches(s.node, m.node) && !m.missed(s.in.from, s.in.to) {
+			s.isFalse("Prometheus was off although it ran", m.String()+" has no gap then")
+		}
+	}
+}
+
+// quorumWasUnseen asserts that no pager has read a node with quorum all the time.
+func quorumWasUnseen(s *sentence) {
+	wasApart := func(n *node) bool { return n != nil && s.truth.held(subject{kind: nodeApart, node: n}, s.in) }
+	answered := slices.ContainsFunc(s.world.nodes, func(n *node) bool {
+		return !wasApart(n) && s.always(subject{kind: nodeInCluster, node: n}) && s.always(subject{kind: exporterRuns, node: n})
+	})
+	watched := slices.ContainsFunc(s.monitors, func(m *monitor) bool {
+		return m.prometheusRuns() && !wasApart(m.node) && !m.missed(s.in.from, s.in.to)
+	})
+	if answered && watched {
+		lacks(hasQuorum)(s)
+	}
+}
+
+// guestsKeptTheirNode asserts that the node of the guests was not off right after the start of an event.
+func guestsKeptTheirNode(s *sentence) {
+	start := s.event.Start.Sub(s.start)
+	in := span{start, start + tick}
+	for _, n := range where(s.world.nodes, func(n *node) bool { return s.truth.held(subject{kind: nodeIsOff, node: n}, in) }) {
+		if slices.ContainsFunc(s.guests, func(g *guest) bool { return s.truth.held(subject{kind: guestIsOn, guest: g, node: n}, in) }) {
+			s.isFalse("a node runs that is off", n.name+" was")
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"context"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -9,19 +10,39 @@ import (
 	"github.com/quorate/quorate/internal/pager/history"
 )
 
-// checkHistory reads `quorate history` from each Prometheus.
+// checkHistory runs `quorate history` beside each Prometheus. Nodes that reach the same pagers must show the same.
 func (s *sequence) checkHistory(ctx context.Context) error {
+	from, to := s.start.Add(warmUp/2), time.Now()
+	shown := map[string][]history.Event{} // by the nodes that were not read
 	for _, m := range where(s.monitors, (*monitor).prometheusRuns) {
 		if s.world.standalone() || !m.hasRunFor(settleTime) {
 			continue
 		}
-		events, err := history.Read(ctx, m.pager(), s.start.Add(warmUp/2), time.Now())
+		report, err := history.ReadAll(ctx, m.historySources(), from, to)
 		if err != nil {
 			return err
 		}
-		viewer{reporter{s, "history", m.node, m}, true}.checkEvents(events)
+		v := viewer{reporter{s, "history", m.node, m}, true}
+		if other, known := shown[report.Note()]; known && !reflect.DeepEqual(other, report.Events) {
+			v.report(views, "history: depends on the node", "%v, and on another node %v", report.Events, other)
+		}
+		shown[report.Note()] = report.Events
+		v.checkEvents(report.Events)
 	}
 	return nil
+}
+
+// historySources returns this pager, and then the others.
+func (m *monitor) historySources() []history.Source {
+	all := []history.Source{{Node: m.String(), Pager: m.pager()}}
+	for _, other := range where(m.monitors, func(o *monitor) bool { return o != m && o.prometheus != nil }) {
+		source := history.Source{Node: other.String(), Pager: other.pager()}
+		if !reaches(m.node, other.node) {
+			source.Err = errNoAnswer
+		}
+		all = append(all, source)
+	}
+	return all
 }
 
 // checkEvents compares the events with all troubles of the sequence.

@@ -1,0 +1,67 @@
+package exporter
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/exporter/server"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// peerAnswerLimit is the time for which the status page waits for the list of nodes, and for the first answer of another pager.
+const peerAnswerLimit = 1500 * time.Millisecond
+
+var errNoLogin = errors.New("the others serve their data only with a login (`quorate setup --secure`)")
+
+// recentHistory returns what reads the events and charts for the status page.
+func (p *Program) recentHistory(root *privsep.Client) *history.Recent {
+	recent := &history.Recent{Pager: p.pager()}
+	others, known := p.peers(root)
+	if !known || p.PagerUnit == "" { // the user's own Prometheus is the same for all nodes
+		return recent
+	}
+	recent.Cluster = func(ctx context.Context) ([]history.Source, error) {
+		ctx, cancel := context.WithTimeout(ctx, peerAnswerLimit)
+		defer cancel()
+		members, err := call[pve.Members](ctx, root, readMembers)
+		if err != nil {
+			return nil, fmt.Errorf("read the list of nodes: %w", err)
+		}
+		return others.historySources(ctx, members, recent.Pager)
+	}
+	return recent
+}
+
+// historySources returns the pager of this node, and those behind the other exporters.
+func (p peers) historySources(ctx context.Context, members pve.Members, local client.Pager) ([]history.Source, error) {
+	if len(members.Nodes) < 2 {
+		return nil, nil
+	}
+	access, err := p.access(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if access.user == nil {
+		return nil, errNoLogin
+	}
+	var all []history.Source
+	for _, n := range members.Nodes {
+		s := history.Source{Node: n.Name}
+		switch {
+		case n.Name == members.Node:
+			s.Pager = local
+		case n.IP == "":
+			s.Err = errors.New("its address is unknown")
+		default:
+			s.Pager = client.Pager{Prometheus: access.url(n.IP, server.PrometheusPath), Client: access.client}
+		}
+		s.Pager.Timeout = peerAnswerLimit
+		all = append(all, s)
+	}
+	return all, nil
+}

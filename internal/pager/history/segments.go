@@ -1,0 +1,162 @@
+package history
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/parallel"
+)
+
+// A segment is a part of the period that is read from one pager. It ends where the next one begins.
+type segment struct {
+	api  v1.API
+	from time.Time
+}
+
+// segmentAt returns the pager for a time, and the last moment of its segment.
+func (r reader) segmentAt(at time.Time) (api v1.API, until time.Time) {
+	api = r.segments[0].api
+	for _, next := range r.segments[1:] {
+		if next.from.After(at) {
+			return api, earlier(next.from.Add(-time.Millisecond), r.to)
+		}
+		api = next.api
+	}
+	return api, r.to
+}
+
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+// whileRunning limits an expression to the times in which Prometheus ran. It repeats each last value for 5 minutes after it stops.
+func (r reader) whileRunning(expr string) string {
+	return fmt.Sprintf("(%s) and on () present_over_time(quorate:instance_node[%ds])", expr, 2*r.step/time.Second)
+}
+
+// viewScore is higher for a pager that reads a node with quorum, and then for one that reads more exporters.
+const viewScore = `1 + sum(up{job="proxmox"}) + 1000 * (sum(quorate:cluster_quorate) or vector(0))`
+
+// skewSteps is the number of steps by which two pagers can differ about a change, because they scrape and evaluate at other times.
+const skewSteps = 3
+
+// readSegments divides the period among the pagers. The result depends only on their data, so it is the same on each node.
+func readSegments(ctx context.Context, pagers []reader) ([]segment, error) {
+	scores, err := parallel.Map(pagers, func(r reader) ([]int, error) { return r.readScores(ctx) })
+	if err != nil {
+		return nil, client.OneLine(err)
+	}
+	var all []segment
+	chosen := choosePagers(scores)
+	for step, i := range chosen {
+		if r := pagers[i]; step == 0 || i != chosen[step-1] {
+			all = append(all, segment{api: r.segments[0].api, from: r.from.Add(time.Duration(step) * r.step)})
+		}
+	}
+	return all, nil
+}
+
+// readScores returns the viewScore at each step. It is 0 without data.
+func (r reader) readScores(ctx context.Context) ([]int, error) {
+	runs, err := r.runs(ctx, r.whileRunning(viewScore))
+	scores := make([]int, r.to.Sub(r.from)/r.step+1)
+	for _, run := range runs {
+		for step := max(int(run.from.Sub(r.from)/r.step), 0); step < min(int(run.to.Sub(r.from)/r.step), len(scores)); step++ {
+			scores[step] = int(run.value)
+		}
+	}
+	return scores, err
+}
+
+// choosePagers returns a pager for each step, from the scores of each pager at each step. It is the one that has had the best view
+// for the longest time, because rules and queries look back. A pager that is about to lose its view already has old values.
+func choosePagers(scores [][]int) []int {
+	best := make([]int, len(scores[0]))
+	for _, own := range scores {
+		for step, score := range own {
+			best[step] = max(best[step], score)
+		}
+	}
+	chosen := make([]int, len(best))
+	highest := make([]int, len(best))
+	for i, own := range scores {
+		good := hasBestView(own, best)
+		age := 0
+		for step := range good {
+			if !good[step] {
+				age = 0
+				continue
+			}
+			age++
+			rank := age
+			if !slices.Contains(good[step:min(step+skewSteps, len(good))], false) {
+				rank += len(good)
+			}
+			if rank > highest[step] {
+				highest[step] = rank
+				chosen[step] = i
+			}
+		}
+	}
+	for step := 1; step < len(best); step++ {
+		if best[step] == 0 { // the pager that ran last has the newest values
+			chosen[step] = chosen[step-1]
+		}
+	}
+	return chosen
+}
+
+// hasBestView returns for each step whether a pager has the best score, or differs from it for at most skewSteps.
+func hasBestView(own, best []int) []bool {
+	good := make([]bool, len(own))
+	for step := 0; step < len(own); {
+		end := step
+		for end < len(own) && own[end] < best[end] {
+			end++
+		}
+		isShort := end-step <= skewSteps
+		for end = max(end, step+1); step < end; step++ {
+			good[step] = isShort && own[step] > 0
+		}
+	}
+	return good
+}
+
+// queryEach is queryNodes on each pager. It is for facts that have their own time: only the pager on a node that is cut off has those
+// of this node.
+func (b *builder) queryEach(expr string) (runs []span) {
+	if b.err != nil {
+		return nil
+	}
+	found, err := parallel.Map(b.pagers, func(r reader) ([]span, error) { return r.runs(b.ctx, expr) })
+	b.err = client.OneLine(err)
+	for i, own := range found {
+		for _, run := range own {
+			run.pager = i
+			runs = append(runs, run)
+		}
+	}
+	slices.SortStableFunc(runs, func(a, b span) int { return a.from.Compare(b.from) })
+	return runs
+}
+
+// readAny returns the times in which any pager had a result. It is for faults that a node reports about itself.
+func (b *builder) readAny(expr string) []span {
+	if b.err != nil || len(b.pagers) == 1 {
+		return b.read(expr)
+	}
+	found, err := parallel.Map(b.pagers, func(r reader) ([]span, error) {
+		r.steady = nil
+		return r.runs(b.ctx, r.whileRunning(expr))
+	})
+	b.err = client.OneLine(err)
+	return b.join(slices.Concat(found...))
+}

@@ -1,0 +1,109 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+
+	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// A Source is a node that may have a pager.
+type Source struct {
+	Node  string
+	Pager client.Pager // its Timeout limits only the first request, which shows whether it answers
+	Err   error        // why it cannot be read, if that is already known
+}
+
+// A Report has the events of a period in the order of their start.
+type Report struct {
+	Events []Event
+	Unread []string // nodes that may have a pager with further data
+}
+
+// Note returns a sentence about the nodes that were not read, or "".
+func (r Report) Note() string {
+	if len(r.Unread) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("No pager could be read on %s, so events can be missing.", human.ShortList(r.Unread))
+}
+
+// connect returns the pagers that answer in the order of their nodes, and the other nodes. It fails if none answers.
+func connect(ctx context.Context, sources []Source) (apis []v1.API, unread []string, err error) {
+	if len(sources) == 1 && sources[0].Err == nil {
+		api, err := sources[0].Pager.Unlimited()
+		return []v1.API{api}, nil, err
+	}
+	sources = slices.SortedFunc(slices.Values(sources), func(a, b Source) int { return strings.Compare(a.Node, b.Node) })
+	found, err := parallel.Map(sources, func(s Source) (v1.API, error) {
+		api, err := s.probe(ctx)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", s.Node, err)
+		}
+		return api, nil
+	})
+	for i, api := range found {
+		if api == nil {
+			unread = append(unread, sources[i].Node)
+		} else {
+			apis = append(apis, api)
+		}
+	}
+	switch {
+	case len(apis) == 0:
+		return nil, nil, fmt.Errorf("no pager answers: %w", cmp.Or(client.OneLine(err), ErrNoPrometheus))
+	case len(apis) >= pager.Wanted: // the other nodes have none
+		return apis, nil, nil
+	}
+	return apis, unread, nil
+}
+
+func (s Source) probe(ctx context.Context) (v1.API, error) {
+	if s.Err != nil {
+		return nil, s.Err
+	}
+	api, err := s.Pager.Unlimited()
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.Pager.Timeout, 5*time.Second))
+	defer cancel()
+	_, _, _, err = api.Query(ctx, "vector(1)", time.Now())
+	return api, err
+}
+
+// newBuilder returns a builder that reads each step from the pager with the best view.
+func newBuilder(ctx context.Context, apis []v1.API, from, to time.Time) (*builder, error) {
+	oldest := to
+	for _, api := range apis {
+		if first := skipEmpty(ctx, api, from, to); first.Before(oldest) {
+			oldest = first
+		}
+	}
+	pagers, err := parallel.Map(apis, func(api v1.API) (r reader, err error) {
+		r = newReader(api, oldest, to)
+		r.steady, err = r.readSteady(ctx, "nodes", leastOfNodes)
+		return r, err
+	})
+	if err != nil {
+		return nil, client.OneLine(err)
+	}
+	b := &builder{reader: newReader(apis[0], oldest, to), ctx: ctx, pagers: pagers, steadyNodes: pagers[0].steady}
+	if len(pagers) == 1 {
+		return b, nil
+	}
+	if b.segments, err = readSegments(ctx, pagers); err != nil {
+		return nil, err
+	}
+	b.steadyNodes, err = b.readSteady(ctx, "nodes", leastOfNodes)
+	return b, err
+}

@@ -1,0 +1,68 @@
+package history
+
+import (
+	"slices"
+	"time"
+)
+
+// A loss is a time without quorum, or without a node.
+type loss struct {
+	span      // from the time that the exporters have recorded, if there is one
+	seen span // the first part that Prometheus has seen
+}
+
+// withExactStarts gives spans the start from the values of a rule with the same labels. Parts of one loss on both sides of a time
+// without data become one. healthy are the times in which the subject was known to work.
+func (b *builder) withExactStarts(spans []span, rule string, healthy []span) (all []loss) {
+	if len(spans) == 0 {
+		return nil
+	}
+	values := b.query(rule)
+	for _, s := range spans {
+		l := loss{span: s, seen: s}
+		if !s.before {
+			l.from = exactStart(s, values, healthy)
+		}
+		if l.from.Before(b.from) {
+			l.from = b.from
+			l.before = true
+		}
+		i := slices.IndexFunc(all, func(o loss) bool { return sameNode(o.span, s) && o.overlaps(l.span) })
+		if i < 0 {
+			all = append(all, l)
+		} else {
+			all[i].span = whole([]span{all[i].span, s})
+		}
+	}
+	return all
+}
+
+// exactStart returns the earliest start among the values during a span, without those of an earlier loss.
+func exactStart(s span, values, healthy []span) time.Time {
+	start := s.from
+	for _, v := range values {
+		if !sameNode(v, s) || !v.overlaps(s) {
+			continue
+		}
+		at := time.Unix(int64(v.value), 0)
+		isOld := slices.ContainsFunc(healthy, func(h span) bool {
+			return sameNode(h, s) && h.from.Before(s.from) && (h.from.After(at) || h.to.Sub(at) > 2*together)
+		})
+		if !isOld {
+			start = earlier(start, at)
+		}
+	}
+	return start
+}
+
+// follows reports whether Prometheus has seen the subject of a span work until shortly before its start.
+func (b *builder) follows(s span, healthy []span) bool {
+	return s.before || slices.ContainsFunc(healthy, func(h span) bool {
+		return sameNode(h, s) && h.from.Before(s.from) && s.from.Sub(h.to) <= b.step
+	})
+}
+
+// readHealthy returns the times in which a rule has recorded a 1.
+func (b *builder) readHealthy(rule string) []span {
+	return b.readNodes(rule + " == 1 and present_over_time(" + rule + "[30s])")
+}
