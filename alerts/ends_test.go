@@ -1,15 +1,21 @@
 package alerts
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/model/value"
+	"github.com/prometheus/prometheus/promql/parser"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -55,123 +61,211 @@ var endsByItself = map[string]string{
 	"DisksNotRead": "without an exporter it is QuorateDown or NodeDown",
 }
 
-// recordedAlert matches the expression of an alert whose state is a recorded series.
-var recordedAlert = regexp.MustCompile(`^last_over_time\(([\w:]+)\[10s\]\)$`)
-
-// Each alert fires, then all nodes go dark. It has to go on, and to end when all is well again, or when the
-// targets are taken away. Each has a cluster of its own, named after it.
+// Each alert fires as in its shortest promtool test, then no exporter answers for 11 minutes. The alert has to go on,
+// and to end when the targets are removed. The promtool tests show that it ends when the fault is repaired.
 func TestAlertsEndOnlyWhenSomethingSaysSo(t *testing.T) {
 	testkit.Slow(t)
 	promtool := need(t, "promtool", "prometheus")
+	graph := ruleGraph(t)
 	for name := range endsByItself {
-		if !slices.ContainsFunc(alertRules(t), func(a located) bool { return a.Alert == name }) {
+		if !slices.ContainsFunc(graph, func(r *ruleNode) bool { return r.Alert == name }) {
 			t.Errorf("there is no alert %s", name)
 		}
 	}
-	type series struct {
-		Series string `yaml:"series"`
-		Values string `yaml:"values"`
-	}
-	type sample struct {
-		Labels string `yaml:"labels"`
-		Value  int    `yaml:"value"`
-	}
-	type check struct {
-		Expr string   `yaml:"expr"`
-		At   string   `yaml:"eval_time"`
-		Want []sample `yaml:"exp_samples"`
-	}
-	var inputs []series
-	var checks []check
-	put := func(cluster, name, labels, values string) {
-		inputs = append(inputs, series{fmt.Sprintf(`%s{cluster=%q,job="proxmox",instance="pve1:9921"%s}`, name, cluster, labels), values})
-	}
-	for _, a := range alertRules(t) {
-		if endsByItself[a.Alert] != "" {
+	files := unitTests(t)
+	for _, alert := range graph {
+		if alert.Alert == "" || endsByItself[alert.Alert] != "" {
 			continue
 		}
-		labels := ""
-		for name, value := range firingLabels(t, a.Alert) {
-			if !slices.Contains([]string{"cluster", "guests", "quorum"}, name) {
-				labels += fmt.Sprintf(",%s=%q", name, value)
+		t.Run(alert.subject()+"/"+alert.Alert, func(t *testing.T) {
+			t.Parallel()
+			f := shortestFiring(t, files, alert.Rule)
+			if f.step > 5*time.Minute {
+				t.Skip("at the evaluation interval of its test, a rule cannot read ALERTS")
 			}
-		}
-		own := a.Alert + a.Labels["guests"] + a.Labels["quorum"]
-		for _, cluster := range []string{own, own + " given up"} {
-			fired := series{fmt.Sprintf(`ALERTS{cluster=%q,alertname=%q,alertstate="firing"%s}`, cluster, a.Alert, labels), "1x12"}
-			if memory := recordedAlert.FindStringSubmatch(a.Expr); memory != nil {
-				fired = series{fmt.Sprintf(`%s{cluster=%q,node="pve1"}`, memory[1], cluster), "0"}
+			groups := groupsFor(alert, graph, f.order)
+			test := promtoolFile{
+				Rules: []string{writeYAML(t, map[string][]Group{"groups": groups})},
+				Step:  model.Duration(f.step),
+				Tests: []promtoolCase{f.thenNoData(t, alert.Alert)},
 			}
-			inputs = append(inputs, fired)
-			look := func(at string, want ...sample) {
-				checks = append(checks, check{fmt.Sprintf(`group(ALERTS{cluster=%q,alertname=%q,alertstate="firing"})`, cluster, a.Alert), at, want})
+			for _, g := range groups {
+				test.Order = append(test.Order, g.Name)
 			}
-			look("10m", sample{"{}", 1})
-			look("15m")
-		}
-		put(own+" given up", "up", "", "0x40 stale")
-		put(own, "up", "", "0x40 1x40")
-		for _, healthy := range []string{
-			"pve_cluster_quorum", "corosync_quorate", "pve_ha_quorate", `corosync_member_up ,node="pve1",node_id="1"`, `pve_up ,id="cluster/a"`,
-			`pve_storage_info ,id="storage/pve1/local",node="pve1",storage="local"`, `pve_up ,id="storage/pve1/local"`,
-			`quorate_source_up ,source="pve"`, `quorate_source_up ,source="ceph"`, `quorate_source_up ,source="ceph_mgr"`, `ceph_mon_quorum_status ,ceph_daemon="mon.pve1"`,
-			`ceph_osd_up ,ceph_daemon="osd.0"`, `ceph_pg_total ,pool_id="1"`, `ceph_pg_active ,pool_id="1"`, `ceph_pg_clean ,pool_id="1"`,
-			`pve_node_info ,id="node/pve1",name="pve1"`, "quorate_backup_timestamp_seconds", "quorate_ceph_backfillfull_ratio",
-			`quorate_scrape_collector_success ,collector="disk"`, `quorate_disk_state ,node="pve1",serial="new",state="ok"`,
-			`quorate_disk_state ,node="pve2",serial="new",state="ok"`, `quorate_pools_read_timestamp_seconds ,node="pve1"`,
-		} {
-			name, labels, _ := strings.Cut(healthy, " ")
-			put(own, name, labels, "_x41 1x40")
-		}
-		for _, none := range []string{"ceph_health_status", "ceph_num_objects_degraded", "ceph_pg_stale", "pve_not_backed_up_total"} {
-			put(own, none, "", "_x41 0x40")
-		}
-	}
-	// What takes hours need not take them here.
-	groups := loaded(t)
-	var order []string
-	for _, g := range groups {
-		order = append(order, g.Name)
-		for i := range g.Rules {
-			if g.Rules[i].For != "" {
-				g.Rules[i].For = "30s"
+			cmd := exec.CommandContext(t.Context(), promtool, "test", "rules", writeYAML(t, test))
+			cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400") // the tests run in parallel themselves
+			if out, err := cmd.CombinedOutput(); err != nil {
+				t.Errorf("%s, without data after %s: %v\n%s", f.name, f.at, err, out)
 			}
-		}
-	}
-	dir := t.TempDir()
-	write := func(name string, content any) string {
-		text, err := yaml.Marshal(content)
-		if err != nil {
-			t.Fatal(err)
-		}
-		name = filepath.Join(dir, name)
-		if err := os.WriteFile(name, text, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		return name
-	}
-	rules := write("rules.yaml", map[string]any{"groups": groups})
-	file := write("test.yaml", map[string]any{
-		"rule_files": []string{rules}, "evaluation_interval": "30s", "group_eval_order": order,
-		"tests": []any{map[string]any{"interval": "15s", "input_series": inputs, "promql_expr_test": checks}},
-	})
-	if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", file).CombinedOutput(); err != nil {
-		t.Errorf("%v\n%.20000s", err, out)
+		})
 	}
 }
 
-// firingLabels are those with which the alert fires in its own test.
-func firingLabels(t *testing.T, alert string) map[string]string {
+type promtoolFile struct {
+	Rules []string       `yaml:"rule_files"`
+	Step  model.Duration `yaml:"evaluation_interval"`
+	Order []string       `yaml:"group_eval_order"`
+	Tests []promtoolCase `yaml:"tests"`
+}
+
+type promtoolCase struct {
+	Interval model.Duration  `yaml:"interval"`
+	Input    []inputSeries   `yaml:"input_series"`
+	Checks   []promtoolCheck `yaml:"promql_expr_test"`
+}
+
+type promtoolCheck struct {
+	Expr string           `yaml:"expr"`
+	At   model.Duration   `yaml:"eval_time"`
+	Want []promtoolSample `yaml:"exp_samples"`
+}
+
+type promtoolSample struct {
+	Labels string `yaml:"labels"`
+	Value  int    `yaml:"value"`
+}
+
+// A firing is a promtool test up to a time at which an alert fires.
+type firing struct {
+	name     string
+	cluster  string
+	input    []inputSeries
+	order    []string      // of the groups
+	interval time.Duration // of the input
+	step     time.Duration // of the evaluation
+	at       time.Duration
+}
+
+// The times without data and without targets.
+const (
+	noDataFor  = 11 * time.Minute
+	removedFor = 20 * time.Minute
+)
+
+func (f firing) evaluations() int { return int((f.at + noDataFor + removedFor) / f.step) }
+
+func shortestFiring(t *testing.T, files []unitTest, alert Rule) firing {
 	t.Helper()
-	for _, u := range unitTests(t) {
+	var all []firing
+	for _, u := range files {
 		for _, test := range u.Tests {
 			for _, a := range test.Alerts {
-				if a.Name == alert && len(a.Expected) > 0 && !strings.Contains(u.file, "copied") {
-					return a.Expected[0].Labels
+				if a.Name != alert.Alert || len(a.Expected) == 0 || strings.Contains(u.file, "copied") {
+					continue
 				}
+				have := a.Expected[0].Labels
+				if have["guests"] != alert.Labels["guests"] || have["quorum"] != alert.Labels["quorum"] {
+					continue // another rule with this name
+				}
+				at, err := model.ParseDuration(a.At)
+				if err != nil {
+					t.Fatal(err)
+				}
+				all = append(all, firing{
+					name:     u.file + ": " + test.Name,
+					cluster:  have["cluster"],
+					input:    test.Input,
+					order:    u.Order,
+					interval: time.Duration(cmp.Or(test.Interval, u.Step)),
+					step:     time.Duration(u.Step),
+					at:       time.Duration(at),
+				})
 			}
 		}
 	}
-	t.Errorf("%s fires in no test", alert)
-	return nil
+	if len(all) == 0 {
+		t.Fatal("the alert fires in no test")
+	}
+	return slices.MinFunc(all, func(a, b firing) int { return cmp.Compare(a.evaluations(), b.evaluations()) })
+}
+
+// thenNoData continues the test with scrapes that fail, and then without targets.
+func (f firing) thenNoData(t *testing.T, alert string) promtoolCase {
+	t.Helper()
+	removed := f.at + max(noDataFor, 2*f.step)
+	before := int(f.at/f.interval) + 1
+	failed := strings.Repeat("0 ", int((removed-f.at)/f.interval))
+	c := promtoolCase{Interval: model.Duration(f.interval)}
+	targets := map[string]string{} // the values of up before the scrapes fail
+	for _, in := range f.input {
+		series, values, err := parser.NewParser(parser.Options{}).ParseSeriesDesc(in.Series + " " + in.Values)
+		if err != nil {
+			t.Fatal(err)
+		}
+		target := labels.NewBuilder(series).Keep("cluster", "instance").Set("job", "proxmox").Labels().String()
+		if series.Get(model.MetricNameLabel) == "up" {
+			targets[target] = firstValues(values, before)
+			continue
+		}
+		targets[target] = cmp.Or(targets[target], strings.Repeat("1 ", before))
+		c.Input = append(c.Input, inputSeries{in.Series, firstValues(values, before) + "stale"})
+	}
+	for target, values := range targets {
+		if !strings.ContainsAny(values, "01") {
+			continue // the test adds this target later
+		}
+		c.Input = append(c.Input, inputSeries{"up" + target, values + failed + "stale"})
+	}
+	fires := fmt.Sprintf(`group(ALERTS{cluster=%q,alertname=%q,alertstate="firing"})`, f.cluster, alert)
+	c.Checks = []promtoolCheck{
+		{fires, model.Duration(f.at), []promtoolSample{{"{}", 1}}},
+		{fires, model.Duration(removed), []promtoolSample{{"{}", 1}}},
+		{fires, model.Duration(removed + max(removedFor, 2*f.step)), nil},
+	}
+	return c
+}
+
+// firstValues writes n values in the notation of promtool.
+func firstValues(values []parser.SequenceValue, n int) string {
+	var b strings.Builder
+	for i := range n {
+		switch {
+		case i >= len(values) || values[i].Omitted:
+			b.WriteString("_ ")
+		case value.IsStaleNaN(values[i].Value):
+			b.WriteString("stale ")
+		default:
+			fmt.Fprintf(&b, "%v ", values[i].Value)
+		}
+	}
+	return b.String()
+}
+
+// groupsFor returns the alert and its recording rules. Groups that order does not name come first.
+func groupsFor(alert *ruleNode, graph []*ruleNode, order []string) []Group {
+	needed := alert.below()
+	for _, r := range graph {
+		if r.Alert != "" && r.file == alert.file && alert.subject() == "quorum" { // they read each other's state
+			needed[r] = true
+			maps.Copy(needed, r.below())
+		}
+	}
+	var groups []Group
+	for _, r := range graph {
+		if r != alert && !needed[r] {
+			continue
+		}
+		if len(groups) == 0 || groups[len(groups)-1].Name != r.group {
+			groups = append(groups, Group{Name: r.group})
+		}
+		rule := r.Rule
+		rule.Annotations = nil // they take time, and are not checked here
+		last := &groups[len(groups)-1]
+		last.Rules = append(last.Rules, rule)
+	}
+	slices.SortStableFunc(groups, func(a, b Group) int { return slices.Index(order, a.Name) - slices.Index(order, b.Name) })
+	return groups
+}
+
+func writeYAML[T promtoolFile | map[string][]Group](t *testing.T, content T) string {
+	t.Helper()
+	text, err := yaml.Marshal(content)
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := filepath.Join(t.TempDir(), "file.yaml")
+	if err := os.WriteFile(name, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return name
 }

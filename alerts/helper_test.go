@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/collector"
@@ -105,13 +106,14 @@ var targetLabels = []string{"cluster", "instance", "job"}
 // A unitTest is a promtool test file, as far as it matters here.
 type unitTest struct {
 	file  string
-	Rules []string `yaml:"rule_files"`
+	Rules []string       `yaml:"rule_files"`
+	Step  model.Duration `yaml:"evaluation_interval"`
+	Order []string       `yaml:"group_eval_order"`
 	Tests []struct {
-		Name  string `yaml:"name"`
-		Input []struct {
-			Series string `yaml:"series"`
-		} `yaml:"input_series"`
-		Alerts []struct {
+		Name     string         `yaml:"name"`
+		Interval model.Duration `yaml:"interval"`
+		Input    []inputSeries  `yaml:"input_series"`
+		Alerts   []struct {
 			At       string `yaml:"eval_time"`
 			Name     string `yaml:"alertname"`
 			Expected []struct {
@@ -119,6 +121,11 @@ type unitTest struct {
 			} `yaml:"exp_alerts"`
 		} `yaml:"alert_rule_test"`
 	} `yaml:"tests"`
+}
+
+type inputSeries struct {
+	Series string `yaml:"series"`
+	Values string `yaml:"values"`
 }
 
 func unitTests(t *testing.T) []unitTest {
