@@ -173,6 +173,17 @@ var faults = []fault{
 		told: []string{"NodeDown", "CephMonQuorumAtRisk", "CephHealthWarning"},
 	},
 	{
+		name: "faults of Ceph have reached their worst stage",
+		fires: []string{`CephOSDNearFull`, `CephOSDBackfillFull`, `CephOSDFull`, `CephMonDiskLow{name="MON_DISK_LOW"}`, `CephMonDiskCritical`,
+			`CephPGsDamaged`, `CephPGRepairFailed`, `CephSlowOps`, `CephRecoveryStarvesClients`, `CephClientsBlocked`},
+		told: []string{"CephOSDFull", "CephMonDiskCritical", "CephPGRepairFailed", "CephClientsBlocked"},
+	},
+	{
+		name:  "an OSD is too full for recovery, and requests are slow",
+		fires: []string{`CephOSDNearFull`, `CephOSDBackfillFull`, `CephSlowOps`, `CephRecoveryStarvesClients`},
+		told:  []string{"CephOSDBackfillFull", "CephSlowOps"},
+	},
+	{
 		name: "quorum is lost",
 		fires: []string{`ClusterQuorumLost`, `NodeDown{node="pve2",guests="off"}`, `QuorateDown{node="pve2"}`, `QuorateDown{node="pve3"}`, `QuorateSourceDown{node="pve1",source="ceph"}`,
 			`HAManagerDead`, `CorosyncTokenLosses`, `VMPausedAfterMigration{vmid="100"}`},

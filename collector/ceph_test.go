@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/csv"
+	"encoding/json"
 	"maps"
 	"os"
 	"path/filepath"
@@ -66,6 +67,32 @@ func TestCephDropsAllSeriesWhenMonitorsHaveNoQuorum(t *testing.T) {
 	noQuorum := &ceph.Error{Kind: ceph.ErrNoQuorum, Msg: "no quorum"}
 	if got, _ := cephScrape(t, ceph.Snapshot{}, noQuorum).Gather(); len(got) != 0 {
 		t.Errorf("exported %v", got)
+	}
+}
+
+func TestCephExportsAPauseAndWhenAnOSDWentDown(t *testing.T) {
+	var osds ceph.OSDMap
+	if err := json.Unmarshal([]byte(`{"flags_set": ["pauserd", "pausewr"],
+		"osds": [{"osd": 0, "up": 1}, {"osd": 1, "up": 0}, {"osd": 2, "up": 0}],
+		"osd_xinfo": [{"osd": 0, "down_stamp": "1970-01-01T00:01:00.000000+0000"},
+			{"osd": 1, "down_stamp": "1970-01-01T01:02:00.123456+0100"}, {"osd": 2, "down_stamp": "0.000000"}]}`), &osds); err != nil {
+		t.Fatal(err)
+	}
+	families, err := cephScrape(t, ceph.Snapshot{HasMon: true, Mon: ceph.MonPart{OSDMap: &osds}}, nil).Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var have string
+	for line := range strings.Lines(text(t, families)) {
+		if strings.HasPrefix(line, "quorate_ceph_") {
+			have += line
+		}
+	}
+	const want = `quorate_ceph_osd_down_timestamp_seconds{ceph_daemon="osd.1"} 120
+quorate_ceph_paused 1
+`
+	if have != want {
+		t.Errorf("have\n%swant\n%s", have, want)
 	}
 }
 

@@ -3,43 +3,29 @@ groups:
   - name: ceph-mon
     interval: 15s
     rules:
-      # If the series behind an alert disappear while it fires, it continues to fire, with the value 0.
-      - record: quorate:ceph_mon:stays
+      # While the monitors have no quorum, all ceph_* series are absent. If only a few exporters cannot reach the monitors, CephNodeCutOff
+      # or QuorateSourceDown fires instead. The alert does not begin in an outage that explains it, nor in the 2 minutes after that.
+      - record: quorate:ceph_unreachable
+        expr: avg by (cluster) (quorate_source_up{source="ceph"}) < bool 0.5
+      - record: quorate:ceph_unreachable:lasting
         expr: |
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"CephMon(QuorumAtRisk|Down|ClockSkew|DiskLow|DiskCritical)|CephMgr.*"})
-          unless on (cluster)
-          (
-            group by (cluster) (ceph_mon_quorum_status or ceph_health_status or ceph_health_detail or ceph_mgr_metadata)
-            and on (cluster)
-            (ceph_mon_quorum_status offset 1m or ceph_health_status offset 1m or ceph_health_detail offset 1m or ceph_mgr_metadata offset 1m)
-            unless on (cluster) quorate:ceph_unread{source="ceph"}
-          )
-          unless on (cluster) quorate:cluster_removed
-          # Without a manager there are no checks of its modules, and no standby.
-          or
-          0 * max without (alertstate, severity, subject) (
-            ALERTS{alertstate="firing", alertname=~"CephMgr.*"} and on (cluster) max_over_time(quorate:ceph_unread[1m])
-            or ALERTS{alertstate="firing", alertname="CephMonDiskLow"} and on (cluster) (ceph_health_detail{name="MON_DISK_CRIT"} == 1)
-          )
-
-      # While the monitors have no quorum, all ceph_* series are absent, so no other Ceph alert can start.
-      # If only a few exporters cannot reach the monitors, CephNodeCutOff or QuorateSourceDown fires instead.
+          quorate:ceph_unreachable == 0
+          or min_over_time(quorate:ceph_unreachable[1m]) == 1 and quorate:ceph_unreachable and quorate:ceph_unreachable offset 1m unless max_over_time(quorate:outage:ceph[3m])
+      # The time at which it began, for dashboards.
+      - record: quorate:ceph_unreachable:began
+        expr: time() * (quorate:ceph_unreachable == 1 unless quorate:ceph_unreachable offset 15s == 1)
+        labels: {alertname: CephMonitorsUnreachable}
       - alert: CephMonitorsUnreachable
         expr: |
-          avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5
-          unless on (cluster)
-          (max_over_time(quorate:outage:ceph[2m]) unless on (cluster) ALERTS{alertname="CephMonitorsUnreachable", alertstate="firing"})
-          or on (cluster) (
-            0 * max by (cluster) (ALERTS{alertname="CephMonitorsUnreachable", alertstate="firing"})
-            unless on (cluster) quorate_source_up{source="ceph"}
-            unless on (cluster) quorate:cluster_removed
-          )
+          quorate:ceph_unreachable == 1 unless max_over_time(quorate:outage:ceph[2m])
+          or last_over_time(quorate:ceph_unreachable:lasting[1d]) == 1 and on (cluster) up
         for: 1m # the election after the loss of a leader takes up to 30 s; after an outage the monitors start first
         labels: {severity: critical, subject: ceph}
         annotations:
           summary: "Ceph monitors do not answer or have no quorum{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
-            {{ if eq $value 0.0 }}No node{{ else }}Only {{ $value | humanizePercentage }} of the nodes{{ end }} can reach
+            {{ with printf "avg(quorate_source_up{cluster=%q, source='ceph'}) > 0" (or $labels.cluster "") | query -}}
+            Only {{ . | first | value | humanizePercentage }} of the nodes{{ else }}No node{{ end }} can reach
             Ceph monitors that have quorum. No guest can start or migrate.
             {{- $hadOSDs := printf "last_over_time(ceph_daemon:ceph_osd_up:max{cluster=%q}[1h]) == 1" (or $labels.cluster "") }}
             {{- $silent := "quorate:instance_node and on (cluster, instance) (up{job='proxmox'} == 0)" }}
@@ -49,25 +35,30 @@ groups:
             {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }} The values in Ceph's own dashboard are old.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md
 
+      # 1 if the exporter of a node reaches the monitors.
+      - record: quorate:ceph_reached
+        expr: |
+          max by (cluster, node) (
+            (quorate_source_up{source="ceph"} unless on (cluster, job, instance) up == 0) * on (cluster, instance) group_left (node)
+            topk by (cluster, instance) (1, quorate:instance_node)
+          )
       # The exporter of a node reaches no monitor although others do, and Proxmox VE on this node has no access to a storage in Ceph
       # either. The alert ends when one of them has access again, or the node is removed.
+      - record: quorate:ceph_cut_off:seen
+        expr: |
+          group by (cluster, node) (quorate:guest_storage_not_up and on (cluster, node, storage) pve_storage_info{plugintype="rbd"})
+          and quorate:ceph_reached == 0
+          and on (cluster) quorate:ceph_reached == 1
+      - record: quorate:ceph_cut_off:lasting
+        expr: |
+          0 * last_over_time(quorate:ceph_cut_off:seen[7d]) and quorate:ceph_reached == 1
+          or quorate:ceph_cut_off:seen and quorate:ceph_cut_off:seen offset 2m
+          or 0 * last_over_time(quorate:ceph_cut_off:seen[7d]) and on (cluster) pve_storage_info
+          unless on (cluster, node) (pve_storage_info{plugintype="rbd"} unless on (cluster, id) pve_up{id=~"storage/.+"} == 1)
       - alert: CephNodeCutOff
         expr: |
-          group by (cluster, node) (
-            quorate:instance_node and on (cluster, instance) (quorate_source_up{source="ceph"} == 0 unless on (cluster, job, instance) (up == 0))
-            and on (cluster, node) (quorate:guest_storage_not_up and on (cluster, node, storage) pve_storage_info{plugintype="rbd"})
-            and on (cluster) (quorate_source_up{source="ceph"} == 1 unless on (cluster, job, instance) (up == 0))
-          )
-          or
-          (
-            group by (cluster, node) (ALERTS{alertname="CephNodeCutOff", alertstate="firing"})
-            unless on (cluster, node) (quorate:instance_node and on (cluster, instance) (quorate_source_up{source="ceph"} == 1))
-            unless on (cluster, node) (
-              ALERTS{alertname="CephNodeCutOff"} and on (cluster) pve_storage_info
-              unless on (cluster, node) (pve_storage_info{plugintype="rbd"} and on (cluster, node, storage) quorate:storage_not_up)
-            )
-            unless on (cluster) quorate:cluster_removed
-          )
+          (quorate:ceph_cut_off:seen or last_over_time(quorate:ceph_cut_off:lasting[7d]) == 1 and on (cluster) up)
+          unless quorate:ceph_reached == 1
         for: 2m # guests report hung tasks after 2 minutes; after an election, all exporters are connected again before that
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -81,16 +72,20 @@ groups:
             {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNodeCutOff.md
 
-      # Monitors are missing, and the others are exactly the majority. It does not begin during a maintenance (noout).
-      - alert: CephMonQuorumAtRisk
+      - record: quorate:ceph_mons_in_quorum
+        expr: sum by (cluster) (ceph_daemon:ceph_mon_quorum_status:max)
+      - record: quorate:ceph_mons_missing
+        expr: sum by (cluster) (1 - ceph_daemon:ceph_mon_quorum_status:max)
+      # The number of monitors in quorum, if some are missing and the next loss ends the majority. It does not begin during a
+      # maintenance (noout) or an outage.
+      - record: quorate:ceph_mons_at_risk
         expr: |
-          (
-            sum by (cluster) (ceph_daemon:ceph_mon_quorum_status:max)
-              == floor(count by (cluster) (ceph_daemon:ceph_mon_quorum_status:max) / 2) + 1
-          ) < count by (cluster) (ceph_daemon:ceph_mon_quorum_status:max)
-          unless on (cluster) (cluster:ceph_maintenance:bool == 1 unless on (cluster) ALERTS{alertname="CephMonQuorumAtRisk", alertstate="firing"})
-          unless on (cluster) (last_over_time(quorate:outage[10s]) unless on (cluster) ALERTS{alertname="CephMonQuorumAtRisk", alertstate="firing"})
-          or on (cluster) last_over_time(quorate:ceph_mon:stays{alertname="CephMonQuorumAtRisk"}[10s])
+          0 * quorate:ceph_mons_in_quorum and (quorate:ceph_mons_missing == 0 or quorate:ceph_mons_in_quorum - 1 > quorate:ceph_mons_missing + 1)
+          or quorate:ceph_mons_in_quorum unless (cluster:ceph_maintenance:bool or quorate:outage)
+      - record: quorate:ceph_mons_at_risk:lasting
+        expr: quorate:ceph_mons_at_risk == 0 or quorate:ceph_mons_at_risk and quorate:ceph_mons_at_risk offset 15m > 0
+      - alert: CephMonQuorumAtRisk
+        expr: quorate:ceph_mons_at_risk > 0 or 0 * (last_over_time(quorate:ceph_mons_at_risk:lasting[1d]) > 0) and on (cluster) up
         for: 15m # longer than a server takes to reboot
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -100,22 +95,22 @@ groups:
             migrate, and running guests hang as soon as an OSD fails.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonQuorumAtRisk.md
 
-      # It does not begin while NodeDown waits, which suppresses it, or in an outage.
+      # It does not begin in an outage, or right after a change of the MTU.
+      - record: quorate:ceph_mon_down:seen
+        expr: |
+          group by (cluster, ceph_daemon, node) (ceph_daemon:ceph_mon_quorum_status:max == 0)
+          unless on (cluster) quorate:outage
+          unless on (cluster, node) quorate:ceph_network_unsettled
+      - record: quorate:ceph_mon_down:lasting
+        expr: |
+          0 * last_over_time(quorate:ceph_mon_down:seen[7d]) and on (cluster) ceph_daemon:ceph_mon_quorum_status:max
+          unless ceph_daemon:ceph_mon_quorum_status:max == 0
+          or quorate:ceph_mon_down:seen and quorate:ceph_mon_down:seen offset 5m
       - alert: CephMonDown
         expr: |
-          ceph_daemon:ceph_mon_quorum_status:max == 0
+          (quorate:ceph_mon_down:seen or last_over_time(quorate:ceph_mon_down:lasting[7d]) > 0 and on (cluster) up)
+          unless ceph_daemon:ceph_mon_quorum_status:max == 1
           unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN"}
-          unless on (cluster, node)
-          (
-            (ALERTS{alertname="NodeDown", alertstate="pending"} or quorate:instance_node and on (cluster) last_over_time(quorate:outage[10s]))
-            unless on (cluster, node) ALERTS{alertname="CephMonDown", alertstate="firing"}
-          )
-          unless on (cluster, node) (quorate:ceph_network_unsettled unless on (cluster, node) ALERTS{alertname="CephMonDown", alertstate="firing"})
-          or on (cluster, ceph_daemon, node)
-          (
-            last_over_time(quorate:ceph_mon:stays{alertname="CephMonDown"}[10s])
-            unless on (cluster, ceph_daemon) (ceph_daemon:ceph_mon_quorum_status:max == 1)
-          )
         for: 5m # a monitor that was away for long first copies the database of another one
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -126,22 +121,20 @@ groups:
             have quorum, so guests are not affected.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
 
-      # Ceph checks only the monitors in quorum. So these alerts do not end while a monitor is missing that left after they began.
-      - record: quorate:ceph_mon_check:stays
+      # Ceph checks only the monitors in quorum. So a check is unknown while more are missing than when it was last raised.
+      - record: quorate:ceph_mon_check:missing
+        expr: (quorate:ceph_check{name=~"MON_CLOCK_SKEW|MON_DISK_.+"} == 1) * on (cluster) group_left () quorate:ceph_mons_missing
+      - record: quorate:ceph_mon_check
         expr: |
-          0 * max without (alertstate, severity, subject) (
-            ALERTS{alertstate="firing", alertname=~"CephMon(ClockSkew|DiskLow|DiskCritical)"}
-            and ignoring (alertstate) (
-              ALERTS_FOR_STATE{alertname=~"CephMon(ClockSkew|DiskLow|DiskCritical)"}
-              < on (cluster) group_left () max by (cluster) (ALERTS_FOR_STATE{alertname="CephMonDown"})
-            )
-          )
+          quorate:ceph_check{name=~"MON_CLOCK_SKEW|MON_DISK_.+"}
+          unless last_over_time(quorate:ceph_mon_check:missing[1d]) < on (cluster) group_left () quorate:ceph_mons_missing
 
+      - record: quorate:ceph_clock_skew
+        expr: max by (cluster) (quorate:ceph_mon_check{name="MON_CLOCK_SKEW"})
+      - record: quorate:ceph_clock_skew:lasting
+        expr: quorate:ceph_clock_skew == 0 or quorate:ceph_clock_skew and quorate:ceph_clock_skew offset 10m > 0
       - alert: CephMonClockSkew
-        expr: |
-          max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="MON_CLOCK_SKEW"}) == 1
-          or on (cluster) last_over_time(quorate:ceph_mon:stays{alertname="CephMonClockSkew"}[10s])
-          or on (cluster) last_over_time(quorate:ceph_mon_check:stays{alertname="CephMonClockSkew"}[10s])
+        expr: quorate:ceph_clock_skew > 0 or last_over_time(quorate:ceph_clock_skew:lasting[1d]) > 0 and on (cluster) up
         for: 10m # monitors compare their clocks every 5 minutes, so two checks must fail
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -151,12 +144,13 @@ groups:
             grows, the monitors lose quorum.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonClockSkew.md
 
+      # It includes the worse check, which takes the place of MON_DISK_LOW. Alertmanager then sends only CephMonDiskCritical.
       - alert: CephMonDiskLow
         expr: |
-          max by (cluster, name) (cluster_name:ceph_health_detail:unmuted{name=~"MON_DISK_LOW|MON_DISK_BIG"}) == 1
-          unless on (cluster) max by (cluster) (ceph_health_detail{name="MON_DISK_CRIT"}) == 1
-          or on (cluster, name) last_over_time(quorate:ceph_mon:stays{alertname="CephMonDiskLow"}[10s])
-          or on (cluster, name) last_over_time(quorate:ceph_mon_check:stays{alertname="CephMonDiskLow"}[10s])
+          max by (cluster, name) (
+            label_replace(last_over_time(quorate:ceph_mon_check{name=~"MON_DISK_.+"}[1d]), "name", "MON_DISK_LOW", "name", "MON_DISK_CRIT")
+          ) == 1
+          and on (cluster) up
         for: 15m # a compaction of the database needs extra space for some minutes
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -167,10 +161,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDiskLow.md
 
       - alert: CephMonDiskCritical
-        expr: |
-          max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="MON_DISK_CRIT"}) == 1
-          or on (cluster) last_over_time(quorate:ceph_mon:stays{alertname="CephMonDiskCritical"}[10s])
-          or on (cluster) last_over_time(quorate:ceph_mon_check:stays{alertname="CephMonDiskCritical"}[10s])
+        expr: max by (cluster) (last_over_time(quorate:ceph_mon_check{name="MON_DISK_CRIT"}[1d])) == 1 and on (cluster) up
         for: 1m # no short event raises this check, and the monitor is about to stop
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -182,15 +173,12 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDiskCritical.md
 
       # Only the manager counts PGs, space and latencies. Without it, the monitors show its last numbers.
+      - record: quorate:ceph_no_mgr
+        expr: 1 - max by (cluster) (quorate_source_up{source="ceph_mgr"}) and on (cluster) quorate_source_up{source="ceph"} == 1
+      - record: quorate:ceph_no_mgr:lasting
+        expr: quorate:ceph_no_mgr == 0 or quorate:ceph_no_mgr and quorate:ceph_no_mgr offset 5m > 0
       - alert: CephNoActiveMgr
-        expr: |
-          max by (cluster) (quorate_source_up{source="ceph_mgr"}) == 0
-          and on (cluster) max by (cluster) (quorate_source_up{source="ceph"}) == 1
-          or on (cluster) (
-            0 * max by (cluster) (ALERTS{alertname="CephNoActiveMgr", alertstate="firing"})
-            unless on (cluster) (quorate_source_up{source="ceph"} == 1)
-            unless on (cluster) quorate:cluster_removed
-          )
+        expr: quorate:ceph_no_mgr > 0 or last_over_time(quorate:ceph_no_mgr:lasting[1d]) > 0 and on (cluster) up
         for: 5m # the monitors notice a dead manager after 30 s, then the standby loads its modules
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -200,27 +188,34 @@ groups:
             data and full pools cannot fire.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNoActiveMgr.md
 
-      # Compared with most of the last day, because a manager that moves to another node is counted twice for a while.
-      - alert: CephMgrStandbyLost
+      # A manager that moves to another node is counted twice for a while.
+      - record: quorate:ceph_mgrs_steady
+        expr: min_over_time(cluster:ceph_mgr_metadata:count[1h])
+      # The number of managers, if there were more. Ceph forgets one that is down, so this cannot be told from one that was removed.
+      - record: quorate:ceph_mgrs_left
         expr: |
-          cluster:ceph_mgr_metadata:count < quantile_over_time(0.5, cluster:ceph_mgr_metadata:count[1d])
-          unless on (cluster) (last_over_time(quorate:outage[10s]) unless on (cluster) ALERTS{alertname="CephMgrStandbyLost", alertstate="firing"})
-          or on (cluster) last_over_time(quorate:ceph_mon:stays{alertname="CephMgrStandbyLost"}[10s])
+          0 * (cluster:ceph_mgr_metadata:count >= max_over_time(quorate:ceph_mgrs_steady[7d]))
+          or cluster:ceph_mgr_metadata:count unless quorate:outage
+      - record: quorate:ceph_mgrs_left:lasting
+        expr: quorate:ceph_mgrs_left == 0 or quorate:ceph_mgrs_left and quorate:ceph_mgrs_left offset 15m > 0
+      - alert: CephMgrStandbyLost
+        expr: quorate:ceph_mgrs_left > 0 or 0 * (last_over_time(quorate:ceph_mgrs_left:lasting[1d]) > 0) and on (cluster) up
         for: 15m # longer than a server takes to reboot
         labels: {severity: warning, subject: ceph}
         annotations:
           summary: "A Ceph manager is missing{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
-            Ceph had more managers for most of the last day{{ with $value }} (now {{ . }}){{ end }}. If the last one
+            Ceph had more managers in the last 7 days{{ with $value }} (now {{ . }}){{ end }}. If the last one
             fails, Ceph no longer updates its numbers about data and space.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMgrStandbyLost.md
 
-      - alert: CephMgrModuleFailed
+      # Without a manager there are no checks of its modules, and a new one loads them first.
+      - record: quorate:ceph_mgr_check
         expr: |
-          max by (cluster, name) (
-            cluster_name:ceph_health_detail:unmuted{name=~"MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|RECENT_MGR_MODULE_CRASH"}
-          ) == 1
-          or on (cluster, name) last_over_time(quorate:ceph_mon:stays{alertname="CephMgrModuleFailed"}[10s])
+          max by (cluster, name) (quorate:ceph_check{name=~"MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|RECENT_MGR_MODULE_CRASH"})
+          unless on (cluster) min_over_time(quorate:ceph_mgr_up[1m]) == 0
+      - alert: CephMgrModuleFailed
+        expr: last_over_time(quorate:ceph_mgr_check[1d]) == 1 and on (cluster) up
         for: 15m # modules can fail and recover while another manager takes over
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -234,9 +229,6 @@ groups:
   - name: ceph-away
     interval: 15s
     rules:
-      - record: quorate:ceph_daemons_known
-        expr: group by (cluster) (ceph_daemon:ceph_mon_quorum_status:max or ceph_daemon:ceph_osd_up:max)
-
       - record: quorate:ceph_mgr_node
         expr: group by (cluster, node) (label_replace(ceph_mgr_metadata, "node", "$1", "hostname", "([^.]+).*"))
 
@@ -246,33 +238,31 @@ groups:
           group by (cluster, daemon, node) (
             label_replace(ceph_daemon:ceph_mon_quorum_status:max == 0, "daemon", "mon", "", "")
             or label_replace(ceph_daemon:ceph_osd_up:max{node!=""} == 0, "daemon", "osd", "", "")
-            or label_replace(present_over_time(quorate:ceph_mgr_node[1d]) unless quorate:ceph_mgr_node, "daemon", "mgr", "", "")
+            or label_replace(present_over_time(quorate:ceph_mgr_node[7d]) unless quorate:ceph_mgr_node and on (cluster) quorate:ceph_mgr_node, "daemon", "mgr", "", "")
           )
-          and on (cluster) quorate:ceph_daemons_known
 
-      # Kinds of daemons of which some are missing, all of them on nodes that are off. They stay without values of Ceph, without quorum,
-      # and until a node that has just stopped answering has its alert. OSDs also stay until recovery has brought their copies back.
+      # 1 if all missing daemons of a kind are on nodes that are off or cut off, else 0. After a boot, they get 2 minutes to start.
+      - record: quorate:ceph_daemons_away:seen
+        expr: |
+          min by (cluster, daemon) (
+            quorate:ceph_daemon_missing and on (cluster, node) min_over_time(quorate:node_up[2m]) == 0
+            or quorate:ceph_daemon_missing and quorate:ceph_daemons_cut_off
+            or 0 * quorate:ceph_daemon_missing unless on (cluster) max_over_time(quorate:outage[2m])
+          )
+      # Also 0 if none is missing, but for OSDs only when recovery has brought their copies back.
       - record: quorate:ceph_daemons_away
         expr: |
-          group by (cluster, daemon) (quorate:ceph_daemon_missing)
-          unless on (cluster, daemon)
-          (
-            quorate:ceph_daemon_missing unless on (cluster, node) ALERTS{alertname=~"NodeDown|NodeNotBack|NodeAway"}
-            unless on (cluster, node, daemon) quorate:ceph_daemons_cut_off
-          )
-          or on (cluster, daemon)
-          (quorate:ceph_daemons_away unless on (cluster) (quorate:ceph_daemons_known or quorate:cluster_removed))
-          or on (cluster, daemon) (quorate:ceph_daemons_away and on (cluster) (quorate:outage or resets(up{job="proxmox"}[30s]) > 0))
-          or on (cluster, daemon) (quorate:ceph_daemons_away{daemon="mgr"} unless on (cluster) (quorate:ceph_mgr_node or quorate:cluster_removed))
-          or on (cluster, daemon)
-          (
-            quorate:ceph_daemons_away{daemon="osd"} unless on (cluster, daemon) quorate:ceph_daemon_missing
-            and on (cluster) (cluster:ceph_pg_undersized:sum > 0 and max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0)
+          quorate:ceph_daemons_away:seen
+          or 0 * last_over_time(quorate:ceph_daemons_away:seen[1d]) and on (cluster) ceph_daemon:ceph_osd_up:max
+          unless on (cluster, daemon) quorate:ceph_daemon_missing
+          unless label_replace(
+            cluster:ceph_pg_undersized:sum > 0 and max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0, "daemon", "osd", "", ""
           )
 
       # No message is sent for this alert. It fires for one more minute, so that the alerts that it suppresses end first.
       - alert: CephDaemonsAway
-        expr: max_over_time(quorate:ceph_daemons_away[1m])
+        expr: |
+          (max_over_time(quorate:ceph_daemons_away[1m]) == 1 or last_over_time(quorate:ceph_daemons_away[1d] offset 1m) == 1) and on (cluster) up
         for: 0s # at once, because the alerts that it suppresses must not fire earlier
         labels: {severity: info, subject: ceph}
         annotations:
@@ -284,26 +274,16 @@ groups:
   - name: ceph-health
     interval: 15s
     rules:
-      # If the series behind an alert disappear while it fires, it continues to fire, with the value 0.
-      - record: quorate:ceph_health:stays
-        expr: |
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"Ceph(Health.*|KeysInsecure|DaemonCrash|FlagsLeftSet|IOPaused)"})
-          unless on (cluster)
-          (
-            group by (cluster) (ceph_health_status or ceph_health_detail)
-            and on (cluster)
-            (ceph_health_status offset 1m or ceph_health_detail offset 1m)
-            unless on (cluster) quorate:ceph_unread{source="ceph"}
-          )
-          unless on (cluster) quorate:cluster_removed
-
       # This alert and the next one leave out the checks that have an alert of their own.
-      - alert: CephHealthError
+      - record: quorate:ceph_error
         expr: |
-          max by (cluster, name) (cluster_name:ceph_health_detail:unmuted{severity="HEALTH_ERR",
-            name!~"OSD_FULL|POOL_FULL|MON_DISK_CRIT|PG_DAMAGED|OSD_SCRUB_ERRORS|OBJECT_UNFOUND|PG_AVAILABILITY|PG_DEGRADED|MGR_DOWN|MGR_MODULE_ERROR"}) == 1
-          unless on (cluster, name) cluster_name:ceph_health_detail:key_types
-          or on (cluster, name) last_over_time(quorate:ceph_health:stays{alertname="CephHealthError"}[10s])
+          max by (cluster, name) (quorate:ceph_check{severity="HEALTH_ERR",
+            name!~"OSD_FULL|POOL_FULL|MON_DISK_CRIT|PG_DAMAGED|OSD_SCRUB_ERRORS|OBJECT_UNFOUND|PG_AVAILABILITY|PG_DEGRADED|MGR_DOWN|MGR_MODULE_ERROR",
+            name!~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"})
+      - record: quorate:ceph_error:lasting
+        expr: quorate:ceph_error == 0 or quorate:ceph_error and quorate:ceph_error offset 5m > 0
+      - alert: CephHealthError
+        expr: quorate:ceph_error > 0 or last_over_time(quorate:ceph_error:lasting[1d]) > 0 and on (cluster) up
         for: 5m # errors that end with an election or a change of the manager are over by then
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -312,16 +292,17 @@ groups:
             Health check {{ $labels.name }} has the status HEALTH_ERR. No other alert covers this check.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthError.md
 
-      - alert: CephHealthWarning
+      # A warning does not end because it has become an error.
+      - record: quorate:ceph_warning
         expr: |
-          max by (cluster, name) (cluster_name:ceph_health_detail:unmuted{severity="HEALTH_WARN",
-            name!~"OSD_([A-Z]+_)?DOWN|(OSD|POOL)_(NEARFULL|BACKFILLFULL|FULL)|POOL_NEAR_FULL|OSDMAP_FLAGS|OSD_FLAGS|OSD_SCRUB_ERRORS|PG_AVAILABILITY|PG_DEGRADED|PG_DAMAGED|OBJECT_UNFOUND|OBJECT_MISPLACED|SLOW_OPS|RECENT_CRASH|RECENT_MGR_MODULE_CRASH|MGR_DOWN|MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|MON_DOWN|MON_CLOCK_SKEW|MON_DISK_.*"}) == 1
-          unless on (cluster, name) cluster_name:ceph_health_detail:key_types
-          or on (cluster, name) last_over_time(quorate:ceph_health:stays{alertname="CephHealthWarning"}[10s])
-          or on (cluster, name) (
-            max by (cluster, name) (ALERTS{alertname="CephHealthWarning", alertstate="firing"})
-            and on (cluster, name) (cluster_name:ceph_health_detail:unmuted{severity="HEALTH_ERR"} == 1)
-          )
+          max by (cluster, name) (quorate:ceph_check{severity="HEALTH_WARN",
+            name!~"OSD_([A-Z]+_)?DOWN|(OSD|POOL)_(NEARFULL|BACKFILLFULL|FULL)|POOL_NEAR_FULL|OSDMAP_FLAGS|OSD_FLAGS|OSD_SCRUB_ERRORS|PG_AVAILABILITY|PG_DEGRADED|PG_DAMAGED|OBJECT_UNFOUND|OBJECT_MISPLACED|SLOW_OPS|RECENT_CRASH|RECENT_MGR_MODULE_CRASH|MGR_DOWN|MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|MON_DOWN|MON_CLOCK_SKEW|MON_DISK_.*",
+            name!~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"})
+          unless quorate:ceph_error == 1
+      - record: quorate:ceph_warning:lasting
+        expr: quorate:ceph_warning == 0 or quorate:ceph_warning and quorate:ceph_warning offset 15m > 0
+      - alert: CephHealthWarning
+        expr: quorate:ceph_warning > 0 or last_over_time(quorate:ceph_warning:lasting[1d]) > 0 and on (cluster) up
         for: 15m # longer than Ceph needs for what it repairs by itself
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -332,8 +313,9 @@ groups:
 
       - alert: CephKeysInsecure
         expr: |
-          max by (cluster) (cluster_name:ceph_health_detail:key_types) == 1
-          or on (cluster) last_over_time(quorate:ceph_health:stays{alertname="CephKeysInsecure"}[10s])
+          max by (cluster) (last_over_time(quorate:ceph_check{
+            name=~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"}[1d])) == 1
+          and on (cluster) up
         for: 15m # as for other warnings of Ceph
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -355,9 +337,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthMuted.md
 
       - alert: CephDaemonCrash
-        expr: |
-          max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="RECENT_CRASH"}) == 1
-          or on (cluster) last_over_time(quorate:ceph_health:stays{alertname="CephDaemonCrash"}[10s])
+        expr: max by (cluster) (last_over_time(quorate:ceph_check{name="RECENT_CRASH"}[1d])) == 1 and on (cluster) up
         for: 1m # no short event raises this check: a crash counts as recent for two weeks, or until its report is archived
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -365,13 +345,15 @@ groups:
           description: A Ceph daemon crashed in the last two weeks, and its crash report is not archived yet.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonCrash.md
 
-      - alert: CephFlagsLeftSet
+      - record: quorate:ceph_flag
         expr: |
-          cluster:ceph_osd_flag:max{flag!~"noscrub|nodeep_scrub"} == 1
-          unless on (cluster) quorate_ceph_health_muted{name="OSDMAP_FLAGS"}
-          or
-          label_replace(max by (cluster) (cluster_name:ceph_health_detail:unmuted{name="OSD_FLAGS"}), "flag", "of a host or OSD", "", "") == 1
-          or on (cluster, flag) last_over_time(quorate:ceph_health:stays{alertname="CephFlagsLeftSet"}[10s])
+          0 * cluster:ceph_osd_flag:max and on (cluster) quorate_ceph_health_muted{name="OSDMAP_FLAGS"}
+          or cluster:ceph_osd_flag:max{flag!~"noscrub|nodeep_scrub"}
+          or label_replace(max by (cluster) (quorate:ceph_check{name="OSD_FLAGS"}), "flag", "of a host or OSD", "", "")
+      - record: quorate:ceph_flag:lasting
+        expr: quorate:ceph_flag == 0 or quorate:ceph_flag and quorate:ceph_flag offset 4h > 0
+      - alert: CephFlagsLeftSet
+        expr: quorate:ceph_flag > 0 or last_over_time(quorate:ceph_flag:lasting[1d]) > 0 and on (cluster) up
         for: 4h # longer than a planned maintenance
         labels: {severity: warning, subject: ceph}
         annotations:
@@ -383,28 +365,17 @@ groups:
             that an OSD has failed.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephFlagsLeftSet.md
 
-      # The flag pause stops every read and write, while PGs stay active+clean and OSDs stay up. No series shows
-      # this flag. So the alert looks for a set flag in a cluster where writes have stopped. If one of the flags
-      # with a series is set (noout and others), this may be a maintenance of a quiet cluster. Then the alert
-      # needs more than 100,000 writes in the last day, about one each second.
+      # The flag pause stops every read and write, while PGs stay active+clean and OSDs stay up.
+      - record: quorate:ceph_paused
+        expr: max by (cluster) (quorate_ceph_paused)
+      - record: quorate:ceph_paused:lasting
+        expr: quorate:ceph_paused == 0 or quorate:ceph_paused and quorate:ceph_paused offset 3m > 0
       - alert: CephIOPaused
-        expr: |
-          max by (cluster) (ceph_health_detail{name="OSDMAP_FLAGS"}) == 1
-          and on (cluster) sum by (cluster) (max by (cluster, pool_id) (increase(ceph_pool_wr[2m]))) == 0
-          and on (cluster) sum by (cluster) (max by (cluster, pool_id) (increase(ceph_pool_wr[1d])))
-            > 100000 * max by (cluster) (cluster:ceph_osd_flag:max)
-          unless on (cluster) (cluster:ceph_pg_inactive:sum > 0 or max by (cluster) (ceph_health_detail{name="OSD_FULL"}) == 1)
-          or on (cluster) (
-            0 * max by (cluster) (ALERTS{alertname="CephIOPaused", alertstate="firing"})
-            and on (cluster) (ceph_health_detail{name="OSDMAP_FLAGS"} == 1)
-            unless on (cluster) (increase(ceph_pool_wr[2m]) > 0)
-          )
-          or on (cluster) last_over_time(quorate:ceph_health:stays{alertname="CephIOPaused"}[10s])
-        for: 3m # a planned shutdown of the whole cluster, which sets this flag, is usually over by then
+        expr: quorate:ceph_paused > 0 or last_over_time(quorate:ceph_paused:lasting[1d]) > 0 and on (cluster) up
+        for: 3m # a planned shutdown of the whole cluster with this flag is usually over by then
         labels: {severity: critical, subject: ceph}
         annotations:
-          summary: "Reads and writes in Ceph seem to be paused{{ with $labels.cluster }} ({{ . }}){{ end }}"
+          summary: "Reads and writes in Ceph are paused{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
-            An OSD flag is set, probably "pause", and guests have written nothing to Ceph for several minutes. All guests
-            with disks in Ceph hang.
+            The OSD flag "pause" is set. All guests with disks in Ceph hang.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephIOPaused.md

@@ -11,25 +11,22 @@ groups:
             quorate_ceph_rebuild_fill_ratio - on (cluster, job, instance) group_left () quorate_ceph_backfillfull_ratio
           )
 
-      # It does not begin while an OSD is down and in: that is a loss already, with its own alerts. It ends 2 % below the limit, if
-      # the manager reports and no copy would move, or if the risk is accepted.
+      # It ends 2 % below the limit, or if the manager reports and no copy would move. It does not begin while an OSD is down and in:
+      # that is a loss already, with its own alerts.
+      - record: quorate:ceph_no_room
+        expr: |
+          0 * group by (cluster, device_class) (quorate:ceph_rebuild_excess < -0.02)
+          or (
+            quorate:ceph_rebuild_excess > 0
+            or 0 * last_over_time(quorate:ceph_rebuild_excess[7d]) and on (cluster) quorate_ceph_backfillfull_ratio
+            unless on (cluster, device_class) quorate_ceph_rebuild_fill_ratio
+          )
+          unless on (cluster) (ceph_osd_up == 0 and ceph_osd_in == 1)
+      - record: quorate:ceph_no_room:lasting
+        expr: quorate:ceph_no_room == 0 or quorate:ceph_no_room and quorate:ceph_no_room offset 1h > 0
       - alert: CephRebuildImpossible
         expr: |
-          (
-            group by (cluster, device_class) (quorate:ceph_rebuild_excess > 0)
-            unless on (cluster) (ceph_osd_up == 0 and on (cluster, job, instance, ceph_daemon) ceph_osd_in == 1)
-            or
-            (
-              group by (cluster, device_class) (ALERTS{alertname="CephRebuildImpossible", alertstate="firing"})
-              unless on (cluster, device_class) (quorate:ceph_rebuild_excess < -0.02)
-              unless on (cluster, device_class) (
-                ALERTS{alertname="CephRebuildImpossible", alertstate="firing"} and on (cluster) quorate_ceph_backfillfull_ratio
-                unless on (cluster, device_class) quorate:ceph_rebuild_excess
-                unless on (cluster) (ceph_osd_up == 0 and on (cluster, job, instance, ceph_daemon) ceph_osd_in == 1)
-              )
-              unless on (cluster) quorate:cluster_removed
-            )
-          )
+          (quorate:ceph_no_room > 0 or last_over_time(quorate:ceph_no_room:lasting[7d]) > 0 and on (cluster) up)
           unless on (cluster) quorate_risk_accepted{risk="CephRebuildImpossible", of=""}
           unless on (cluster, device_class) label_replace(quorate_risk_accepted{risk="CephRebuildImpossible"}, "device_class", "$1", "of", "(.+)")
         for: 1h # while Ceph moves data, some of it is on two OSDs

@@ -3,18 +3,22 @@
 # If an exporter ends or begins to omit its copies while Prometheus restarts, its last values stay for 5 minutes. They must not
 # hide a fault.
 # The label node is the host of a daemon, with the name that it has in Proxmox VE.
+#
+# In all files about Ceph, a state is above 0 for a fault, 0 for known health, and absent if it is unknown or another fault hides it.
+# An alert reads the last value, so it goes on without data, for at most its window. "and on (cluster) up" ends it if the cluster is
+# removed. It names no job, because the series of Ceph can come from any.
+#
+# Some states are normal for a while, such as an OSD that restarts. If Ceph falls silent just then, "for" must not go on counting.
+# So their alerts read the last value of NAME:lasting, which has a fault only if it was also there one "for" ago. If you change "for",
+# change that offset too. The value of such an alert is 0 while its number is unknown.
+#
+# NAME:seen exists only during a fault. It is for subjects that can be removed, and a second rule writes their last 0.
 groups:
   - name: ceph-recording
     interval: 15s
     rules:
-      # Exists while the rules of this group have no values of the monitors (source ceph) or the manager (ceph_mgr). Rules of other
-      # groups can already see new values of the exporters then. An exporter that omits its copies brings no values.
-      - record: quorate:ceph_unread
-        expr: |
-          max by (cluster, source) (
-            quorate_source_up{source=~"ceph|ceph_mgr"} unless on (cluster, job, instance) (quorate_scrape_copies_omitted == 1)
-            or 0 * quorate_source_up{source=~"ceph|ceph_mgr"}
-          ) == 0
+      - record: quorate:ceph_mgr_up
+        expr: max by (cluster) (quorate_source_up{source="ceph_mgr"})
       # A muted health check is a known problem, so no warnings about it are sent. Ceph's own module does not export
       # mutes: there, a check that is raised while the health is HEALTH_OK must be muted.
       - record: cluster_name:ceph_health_detail:unmuted
@@ -22,6 +26,17 @@ groups:
           max by (cluster, name, severity) (ceph_health_detail)
           unless on (cluster, name) quorate_ceph_health_muted
           unless on (cluster) max by (cluster) (ceph_health_status) == 0
+      - record: cluster_name:ceph_health_detail:max
+        expr: max by (cluster, name, severity) (ceph_health_detail)
+      # 1 for a check that is raised and not muted, else 0. A check vanishes when an exporter restarts, so its 0 is written here.
+      # The last factor is 0 with HEALTH_OK, and absent while the monitors do not answer.
+      - record: quorate:ceph_check
+        expr: |
+          (
+            max by (cluster, name, severity) (ceph_health_detail) unless on (cluster, name) quorate_ceph_health_muted
+            or 0 * last_over_time(cluster_name:ceph_health_detail:max[1d])
+          )
+          * on (cluster) group_left () sgn(max by (cluster) (ceph_health_status))
       # The checks that only say that keys of the type aes are used or allowed. Two of them are errors for Ceph.
       - record: cluster_name:ceph_health_detail:key_types
         expr: |
@@ -76,9 +91,9 @@ groups:
                 )
               )
             )
-            or 0 * group by (cluster) (quorate:ceph_unread)
+            or 0 * quorate:ceph_mgr_up
           )
-          and on (cluster) quorate:ceph_unread{source="ceph_mgr"}
+          and on (cluster) quorate:ceph_mgr_up == 0
           and on (cluster, pool_id) ceph_pool_metadata{name!=".mgr"}
       - record: ceph_daemon:ceph_osd_commit_latency_ms:avg10m
         expr: |
@@ -176,36 +191,13 @@ groups:
           cluster:ceph_noout:max == 1
           unless (min_over_time(cluster:ceph_noout:max[4h]) == 1 and (cluster:ceph_noout:max offset 4h) == 1)
 
-      # Exists if Ceph has worked for a minute since the nodes with HA guests have reset themselves. The cause of the outage then does
-      # not explain a later failure of Ceph, unless all nodes go off.
+      # 1 if Ceph has worked for a minute since the nodes with HA guests have reset themselves. The cause of the outage then does not
+      # explain a later failure of Ceph. 0 without an outage, and when all nodes are off.
       - record: quorate:outage:ceph_worked
         expr: |
-          (
-            group by (cluster) (ALERTS_FOR_STATE{alertname="ClusterQuorumLost"} < time() - 150)
-            and on (cluster) (max_over_time(cluster:ceph_pg_inactive:sum[1m]) == 0 and count_over_time(cluster:ceph_pg_inactive:sum[1m]) > 3)
-            or quorate:outage:ceph_worked
-          )
-          and on (cluster) quorate:outage
-          and on (cluster) (up{job="proxmox"} == 1)
-
+          0 * group by (cluster) (up{job="proxmox"}) unless (quorate:outage and on (cluster) up{job="proxmox"} == 1)
+          or quorate:outage and quorate:outage offset 150s
+          and max_over_time(cluster:ceph_pg_inactive:sum[1m]) + cluster:ceph_pg_inactive:sum offset 1m + cluster:ceph_pg_inactive:sum == 0
       # Exists while an outage explains that Ceph does not work.
       - record: quorate:outage:ceph
-        expr: quorate:outage unless quorate:outage:ceph_worked
-
-      # Exists while Ceph does not work, with the name of the alert for that.
-      - record: quorate:ceph_blocked
-        expr: |
-          label_replace(group by (cluster) (avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5), "alertname", "CephMonitorsUnreachable", "", "")
-          or label_replace(group by (cluster) (quorate:ceph_data_blocked), "alertname", "CephPGsInactive", "", "")
-
-      - record: quorate:ceph_blocked:since
-        expr: |
-          (quorate:ceph_blocked:since or time() * quorate:ceph_blocked) and quorate:ceph_blocked
-
-      # The time since which an OSD is down.
-      - record: quorate:osd_down:since
-        expr: |
-          (quorate:osd_down:since or time() + (ceph_daemon:ceph_osd_up:max == 0))
-          unless on (cluster, ceph_daemon) (ceph_daemon:ceph_osd_up:max == 1)
-          unless on (cluster, ceph_daemon) (quorate:osd_down:since and on (cluster) ceph_daemon:ceph_osd_up:max unless ceph_daemon:ceph_osd_up:max)
-          unless on (cluster) quorate:cluster_removed
+        expr: quorate:outage unless last_over_time(quorate:outage:ceph_worked[1d]) == 1

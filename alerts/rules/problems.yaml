@@ -146,7 +146,22 @@ groups:
               and on (cluster) quorate:alert:since{alertname="CephPGsInactive"}
               or
               quorate:alert:since{alertname="CephSlowOps"}
-              and on (cluster) quorate:alert:since{alertname=~"CephClientsBlocked|CephRecoveryStarvesClients"}
+              and on (cluster) quorate:alert:since{alertname="CephClientsBlocked"}
+              or
+              quorate:alert:since{alertname="CephRecoveryStarvesClients"}
+              and on (cluster) quorate:alert:since{alertname=~"CephClientsBlocked|CephSlowOps"}
+              or
+              quorate:alert:since{alertname=~"CephOSDBackfillFull|CephOSDNearFull"}
+              and on (cluster) quorate:alert:since{alertname="CephOSDFull"}
+              or
+              quorate:alert:since{alertname="CephOSDNearFull"}
+              and on (cluster) quorate:alert:since{alertname="CephOSDBackfillFull"}
+              or
+              quorate:alert:since{alertname="CephMonDiskLow"}
+              and on (cluster) quorate:alert:since{alertname="CephMonDiskCritical"}
+              or
+              quorate:alert:since{alertname="CephPGsDamaged"}
+              and on (cluster) quorate:alert:since{alertname="CephPGRepairFailed"}
               or
               quorate:alert:since{alertname="HAFailoverSlow"}
               and on (cluster, id) quorate:alert:since{alertname=~"HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed"}

@@ -6,6 +6,7 @@ tests:
   - name: six checks are one warning, which ends with the last of them
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'ceph_health_status{job="proxmox", instance="pve1:9921"}', values: '2x29 1x9 0x20'}
       - {series: 'ceph_health_detail{job="proxmox", instance="pve1:9921", name="AUTH_INSECURE_CLIENT_KEY_TYPE", severity="HEALTH_WARN"}', values: '1x39 0x20'}
       - {series: 'ceph_health_detail{job="proxmox", instance="pve1:9921", name="AUTH_INSECURE_KEYS_ALLOWED", severity="HEALTH_WARN"}', values: '1x39 0x20'}
@@ -42,6 +43,7 @@ tests:
   - name: they hide no other check
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'ceph_health_status{job="proxmox", instance="pve1:9921"}', values: '2x30'}
       - {series: 'ceph_health_detail{job="proxmox", instance="pve1:9921", name="AUTH_INSECURE_SERVICE_TICKETS", severity="HEALTH_ERR"}', values: '1x30'}
       - {series: 'ceph_health_detail{job="proxmox", instance="pve1:9921", name="MDS_DAMAGE", severity="HEALTH_ERR"}', values: '1x30'}
@@ -57,6 +59,7 @@ tests:
   - name: the warning does not end while Ceph cannot be read
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'ceph_health_status{job="proxmox", instance="pve1:9921"}', values: '1x19 stale'}
       - {series: 'ceph_health_detail{job="proxmox", instance="pve1:9921", name="AUTH_INSECURE_KEYS_ALLOWED", severity="HEALTH_WARN"}', values: '1x19 stale'}
       - {series: 'quorate_source_up{job="proxmox", instance="pve1:9921", source="ceph"}', values: '1x19 0x20'}
@@ -68,6 +71,7 @@ tests:
   - name: a muted check sends no warning
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'ceph_health_status{job="proxmox", instance="pve1:9921"}', values: '1x30'}
       - {series: 'ceph_health_detail{job="proxmox", instance="pve1:9921", name="AUTH_INSECURE_KEYS_ALLOWED", severity="HEALTH_WARN"}', values: '1x30'}
       - {series: 'quorate_ceph_health_muted{job="proxmox", instance="pve1:9921", name="AUTH_INSECURE_KEYS_ALLOWED"}', values: '1x30'}

@@ -46,6 +46,8 @@ tests:
   - name: 'flags are left set'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x500'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '1x500'}
       - {series: 'ceph_osd_flag_noout{job="proxmox",instance="pve1:9221"}', values: '1x400'}
       - {series: 'ceph_osd_flag_noout{job="proxmox",instance="pve2:9221"}', values: '1x400'}
       - {series: 'ceph_osd_flag_noout{job="proxmox",instance="pve3:9221"}', values: '1x400'}
@@ -114,47 +116,12 @@ tests:
         alertname: CephFlagsLeftSet
         exp_alerts: []
 
-  - name: 'the flag pause is set together with noout, as before a shutdown of the cluster'
-    interval: 1m
+  - name: a manager is missing for longer than it was seen
+    interval: 5m
     input_series:
-      - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="OSDMAP_FLAGS",severity="HEALTH_WARN"}', values: '0x200 1x30'}
-      - {series: 'ceph_osd_flag_noout{job="proxmox",instance="pve1:9221"}', values: '0x200 1x30'}
-      - {series: 'ceph_pool_wr{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0+1200x200 240000x30'}
-    alert_rule_test:
-      - eval_time: 200m
-        alertname: CephIOPaused
-        exp_alerts: []
-      - eval_time: 210m
-        alertname: CephIOPaused
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ceph}
-            exp_annotations:
-              summary: 'Reads and writes in Ceph seem to be paused'
-              description: 'An OSD flag is set, probably "pause", and guests have written nothing to Ceph for several minutes. All guests with disks in Ceph hang.'
-              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephIOPaused.md'
-
-  - name: 'writes stop because PGs are inactive, not because of a flag'
-    interval: 1m
-    input_series:
-      - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="OSDMAP_FLAGS",severity="HEALTH_WARN"}', values: '1x230'}
-      - {series: 'ceph_osd_flag_noout{job="proxmox",instance="pve1:9221"}', values: '1x230'}
-      - {series: 'ceph_pool_wr{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0+1200x200 240000x30'}
-      - {series: 'ceph_pg_total{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '32x230'}
-      - {series: 'ceph_pg_creating{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0x230'}
-      - {series: 'ceph_pg_stale{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0x230'}
-      - {series: 'ceph_pg_active{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '32x200 10x30'}
-    alert_rule_test:
-      - eval_time: 210m
-        alertname: CephIOPaused
-        exp_alerts: []
-
-  - name: 'a known flag is set in a quiet cluster, where guests rarely write'
-    interval: 1m
-    input_series:
-      - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="OSDMAP_FLAGS",severity="HEALTH_WARN"}', values: '1x230'}
-      - {series: 'ceph_osd_flag_noout{job="proxmox",instance="pve1:9221"}', values: '1x230'}
-      - {series: 'ceph_pool_wr{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0+5x200 1000x30'}
-    alert_rule_test:
-      - eval_time: 210m
-        alertname: CephIOPaused
-        exp_alerts: []
+      - {series: 'ceph_mgr_metadata{job="proxmox",instance="pve1:9921",ceph_daemon="mgr.pve1"}', values: '1x60'}
+      - {series: 'ceph_mgr_metadata{job="proxmox",instance="pve1:9921",ceph_daemon="mgr.pve2"}', values: '1x15 stale'}
+    promql_expr_test:
+      - eval_time: 4h
+        expr: 'group by (alertname) (ALERTS{subject="ceph", alertstate="firing"})'
+        exp_samples: [{labels: '{alertname="CephMgrStandbyLost"}', value: 1}]

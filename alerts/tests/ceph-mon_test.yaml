@@ -242,6 +242,8 @@ tests:
   - name: 'clocks of monitors differ'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="MON_CLOCK_SKEW",severity="HEALTH_WARN"}', values: '1x30'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve2:9221",name="MON_CLOCK_SKEW",severity="HEALTH_WARN"}', values: '1x30'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve3:9221",name="MON_CLOCK_SKEW",severity="HEALTH_WARN"}', values: '1x30'}
@@ -263,6 +265,8 @@ tests:
   - name: 'a clock was set and agrees again'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="MON_CLOCK_SKEW",severity="HEALTH_WARN"}', values: '1x5 0x30'}
     alert_rule_test:
       - eval_time: 5m
@@ -274,10 +278,13 @@ tests:
   - name: 'a monitor has little disk space'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="MON_DISK_LOW",severity="HEALTH_WARN"}', values: '1x40'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve2:9221",name="MON_DISK_LOW",severity="HEALTH_WARN"}', values: '1x40'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve3:9221",name="MON_DISK_LOW",severity="HEALTH_WARN"}', values: '1x40'}
     alert_rule_test:
+      - {eval_time: 14m, alertname: CephMonDiskLow}
       - eval_time: 20m
         alertname: CephMonDiskLow
         exp_alerts:
@@ -295,6 +302,8 @@ tests:
   - name: 'a monitor has next to no disk space'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '2x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="MON_DISK_CRIT",severity="HEALTH_ERR"}', values: '1x40'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve2:9221",name="MON_DISK_CRIT",severity="HEALTH_ERR"}', values: '1x40'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve3:9221",name="MON_DISK_CRIT",severity="HEALTH_ERR"}', values: '1x40'}
@@ -310,9 +319,6 @@ tests:
               summary: 'A Ceph monitor is about to stop because its disk is almost full'
               description: 'The file system of a monitor has less than 5% free space. The monitor stops itself to protect its database. If the disks of other nodes fill up too, Ceph loses quorum.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDiskCritical.md'
-      - eval_time: 20m
-        alertname: CephMonDiskLow
-        exp_alerts: []
       - eval_time: 20m
         alertname: CephHealthError
         exp_alerts: []
@@ -389,7 +395,7 @@ tests:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
               summary: 'A Ceph manager is missing'
-              description: 'Ceph had more managers for most of the last day (now 1). If the last one fails, Ceph no longer updates its numbers about data and space.'
+              description: 'Ceph had more managers in the last 7 days (now 1). If the last one fails, Ceph no longer updates its numbers about data and space.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMgrStandbyLost.md'
   - name: 'there never was more than one manager'
     interval: 1m
@@ -402,6 +408,8 @@ tests:
   - name: 'a module of the manager fails'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '2x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="MGR_MODULE_ERROR",severity="HEALTH_ERR"}', values: '1x40'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve2:9221",name="MGR_MODULE_ERROR",severity="HEALTH_ERR"}', values: '1x40'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve3:9221",name="MGR_MODULE_ERROR",severity="HEALTH_ERR"}', values: '1x40'}
@@ -420,6 +428,8 @@ tests:
   - name: 'a module failed while managers changed over'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '2x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="MGR_MODULE_ERROR",severity="HEALTH_ERR"}', values: '1x5 0x40'}
     alert_rule_test:
       - eval_time: 5m
@@ -431,6 +441,7 @@ tests:
   - name: 'an error and a warning that no other alert knows, in a cluster with a name'
     interval: 1m
     input_series:
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_health_detail{cluster="east",job="proxmox",instance="pve1:9221",name="MDS_ALL_DOWN",severity="HEALTH_ERR"}', values: '1x40'}
       - {series: 'ceph_health_detail{cluster="east",job="proxmox",instance="pve2:9221",name="MDS_ALL_DOWN",severity="HEALTH_ERR"}', values: '1x40'}
       - {series: 'ceph_health_detail{cluster="east",job="proxmox",instance="pve3:9221",name="MDS_ALL_DOWN",severity="HEALTH_ERR"}', values: '1x40'}
@@ -466,6 +477,7 @@ tests:
   - name: 'checks that are told by their own alerts are not told twice'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="OSD_FULL",severity="HEALTH_ERR"}', values: '1x60'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="PG_DAMAGED",severity="HEALTH_ERR"}', values: '1x60'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="OSD_SCRUB_ERRORS",severity="HEALTH_ERR"}', values: '1x60'}
@@ -488,6 +500,7 @@ tests:
   - name: 'a muted check gives no warning, whatever the health is'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x300'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="POOL_NO_REDUNDANCY",severity="HEALTH_WARN"}', values: '1x300'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve2:9221",name="POOL_NO_REDUNDANCY",severity="HEALTH_WARN"}', values: '1x300'}
       - {series: 'quorate_ceph_health_muted{job="proxmox",instance="pve1:9221",name="POOL_NO_REDUNDANCY"}', values: '1x300'}
@@ -538,6 +551,7 @@ tests:
   - name: 'a check is muted'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="BLUEFS_SPILLOVER",severity="HEALTH_WARN"}', values: '1x40'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve2:9221",name="BLUEFS_SPILLOVER",severity="HEALTH_WARN"}', values: '1x40'}
       - {series: 'quorate_ceph_health_muted{job="proxmox",instance="pve1:9221",name="BLUEFS_SPILLOVER"}', values: '1x20 _x20'}
@@ -559,6 +573,7 @@ tests:
   - name: "a check is muted, as Ceph's own module exports it"
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9283"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="ceph",instance="pve1:9283",name="BLUEFS_SPILLOVER",severity="HEALTH_WARN"}', values: '1x40'}
       - {series: 'ceph_health_status{job="ceph",instance="pve1:9283"}', values: '0x40'}
     alert_rule_test:
@@ -568,6 +583,8 @@ tests:
   - name: 'a daemon crashed'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="RECENT_CRASH",severity="HEALTH_WARN"}', values: '0 0 1x40'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve2:9221",name="RECENT_CRASH",severity="HEALTH_WARN"}', values: '0 0 1x40'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve3:9221",name="RECENT_CRASH",severity="HEALTH_WARN"}', values: '0 0 1x40'}
@@ -583,21 +600,18 @@ tests:
               summary: 'A Ceph daemon has crashed'
               description: 'A Ceph daemon crashed in the last two weeks, and its crash report is not archived yet.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonCrash.md'
-  - name: 'the flag pause is set, which has no series'
+  - name: 'the flag pause is set'
     interval: 1m
     input_series:
+      - {series: 'quorate_ceph_paused{job="proxmox",instance="pve1:9221"}', values: '0x10 1x30'}
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="OSDMAP_FLAGS",severity="HEALTH_WARN"}', values: '0x10 1x30'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve2:9221",name="OSDMAP_FLAGS",severity="HEALTH_WARN"}', values: '0x10 1x30'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve3:9221",name="OSDMAP_FLAGS",severity="HEALTH_WARN"}', values: '0x10 1x30'}
       - {series: 'ceph_osd_flag_noout{job="proxmox",instance="pve1:9221"}', values: '0x40'}
       - {series: 'ceph_osd_flag_noout{job="proxmox",instance="pve2:9221"}', values: '0x40'}
       - {series: 'ceph_osd_flag_noout{job="proxmox",instance="pve3:9221"}', values: '0x40'}
-      - {series: 'ceph_pool_wr{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0+100x10 1000x30'}
-      - {series: 'ceph_pool_wr{job="proxmox",instance="pve2:9221",pool_id="1"}', values: '0+100x10 1000x30'}
-      - {series: 'ceph_pool_wr{job="proxmox",instance="pve3:9221",pool_id="1"}', values: '0+100x10 1000x30'}
-      - {series: 'ceph_pool_wr{job="proxmox",instance="pve1:9221",pool_id="2"}', values: '7x40'}
-      - {series: 'ceph_pool_wr{job="proxmox",instance="pve2:9221",pool_id="2"}', values: '7x40'}
-      - {series: 'ceph_pool_wr{job="proxmox",instance="pve3:9221",pool_id="2"}', values: '7x40'}
     alert_rule_test:
       - eval_time: 11m
         alertname: CephIOPaused
@@ -607,25 +621,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, subject: ceph}
             exp_annotations:
-              summary: 'Reads and writes in Ceph seem to be paused'
-              description: 'An OSD flag is set, probably "pause", and guests have written nothing to Ceph for several minutes. All guests with disks in Ceph hang.'
+              summary: 'Reads and writes in Ceph are paused'
+              description: 'The OSD flag "pause" is set. All guests with disks in Ceph hang.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephIOPaused.md'
-  - name: 'another flag is set while guests write'
+  - name: 'another flag is set'
     interval: 1m
     input_series:
-      - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="OSDMAP_FLAGS",severity="HEALTH_WARN"}', values: '1x40'}
-      - {series: 'ceph_osd_flag_noout{job="proxmox",instance="pve1:9221"}', values: '0x40'}
-      - {series: 'ceph_pool_wr{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0+100x40'}
-    alert_rule_test:
-      - eval_time: 40m
-        alertname: CephIOPaused
-        exp_alerts: []
-  - name: 'a known flag is set and nobody writes'
-    interval: 1m
-    input_series:
+      - {series: 'quorate_ceph_paused{job="proxmox",instance="pve1:9221"}', values: '0x40'}
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="OSDMAP_FLAGS",severity="HEALTH_WARN"}', values: '1x40'}
       - {series: 'ceph_osd_flag_noout{job="proxmox",instance="pve1:9221"}', values: '1x40'}
-      - {series: 'ceph_pool_wr{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '7x40'}
     alert_rule_test:
       - eval_time: 40m
         alertname: CephIOPaused

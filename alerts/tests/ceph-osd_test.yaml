@@ -296,6 +296,7 @@ tests:
   - name: 'an OSD flaps'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_osd_up{job="proxmox",instance="pve1:9221",ceph_daemon="osd.0"}', values: '1x60'}
       - {series: 'ceph_osd_up{job="proxmox",instance="pve2:9221",ceph_daemon="osd.0"}', values: '1x60'}
       - {series: 'ceph_osd_up{job="proxmox",instance="pve3:9221",ceph_daemon="osd.0"}', values: '1x60'}
@@ -500,6 +501,9 @@ tests:
   - name: 'an OSD is full and so are its pools, in one of two clusters'
     interval: 1m
     input_series:
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{cluster="east",job="proxmox",instance="pve1:9221"}', values: '2x100'}
+      - {series: 'up{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_osd_stat_bytes{cluster="east",job="proxmox",instance="pve1:9221",ceph_daemon="osd.0"}', values: '1e12x100'}
       - {series: 'ceph_osd_stat_bytes{cluster="east",job="proxmox",instance="pve2:9221",ceph_daemon="osd.0"}', values: '1e12x100'}
       - {series: 'ceph_osd_stat_bytes{cluster="east",job="proxmox",instance="pve3:9221",ceph_daemon="osd.0"}', values: '1e12x100'}
@@ -579,12 +583,6 @@ tests:
               description: 'The fullest OSD is at least 96% full. Guests with data on a full OSD hang at their next write.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md'
       - eval_time: 90m
-        alertname: CephOSDBackfillFull
-        exp_alerts: []
-      - eval_time: 90m
-        alertname: CephOSDNearFull
-        exp_alerts: []
-      - eval_time: 90m
         alertname: CephPoolFull
         exp_alerts: []
       - eval_time: 90m
@@ -593,6 +591,8 @@ tests:
   - name: 'an OSD is full and there is no manager to say how full'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '2x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="OSD_FULL",severity="HEALTH_ERR"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve2:9221",name="OSD_FULL",severity="HEALTH_ERR"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve3:9221",name="OSD_FULL",severity="HEALTH_ERR"}', values: '1x100'}
@@ -611,6 +611,8 @@ tests:
   - name: 'an OSD is backfillfull'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_osd_stat_bytes{job="proxmox",instance="pve1:9221",ceph_daemon="osd.0"}', values: '1e12x100'}
       - {series: 'ceph_osd_stat_bytes{job="proxmox",instance="pve2:9221",ceph_daemon="osd.0"}', values: '1e12x100'}
       - {series: 'ceph_osd_stat_bytes{job="proxmox",instance="pve3:9221",ceph_daemon="osd.0"}', values: '1e12x100'}
@@ -645,14 +647,13 @@ tests:
               description: 'The fullest OSD is at least 92% full. Ceph moves no more data to it. If a host fails now, there may be no space for its data. At 95% Ceph refuses writes.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDBackfillFull.md'
       - eval_time: 60m
-        alertname: CephOSDNearFull
-        exp_alerts: []
-      - eval_time: 60m
         alertname: CephOSDFull
         exp_alerts: []
   - name: 'an OSD is nearfull'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_osd_stat_bytes{job="proxmox",instance="pve1:9221",ceph_daemon="osd.0"}', values: '1e12x100'}
       - {series: 'ceph_osd_stat_bytes{job="proxmox",instance="pve2:9221",ceph_daemon="osd.0"}', values: '1e12x100'}
       - {series: 'ceph_osd_stat_bytes{job="proxmox",instance="pve3:9221",ceph_daemon="osd.0"}', values: '1e12x100'}
@@ -695,6 +696,8 @@ tests:
   - name: 'backfill makes an OSD nearfull and then backfillfull for minutes'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_osd_stat_bytes{job="proxmox",instance="pve1:9221",ceph_daemon="osd.0"}', values: '1e12x100'}
       - {series: 'ceph_osd_stat_bytes_used{job="proxmox",instance="pve1:9221",ceph_daemon="osd.0"}', values: '8.7e11x100'}
       - {series: 'ceph_osd_stat_bytes{job="proxmox",instance="pve1:9221",ceph_daemon="osd.1"}', values: '1e12x100'}
@@ -725,6 +728,8 @@ tests:
   - name: 'a pool is over its quota of objects'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_pool_metadata{job="proxmox",instance="pve1:9221",pool_id="7",name="iso",type="replicated",description="replica:3",compression_mode="none",application="rbd"}', values: '1x100'}
       - {series: 'ceph_pool_metadata{job="proxmox",instance="pve2:9221",pool_id="7",name="iso",type="replicated",description="replica:3",compression_mode="none",application="rbd"}', values: '1x100'}
       - {series: 'ceph_pool_metadata{job="proxmox",instance="pve3:9221",pool_id="7",name="iso",type="replicated",description="replica:3",compression_mode="none",application="rbd"}', values: '1x100'}
@@ -779,6 +784,8 @@ tests:
   - name: 'a pool is full and there is no manager to say which'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="POOL_FULL",severity="HEALTH_WARN"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve2:9221",name="POOL_FULL",severity="HEALTH_WARN"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve3:9221",name="POOL_FULL",severity="HEALTH_WARN"}', values: '1x100'}

@@ -868,6 +868,8 @@ tests:
   - name: 'a scrub found differing copies'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '2x100'}
       - {series: 'ceph_pg_total{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '32x100'}
       - {series: 'ceph_pg_total{job="proxmox",instance="pve2:9221",pool_id="1"}', values: '32x100'}
       - {series: 'ceph_pg_total{job="proxmox",instance="pve3:9221",pool_id="1"}', values: '32x100'}
@@ -984,6 +986,8 @@ tests:
   - name: 'a damaged PG with unfound objects is told as unfound'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '2x100'}
       - {series: 'ceph_pg_total{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '32x100'}
       - {series: 'ceph_pg_total{job="proxmox",instance="pve2:9221",pool_id="1"}', values: '32x100'}
       - {series: 'ceph_pg_total{job="proxmox",instance="pve3:9221",pool_id="1"}', values: '32x100'}
@@ -1053,6 +1057,8 @@ tests:
   - name: 'without the manager the health check tells of damage'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'ceph_health_status{job="proxmox",instance="pve1:9221"}', values: '2x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve1:9221",name="PG_DAMAGED",severity="HEALTH_ERR"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve2:9221",name="PG_DAMAGED",severity="HEALTH_ERR"}', values: '1x100'}
       - {series: 'ceph_health_detail{job="proxmox",instance="pve3:9221",name="PG_DAMAGED",severity="HEALTH_ERR"}', values: '1x100'}
@@ -1068,6 +1074,7 @@ tests:
   - name: 'a repair failed'
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'ceph_pg_total{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '32x100'}
       - {series: 'ceph_pg_total{job="proxmox",instance="pve2:9221",pool_id="1"}', values: '32x100'}
       - {series: 'ceph_pg_total{job="proxmox",instance="pve3:9221",pool_id="1"}', values: '32x100'}

@@ -4,6 +4,7 @@ tests:
   - name: one class has no room; the alert ends clearly below the limit
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'quorate_ceph_backfillfull_ratio{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0.9x90'}
       - {series: 'quorate_ceph_rebuild_fill_ratio{cluster="a",job="proxmox",instance="pve1:9921",device_class="ssd",loss="osd"}', values: '0.95x69 0.89x9 0.87x9'}
       - {series: 'quorate_ceph_rebuild_fill_ratio{cluster="a",job="proxmox",instance="pve1:9921",device_class="hdd",loss="osd"}', values: '0.5x90'}
@@ -37,6 +38,7 @@ tests:
   - name: a manager that does not answer does not end the alert
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'quorate_ceph_backfillfull_ratio{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0.9x65 stale'}
       - {series: 'quorate_ceph_rebuild_fill_ratio{cluster="a",job="proxmox",instance="pve1:9921",device_class="ssd",loss="osd"}', values: '0.95x65 stale'}
     alert_rule_test:
@@ -52,6 +54,7 @@ tests:
   - name: it ends if no copy would move any more
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'quorate_ceph_backfillfull_ratio{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0.9x90'}
       - {series: 'quorate_ceph_rebuild_fill_ratio{cluster="a",job="proxmox",instance="pve1:9921",device_class="ssd",loss="osd"}', values: '0.95x65 stale'}
     alert_rule_test:

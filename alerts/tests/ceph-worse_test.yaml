@@ -84,6 +84,7 @@ tests:
   - name: an OSD and the disk of a monitor pass one limit after the other, and the monitor stops
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'quorate_source_up{job="proxmox", instance="pve1:9921", source="ceph"}', values: '1x90'}
       - {series: 'ceph_health_status{job="proxmox", instance="pve1:9921"}', values: '1x90'}
       - {series: 'ceph_osd_nearfull_ratio{job="proxmox", instance="pve1:9921"}', values: '0.85x90'}
@@ -106,6 +107,7 @@ tests:
   - name: a pool is full, and the manager fails
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'quorate_source_up{job="proxmox", instance="pve1:9921", source="ceph"}', values: '1x90'}
       - {series: 'quorate_source_up{job="proxmox", instance="pve1:9921", source="ceph_mgr"}', values: '1x9 0x9 1x20'}
       - {series: 'ceph_health_status{job="proxmox", instance="pve1:9921"}', values: '1x90'}

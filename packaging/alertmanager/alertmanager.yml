@@ -186,8 +186,25 @@ inhibit_rules:
   - source_matchers: [alertname = CephPGsInactive]
     target_matchers: [alertname = CephHealthWarning, 'name =~ "PG_NOT_SCRUBBED|PG_NOT_DEEP_SCRUBBED|MDS_SLOW_.+|MDS_TRIM|FS_DEGRADED"']
     equal: [cluster]
-  - source_matchers: ['alertname =~ "CephClientsBlocked|CephRecoveryStarvesClients"']
+  - source_matchers: [alertname = CephClientsBlocked]
     target_matchers: [alertname = CephSlowOps]
+    equal: [cluster]
+  # These two name a recovery that runs.
+  - source_matchers: ['alertname =~ "CephClientsBlocked|CephSlowOps"']
+    target_matchers: [alertname = CephRecoveryStarvesClients]
+    equal: [cluster]
+  # Only the worst stage of a fault is sent.
+  - source_matchers: [alertname = CephOSDFull]
+    target_matchers: ['alertname =~ "CephOSDBackfillFull|CephOSDNearFull"']
+    equal: [cluster]
+  - source_matchers: [alertname = CephOSDBackfillFull]
+    target_matchers: [alertname = CephOSDNearFull]
+    equal: [cluster]
+  - source_matchers: [alertname = CephMonDiskCritical]
+    target_matchers: [alertname = CephMonDiskLow]
+    equal: [cluster]
+  - source_matchers: [alertname = CephPGRepairFailed]
+    target_matchers: [alertname = CephPGsDamaged]
     equal: [cluster]
 
   # HA. The cause of a slow or failed failover is more useful than the failover alert.

@@ -28,6 +28,7 @@ var cephTruths = []truth{
 		name: "OSD down", faults: []string{"osd-down 0"},
 		claims: []string{
 			`pve1,pve2,pve3: ceph_osd_up{ceph_daemon="osd.0"} == 0`,
+			`pve1: quorate_ceph_osd_down_timestamp_seconds{ceph_daemon="osd.0"} > 0`,
 			`pve1: sum ceph_osd_up == 5`,
 			`pve1: ceph_health_status == 1`,
 			`pve1: ceph_health_detail{name="OSD_DOWN",severity="HEALTH_WARN"} == 1`,
@@ -117,6 +118,7 @@ var cephTruths = []truth{
 			`pve1,pve2,pve3: quorate_ceph_host_needed absent`,
 			`pve1,pve2,pve3: quorate_ceph_oldest_inactive_pg_seconds absent`,
 			`pve1,pve2,pve3: quorate_ceph_osd_* absent`,
+			`pve1,pve2,pve3: quorate_ceph_paused absent`,
 			`pve1,pve2,pve3: quorate_ceph_pool_* absent`,
 			`pve1,pve2,pve3: quorate_ceph_rebuild_* absent`,
 			`pve1,pve2,pve3: quorate_ceph_recovery_* absent`,

@@ -19,12 +19,12 @@ func cephForms() []form {
 		says(`The other monitors have quorum, so guests are not affected|Other nodes reach Ceph, so check the Ceph network of {N}`, holds(cephAnswers)),
 		says(`No Ceph manager answers`, alert("CephNoActiveMgr")),
 		says(`A Ceph manager is missing`, alert("CephMgrStandbyLost")),
-		says(`Ceph had more managers for most of the last day \(now {X}\)`, countsInCluster(managersUp)),
+		says(`Ceph had more managers in the last {P} \(now {X}\)`, countsInCluster(managersUp)),
 		says(`(unknown: )?(the placement groups of Ceph: its manager does not answer|whether the cluster tolerates the loss of {N}: `+
 			`the Ceph manager does not report the placement groups)`, lacks(managerAnswers)),
 		says(`Ceph reports an error: MDS_DAMAGE`, alert("CephHealthError")),
 		says(`Ceph reports [A-Z_]+(: .*)?`, cephRaises),
-		says(`Reads and writes in Ceph seem to be paused`, alert("CephIOPaused")),
+		says(`Reads and writes in Ceph are paused`, alert("CephIOPaused")),
 
 		says(`{D}( on {N})? (is|are) down( and out)?`, daemonsAreDown),
 		says(`All OSDs of {N} are down( \(number: {X}\))?`, alert("CephOSDHostDown"), nodesHold(osdsUpOnNode.is(0)), countsOnNodes(osdsDownOnNode)),
@@ -72,7 +72,7 @@ func cephForms() []form {
 			`Missing copies of objects: {X}`,
 			`{N} has {X}`,
 			`A scrub found copies of data that differ or cannot be read`,
-			`An OSD flag is set, probably "pause", and guests have written nothing to Ceph for several minutes`,
+			`The OSD flag "pause" is set`,
 			`Ceph has no place for the missing copies, so their number does not fall`,
 			`Ceph raises the health check POOL_FULL`,
 			`For {P}, some OSDs have had requests that wait for more than {P} \(number of OSDs: {X}\)`,

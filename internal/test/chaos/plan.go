@@ -33,7 +33,7 @@ type shape struct {
 	// What the exporters measure. Each costs time, so most sequences lack it.
 	watchesPorts  bool // the collector network
 	probesLinks   bool // of corosync
-	cephDetails   bool // latencies and writes
+	cephDetails   bool // latencies
 	readsHardware bool // local pools and sensors
 }
 

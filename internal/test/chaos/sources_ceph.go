@@ -50,6 +50,9 @@ func (c *cephCluster) monPart() (p ceph.MonPart) {
 		const address = "192.0.2.1:6800/1"
 		p.OSDMap.OSDs = append(p.OSDMap.OSDs, ceph.OSD{ID: o.number, Up: ceph.Flag(o.up), In: ceph.Flag(o.in), PublicAddr: address, ClusterAddr: address})
 		p.OSDMap.Metadata[o.number] = ceph.OSDMetadata{ID: o.number, Hostname: o.node.name}
+		if !o.up {
+			p.OSDMap.Histories = append(p.OSDMap.Histories, ceph.OSDHistory{ID: o.number, DownStamp: c.world.clock(o.downAt).Format(ceph.TimeLayout)})
+		}
 	}
 	p.Status.Health = c.health()
 	return p
@@ -187,8 +190,4 @@ func (c *cephCluster) addDetails(p *ceph.MgrPart) {
 		}
 		p.Latencies = append(p.Latencies, latency)
 	}
-	p.Usage = &ceph.Usage{}
-	p.Usage.Pools = slices.Grow(p.Usage.Pools, 1)[:1]
-	p.Usage.Pools[0].ID = 1
-	p.Usage.Pools[0].Stats = map[string]any{"wr": c.writes.Seconds()}
 }

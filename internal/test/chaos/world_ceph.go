@@ -26,7 +26,6 @@ type cephCluster struct {
 	pgs              []*placementGroup
 	cephState
 	electionEnds time.Duration
-	writes       time.Duration // for which clients have written, once a second
 }
 
 type cephState struct {
@@ -43,6 +42,7 @@ type daemon struct {
 	name   string
 	node   *node
 	ranAt  time.Duration
+	downAt time.Duration // when the monitors last marked it down
 }
 
 type daemonState struct {
@@ -159,6 +159,9 @@ func (c *cephCluster) step() {
 			o.up = true
 			o.in = true
 		case o.node.on && c.world.reachesCeph(o.node) || o.node.leaving || now-o.ranAt > osdGrace:
+			if o.up {
+				o.downAt = now
+			}
 			o.up = false
 			o.in = o.in && (now-o.ranAt < osdOutAfter || !c.canMarkOut())
 		}

@@ -82,7 +82,7 @@ func conditions() []condition {
 
 		{kind: monDiskFull, fits: withCeph, least: 2 * minute},
 		{kind: cephError, fits: withCeph, least: 6 * minute},
-		{kind: cephPaused, fits: withCeph, least: 7 * minute, needs: details},
+		{kind: cephPaused, fits: withCeph, least: 7 * minute},
 		{kind: firewalled, fits: withCeph, pick: aCephNode, least: 4 * minute},
 		{kind: badPath, fits: withCeph, pick: aCephNode, least: 4 * minute, needs: watchPorts},
 		{kind: osdSlow, fits: withCeph, pick: anOSD, least: 19 * minute, needs: details},
@@ -250,9 +250,6 @@ func (w *world) stepConditions() {
 	}
 	for _, o := range w.ceph.osds {
 		o.flapped = o == w.daemonWith(osdFlaps) && w.now%(2*time.Minute) < time.Minute
-	}
-	if !w.has(cephPaused) {
-		w.ceph.writes += tick
 	}
 }
 

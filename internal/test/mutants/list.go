@@ -56,8 +56,8 @@ func Faults() []Fault {
 		{
 			Name: "CephOSDDown ends when Ceph is silent",
 			File: "alerts/rules/ceph-osd.yaml",
-			Old:  `alertname=~"CephOSD(Down|HostDown|Flapping|Slow)"`,
-			New:  `alertname=~"CephOSD(HostDown|Flapping|Slow)"`,
+			Old:  `last_over_time(quorate:osd_down:lasting[7d])`,
+			New:  `quorate:osd_down:lasting`,
 		},
 		{
 			Name: "old OSD values of a dead exporter count",
@@ -127,8 +127,8 @@ func Faults() []Fault {
 		{
 			Name: "CephOSDHostDown fires for a single OSD",
 			File: "alerts/rules/ceph-osd.yaml",
-			Old:  `== count by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""})`,
-			New:  `<= count by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""})`,
+			Old:  `unless on (cluster, node) ceph_daemon:ceph_osd_up:max == 1`,
+			New:  `or count by (cluster, node) (ceph_daemon:ceph_osd_up:max == 0)`,
 		},
 		{
 			Name: "lost nodes suppress CephPGsInactive",

@@ -42,7 +42,8 @@ func Thresholds() []Threshold {
 		{"CephOSDFlapping", "changes between up and down in 30 minutes", 5, 2, 100, plain("changes(ceph_daemon:ceph_osd_up:max[30m]) >= %s")},
 		{"CephOSDSlow", "least time for a write, in ms", 20, 1, 10000, plain("ceph_daemon:ceph_osd_commit_latency_ms:avg10m > %s")},
 		{"CephPoolNearFull", "used space, in percent", 85, 51, 99, percent(
-			"pool:ceph_pool_percent_used:max > %s", "(pool:ceph_pool_quota_used:max < 1) > %s", "%s >= pool:ceph_pool_percent_used:max")},
+			"pool:ceph_pool_percent_used:max > %s", "%s >= pool:ceph_pool_percent_used:max",
+			"pool:ceph_pool_quota_used:max > %s", "(pool:ceph_pool_quota_used:max < 1) > %s")},
 		{"ClusterBackupOld", "age, in days", 2, 1, 365, plain("quorate_backup_timestamp_seconds) > %s * 86400", "more than %s days{{ end }} old. Backups")},
 		{"CorosyncLinkLossy", "lost packets, in percent", 1, 0.1, 90, percent("quorate:link_loss:ratio > bool %s")},
 		{"CorosyncLinkSlow", "round-trip time, in ms", 5, 0.5, 250, []place{{"quorate:link_rtt:p95 > bool %s", 0.001}, {"The limit is {{ end }}%s ms", 1}}},
