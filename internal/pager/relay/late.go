@@ -63,11 +63,18 @@ func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry)
 		case e.wasReported(ctx, t, entry):
 			r.outbox.settle(t.path, entry.Alert)
 		case entry.Alert.isUrgent():
-			if back := e.hasQuorum(ctx, entry.Alert); back || waited >= quorumWait {
+			back := e.hasQuorum(ctx, entry.Alert) && !e.mayBeForced(ctx)
+			wait := quorumWait
+			if back { // the pagers can have the same entry
+				wait = settleTime + time.Duration(r.position(ctx))*PeerTimeout
+			}
+			if waited >= wait {
 				return []outboxEntry{entry}, e.lateQuorumNote(ctx, entry, back)
 			}
-		case waited >= otherWait && !e.isPending(ctx, entry.Alert):
-			others = append(others, entry)
+		case waited >= otherWait:
+			if pending, _ := e.isPending(ctx, entry.Alert); !pending { // without Prometheus, no other message comes
+				others = append(others, entry)
+			}
 		}
 	}
 	// The pagers can have the same entries. As in Alertmanager, each waits for those before it.
@@ -94,6 +101,12 @@ func (r *Relay) position(ctx context.Context) (before int) {
 // wasReported returns whether another pager has sent the alert of an entry, or has reported this node as lost while the cluster went
 // on without it. Without an answer of Prometheus, the result is false.
 func (e *evidence) wasReported(ctx context.Context, t receiver, entry outboxEntry) bool {
+	if state, err := e.stateOf(ctx, t, entry.Alert, lastScrapes); err == nil {
+		isRepetition := state.isOpen() && !entry.Alert.isUrgent()
+		if isRepetition || state.start.After(entry.Since.Add(-pagersDiffer)) {
+			return true
+		}
+	}
 	name := entry.Alert.Labels["alertname"]
 	// For the urgent alert, only running relays count: an old record can be one of this node, about another receiver.
 	window := longestRepeat
@@ -132,10 +145,18 @@ func (e *evidence) hasQuorum(ctx context.Context, a Alert) bool {
 	return err == nil && len(quorum) > 0
 }
 
+// mayBeForced returns whether a node can have quorum only because of `pvecm expected`.
+func (e *evidence) mayBeForced(ctx context.Context) bool {
+	const lowered = `corosync_expected_votes < sum without (node, node_id) (corosync_member_votes)
+		unless corosync_expected_votes >= corosync_configured_votes
+		unless on (cluster, job, instance) (up == 0 or corosync_last_man_standing == 1)`
+	forced, err := e.query(ctx, lowered, e.now)
+	return err != nil || len(forced) > 0
+}
+
 // isPending returns whether Prometheus has an alert again, so that Alertmanager is going to send it.
-func (e *evidence) isPending(ctx context.Context, a Alert) bool {
-	is, err := e.has(ctx, a, `present_over_time(ALERTS{alertname=%q}[90s])`, e.now)
-	return is && err == nil
+func (e *evidence) isPending(ctx context.Context, a Alert) (bool, error) {
+	return e.has(ctx, a, `present_over_time(ALERTS{alertname=%q}[90s])`, e.now)
 }
 
 // lateQuorumNote says only what this node has seen: it cannot tell an outage from the loss of its own network.

@@ -141,7 +141,11 @@ func (e *evidence) isGone(ctx context.Context, a Alert) bool {
 	if a.isAboutLostNode() && (e.stateOfNode(ctx, a, e.now) == endNodeUnknown || e.mayBeSplit(ctx)) {
 		return false
 	}
-	return e.hasQuorum(ctx, a) && !e.isPending(ctx, a)
+	if a.isAboutOutage() && e.mayBeForced(ctx) {
+		return false
+	}
+	pending, err := e.isPending(ctx, a)
+	return err == nil && !pending && e.hasQuorum(ctx, a)
 }
 
 // mayBeSplit returns whether a node can have a quorum of its own. It then counts as online, although it is not back.

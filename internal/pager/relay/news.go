@@ -17,6 +17,8 @@ const (
 	blindReminderAfter = 15 * time.Minute
 	// endSpreads is the time in which an alert that has ended on one pager ends on the others.
 	endSpreads = time.Minute
+	// longestEndWait is the time for which an end waits for a pager that still has the alert.
+	longestEndWait = 10 * time.Minute
 )
 
 // errUndecided makes Alertmanager try again with its next interval.
@@ -113,8 +115,20 @@ func (e *evidence) classifyEnd(ctx context.Context, t receiver, a Alert, state r
 		a.end = endUnknown
 		return a, isUndecided
 	}
+	if e.lastsElsewhere(ctx, a) {
+		return a, mustWait
+	}
 	a.missing = e.stillMissing(ctx, a)
 	return a, isNews
+}
+
+// lastsElsewhere returns whether another pager still has an alert that has ended here. It would send the start again after the end.
+func (e *evidence) lastsElsewhere(ctx context.Context, a Alert) bool {
+	if ago := e.now.Sub(a.EndsAt); a.isUrgent() || ago < endSpreads+lastScrapes || ago > longestEndWait {
+		return false
+	}
+	since, err := e.firesSince(ctx, a)
+	return err == nil && !since.IsZero() && since.Before(a.EndsAt)
 }
 
 func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state receiverState) (Alert, relevance) {
@@ -128,7 +142,7 @@ func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state
 		return a, isOutdated
 	case a.known:
 		return a, e.classifyRepetition(ctx, a, e.now.Sub(state.start))
-	case hasJustEnded && !a.isUrgent(), e.isFromBeforeRestart(ctx, a):
+	case hasJustEnded && !a.isUrgent(), e.isFromBeforeRestart(ctx, a), e.waitsForPeers(a, state):
 		return a, mustWait
 	}
 	return a, isNews
@@ -152,12 +166,17 @@ func (e *evidence) startWasSent(ctx context.Context, t receiver, a Alert) bool {
 	if e.relay.sentLog.has(t, a) {
 		return true
 	}
-	if a.isUrgent() { // a pager that is cut off has this alert too
-		return false
-	}
 	state, err := e.stateOf(ctx, t, a, lastScrapes)
-	if err != nil {
+	switch {
+	case err != nil:
 		return false
+	case a.isUrgent() && !e.relay.sentLog.last(t, a).isOpen(): // a pager that is cut off has this alert too
+		return false
+	case a.isUrgent():
+		own := receiverState{start: e.relay.sentLog.last(t, a).At, end: state.end}
+		return e.firesAfterRestart(a, own) && e.isSameFault(ctx, a, own.start)
+	case e.firesAfterRestart(a, state) && e.isSameFault(ctx, a, state.start):
+		return true
 	}
 	since, err := e.firesSince(ctx, a)
 	return err == nil && !since.IsZero() && state.start.After(since)

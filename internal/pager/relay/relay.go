@@ -55,6 +55,7 @@ type Config struct {
 // alerts that may not have been sent stay in an outbox, which outlasts the reset.
 type Relay struct {
 	Config
+	startedAt time.Time // when it read the files of the last process
 
 	mu         sync.Mutex
 	test       Trial

@@ -68,6 +68,7 @@ func TestAMissingEndWaitsForEvidence(t *testing.T) {
 		"it is pending": func(l *resetLab, _ Alert) {
 			l.results[alertIsPending] = samples(`"alertname":"NodeDown","cluster":"home","severity":"critical","node":"pve1"`, 1)
 		},
+		"it may be pending":          func(l *resetLab, _ Alert) { l.results[alertIsPending] = "not JSON" },
 		"another pager has it":       func(l *resetLab, a Alert) { l.results[firesOnAPager] = timeFor(a, a.StartsAt) },
 		"quorum was forced":          func(l *resetLab, _ Alert) { l.results["ClusterSplitView"] = samples("", 1) },
 		"no node has quorum":         func(l *resetLab, _ Alert) { delete(l.results, quorumNow) },
@@ -125,6 +126,7 @@ func TestAStartIsRepeatedUnlessAPagerHasHadItSinceTheMessage(t *testing.T) {
 		"a reminder is now due": {4 * time.Hour, 5 * time.Hour, start},
 	} {
 		l := newResetLab(t)
+		l.now = l.now.Add(peersBootIn)
 		a := l.fire("CephOSDFull", "active")
 		l.results[startSent] = timeFor(a, l.now.Add(-c.sentAgo))
 		l.results[startExported] = l.results[startSent]

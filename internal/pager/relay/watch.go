@@ -42,6 +42,7 @@ func newWatch(r *Relay) *watch {
 		readProblems: source.NewChangeLog(r.Log, "cannot read the alerts of Alertmanager", "the alerts of Alertmanager are read again"),
 		saveProblems: source.NewChangeLog(r.Log, "cannot save the state, so a reset can lose a message", "the state is saved again"),
 	}
+	r.startedAt = r.Now()
 	var paths []string
 	for _, t := range receiversOf(r.Notify) {
 		if t.to.problem != "" {
