@@ -205,7 +205,7 @@ func (b *builder) lost(node span, guests []absence) {
 	case keptRunning:
 		state = "guests on the node, which kept running"
 	case powerUnknown:
-		state = "guests off or cut off"
+		state = "guests off or unreachable"
 	}
 	report(back, "guest", state+": %s (not under HA)")
 	report(off, "guest", "guests still off: %s (not under HA)")

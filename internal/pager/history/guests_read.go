@@ -144,8 +144,8 @@ func (r reader) readLost(ctx context.Context, node span) ([]lostGuest, error) {
 	there := fmt.Sprintf(`pve_guest_info{node=%q, template!="1"}`, node.label("node"))
 	ran := fmt.Sprintf(`max by (id) (%s unless (timestamp(%[1]s) < on (cluster, job, instance) group_left () timestamp(up)))
 		and on (id) max by (id) (pve_up%s) == 1`, there, allGuests)
-	// The value is 2 for a guest under HA.
-	found, err := r.vector(ctx, fmt.Sprintf(`2 * (%s) and on (id) (pve_ha_state == 1) or %[1]s`, ran), node.from.Add(-r.step))
+	// The value is 2 for a guest under HA. Without a manager, it has only its requested state.
+	found, err := r.vector(ctx, fmt.Sprintf(`2 * (%s) and on (id) (pve_ha_state == 1 or pve_ha_requested_state{state="started"} == 1) or %[1]s`, ran), node.from.Add(-r.step))
 	if err != nil {
 		return nil, err
 	}

@@ -21,8 +21,12 @@ func (b *builder) networks() {
 	}
 	const silent = "quorate:ceph_network_down unless on (cluster, node, network) (quorate:network_up == 0)"
 	for _, group := range groups(b.read(silent), "network") {
-		if s := whole(group); s.to.Sub(s.from) > 2*b.step { // the probes notice a lost node before its scrape fails
-			add(s, "%s was cut off from the network %s, although no port was known to be down", names(group, "node"), s.label("network"))
+		switch s := whole(group); {
+		case s.to.Sub(s.from) <= 2*b.step: // the probes notice a lost node before its scrape fails
+		case slices.ContainsFunc(group, func(other span) bool { return !sameNode(other, s) }): // one of them can be healthy
+			add(s, "%s did not reach each other on the network %s, although no port was known to be down", names(group, "node"), s.label("network"))
+		default:
+			add(s, "%s was cut off from the network %s, although no port was known to be down", s.label("node"), s.label("network"))
 		}
 	}
 	for _, s := range b.readAny(`group by (cluster, node, device, bond) (quorate_network_port_up{bond!=""} == 0` + runs + ")") {

@@ -86,6 +86,9 @@ func (b *builder) maintenance() {
 func (b *builder) links() {
 	down := slices.DeleteFunc(b.readNodes("quorate:link_down:share > 0.5"), func(l span) bool {
 		return slices.ContainsFunc(b.outages, func(node span) bool {
+			if sameNode(node, l) && l.to.Sub(l.from) <= 2*b.step && l.around(node.to, 2*b.step) {
+				return true // the node is back, and some scrapes are older than that
+			}
 			// Corosync sees the links of a lost node fail first. If several are lost, their last reports can name a good node.
 			explained := sameNode(node, l) || l.to.Sub(l.from) <= b.step && node.label("cluster") == l.label("cluster")
 			return explained && l.to.Sub(l.from) < together && l.around(node.from, together)

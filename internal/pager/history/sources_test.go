@@ -95,7 +95,7 @@ func TestGuestsWereOffOnlyIfTheirNodeBooted(t *testing.T) {
 02:30  5m 0s        pve2 lost contact with the cluster
 02:30  5m 0s          guests off: vm:104 (db) (not under HA)
 02:50  10m 0s …     pve2 lost contact with the cluster
-02:50  10m 0s …       guests off or cut off: vm:104 (db) (not under HA)
+02:50  10m 0s …       guests off or unreachable: vm:104 (db) (not under HA)
 `)
 }
 

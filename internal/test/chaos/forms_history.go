@@ -30,8 +30,8 @@ func historyForms() []form {
 
 		says(`guests (still )?off: {G} \(not under HA\)`, whileItLasted(guestsAreOff), whileItLasted(guestsShouldRun), underHA(false)),
 		says(`guests (still )?off: {G} \((under HA|HA moved them, but they did not start in time)\)`, whileItLasted(guestsAreOff), underHA(true)),
-		says(`guests off or cut off: {G} \(not under HA\)`, guestsAreOfLostNodes, whileItLasted(guestsShouldRun), underHA(false)),
-		says(`guests off or cut off: {G} \(under HA\)`, guestsAreOfLostNodes, underHA(true)),
+		says(`guests off or unreachable: {G} \(not under HA\)`, guestsWereUnreachable, whileItLasted(guestsShouldRun), underHA(false)),
+		says(`guests off or unreachable: {G} \(under HA\)`, guestsWereUnreachable, underHA(true)),
 		says(`guests on the node, which kept running: {G} \(not under HA\)`, guestsAreOfLostNodes, guestsKeptTheirNode, underHA(false)),
 		says(`guests on the node, which kept running: {G} \(under HA\)`, guestsAreOfLostNodes, guestsKeptTheirNode, underHA(true)),
 		says(`{G}( on {N})? did not run`, guestsAreOff, guestsShouldRun),
@@ -51,6 +51,7 @@ func historyForms() []form {
 		says(`the network ceph-public of {N} was down: eno1 has no carrier, eno2 has no carrier`, thereIs(cephNetworkDown, cephSwitchDown)),
 		says(`the network corosync0 of {N} was down: eth0 has no carrier`, nodesHave(unplugged)),
 		says(`{N} was cut off from the network ceph-public, although no port was known to be down`, whileItLasted(nodesLack(onCephNetwork))),
+		says(`{N} did not reach each other on the network ceph-public, although no port was known to be down`, whileItLasted(cephPathsWereBroken)),
 		says(`probably a switch had failed`, thereIs(cephSwitchDown)),
 		says(`alert \w+( for {G})?(, sent by generic)?`, alertHasFired),
 	}
@@ -107,7 +108,7 @@ func quorumWasUnseen(s *sentence) {
 		return !wasApart(n) && s.always(subject{kind: nodeInCluster, node: n}) && s.always(subject{kind: exporterRuns, node: n})
 	})
 	watched := slices.ContainsFunc(s.monitors, func(m *monitor) bool {
-		return m.prometheusRuns() && !wasApart(m.node) && !m.missed(s.in.from, s.in.to)
+		return m.prometheusRuns() && reaches(s.node, m.node) && !wasApart(m.node) && !m.missed(s.in.from, s.in.to)
 	})
 	if answered && watched {
 		lacks(hasQuorum)(s)
@@ -122,6 +123,20 @@ func guestsKeptTheirNode(s *sentence) {
 		if slices.ContainsFunc(s.guests, func(g *guest) bool { return s.truth.held(subject{kind: guestIsOn, guest: g, node: n}, in) }) {
 			s.isFalse("a node runs that is off", n.name+" was")
 		}
+	}
+}
+
+// guestsWereUnreachable asserts that the node of the guests was lost, or that the reporter is cut off from it.
+func guestsWereUnreachable(s *sentence) {
+	if slices.ContainsFunc(s.guests, func(g *guest) bool { return reaches(s.node, g.node) }) {
+		guestsAreOfLostNodes(s)
+	}
+}
+
+// cephPathsWereBroken asserts that at most one of the nodes had a working network, or that a path between two was broken.
+func cephPathsWereBroken(s *sentence) {
+	if len(where(s.nodes, func(n *node) bool { return s.always(subject{kind: onCephNetwork, node: n}) })) > 1 {
+		thereIs(badPath)(s)
 	}
 }
 

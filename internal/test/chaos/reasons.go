@@ -218,16 +218,16 @@ func (s viewer) checkBootOnPage(row string) {
 }
 
 // checkBootsInHistory checks that the events have each unexpected boot that Prometheus has seen, and no wrong one.
-func (s viewer) checkBootsInHistory(events []history.Event) {
+func (s viewer) checkBootsInHistory(report history.Report) {
 	for _, n := range where(s.world.nodes, func(*node) bool { return s.hosts != nil }) {
-		shown := where(events, func(e history.Event) bool { return strings.HasPrefix(e.Text, n.name+" booted: ") })
+		shown := where(report.Events, func(e history.Event) bool { return strings.HasPrefix(e.Text, n.name+" booted: ") })
 		for _, b := range n.journal.history {
 			i := slices.IndexFunc(shown, func(e history.Event) bool {
 				return e.Start.Equal(s.world.clock(b.at)) && strings.Contains(e.Text, b.sentence())
 			})
 			if i >= 0 {
 				shown = slices.Delete(shown, i, i+1)
-			} else if b.seen {
+			} else if b.seen && !s.onlyUnreadHave(report, n, b.at) {
 				s.report(views, "history: lacks a boot", "%s at %s: %s", n.name, b.at, b.sentence())
 			}
 		}

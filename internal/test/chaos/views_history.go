@@ -27,7 +27,7 @@ func (s *sequence) checkHistory(ctx context.Context) error {
 			v.report(views, "history: depends on the node", "%v, and on another node %v", report.Events, other)
 		}
 		shown[report.Note()] = report.Events
-		v.checkEvents(report.Events)
+		v.checkEvents(report)
 	}
 	return nil
 }
@@ -46,20 +46,34 @@ func (m *monitor) historySources() []history.Source {
 }
 
 // checkEvents compares the events with all troubles of the sequence.
-func (s viewer) checkEvents(events []history.Event) {
+func (s viewer) checkEvents(report history.Report) {
+	events := report.Events
 	for _, t := range s.truth.all {
 		visible := t.seenSince == t.since && t.until-t.since >= settleTime+s.slack()
 		if !visible || !t.kind.in(quorumLost, nodeLost, guestLost, guestOff, guestHalted, dataBlocked, osdDown, monDown, linkDown, cephNetworkDown, cephSwitchDown, bondDegraded) {
+			continue
+		}
+		if s.onlyUnreadHave(report, t.node, t.since) {
 			continue
 		}
 		if !slices.ContainsFunc(events, func(e history.Event) bool { return s.lasted(e, t) && tells(e, t) }) {
 			s.report(views, "history: lacks "+t.code(), "no event for: %s", t)
 		}
 	}
-	s.checkBootsInHistory(events)
+	s.checkBootsInHistory(report)
 	for _, e := range events {
 		s.checkEvent(e)
 	}
+}
+
+// onlyUnreadHave returns whether a report says that events can be missing, and none of its pagers could see a node at a time.
+func (s viewer) onlyUnreadHave(report history.Report, n *node, at time.Duration) bool {
+	in := span{at, at + settleTime}
+	wasApart := func(n *node) bool { return n != nil && s.truth.held(subject{kind: nodeApart, node: n}, in) }
+	return report.Note() != "" && !slices.ContainsFunc(s.monitors, func(m *monitor) bool {
+		sawIt := !m.missed(in.from, in.to) && (m.node == n || !wasApart(m.node))
+		return sawIt && m.prometheusRuns() && reaches(s.node, m.node)
+	})
 }
 
 // lasted returns whether an event includes the time shortly after the start of a trouble.
