@@ -52,13 +52,12 @@ func TestWrongHARulesAreNoticed(t *testing.T) {
 	all := slices.DeleteFunc(readScenarios(t, testkit.Recordings(t, "proxmox/ha-scenarios")), func(s *scenario) bool {
 		return !slices.Contains([]string{"test-basic1", "test-shutdown-policy2", "test-recovery4", "test-service-command7"}, s.name)
 	})
-	const failoverRuns = "pve_ha_failover_in_progress_seconds and present_over_time(pve_ha_failover_in_progress_seconds[30s])"
 	for _, c := range []struct{ old, new, scenario, want string }{
-		{`state="error"`, `state="no-such"`, "test-service-command7", "no page for vm:103 in error"},
+		{`condition="error"`, `condition="no-such"`, "test-service-command7", "no page for vm:103 in error"},
 		{"severity: critical", "severity: warning", "test-recovery4", "no page for vm:102 in recovery"},
 		{"for: 1m", "for: 1h", "test-recovery4", "no page for vm:102 in recovery"},
-		{"for: 3m", "for: 0s", "test-basic1", `false page: HAFenceNotConfirmed{node="node3"} from 180 to 240`},
-		{failoverRuns, `pve_ha_state{state="freeze"} == 1`, "test-shutdown-policy2", "false page: HAServiceFrozenOnDeadNode"},
+		{"for: 3m", "for: 0s", "test-basic1", `false page: HAFenceNotConfirmed{node="node3"} from 240 to 240`},
+		{`{condition="unfenced"} > 1`, `{condition="agent"}`, "test-shutdown-policy2", "false page: HAServiceFrozenOnDeadNode"},
 	} {
 		i := slices.IndexFunc(all, func(s *scenario) bool { return s.name == c.scenario })
 		pages := firing(t, haRules(t, c.old, c.new), storiesOf(all[i:i+1]))
@@ -240,6 +239,7 @@ func firing(t *testing.T, rules string, stories map[string][]haStep) map[string]
 			end = max(end, stories[name][len(stories[name])-1].T+hold)
 		}
 		for _, name := range names {
+			input = append(input, object{"series": `up{cluster="` + name + `",instance="node1:9221",job="proxmox"}`, "values": fmt.Sprintf("1x%d", end/resolution)})
 			for series, values := range scrapes(t, held(stories[name], end)) {
 				family, labels, _ := strings.Cut(series, "{")
 				input = append(input, object{"series": family + `{cluster="` + name + `",instance="node1:9221",job="proxmox",` + labels + map[bool]string{true: "}"}[labels == ""], "values": values})

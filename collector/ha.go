@@ -44,6 +44,12 @@ var (
 		"Time from the last status update by the LRM of the lost node to the first update by another node's LRM that reports the guest as started.")
 	haInProgress = NewGauge("pve_ha_failover_in_progress_seconds",
 		"Time since the lost node's last status update, for each guest that waits for its failover.", "id")
+	haCondition = NewGauge("quorate_ha_condition_seconds",
+		"Time for which this node has seen a [condition of HA](exporter.md#conditions-of-ha) that is a fault if it lasts. At least 1 while it holds, "+
+			"then 0 for 2 minutes. Absent without quorum.", "condition", "id", "node")
+	haLate = NewGauge("quorate_ha_failover_late_timestamp_seconds",
+		"End of a failover of the guest from this lost node that missed a limit of pve_ha_failover_failed_total, but was not stuck "+
+			"and did not end in the state error. Present for 15 minutes.", "id", "node")
 )
 
 var haServiceNumbers = newFields([]string{"id"}, []field[pve.HAService]{
@@ -63,7 +69,7 @@ func HASpec() Spec {
 		Help: "High availability in Proxmox VE: states of nodes and guests, activity of the HA manager, fencing and failovers.",
 		Families: slices.Concat([]*Family{haState, haRequestedState, haServiceNode}, haServiceNumbers.families, []*Family{
 			haManagerInfo, haManagerUpdate, haLRMState, haLRMUpdate, haArmed, haDisarmed, haQuorate,
-			haFences, haFailovers, haFailoversFailed, haFailoverDuration, haInProgress,
+			haFences, haFailovers, haFailoversFailed, haFailoverDuration, haInProgress, haCondition, haLate,
 		}),
 		Has:   func(s Sources) bool { return s.HA != nil },
 		Lacks: "no Proxmox VE on this machine and no API token: run the exporter on a node, or set --pve.url and --pve.token-file",
@@ -75,9 +81,15 @@ func HASpec() Spec {
 			for id, d := range v.Counts.InProgress {
 				m.Add(haInProgress, d.Seconds(), id)
 			}
+			for _, l := range v.Counts.Late {
+				m.Add(haLate, float64(l.End.Unix()), l.ID, l.Node)
+			}
 			durations.add(m, v.Counts.Durations)
 			if err != nil {
 				return fmt.Errorf("HA: %w", err)
+			}
+			for _, c := range v.Counts.Conditions {
+				m.Add(haCondition, c.Lasted.Round(time.Second).Seconds(), string(c.Kind), c.ID, c.Node)
 			}
 			addHAStates(m, v.HA)
 			addHAManagers(m, v.HA)

@@ -43,6 +43,9 @@ var (
 		"Time when the guest started to run on this node after its migration. Present for 10 minutes. Subtract qemu_migration_source_stopped_timestamp_seconds of the source node to get the whole pause.", "vmid")
 	migrationMovedPaused = NewGauge("qemu_migration_source_paused_timestamp_seconds",
 		"Time when a guest left this node that was paused before its migration, and so stays paused after it. Present for 10 minutes.", "vmid")
+	migrationLongestPause = NewGauge("qemu_migration_longest_pause_seconds",
+		"Longest pause of the guest in its migrations of the last 10 minutes, as far as this node has measured it: the downtime on the source node, "+
+			"or the wait for the resume on the target node, if that was less than a minute.", "vmid")
 	qmpBusy = newCounter("quorate_qmp_busy_total",
 		"Requests to the QEMU monitor of a VM that were skipped because the monitor was busy.")
 	qmpTimeouts = newCounter("quorate_qmp_timeouts_total",
@@ -82,7 +85,7 @@ func MigrationSpec() Spec {
 		Families: slices.Concat([]*Family{migrationActive, migrationIncoming, migrationStatus}, migrationGauges.families, []*Family{
 			migrationConverging, migrationResults, migrationDuration, migrationDowntime, migrationPause, migrationTransferred,
 			migrationStopped, vmHalted, vmSilent, migrationSourceStopped, migrationDestinationRunning, migrationMovedPaused,
-			qmpBusy, qmpTimeouts, qmpSampleDuration,
+			migrationLongestPause, qmpBusy, qmpTimeouts, qmpSampleDuration,
 		}),
 		Has:   func(s Sources) bool { return s.Migrations != nil },
 		Lacks: "no VMs on this machine: run the exporter on a Proxmox VE node, or set --qmp.dir to the directory of the QEMU monitor sockets",
@@ -135,6 +138,9 @@ func addMigrations(m *Metrics, v qemu.View) {
 	}
 	for vmid, at := range v.SourceStopped {
 		m.Add(migrationSourceStopped, unixSeconds(at), strconv.Itoa(vmid))
+	}
+	for vmid, d := range v.LongestPause {
+		m.Add(migrationLongestPause, d.Seconds(), strconv.Itoa(vmid))
 	}
 	for vmid, at := range v.MovedPaused {
 		m.Add(migrationMovedPaused, unixSeconds(at), strconv.Itoa(vmid))

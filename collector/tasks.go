@@ -31,6 +31,8 @@ var (
 		"Time between the last two backup tasks of this node that saved the guest.", "id")
 	guestNotMoved = NewGauge("quorate_guest_migration_failed_timestamp_seconds",
 		"End of the last failed migration of the guest from this node. Present for 10 minutes.", "node", "id")
+	migrationFailedAt = NewGauge("quorate_migration_failed_timestamp_seconds",
+		"End of each failed migration from this node. Label task has the guest and the start of its task. Present for an hour.", "node", "task")
 	guestRestarted = NewGauge("quorate_guest_restart_timestamp_seconds",
 		"Time of the last start of the guest on this node after it had ended without a task, as in a crash.", "id")
 	guestInterrupted = NewGauge("quorate_guest_interrupted",
@@ -51,7 +53,7 @@ func TasksSpec() Spec {
 		Families: []*Family{
 			taskMigrations, taskMigrationsFailed, taskMigrationDuration, taskMigrationDowntime, taskTotal, taskFailed,
 			guestStarted, guestStopped, guestBackup, guestBackupInterval, guestBackupStorage, guestReplaced, guestNotMoved,
-			guestRestarted, guestInterrupted, tasksRunning, guestStartFailed,
+			guestRestarted, guestInterrupted, tasksRunning, guestStartFailed, migrationFailedAt,
 		},
 		Has:   func(s Sources) bool { return s.Tasks != nil },
 		Lacks: "no Proxmox VE on this machine: run the exporter on a node",
@@ -84,6 +86,9 @@ func TasksSpec() Spec {
 			}
 			for id, at := range t.NotMoved {
 				m.Add(guestNotMoved, float64(at.Unix()), t.Node, id)
+			}
+			for task, at := range t.FailedMigrations {
+				m.Add(migrationFailedAt, float64(at.Unix()), t.Node, task)
 			}
 			for id, at := range t.Restarted {
 				m.Add(guestRestarted, float64(at.Unix()), id)

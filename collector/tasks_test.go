@@ -36,18 +36,21 @@ quorate_guest_migration_failed_timestamp_seconds{id="qemu/100",node="pve1"} 1000
 func TestTasksExposition(t *testing.T) {
 	counts := watch.TaskCounts{
 		Node: "pve1", Migrations: 3, MigrationsFail: 1, NotMoved: map[string]time.Time{"qemu/100": time.Unix(1000, 0)},
-		Total: map[string]uint64{"vzdump": 4, "qmstart": 9}, Failed: map[string]uint64{"vzdump": 1, "qmstart": 0},
+		FailedMigrations: map[string]time.Time{"qemu/100@990": time.Unix(1000, 0)},
+		Total:            map[string]uint64{"vzdump": 4, "qmstart": 9}, Failed: map[string]uint64{"vzdump": 1, "qmstart": 0},
 		Durations: []time.Duration{25 * time.Second, 30 * time.Second}, Downtimes: []time.Duration{33 * time.Millisecond},
 	}
+	const failedMigration = `quorate_migration_failed_timestamp_seconds{node="pve1",task="qemu/100@990"} 1000`
 	want := strings.Split(strings.TrimSpace(tasksExample), "\n")
 	got := haLines(t, scraped{t: t, collect: newTasksCollector(t, counts, nil)})
 	if d := cmp.Diff(append(want,
-		`quorate_guest_tasks_running{kind="backup",node="pve1"} 0`, `quorate_guest_tasks_running{kind="other",node="pve1"} 0`), got); d != "" {
+		`quorate_guest_tasks_running{kind="backup",node="pve1"} 0`, `quorate_guest_tasks_running{kind="other",node="pve1"} 0`,
+		failedMigration), got); d != "" {
 		t.Error(d)
 	}
 	broken := errors.New("no such file")
 	got = haLines(t, scraped{t: t, collect: newTasksCollector(t, counts, broken), wantErr: broken})
-	if d := cmp.Diff(want, got); d != "" {
+	if d := cmp.Diff(append(want, failedMigration), got); d != "" {
 		t.Errorf("when the list cannot be read: %s", d)
 	}
 }

@@ -4,67 +4,82 @@ groups:
     interval: 15s
     rules:
       # The known reasons that are not accepted. One exporter is enough: some needs of guests are seen only on the node itself.
-      # An HA agent that does not work has its own alerts.
+      # An HA agent that does not work and a storage that is not active have their own alerts.
       - record: quorate:failover_issue
         expr: |
           group by (cluster, id, reason, text) (
-            quorate_guest_failover_issue{reason!~"FailoverUnknown|HAAgentDown|HAServiceFrozen"} == 1
+            quorate_guest_failover_issue{reason!~"FailoverUnknown|HAAgentDown|HAServiceFrozen", text!~"storage .+ is not active on .+"} == 1
           )
 
-      # HA guests that start on no other node. A lost node has no forecast, so the last one stays for the text of
-      # NodeDown. The exporter of the lost node may have known more than the others, and its series end up to 45 s before theirs.
-      # Ceph and corosync miss a node before Proxmox VE calls it offline, and a forecast of that moment counts the loss twice. So an
-      # outcome needs three scrapes, or an age of 45 s if scrapes are rare.
-      - record: quorate:guest_stays_off
+      # The forecast of an HA guest: 2 if it stays off, 1 if it may not start, else 0. The exporter of a lost node may have known more
+      # than the others, and its series end up to 45 s before theirs. Ceph and corosync miss a node before Proxmox VE calls it offline,
+      # and a forecast of that moment counts the loss twice. So an outcome needs three scrapes, or an age of 45 s if scrapes are rare.
+      - record: quorate:guest_failover_risk
         expr: |
-          group by (cluster, id, node) (
-            present_over_time(quorate_guest_failover_info{outcome="stays-off"}[45s])
-            and on (cluster, instance, id) (sum by (cluster, instance, id) (count_over_time(quorate_guest_failover_info{outcome="stays-off"}[2m])) >= 3)
-            or
-            quorate_guest_failover_info{outcome="stays-off"}
-            and on (cluster, instance, id) quorate_guest_failover_info{outcome="stays-off"} offset 45s
-            or
-            quorate:guest_stays_off and on (cluster, id, node) quorate:guest_ran unless on (cluster, id) quorate_guest_failover_info
+          (
+            2 * group by (cluster, id, node) (
+              present_over_time(quorate_guest_failover_info{outcome="stays-off"}[45s])
+              and on (cluster, instance, id) (sum by (cluster, instance, id) (count_over_time(quorate_guest_failover_info{outcome="stays-off"}[2m])) >= 3)
+              or
+              quorate_guest_failover_info{outcome="stays-off"}
+              and on (cluster, instance, id) quorate_guest_failover_info{outcome="stays-off"} offset 45s
+            )
+            or group by (cluster, id, node) (
+              present_over_time(quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}[45s])
+              and on (cluster, instance, id) (sum by (cluster, instance, id) (count_over_time(quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}[2m])) >= 3)
+              or
+              quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}
+              and on (cluster, instance, id) quorate_guest_failover_info{outcome=~"stays-off|may-not-start"} offset 45s
+            )
+            or 0 * group by (cluster, id, node) (quorate_guest_failover_info)
           )
+          and on (cluster, id) quorate_guest_failover_info
+
+      # The guests of a lost node have no forecast. This copies their last one, so that no long range reads the samples of all guests.
+      - record: quorate:guest_failover_risk:last
+        expr: last_over_time(quorate:guest_failover_risk[2m]) unless on (cluster, id) quorate_guest_failover_info
+
+      # HA guests that start on no other node. The last forecast stays for up to a week, for the text of NodeDown.
+      - record: quorate:guest_stays_off
+        expr: group by (cluster, id, node) ((quorate:guest_failover_risk or on (cluster, id) last_over_time(quorate:guest_failover_risk:last[7d])) == 2)
 
       # The same with the guests that may not start.
       - record: quorate:guest_may_stay_off
-        expr: |
-          group by (cluster, id, node) (
-            present_over_time(quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}[45s])
-            and on (cluster, instance, id) (sum by (cluster, instance, id) (count_over_time(quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}[2m])) >= 3)
-            or
-            quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}
-            and on (cluster, instance, id) quorate_guest_failover_info{outcome=~"stays-off|may-not-start"} offset 45s
-            or
-            quorate:guest_may_stay_off and on (cluster, id, node) quorate:guest_ran unless on (cluster, id) quorate_guest_failover_info
-          )
+        expr: group by (cluster, id, node) ((quorate:guest_failover_risk or on (cluster, id) last_over_time(quorate:guest_failover_risk:last[7d])) >= 1)
 
       # While a node is offline or in maintenance mode, rules, memory and replicas are short because of that. It does not explain a
-      # local disk. The alert ends if an exporter has a forecast without an open issue, or if HA no longer has to run the guest.
-      - alert: HAFailoverImpossible
+      # local disk.
+      - record: quorate:failover_impossible:seen
         expr: |
           group by (cluster, id) (
             quorate:failover_issue{reason=~"LocalDisk|LocalPath"}
             or
             quorate:failover_issue
-            unless on (cluster) (
-              pve_ha_state{id=~"node/.+", state=~"maintenance|unknown|fence"} == 1 or corosync_member_up == 0
-            )
+            unless on (cluster) (pve_ha_state{id=~"node/.+", state=~"maintenance|unknown|fence"} == 1 or corosync_member_up == 0)
           )
-          or on (cluster, id)
-          (
-            group by (cluster, id) (ALERTS{alertname="HAFailoverImpossible", alertstate="firing"})
-            unless on (cluster, id) (
-              (quorate_guest_failover_info unless on (cluster, instance, id) (quorate_guest_failover_issue == 1))
-              unless on (cluster, id) quorate:failover_issue
-            )
-            unless on (cluster, id) (
-              ALERTS{alertname="HAFailoverImpossible", alertstate="firing"} and on (cluster) (pve_ha_quorate == 1)
-              unless on (cluster, id) (pve_ha_requested_state{state="started"} == 1)
-            )
-            unless on (cluster) quorate:cluster_removed
-          )
+
+      # Only an issue that has lasted continues without a forecast. One of the moment in which a node fails must not.
+      - record: quorate:failover_impossible:lasting
+        expr: quorate:failover_impossible:seen and count_over_time(quorate:failover_impossible:seen[8m:1m]) >= 8
+
+      # 0 if an exporter has a forecast without an open issue, or if HA no longer has to run the guest. While HA is disarmed, the
+      # forecast does not look for issues.
+      - record: quorate:failover_impossible
+        expr: |
+          quorate:failover_impossible:lasting
+          or 0 * last_over_time(quorate:failover_impossible:lasting[1d])
+            and on (cluster, id) (quorate_guest_failover_info unless on (cluster, instance, id) quorate_guest_failover_issue == 1)
+            unless on (cluster, id) quorate:failover_issue
+            unless on (cluster) pve_ha_disarmed == 1
+          or 0 * last_over_time(quorate:failover_impossible:lasting[1d])
+            and on (cluster) pve_ha_quorate == 1
+            unless on (cluster, id) pve_ha_requested_state{state="started"} == 1
+
+      # It continues for up to a day while a node or the forecast is missing.
+      - alert: HAFailoverImpossible
+        expr: |
+          quorate:failover_impossible:seen
+          or last_over_time(quorate:failover_impossible[1d]) == 1 and on (cluster) up{job="proxmox"}
         for: 8m # an ISO image can be in a guest for some minutes; the exporter needs up to 5 minutes to notice a change on another node
         labels:
           severity: warning

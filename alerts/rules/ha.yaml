@@ -1,6 +1,11 @@
 # High availability (HA) of Proxmox VE. A node without quorum shows old HA states, so the rules use only exporters
 # on nodes with quorum. Times of the HA manager: it marks a lost node "fence" after 60 s. Fencing is confirmed
 # when the lock of that node expires, after 120 s. The guests get a new node in the next round, 10 s later.
+#
+# The exporters measure for how long a condition such as "fence" has lasted. The value is 1 while its time does not run. Most
+# conditions are normal for a moment, so "for" counts only while one is seen. The rule before an alert records a condition that has
+# lasted, and the 0 at its end. With that value, the alert continues for up to a day without data, while its cluster has a target.
+# Its limit is below "for", because the last scrape can be up to a minute old when the alert fires.
 groups:
   - name: quorate-ha
     interval: 15s
@@ -9,17 +14,16 @@ groups:
       - record: cluster_id_state:pve_ha_state:max
         expr: max by (cluster, id, state) ((pve_ha_state == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)))
 
-      # The HA states of nodes, with the label node. A state that ends during a restart of Prometheus stays for 5 minutes. So the
-      # rules of this group take only the states of this evaluation.
+      # The HA states of nodes, with the label node.
       - record: cluster_node_state:pve_ha_state:max
         expr: |
           max by (cluster, node, state) (
-            label_replace(last_over_time(cluster_id_state:pve_ha_state:max{id=~"node/.+"}[10s]), "node", "$1", "id", "node/(.+)")
+            label_replace(pve_ha_state{id=~"node/.+"} == 1, "node", "$1", "id", "node/(.+)")
+            and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1))
           )
 
       # The node of a guest. While a guest moves, exporters can disagree: then one of the nodes is chosen. After a restart,
-      # Prometheus still has the node from before for 5 minutes, beside the new one of the same exporter. So the rules below take only
-      # the value of this evaluation.
+      # Prometheus still has the node from before for 5 minutes, beside the new one of the same exporter.
       - record: cluster_id_node:pve_ha_service_node_info:topk
         expr: |
           topk by (cluster, id) (1,
@@ -27,7 +31,7 @@ groups:
               pve_ha_service_node_info and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1))
               unless (
                 pve_ha_service_node_info and on (cluster, job, instance, id) (count without (node) (pve_ha_service_node_info) > 1)
-                unless present_over_time(pve_ha_service_node_info[20s])
+                unless present_over_time(pve_ha_service_node_info[90s])
               )
             )
           )
@@ -54,30 +58,17 @@ groups:
       - record: cluster:pve_ha_disarmed:group
         expr: group by (cluster) ((pve_ha_disarmed == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)))
 
-      # 1 for a minute after a node has joined or left. The time until a lock of HA expires can begin again then.
-      - record: quorate:members_changed
-        expr: max by (cluster) (changes(quorate:node_up[1m])) > bool 0
-
-      # For how long a failover runs. One that has ended during a restart of Prometheus would stay for 5 minutes.
-      - record: cluster_id:pve_ha_failover_in_progress_seconds:max
+      # For how long a condition has lasted, and 0 if a node with quorum no longer reports it. 90 s are more than one scrape, and less
+      # than the 5 minutes for which Prometheus keeps a series that has ended during its restart.
+      - record: quorate:ha_condition:seconds
         expr: |
-          max by (cluster, id) (
-            pve_ha_failover_in_progress_seconds and present_over_time(pve_ha_failover_in_progress_seconds[30s])
-            unless on (cluster, job, instance) (pve_ha_quorate == 0 or up == 0 or quorate_scrape_copies_omitted == 1)
+          max by (cluster, condition, id, node) (
+            last_over_time(quorate_ha_condition_seconds[90s])
+            or 0 * last_over_time(quorate_ha_condition_seconds[1d]) and on (cluster) last_over_time(pve_ha_quorate[90s]) == 1
           )
 
-      # If no node has quorum while an alert fires, the alert continues to fire, with the value 0.
-      - record: quorate:ha:stays
-        expr: |
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", subject="ha"})
-          unless on (cluster)
-          (group by (cluster) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)) and on (cluster) (pve_ha_quorate offset 1m == 1))
-          unless on (cluster) quorate:cluster_removed
-
       - alert: HAServiceError
-        expr: |
-          max by (cluster, id) (last_over_time(cluster_id_state:pve_ha_state:max{id!~"node/.+", state="error"}[10s])) == 1
-          or on (cluster, id) last_over_time(quorate:ha:stays{alertname="HAServiceError"}[10s])
+        expr: max by (cluster, id) (last_over_time(quorate:ha_condition:seconds{condition="error"}[1d])) > 0 and on (cluster) up{job="proxmox"}
         for: 0s # the manager has given up: the state changes only when you act
         labels:
           severity: critical
@@ -96,11 +87,15 @@ groups:
             {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
 
+      - record: quorate:ha_recovery_stuck
+        expr: quorate:ha_condition:seconds{condition="recovery"} >= 45 or quorate:ha_condition:seconds{condition="recovery"} == 0
+
       - alert: HARecoveryStuck
         expr: |
-          max by (cluster, id) (last_over_time(cluster_id_state:pve_ha_state:max{id!~"node/.+", state="recovery"}[10s]))
-            * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
-          or on (cluster, id) last_over_time(quorate:ha:stays{alertname="HARecoveryStuck"}[10s])
+          max by (cluster, id, node) (
+            quorate_ha_condition_seconds{condition="recovery"} > 1 and present_over_time(quorate_ha_condition_seconds[90s])
+            or last_over_time(quorate:ha_recovery_stuck[1d]) > 0 and on (cluster) up{job="proxmox"}
+          )
         for: 1m # the guest of a fenced node gets a new node within one round of 10 s, or never
         labels:
           severity: critical
@@ -114,16 +109,15 @@ groups:
             {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}. The guest stays off until there is one.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HARecoveryStuck.md
 
+      - record: quorate:ha_fence_not_confirmed
+        expr: quorate:ha_condition:seconds{condition="fence"} >= 120 or quorate:ha_condition:seconds{condition="fence"} == 0
+
       - alert: HAFenceNotConfirmed
         expr: |
           max by (cluster, node) (
-              last_over_time(cluster_node_state:pve_ha_state:max{state="fence"}[10s])
-            or
-              max by (cluster, id) (last_over_time(cluster_id_state:pve_ha_state:max{id!~"node/.+", state="fence"}[10s]))
-                * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
+            quorate_ha_condition_seconds{condition="fence"} > 1 and present_over_time(quorate_ha_condition_seconds[90s])
+            or last_over_time(quorate:ha_fence_not_confirmed[1d]) > 0 and on (cluster) up{job="proxmox"}
           )
-          unless on (cluster) (quorate:members_changed == 1 unless on (cluster) ALERTS{alertname="HAFenceNotConfirmed", alertstate="firing"})
-          or on (cluster, node) last_over_time(quorate:ha:stays{alertname="HAFenceNotConfirmed"}[10s])
         for: 3m # fencing usually takes 60 to 70 s; the lock of the lost node expires after 120 s
         labels:
           severity: critical
@@ -136,17 +130,20 @@ groups:
             to shared disks, so its HA guests are not started on other nodes.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFenceNotConfirmed.md
 
-      # If HA is disarmed during a failover, the guest may have a new node already, but is not started there. Guests
-      # that run on an online node were started by hand, so they are left out. The online node matters: Proxmox VE
-      # shows the guests of a lost node as running for 5 more minutes.
-      - alert: HAFailoverDisarmed
+      # If HA is disarmed during a failover, the guest may have a new node already, but is not started there. If HA is armed again
+      # within a minute, there is nothing to do. Guests that run on an online node were started by hand, so they get 0. The online
+      # node matters: Proxmox VE shows the guests of a lost node as running for 5 more minutes.
+      - record: quorate:ha_failover_disarmed
         expr: |
-          last_over_time(cluster_id:pve_ha_failover_in_progress_seconds:max[10s])
-          and on (cluster) last_over_time(cluster:pve_ha_disarmed:group[10s])
-          unless on (cluster, id)
-          (pve_up == 1 and on (cluster, id) (pve_guest_info and on (cluster, node) (quorate:node_up == 1)))
-          or on (cluster, id) last_over_time(quorate:ha:stays{alertname="HAFailoverDisarmed"}[10s])
-        for: 1m # if HA is armed again at once, there is nothing to do
+          0 * quorate:ha_condition:seconds{condition="disarmed"}
+            and on (cluster, id) pve_up == 1
+            and on (cluster, id) (pve_guest_info and on (cluster, node) quorate:node_up == 1)
+          or quorate:ha_condition:seconds{condition="disarmed"} >= 60
+          or quorate:ha_condition:seconds{condition="disarmed"} == 0
+
+      - alert: HAFailoverDisarmed
+        expr: max by (cluster, id) (last_over_time(quorate:ha_failover_disarmed[1d])) > 0 and on (cluster) up{job="proxmox"}
+        for: 0s # the limit is in quorate:ha_failover_disarmed
         labels:
           severity: critical
           subject: ha
@@ -159,26 +156,15 @@ groups:
             the guest ran on another node. The guest stays off until you run "ha-manager crm-command arm-ha".
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverDisarmed.md
 
-      # pve_ha_failover_in_progress_seconds has no series for guests that are frozen because their node reboots or
-      # shuts down normally. If another node fails, it can be the HA master, and the next one begins the fencing again.
+      - record: quorate:ha_service_frozen
+        expr: quorate:ha_condition:seconds{condition="unfenced"} >= 120 or quorate:ha_condition:seconds{condition="unfenced"} == 0
+
       - alert: HAServiceFrozenOnDeadNode
         expr: |
-          (
-              last_over_time(cluster_id:pve_ha_failover_in_progress_seconds:max[10s])
-            unless on (cluster)
-              last_over_time(cluster:pve_ha_disarmed:group[10s])
-            unless on (cluster, id)
-              last_over_time(cluster_id_state:pve_ha_state:max{state=~"fence|recovery"}[10s])
+          max by (cluster, id, node) (
+            quorate_ha_condition_seconds{condition="unfenced"} > 1 and present_over_time(quorate_ha_condition_seconds[90s])
+            or last_over_time(quorate:ha_service_frozen[1d]) > 0 and on (cluster) up{job="proxmox"}
           )
-            * on (cluster, id) group_left (node) topk by (cluster, id) (1, last_over_time(cluster_id_node:pve_ha_service_node_info:topk[10s]))
-          and on (cluster, node)
-            last_over_time(cluster_node_state:pve_ha_state:max{state=~"unknown|gone"}[10s])
-          unless on (cluster, id)
-          (
-            pve_ha_failover_in_progress_seconds and on (cluster) (quorate:members_changed == 1)
-            unless on (cluster, id) ALERTS{alertname="HAServiceFrozenOnDeadNode", alertstate="firing"}
-          )
-          or on (cluster, id) last_over_time(quorate:ha:stays{alertname="HAServiceFrozenOnDeadNode"}[10s])
         for: 3m # the HA manager marks a lost node "fence" after 60 s; this is three times as long
         labels:
           severity: critical
@@ -188,18 +174,20 @@ groups:
             HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is stuck on the offline node
             {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            {{ $labels.node }} has been offline{{ with $value }} for {{ . | humanizeDuration }}{{ end }}, and the HA
+            {{ $labels.node }} has been offline for at least {{ $value | humanizeDuration }}, and the HA
             manager does not start {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} on another node.
             It will not do this later either: you must act.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceFrozenOnDeadNode.md
 
+      - record: quorate:ha_manager_dead
+        expr: quorate:ha_condition:seconds{condition="manager"} >= 120 or quorate:ha_condition:seconds{condition="manager"} == 0
+
       - alert: HAManagerDead
         expr: |
-          time() - cluster:pve_ha_manager_last_update_timestamp_seconds:max > 120
-            and on (cluster) last_over_time(cluster:pve_ha_requested_state_started:count[10s]) > 0
-            and on (cluster) last_over_time(quorate:ha_manager_stopped[10s])
-            unless on (cluster) (quorate:members_changed == 1 unless on (cluster) ALERTS{alertname="HAManagerDead", alertstate="firing"})
-          or on (cluster) last_over_time(quorate:ha:stays{alertname="HAManagerDead"}[10s])
+          max by (cluster) (
+            quorate_ha_condition_seconds{condition="manager"} > 1 and present_over_time(quorate_ha_condition_seconds[90s])
+            or last_over_time(quorate:ha_manager_dead[1d]) > 0 and on (cluster) up{job="proxmox"}
+          )
         for: 3m # the lock of the old master expires after 120 s, also after an outage; then the next master needs a round of 10 s
         labels:
           severity: critical
@@ -207,15 +195,19 @@ groups:
         annotations:
           summary: "The HA manager does not work{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
-            No HA master has been active{{ with $value }} for {{ . | humanizeDuration }}{{ end }}. If a node fails now,
+            No HA master has been active for at least {{ $value | humanizeDuration }}. If a node fails now,
             its HA guests are not restarted.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAManagerDead.md
 
+      - record: quorate:ha_no_master
+        expr: quorate:ha_condition:seconds{condition="no_master"} >= 60 or quorate:ha_condition:seconds{condition="no_master"} == 0
+
       - alert: HANoMaster
         expr: |
-          cluster:pve_ha_requested_state_started:count > 0 unless on (cluster) pve_ha_manager_info
-          and on (cluster) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)) # after a restart, Prometheus still has the count from before
-          or on (cluster) last_over_time(quorate:ha:stays{alertname="HANoMaster"}[10s])
+          max by (cluster) (
+            quorate_ha_condition_seconds{condition="no_master"} > 1 and present_over_time(quorate_ha_condition_seconds[90s])
+            or last_over_time(quorate:ha_no_master[1d]) > 0 and on (cluster) up{job="proxmox"}
+          )
         for: 2m # the first master needs a round of 10 s, or 120 s if the lock of a former master must expire first
         labels:
           severity: critical
@@ -223,28 +215,21 @@ groups:
         annotations:
           summary: "HA has no master{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
-            Guests are managed by HA{{ with $value }} (number: {{ . }}){{ end }}, but no node has become HA master. HA
+            Guests are managed by HA
+            {{- with printf "cluster:pve_ha_requested_state_started:count{cluster=%q}" (or $labels.cluster "") | query }}
+            (number: {{ . | first | value }}){{ end }}, but no node has become HA master. HA
             does not start these guests, and does not restart them when a node fails.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HANoMaster.md
 
-      # The time of the last update does not change. Its age is not enough, because the clocks of Prometheus and the node can differ.
+      - record: quorate:ha_lrm_dead
+        expr: quorate:ha_condition:seconds{condition="agent"} >= 120 or quorate:ha_condition:seconds{condition="agent"} == 0
+
       - alert: HALRMDead
         expr: |
-          time() - max by (cluster, node) (pve_ha_lrm_last_update_timestamp_seconds) > 30
-            and on (cluster, node)
-            (
-              max by (cluster, node) (pve_ha_lrm_last_update_timestamp_seconds)
-              == max by (cluster, node) (pve_ha_lrm_last_update_timestamp_seconds offset 30s)
-            )
-            and on (cluster, node) last_over_time(cluster_node_state:pve_ha_state:max{state="online"}[10s])
-            unless on (cluster) last_over_time(quorate:ha_manager_stopped[10s])
-          or on (cluster, node) (
-            0 * max by (cluster, node) (ALERTS{alertname="HALRMDead", alertstate="firing"})
-            and on (cluster, node) last_over_time(cluster_node_state:pve_ha_state:max{state!="gone"}[10s])
-            and on (cluster, node) (changes(pve_ha_lrm_last_update_timestamp_seconds[1m]) == 0)
-            unless on (cluster, node) (changes(pve_ha_lrm_last_update_timestamp_seconds[1m]) > 0)
+          max by (cluster, node) (
+            quorate_ha_condition_seconds{condition="agent"} > 1 and present_over_time(quorate_ha_condition_seconds[90s])
+            or last_over_time(quorate:ha_lrm_dead[1d]) > 0 and on (cluster) up{job="proxmox"}
           )
-          or on (cluster, node) last_over_time(quorate:ha:stays{alertname="HALRMDead"}[10s])
         for: 3m # Proxmox VE calls the agent dead after 30 s; if it manages guests, the watchdog resets the node within 60 s more
         labels:
           severity: warning
@@ -253,23 +238,25 @@ groups:
           summary: >-
             The HA agent of node {{ $labels.node }} does not work{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            {{ $labels.node }} is online, but its HA agent (pve-ha-lrm) has not reported{{ with $value }} for
-            {{ . | humanizeDuration }}{{ end }}. HA cannot start or stop guests there.
+            {{ $labels.node }} is online, but its HA agent (pve-ha-lrm) has not reported for at least
+            {{ $value | humanizeDuration }}. HA cannot start or stop guests there.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HALRMDead.md
 
-      # For the guests of a node that is not fenced in time, HAFenceNotConfirmed fires instead.
-      - alert: HAFailoverSlow
+      # 140 s since the loss are usual, 200 s if the HA master was on the lost node. HA must have worked for 2 minutes of that time:
+      # it cannot during an outage. Until the node is fenced, HAServiceFrozenOnDeadNode or HAFenceNotConfirmed fires instead.
+      - record: quorate:ha_failover_slow
         expr: |
-          last_over_time(cluster_id:pve_ha_failover_in_progress_seconds:max[10s]) > 240
-          unless on (cluster) max_over_time(quorate:outage[10m])
-          unless on (cluster, id)
-          (
-            cluster_id_node:pve_ha_service_node_info:topk
-            and on (cluster, node) (ALERTS_FOR_STATE{alertname="HAFenceNotConfirmed"} < time() - 120)
-            unless on (cluster, id) ALERTS{alertname="HAFailoverSlow", alertstate="firing"}
+          max by (cluster, id) (
+            pve_ha_failover_in_progress_seconds > 240
+              and on (cluster, id) quorate:ha_condition:seconds{condition="failover"} >= 120
+              unless on (cluster, instance, id) pve_ha_state{state="fence"} == 1
+              unless on (cluster, id) quorate:ha_condition:seconds{condition="unfenced"} > 0
+            or quorate:ha_condition:seconds{condition="failover"} == 0
           )
-          or on (cluster, id) last_over_time(quorate:ha:stays{alertname="HAFailoverSlow"}[10s])
-        for: 0s # the expression has the limit: 140 s are usual, 200 s if the HA master was on the lost node
+
+      - alert: HAFailoverSlow
+        expr: last_over_time(quorate:ha_failover_slow[1d]) > 0 and on (cluster) up{job="proxmox"}
+        for: 0s # the limit is in quorate:ha_failover_slow
         labels:
           severity: warning
           subject: ha
@@ -279,20 +266,16 @@ groups:
             {{- with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
             The node of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} was lost
-            {{- with $value }} {{ . | humanizeDuration }} ago{{ end }}, and the guest does not run on another node yet.
+            at least {{ $value | humanizeDuration }} ago, and the guest does not run on another node yet.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverSlow.md
 
-      # Records failovers that failed without a critical alert. It looks for critical alerts
-      # of the last 20 minutes, because they can end before the count does. Those that began earlier are about another failover.
+      # Failovers that were late, but went on before a critical alert fired.
       - alert: HAFailoverFailed
         expr: |
-          max by (cluster, node) (increase(pve_ha_failover_failed_total[15m])) > 0
-          unless on (cluster)
-          (
-            max_over_time(ALERTS{alertname=~"HAServiceError|HARecoveryStuck|HAFenceNotConfirmed|HAServiceFrozenOnDeadNode|HAFailoverDisarmed", alertstate="firing"}[20m])
-            unless ignoring (alertstate) (max_over_time(ALERTS_FOR_STATE{subject="ha"}[20m]) < time() - 1200)
+          count by (cluster, node) (
+            time() - max by (cluster, node, id) (last_over_time(quorate_ha_failover_late_timestamp_seconds[15m])) < 900
           )
-        for: 1m # the critical alert with the reason may come a few scrapes after the count
+        for: 1m # the guests of a node start one after the other
         labels:
           severity: warning
           subject: ha
@@ -300,14 +283,14 @@ groups:
           summary: >-
             HA failover of guests of node {{ $labels.node }} failed{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            In the last 15 minutes, guests of {{ $labels.node }} were not restarted on another node in time, or ended in
-            state error (number: about {{ $value | printf "%.0f" }}).
+            In the last 15 minutes, guests of {{ $labels.node }} were not restarted on another node in time (number: {{ $value }}).
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
 
+      - record: quorate:ha_disarmed
+        expr: max by (cluster) (pve_ha_disarmed and on (cluster, instance) last_over_time(pve_ha_quorate[90s]) == 1)
+
       - alert: HADisarmed
-        expr: |
-          last_over_time(cluster:pve_ha_disarmed:group[10s])
-          or on (cluster) last_over_time(quorate:ha:stays{alertname="HADisarmed"}[10s])
+        expr: last_over_time(quorate:ha_disarmed[1d]) == 1 and on (cluster) up{job="proxmox"}
         for: 1h # HA is disarmed for work on the cluster network, which takes less than an hour
         labels:
           severity: warning
@@ -318,10 +301,16 @@ groups:
             HA was disarmed by hand and is not armed again. If a node fails now, its HA guests are not restarted.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HADisarmed.md
 
-      - alert: HAMaintenanceLeftOn
+      # A node that was removed has the state "gone" for an hour, and so gets its 0.
+      - record: quorate:ha_maintenance
         expr: |
-          max by (cluster, node) (last_over_time(cluster_node_state:pve_ha_state:max{state="maintenance"}[10s])) == 1
-          or on (cluster, node) last_over_time(quorate:ha:stays{alertname="HAMaintenanceLeftOn"}[10s])
+          max by (cluster, node) (
+            label_replace(pve_ha_state{id=~"node/.+", state="maintenance"}, "node", "$1", "id", "node/(.+)")
+            and on (cluster, instance) last_over_time(pve_ha_quorate[90s]) == 1
+          )
+
+      - alert: HAMaintenanceLeftOn
+        expr: last_over_time(quorate:ha_maintenance[1d]) == 1 and on (cluster) up{job="proxmox"}
         for: 8h # a working day
         labels:
           severity: warning

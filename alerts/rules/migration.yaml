@@ -1,15 +1,17 @@
-# VMs and their migrations. pve_vm_migrate_* come from the task log of the old node of the guest, qemu_* from the QEMU processes.
+# VMs and their migrations. Failed migrations come from the task log of the old node of the guest, qemu_* from the QEMU processes.
 #
 # A series that ends during a restart of Prometheus stays for 5 minutes. It is older than the last scrape of its target then.
 groups:
   - name: quorate-migration
     interval: 15s
     rules:
-      # Many published rules have this name and this expression. The counter starts at 0 and counts each task once, so the
-      # first failure is an increase, and a restart of the exporter is not.
+      # Many published rules have this name. Each failure has its own series with its time, so a gap in the data changes nothing.
       - alert: HAMigrationFailed
-        expr: max by (cluster, node) (increase(pve_vm_migrate_failed_total[10m])) > 0
-        for: 0s # each increase is a failed migration
+        expr: |
+          count by (cluster, node) (
+            time() - max by (cluster, node, task) (last_over_time(quorate_migration_failed_timestamp_seconds[10m])) < 600
+          )
+        for: 0s # the migration has ended
         labels:
           severity: warning
           subject: migration
@@ -27,7 +29,10 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
 
       - alert: MigrationFailing
-        expr: max by (cluster, node) (increase(pve_vm_migrate_failed_total[1h])) >= 3
+        expr: |
+          count by (cluster, node) (
+            time() - max by (cluster, node, task) (last_over_time(quorate_migration_failed_timestamp_seconds[1h])) < 3600
+          ) >= 3
         for: 0s # the value already covers an hour; a single failure can be a problem of the guest, three are one of the node
         labels:
           severity: warning
@@ -37,41 +42,38 @@ groups:
           description: 'Failed migrations in the last hour: {{ $value | printf "%.0f" }}. The guests continue to run on {{ $labels.node }}, but you cannot empty this node for maintenance.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationFailing.md
 
-      # VMs that are still paused after a migration before which they were paused. The old node reports that for 10 minutes.
-      - record: quorate:vm_moved_paused
+      # The rules about a VM record 0 when its fault is no longer reported. They record nothing while its QEMU or its exporter does not
+      # answer, and its alert then continues for up to a day: a node that is cut off still has its VMs. That does not apply to these VMs,
+      # which are on a node whose exporter answers, for example after a failover.
+      - record: quorate:vm_accounted_for
         expr: |
-          group by (cluster, vmid) (
-            max by (cluster, vmid) (qemu_migration_source_paused_timestamp_seconds)
-            > time() - max by (cluster, vmid) (qemu_paused_after_migration_seconds) - 30
-          )
-          or (quorate:vm_moved_paused and on (cluster, vmid) qemu_paused_after_migration_seconds)
+          group by (cluster, vmid) (label_replace(
+            pve_guest_info{id=~"qemu/.+"}
+              and on (cluster) up{job="proxmox"} == 0
+              and on (cluster, node) (quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 1),
+            "vmid", "$1", "id", "qemu/(.+)"
+          ))
 
-      # Alerts about a VM that continue to fire, with the value 0, because its QEMU or the exporter on its node does not answer.
-      - record: quorate:migration:stays
+      # For how long a VM has been paused since its migration. It is no fault if another node reports an event since the start of this
+      # pause, give or take 30 s: the VM runs there, so this is its old process; or it was paused before it left. The second is known
+      # for 30 days, if Prometheus keeps its data for that long.
+      - record: quorate:vm_paused:seconds
         expr: |
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"VMPausedAfterMigration|VMStoppedByError"})
-          and on (cluster, vmid)
-          (
-            label_replace(
-              quorate:guest_ran and on (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0)),
-              "vmid", "$1", "id", "qemu/(.+)"
+          qemu_paused_after_migration_seconds
+            unless timestamp(qemu_paused_after_migration_seconds) < on (cluster, job, instance) group_left () timestamp(up)
+            unless timestamp(qemu_paused_after_migration_seconds) - qemu_paused_after_migration_seconds - 30
+              < on (cluster, vmid) group_left () max by (cluster, vmid) (qemu_migration_destination_running_timestamp_seconds)
+            unless timestamp(qemu_paused_after_migration_seconds) - qemu_paused_after_migration_seconds - 30
+              < on (cluster, vmid) group_left () max by (cluster, vmid) (last_over_time(qemu_migration_source_paused_timestamp_seconds[30d]))
+          or 0 * last_over_time(qemu_paused_after_migration_seconds[1d])
+            unless on (cluster, instance, vmid) qemu_vm_silent_seconds
+            unless (
+              last_over_time(qemu_paused_after_migration_seconds[1d]) and on (cluster, instance) up{job="proxmox"} == 0
+              unless on (cluster, vmid) quorate:vm_accounted_for
             )
-            or present_over_time(qemu_vm_silent_seconds[1m])
-          )
 
-      # After a good migration, the process on the old node is also paused until it ends, while the VM runs on the new node.
-      # This is no fault. The values of the two nodes can be 30 s apart, because each scrape is up to 15 s old.
       - alert: VMPausedAfterMigration
-        expr: |
-          max by (cluster, vmid) (
-            qemu_paused_after_migration_seconds
-            unless (timestamp(qemu_paused_after_migration_seconds) < on (cluster, job, instance) group_left () timestamp(up))
-          ) > 30
-            unless on (cluster, vmid)
-              max by (cluster, vmid) (qemu_migration_destination_running_timestamp_seconds)
-                > time() - max by (cluster, vmid) (qemu_paused_after_migration_seconds) - 30
-            unless on (cluster, vmid) last_over_time(quorate:vm_moved_paused[10s])
-          or on (cluster, vmid) last_over_time(quorate:migration:stays{alertname="VMPausedAfterMigration"}[10s])
+        expr: max by (cluster, vmid) (last_over_time(quorate:vm_paused:seconds[1d])) > 30
         for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
         labels:
           severity: critical
@@ -81,19 +83,39 @@ groups:
             vm:{{ $labels.vmid }}
             {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }}
             ({{ . | first | label "name" }}){{ end }} has been paused since its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: 'vm:{{ $labels.vmid }} has not answered for {{ with $value }}{{ . | humanizeDuration }}{{ else }}some time{{ end }}, although Proxmox VE shows it as running. Do not stop it: you can resume it without data loss.'
+          description: 'vm:{{ $labels.vmid }} has not answered for {{ $value | humanizeDuration }}, although Proxmox VE shows it as running. Do not stop it: you can resume it without data loss.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
 
-      # Without a fault, QEMU stops a VM only on request. Then the status is paused or suspended. A QEMU that hangs
-      # has no status. The exporter asks it at least every 5 minutes, so 10 minutes are two requests.
+      # Without a fault, QEMU stops a VM only on request. Then the status is paused or suspended.
+      - record: quorate:vm_halted
+        expr: |
+          qemu_vm_halted{status!~"paused|suspended"}
+            unless timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () timestamp(up)
+          or 0 * last_over_time(qemu_vm_halted{status!~"paused|suspended"}[1d])
+            unless on (cluster, instance, vmid) qemu_vm_silent_seconds
+            unless (
+              last_over_time(qemu_vm_halted[1d]) and on (cluster, instance) up{job="proxmox"} == 0
+              unless on (cluster, vmid) quorate:vm_accounted_for
+            )
+
+      # A QEMU that hangs has no status. The exporter asks it at least every 5 minutes, so 10 minutes are two requests.
+      - record: quorate:vm_hangs:seen
+        expr: qemu_vm_silent_seconds > 600
+
+      - record: quorate:vm_hangs
+        expr: |
+          quorate:vm_hangs:seen
+          or 0 * last_over_time(quorate:vm_hangs:seen[1d])
+            unless on (cluster, instance, vmid) qemu_vm_silent_seconds
+            unless (
+              last_over_time(quorate:vm_hangs:seen[1d]) and on (cluster, instance) up{job="proxmox"} == 0
+              unless on (cluster, vmid) quorate:vm_accounted_for
+            )
+
       - alert: VMStoppedByError
         expr: |
-          max by (cluster, vmid, status) (
-            qemu_vm_halted{status!~"paused|suspended"}
-            unless (timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () timestamp(up))
-          ) == 1
-          or on (cluster, vmid) last_over_time(quorate:migration:stays{alertname="VMStoppedByError"}[10s])
-          or on (cluster, vmid) label_replace(group by (cluster, vmid) (qemu_vm_silent_seconds > 600), "status", "no-answer", "", "")
+          max by (cluster, vmid, status) (last_over_time(quorate:vm_halted[1d])) == 1
+          or on (cluster, vmid) label_replace(max by (cluster, vmid) (last_over_time(quorate:vm_hangs[1d])) > 0, "status", "no-answer", "", "")
         for: 30s # two scrapes; the VM does not continue by itself
         labels:
           severity: critical
@@ -109,7 +131,7 @@ groups:
       # An average, because such a migration looks good for some seconds now and then.
       - alert: MigrationNotConverging
         expr: |
-          max by (cluster, vmid) (avg_over_time(qemu_migration_converging[1m])) < 0.5
+          max by (cluster, vmid) (avg_over_time(qemu_migration_converging[90s])) < 0.5
             and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active) == 1
         for: 5m # QEMU needs up to half a minute to slow the VM down enough; most migrations finish then
         labels:
@@ -120,23 +142,16 @@ groups:
           description: 'vm:{{ $labels.vmid }} writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
 
-      # Both nodes export the time for 10 minutes after the migration. If the old node fails, Prometheus still has its time. If its
-      # exporter restarts during the migration, the time is lost, and that of an earlier migration must not take its place.
+      # Each of the two nodes reports the part of the pause that it has measured, for 10 minutes. A VM that was paused before is left out.
       - alert: MigrationLongPause
         expr: |
-          max by (cluster, vmid) (qemu_migration_destination_running_timestamp_seconds)
-            - on (cluster, vmid) max by (cluster, vmid) (max_over_time(qemu_migration_source_stopped_timestamp_seconds[10m]))
-            > 2.5
-          unless on (cluster, vmid) (
-            max by (cluster, vmid) (max_over_time(qemu_migration_source_stopped_timestamp_seconds[10m]))
-            < on (cluster) group_left ()
-            max by (cluster) (process_start_time_seconds and on (cluster, job, instance) quorate_build_info)
-          )
+          max by (cluster, vmid) (qemu_migration_longest_pause_seconds) > 2.5
+          unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[10m])
         for: 30s # two scrapes, until the values of both nodes are there; the limit is twice the longest normal pause (0.1 to 1.2 s)
         labels:
           severity: warning
           subject: migration
         annotations:
           summary: 'vm:{{ $labels.vmid }} was paused for more than 2.5 s by its migration{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'vm:{{ $labels.vmid }} did not answer for {{ $value | humanizeDuration }} while it migrated. It runs again, but clients may have lost their connections.'
+          description: 'vm:{{ $labels.vmid }} did not answer for at least {{ $value | humanizeDuration }} while it migrated. It runs again, but clients may have lost their connections.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md

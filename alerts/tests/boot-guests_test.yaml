@@ -80,7 +80,8 @@ tests:
     input_series:
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2",name="VM 100",type="qemu",template="0"}', values: '1x40'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
-      - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",state="error"}', values: '0 1x40'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1:9921",condition="error",id="qemu/100",node=""}', values: '0 1x40'}
     alert_rule_test:
       - eval_time: 2m
         alertname: HAServiceError
@@ -96,7 +97,8 @@ tests:
     input_series:
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="lxc/101",node="pve2",name="CT01",type="lxc",template="0"}', values: '1x40'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
-      - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1:9921",id="lxc/101",state="error"}', values: '0 1x40'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1:9921",condition="error",id="lxc/101",node=""}', values: '0 1x40'}
     alert_rule_test:
       - eval_time: 2m
         alertname: HAServiceError
@@ -116,7 +118,8 @@ tests:
       - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/100"}', values: '50x40'}
       - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",id="qemu/100",cause="storage"}', values: '50x40'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
-      - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",state="error"}', values: '0 1x40'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
+      - {series: 'quorate_ha_condition_seconds{cluster="a",job="proxmox",instance="pve1:9921",condition="error",id="qemu/100",node=""}', values: '0 1x40'}
     alert_rule_test:
       - eval_time: 2m
         alertname: HAServiceError

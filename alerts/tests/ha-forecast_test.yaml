@@ -4,6 +4,7 @@ tests:
   - name: a local disk is named once, and its repair ends the alert
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",state="started"}', values: '1x40'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",name="wiki",node="pve2"}', values: '1x40'}
@@ -26,6 +27,7 @@ tests:
   - name: an accepted risk ends the alert
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",state="started"}', values: '1x40'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",name="wiki",node="pve2"}', values: '1x40'}
@@ -46,6 +48,7 @@ tests:
   - name: what is unknown sends nothing
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",state="started"}', values: '1x40'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",name="wiki",node="pve2"}', values: '1x40'}
@@ -57,6 +60,7 @@ tests:
   - name: what becomes unknown does not end the alert
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",state="started"}', values: '1x40'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",name="wiki",node="pve2"}', values: '1x40'}
@@ -77,6 +81,7 @@ tests:
   - name: the loss of the node of the guest does not end the alert
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",state="started"}', values: '1x40'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",name="wiki",node="pve2"}', values: '1x40'}
@@ -95,6 +100,7 @@ tests:
   - name: it ends if the guest is no longer under HA
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",state="started"}', values: '1x10 stale'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",name="wiki",node="pve2"}', values: '1x10 stale'}
@@ -114,6 +120,7 @@ tests:
   - name: one exporter that sees the issue is enough
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",state="started"}', values: '1x40'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",name="wiki",node="pve2"}', values: '1x40'}
@@ -133,6 +140,7 @@ tests:
   - name: memory that is short during a maintenance is reported only after it
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",state="started"}', values: '1x40'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",name="wiki",node="pve2"}', values: '1x40'}
@@ -153,6 +161,7 @@ tests:
   - name: an offline node does not hide a local disk
     interval: 1m
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",state="started"}', values: '1x40'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",name="wiki",node="pve2"}', values: '1x40'}
@@ -168,3 +177,23 @@ tests:
               summary: Guest vm:300 may not start on another node (a)
               description: 'If the node of vm:300 (wiki) fails, HA cannot be relied on to start it: its local disk thin:vm-300-disk-0 (scsi0) is not replicated (LocalDisk). `quorate what-if` shows the forecast.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
+
+  - name: an issue of the moment before the loss of the node sends nothing
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x100'}
+      - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",state="started"}', values: '1x40'}
+      - {series: 'quorate_guest_failover_issue{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",reason="NoAllowedNode",text="no other node is online"}', values: '_ 1 stale'}
+    promql_expr_test:
+      - {eval_time: 15m, expr: 'count(ALERTS{alertname=~"HAFailoverImpossible", alertstate="firing"})', exp_samples: []}
+
+  - name: a storage that is not active has its own alert
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x100'}
+      - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",state="started"}', values: '1x40'}
+      - {series: 'quorate_guest_failover_issue{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/300",reason="StorageMissing",text="storage nas (scsi0) is not active on pve1"}', values: '1x40'}
+    promql_expr_test:
+      - {eval_time: 15m, expr: 'count(ALERTS{alertname=~"HAFailoverImpossible", alertstate="firing"})', exp_samples: []}

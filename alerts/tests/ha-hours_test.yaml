@@ -5,6 +5,7 @@ tests:
   - name: disarmed for over an hour
     interval: 15s
     input_series:
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x600'}
       - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x480'}
       - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221"}', values: '0+15x480'}
       - {series: 'pve_ha_disarmed{cluster="east",job="proxmox",instance="pve1:9221"}', values: '0x3 1x480'}
@@ -28,6 +29,7 @@ tests:
   - name: HA disarmed for maintenance, HA without services, and a wrong clock
     interval: 15s
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x600'}
       - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x480'}
       - {series: 'pve_ha_manager_last_update_timestamp_seconds{job="proxmox",instance="pve1:9221"}', values: '0+15x480'}
       - {series: 'pve_ha_disarmed{job="proxmox",instance="pve1:9221"}', values: '1x200 0x300'}
@@ -51,6 +53,7 @@ tests:
   - name: maintenance over a working day
     interval: 1m
     input_series:
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x600'}
       - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x600'}
       - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="node/pve2",state="maintenance"}', values: '0 1x600'}
       - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="node/pve1",state="maintenance"}', values: '1x400 0x200'}

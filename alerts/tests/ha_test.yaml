@@ -5,27 +5,14 @@ tests:
   - name: a guest in error is one page, however many exporters tell, and in its own cluster only
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/100",state="error"}', values: '0x3 1x40'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/100",state="started"}', values: '1x3 0x40'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/101",state="error"}', values: '0x40'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/100",state="error"}', values: '0x3 1x40'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/100",state="started"}', values: '1x3 0x40'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/101",state="error"}', values: '0x40'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/100",state="error"}', values: '0x3 1x40'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/100",state="started"}', values: '1x3 0x40'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/101",state="error"}', values: '0x40'}
-      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="west",job="proxmox",instance="pve1:9221",id="qemu/100",state="error"}', values: '0x40'}
-      - {series: 'pve_ha_state{cluster="west",job="proxmox",instance="pve1:9221",id="qemu/100",state="started"}', values: '1x40'}
-      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="west",job="proxmox",instance="pve2:9221",id="qemu/100",state="error"}', values: '0x40'}
-      - {series: 'pve_ha_state{cluster="west",job="proxmox",instance="pve2:9221",id="qemu/100",state="started"}', values: '1x40'}
-      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="west",job="proxmox",instance="pve3:9221",id="qemu/100",state="error"}', values: '0x40'}
-      - {series: 'pve_ha_state{cluster="west",job="proxmox",instance="pve3:9221",id="qemu/100",state="started"}', values: '1x40'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="error",id="qemu/100",node=""}', values: '_x4 1+15x40'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve2:9221",condition="error",id="qemu/100",node=""}', values: '_x4 1+15x40'}
+      - {series: 'up{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
     alert_rule_test:
       - {eval_time: 45s, alertname: HAServiceError, exp_alerts: []}
       - eval_time: 1m
@@ -48,9 +35,9 @@ tests:
   - name: one exporter without a label cluster pages the same, and no more when the guest was disabled
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="lxc/101",state="error"}', values: '1x3 0x40'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="lxc/101",state="stopped"}', values: '0x3 1x40'}
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{job="proxmox",instance="pve1:9221",condition="error",id="lxc/101",node=""}', values: '1+15x3 0x7 stale'}
     alert_rule_test:
       - eval_time: 45s
         alertname: HAServiceError
@@ -62,89 +49,17 @@ tests:
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
       - {eval_time: 1m, alertname: HAServiceError, exp_alerts: []}
 
-  - name: the frozen state of a node without quorum is not believed
-    interval: 15s
-    input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '0x40'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="qemu/100",state="error"}', values: '1x40'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="qemu/101",state="recovery"}', values: '1x40'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve1:9221",id="qemu/101",node="pve3"}', values: '1x40'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve3",state="fence"}', values: '1x40'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve2",state="unknown"}', values: '1x40'}
-      - {series: 'pve_ha_failover_in_progress_seconds{job="proxmox",instance="pve1:9221",id="qemu/102"}', values: '300+15x40'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve1:9221",id="qemu/102",node="pve2"}', values: '1x40'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="qemu/102",state="freeze"}', values: '1x40'}
-      - {series: 'pve_ha_requested_state{job="proxmox",instance="pve1:9221",id="qemu/100",state="started"}', values: '1x40'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{job="proxmox",instance="pve1:9221"}', values: '0x40'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{job="proxmox",instance="pve1:9221",node="pve2"}', values: '0x40'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve1",state="online"}', values: '1x40'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{job="proxmox",instance="pve1:9221",node="pve1"}', values: '0x40'}
-      - {series: 'pve_ha_armed{job="proxmox",instance="pve1:9221"}', values: '0x40'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve4",state="maintenance"}', values: '1x40'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: HAServiceError, exp_alerts: []}
-      - {eval_time: 10m, alertname: HARecoveryStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: HAFenceNotConfirmed, exp_alerts: []}
-      - {eval_time: 10m, alertname: HAServiceFrozenOnDeadNode, exp_alerts: []}
-      - {eval_time: 10m, alertname: HAManagerDead, exp_alerts: []}
-      - {eval_time: 10m, alertname: HANoMaster, exp_alerts: []}
-      - {eval_time: 10m, alertname: HALRMDead, exp_alerts: []}
-      - {eval_time: 10m, alertname: HAFailoverSlow, exp_alerts: []}
-
   - name: a failover that takes its usual time is no page
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="node/pve3",state="unknown"}', values: '1x3 0x4 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="node/pve3",state="fence"}', values: '0x4 1x4 0x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="node/pve1",state="online"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103",state="started"}', values: '1x3 0x5 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103",state="fence"}', values: '0x4 1x4 0x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103",state="recovery"}', values: '0x8 1 0x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103",node="pve3"}', values: '1x8 stale'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103",node="pve1"}', values: '_x9 1x60'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="unfenced",id="qemu/103",node="pve3"}', values: '5+15x3 0x7 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="fence",id="",node="pve3"}', values: '_x4 5+15x4 0x7 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="recovery",id="qemu/103",node="pve3"}', values: '_x9 5 0x7 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="failover",id="qemu/103",node=""}', values: '5+15x9 0x7 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="agent",id="",node="pve3"}', values: '_x2 1x60'}
       - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103"}', values: '5+15x9 stale'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve3"}', values: '0x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '0+15x60'}
-      - {series: 'pve_ha_manager_info{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x60'}
-      - {series: 'pve_ha_armed{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x60'}
-      - {series: 'pve_ha_failover_failed_total{cluster="east",job="proxmox",instance="pve1:9221",node="pve3"}', values: '0x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/103",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="node/pve3",state="unknown"}', values: '1x3 0x4 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="node/pve3",state="fence"}', values: '0x4 1x4 0x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="node/pve1",state="online"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/103",state="started"}', values: '1x3 0x5 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/103",state="fence"}', values: '0x4 1x4 0x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/103",state="recovery"}', values: '0x8 1 0x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/103",node="pve3"}', values: '1x8 stale'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/103",node="pve1"}', values: '_x9 1x60'}
-      - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/103"}', values: '5+15x9 stale'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221",node="pve3"}', values: '0x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221",node="pve1"}', values: '0+15x60'}
-      - {series: 'pve_ha_manager_info{cluster="east",job="proxmox",instance="pve2:9221",node="pve1"}', values: '1x60'}
-      - {series: 'pve_ha_armed{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x60'}
-      - {series: 'pve_ha_failover_failed_total{cluster="east",job="proxmox",instance="pve2:9221",node="pve3"}', values: '0x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve3:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="node/pve3",state="unknown"}', values: '1x3 0x4 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="node/pve3",state="fence"}', values: '0x4 1x4 0x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="node/pve1",state="online"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",state="started"}', values: '1x3 0x5 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",state="fence"}', values: '0x4 1x4 0x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",state="recovery"}', values: '0x8 1 0x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",node="pve3"}', values: '1x8 stale'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",node="pve1"}', values: '_x9 1x60'}
-      - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103"}', values: '5+15x9 stale'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve3:9221",node="pve3"}', values: '0x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve3:9221",node="pve1"}', values: '0+15x60'}
-      - {series: 'pve_ha_manager_info{cluster="east",job="proxmox",instance="pve3:9221",node="pve1"}', values: '1x60'}
-      - {series: 'pve_ha_armed{cluster="east",job="proxmox",instance="pve3:9221"}', values: '1x60'}
-      - {series: 'pve_ha_failover_failed_total{cluster="east",job="proxmox",instance="pve3:9221",node="pve3"}', values: '0x60'}
     alert_rule_test:
       - {eval_time: 2m, alertname: HAServiceError, exp_alerts: []}
       - {eval_time: 2m30s, alertname: HAServiceError, exp_alerts: []}
@@ -161,9 +76,6 @@ tests:
       - {eval_time: 2m, alertname: HAFailoverSlow, exp_alerts: []}
       - {eval_time: 2m30s, alertname: HAFailoverSlow, exp_alerts: []}
       - {eval_time: 14m, alertname: HAFailoverSlow, exp_alerts: []}
-      - {eval_time: 2m, alertname: HAFailoverFailed, exp_alerts: []}
-      - {eval_time: 2m30s, alertname: HAFailoverFailed, exp_alerts: []}
-      - {eval_time: 14m, alertname: HAFailoverFailed, exp_alerts: []}
       - {eval_time: 2m, alertname: HAManagerDead, exp_alerts: []}
       - {eval_time: 2m30s, alertname: HAManagerDead, exp_alerts: []}
       - {eval_time: 14m, alertname: HAManagerDead, exp_alerts: []}
@@ -180,24 +92,14 @@ tests:
   - name: a guest for which no node is allowed pages after a minute
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103",state="recovery"}', values: '0x3 1x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/103",state="recovery"}', values: '0x3 1x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/103",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",state="recovery"}', values: '0x3 1x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="west",job="proxmox",instance="pve1:9221",id="qemu/103",state="recovery"}', values: '0x60'}
-      - {series: 'pve_ha_service_node_info{cluster="west",job="proxmox",instance="pve1:9221",id="qemu/103",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="west",job="proxmox",instance="pve2:9221",id="qemu/103",state="recovery"}', values: '0x60'}
-      - {series: 'pve_ha_service_node_info{cluster="west",job="proxmox",instance="pve2:9221",id="qemu/103",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="west",job="proxmox",instance="pve3:9221",id="qemu/103",state="recovery"}', values: '0x60'}
-      - {series: 'pve_ha_service_node_info{cluster="west",job="proxmox",instance="pve3:9221",id="qemu/103",node="pve3"}', values: '1x60'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="recovery",id="qemu/103",node="pve3"}', values: '_x4 5+15x60'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve2:9221",condition="recovery",id="qemu/103",node="pve3"}', values: '_x4 5+15x60'}
+      - {series: 'up{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
     alert_rule_test:
       - {eval_time: 1m45s, alertname: HARecoveryStuck, exp_alerts: []}
       - eval_time: 2m
@@ -209,51 +111,12 @@ tests:
               description: 'Node pve3 was lost, and HA finds no online node that may run its guest vm:103. The guest stays off until there is one.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HARecoveryStuck.md
 
-  - name: two exporters that see a guest on two nodes for a moment do not break the rule
-    interval: 15s
-    input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="qemu/103",state="recovery"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve1:9221",id="qemu/103",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve2:9221"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve2:9221",id="qemu/103",node="pve3"}', values: '1x2 _x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve2:9221",id="qemu/103",node="pve1"}', values: '_x3 1 stale'}
-    alert_rule_test:
-      - eval_time: 2m30s
-        alertname: HARecoveryStuck
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ha, id: 'qemu/103', node: pve3}
-            exp_annotations:
-              summary: 'HA guest vm:103 is off: no other node may run it'
-              description: 'Node pve3 was lost, and HA finds no online node that may run its guest vm:103. The guest stays off until there is one.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HARecoveryStuck.md
-
-  - name: nodes without quorum do not know where a guest is
-    interval: 15s
-    input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="qemu/103",state="recovery"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve1:9221",id="qemu/103",node="pve5"}', values: '1x60'}
-      - {series: 'pve_ha_quorate{job="proxmox",instance="a:9221"}', values: '0x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="a:9221",id="qemu/103",node="pve4"}', values: '1x60'}
-      - {series: 'pve_ha_quorate{job="proxmox",instance="z:9221"}', values: '0x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="z:9221",id="qemu/103",node="pve6"}', values: '1x60'}
-    alert_rule_test:
-      - eval_time: 2m
-        alertname: HARecoveryStuck
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ha, id: 'qemu/103', node: pve5}
-            exp_annotations:
-              summary: 'HA guest vm:103 is off: no other node may run it'
-              description: 'Node pve5 was lost, and HA finds no online node that may run its guest vm:103. The guest stays off until there is one.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HARecoveryStuck.md
-
   - name: a round in recovery is no page
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="qemu/103",state="recovery"}', values: '0x3 1 1 1 0x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve1:9221",id="qemu/103",node="pve3"}', values: '1x60'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="recovery",id="qemu/103",node="pve3"}', values: '_x4 5+15x2 0x7 stale'}
     alert_rule_test:
       - {eval_time: 1m, alertname: HARecoveryStuck, exp_alerts: []}
       - {eval_time: 1m30s, alertname: HARecoveryStuck, exp_alerts: []}
@@ -263,24 +126,14 @@ tests:
   - name: a fencing that nobody confirms pages after three minutes
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="node/pve3",state="fence"}', values: '0x3 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103",state="fence"}', values: '0x3 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/104",state="fence"}', values: '0x3 1x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/104",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="node/pve3",state="fence"}', values: '0x3 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/103",state="fence"}', values: '0x3 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/104",state="fence"}', values: '0x3 1x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/103",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/104",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="node/pve3",state="fence"}', values: '0x3 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",state="fence"}', values: '0x3 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/104",state="fence"}', values: '0x3 1x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/104",node="pve3"}', values: '1x60'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="fence",id="",node="pve3"}', values: '_x4 5+15x60'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve2:9221",condition="fence",id="",node="pve3"}', values: '_x4 5+15x60'}
+      - {series: 'up{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
     alert_rule_test:
       - {eval_time: 3m45s, alertname: HAFenceNotConfirmed, exp_alerts: []}
       - eval_time: 4m
@@ -292,52 +145,17 @@ tests:
               description: 'The HA manager has tried to fence pve3 for more than 3 minutes. The node may still run and write to shared disks, so its HA guests are not started on other nodes.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFenceNotConfirmed.md
 
-  - name: a guest may be in fence though its node is not, and a node none of whose guests is
-    interval: 15s
-    input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve3",state="unknown"}', values: '1x60'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve3",state="fence"}', values: '0x60'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="qemu/103",state="fence"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve1:9221",id="qemu/103",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve2",state="fence"}', values: '1x60'}
-    alert_rule_test:
-      - {eval_time: 2m45s, alertname: HAFenceNotConfirmed, exp_alerts: []}
-      - eval_time: 3m
-        alertname: HAFenceNotConfirmed
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ha, node: pve2}
-            exp_annotations:
-              summary: 'Fencing of node pve2 is not confirmed'
-              description: 'The HA manager has tried to fence pve2 for more than 3 minutes. The node may still run and write to shared disks, so its HA guests are not started on other nodes.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFenceNotConfirmed.md
-          - exp_labels: {severity: critical, subject: ha, node: pve3}
-            exp_annotations:
-              summary: 'Fencing of node pve3 is not confirmed'
-              description: 'The HA manager has tried to fence pve3 for more than 3 minutes. The node may still run and write to shared disks, so its HA guests are not started on other nodes.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFenceNotConfirmed.md
-
   - name: a guest frozen on a dead node pages although there never is an error
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="node/pve3",state="unknown"}', values: '0x2 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/102",state="freeze"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/102",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/102"}', values: '_x3 45+15x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="node/pve3",state="unknown"}', values: '0x2 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/102",state="freeze"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/102",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/102"}', values: '_x3 45+15x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve3:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="node/pve3",state="unknown"}', values: '0x2 1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/102",state="freeze"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/102",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/102"}', values: '_x3 45+15x60'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="unfenced",id="qemu/102",node="pve3"}', values: '_x3 5+15x60'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve2:9221",condition="unfenced",id="qemu/102",node="pve3"}', values: '_x3 5+15x60'}
+      - {series: 'up{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
     alert_rule_test:
       - {eval_time: 3m30s, alertname: HAServiceFrozenOnDeadNode, exp_alerts: []}
       - eval_time: 3m45s
@@ -346,92 +164,29 @@ tests:
           - exp_labels: {severity: critical, subject: ha, cluster: east, id: 'qemu/102', node: pve3}
             exp_annotations:
               summary: 'HA guest vm:102 is stuck on the offline node pve3 (east)'
-              description: 'pve3 has been offline for 3m 45s, and the HA manager does not start vm:102 on another node. It will not do this later either: you must act.'
+              description: 'pve3 has been offline for at least 3m 5s, and the HA manager does not start vm:102 on another node. It will not do this later either: you must act.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceFrozenOnDeadNode.md
-
-  - name: so does one that the manager still takes for started on a node that is gone
-    interval: 15s
-    input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve3",state="gone"}', values: '1x60'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="qemu/102",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve1:9221",id="qemu/102",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_failover_in_progress_seconds{job="proxmox",instance="pve1:9221",id="qemu/102"}', values: '0+15x60'}
-    alert_rule_test:
-      - eval_time: 3m
-        alertname: HAServiceFrozenOnDeadNode
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ha, id: 'qemu/102', node: pve3}
-            exp_annotations:
-              summary: 'HA guest vm:102 is stuck on the offline node pve3'
-              description: 'pve3 has been offline for 3m 0s, and the HA manager does not start vm:102 on another node. It will not do this later either: you must act.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceFrozenOnDeadNode.md
-
-  - name: frozen for a reboot, waiting for a slow start elsewhere, or still to be fenced is not deserted
-    interval: 15s
-    input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve3",state="unknown"}', values: '1x60'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="qemu/102",state="freeze"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve1:9221",id="qemu/102",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve1",state="online"}', values: '1x60'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="qemu/103",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve1:9221",id="qemu/103",node="pve1"}', values: '1x60'}
-      - {series: 'pve_ha_failover_in_progress_seconds{job="proxmox",instance="pve1:9221",id="qemu/103"}', values: '100+15x60'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="qemu/104",state="recovery"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve1:9221",id="qemu/104",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_failover_in_progress_seconds{job="proxmox",instance="pve1:9221",id="qemu/104"}', values: '100+15x60'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="qemu/105",state="fence"}', values: '1x60'}
-      - {series: 'pve_ha_service_node_info{job="proxmox",instance="pve1:9221",id="qemu/105",node="pve3"}', values: '1x60'}
-      - {series: 'pve_ha_failover_in_progress_seconds{job="proxmox",instance="pve1:9221",id="qemu/105"}', values: '100+15x60'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: HAServiceFrozenOnDeadNode, exp_alerts: []}
 
   - name: no manager at work
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221"}', values: '0+15x4 60x60'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/100",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/101",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_manager_info{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x60'}
-      - {series: 'pve_ha_armed{cluster="east",job="proxmox",instance="pve1:9221"}', values: '0x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221"}', values: '0+15x4 60x60'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/100",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/101",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_manager_info{cluster="east",job="proxmox",instance="pve2:9221",node="pve1"}', values: '1x60'}
-      - {series: 'pve_ha_armed{cluster="east",job="proxmox",instance="pve2:9221"}', values: '0x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve3:9221"}', values: '0+15x4 60x60'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/100",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/101",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_manager_info{cluster="east",job="proxmox",instance="pve3:9221",node="pve1"}', values: '1x60'}
-      - {series: 'pve_ha_armed{cluster="east",job="proxmox",instance="pve3:9221"}', values: '0x60'}
-      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="west",job="proxmox",instance="pve1:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_requested_state{cluster="west",job="proxmox",instance="pve1:9221",id="qemu/100",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_manager_info{cluster="west",job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x60'}
-      - {series: 'pve_ha_armed{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x60'}
-      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="west",job="proxmox",instance="pve2:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_requested_state{cluster="west",job="proxmox",instance="pve2:9221",id="qemu/100",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_manager_info{cluster="west",job="proxmox",instance="pve2:9221",node="pve1"}', values: '1x60'}
-      - {series: 'pve_ha_armed{cluster="west",job="proxmox",instance="pve2:9221"}', values: '1x60'}
-      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="west",job="proxmox",instance="pve3:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_requested_state{cluster="west",job="proxmox",instance="pve3:9221",id="qemu/100",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_manager_info{cluster="west",job="proxmox",instance="pve3:9221",node="pve1"}', values: '1x60'}
-      - {series: 'pve_ha_armed{cluster="west",job="proxmox",instance="pve3:9221"}', values: '1x60'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="manager",id="",node=""}', values: '_x7 15+15x60'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve2:9221",condition="manager",id="",node=""}', values: '_x7 15+15x60'}
+      - {series: 'up{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
     alert_rule_test:
-      - {eval_time: 6m, alertname: HAManagerDead, exp_alerts: []}
-      - eval_time: 6m15s
+      - {eval_time: 4m30s, alertname: HAManagerDead, exp_alerts: []}
+      - eval_time: 4m45s
         alertname: HAManagerDead
         exp_alerts:
           - exp_labels: {severity: critical, subject: ha, cluster: east}
             exp_annotations:
               summary: 'The HA manager does not work (east)'
-              description: 'No HA master has been active for 5m 15s. If a node fails now, its HA guests are not restarted.'
+              description: 'No HA master has been active for at least 3m 15s. If a node fails now, its HA guests are not restarted.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAManagerDead.md
       - {eval_time: 14m, alertname: HANoMaster, exp_alerts: []}
       - {eval_time: 14m, alertname: HADisarmed, exp_alerts: []}
@@ -439,52 +194,28 @@ tests:
   - name: a master that is replaced when its lock has expired is no page
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{job="proxmox",instance="pve1:9221"}', values: '0x10 150+15x60'}
-      - {series: 'pve_ha_requested_state{job="proxmox",instance="pve1:9221",id="qemu/100",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_manager_info{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x60'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="manager",id="",node=""}', values: '_x3 15+15x7 0x7 stale'}
     alert_rule_test:
       - {eval_time: 2m15s, alertname: HAManagerDead, exp_alerts: []}
       - {eval_time: 2m30s, alertname: HAManagerDead, exp_alerts: []}
       - {eval_time: 4m30s, alertname: HAManagerDead, exp_alerts: []}
 
-  - name: the clock of the master is ten minutes slow
-    interval: 15s
-    input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{job="proxmox",instance="pve1:9221"}', values: '-600+15x80'}
-      - {series: 'pve_ha_requested_state{job="proxmox",instance="pve1:9221",id="qemu/100",state="started"}', values: '1x80'}
-      - {series: 'pve_ha_manager_info{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x80'}
-    alert_rule_test:
-      - {eval_time: 14m, alertname: HAManagerDead, exp_alerts: []}
-
-  - name: a manager that has nothing to do goes idle
-    interval: 15s
-    input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{job="proxmox",instance="pve1:9221"}', values: '0x60'}
-      - {series: 'pve_ha_requested_state{job="proxmox",instance="pve1:9221",id="qemu/100",state="ignored"}', values: '1x60'}
-      - {series: 'pve_ha_requested_state{job="proxmox",instance="pve1:9221",id="qemu/100",state="started"}', values: '0x60'}
-    alert_rule_test:
-      - {eval_time: 14m, alertname: HAManagerDead, exp_alerts: []}
-      - {eval_time: 14m, alertname: HANoMaster, exp_alerts: []}
-      - {eval_time: 14m, alertname: HALRMDead, exp_alerts: []}
-
   - name: guests under HA and never a master
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x80'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="no_master",id="",node=""}', values: '5+15x60'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve2:9221",condition="no_master",id="",node=""}', values: '5+15x60'}
+      - {series: 'up{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/100",state="started"}', values: '1x60'}
       - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve1:9221",id="lxc/101",state="started"}', values: '1x60'}
       - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/102",state="started"}', values: '0x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/100",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve2:9221",id="lxc/101",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/102",state="started"}', values: '0x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/100",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve3:9221",id="lxc/101",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/102",state="started"}', values: '0x60'}
     alert_rule_test:
       - {eval_time: 1m45s, alertname: HANoMaster, exp_alerts: []}
       - eval_time: 2m
@@ -500,9 +231,9 @@ tests:
   - name: a first master that comes in time
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_requested_state{job="proxmox",instance="pve1:9221",id="qemu/100",state="started"}', values: '1x60'}
-      - {series: 'pve_ha_manager_info{job="proxmox",instance="pve1:9221",node="pve1"}', values: '_x5 1x60'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="no_master",id="",node=""}', values: '5+15x4 0x7 stale'}
     alert_rule_test:
       - {eval_time: 1m15s, alertname: HANoMaster, exp_alerts: []}
       - {eval_time: 2m, alertname: HANoMaster, exp_alerts: []}
@@ -511,24 +242,14 @@ tests:
   - name: a dead agent on a node that is online
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="node/pve2",state="online"}', values: '1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="node/pve1",state="online"}', values: '1x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve2"}', values: '0+15x4 60x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '0+15x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="node/pve2",state="online"}', values: '1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="node/pve1",state="online"}', values: '1x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221",node="pve2"}', values: '0+15x4 60x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221",node="pve1"}', values: '0+15x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve3:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="node/pve2",state="online"}', values: '1x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="node/pve1",state="online"}', values: '1x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve3:9221",node="pve2"}', values: '0+15x4 60x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve3:9221",node="pve1"}', values: '0+15x60'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="agent",id="",node="pve2"}', values: '_x7 15+15x60'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve2:9221",condition="agent",id="",node="pve2"}', values: '_x7 15+15x60'}
+      - {series: 'up{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
     alert_rule_test:
       - {eval_time: 4m30s, alertname: HALRMDead, exp_alerts: []}
       - eval_time: 4m45s
@@ -537,48 +258,23 @@ tests:
           - exp_labels: {severity: warning, subject: ha, cluster: east, node: pve2}
             exp_annotations:
               summary: 'The HA agent of node pve2 does not work (east)'
-              description: 'pve2 is online, but its HA agent (pve-ha-lrm) has not reported for 3m 45s. HA cannot start or stop guests there.'
+              description: 'pve2 is online, but its HA agent (pve-ha-lrm) has not reported for at least 3m 15s. HA cannot start or stop guests there.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HALRMDead.md
-
-  - name: an agent that restarts, one of a node that is away or in maintenance, and all of them without a manager
-    interval: 15s
-    input_series:
-      - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{job="proxmox",instance="pve1:9221"}', values: '0+15x480'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve1",state="online"}', values: '1x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{job="proxmox",instance="pve1:9221",node="pve1"}', values: '0x5 90+15x60'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve2",state="unknown"}', values: '1x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{job="proxmox",instance="pve1:9221",node="pve2"}', values: '0x60'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9221",id="node/pve3",state="maintenance"}', values: '1x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{job="proxmox",instance="pve1:9221",node="pve3"}', values: '0x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221"}', values: '0x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="node/pve1",state="online"}', values: '1x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '0x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221"}', values: '0x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve2:9221",id="node/pve1",state="online"}', values: '1x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221",node="pve1"}', values: '0x60'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_manager_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve3:9221"}', values: '0x60'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve3:9221",id="node/pve1",state="online"}', values: '1x60'}
-      - {series: 'pve_ha_lrm_last_update_timestamp_seconds{cluster="east",job="proxmox",instance="pve3:9221",node="pve1"}', values: '0x60'}
-    alert_rule_test:
-      - {eval_time: 4m, alertname: HALRMDead, exp_alerts: []}
-      - {eval_time: 14m, alertname: HALRMDead, exp_alerts: []}
 
   - name: a failover beyond four minutes is slow
     interval: 15s
     input_series:
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x80'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="failover",id="qemu/103",node=""}', values: '20+15x60'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve2:9221",condition="failover",id="qemu/103",node=""}', values: '20+15x60'}
+      - {series: 'up{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/103"}', values: '30+15x60'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="failover",id="qemu/104",node=""}', values: '20+15x13 0x7 stale'}
       - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/104"}', values: '30+15x13 stale'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve2:9221"}', values: '1x80'}
-      - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/103"}', values: '30+15x60'}
-      - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/104"}', values: '30+15x13 stale'}
-      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve3:9221"}', values: '1x80'}
-      - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103"}', values: '30+15x60'}
-      - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/104"}', values: '30+15x13 stale'}
     alert_rule_test:
       - {eval_time: 3m30s, alertname: HAFailoverSlow, exp_alerts: []}
       - eval_time: 3m45s
@@ -587,18 +283,15 @@ tests:
           - exp_labels: {severity: warning, subject: ha, cluster: east, id: 'qemu/103'}
             exp_annotations:
               summary: 'Failover of HA guest vm:103 takes longer than 4 minutes (east)'
-              description: 'The node of vm:103 was lost 4m 15s ago, and the guest does not run on another node yet.'
+              description: 'The node of vm:103 was lost at least 4m 15s ago, and the guest does not run on another node yet.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverSlow.md
 
-  - name: failed failovers are told for a quarter of an hour, and a restart of the exporter is none
+  - name: late failovers are reported for a quarter of an hour, also if an exporter restarts
     interval: 15s
     input_series:
-      - {series: 'pve_ha_failover_failed_total{cluster="east",job="proxmox",instance="pve1:9221",node="pve3"}', values: '0x4 2x80'}
-      - {series: 'pve_ha_failover_failed_total{cluster="east",job="proxmox",instance="pve1:9221",node="pve2"}', values: '3x4 0x80'}
-      - {series: 'pve_ha_failover_failed_total{cluster="east",job="proxmox",instance="pve2:9221",node="pve3"}', values: '0x4 2x80'}
-      - {series: 'pve_ha_failover_failed_total{cluster="east",job="proxmox",instance="pve2:9221",node="pve2"}', values: '3x4 0x80'}
-      - {series: 'pve_ha_failover_failed_total{cluster="east",job="proxmox",instance="pve3:9221",node="pve3"}', values: '0x4 2x80'}
-      - {series: 'pve_ha_failover_failed_total{cluster="east",job="proxmox",instance="pve3:9221",node="pve2"}', values: '3x4 0x80'}
+      - {series: 'quorate_ha_failover_late_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/100",node="pve3"}', values: '_x5 70x5 stale'}
+      - {series: 'quorate_ha_failover_late_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/101",node="pve3"}', values: '_x5 70x5 stale'}
+      - {series: 'quorate_ha_failover_late_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/101",node="pve3"}', values: '_x5 72x59 stale'}
     alert_rule_test:
       - {eval_time: 1m, alertname: HAFailoverFailed, exp_alerts: []}
       - eval_time: 5m
@@ -607,26 +300,95 @@ tests:
           - exp_labels: {severity: warning, subject: ha, cluster: east, node: pve3}
             exp_annotations:
               summary: 'HA failover of guests of node pve3 failed (east)'
-              description: 'In the last 15 minutes, guests of pve3 were not restarted on another node in time, or ended in state error (number: about 2).'
+              description: 'In the last 15 minutes, guests of pve3 were not restarted on another node in time (number: 2).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
       - {eval_time: 20m, alertname: HAFailoverFailed, exp_alerts: []}
 
-  - name: a guest came to error and somebody cleared it
+  - name: a counter that jumps across a gap is no failed failover
     interval: 15s
     input_series:
+      - {series: 'pve_ha_failover_failed_total{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '0x4 _x30 1x30'}
+    promql_expr_test:
+      - {eval_time: 12m, expr: 'count(ALERTS{alertname=~"HAFailoverFailed", alertstate="firing"})', exp_samples: []}
+
+  - name: alerts continue without quorum and after a restart of the exporter, until it no longer reports their conditions
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x120'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x19 0x39 1x60'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="recovery",id="qemu/100",node="pve3"}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="fence",id="",node="pve3"}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="unfenced",id="qemu/101",node="pve3"}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="disarmed",id="qemu/102",node=""}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="manager",id="",node=""}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="no_master",id="",node=""}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="agent",id="",node="pve2"}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
+      - {eval_time: 14m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
+      - {eval_time: 17m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
+      - {eval_time: 18m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
+      - {eval_time: 20m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: []}
+
+  - name: alerts end when their cluster is removed
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x19 0x19 stale'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x19 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="recovery",id="qemu/100",node="pve3"}', values: '5+15x19 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="fence",id="",node="pve3"}', values: '5+15x19 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="unfenced",id="qemu/101",node="pve3"}', values: '5+15x19 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="disarmed",id="qemu/102",node=""}', values: '5+15x19 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="manager",id="",node=""}', values: '5+15x19 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="no_master",id="",node=""}', values: '5+15x19 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="agent",id="",node="pve2"}', values: '5+15x19 stale'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
+      - {eval_time: 11m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: []}
+
+  - name: a normal moment before all nodes go off is no fault
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1 1 0x60'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1 1 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="recovery",id="qemu/100",node="pve3"}', values: '5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="fence",id="",node="pve3"}', values: '5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="unfenced",id="qemu/101",node="pve3"}', values: '5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="disarmed",id="qemu/102",node=""}', values: '5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="manager",id="",node=""}', values: '5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="no_master",id="",node=""}', values: '5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="agent",id="",node="pve2"}', values: '5 20 stale'}
+    promql_expr_test:
+      - {eval_time: 1m15s, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: []}
+      - {eval_time: 10m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: []}
+
+  - name: a failover is not slow just after an outage, or while its node is being fenced
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
-      - {series: 'pve_ha_failover_failed_total{cluster="east",job="proxmox",instance="pve1:9221",node="pve3"}', values: '0x20 1x80'}
-      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/102",state="error"}', values: '0x20 1x8 0x70'}
-    alert_rule_test:
-      - eval_time: 6m
-        alertname: HAServiceError
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: ha, cluster: east, id: qemu/102}
-            exp_annotations:
-              summary: 'HA guest vm:102 is in state error (east)'
-              description: 'The HA manager could not start, stop or move vm:102, and has given up. It ignores this guest until you disable it and start it again.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
-      - {eval_time: 8m, alertname: HAServiceError, exp_alerts: []}
-      - {eval_time: 6m30s, alertname: HAFailoverFailed, exp_alerts: []}
-      - {eval_time: 9m, alertname: HAFailoverFailed, exp_alerts: []}
-      - {eval_time: 19m30s, alertname: HAFailoverFailed, exp_alerts: []}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="failover",id="qemu/100",node=""}', values: '5+15x5 0x7 stale'}
+      - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '900+15x5 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="failover",id="qemu/101",node=""}', values: '5+15x60'}
+      - {series: 'pve_ha_failover_in_progress_seconds{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/101"}', values: '15+15x60'}
+      - {series: 'pve_ha_state{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/101",state="fence"}', values: '0x3 1x60'}
+    promql_expr_test:
+      - {eval_time: 1m, expr: 'count(ALERTS{alertname=~"HAFailoverSlow", alertstate="firing"})', exp_samples: []}
+      - {eval_time: 10m, expr: 'count(ALERTS{alertname=~"HAFailoverSlow", alertstate="firing"})', exp_samples: []}
+
+  - name: scrapes each minute are enough
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x100'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="recovery",id="qemu/100",node="pve3"}', values: '5+60x9 0 0 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="fence",id="",node="pve3"}', values: '5+60x9 0 0 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="unfenced",id="qemu/101",node="pve3"}', values: '5+60x9 0 0 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="disarmed",id="qemu/102",node=""}', values: '5+60x9 0 0 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="manager",id="",node=""}', values: '5+60x9 0 0 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="no_master",id="",node=""}', values: '5+60x9 0 0 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="agent",id="",node="pve2"}', values: '5+60x9 0 0 stale'}
+    promql_expr_test:
+      - {eval_time: 3m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
+      - {eval_time: 9m45s, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
+      - {eval_time: 10m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: []}

@@ -20,3 +20,15 @@ tests:
       - {eval_time: 5m30s, expr: 'group by (node, id, vmid, ceph_daemon) (ALERTS{alertname="VMStoppedByError", alertstate="firing"})', exp_samples: [{labels: '{vmid="100"}', value: 1}]}
       - {eval_time: 6m15s, expr: 'group by (node, id, vmid, ceph_daemon) (ALERTS{alertname="VMStoppedByError", alertstate="firing"})', exp_samples: [{labels: '{vmid="100"}', value: 1}]}
       - {eval_time: 9m, expr: 'group by (node, id, vmid, ceph_daemon) (ALERTS{alertname="VMStoppedByError", alertstate="firing"})', exp_samples: []}
+
+  - name: the node of a halted VM is lost, and HA moves the VM
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x40'}
+      - {series: 'up{job="proxmox",instance="pve2:9921"}', values: '1x9 0x30'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2"}', values: '1x19 stale'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1"}', values: '_x20 1x20'}
+      - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9921",vmid="100",status="io-error"}', values: '1x9 stale'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'count(ALERTS{alertname="VMStoppedByError", alertstate="firing"})', exp_samples: [{labels: '{}', value: 1}]}
+      - {eval_time: 6m, expr: 'count(ALERTS{alertname="VMStoppedByError", alertstate="firing"})', exp_samples: []}

@@ -5,9 +5,7 @@ tests:
   - name: the first failed migration tells, once, and of its own node
     interval: 15s
     input_series:
-      - {series: 'pve_vm_migrate_failed_total{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '0x4 1x80'}
-      - {series: 'pve_vm_migrate_failed_total{cluster="east",job="proxmox",instance="pve2:9221",node="pve2"}', values: '0x80'}
-      - {series: 'pve_vm_migrate_failed_total{cluster="west",job="proxmox",instance="pve1:9221",node="pve1"}', values: '0x80'}
+      - {series: 'quorate_migration_failed_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1",task="qemu/100@65"}', values: '_x5 70x239 stale'}
     alert_rule_test:
       - {eval_time: 1m, alertname: HAMigrationFailed, exp_alerts: []}
       - eval_time: 1m15s
@@ -24,7 +22,8 @@ tests:
   - name: the message names the guests whose migration from this node has failed
     interval: 15s
     input_series:
-      - {series: 'pve_vm_migrate_failed_total{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '0x4 2x20'}
+      - {series: 'quorate_migration_failed_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1",task="qemu/100@65"}', values: '_x5 70x239 stale'}
+      - {series: 'quorate_migration_failed_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1",task="qemu/100@66"}', values: '_x5 71x239 stale'}
       - {series: 'quorate_guest_migration_failed_timestamp_seconds{cluster="east",node="pve1",id="qemu/100"}', values: '_x5 70x20'}
       - {series: 'quorate_guest_migration_failed_timestamp_seconds{cluster="east",node="pve1",id="lxc/101"}', values: '_x5 70x20'}
       - {series: 'quorate_guest_migration_failed_timestamp_seconds{cluster="east",node="pve2",id="qemu/102"}', values: '_x5 70x20'}
@@ -43,8 +42,8 @@ tests:
   - name: without a label cluster, and asked of two exporters, it is the same one alert
     interval: 15s
     input_series:
-      - {series: 'pve_vm_migrate_failed_total{job="proxmox",instance="pve1:9221",node="pve1"}', values: '0x4 1x80'}
-      - {series: 'pve_vm_migrate_failed_total{job="proxmox",instance="monitor:9221",node="pve1"}', values: '0x4 1x80'}
+      - {series: 'quorate_migration_failed_timestamp_seconds{job="proxmox",instance="pve1:9221",node="pve1",task="qemu/100@65"}', values: '_x5 70x239 stale'}
+      - {series: 'quorate_migration_failed_timestamp_seconds{job="proxmox",instance="monitor:9221",node="pve1",task="qemu/100@65"}', values: '_x5 70x239 stale'}
     alert_rule_test:
       - eval_time: 5m
         alertname: HAMigrationFailed
@@ -55,11 +54,10 @@ tests:
               description: 'Failed migrations in the last 10 minutes: 1. The guests usually still run on pve1. HA does not report this error.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
 
-  - name: an exporter that restarts, and one that begins while failures are history, tell nothing
+  - name: a failure that Prometheus first sees after 10 minutes is not new
     interval: 15s
     input_series:
-      - {series: 'pve_vm_migrate_failed_total{job="proxmox",instance="pve1:9221",node="pve1"}', values: '3x10 0x80'}
-      - {series: 'pve_vm_migrate_failed_total{job="proxmox",instance="pve2:9221",node="pve2"}', values: '_x10 0x80'}
+      - {series: 'quorate_migration_failed_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1",task="qemu/100@65"}', values: '_x46 70x239 stale'}
     alert_rule_test:
       - {eval_time: 2m45s, alertname: HAMigrationFailed, exp_alerts: []}
       - {eval_time: 5m, alertname: HAMigrationFailed, exp_alerts: []}
@@ -68,8 +66,11 @@ tests:
   - name: three failures within an hour are the node
     interval: 15s
     input_series:
-      - {series: 'pve_vm_migrate_failed_total{cluster="east",job="proxmox",instance="pve1:9221",node="pve1"}', values: '0 1x40 2x40 3x200'}
-      - {series: 'pve_vm_migrate_failed_total{cluster="east",job="proxmox",instance="pve2:9221",node="pve2"}', values: '0 1x40 2x240'}
+      - {series: 'quorate_migration_failed_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1",task="qemu/100@5"}', values: '_x1 10x10 stale'}
+      - {series: 'quorate_migration_failed_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1",task="qemu/100@615"}', values: '_x42 620x239 stale'}
+      - {series: 'quorate_migration_failed_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1",task="qemu/100@1235"}', values: '_x83 1240x239 stale'}
+      - {series: 'quorate_migration_failed_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221",node="pve2",task="qemu/100@5"}', values: '_x1 10x239 stale'}
+      - {series: 'quorate_migration_failed_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221",node="pve2",task="qemu/100@615"}', values: '_x42 620x239 stale'}
     alert_rule_test:
       - {eval_time: 20m, alertname: MigrationFailing, exp_alerts: []}
       - eval_time: 30m
@@ -179,10 +180,8 @@ tests:
   - name: a guest that stood still for too long
     interval: 15s
     input_series:
-      - {series: 'process_start_time_seconds{cluster="east",job="proxmox",instance="pve1:9221"}', values: '50x50'}
-      - {series: 'quorate_build_info{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x50'}
-      - {series: 'qemu_migration_source_stopped_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x4 57x40 stale'}
-      - {series: 'qemu_migration_destination_running_timestamp_seconds{cluster="east",job="proxmox",instance="pve2:9221",vmid="100"}', values: '_x4 61x40 stale'}
+      - {series: 'qemu_migration_longest_pause_seconds{cluster="east",job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x4 4x40 stale'}
+      - {series: 'qemu_migration_longest_pause_seconds{cluster="east",job="proxmox",instance="pve2:9221",vmid="100"}', values: '_x4 0.3x40 stale'}
     alert_rule_test:
       - {eval_time: 1m15s, alertname: MigrationLongPause, exp_alerts: []}
       - eval_time: 1m30s
@@ -191,47 +190,18 @@ tests:
           - exp_labels: {severity: warning, subject: migration, cluster: east, vmid: '100'}
             exp_annotations:
               summary: 'vm:100 was paused for more than 2.5 s by its migration (east)'
-              description: 'vm:100 did not answer for 4s while it migrated. It runs again, but clients may have lost their connections.'
+              description: 'vm:100 did not answer for at least 4s while it migrated. It runs again, but clients may have lost their connections.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
       - {eval_time: 12m, alertname: MigrationLongPause, exp_alerts: []}
 
-  - name: the exporter of the source restarts, so only the time of an earlier migration is left
+  - name: a usual pause of a guest that has come back, and a guest that was paused before it left
     interval: 15s
     input_series:
-      - {series: 'process_start_time_seconds{job="proxmox",instance="pve1:9221"}', values: '1x40'}
-      - {series: 'process_start_time_seconds{job="proxmox",instance="pve2:9221"}', values: '1x3 62x36'}
-      - {series: 'quorate_build_info{job="proxmox",instance="pve1:9221"}', values: '1x40'}
-      - {series: 'quorate_build_info{job="proxmox",instance="pve2:9221"}', values: '1x40'}
-      - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '20x40'}
-      - {series: 'qemu_migration_destination_running_timestamp_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '21x3 _x36'}
-      - {series: 'qemu_migration_destination_running_timestamp_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x4 61x36'}
-    alert_rule_test:
-      - {eval_time: 2m, alertname: MigrationLongPause, exp_alerts: []}
-      - {eval_time: 9m, alertname: MigrationLongPause, exp_alerts: []}
-
-  - name: the old node fails soon after the migration, so only the time of an earlier migration is left
-    interval: 15s
-    input_series:
-      - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '20x40'}
-      - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '_x4 61x4 stale'}
-      - {series: 'qemu_migration_destination_running_timestamp_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x4 62x36'}
-    alert_rule_test:
-      - {eval_time: 4m, alertname: MigrationLongPause, exp_alerts: []}
-      - {eval_time: 9m, alertname: MigrationLongPause, exp_alerts: []}
-
-  - name: guests that stood still for as long as they do in Proxmox VE, or that are on their way back
-    interval: 15s
-    input_series:
-      - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x4 57.2x40'}
-      - {series: 'qemu_migration_destination_running_timestamp_seconds{job="proxmox",instance="pve1:9221",vmid="101"}', values: '20x40'}
-      - {series: 'qemu_migration_destination_running_timestamp_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '_x4 58.4x40'}
-      - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve2:9221",vmid="101"}', values: '_x4 70x40'}
-      - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve3:9221",vmid="101"}', values: '19x40'}
-      - {series: 'qemu_migration_destination_running_timestamp_seconds{job="proxmox",instance="pve2:9221",vmid="103"}', values: '20x3 110x30'}
-      - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve2:9221",vmid="103"}', values: '_x5 109x30'}
-      - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve1:9221",vmid="103"}', values: '19x40'}
-      - {series: 'qemu_migration_source_stopped_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",vmid="102"}', values: '10x40'}
-      - {series: 'qemu_migration_destination_running_timestamp_seconds{cluster="west",job="proxmox",instance="pve2:9221",vmid="102"}', values: '50x40'}
+      - {series: 'qemu_migration_longest_pause_seconds{cluster="east",job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x4 1.2x40'}
+      - {series: 'qemu_migration_source_stopped_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",vmid="100"}', values: '5x40'}
+      - {series: 'qemu_migration_destination_running_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x4 58x40'}
+      - {series: 'qemu_migration_longest_pause_seconds{cluster="east",job="proxmox",instance="pve2:9221",vmid="101"}', values: '_x4 20x40'}
+      - {series: 'qemu_migration_source_paused_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",vmid="101"}', values: '_x3 35x40'}
     alert_rule_test:
       - {eval_time: 45s, alertname: MigrationLongPause, exp_alerts: []}
       - {eval_time: 1m, alertname: MigrationLongPause, exp_alerts: []}

@@ -127,6 +127,7 @@ tests:
   - name: 'HA is disarmed while a lost node is fenced: its guest stays off until HA is armed again'
     interval: 30s
     input_series:
+      - {series: 'quorate_ha_condition_seconds{job="proxmox",instance="pve1:9921",condition="disarmed",id="qemu/100",node=""}', values: '_x7 5+30x44 0x3 stale'}
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'pve_ha_manager_last_update_timestamp_seconds{job="proxmox",instance="pve1:9921"}', values: '0+30x100'}
@@ -155,6 +156,7 @@ tests:
   - name: 'the same, and Proxmox VE still takes the guest of the lost node for running'
     interval: 30s
     input_series:
+      - {series: 'quorate_ha_condition_seconds{job="proxmox",instance="pve1:9921",condition="disarmed",id="qemu/100",node=""}', values: '_x7 5+30x90'}
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'pve_ha_manager_last_update_timestamp_seconds{job="proxmox",instance="pve1:9921"}', values: '0+30x100'}
@@ -172,6 +174,7 @@ tests:
   - name: 'a guest that somebody started by hand on a living node'
     interval: 30s
     input_series:
+      - {series: 'quorate_ha_condition_seconds{job="proxmox",instance="pve1:9921",condition="disarmed",id="qemu/100",node=""}', values: '_x7 5+30x90'}
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'pve_ha_manager_last_update_timestamp_seconds{job="proxmox",instance="pve1:9921"}', values: '0+30x100'}

@@ -8,7 +8,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// An haSnapshot is a trusted snapshot that is compared with the state of the tracker.
+// An haSnapshot is a snapshot that is compared with the state of the tracker.
 type haSnapshot struct {
 	*HATracker
 	h        pve.HA
@@ -83,7 +83,11 @@ func (s haSnapshot) observeServices() {
 		if v.failover != nil && s.gap > haMaxGap {
 			v.failover.since = v.failover.since.Add(s.gap)
 		}
+		before := v.failover
 		s.observeService(v, now)
+		if before != nil {
+			s.noteLate(before, now, v.failover == nil)
+		}
 		v.node, v.state, v.target = now.Node, now.State, now.Target
 	}
 	maps.DeleteFunc(s.services, func(sid string, _ *haService) bool { return !seen[sid] })
@@ -119,6 +123,11 @@ func (s haSnapshot) needsFailover(now pve.HAService) bool {
 		// A node can return before its service has a new one. The service then stays there.
 		return now.State == pve.HAServiceFence || now.State == pve.HAServiceRecovery
 	}
+	return s.mustBeRecovered(now)
+}
+
+// mustBeRecovered returns whether a service on a lost node needs another one.
+func (s haSnapshot) mustBeRecovered(now pve.HAService) bool {
 	wanted := now.Requested != "stopped" && now.Requested != "disabled"
 	return (mayRun(now.State) || now.State == pve.HAServiceFreeze && wanted) && !s.restarting(now)
 }

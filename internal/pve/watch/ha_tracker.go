@@ -20,6 +20,11 @@ type HACounts struct {
 
 	// InProgress has the time since the loss of the node for each current failover, if the HA status is trusted.
 	InProgress map[string]time.Duration
+
+	// Conditions are empty without quorum.
+	Conditions []HACondition
+	// Late has the late failovers of the last 15 minutes.
+	Late []LateFailover
 }
 
 // An HATracker counts fencing and failovers from successive snapshots. It does no I/O, and HA.At is its time. It is not
@@ -28,7 +33,7 @@ type HACounts struct {
 // A service only leaves a lost node after that was fenced. So the tracker need not see the states "fence" and "recovery",
 // which can be shorter than the time between two snapshots: the new node of the service is enough.
 //
-// Snapshots without quorum, without a master, or with a status of the master older than 120 s are ignored. Time limits do
+// Snapshots without quorum, without a master, or with a status of the master older than 120 s count nothing. Time limits do
 // not run meanwhile, nor while snapshots are missing.
 //
 // After a restart of the exporter, an event only counts if its beginning was seen: the fencing before its confirmation, the
@@ -43,6 +48,7 @@ type HATracker struct {
 	nodes       map[string]*haNode
 	services    map[string]*haService
 	counts      HACounts
+	conditions  *haConditions
 }
 
 type haNode struct {
@@ -66,6 +72,8 @@ type haFailover struct {
 	partly  bool      // the phase is older than the tracker, so its duration is not known
 	failed  bool      // it has counted as failed
 	untimed bool      // the duration is not known well enough
+
+	maybeStuck bool // it was stuck, or a part of it was not seen
 }
 
 type haPhase int
@@ -98,9 +106,10 @@ const (
 
 func NewHATracker() *HATracker {
 	return &HATracker{
-		nodes:    map[string]*haNode{},
-		services: map[string]*haService{},
-		counts:   HACounts{Fences: map[string]uint64{}, Failovers: map[string]uint64{}, Failed: map[string]uint64{}},
+		nodes:      map[string]*haNode{},
+		services:   map[string]*haService{},
+		conditions: newHAConditions(),
+		counts:     HACounts{Fences: map[string]uint64{}, Failovers: map[string]uint64{}, Failed: map[string]uint64{}},
 	}
 }
 
@@ -109,6 +118,8 @@ func (t *HATracker) Counts() HACounts {
 	c := t.counts
 	c.Fences, c.Failovers, c.Failed = maps.Clone(c.Fences), maps.Clone(c.Failovers), maps.Clone(c.Failed)
 	c.InProgress = maps.Clone(c.InProgress)
+	c.Conditions = t.conditions.list()
+	c.Late = slices.Clone(c.Late)
 	c.Durations = slices.Clip(c.Durations)
 	return c
 }
@@ -123,20 +134,32 @@ func (t *HATracker) Observe(h pve.HA) {
 		t.addNode(l.Node)
 		lrms[l.Node] = l
 	}
-	if !h.Trusted() {
-		t.counts.InProgress = nil
-		return
-	}
-	if t.begun && !h.At.After(t.last) {
-		return
-	}
 	s := haSnapshot{HATracker: t, h: h, lrms: lrms, disarmed: h.Arming == pve.HADisarming || h.Arming == pve.HADisarmed}
+	switch {
+	case !h.Trusted():
+		t.counts.InProgress = nil
+	case t.begun && !h.At.After(t.last):
+		return
+	default:
+		t.count(s)
+	}
+	t.counts.Late = slices.DeleteFunc(t.counts.Late, func(l LateFailover) bool { return h.At.Sub(l.End) > haKeepLate })
+	if !h.Quorate || h.At.Sub(t.conditions.at) > haMaxGap {
+		t.conditions = newHAConditions()
+	}
+	if h.Quorate {
+		t.conditions.observe(s)
+	}
+}
+
+// count counts the events of a trusted snapshot.
+func (t *HATracker) count(s haSnapshot) {
 	if t.begun {
-		s.gap = h.At.Sub(t.last)
+		s.gap = s.h.At.Sub(t.last)
 	}
 	s.observeNodes()
 	s.observeServices()
-	t.begun, t.last, t.wasDisarmed = true, h.At, s.disarmed
+	t.begun, t.last, t.wasDisarmed = true, s.h.At, s.disarmed
 	t.counts.InProgress = map[string]time.Duration{}
 	for sid, s := range t.services {
 		if s.failover != nil {

@@ -38,6 +38,8 @@ type TaskCounts struct {
 
 	// NotMoved has the ends of the failed migrations of the last 10 minutes, by guest.
 	NotMoved map[string]time.Time
+	// FailedMigrations has the ends of the failed migrations of the last hour, by guest and start, such as qemu/100@1795219962.
+	FailedMigrations map[string]time.Time
 
 	// FailedStarts has the guests whose last start on this node has failed, unless a task has stopped them since.
 	FailedStarts map[string]FailedStart
@@ -53,6 +55,9 @@ type TaskCounts struct {
 
 // notMovedFor is the time for which a failed migration stays in TaskCounts.NotMoved.
 const notMovedFor = 10 * time.Minute
+
+// failedMigrationsFor is the same for TaskCounts.FailedMigrations.
+const failedMigrationsFor = time.Hour
 
 // replicationType is the type for replication runs, which are not tasks.
 const replicationType = "replication"
@@ -87,6 +92,7 @@ func NewTaskWatch(node string, files TaskFiles, now func() time.Time, stats *sou
 	c := TaskCounts{
 		Node: node, Total: map[string]uint64{}, Failed: map[string]uint64{}, Started: map[string]time.Time{}, Stopped: map[string]time.Time{},
 		Backups: map[string]Backups{}, Stored: map[StoredGuest]time.Time{}, NotMoved: map[string]time.Time{},
+		FailedMigrations: map[string]time.Time{},
 	}
 	for _, kind := range taskTypes {
 		c.Total[kind], c.Failed[kind] = 0, 0
@@ -126,6 +132,8 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	now := w.now()
 	c.NotMoved = maps.Clone(c.NotMoved)
 	maps.DeleteFunc(c.NotMoved, func(_ string, end time.Time) bool { return now.Sub(end) > notMovedFor })
+	c.FailedMigrations = maps.Clone(c.FailedMigrations)
+	maps.DeleteFunc(c.FailedMigrations, func(_ string, end time.Time) bool { return now.Sub(end) > failedMigrationsFor })
 	for _, t := range w.ended.Next(tasks, now) {
 		w.count(&c, t)
 	}
@@ -144,6 +152,7 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 		if !t.OK() {
 			c.MigrationsFail++
 			c.NotMoved[guestOfTask(t).Label()] = t.End
+			c.FailedMigrations[fmt.Sprintf("%s@%d", guestOfTask(t).Label(), t.Start.Unix())] = t.End
 			return
 		}
 		if d := t.End.Sub(t.Start); d >= 0 {

@@ -2,6 +2,7 @@ package qemu
 
 import (
 	"maps"
+	"slices"
 	"time"
 )
 
@@ -32,9 +33,17 @@ type Tracker struct {
 	stopped     map[int]time.Time // when a guest stopped running here, because it migrated
 	resumed     map[int]time.Time // when a guest started to run here after its migration
 	movedPaused map[int]time.Time // when a guest left that was paused before its migration
+	pauses      []recentPause
 	counts      Counts
 	// ended is called for each counted migration, with what is known about it as names and values.
 	ended func(vmid int, o Outcome, numbers ...any)
+}
+
+// A recentPause is the part of the pause of a migration that this node has measured.
+type recentPause struct {
+	vmid   int
+	length time.Duration
+	at     time.Time // of the first Advance after it
 }
 
 type process struct {
@@ -127,6 +136,12 @@ func (t *Tracker) Advance(at time.Time) {
 	maps.DeleteFunc(t.stopped, old)
 	maps.DeleteFunc(t.resumed, old)
 	maps.DeleteFunc(t.movedPaused, old)
+	for i, p := range t.pauses {
+		if p.at.IsZero() {
+			t.pauses[i].at = at
+		}
+	}
+	t.pauses = slices.DeleteFunc(t.pauses, func(p recentPause) bool { return old(p.vmid, p.at) })
 }
 
 // Migrating returns whether a VM migrates or prepares to.

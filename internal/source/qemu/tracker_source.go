@@ -176,6 +176,7 @@ func (t *Tracker) count(m *outgoing, result string) {
 		numbers = append(numbers, "downtime", downtime)
 		if result == Completed {
 			t.counts.Downtimes = append(t.counts.Downtimes, downtime)
+			t.pauses = append(t.pauses, recentPause{vmid: m.vmid, length: downtime})
 		}
 	}
 	if m.last.RAM != nil {

@@ -1,6 +1,9 @@
 package qemu
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestMigrationThatSendsNothingMakesNoProgress(t *testing.T) {
 	tr := trackerAt0()
@@ -37,6 +40,33 @@ func TestSourceReportsAGuestThatWasPausedBeforeItsMigration(t *testing.T) {
 			sampleAt(4, statePostmigrate, numbers(statusCompleted, 3, 3)))
 		if got := tr.View(moment(4)).MovedPaused; len(got) != want {
 			t.Errorf("%s before: %v", before, got)
+		}
+	}
+}
+
+func TestEachNodeReportsItsPartOfAPause(t *testing.T) {
+	here, done := status(statusCompleted), numbers(statusCompleted, 9, 3)
+	done.Downtime = new(int64(4000))
+	arrives := func(lastPaused, runs float64) *Tracker {
+		return trackerAt0().all(sampleAt(0, stateInmigrate, Migration{}), sampleAt(1, statePaused, here),
+			sampleAt(lastPaused, statePaused, here), sampleAt(runs, stateRunning, here))
+	}
+	for name, c := range map[string]struct {
+		tracker *Tracker
+		want    time.Duration
+	}{
+		"the source":           {trackerAt0().all(sampleAt(1, stateRunning, numbers("active", 0.5, 1)), sampleAt(10, statePostmigrate, done)), 4 * time.Second},
+		"the target":           {arrives(4, 4.1), 3 * time.Second},
+		"a gap in the samples": {arrives(2, 30), time.Second},
+		"resumed by hand":      {arrives(90, 91), 0},
+	} {
+		c.tracker.Advance(moment(100))
+		if got := c.tracker.View(moment(100)).LongestPause[100]; got != c.want {
+			t.Errorf("%s: the pause is %s, want %s", name, got, c.want)
+		}
+		c.tracker.Advance(moment(701))
+		if got := c.tracker.View(moment(701)).LongestPause; len(got) > 0 {
+			t.Errorf("%s: after 10 minutes, the pauses are %v", name, got)
 		}
 	}
 }

@@ -84,6 +84,10 @@ func (t *Tracker) guestRuns(p *process, s Sample) {
 		at = middle(before, s.At)
 	}
 	t.resumed[p.vmid] = at
+	// Only the time between samples with a paused guest is certain. After maxPaused, it was not the migration that resumed it.
+	if seen := m.paused.Sub(p.pausedSince); p.paused && seen < maxPaused {
+		t.pauses = append(t.pauses, recentPause{vmid: p.vmid, length: seen})
+	}
 	var pause time.Duration
 	switch {
 	case !m.pausedFrom.IsZero():

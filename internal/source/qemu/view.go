@@ -69,6 +69,9 @@ type View struct {
 	SourceStopped, DestinationRunning map[int]time.Time
 	// MovedPaused is the time when a guest left this node that was paused before its migration. It stays paused on purpose.
 	MovedPaused map[int]time.Time
+	// LongestPause is the longest pause of each guest in the migrations of the last 10 minutes, as far as this node has measured it:
+	// the downtime on the source, the wait for the resume on the target.
+	LongestPause map[int]time.Duration
 }
 
 // haltedStates are the statuses of QEMU in which a guest stays stopped until it is resumed or restarted.
@@ -82,6 +85,10 @@ func (t *Tracker) View(at time.Time) View {
 	v := View{
 		Counts: t.counts, Halted: map[int]string{}, Silent: map[int]time.Duration{}, Stopped: map[int]time.Duration{},
 		SourceStopped: maps.Clone(t.stopped), DestinationRunning: maps.Clone(t.resumed), MovedPaused: maps.Clone(t.movedPaused),
+	}
+	v.LongestPause = map[int]time.Duration{}
+	for _, p := range t.pauses {
+		v.LongestPause[p.vmid] = max(v.LongestPause[p.vmid], p.length)
 	}
 	v.Results = maps.Clone(v.Results)
 	v.Durations, v.Downtimes, v.Pauses = slices.Clip(v.Durations), slices.Clip(v.Downtimes), slices.Clip(v.Pauses)

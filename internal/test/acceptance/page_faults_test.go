@@ -91,7 +91,7 @@ var proxmoxPages = []pageFault{
 	{name: "node down under HA", faults: []string{"node-down 3"}, pages: []string{`NodeDown{node="pve3"}`}, later: []string{`ClusterQuorumAtRisk`}, may: regrouping,
 		after: []string{`GuestStillDown{id="qemu/105"}`}, most: 5, stays: "GuestStillDown"},
 	{name: "HA service in error", faults: []string{"ha-error 103"}, pages: []string{`HAServiceError{id="qemu/103"}`}},
-	{name: "migration failed", faults: []string{"migration-fail"}, pages: []string{`HAMigrationFailed`}},
+	{name: "migration failed", faults: []string{"migration-fail"}, pages: []string{`HAMigrationFailed`}, stays: "HAMigrationFailed"},
 	// Last: afterwards the guests move back, which is to fail nowhere.
 	{name: "HA maintenance", faults: []string{"ha-maintenance 3"}},
 }
@@ -122,7 +122,7 @@ var vmPages = []pageFault{
 var pausedPages = []pageFault{
 	{
 		name: "a VM paused after its migration, another one's QEMU hung", faults: []string{"vm-paused 120", "qemu-hung 121"},
-		pages: []string{`VMPausedAfterMigration{vmid="120"}`, `HAMigrationFailed`}, stays: "MigrationLongPause",
+		pages: []string{`VMPausedAfterMigration{vmid="120"}`, `HAMigrationFailed`}, stays: "MigrationLongPause|HAMigrationFailed",
 		// The only VM that is left on the node does not answer. At the tests' pace the wait for the paused one is as long as 7 minutes.
 		may: "MigrationLongPause|QuorateSourceDown", most: 4,
 	},

@@ -28,7 +28,7 @@ type pageFault struct {
 	pages []string
 	later []string // arrive as well if the fault stays, for which only the soak test waits
 	after []string // arrive when the fault is healed
-	stays string   // name of one that is told for long after the healing
+	stays string   // names of those that fire for long after the healing, with | between them
 	may   string   // name of one that may come, or several: NAME|NAME
 	most  int      // notifications; 0: as many as pages
 	// flickers names alerts, as NAME|NAME, that the fault may make pending again and again without making them fire.
@@ -74,7 +74,7 @@ func (f pageFault) prove(t *testing.T, p *paging, table *pageTable) {
 	}
 	healed := time.Since(healing)
 	seen.await(t, f.after...)
-	p.stays = append(p.stays, f.stays)
+	p.stays = append(p.stays, strings.Split(f.stays, "|")...)
 	p.waitCalm(t)
 	seen.look(t)
 	wanted := slices.Concat(f.wanted(), f.after)

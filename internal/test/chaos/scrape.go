@@ -10,6 +10,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	prommodel "github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
+
+	"github.com/quorate/quorate/internal/pve/watch"
 )
 
 // A target is a host as one Prometheus scrapes it, with the jobs proxmox and ceph.
@@ -24,14 +26,21 @@ type target struct {
 	version  int  // of the world at the last scrape
 	settled  bool // the last scrape brought only expected samples
 	key      []byte
+
+	conditions []watch.HACondition // at the last scrape; they also change while the world does not
 }
 
 // scrape writes the metrics of a host for the Prometheus on a machine. It reads them only if they can be other than expected.
 func (t *target) scrape(ctx context.Context, s *store, from *node, version int) error {
 	at := time.Now().UnixMilli()
-	if t.settled && t.version == version && !s.plain {
+	var ha watch.HACounts
+	if t.exporter != nil {
+		ha = t.exporter.tracker.Counts()
+	}
+	if t.settled && t.version == version && slices.Equal(t.conditions, ha.Conditions) && !s.plain {
 		return nil
 	}
+	t.conditions = ha.Conditions
 	changes := s.changes
 	last := t.last
 	t.last = make([]*series, 0, len(last))
@@ -47,7 +56,7 @@ func (t *target) scrape(ctx context.Context, s *store, from *node, version int) 
 		}
 	}
 	t.version = version
-	t.settled = s.changes == changes && (t.exporter == nil || len(t.exporter.tracker.Counts().InProgress) == 0)
+	t.settled = s.changes == changes && len(ha.InProgress) == 0 && len(ha.Late) == 0
 	return nil
 }
 

@@ -58,6 +58,13 @@ func (v viewpoint) haStatus() pve.HA {
 	if v.master == nil {
 		return h
 	}
+	for _, n := range v.members() {
+		lrm := pve.HALRM{Node: n.name, State: "wait_for_agent_lock", Mode: n.lrmMode, Updated: v.clock(n.lrmWroteAt)}
+		if n.lrmLock {
+			lrm.State = "active"
+		}
+		h.LRMs = append(h.LRMs, lrm)
+	}
 	if v.has(noMaster) { // its status file was deleted
 		for _, g := range where(v.guests, func(g *guest) bool { return g.ha }) {
 			h.Services = append(h.Services, pve.HAService{SID: g.haID, Requested: g.haRequested})
@@ -76,14 +83,6 @@ func (v viewpoint) haStatus() pve.HA {
 	}
 	for _, n := range v.nodes {
 		h.Nodes = append(h.Nodes, pve.HANode{Name: n.name, State: n.haState})
-		if !n.member {
-			continue
-		}
-		lrm := pve.HALRM{Node: n.name, State: "wait_for_agent_lock", Mode: n.lrmMode, Updated: v.clock(n.lrmWroteAt)}
-		if n.lrmLock {
-			lrm.State = "active"
-		}
-		h.LRMs = append(h.LRMs, lrm)
 	}
 	for _, g := range v.guests {
 		if !g.ha {

@@ -11,7 +11,7 @@ import (
 
 func (v viewpoint) qemuView() qemu.View {
 	view := qemu.View{
-		Halted: map[int]string{}, Stopped: map[int]time.Duration{},
+		Halted: map[int]string{}, Stopped: map[int]time.Duration{}, LongestPause: map[int]time.Duration{},
 		SourceStopped: map[int]time.Time{}, DestinationRunning: map[int]time.Time{},
 	}
 	for _, g := range v.guestsOn(v.self) {
@@ -31,6 +31,7 @@ func (v viewpoint) qemuView() qemu.View {
 		case s.arrived:
 			view.DestinationRunning[s.guest.vmid] = v.clock(s.at)
 		default:
+			view.LongestPause[s.guest.vmid] = max(view.LongestPause[s.guest.vmid], s.pause)
 			view.SourceStopped[s.guest.vmid] = v.clock(s.at)
 		}
 	}

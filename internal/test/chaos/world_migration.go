@@ -33,10 +33,11 @@ type stamp struct {
 	guest   *guest
 	arrived bool
 	at      time.Duration
+	pause   time.Duration // that the node has measured
 }
 
 func (w *world) stamp(n *node, s stamp) {
-	n.stamps = append(slices.DeleteFunc(n.stamps, func(old stamp) bool { return old.guest == s.guest && old.arrived == s.arrived }), s)
+	n.stamps = append(n.stamps, s)
 	w.changes++
 	w.after(stampLasts, func() {
 		n.stamps = slices.DeleteFunc(n.stamps, func(old stamp) bool { return old == s })
@@ -74,6 +75,7 @@ func (w *world) handOver(g *guest, to *node) bool {
 	if !w.canMigrate(from, to) || g.cannotMove {
 		w.endTask(from, g.migrateTask(), g, "migration aborted")
 		w.holdCondition(subject{kind: migrationFailed, node: from}, 9*time.Minute)
+		w.after(time.Hour+tick, func() { w.changes++ }) // the exporter stops reporting it
 		return false
 	}
 	restarts := g.kind == "lxc" && g.running
@@ -100,7 +102,7 @@ func (w *world) stampPause(g *guest, from *node) {
 		pause = longPause
 		w.holdCondition(subject{kind: migrationPaused, guest: g}, 9*time.Minute)
 	}
-	w.stamp(from, stamp{guest: g, at: w.now - pause})
+	w.stamp(from, stamp{guest: g, at: w.now - pause, pause: pause})
 	if !g.staysPaused {
 		w.stamp(g.node, stamp{guest: g, arrived: true, at: w.now})
 	}

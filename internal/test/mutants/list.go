@@ -138,9 +138,9 @@ func Faults() []Fault {
 		},
 		{
 			Name: "HAMigrationFailed counts all migrations",
-			File: "alerts/rules/migration.yaml",
-			Old:  `increase(pve_vm_migrate_failed_total[10m])`,
-			New:  `increase(pve_vm_migrate_total[10m])`,
+			File: "internal/pve/watch/tasks_watch.go",
+			Old:  "c.Migrations++\n\t\tif !t.OK() {",
+			New:  "c.Migrations++\n\t\tif true {",
 		},
 
 		// The collectors.

@@ -1,0 +1,75 @@
+package watch
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// find returns the conditions of a snapshot. While the manager does not work, only the time of that condition runs.
+func (c *haConditions) find(s haSnapshot) haFindings {
+	found := haFindings{}
+	needed := slices.ContainsFunc(s.h.Services, func(v pve.HAService) bool { return v.Requested == pve.HAServiceStarted })
+	if needed && s.h.Master == "" {
+		for subject := range c.timers { // without the status of a master, only the return of a node can be seen
+			if c.holds(subject) && !c.agents[subject.Node].alive {
+				found[subject] = false
+			}
+		}
+		found[HASubject{Kind: HANoMaster}] = true
+		return found
+	}
+	if needed && !c.manager.alive {
+		found[HASubject{Kind: HAManager}] = true
+	}
+	lost := map[string]bool{}
+	for _, n := range s.h.Nodes {
+		lost[n.Name] = away(n.State)
+		if n.State == pve.HANodeFence {
+			found[HASubject{Kind: HAFence, Node: n.Name}] = c.manager.alive
+		}
+		if !s.lrms[n.Name].Updated.IsZero() && !c.agents[n.Name].alive && n.State != pve.HANodeGone {
+			found[HASubject{Kind: HAAgent, Node: n.Name}] = c.manager.alive && n.State == pve.HANodeOnline
+		}
+	}
+	for _, v := range s.h.Services {
+		c.findOfService(found, s, v, lost[v.Node])
+	}
+	return found
+}
+
+func (c *haConditions) findOfService(found haFindings, s haSnapshot, v pve.HAService, nodeIsLost bool) {
+	id := v.ID()
+	// The tracker lacks a failover if it has started while HA was disarmed or had no manager. That must not look like its end.
+	stranded := nodeIsLost && s.mustBeRecovered(v)
+	tracked := s.services[v.SID] != nil && s.services[v.SID].failover != nil
+	runs := tracked && s.h.Trusted() && c.manager.alive
+	switch {
+	case v.State == pve.HAServiceError:
+		found[HASubject{Kind: HAError, ID: id}] = true
+	case v.State == pve.HAServiceFence:
+		found[HASubject{Kind: HAFence, Node: v.Node}] = c.manager.alive
+	case v.State == pve.HAServiceRecovery:
+		found[HASubject{Kind: HARecovery, ID: id, Node: v.Node}] = c.manager.alive
+	case stranded && !s.disarmed:
+		found[HASubject{Kind: HAUnfenced, ID: id, Node: v.Node}] = runs
+	}
+	failover := HASubject{Kind: HAFailover, ID: id}
+	switch {
+	case tracked, stranded:
+		found[failover] = runs
+		if s.disarmed {
+			found[HASubject{Kind: HADisarmed, ID: id}] = runs
+		}
+	case c.holds(failover), c.at.IsZero(): // it can be the rest of a failover
+		if awaitsStart(v) {
+			found[failover] = false
+		}
+	}
+}
+
+// awaitsStart returns whether a service must run, and its start has not succeeded.
+func awaitsStart(v pve.HAService) bool {
+	starts := slices.Contains([]string{pve.HAServiceStarted, pve.HAServiceRelocate, pve.HAServiceError}, v.State)
+	return starts && v.Requested == pve.HAServiceStarted && !v.Running && !v.Confirmed
+}
