@@ -284,6 +284,16 @@ var faults = []fault{
 		told: []string{"DiskLost", "DiskErrors", "ZFSPoolDegraded"},
 	},
 	{
+		name:  "a storage is full",
+		fires: []string{`StorageFull{node="pve1",storage="data"}`, `StorageNearFull{node="pve1",storage="data"}`},
+		told:  []string{"StorageFull"},
+	},
+	{
+		name:  "the management cable of a node with two links is pulled",
+		fires: []string{`CorosyncLinkDown{node="pve1",link="0"}`, `QuorateDown{node="pve1"}`},
+		told:  []string{"CorosyncLinkDown"},
+	},
+	{
 		name: "local pools fail",
 		fires: []string{`ZFSPoolUnavailable{node="pve1",pool="tank"}`, `ZFSPoolDegraded{node="pve1",pool="tank"}`,
 			`ThinPoolMetadataFull{node="pve1",pool="pve/data"}`, `ThinPoolMetadataNearFull{node="pve1",pool="pve/data"}`},

@@ -40,25 +40,15 @@ var endsByItself = map[string]string{
 	"CephDaemonsAway":         "sends no message",
 	"NodeAway":                "nobody is told",
 	"QuorateNoTargets":        "is about the absence itself",
-	"QuorateDown":             "up is there as long as the target is",
-	"QuorateSourceDown":       "without an exporter it is QuorateDown or NodeDown",
-	"QuorateSourceStuck":      "without an exporter it is QuorateDown or NodeDown",
-	"QuorateCollectorFailing": "without an exporter it is QuorateDown or NodeDown",
-	"QuorateFactsOld":         "without an exporter it is QuorateDown or NodeDown",
 	"GuestRestartLoop":        "counts the restarts of the last 30 minutes",
 	"GuestStillDown":          "without the API it is QuorateSourceDown",
 	"QuorateLinksNotMeasured": "nobody is told",
 	"QuorateClustersMixed":    "is about the configuration of Prometheus",
-	"DiskHot":                 "stays while the exporter of its own node does not answer, see hardware-ends_test.yaml",
-	"TemperatureCritical":     "stays while the exporter of its own node does not answer, see hardware-ends_test.yaml",
-	"TemperatureUnusual":      "stays while the exporter of its own node does not answer, see hardware-ends_test.yaml",
 
 	"NodeRebootedUnexpectedly": "tells of the past hour",
 	"WatchdogNearlyExpired":    "tells of the past hour",
 
 	"QuorateScrapeIntervalTooLong": "is about the configuration of Prometheus, and also counts scrapes that fail",
-
-	"DisksNotRead": "without an exporter it is QuorateDown or NodeDown",
 }
 
 // Each alert fires as in its shortest promtool test, then no exporter answers for 11 minutes. The alert has to go on,
@@ -81,7 +71,7 @@ func TestAlertsEndOnlyWhenSomethingSaysSo(t *testing.T) {
 			t.Parallel()
 			f := shortestFiring(t, files, alert.Rule)
 			if f.step > 5*time.Minute {
-				t.Skip("at the evaluation interval of its test, a rule cannot read ALERTS")
+				t.Skip("its tests evaluate too seldom for a rule to read earlier values")
 			}
 			groups := groupsFor(alert, graph, f.order)
 			test := promtoolFile{

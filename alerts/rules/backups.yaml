@@ -1,17 +1,18 @@
 # Storages, backups and storage replication. The data comes from the task logs of the nodes and from the API of Proxmox VE.
+#
+# A series :seen exists while a fault is seen. A series :lasting is above 0 if the fault has lasted about as long as the for of its
+# alert, 0 if it is known to be over, and else absent. Its last value keeps the alert firing for 7 days without data, with the value 0.
 groups:
   - name: quorate-backups
     interval: 15s
     rules:
-      - record: quorate:backups:node_unheard
-        expr: |
-          group by (cluster, node) (quorate:node_unheard or quorate:instance_node and on (cluster, instance) (resets(up{job="proxmox"}[1m]) > 0))
-
       # The node of each exporter that reads tasks, also while it is off.
       - record: quorate:task_node
         expr: |
           group by (cluster, instance, node) (pve_vm_migrate_total)
-          or on (cluster, instance) (quorate:task_node and on (cluster, instance) up)
+          or on (cluster, instance) topk by (cluster, instance) (1,
+            group by (cluster, instance, node) (last_over_time(pve_vm_migrate_total[1d]) and on (cluster, instance) up)
+          )
 
       - alert: BackupFailed
         expr: |
@@ -28,15 +29,34 @@ groups:
           description: 'Failed backup tasks in the last day: {{ $value | printf "%.0f" }}. Some guests of {{ $labels.node }} may have no new backup.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
 
-      # Each exporter knows the backup tasks of its own node, and the schedules of its own guests. The next rules keep their values
-      # while the guest exists: a node can be off, and Proxmox VE removes old task logs.
+  # Each exporter knows the backup tasks of its own node, and the schedules of its own guests. A node can be off, and Proxmox VE
+  # removes old task logs. So a series :gone has the last value of one that has just ended, and counts for 30 days. It has few samples.
+  - name: quorate-backup-ages
+    interval: 1m
+    rules:
       - record: quorate:guest_exists
         expr: group by (cluster, id) (last_over_time(pve_up{id=~"(qemu|lxc)/.+"}[10m]))
+
+      - record: quorate:guest_backup_jobs:gone
+        expr: |
+          max by (cluster, id) (
+            last_over_time(quorate_guest_backup_jobs[10m]) unless quorate_guest_backup_jobs
+          )
 
       - record: quorate:guest_backup_jobs:max
         expr: |
           max by (cluster, id) (quorate_guest_backup_jobs)
-          or (quorate:guest_backup_jobs:max and on (cluster, id) quorate:guest_exists)
+          or last_over_time(quorate:guest_backup_jobs:gone[30d]) and on (cluster, id) quorate:guest_exists
+
+      - record: quorate:guest_created_timestamp_seconds:gone
+        expr: |
+          max by (cluster, id) (
+            label_replace(
+              last_over_time(quorate_guest_replaced_timestamp_seconds[10m]) unless quorate_guest_replaced_timestamp_seconds,
+              "from", "task", "", ""
+            )
+            or last_over_time(quorate_guest_created_timestamp_seconds[10m]) unless quorate_guest_created_timestamp_seconds
+          )
 
       # VMIDs are used again. A backup from before this time is of another guest.
       - record: quorate:guest_created_timestamp_seconds:max
@@ -44,25 +64,38 @@ groups:
           max by (cluster, id) (
             label_replace(quorate_guest_replaced_timestamp_seconds, "from", "task", "", "")
             or quorate_guest_created_timestamp_seconds
-            or (quorate:guest_created_timestamp_seconds:max and on (cluster, id) quorate:guest_exists)
+            or max_over_time(quorate:guest_created_timestamp_seconds:gone[30d]) and on (cluster, id) quorate:guest_exists
+          )
+
+      - record: quorate:guest_backup_timestamp_seconds:gone
+        expr: |
+          max by (cluster, id) (
+            last_over_time(quorate_guest_backup_timestamp_seconds[10m]) unless quorate_guest_backup_timestamp_seconds
+          )
+
+      - record: quorate:guest_backup_timestamp_seconds:any
+        expr: |
+          max by (cluster, id) (
+            quorate_guest_backup_timestamp_seconds
+            or max_over_time(quorate:guest_backup_timestamp_seconds:gone[30d]) and on (cluster, id) quorate:guest_exists
           )
 
       - record: quorate:guest_backup_timestamp_seconds:max
         expr: |
-          max by (cluster, id) (
-            quorate_guest_backup_timestamp_seconds
-            or (quorate:guest_backup_timestamp_seconds:max and on (cluster, id) quorate:guest_exists)
-          )
-          unless on (cluster, id) (
-            max by (cluster, id) (quorate_guest_backup_timestamp_seconds or quorate:guest_backup_timestamp_seconds:max)
-            < on (cluster, id) quorate:guest_created_timestamp_seconds:max
+          quorate:guest_backup_timestamp_seconds:any
+          unless quorate:guest_backup_timestamp_seconds:any < quorate:guest_created_timestamp_seconds:max
+
+      - record: quorate:guest_backup_storage_timestamp_seconds:gone
+        expr: |
+          max by (cluster, id, storage) (
+            last_over_time(quorate_guest_backup_storage_timestamp_seconds[10m]) unless quorate_guest_backup_storage_timestamp_seconds
           )
 
       - record: quorate:guest_backup_storage_timestamp_seconds:max
         expr: |
           max by (cluster, id, storage) (
             quorate_guest_backup_storage_timestamp_seconds
-            or (quorate:guest_backup_storage_timestamp_seconds:max and on (cluster, id) quorate:guest_exists)
+            or max_over_time(quorate:guest_backup_storage_timestamp_seconds:gone[30d]) and on (cluster, id) quorate:guest_exists
           )
 
       # The last backup task for each storage on which the guest should have a backup. If no task names a storage, each counts for all.
@@ -86,22 +119,26 @@ groups:
             or pve_guest_info and on (cluster, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")
           )
 
-      - alert: GuestNotBackedUp
-        # Without templates and guests that are off: they do not change, so an old backup is enough. Proxmox VE does not list a guest
-        # whose jobs are all disabled; such a guest has the value 2.
+      # Without templates and guests that are off: they do not change, so an old backup is enough. Proxmox VE does not list a guest
+      # whose jobs are all disabled; such a guest has the value 2.
+      - record: quorate:guest_not_backed_up:seen
         expr: |
           (max by (cluster, id) (pve_not_backed_up_info) == 1 or (quorate:guest_backup_jobs:max == 0) + 2)
-          unless on (cluster, id) (pve_guest_info{template="1"})
-          unless on (cluster, id) (max by (cluster, id) (pve_up) == 0)
+          unless on (cluster, id) pve_guest_info{template="1"}
+          unless on (cluster, id) max by (cluster, id) (pve_up) == 0
           and on (cluster, id) (pve_not_backed_up_info or quorate:guest_exists)
-          or on (cluster, id) (
-            max by (cluster, id) (ALERTS{alertname="GuestNotBackedUp", alertstate="firing"})
-            unless on (cluster) (pve_not_backed_up_total or quorate:cluster_removed)
-          )
-          or on (cluster, id) (
-            max by (cluster, id) (ALERTS{alertname="GuestNotBackedUp", alertstate="firing"})
-            and on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
-          )
+
+      - record: quorate:guest_not_backed_up:lasting
+        expr: |
+          quorate:guest_not_backed_up:seen and quorate:guest_not_backed_up:seen offset 1d
+          or 0 * last_over_time(quorate:guest_not_backed_up:seen[7d]) unless quorate:guest_not_backed_up:seen
+          and on (cluster) pve_not_backed_up_total
+          unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
+
+      - alert: GuestNotBackedUp
+        expr: |
+          quorate:guest_not_backed_up:seen
+          or last_over_time(quorate:guest_not_backed_up:lasting[7d]) > 0 and on (cluster) up{job="proxmox"}
         for: 1d # time to add a new guest to a backup job
         labels:
           severity: warning
@@ -132,10 +169,9 @@ groups:
             )
           )
 
-      - alert: GuestBackupOld
-        # The second part is for guests whose schedules no exporter reports. It assumes that a backup is missing after two intervals
-        # and at least two days. If only one backup is known, it may be weekly.
-        # The alert ends with a new backup, if the guest is off or gone, or if its enabled jobs all use other storages.
+      # The second part is for guests whose schedules no exporter reports. It assumes that a backup is missing after two intervals and
+      # at least two days. If only one backup is known, it may be weekly.
+      - record: quorate:guest_backup_old:seen
         expr: |
           (
             quorate:guest_backup_missed:seconds
@@ -151,28 +187,32 @@ groups:
             )
           )
           and on (cluster, id) max by (cluster, id) (pve_up) == 1
-          or on (cluster, id, storage) (
-            0 * max by (cluster, id, storage) (ALERTS{alertname="GuestBackupOld", alertstate="firing"})
-            unless on (cluster) (pve_node_info or quorate:cluster_removed)
+
+      # 0 if the fault is no longer seen, although the status of the guest is known.
+      - record: quorate:guest_backup_old:earlier
+        expr: |
+          0 * last_over_time(quorate:guest_backup_old:seen[7d]) unless quorate:guest_backup_old:seen
+          and on (cluster) pve_node_info
+          unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
+
+      # It is over with a new backup, if the guest is off or gone, or if its enabled jobs all use other storages.
+      - record: quorate:guest_backup_old:lasting
+        expr: |
+          group by (cluster, id, storage) (quorate:guest_backup_old:seen and quorate:guest_backup_old:seen offset 1h)
+          or quorate:guest_backup_old:earlier{storage=""}
+          or quorate:guest_backup_old:earlier and (
+            quorate:guest_scheduled_backup_timestamp_seconds:max > time() - 86400
+            or quorate:guest_scheduled_backup_timestamp_seconds:max
+            >= max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds > 0)
           )
-          or on (cluster, id, storage) (
-            0 * max by (cluster, id, storage) (ALERTS{alertname="GuestBackupOld", alertstate="firing"})
-            and on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
-          )
-          or on (cluster, id, storage) (
-            0 * max by (cluster, id, storage) (ALERTS{alertname="GuestBackupOld", alertstate="firing", storage!=""})
-            and on (cluster, id) max by (cluster, id) (pve_up) == 1
-            unless on (cluster, id, storage) (
-              quorate:guest_scheduled_backup_timestamp_seconds:max > time() - 86400
-              or
-              quorate:guest_scheduled_backup_timestamp_seconds:max
-              >= on (cluster, id, storage) max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds > 0)
-            )
-            unless on (cluster, id, storage) (
-              ALERTS{alertname="GuestBackupOld"} and on (cluster, id) (quorate_guest_backup_jobs > 0)
-              unless on (cluster, id, storage) quorate_guest_backup_due_timestamp_seconds
-            )
-          )
+          or quorate:guest_backup_old:earlier unless on (cluster, id) pve_up == 1
+          or quorate:guest_backup_old:earlier and on (cluster, id) quorate_guest_backup_jobs > 0
+          unless on (cluster, id, storage) quorate_guest_backup_due_timestamp_seconds
+
+      - alert: GuestBackupOld
+        expr: |
+          quorate:guest_backup_old:seen
+          or 0 * (last_over_time(quorate:guest_backup_old:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
         for: 1h # time for a node that has the log of the last backup to reboot
         labels:
           severity: warning
@@ -191,54 +231,47 @@ groups:
             old, which is longer than its usual interval.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
 
+      # A cluster that has never made such a backup has no such metric, so the alert does not fire there.
+      - record: quorate:cluster_backup_age:seconds
+        expr: max by (cluster) (time() - quorate_backup_timestamp_seconds)
+
       - alert: ClusterBackupOld
-        # A cluster that has never made such a backup has no such metric, so the alert does not fire there.
-        expr: |
-          max by (cluster) (time() - quorate_backup_timestamp_seconds) > 2 * 86400
-          or on (cluster) (
-            0 * max by (cluster) (ALERTS{alertname="ClusterBackupOld", alertstate="firing"})
-            unless on (cluster) (quorate_backup_timestamp_seconds or quorate:cluster_removed)
-          )
+        expr: last_over_time(quorate:cluster_backup_age:seconds[30d]) > 2 * 86400 and on (cluster) up
         for: 1h # after an outage the timer first makes the backup that it missed
         labels:
           severity: warning
           subject: backups
         annotations:
           summary: "The backup of the cluster's configuration is too old{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: 'The last complete archive of `quorate backup` is {{ with $value }}{{ . | humanizeDuration }}{{ else }}more than 2 days{{ end }} old. Backups of guests are not affected.'
+          description: 'The last complete archive of `quorate backup` is at least {{ $value | humanizeDuration }} old. Backups of guests are not affected.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterBackupOld.md
 
-      # Jobs that are an hour behind their schedule: the scheduler does not run, or a replication hangs. The first one copies
-      # whole disks, and gets a day.
-      - record: quorate:replication_late
+      # The number of failures, or 1 if the job is an hour behind its schedule: the scheduler does not run, or a replication hangs. The
+      # first one copies whole disks, and gets a day.
+      - record: quorate:replication_failed:seen
         expr: |
-          group by (cluster, id) (
+          max by (cluster, instance, id) (pve_replication_failed_syncs) >= 2
+          or group by (cluster, instance, id) (
             time() - quorate_replication_due_timestamp_seconds > 3600
             unless (pve_replication_last_sync_timestamp_seconds == 0 and time() - pve_replication_last_try_timestamp_seconds < 86400)
           )
 
-      - alert: ReplicationFailed
-        # The value is the number of failures, or 1 if the job is late. The alert ends with a successful replication, or if the
-        # node of the guest no longer has the job. The ID of a job begins with that of its guest.
+      # It is over with a successful replication, or if its node answers and no node has the job.
+      - record: quorate:replication_failed:lasting
         expr: |
-          max by (cluster, id) (pve_replication_failed_syncs) >= 2
-          or on (cluster, id) last_over_time(quorate:replication_late[10s])
-          or on (cluster, id) (
-            0 * max by (cluster, id) (ALERTS{alertname="ReplicationFailed", alertstate="firing"})
-            unless on (cluster) (pve_node_info or quorate:cluster_removed)
-          )
-          or on (cluster, id) 0 * max by (cluster, id) (
-            ALERTS{alertname="ReplicationFailed", alertstate="firing"} and on (cluster, id) (pve_replication_failed_syncs > 0)
-            or
-            label_replace(ALERTS{alertname="ReplicationFailed", alertstate="firing"}, "guest", "$1", "id", "([0-9]+)-.*")
-            and on (cluster, guest) label_replace(
-              pve_guest_info and on (cluster, node) (
-                quorate:backups:node_unheard
-                or quorate:instance_node and on (cluster, instance) (quorate_scrape_collector_success{collector="pve-node"} == 0)
-              ),
-              "guest", "$1", "id", ".+/(.+)"
-            )
-            unless on (cluster, id) pve_replication_failed_syncs
+          quorate:replication_failed:seen and quorate:replication_failed:seen offset 30m
+          or 0 * last_over_time(quorate:replication_failed:seen[7d]) unless quorate:replication_failed:seen
+          and on (cluster, id) max by (cluster, id) (pve_replication_failed_syncs) == 0
+          or 0 * last_over_time(quorate:replication_failed:seen[7d])
+          unless on (cluster, id) present_over_time(pve_replication_failed_syncs[2m])
+          and on (cluster, instance)
+          quorate_scrape_collector_success{collector="pve-node"} * quorate_scrape_collector_success{collector="pve-node"} offset 2m == 1
+
+      - alert: ReplicationFailed
+        expr: |
+          max by (cluster, id) (
+            quorate:replication_failed:seen
+            or 0 * (last_over_time(quorate:replication_failed:lasting[7d]) > 0) and on (cluster, instance) up
           )
         for: 30m # Proxmox VE retries after 5, 10 and 15 minutes; by then the other node has rebooted
         labels:
@@ -252,10 +285,6 @@ groups:
   - name: quorate-storages
     interval: 15s
     rules:
-      - record: quorate:storage:node_unheard
-        expr: |
-          group by (cluster, node) (quorate:node_unheard or quorate:instance_node and on (cluster, instance) (resets(up{job="proxmox"}[1m]) > 0))
-
       # Storages that are not known to be available on a node, also because the node is offline or reports nothing. Proxmox VE does
       # not list disabled storages.
       - record: quorate:storage_not_up
@@ -278,19 +307,16 @@ groups:
             pve_storage_info{plugintype=~"rbd|cephfs"}
             and on (cluster, node) (
               quorate:instance_node and on (cluster, instance) (quorate_source_up{source="ceph"} == 0)
-              or ALERTS{alertname="CephNetworkDown", alertstate="firing", network="ceph-public"} # also if its exporter fails
+              or quorate:ceph_network_down{network="ceph-public"} == 1 # also if its exporter fails
             )
           )
 
-      # The same until the storage is available on the node, or is removed. It stays if the node fails.
+      # Storages that were away, and are not known to be available. A node without a cluster is listed only by its own exporter.
       - record: quorate:storage_missed
         expr: |
-          group by (cluster, node, storage) (
-            quorate:storage_away
-            or quorate:storage_missed and on (cluster, node, storage) quorate:storage_not_up
-            or quorate:storage_missed and on (cluster, node) quorate:storage:node_unheard unless on (cluster, node) pve_storage_info
-            or quorate:storage_missed and on (cluster) up{job="proxmox"} unless on (cluster) pve_storage_info
-          )
+          present_over_time(quorate:storage_away[7d]) and quorate:storage_not_up
+          or present_over_time(quorate:storage_away[7d]) and on (cluster, node)
+          (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, instance) pve_storage_info)
 
       # Storages that are not back on all nodes. A node that is offline does not count if the storage is shared and works on another.
       - record: quorate:storage_not_back
@@ -325,6 +351,82 @@ groups:
       - record: quorate:storage_needed_away
         expr: quorate:storage_away and on (cluster, node, storage) quorate:guest_storage_not_up
 
+      # The number of nodes if there are several, and 0 if there is none.
+      - record: quorate:storage_needed_away:spread
+        expr: |
+          count by (cluster, storage) (quorate:storage_needed_away) > 1
+          or 0 * group by (cluster, storage) (pve_storage_info) unless on (cluster, storage) quorate:storage_needed_away
+          and on (cluster, storage) present_over_time(quorate:storage_needed_away[7d])
+
+      # The labels are as for StorageUnavailable. Stopping the guests does not end the alert.
+      - record: quorate:storage_needed_away:seen
+        expr: |
+          quorate:storage_needed_away unless on (cluster, storage) last_over_time(quorate:storage_needed_away:spread[7d]) > 0
+          or count by (cluster, storage) (quorate:storage_needed_away) and last_over_time(quorate:storage_needed_away:spread[7d]) > 0
+
+      - record: quorate:storage_needed_away:lasting
+        expr: |
+          quorate:storage_needed_away:seen and quorate:storage_needed_away:seen offset 90s and quorate:storage_needed_away:seen offset 3m
+          or 0 * last_over_time(quorate:storage_needed_away:seen[7d]) unless quorate:storage_needed_away:seen
+          and on (cluster) pve_storage_info
+          unless (quorate:storage_missed or quorate:storage_not_back)
+
+      - alert: GuestStorageLost
+        expr: |
+          quorate:storage_needed_away:seen
+          or 0 * (last_over_time(quorate:storage_needed_away:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+        for: 3m # guests report hung tasks after 2 minutes, and pvestatd needs up to a minute to see that a storage is back
+        labels:
+          severity: critical
+          subject: backups
+        annotations:
+          summary: 'Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: >-
+            Storage {{ $labels.storage }} is not available on {{ or $labels.node "several nodes" }}. Guests with disks there hang or get I/O errors
+            {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }}
+            {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }}
+            {{- range $i, $g := printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }}{{ if $i }},{{ else }}:{{ end }}
+            {{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
+
+      # The number of nodes if there are several, and 0 if there is none.
+      - record: quorate:storage_away:spread
+        expr: |
+          count by (cluster, storage) (quorate:storage_away) > 1
+          or 0 * group by (cluster, storage) (pve_storage_info) unless on (cluster, storage) quorate:storage_away
+          and on (cluster, storage) present_over_time(quorate:storage_away[7d])
+
+      # It has the label node if only one node is affected. If the fault spreads, that alert stays, and one without the label is added.
+      # If it shrinks, no new alert begins.
+      - record: quorate:storage_away:seen
+        expr: |
+          quorate:storage_away unless on (cluster, storage) last_over_time(quorate:storage_away:spread[7d]) > 0
+          or count by (cluster, storage) (quorate:storage_away) and last_over_time(quorate:storage_away:spread[7d]) > 0
+
+      - record: quorate:storage_away:lasting
+        expr: |
+          quorate:storage_away:seen and quorate:storage_away:seen offset 15m
+          or 0 * last_over_time(quorate:storage_away:seen[7d]) unless quorate:storage_away:seen
+          and on (cluster) pve_storage_info
+          unless (quorate:storage_missed or quorate:storage_not_back)
+
+      - alert: StorageUnavailable
+        expr: |
+          quorate:storage_away:seen
+          or 0 * (last_over_time(quorate:storage_away:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+        for: 15m # longer than a file server or a backup server takes to reboot
+        labels:
+          severity: warning
+          subject: backups
+        annotations:
+          summary: 'Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }}. Guests with disks there may hang, and backups to it fail.'
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
+
+  - name: quorate-storage-space
+    interval: 15s
+    rules:
       # Used share of the file systems and storages for disks of guests or for backups. A shared storage has one series, without
       # the label node. The root file system has the storage "/", and a directory on it is left out. LVM without thin
       # provisioning is left out too: a volume group can be allocated completely on purpose. The pools of the cluster's own
@@ -366,82 +468,38 @@ groups:
             "storage", "/", "", ""
           )
 
-      # Storages and root file systems that exist, but whose use is unknown: they are not available, or their node reports nothing.
+      # Storages and root file systems that exist, but whose use is unknown: they are not available, or their node reports nothing. The
+      # series without a node is for shared storages.
       - record: quorate:storage_unmeasured
         expr: |
-          group by (cluster, node, storage) (
-            pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes{id=~"storage/.+"} and pve_disk_size_bytes > 0)
-            or label_replace(
-              label_replace(pve_node_info unless on (cluster, id) pve_disk_usage_bytes{id=~"node/.+"}, "node", "$1", "id", "node/(.+)"),
-              "storage", "/", "", ""
-            )
+          (
+            group by (cluster, node, storage) (pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes and pve_disk_size_bytes > 0))
+            or group by (cluster, storage) (pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes and pve_disk_size_bytes > 0))
+            or label_replace(group by (cluster, node) (label_replace(pve_node_info, "node", "$1", "id", "node/(.+)")), "storage", "/", "", "")
           )
+          unless quorate:storage_used:ratio
 
-      # If the series behind an alert disappear while it fires, it continues to fire, with the value 0.
-      - record: quorate:storage:stays
-        expr: |
-          0 * max without (alertstate, severity, subject) (
-            ALERTS{alertstate="firing", alertname=~"Storage.*|GuestStorageLost"}
-            unless on (cluster) (pve_storage_info and on (cluster) (pve_storage_info offset 1m))
-            or
-            (
-              ALERTS{alertstate="firing", alertname=~"Storage(Full|NearFull|Growth)"} and on (cluster, node, storage) quorate:storage_unmeasured
-              or ALERTS{alertstate="firing", alertname=~"Storage(Full|NearFull|Growth)", node=""} and on (cluster, storage) quorate:storage_unmeasured
-              or ALERTS{alertstate="firing", alertname=~"Storage(Full|NearFull|Growth)"} and on (cluster, node) quorate:storage:node_unheard
-            )
-            unless on (cluster, node, storage) quorate:storage_used:ratio
-            or ALERTS{alertstate="firing", alertname=~"StorageUnavailable|GuestStorageLost"} and on (cluster, node, storage) quorate:storage_missed
-            or ALERTS{alertstate="firing", alertname=~"StorageUnavailable|GuestStorageLost", node=""} and on (cluster, storage) quorate:storage_not_back
-          )
-          unless on (cluster) quorate:cluster_removed
+      # A node without a cluster is listed only by its own exporter.
+      - record: quorate:storages_unlisted
+        expr: quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, instance) pve_storage_info
 
-      - alert: GuestStorageLost
-        # The labels are as for StorageUnavailable. Stopping the guests does not end the alert.
-        expr: |
-          quorate:storage_needed_away and on (cluster, storage) (count by (cluster, storage) (quorate:storage_needed_away) == 1)
-          unless on (cluster, storage) ALERTS{alertname="GuestStorageLost", node=""}
-          or count by (cluster, storage) (quorate:storage_needed_away) > 1
-          or count by (cluster, storage) (quorate:storage_needed_away) and on (cluster, storage) ALERTS{alertname="GuestStorageLost", node=""}
-          or on (cluster, node, storage) last_over_time(quorate:storage:stays{alertname="GuestStorageLost"}[10s])
-        for: 3m # guests report hung tasks after 2 minutes, and pvestatd needs up to a minute to see that a storage is back
-        labels:
-          severity: critical
-          subject: backups
-        annotations:
-          summary: 'Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: >-
-            Storage {{ $labels.storage }} is not available on {{ or $labels.node "several nodes" }}. Guests with disks there hang or get I/O errors
-            {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }}
-            {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }}
-            {{- range $i, $g := printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }}{{ if $i }},{{ else }}:{{ end }}
-            {{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
-            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
-
-      - alert: StorageUnavailable
-        # It has the label node if only one node is affected. If the fault spreads, that alert stays, and one without the label is
-        # added. If it shrinks, no new alert begins.
-        expr: |
-          quorate:storage_away and on (cluster, storage) (count by (cluster, storage) (quorate:storage_away) == 1)
-          unless on (cluster, storage) ALERTS{alertname="StorageUnavailable", node=""}
-          or count by (cluster, storage) (quorate:storage_away) > 1
-          or count by (cluster, storage) (quorate:storage_away) and on (cluster, storage) ALERTS{alertname="StorageUnavailable", node=""}
-          or on (cluster, node, storage) last_over_time(quorate:storage:stays{alertname="StorageUnavailable"}[10s])
-        for: 15m # longer than a file server or a backup server takes to reboot
-        labels:
-          severity: warning
-          subject: backups
-        annotations:
-          summary: 'Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }}. Guests with disks there may hang, and backups to it fail.'
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
-
-      - alert: StorageFull
-        # Only storages for disks of guests, and root file systems. If a storage for backups is full, StorageNearFull fires.
+      # Only storages for disks of guests, and root file systems. If a storage for backups is full, StorageNearFull fires.
+      - record: quorate:storage_full:seen
         expr: |
           quorate:storage_used:ratio > 0.98
           and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or pve_storage_info{content=~".*(images|rootdir).*"})
-          or on (cluster, node, storage) last_over_time(quorate:storage:stays{alertname="StorageFull"}[10s])
+
+      - record: quorate:storage_full:lasting
+        expr: |
+          quorate:storage_full:seen and quorate:storage_full:seen offset 5m
+          or 0 * last_over_time(quorate:storage_full:seen[7d]) unless quorate:storage_full:seen
+          and on (cluster) pve_storage_info
+          unless quorate:storage_unmeasured unless on (cluster, node) quorate:storages_unlisted
+
+      - alert: StorageFull
+        expr: |
+          quorate:storage_full:seen
+          or 0 * (last_over_time(quorate:storage_full:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
         for: 5m # a disk that is being moved or deleted needs space in both places for a moment
         labels:
           severity: critical
@@ -451,14 +509,20 @@ groups:
           description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}{{ if eq $labels.storage "/" }}Without free space, services of the node fail.{{ else }}Guests with disks there stop at their next write, and can lose data.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
 
+      - record: quorate:storage_near_full:seen
+        expr: quorate:storage_used:ratio > 0.9
+
+      - record: quorate:storage_near_full:lasting
+        expr: |
+          quorate:storage_near_full:seen and quorate:storage_near_full:seen offset 6h
+          or 0 * last_over_time(quorate:storage_near_full:seen[7d]) unless quorate:storage_near_full:seen
+          and on (cluster) pve_storage_info
+          unless quorate:storage_unmeasured unless on (cluster, node) quorate:storages_unlisted
+
       - alert: StorageNearFull
         expr: |
-          quorate:storage_used:ratio > 0.9
-          unless on (cluster, node, storage) (
-            ALERTS{alertname="StorageFull", alertstate="firing"}
-            unless on (cluster, node, storage) ALERTS{alertname="StorageNearFull", alertstate="firing"}
-          )
-          or on (cluster, node, storage) last_over_time(quorate:storage:stays{alertname="StorageNearFull"}[10s])
+          quorate:storage_near_full:seen
+          or 0 * (last_over_time(quorate:storage_near_full:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
         for: 6h # longer than the backups of a night, after which old ones are removed
         labels:
           severity: warning
@@ -481,14 +545,22 @@ groups:
             ) > 0
           )
 
+      - record: quorate:storage_growth:seen
+        expr: quorate:storage_full:seconds < 4 * 86400 unless quorate:storage_used:ratio > 0.9
+
+      # If the storage becomes nearly full, the alert goes on for 30 days.
+      - record: quorate:storage_growth:lasting
+        expr: |
+          quorate:storage_growth:seen and quorate:storage_growth:seen offset 3h
+          or 0 * last_over_time(quorate:storage_growth:seen[30d]) unless quorate:storage_growth:seen
+          and on (cluster) pve_storage_info
+          unless quorate:storage_unmeasured unless on (cluster, node) quorate:storages_unlisted
+          unless quorate:storage_used:ratio > 0.9
+
       - alert: StorageGrowth
         expr: |
-          quorate:storage_full:seconds < 4 * 86400
-          unless on (cluster, node, storage) quorate:storage_used:ratio > 0.9
-          or on (cluster, node, storage) last_over_time(quorate:storage:stays{alertname="StorageGrowth"}[10s])
-          or on (cluster, node, storage) (
-            0 * (quorate:storage_used:ratio > 0.9) and on (cluster, node, storage) ALERTS{alertname="StorageGrowth", alertstate="firing"}
-          )
+          quorate:storage_growth:seen
+          or 0 * (last_over_time(quorate:storage_growth:lasting[30d]) > 0) and on (cluster) up{job="proxmox"}
         for: 3h # longer than a backup takes, after which old ones are removed
         labels:
           severity: warning

@@ -1,44 +1,13 @@
 # The exporter itself. If the exporter or one of its sources does not work, the metrics for other alerts are missing.
 #
-# Prometheus scrapes every 15 s. A scrape fails while the exporter restarts (one second) or the node reboots.
+# A scrape fails while the exporter restarts (one second) or the node reboots.
+#
+# A series :seen exists while a fault is seen. A series :lasting is above 0 if the fault has lasted about as long as the for of its
+# alert, 0 if it is known to be over, and else absent. Its last value keeps the alert firing for 7 days without data, with the value 0.
 groups:
   - name: quorate-exporter
     interval: 15s
     rules:
-      # Nodes whose exporter has not answered at some time in the last 2 minutes, so its series can be missing. Alerts about such a
-      # node must not end. A node that was removed from the cluster is left out. Rules of other groups see this one up to
-      # 15 s late, so they also read the last change of up.
-      - record: quorate:node_unheard
-        expr: |
-          group by (cluster, node) (
-            quorate:instance_node and on (cluster, instance) (min_over_time(up{job="proxmox"}[2m]) == 0 and up)
-            unless on (cluster, instance) (
-              quorate:instance_node and on (cluster) quorate:node_up
-              unless on (cluster, node) quorate:node_up
-              unless on (cluster, instance) quorate:standalone
-            )
-          )
-
-      # Alerts that continue to fire, with the value 0, because the exporter of their node does not answer, or no node has quorum.
-      - record: quorate:exporter:stays
-        expr: |
-          0 * max without (alertstate, severity, subject) (
-            ALERTS{alertstate="firing", alertname=~"Quorate(Down|SourceDown|SourceStuck|CollectorFailing|FactsOld)"}
-          )
-          and on (cluster, node)
-          (
-            quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0)
-            or quorate:instance_node and on (cluster) quorate:outage
-          )
-          # A source that fails and then hangs, or the other way round, is still the same fault.
-          or
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"QuorateSource(Down|Stuck)"})
-          and on (cluster, node, source) ((quorate_source_up == 0) * on (cluster, instance) group_left (node) quorate:instance_node)
-          # These two cannot be judged while a source is down.
-          or
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"Quorate(CollectorFailing|FactsOld)"})
-          and on (cluster, node) (quorate:instance_node and on (cluster, instance) (min_over_time(quorate_source_up[10m]) == 0))
-
       - alert: QuorateNoTargets
         expr: absent(up{job="proxmox"})
         # After a start or a reload of Prometheus, targets exist with the first scrape. Service discovery can need some minutes.
@@ -51,16 +20,23 @@ groups:
           description: 'Prometheus has no targets in its scrape job {{ $labels.job }}. No alert about any cluster can fire.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateNoTargets.md
 
+      # 1 only for nodes that are members of the cluster, or whose state is unknown. up == 0 alone can also be a dead node.
+      # If the only nodes that answer have lost a network, Prometheus probably runs there and is cut off itself.
+      - record: quorate:exporter_down
+        expr: |
+          0 * quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 1
+          or quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 0
+          and on (cluster) (up{job="proxmox"} == 1 unless on (cluster, instance) quorate_network_up{network=~"corosync.*"} == 0)
+          unless on (cluster, instance) quorate:standalone
+          unless on (cluster, node) quorate:node_up == 0
+          unless on (cluster) max by (cluster) (pve_cluster_quorum) == 0
+
       - alert: QuorateDown
-        # Only for nodes that are members of the cluster, or whose state is unknown. up == 0 alone can also be a dead node.
         expr: |
           max by (cluster, node) (
-            (up{job="proxmox"} == 0 unless on (cluster, instance) quorate:standalone)
-            * on (cluster, instance) group_left (node) quorate:instance_node
+            (quorate:exporter_down or last_over_time(quorate:exporter_down:lasting[7d])) > 0
+            and on (cluster, instance) up
           )
-          unless on (cluster, node) (quorate:node_up == 0)
-          unless on (cluster) (max by (cluster) (up{job="proxmox"}) == 0 or (quorate:outage unless on (cluster) (quorate:cluster_quorate == 1)))
-          or on (cluster, node) last_over_time(quorate:exporter:stays{alertname="QuorateDown"}[10s])
         # 20 scrapes. When a node boots, its exporter starts later than corosync, and an upgrade stops the exporter for some
         # seconds. Both take less time.
         for: 5m
@@ -72,22 +48,26 @@ groups:
           description: 'The node itself seems to run. But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateDown.md
 
-      - alert: NodeNotMonitored
-        # A member of the cluster is no target of Prometheus. The node of a target that has never answered can be unknown, so there must
-        # also be fewer targets than nodes. The alert ends when the node has a target, or is removed.
+      # A member of the cluster is no target of Prometheus. The node of a target that has never answered can be unknown, so there must
+      # also be fewer targets than nodes.
+      - record: quorate:node_not_monitored:seen
         expr: |
-          (
-            (quorate:node_up == 1 unless on (cluster, node) quorate:instance_node)
-            and on (cluster) (count by (cluster) (up{job="proxmox"}) < count by (cluster) (quorate:node_up))
-            and on (cluster) corosync_quorate
-          )
-          or on (cluster, node)
-          (
-            0 * max by (cluster, node) (ALERTS{alertname="NodeNotMonitored", alertstate="firing"})
-            unless on (cluster, node) quorate:instance_node
-            unless on (cluster, node) (ALERTS{alertname="NodeNotMonitored"} and on (cluster) quorate:node_up unless on (cluster, node) quorate:node_up)
-            unless on (cluster) quorate:cluster_removed
-          )
+          quorate:node_up == 1 unless on (cluster, node) quorate:instance_node
+          and on (cluster) count by (cluster) (up{job="proxmox"}) < count by (cluster) (quorate:node_up)
+          and on (cluster) corosync_quorate
+
+      # It is over when the node has a target, or is removed.
+      - record: quorate:node_not_monitored:lasting
+        expr: |
+          quorate:node_not_monitored:seen and quorate:node_not_monitored:seen offset 30m
+          or 0 * last_over_time(quorate:node_not_monitored:seen[7d]) unless quorate:node_not_monitored:seen
+          and on (cluster) quorate:node_up
+          unless (quorate:node_up unless on (cluster, node) quorate:instance_node)
+
+      - alert: NodeNotMonitored
+        expr: |
+          quorate:node_not_monitored:seen
+          or 0 * (last_over_time(quorate:node_not_monitored:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
         for: 30m # time to install the exporter on a node that has just joined
         labels:
           severity: warning
@@ -97,20 +77,32 @@ groups:
           description: '{{ $labels.node }} is a member of the cluster, but no target of Prometheus. A failing disk or a crashed guest without HA is not reported there.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotMonitored.md
 
+      # 0 for each source that answers, or that the exporter no longer has.
+      - record: quorate:source_well
+        expr: |
+          0 * last_over_time(quorate_source_up[10m]) and on (cluster, job, instance) up == 1
+          unless quorate_source_up == 0
+
+      # If the source hangs, QuorateSourceStuck fires instead. The time for Ceph begins when monitors and manager answer other
+      # exporters. Otherwise this alert would be sent at the end of their outage, for the node that is scraped last.
+      - record: quorate:source_down
+        expr: |
+          1 - (quorate_source_up == 0) unless quorate_source_stuck_seconds > 30
+          unless on (cluster) max by (cluster) (pve_cluster_quorum) == 0
+          unless (quorate_source_up{source=~"ceph|ceph_mgr"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5)
+          unless (quorate_source_up{source="ceph_mgr"} and on (cluster) max by (cluster) (quorate_source_up{source="ceph_mgr"}) == 0)
+          or quorate:source_well
+
+      # A source that fails and then hangs, or the other way round, is still the same fault, and keeps its first alert.
       - alert: QuorateSourceDown
-        # If the source hangs, QuorateSourceStuck fires instead. The time for Ceph begins when monitors and manager answer
-        # other exporters. Otherwise this alert would be sent at the end of their outage, for the node that is scraped last.
         expr: |
           max by (cluster, node, source) (
-            ((quorate_source_up == 0) unless (quorate_source_stuck_seconds > 30))
-            * on (cluster, instance) group_left (node)
-            quorate:instance_node
+            (
+              (quorate:source_down or last_over_time(quorate:source_down:lasting[7d]) and on (cluster, job, instance) up) > 0
+              unless last_over_time(quorate:source_stuck:lasting[7d]) > 0
+            )
+            * on (cluster, instance) group_left (node) quorate:instance_node
           )
-          unless on (cluster) (quorate:outage unless on (cluster) (quorate:cluster_quorate == 1))
-          unless on (cluster, source) (quorate_source_up{source=~"ceph|ceph_mgr"} and on (cluster) ALERTS{alertname="CephMonitorsUnreachable"})
-          unless on (cluster, source) (quorate_source_up{source="ceph_mgr"} and on (cluster) ALERTS{alertname="CephNoActiveMgr"})
-          unless on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceStuck"}[10s])
-          or on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceDown"}[10s])
         # An upgrade restarts the services of a node over some minutes. In addition, this alert must fire later than the one
         # that names the cause and suppresses it. CephOSDHostDown, for example, needs 5 minutes, and Ceph up to one more to
         # mark the OSDs as down.
@@ -123,17 +115,23 @@ groups:
           description: 'The metrics of {{ $labels.source }} are missing for {{ $labels.node }}, so alerts about them cannot fire. The service may be down, or the exporter has no access.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
 
+      # A call normally takes less than 3 s. If it has not returned after 30 s, the service hangs.
+      - record: quorate:source_stuck
+        expr: |
+          quorate_source_stuck_seconds > 30
+          unless on (cluster) max by (cluster) (pve_cluster_quorum) == 0
+          unless last_over_time(quorate:source_down:lasting[7d]) > 0
+          or quorate:source_well
+
       - alert: QuorateSourceStuck
-        # A call normally takes less than 3 s. If it has not returned after two scrapes, the service hangs.
         expr: |
           max by (cluster, node, source) (
-            (quorate_source_stuck_seconds > 30)
-            * on (cluster, instance) group_left (node)
-            quorate:instance_node
+            (
+              quorate:source_stuck > 0
+              or 0 * (last_over_time(quorate:source_stuck:lasting[7d]) > 0) unless quorate:source_stuck and on (cluster, job, instance) up
+            )
+            * on (cluster, instance) group_left (node) quorate:instance_node
           )
-          unless on (cluster) (quorate:outage unless on (cluster) (quorate:cluster_quorate == 1))
-          unless on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceDown"}[10s])
-          or on (cluster, node, source) last_over_time(quorate:exporter:stays{alertname="QuorateSourceStuck"}[10s])
         # As long as for QuorateSourceDown: the alert about the effect on the cluster (NodeCorosyncDown, CephNoActiveMgr) must
         # fire first, because it suppresses this one.
         for: 7m
@@ -145,20 +143,27 @@ groups:
           description: '{{ $labels.source }} on {{ $labels.node }} has not answered the exporter for {{ with $value }}{{ . | humanizeDuration }}{{ else }}a long time{{ end }}. Its metrics are missing, so alerts about them cannot fire.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceStuck.md
 
+      # All sources answer, so the cause is the exporter itself, or the answers come too late. If a source is down, only
+      # QuorateSourceDown fires. For disks, DisksNotRead fires.
+      - record: quorate:collector_failing:seen
+        expr: |
+          (1 - avg_over_time(quorate_scrape_collector_success{collector!="disk"}[10m]) > 0.5)
+          * on (cluster, instance) group_left (node) quorate:instance_node
+          unless on (cluster, instance) min_over_time(quorate_source_up[10m]) == 0
+
+      - record: quorate:collector_failing:lasting
+        expr: |
+          quorate:collector_failing:seen and quorate:collector_failing:seen offset 5m
+          or 0 * last_over_time(quorate:collector_failing:seen[7d]) unless quorate:collector_failing:seen
+          and on (cluster, job, instance) up == 1
+          unless on (cluster, job, instance, collector) avg_over_time(quorate_scrape_collector_success[10m]) < 0.5
+
       - alert: QuorateCollectorFailing
-        # All sources answer, so the cause is the exporter itself, or the answers come too late. If a source is down, only
-        # QuorateSourceDown fires. For disks, DisksNotRead fires.
         expr: |
           max by (cluster, node, collector) (
-            (
-              (1 - avg_over_time(quorate_scrape_collector_success{collector!="disk"}[10m]) > 0.5)
-              unless on (cluster, instance)
-              (min_over_time(quorate_source_up[10m]) == 0)
-            )
-            * on (cluster, instance) group_left (node)
-            quorate:instance_node
+            quorate:collector_failing:seen
+            or 0 * (last_over_time(quorate:collector_failing:lasting[7d]) > 0) and on (cluster, instance) up
           )
-          or on (cluster, node, collector) last_over_time(quorate:exporter:stays{alertname="QuorateCollectorFailing"}[10s])
         # The value covers 10 minutes. A fault that ends by itself after 5 more needs no message.
         for: 5m
         labels:
@@ -169,23 +174,30 @@ groups:
           description: '{{ with $value }}{{ . | humanizePercentage }} of its runs failed in 10 minutes, although all sources answer.{{ else }}Most of its runs failed.{{ end }} Most of its metrics are missing, so alerts about them cannot fire.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateCollectorFailing.md
 
+      # The exporter reads these values once a minute from the API. If the API is down, only QuorateSourceDown fires. A time that
+      # changes is new, even if the clock of the node is wrong.
+      - record: quorate:facts_old:seen
+        expr: |
+          (
+            time() - quorate_pve_facts_read_timestamp_seconds > 600
+            and quorate_pve_facts_read_timestamp_seconds == quorate_pve_facts_read_timestamp_seconds offset 5m
+          )
+          * on (cluster, instance) group_left (node) quorate:instance_node
+          unless on (cluster, instance) quorate_source_up == 0
+
+      - record: quorate:facts_old:lasting
+        expr: |
+          quorate:facts_old:seen and quorate:facts_old:seen offset 5m
+          or 0 * last_over_time(quorate:facts_old:seen[7d]) unless quorate:facts_old:seen
+          and on (cluster, job, instance)
+          (time() - quorate_pve_facts_read_timestamp_seconds <= 600 or changes(quorate_pve_facts_read_timestamp_seconds[5m]) > 0)
+
       - alert: QuorateFactsOld
-        # The exporter reads these values once a minute from the API. If the API is down, only QuorateSourceDown fires.
-        # A time that changes is new, even if the clock of the node is wrong.
         expr: |
           max by (cluster, node) (
-            (
-              (
-                time() - quorate_pve_facts_read_timestamp_seconds > 600
-                and quorate_pve_facts_read_timestamp_seconds == quorate_pve_facts_read_timestamp_seconds offset 5m
-              )
-              unless on (cluster, instance)
-              (quorate_source_up == 0)
-            )
-            * on (cluster, instance) group_left (node)
-            quorate:instance_node
+            quorate:facts_old:seen
+            or 0 * (last_over_time(quorate:facts_old:lasting[7d]) > 0) and on (cluster, instance) up
           )
-          or on (cluster, node) last_over_time(quorate:exporter:stays{alertname="QuorateFactsOld"}[10s])
         # The expression waits for ten missed readings. After the API was down, the exporter has 5 minutes for a new one.
         for: 5m
         labels:
@@ -196,48 +208,31 @@ groups:
           description: 'The exporter read the backup jobs, the version, the quorum device and the subscription {{ with $value }}{{ . | humanizeDuration }}{{ else }}long{{ end }} ago. A guest without a backup may not be reported.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFactsOld.md
 
-      - alert: QuorateTokenExpires
-        # `quorate setup` renews a token when a third of its time is left, which is a week if it is valid for three. After the
-        # token has expired, QuorateSourceDown fires too. The time is unknown then, so this alert stays until the API answers.
-        expr: |
-          min by (cluster) (quorate_pve_token_expiry_timestamp_seconds) - time() < 7 * 24 * 3600
-          or on (cluster) (
-            0 * max by (cluster) (ALERTS{alertname="QuorateTokenExpires", alertstate="firing"})
-            unless on (cluster) (quorate_pve_token_expiry_timestamp_seconds or quorate:cluster_removed)
-            unless on (cluster) (quorate_source_up{source="pve"} == 1 and quorate_source_up{source="pve"} offset 2m == 1)
-          )
-        for: 10m # while the token is renewed, some exporters still have the old one
-        labels:
-          severity: warning
-          subject: exporter
-        annotations:
-          summary: 'The API token of the exporters {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}expires soon or has expired{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'After that, the exporters cannot read the API of Proxmox VE, so alerts about guests, storages and HA cannot fire. `quorate setup` renews the token.'
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
-
-      - alert: NodeStatusUnknown
-        # The node is online, but Proxmox VE has had no numbers from its pvestatd for five minutes. If that is true of all nodes, the
-        # guests and storages without a status show that the list of resources was read. The alert ends with new numbers, or when
-        # the node is removed.
+      # The node is online, but Proxmox VE has had no numbers from its pvestatd for five minutes. If that is true of all nodes, the
+      # guests and storages without a status show that the list of resources was read.
+      - record: quorate:node_status_unknown:seen
         expr: |
           max by (cluster, node) (
-            label_replace(
-              pve_up{id=~"node/.+"} == 1 unless on (cluster, id) pve_uptime_seconds,
-              "node", "$1", "id", "node/(.+)"
-            )
+            label_replace(pve_up{id=~"node/.+"} == 1 unless on (cluster, id) pve_uptime_seconds, "node", "$1", "id", "node/(.+)")
           )
           and on (cluster)
           (pve_uptime_seconds{id=~"node/.+"} or ((pve_storage_info or pve_guest_info) unless on (cluster, instance, id) pve_up))
-          or on (cluster, node)
-          (
-            0 * max by (cluster, node) (ALERTS{alertname="NodeStatusUnknown", alertstate="firing"})
-            unless on (cluster, node) label_replace(pve_uptime_seconds{id=~"node/.+"}, "node", "$1", "id", "node/(.+)")
-            unless on (cluster, node) (
-              ALERTS{alertname="NodeStatusUnknown"} and on (cluster) pve_node_info
-              unless on (cluster, node) (label_replace(pve_node_info, "node", "$1", "id", "node/(.+)") or quorate:node_unheard)
-            )
-            unless on (cluster) quorate:cluster_removed
-          )
+
+      # It is over with new numbers, or when the node is removed. A node without a cluster is listed only by its own exporter.
+      - record: quorate:node_status_unknown:lasting
+        expr: |
+          quorate:node_status_unknown:seen and quorate:node_status_unknown:seen offset 10m
+          or 0 * last_over_time(quorate:node_status_unknown:seen[7d]) unless quorate:node_status_unknown:seen
+          and on (cluster) pve_node_info
+          unless on (cluster, node)
+          label_replace(pve_node_info unless on (cluster, id) pve_uptime_seconds{id=~"node/.+"}, "node", "$1", "id", "node/(.+)")
+          unless on (cluster, node)
+          (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, instance) pve_node_info)
+
+      - alert: NodeStatusUnknown
+        expr: |
+          quorate:node_status_unknown:seen
+          or 0 * (last_over_time(quorate:node_status_unknown:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
         # When a node boots, pvestatd starts some minutes after corosync if a storage is slow.
         for: 10m
         labels:
@@ -282,3 +277,35 @@ groups:
           summary: 'Prometheus treats {{ $value | humanize }} clusters as one{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: 'Targets of {{ $value | humanize }} clusters have the same label cluster{{ with $labels.cluster }}="{{ . }}"{{ end }}, or none. The good state of one cluster can hide a failure of another.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateClustersMixed.md
+
+  # These series also exist without a fault. The long interval keeps a range of days cheap.
+  - name: quorate-exporter-lasting
+    interval: 1m
+    rules:
+      - record: quorate:exporter_down:lasting
+        expr: min_over_time(quorate:exporter_down[4m]) == 0 or quorate:exporter_down and quorate:exporter_down offset 4m
+
+      - record: quorate:source_down:lasting
+        expr: min_over_time(quorate:source_down[6m]) == 0 or quorate:source_down and quorate:source_down offset 6m
+
+      - record: quorate:source_stuck:lasting
+        expr: min_over_time(quorate:source_stuck[6m]) == 0 or quorate:source_stuck and quorate:source_stuck offset 6m
+
+      # Infinite if the API has answered for 2 minutes, and the token has no such time. Unknown after the token has expired.
+      - record: quorate:token_expiry_timestamp_seconds:min
+        expr: |
+          min by (cluster) (quorate_pve_token_expiry_timestamp_seconds)
+          or Inf * max by (cluster) (quorate_source_up{source="pve"} * quorate_source_up{source="pve"} offset 2m == 1)
+
+      # `quorate setup` renews a token when a third of its time is left, which is a week if it is valid for three. After the token has
+      # expired, QuorateSourceDown fires too.
+      - alert: QuorateTokenExpires
+        expr: last_over_time(quorate:token_expiry_timestamp_seconds:min[30d]) - time() < 7 * 86400 and on (cluster) up
+        for: 10m # while the token is renewed, some exporters still have the old one
+        labels:
+          severity: warning
+          subject: exporter
+        annotations:
+          summary: 'The API token of the exporters {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}expires soon or has expired{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: 'After that, the exporters cannot read the API of Proxmox VE, so alerts about guests, storages and HA cannot fire. `quorate setup` renews the token.'
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md

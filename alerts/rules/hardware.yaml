@@ -1,4 +1,7 @@
 # Disks, local pools and temperatures.
+#
+# A series :seen exists while a fault is seen. A series :lasting is above 0 if the fault has lasted about as long as the for of its
+# alert, 0 if it is known to be over, and else absent. Its last value keeps the alert firing for 7 days without data, with the value 0.
 groups:
   # The exporter reads the disks every 5 minutes. A disk is identified by its serial number, because names such as sda can change at
   # each boot. An alert that fires keeps its labels, or its end would be reported as solved. It ends only with a good value, or when
@@ -6,22 +9,16 @@ groups:
   - name: quorate-disks
     interval: 1m
     rules:
-      # The nodes that report disks or pools, also while they are off.
-      - record: quorate:hardware_node
-        expr: |
-          group by (cluster, instance, node) (quorate_disk_state or quorate_pools_read_timestamp_seconds)
-          or on (cluster, instance) (quorate:hardware_node and on (cluster, instance) up)
+      - record: quorate:disk_node
+        expr: group by (cluster, instance, node) (quorate_disk_state)
 
-      # Exists for 10 minutes after the target of such a node was removed from Prometheus.
-      - record: quorate:hardware_node_removed
-        expr: |
-          group by (cluster, node) (last_over_time(quorate:hardware_node[10m])) unless on (cluster, node) quorate:hardware_node
-
-      # The alerts that fire, with the value 0. Left out are those about a disk that is not in a complete list of its node.
-      - record: quorate:disk:stays
+      # The alerts about disks that fire, with the value 0, until the disk is missing in a complete list of its node, or the target is
+      # removed. This rule reads ALERTS because only the alert has the name and use that the disk had at its start, which can be months
+      # ago. Each alert checks for a good value itself, so an old value of this rule can only delay an end.
+      - record: quorate:disk_alert
         expr: |
           0 * max without (alertstate, severity, subject) (
-            ALERTS{alertstate="firing", alertname=~"Disk(Lost|HealthUnknown|Failing|Errors|Damaged|SpareLow|WearOut|Hot)"}
+            ALERTS{alertstate="firing", subject="hardware", alertname=~"Disk[A-Z].*"}
             unless (
               ALERTS{subject="hardware"}
               and on (cluster, node)
@@ -30,20 +27,19 @@ groups:
               unless on (cluster, node, serial, device) quorate_disk_state
             )
           )
-          unless on (cluster, node) quorate:hardware_node_removed
-          unless on (cluster) quorate:cluster_removed
+          and on (cluster, node) (last_over_time(quorate:disk_node[30d]) and on (cluster, instance) up)
 
       # One alert for a disk that does not answer and for one that is gone, because the first often becomes the second. The label pool
       # is for the inhibition of ZFSPoolDegraded.
       - alert: DiskLost
         expr: |
-          last_over_time(quorate:disk:stays{alertname="DiskLost"}[10s])
+          quorate:disk_alert{alertname="DiskLost"}
           unless on (cluster, node, serial) quorate_disk_state{serial!="", state=~"ok|asleep|no_data|virtual"}
           unless on (cluster, node, serial, device) quorate_disk_state{state=~"ok|asleep|no_data|virtual"}
           or on (cluster, node, serial, device)
           label_replace(
             max without (instance, job, state) (quorate_disk_state{state=~"unreadable|missing"})
-            unless on (cluster, node, serial) last_over_time(quorate:disk:stays{alertname="DiskLost", serial!=""}[10s]),
+            unless on (cluster, node, serial) quorate:disk_alert{alertname="DiskLost", serial!=""},
             "pool", "$1", "use", ".*ZFS pool ([^,]+).*"
           )
         for: 7m # two readings of the disk; one can meet a reset of the bus, or a controller that is not ready after a boot
@@ -59,13 +55,13 @@ groups:
 
       - alert: DiskHealthUnknown
         expr: |
-          last_over_time(quorate:disk:stays{alertname="DiskHealthUnknown"}[10s])
+          quorate:disk_alert{alertname="DiskHealthUnknown"}
           unless on (cluster, node, serial) quorate_disk_state{serial!="", state=~"ok|virtual"}
           unless on (cluster, node, serial, device) quorate_disk_state{state=~"ok|virtual"}
           or on (cluster, node, serial, device)
           (
             max without (instance, job, state) (quorate_disk_state{state="no_data"})
-            unless on (cluster, node, serial) last_over_time(quorate:disk:stays{alertname="DiskHealthUnknown", serial!=""}[10s])
+            unless on (cluster, node, serial) quorate:disk_alert{alertname="DiskHealthUnknown", serial!=""}
           )
         for: 6h # longer than an installer on a USB stick is plugged in
         labels: {severity: warning, subject: hardware}
@@ -79,7 +75,7 @@ groups:
 
       - alert: DiskFailing
         expr: |
-          last_over_time(quorate:disk:stays{alertname="DiskFailing"}[10s]) unless on (cluster, node, serial) (quorate_disk_failing == 0)
+          quorate:disk_alert{alertname="DiskFailing"} unless on (cluster, node, serial) (quorate_disk_failing == 0)
           or on (cluster, node, serial)
           max without (instance, job) (quorate_disk_failing) == 1
         for: 10m # two readings of the disk
@@ -104,13 +100,13 @@ groups:
       - alert: DiskErrors
         expr: |
           (
-            last_over_time(quorate:disk:stays{alertname="DiskErrors"}[10s])
+            quorate:disk_alert{alertname="DiskErrors"}
             or on (cluster, node, serial, type) 0 * max without (instance, job) (quorate_disk_errors)
           )
           + on (cluster, node, model, serial, type) group_left ()
           (quorate:disk_errors:growth1w{type="media"} > 0 or quorate:disk_errors:growth1w{type="link"} > 10)
           or on (cluster, node, serial, type)
-          (last_over_time(quorate:disk:stays{alertname="DiskErrors"}[10s]) unless on (cluster, node, serial, type) quorate_disk_errors)
+          (quorate:disk_alert{alertname="DiskErrors"} unless on (cluster, node, serial, type) quorate_disk_errors)
         for: 10m # two readings of the disk; a bad sector can disappear when it is written again
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -127,7 +123,7 @@ groups:
       # A disk with hundreds of bad sectors still reports that it works, and DiskErrors sees only their growth.
       - alert: DiskDamaged
         expr: |
-          last_over_time(quorate:disk:stays{alertname="DiskDamaged"}[10s])
+          quorate:disk_alert{alertname="DiskDamaged"}
           unless on (cluster, node, serial)
           (quorate_disk_errors{type="media"} < 50 unless on (cluster, node, serial) (quorate_disk_pending_sectors > 0))
           or on (cluster, node, serial)
@@ -146,7 +142,7 @@ groups:
 
       - alert: DiskSpareLow
         expr: |
-          last_over_time(quorate:disk:stays{alertname="DiskSpareLow"}[10s]) unless on (cluster, node, serial) (quorate_disk_spare_low == 0)
+          quorate:disk_alert{alertname="DiskSpareLow"} unless on (cluster, node, serial) (quorate_disk_spare_low == 0)
           or on (cluster, node, serial)
           max without (instance, job) (quorate_disk_spare_low) == 1
         for: 10m # two readings of the disk
@@ -169,7 +165,7 @@ groups:
       - alert: DiskWearOut
         expr: |
           (
-            last_over_time(quorate:disk:stays{alertname="DiskWearOut"}[10s])
+            quorate:disk_alert{alertname="DiskWearOut"}
             or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_wear_ratio)
           )
           + on (cluster, node, model, serial) group_left ()
@@ -182,7 +178,7 @@ groups:
             >= 0.99
           )
           or on (cluster, node, serial)
-          (last_over_time(quorate:disk:stays{alertname="DiskWearOut"}[10s]) unless on (cluster, node, serial) quorate_disk_wear_ratio)
+          (quorate:disk_alert{alertname="DiskWearOut"} unless on (cluster, node, serial) quorate_disk_wear_ratio)
         for: 1h # disks report the wear in steps of 1%, so this value changes seldom
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -199,14 +195,14 @@ groups:
       - alert: DiskHot
         expr: |
           (
-            last_over_time(quorate:disk:stays{alertname="DiskHot"}[10s])
+            quorate:disk_alert{alertname="DiskHot"}
             or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_temperature_celsius)
           )
           + on (cluster, node, model, serial) group_left ()
           max by (cluster, node, model, serial) (quorate_disk_temperature_celsius > quorate_disk_temperature_limit_celsius)
           or on (cluster, node, serial)
           (
-            last_over_time(quorate:disk:stays{alertname="DiskHot"}[10s])
+            quorate:disk_alert{alertname="DiskHot"}
             unless on (cluster, node, serial) (quorate_disk_temperature_celsius or quorate_disk_state{state="asleep"})
           )
         for: 30m # a scrub or a backup can heat a disk for some minutes
@@ -219,27 +215,26 @@ groups:
             {{ with $value }}The temperature is {{ . | printf "%.0f" }} °C.{{ else }}It was too hot when it was last read.{{ end }} Heat makes disks slow and shortens their life.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskHot.md
 
-      # The alerts about pools that fire, with the value 0, unless all pools of their node have been read. A damaged pool is often not
-      # imported or activated at the next boot. So a pool that is gone counts as removed only if the node has been up for 4 minutes,
-      # and has no such storage that is unavailable.
-      - record: quorate:local_pool:stays
+      - record: quorate:local_pool
+        expr: 0 * max by (cluster, instance, node, pool) (quorate_zfs_pool_state or quorate_thin_pool_failed)
+
+      # 0 for each pool that is reported or removed. A damaged pool is often not imported or activated at the next boot. So a pool that
+      # is gone counts as removed only if the node has been up for 4 minutes, and has no such storage that is unavailable.
+      - record: quorate:local_pool:known
         expr: |
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"ZFSPool.+|ThinPool.+"})
-          unless on (cluster, node, pool)
-          ((quorate_zfs_pool_state or quorate_thin_pool_failed) and on (cluster, node) quorate_pools_read_timestamp_seconds)
-          unless on (cluster, node) (
-            quorate_pools_read_timestamp_seconds
-            unless on (cluster, instance) (min_over_time(up[4m]) == 0)
-            unless on (cluster, node) (pve_storage_info{plugintype=~"zfspool|lvmthin"} and on (cluster, instance, id) (pve_up == 0))
-          )
-          unless on (cluster, node) quorate:hardware_node_removed
-          unless on (cluster) quorate:cluster_removed
+          quorate:local_pool
+          or last_over_time(quorate:local_pool[7d]) and on (cluster, instance) quorate_pools_read_timestamp_seconds
+          unless on (cluster, instance) min_over_time(up[4m]) == 0
+          unless on (cluster, node) (pve_storage_info{plugintype=~"zfspool|lvmthin"} and on (cluster, instance, id) pve_up == 0)
 
       # It also fires in the worse states, so that it does not end when the next disk fails.
-      - alert: ZFSPoolDegraded
+      - record: quorate:zfs_pool_degraded
         expr: |
-          max by (cluster, node, pool) (quorate_zfs_pool_state{state!="online"})
-          or on (cluster, node, pool) last_over_time(quorate:local_pool:stays{alertname="ZFSPoolDegraded"}[10s])
+          max by (cluster, instance, node, pool) (quorate_zfs_pool_state{state!="online"})
+          or quorate:local_pool:known
+
+      - alert: ZFSPoolDegraded
+        expr: max by (cluster, node, pool) (last_over_time(quorate:zfs_pool_degraded[7d]) == 1 and on (cluster, instance) up)
         for: 15m # if the cause is a lost disk, DiskLost fires before and names it
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -249,10 +244,13 @@ groups:
             A disk of {{ $labels.pool }} has failed or is offline. If another one fails, the data of the pool can be lost.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolDegraded.md
 
-      - alert: ZFSPoolUnavailable
+      - record: quorate:zfs_pool_unavailable
         expr: |
-          max by (cluster, node, pool) (quorate_zfs_pool_state{state=~"suspended|faulted|unavail"})
-          or on (cluster, node, pool) last_over_time(quorate:local_pool:stays{alertname="ZFSPoolUnavailable"}[10s])
+          max by (cluster, instance, node, pool) (quorate_zfs_pool_state{state=~"suspended|faulted|unavail"})
+          or quorate:local_pool:known
+
+      - alert: ZFSPoolUnavailable
+        expr: max by (cluster, node, pool) (last_over_time(quorate:zfs_pool_unavailable[7d]) == 1 and on (cluster, instance) up)
         for: 2m # two readings of the pool
         labels: {severity: critical, subject: hardware}
         annotations:
@@ -263,14 +261,13 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolUnavailable.md
 
       # Proxmox VE shows only the space for data as the usage of the storage.
-      - alert: ThinPoolMetadataNearFull
+      - record: quorate:thin_pool_metadata:ratio
         expr: |
-          max by (cluster, node, pool) (quorate_thin_pool_metadata_ratio) > 0.8
-          or on (cluster, node, pool) last_over_time(quorate:local_pool:stays{alertname="ThinPoolMetadataNearFull"}[10s])
-          or on (cluster, node, pool) (
-            0 * max by (cluster, node, pool) (ALERTS{alertname="ThinPoolMetadataNearFull", alertstate="firing"})
-            and on (cluster, node, pool) (quorate_thin_pool_failed == 1)
-          )
+          max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio)
+          or quorate:local_pool:known unless on (cluster, node, pool) quorate_thin_pool_failed == 1
+
+      - alert: ThinPoolMetadataNearFull
+        expr: max by (cluster, node, pool) (last_over_time(quorate:thin_pool_metadata:ratio[7d]) > 0.8 and on (cluster, instance) up)
         for: 30m # the snapshot of a backup needs metadata for a while
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -281,10 +278,13 @@ groups:
             and needs a repair.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
 
-      - alert: ThinPoolMetadataFull
+      - record: quorate:thin_pool_full
         expr: |
-          max by (cluster, node, pool) (quorate_thin_pool_metadata_ratio > 0.95 or quorate_thin_pool_failed == 1)
-          or on (cluster, node, pool) last_over_time(quorate:local_pool:stays{alertname="ThinPoolMetadataFull"}[10s])
+          max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio > 0.95 or quorate_thin_pool_failed == 1)
+          or quorate:local_pool:known
+
+      - alert: ThinPoolMetadataFull
+        expr: max by (cluster, node, pool) (last_over_time(quorate:thin_pool_full[7d]) > 0 and on (cluster, instance) up)
         for: 2m # two readings of the pool
         labels: {severity: critical, subject: hardware}
         annotations:
@@ -309,20 +309,24 @@ groups:
             (node_hwmon_sensor_label{label="Tctl"} and on (cluster, instance, chip) node_hwmon_sensor_label{label="Tdie"})
           )
 
-      # A node that is off may have switched itself off because of the heat. Its alerts continue to fire, with the value 0.
-      - record: quorate:temperature:stays
+      - record: quorate:temperature_critical:seen
         expr: |
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname=~"Temperature.+"})
-          and on (cluster, node)
-          (quorate:node_unheard or quorate:instance_node and on (cluster, instance) (resets(up{job="proxmox"}[1m]) > 0))
+          (node_hwmon_temp_celsius >= on (cluster, job, instance, chip, sensor) quorate:sensor_critical:celsius)
+          * on (cluster, instance) group_left (node) quorate:instance_node
+
+      # A node that is off may have switched itself off because of the heat.
+      - record: quorate:temperature_critical:lasting
+        expr: |
+          quorate:temperature_critical:seen and quorate:temperature_critical:seen offset 2m
+          or 0 * last_over_time(quorate:temperature_critical:seen[7d]) unless quorate:temperature_critical:seen
+          and on (cluster, instance) node_hwmon_temp_celsius
 
       - alert: TemperatureCritical
         expr: |
           max by (cluster, node, chip, sensor) (
-            (node_hwmon_temp_celsius >= on (cluster, job, instance, chip, sensor) quorate:sensor_critical:celsius)
-            * on (cluster, instance) group_left (node) quorate:instance_node
+            quorate:temperature_critical:seen
+            or 0 * (last_over_time(quorate:temperature_critical:lasting[7d]) > 0) and on (cluster, instance) up
           )
-          or on (cluster, node, chip, sensor) last_over_time(quorate:temperature:stays{alertname="TemperatureCritical"}[10s])
         for: 2m # a CPU reaches this temperature for seconds under load, and then becomes slower
         labels: {severity: critical, subject: hardware}
         annotations:
@@ -334,17 +338,27 @@ groups:
 
       # Load heats a CPU. So the rule compares with the highest temperatures of the last week, and ignores sensors that are
       # far from their critical temperature.
+      - record: quorate:temperature_unusual:seen
+        expr: |
+          (
+            node_hwmon_temp_celsius > 10 + quantile_over_time(0.99, node_hwmon_temp_celsius[1w:15m] offset 1d)
+            and on (cluster, job, instance, chip, sensor)
+            (node_hwmon_temp_celsius > on (cluster, job, instance, chip, sensor) (0.75 * quorate:sensor_critical:celsius))
+          )
+          * on (cluster, instance) group_left (node) quorate:instance_node
+
+      - record: quorate:temperature_unusual:lasting
+        expr: |
+          quorate:temperature_unusual:seen and quorate:temperature_unusual:seen offset 30m
+          or 0 * last_over_time(quorate:temperature_unusual:seen[7d]) unless quorate:temperature_unusual:seen
+          and on (cluster, instance) node_hwmon_temp_celsius
+
       - alert: TemperatureUnusual
         expr: |
           max by (cluster, node, chip, sensor) (
-            (
-              node_hwmon_temp_celsius > 10 + quantile_over_time(0.99, node_hwmon_temp_celsius[1w:15m] offset 1d)
-              and on (cluster, job, instance, chip, sensor)
-              (node_hwmon_temp_celsius > on (cluster, job, instance, chip, sensor) (0.75 * quorate:sensor_critical:celsius))
-            )
-            * on (cluster, instance) group_left (node) quorate:instance_node
+            quorate:temperature_unusual:seen
+            or 0 * (last_over_time(quorate:temperature_unusual:lasting[7d]) > 0) and on (cluster, instance) up
           )
-          or on (cluster, node, chip, sensor) last_over_time(quorate:temperature:stays{alertname="TemperatureUnusual"}[10s])
         for: 30m # longer than a short load
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -356,15 +370,15 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureUnusual.md
 
       # One alert for the cluster, because an old unit of the service has this effect on all nodes.
-      - alert: DisksNotRead
+      - record: quorate:disks_read:ratio
         expr: |
-          count by (cluster) (
-            avg_over_time(quorate_scrape_collector_success{collector="disk"}[10m]) < 0.5
-            or
-            last_over_time(quorate_scrape_collector_success{collector="disk"}[1d]) == 0
-            and on (cluster, job, instance) (up == 0)
-            and on (cluster) ALERTS{alertname="DisksNotRead", alertstate="firing"}
+          max by (cluster, job, instance) (
+            avg_over_time(quorate_scrape_collector_success{collector="disk"}[10m]) and quorate_scrape_collector_success{collector="disk"}
+            or on (cluster, job, instance) quorate_build_info # the collector is switched off
           )
+
+      - alert: DisksNotRead
+        expr: count by (cluster) (last_over_time(quorate:disks_read:ratio[7d]) < 0.5 and on (cluster, job, instance) up)
         for: 1h # time to upgrade all nodes
         labels: {severity: warning, subject: hardware}
         annotations:

@@ -187,6 +187,9 @@ groups:
               quorate:alert:since{alertname="StorageUnavailable"}
               and on (cluster, storage) quorate:alert:since{alertname="GuestStorageLost"}
               or
+              quorate:alert:since{alertname="StorageNearFull"}
+              and on (cluster, node, storage) quorate:alert:since{alertname="StorageFull"}
+              or
               quorate:alert:since{alertname=~"DiskFailing|DiskErrors|DiskDamaged|DiskSpareLow|DiskWearOut"}
               and on (cluster, node, serial) quorate:alert:since{alertname="DiskLost"}
               or
@@ -204,6 +207,9 @@ groups:
               or
               quorate:alert:since{alertname=~"TemperatureUnusual|DiskHot"}
               and on (cluster, node) quorate:alert:since{alertname="TemperatureCritical"}
+              or
+              quorate:alert:since{alertname="QuorateDown"}
+              and on (cluster, node) quorate:alert:since{alertname="CorosyncLinkDown", link="0"}
               or
               quorate:alert:since{alertname=~"CorosyncLinkLossy|CorosyncLinkSlow|QuorateLinksNotMeasured"}
               and on (cluster, node) quorate:alert:since{alertname="QuorateDown"}

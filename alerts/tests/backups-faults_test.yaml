@@ -1,7 +1,7 @@
 # Faults of storages, backups and replication that spread, or whose node fails.
-rule_files: [../rules/quorum.yaml, ../rules/guests.yaml, ../rules/exporter.yaml, ../rules/backups.yaml]
+rule_files: [../rules/quorum.yaml, ../rules/guests.yaml, ../rules/backups.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-backups, quorate-storages, quorate-exporter]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-backups, quorate-storages]
 tests:
   - name: a storage with disks of guests fails on one node, then on all, and comes back on one after the other
     interval: 1m
@@ -178,4 +178,15 @@ tests:
         exp_samples: [{labels: '{alertname="BackupFailed"}', value: 1}, {labels: '{alertname="ReplicationFailed"}', value: 1}]
       - expr: 'group by (alertname) (ALERTS{alertname=~"ReplicationFailed", alertstate="firing"})'
         eval_time: 66m
+        exp_samples: []
+
+  - name: a storage is unmounted just before its node is off
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a", job="proxmox", instance="pve1:9921"}', values: '1x5 0x20'}
+      - {series: 'pve_storage_info{cluster="a", job="proxmox", instance="pve1:9921", id="storage/pve1/nas", node="pve1", storage="nas"}', values: '1x5 stale'}
+      - {series: 'pve_up{cluster="a", job="proxmox", instance="pve1:9921", id="storage/pve1/nas"}', values: '1x4 0 stale'}
+    promql_expr_test:
+      - expr: 'group by (alertname) (ALERTS{alertname=~"StorageUnavailable", alertstate="firing"})'
+        eval_time: 25m
         exp_samples: []

@@ -149,6 +149,11 @@ tests:
               summary: 'The root file system of pve1 is nearly full'
               description: '92.5% of the space is used. If the rest is used up, services of the node fail.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
+          - exp_labels: {severity: warning, subject: backups, storage: local-lvm, node: pve2} # StorageFull suppresses it
+            exp_annotations:
+              summary: 'Storage local-lvm of pve2 is nearly full'
+              description: '99% of the space is used. If the rest is used up, guests with disks there stop, and backups to it fail.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
       - {eval_time: 1h, alertname: StorageFull, exp_alerts: []}
       - eval_time: 1h30m
         alertname: StorageFull

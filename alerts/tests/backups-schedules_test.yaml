@@ -24,6 +24,7 @@ tests:
   - name: a local job works, but the job for the backup server has missed a run; then it is disabled, and a backup is made by hand
     interval: 5m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: 1x120}
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '1x120'}
       - {series: 'pve_node_info{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '1x120'}
       - {series: 'quorate_guest_backup_jobs{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '2x19 0x40'}

@@ -61,6 +61,8 @@ tests:
   - name: the configuration was kept once, and then no more
     interval: 5m
     input_series:
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: 1x700}
+      - {series: 'up{cluster="west",job="proxmox",instance="pve1:9221"}', values: 1x700}
       - {series: 'quorate_backup_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221"}', values: '0x700'}
       - {series: 'quorate_backup_timestamp_seconds{cluster="west",job="proxmox",instance="pve1:9221"}', values: '0x280 80000x420'}
     alert_rule_test:
@@ -71,7 +73,7 @@ tests:
           - exp_labels: {severity: warning, subject: backups, cluster: east}
             exp_annotations:
               summary: "The backup of the cluster's configuration is too old (east)"
-              description: 'The last complete archive of `quorate backup` is 2d 2h 0m 0s old. Backups of guests are not affected.'
+              description: 'The last complete archive of `quorate backup` is at least 2d 2h 0m 0s old. Backups of guests are not affected.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterBackupOld.md
 
   - name: a replication job that fails again

@@ -56,6 +56,7 @@ tests:
   - name: a source fails, and then hangs
     interval: 1m
     input_series:
+      - {series: 'quorate_source_up{job="proxmox", instance="pve2:9921", source="ceph"}', values: 1x90}
       - {series: 'up{job="proxmox", instance="pve1:9921"}', values: '1x90'}
       - {series: 'quorate_source_up{job="proxmox", instance="pve1:9921", source="ceph"}', values: '0x29 1x10'}
       - {series: 'quorate_source_stuck_seconds{job="proxmox", instance="pve1:9921", source="ceph"}', values: '0x9 60+60x19 0x10'}
@@ -79,4 +80,42 @@ tests:
         exp_samples: [{labels: '{alertname="QuorateTokenExpires"}', value: 1}]
       - expr: 'group by (alertname) (ALERTS{alertname=~"QuorateTokenExpires", alertstate="firing"})'
         eval_time: 41m
+        exp_samples: []
+
+  - name: the node of Prometheus has lost its network, and later another exporter is still down
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a", job="proxmox", instance="pve1:9921"}', values: '1x20'}
+      - {series: 'up{cluster="a", job="proxmox", instance="pve2:9921"}', values: '1 0x19'}
+      - {series: 'quorate_network_up{cluster="a", job="proxmox", instance="pve1:9921", node="pve1", network="corosync0"}', values: '1 0x9 1x9'}
+    promql_expr_test:
+      - expr: 'group by (alertname) (ALERTS{alertname=~"QuorateDown", alertstate="firing"})'
+        eval_time: 10m
+        exp_samples: []
+      - expr: 'group by (alertname) (ALERTS{alertname=~"QuorateDown", alertstate="firing"})'
+        eval_time: 17m
+        exp_samples: [{labels: '{alertname="QuorateDown"}', value: 1}]
+
+  - name: a source stops just before its node
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a", job="proxmox", instance="pve1:9921"}', values: '1x9 0x15'}
+      - {series: 'quorate_source_up{cluster="a", job="proxmox", instance="pve1:9921", source="pve"}', values: '1x8 0 stale'}
+    promql_expr_test:
+      - expr: 'group by (alertname) (ALERTS{alertname=~"QuorateSource.*", alertstate="firing"})'
+        eval_time: 24m
+        exp_samples: []
+
+  - name: a source hangs, then fails, and is removed
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a", job="proxmox", instance="pve1:9921"}', values: '1x30'}
+      - {series: 'quorate_source_up{cluster="a", job="proxmox", instance="pve1:9921", source="pve"}', values: '0x25 stale'}
+      - {series: 'quorate_source_stuck_seconds{cluster="a", job="proxmox", instance="pve1:9921", source="pve"}', values: '60+60x9 0x15 stale'}
+    promql_expr_test:
+      - expr: 'group by (alertname) (ALERTS{alertname=~"QuorateSource.*", alertstate="firing"})'
+        eval_time: 25m
+        exp_samples: [{labels: '{alertname="QuorateSourceStuck"}', value: 1}]
+      - expr: 'group by (alertname) (ALERTS{alertname=~"QuorateSource.*", alertstate="firing"})'
+        eval_time: 27m
         exp_samples: []

@@ -264,6 +264,7 @@ tests:
   - name: a call takes half a minute
     interval: 15s
     input_series:
+      - {series: 'quorate_source_up{cluster="a", instance="pve2:9921", job="proxmox", source="ceph"}', values: 1x90}
       - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x100'}
       - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x100'}
       - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x100'}
@@ -436,17 +437,20 @@ tests:
   - name: the API token of one cluster expires soon, that of another does not
     interval: 1m
     input_series:
-      - {series: 'quorate_pve_token_expiry_timestamp_seconds{cluster="a", instance="pve1:9921", job="proxmox"}', values: '691200x2880'}
-      - {series: 'quorate_pve_token_expiry_timestamp_seconds{cluster="a", instance="pve2:9921", job="proxmox"}', values: '691200x2880'}
-      - {series: 'quorate_pve_token_expiry_timestamp_seconds{cluster="b", instance="pve1:9921", job="proxmox"}', values: '7776000x2880'}
+      - {series: 'up{cluster="a",instance="pve1:9921",job="proxmox"}', values: 1x80}
+      - {series: 'up{cluster="a",instance="pve2:9921",job="proxmox"}', values: 1x80}
+      - {series: 'up{cluster="b",instance="pve1:9921",job="proxmox"}', values: 1x80}
+      - {series: 'quorate_pve_token_expiry_timestamp_seconds{cluster="a", instance="pve1:9921", job="proxmox"}', values: '606000x80'}
+      - {series: 'quorate_pve_token_expiry_timestamp_seconds{cluster="a", instance="pve2:9921", job="proxmox"}', values: '606000x80'}
+      - {series: 'quorate_pve_token_expiry_timestamp_seconds{cluster="b", instance="pve1:9921", job="proxmox"}', values: '7776000x80'}
     alert_rule_test:
-      - {eval_time: 23h, alertname: QuorateTokenExpires}
-      - eval_time: 36h
+      - {eval_time: 29m, alertname: QuorateTokenExpires}
+      - eval_time: 80m
         alertname: QuorateTokenExpires
         exp_alerts:
           - exp_labels: {cluster: a, severity: warning, subject: exporter}
             exp_annotations:
-              summary: 'The API token of the exporters expires in 6d 12h 0m 0s (a)'
+              summary: 'The API token of the exporters expires in 6d 23h 0m 0s (a)'
               description: 'After that, the exporters cannot read the API of Proxmox VE, so alerts about guests, storages and HA cannot fire. `quorate setup` renews the token.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md'
 

@@ -6,6 +6,7 @@ tests:
   - name: of three SSDs, one wears out soon, one is old but idle, and one is new and busy
     interval: 1h
     input_series:
+      - {series: 'quorate_disk_state{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="S4510",serial="A",use="osd.1",state="ok"}', values: 1x300}
       - {series: 'quorate_disk_wear_ratio{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="S4510",serial="A",use="osd.1"}', values: '0.92x120 0.93x120 0.94x100'}
       - {series: 'quorate_disk_wear_ratio{job="proxmox",instance="pve1:9221",node="pve1",device="sdb",path="/dev/sdb",model="S4510",serial="B",use="osd.2"}', values: '0.97x340'}
       - {series: 'quorate_disk_wear_ratio{job="proxmox",instance="pve1:9221",node="pve1",device="sdc",path="/dev/sdc",model="S4510",serial="C",use="osd.3"}', values: '0x120 0.01x120 0.02x100'}

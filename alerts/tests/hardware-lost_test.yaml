@@ -5,6 +5,7 @@ tests:
   - name: a failing disk stops answering, vanishes, and is forgotten two hours later
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: 1x200}
       - {series: 'quorate_scrape_collector_success{job="proxmox",instance="pve1:9221",collector="disk"}', values: '1x200'}
       - {series: 'quorate_disk_state{job="proxmox",instance="pve1:9221",node="pve1",device="sdb",path="/dev/sdb",model="M",serial="B",use="ZFS pool rpool, boot loader",state="ok"}', values: '1x200'}
       - {series: 'quorate_disk_state{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="M",serial="A",use="ZFS pool rpool, boot loader",state="ok"}', values: '1x29 stale'}
@@ -132,6 +133,7 @@ tests:
   - name: disks that are damaged at the installation
     interval: 1m
     input_series:
+      - {series: 'quorate_disk_state{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="M",serial="A",use="osd.2",state="ok"}', values: 1x80}
       - {series: 'quorate_disk_errors{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="M",serial="A",use="osd.2",type="media"}', values: '387x80'}
       - {series: 'quorate_disk_errors{job="proxmox",instance="pve1:9221",node="pve1",device="sdb",path="/dev/sdb",model="M",serial="B",use="",type="media"}', values: '7x80'}
       - {series: 'quorate_disk_pending_sectors{job="proxmox",instance="pve1:9221",node="pve1",device="sdb",path="/dev/sdb",model="M",serial="B",use=""}', values: '7x69 0x10'}
@@ -222,6 +224,7 @@ tests:
   - name: the metadata of a thin pool fills up, the pool fails, and it is repaired
     interval: 1m
     input_series:
+      - {series: 'up{job="proxmox",instance="pve1:9221"}', values: 1x80}
       - {series: 'quorate_pools_read_timestamp_seconds{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x80'}
       - {series: 'quorate_thin_pool_metadata_ratio{job="proxmox",instance="pve1:9221",node="pve1",pool="pve/data"}', values: '0.5x4 0.85x39 0.97x9 stale _x9 0.3x15'}
       - {series: 'quorate_thin_pool_failed{job="proxmox",instance="pve1:9221",node="pve1",pool="pve/data"}', values: '0x54 1x9 0x15'}
@@ -258,7 +261,7 @@ tests:
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', pool: 'pve/data'}
             exp_annotations:
               summary: 'The metadata of thin pool pve/data on pve1 is nearly full'
-              description: 'If the rest is used up, the pool becomes read-only and needs a repair.'
+              description: '97% of the metadata is used. If the rest is used up, the pool becomes read-only and needs a repair.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
       - {eval_time: 67m, alertname: ThinPoolMetadataNearFull, exp_alerts: []}
       - {eval_time: 67m, alertname: ThinPoolMetadataFull, exp_alerts: []}

@@ -4,6 +4,8 @@ tests:
   - name: a disk fails and has new errors, and its node reboots
     interval: 5m
     input_series:
+      - {series: 'quorate_disk_state{cluster="east",job="proxmox",instance="pve2:9221",node="pve2",device="sdc",path="/dev/sdc",model="Samsung SSD 870 EVO",serial="S6",use="osd.4",state="ok"}', values: 1x21 _x5 1x30}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve2:9221"}', values: 1x58}
       - {series: 'quorate_disk_failing{cluster="east",job="proxmox",instance="pve2:9221",node="pve2",device="sdc",path="/dev/sdc",model="Samsung SSD 870 EVO",serial="S6",use="osd.4"}', values: '0x3 1x17 _x5 1x30'}
       - {series: 'quorate_disk_errors{cluster="east",job="proxmox",instance="pve2:9221",node="pve2",device="sdc",path="/dev/sdc",model="Samsung SSD 870 EVO",serial="S6",use="osd.4",type="media"}', values: '304x12 306x8 _x5 306x30'}
       - {series: 'quorate_disk_errors{cluster="east",job="proxmox",instance="pve2:9221",node="pve2",device="sdc",path="/dev/sdc",model="Samsung SSD 870 EVO",serial="S6",use="osd.4",type="link"}', values: '0x12 3x8 _x5 3x30'}
@@ -65,6 +67,7 @@ tests:
   - name: of two NVMe disks, one has too few spare blocks and is too hot
     interval: 5m
     input_series:
+      - {series: 'quorate_disk_state{job="proxmox",instance="pve1:9221",node="pve1",device="nvme0",path="/dev/nvme0",model="KXG60",serial="A",use="",state="ok"}', values: 1x30}
       - {series: 'quorate_disk_spare_low{job="proxmox",instance="pve1:9221",node="pve1",device="nvme0",path="/dev/nvme0",model="KXG60",serial="A",use=""}', values: '0x30'}
       - {series: 'quorate_disk_spare_low{job="proxmox",instance="pve1:9221",node="pve1",device="nvme1",path="/dev/nvme1",model="KXG60",serial="B",use="osd.1"}', values: '0x3 1x27'}
       - {series: 'quorate_disk_temperature_celsius{job="proxmox",instance="pve1:9221",node="pve1",device="nvme0",path="/dev/nvme0",model="KXG60",serial="A",use=""}', values: '70x30'}
@@ -94,6 +97,9 @@ tests:
   - name: an old unit on two nodes is one alert
     interval: 5m
     input_series:
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: 1x30}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve2:9221"}', values: 1x30}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve3:9221"}', values: 1x30}
       - {series: 'quorate_scrape_collector_success{cluster="east",job="proxmox",instance="pve1:9221",collector="disk"}', values: '0x30'}
       - {series: 'quorate_scrape_collector_success{cluster="east",job="proxmox",instance="pve2:9221",collector="disk"}', values: '0x30'}
       - {series: 'quorate_scrape_collector_success{cluster="east",job="proxmox",instance="pve3:9221",collector="disk"}', values: '1x30'}

@@ -235,6 +235,9 @@ inhibit_rules:
   - source_matchers: [alertname = GuestStorageLost]
     target_matchers: [alertname = StorageUnavailable]
     equal: [cluster, storage]
+  - source_matchers: [alertname = StorageFull]
+    target_matchers: [alertname = StorageNearFull]
+    equal: [cluster, node, storage]
 
   # Hardware. A disk that fails has errors too.
   - source_matchers: [alertname = DiskLost]
@@ -256,7 +259,10 @@ inhibit_rules:
     target_matchers: ['alertname =~ "TemperatureUnusual|DiskHot"']
     equal: [cluster, node]
 
-  # The exporter.
+  # The exporter. By default, link 0 is on the network on which Prometheus reaches it.
+  - source_matchers: [alertname = CorosyncLinkDown, link = 0]
+    target_matchers: [alertname = QuorateDown]
+    equal: [cluster, node]
   - source_matchers: [alertname = QuorateDown]
     target_matchers: ['alertname =~ "CorosyncLinkLossy|CorosyncLinkSlow|QuorateLinksNotMeasured"']
     equal: [cluster, node]

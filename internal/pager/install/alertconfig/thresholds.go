@@ -44,7 +44,7 @@ func Thresholds() []Threshold {
 		{"CephPoolNearFull", "used space, in percent", 85, 51, 99, percent(
 			"pool:ceph_pool_percent_used:max > %s", "%s >= pool:ceph_pool_percent_used:max",
 			"pool:ceph_pool_quota_used:max > %s", "(pool:ceph_pool_quota_used:max < 1) > %s")},
-		{"ClusterBackupOld", "age, in days", 2, 1, 365, plain("quorate_backup_timestamp_seconds) > %s * 86400", "more than %s days{{ end }} old. Backups")},
+		{"ClusterBackupOld", "age, in days", 2, 1, 365, plain("quorate:cluster_backup_age:seconds[30d]) > %s * 86400")},
 		{"CorosyncLinkLossy", "lost packets, in percent", 1, 0.1, 90, percent("quorate:link_loss:ratio > bool %s")},
 		{"CorosyncLinkSlow", "round-trip time, in ms", 5, 0.5, 250, []place{{"quorate:link_rtt:p95 > bool %s", 0.001}, {"The limit is {{ end }}%s ms", 1}}},
 		{"GuestRestartLoop", "restarts in 30 minutes", 3, 1, 100, plain("changes(quorate_guest_restart_timestamp_seconds[30m])) >= %s")},
@@ -55,7 +55,7 @@ func Thresholds() []Threshold {
 		{"StorageGrowth", "time until the storage is full, in days", 4, 1, 365, plain("quorate:storage_full:seconds < %s * 86400")},
 		{"StorageNearFull", "used space, in percent", 90, 10, 99.9, percent("quorate:storage_used:ratio > %s")},
 		{"TemperatureUnusual", "difference from the week before, in °C", 10, 1, 100, plain("node_hwmon_temp_celsius > %s + ", "it was at least %s °C cooler")},
-		{"ThinPoolMetadataNearFull", "used metadata, in percent", 80, 10, 95, percent("(quorate_thin_pool_metadata_ratio) > %s")},
+		{"ThinPoolMetadataNearFull", "used metadata, in percent", 80, 10, 95, percent("(quorate:thin_pool_metadata:ratio[7d]) > %s")},
 	}
 }
 
