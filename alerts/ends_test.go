@@ -70,9 +70,6 @@ func TestAlertsEndOnlyWhenSomethingSaysSo(t *testing.T) {
 		t.Run(alert.subject()+"/"+alert.Alert, func(t *testing.T) {
 			t.Parallel()
 			f := shortestFiring(t, files, alert.Rule)
-			if f.step > 5*time.Minute {
-				t.Skip("its tests evaluate too seldom for a rule to read earlier values")
-			}
 			groups := groupsFor(alert, graph, f.order)
 			test := promtoolFile{
 				Rules: []string{writeYAML(t, map[string][]Group{"groups": groups})},
@@ -132,6 +129,9 @@ const (
 	removedFor = 20 * time.Minute
 )
 
+// lookback is the time for which a query finds a value. Tests with a longer interval are run at this one.
+const lookback = 5 * time.Minute
+
 func (f firing) evaluations() int { return int((f.at + noDataFor + removedFor) / f.step) }
 
 func shortestFiring(t *testing.T, files []unitTest, alert Rule) firing {
@@ -157,7 +157,7 @@ func shortestFiring(t *testing.T, files []unitTest, alert Rule) firing {
 					input:    test.Input,
 					order:    u.Order,
 					interval: time.Duration(cmp.Or(test.Interval, u.Step)),
-					step:     time.Duration(u.Step),
+					step:     min(time.Duration(u.Step), lookback),
 					at:       time.Duration(at),
 				})
 			}
@@ -172,10 +172,12 @@ func shortestFiring(t *testing.T, files []unitTest, alert Rule) firing {
 // thenNoData continues the test with scrapes that fail, and then without targets.
 func (f firing) thenNoData(t *testing.T, alert string) promtoolCase {
 	t.Helper()
-	removed := f.at + max(noDataFor, 2*f.step)
-	before := int(f.at/f.interval) + 1
-	failed := strings.Repeat("0 ", int((removed-f.at)/f.interval))
-	c := promtoolCase{Interval: model.Duration(f.interval)}
+	removed := f.at + noDataFor
+	interval := min(f.interval, lookback)
+	repeat := int(f.interval / interval)
+	before := int(f.at/interval) + 1
+	failed := strings.Repeat("0 ", int((removed-f.at)/interval))
+	c := promtoolCase{Interval: model.Duration(interval)}
 	targets := map[string]string{} // the values of up before the scrapes fail
 	for _, in := range f.input {
 		series, values, err := parser.NewParser(parser.Options{}).ParseSeriesDesc(in.Series + " " + in.Values)
@@ -184,11 +186,11 @@ func (f firing) thenNoData(t *testing.T, alert string) promtoolCase {
 		}
 		target := labels.NewBuilder(series).Keep("cluster", "instance").Set("job", "proxmox").Labels().String()
 		if series.Get(model.MetricNameLabel) == "up" {
-			targets[target] = firstValues(values, before)
+			targets[target] = firstValues(values, repeat, before)
 			continue
 		}
 		targets[target] = cmp.Or(targets[target], strings.Repeat("1 ", before))
-		c.Input = append(c.Input, inputSeries{in.Series, firstValues(values, before) + "stale"})
+		c.Input = append(c.Input, inputSeries{in.Series, firstValues(values, repeat, before) + "stale"})
 	}
 	for target, values := range targets {
 		if !strings.ContainsAny(values, "01") {
@@ -200,15 +202,16 @@ func (f firing) thenNoData(t *testing.T, alert string) promtoolCase {
 	c.Checks = []promtoolCheck{
 		{fires, model.Duration(f.at), []promtoolSample{{"{}", 1}}},
 		{fires, model.Duration(removed), []promtoolSample{{"{}", 1}}},
-		{fires, model.Duration(removed + max(removedFor, 2*f.step)), nil},
+		{fires, model.Duration(removed + removedFor), nil},
 	}
 	return c
 }
 
-// firstValues writes n values in the notation of promtool.
-func firstValues(values []parser.SequenceValue, n int) string {
+// firstValues writes n values in the notation of promtool, and uses each given one repeat times.
+func firstValues(values []parser.SequenceValue, repeat, n int) string {
 	var b strings.Builder
-	for i := range n {
+	for written := range n {
+		i := written / repeat
 		switch {
 		case i >= len(values) || values[i].Omitted:
 			b.WriteString("_ ")
