@@ -135,7 +135,7 @@ type HistoryNeed struct {
 	Needs time.Duration
 }
 
-// HistoryNeeds returns the alerts that compare with earlier days, the longest first. The other rules read at most 25 hours.
+// HistoryNeeds returns the alerts that compare with earlier days, the longest first. The others fire with 25 hours of history.
 func HistoryNeeds() []HistoryNeed {
 	const day = 24 * time.Hour
 	return []HistoryNeed{

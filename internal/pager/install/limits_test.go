@@ -1,9 +1,11 @@
 package install
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"math/rand/v2"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -71,6 +73,8 @@ func TestHistoryNeedsAreThoseOfTheRules(t *testing.T) {
 	}
 	readBy := map[string]string{"quorate:disk_errors:growth1w": "DiskErrors", "quorate:storage_full:seconds": "StorageGrowth"}
 	readBy["quorate:port_speed:max7d"] = "NetworkPortSlow"
+	readBy["quorate:ceph_pool_grows:seen"] = "CephPoolGrowth"
+	readBy["quorate:temperature_unusual:seen"] = "TemperatureUnusual"
 	want := map[string]time.Duration{}
 	for _, g := range groups {
 		for _, r := range g.Rules {
@@ -79,7 +83,7 @@ func TestHistoryNeedsAreThoseOfTheRules(t *testing.T) {
 				t.Fatal(err)
 			}
 			if back := looksBack(tree); back > 25*time.Hour {
-				want[r.Alert+readBy[r.Record]] = back
+				want[cmp.Or(r.Alert, readBy[r.Record], r.Record)] = back
 			}
 		}
 	}
@@ -92,7 +96,13 @@ func TestHistoryNeedsAreThoseOfTheRules(t *testing.T) {
 	}
 }
 
+// lastKnown matches a range that only keeps a value while data is missing. Its alert also fires with a short history.
+var lastKnown = regexp.MustCompile(`^((last|present)_over_time\((\w+:|\w+_paused)[^()]+\)|quorate:(\w+:gone|ceph_mgrs_steady)\[\w+\])$`)
+
 func looksBack(node parser.Node) (longest time.Duration) {
+	if lastKnown.MatchString(node.String()) {
+		return 0
+	}
 	for _, child := range parser.Children(node) {
 		longest = max(longest, looksBack(child))
 	}

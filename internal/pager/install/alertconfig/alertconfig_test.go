@@ -88,8 +88,11 @@ func TestTheExampleChangesOnlyWhatItNames(t *testing.T) {
 		want[name] = text
 	}
 	delete(want, "GuestNotBackedUp")
-	want["StorageNearFull"] = strings.NewReplacer("> 0.9\n", "> 0.95\n", " 6h ", " 12h ").Replace(before["StorageNearFull"])
-	want["StorageGrowth"] = strings.ReplaceAll(before["StorageGrowth"], "> 0.9", "> 0.95") // it ends where the other one begins
+	want["StorageNearFull"] = strings.ReplaceAll(before["StorageNearFull"], " 6h ", " 12h ")
+	// StorageGrowth does not begin above the limit of StorageNearFull.
+	for _, name := range []string{"quorate:storage_near_full:seen", "quorate:storage_growth:seen", "quorate:storage_growth:lasting"} {
+		want[name] = strings.ReplaceAll(before[name], "> 0.9", "> 0.95")
+	}
 	for name, data := range testkit.Saved(example(t)) {
 		got, err := applied(t, data)
 		if err != nil || !strings.Contains(got["NodeMemoryHigh"], "pve_memory_usage_bytes") {
@@ -122,8 +125,9 @@ func TestEachThresholdIsInTheRules(t *testing.T) {
 
 func TestANewThresholdCanBeTheDefaultOfAnother(t *testing.T) {
 	got, err := applied(t, []byte("alerts: {StorageNearFull: {threshold: 98}, StorageFull: {threshold: 99.5}}"))
-	if err != nil || !strings.Contains(got["StorageNearFull"], "ratio > 0.98\n") || !strings.Contains(got["StorageFull"], "ratio > 0.995\n") {
-		t.Error(err, got["StorageNearFull"], got["StorageFull"])
+	nearFull, full := got["quorate:storage_near_full:seen"], got["quorate:storage_full:seen"]
+	if err != nil || !strings.Contains(nearFull, "ratio > 0.98 ") || !strings.Contains(full, "ratio > 0.995\n") {
+		t.Error(err, nearFull, full)
 	}
 }
 
