@@ -55,7 +55,8 @@ func (t *truth) observeAmounts() {
 func (c *cephCluster) countPGs(least int, conditions ...kind) (n int) {
 	up := c.osdsThat(isUp)
 	for i, pg := range c.pgs {
-		hasCondition := i == 0 && pg.copies(up) == poolSize && !pg.backfills && c.world.has(conditions...)
+		isWhole := pg.copies(up) == poolSize && !pg.backfills
+		hasCondition := i == 0 && (isWhole || pgsPeering.in(conditions...)) && c.world.has(conditions...)
 		if pg.copies(up) < least || hasCondition {
 			n++
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/source/ceph"
 )
@@ -124,6 +125,9 @@ func (c *cephCluster) mgrPart() (p ceph.MgrPart) {
 		} else if copies == poolSize {
 			state = c.stateOfWholePG(len(states) == 0, &p.PGs)
 		}
+		if len(states) == 0 && c.world.has(pgsPeering) {
+			state = strings.Replace(strings.TrimSuffix(state, "+clean"), "active", "peering", 1)
+		}
 		states[state]++
 	}
 	p.PoolPGs = map[int64]map[string]int{1: states}
@@ -142,9 +146,7 @@ func (c *cephCluster) mgrPart() (p ceph.MgrPart) {
 // stateOfWholePG returns the state of a placement group whose OSDs are all up. The conditions are in the first one.
 func (c *cephCluster) stateOfWholePG(first bool, sum *ceph.PGSummary) string {
 	switch w := c.world; {
-	case !first:
-	case w.has(pgsPeering):
-		return "peering"
+	case !first, w.has(pgsPeering):
 	case w.has(unfound):
 		sum.Unfound = 2
 		return "active+recovery_unfound"
