@@ -46,7 +46,8 @@ groups:
       # either. The alert ends when one of them has access again, or the node is removed.
       - record: quorate:ceph_cut_off:seen
         expr: |
-          group by (cluster, node) (quorate:guest_storage_not_up and on (cluster, node, storage) pve_storage_info{plugintype="rbd"})
+          group by (cluster, node) (pve_storage_info{plugintype="rbd"} unless on (cluster, id) pve_up{id=~"storage/.+"} == 1)
+          unless quorate:node_up == 0
           and quorate:ceph_reached == 0
           and on (cluster) quorate:ceph_reached == 1
       - record: quorate:ceph_cut_off:lasting
@@ -62,7 +63,11 @@ groups:
         for: 2m # guests report hung tasks after 2 minutes; after an election, all exporters are connected again before that
         labels: {severity: critical, subject: ceph}
         annotations:
-          summary: "Node {{ $labels.node }} cannot reach Ceph, and its guests hang{{ with $labels.cluster }} ({{ . }}){{ end }}"
+          summary: >-
+            Node {{ $labels.node }} cannot reach Ceph
+            {{- $guests := printf "quorate:guest_storage_not_up{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node }}
+            {{- if printf "%s and on (cluster, storage) pve_storage_info{plugintype='rbd'}" $guests | query }}, and its guests hang{{ end }}
+            {{- with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
             Other nodes reach Ceph, so check the Ceph network of {{ $labels.node }}. HA does not move guests because of this.
             {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
@@ -247,6 +252,7 @@ groups:
           min by (cluster, daemon) (
             quorate:ceph_daemon_missing and on (cluster, node) min_over_time(quorate:node_up[2m]) == 0
             or quorate:ceph_daemon_missing and quorate:ceph_daemons_cut_off
+            or quorate:ceph_daemon_missing and on (cluster, node) max_over_time(quorate:ceph_cut_off:lasting[2m]) == 1
             or 0 * quorate:ceph_daemon_missing unless on (cluster) max_over_time(quorate:outage[2m])
           )
       # Also 0 if none is missing, but for OSDs only when recovery has brought their copies back.

@@ -67,6 +67,11 @@ groups:
         expr: |
           quorate:osd_flaps:seen
           or 0 * last_over_time(quorate:osd_flaps:seen[7d]) and on (cluster) ceph_daemon:ceph_osd_up:max unless ceph_daemon:ceph_osd_up:max == 0
+      - record: quorate:osd_flaps:began
+        expr: min_over_time(quorate:osd_down:began[30m]) and quorate:osd_flaps > 0 unless last_over_time(quorate:osd_flaps[7d] offset 15s) > 0
+      # The time of the first failure that was counted, for dashboards.
+      - record: quorate:osd_flaps:since
+        expr: max by (cluster, ceph_daemon) (last_over_time(quorate:osd_flaps:began[7d]))
       - alert: CephOSDFlapping
         expr: last_over_time(quorate:osd_flaps[7d]) > 0 and on (cluster) up
         for: 1m # the expression already counts over 30 minutes

@@ -84,3 +84,32 @@ tests:
       - expr: 'group by (alertname) (ALERTS{alertname=~"Ceph.*|.*Storage.*", alertstate="firing"})'
         eval_time: 20m
         exp_samples: [{labels: '{alertname="CephMonitorsUnreachable"}', value: 1}]
+
+  - name: a node without guests loses the Ceph network for 25 minutes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="proxmox", instance="pve1:9921"}', values: '1x90'}
+      - {series: 'pve_up{job="proxmox", instance="pve1:9921", id="node/pve1"}', values: '1x90'}
+      - {series: 'pve_node_info{job="proxmox", instance="pve1:9921", id="node/pve1", name="pve1"}', values: '1x90'}
+      - {series: 'pve_up{job="proxmox", instance="pve1:9921", id="cluster/a"}', values: '1x90'}
+      - {series: 'pve_up{job="proxmox", instance="pve1:9921", id="node/pve2"}', values: '1x90'}
+      - {series: 'pve_node_info{job="proxmox", instance="pve1:9921", id="node/pve2", name="pve2"}', values: '1x90'}
+      - {series: 'up{job="proxmox", instance="pve2:9921"}', values: '1x90'}
+      - {series: 'up{job="proxmox", instance="pve3:9921"}', values: '1x90'}
+      - {series: 'pve_storage_info{job="proxmox", instance="pve1:9921", id="storage/pve2/rbd", node="pve2", storage="rbd", plugintype="rbd", content="images"}', values: '1x90'}
+      - {series: 'pve_storage_shared{job="proxmox", instance="pve1:9921", id="storage/pve2/rbd"}', values: '1x90'}
+      - {series: 'pve_up{job="proxmox", instance="pve1:9921", id="storage/pve2/rbd"}', values: '1x4 0x24 1x9'}
+      - {series: 'quorate_source_up{job="proxmox", instance="pve1:9921", source="ceph"}', values: '1x90'}
+      - {series: 'quorate_source_up{job="proxmox", instance="pve2:9921", source="ceph"}', values: '1x4 0x24 1x9'}
+      - {series: 'quorate_source_up{job="proxmox", instance="pve3:9921", source="ceph"}', values: '1x90'}
+    alert_rule_test:
+      - {eval_time: 6m, alertname: CephNodeCutOff}
+      - eval_time: 7m
+        alertname: CephNodeCutOff
+        exp_alerts:
+          - exp_labels: {severity: critical, subject: ceph, node: pve2}
+            exp_annotations:
+              summary: 'Node pve2 cannot reach Ceph'
+              description: 'Other nodes reach Ceph, so check the Ceph network of pve2. HA does not move guests because of this.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNodeCutOff.md
+      - {eval_time: 31m, alertname: CephNodeCutOff}

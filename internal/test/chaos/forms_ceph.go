@@ -58,7 +58,7 @@ func cephForms() []form {
 		says(`Guests on {N} with disks in Ceph hang, and its OSDs and its monitor are cut off`, guestsHang),
 		says(`its guests with disks in Ceph hang, and HA does not move them`, guestsHang),
 		says(`Guests with disks in Ceph: {G}`, guestsAreOn),
-		says(`Node {N} cannot reach Ceph, and its guests hang`, alert("CephNodeCutOff"), guestsHang),
+		says(`Node {N} cannot reach Ceph(, and its guests hang)?`, alert("CephNodeCutOff"), guestsHang),
 		says(`The Ceph network of {N} is down(: `+portFault+`)?`, alert("CephNetworkDown")),
 		says(`The Ceph network is down on all nodes: probably its switch has failed( \({N}: `+portFault+`\)?)?`, alert("CephNetworkOutage")),
 		says(`{N}: `+portFault+`\)?`, thereIs(cephNetworkDown, cephSwitchDown, noCephNetwork)),
