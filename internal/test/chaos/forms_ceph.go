@@ -19,6 +19,7 @@ func cephForms() []form {
 		says(`The other monitors have quorum, so guests are not affected|Other nodes reach Ceph, so check the Ceph network of {N}`, holds(cephAnswers)),
 		says(`No Ceph manager answers`, alert("CephNoActiveMgr")),
 		says(`A Ceph manager is missing`, alert("CephMgrStandbyLost")),
+		says(`Ceph has its highest number of managers of the last {P}`), // the reader checks an end
 		says(`Ceph had more managers in the last {P} \(now {X}\)`, countsInCluster(managersUp)),
 		says(`(unknown: )?(the placement groups of Ceph: its manager does not answer|whether the cluster tolerates the loss of {N}: `+
 			`the Ceph manager does not report the placement groups)`, lacks(managerAnswers)),
