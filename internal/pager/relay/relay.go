@@ -221,6 +221,9 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		failed = append(failed, fmt.Sprintf("%s: %s", t.to.Kind(), t.to.clean(err)))
 		r.logFailure(t, err)
 	}
+	if r.Storage != nil {
+		_ = r.sentLog.save(r.Storage) // the watch tries again, and reports a failure
+	}
 	if failed != nil {
 		http.Error(w, strings.Join(failed, "; "), http.StatusUnprocessableEntity)
 	}

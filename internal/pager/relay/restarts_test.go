@@ -79,3 +79,13 @@ func TestAnEndWaitsForAPagerThatStillHasTheAlert(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAlertThatWasSentRightBeforeAResetGetsItsEnd(t *testing.T) {
+	l := newResetLab(t)
+	l.results[quorumNow] = samples("", 1)
+	l.webhook(l.fire("CephOSDFull", "active"), "firing")
+	l.messages = nil
+	l.reset()
+	l.pass(10 * time.Minute)
+	l.want("after the reset", toBoth(unsureEnd)...)
+}

@@ -42,7 +42,9 @@ type sentLog struct {
 	mu      sync.Mutex
 	records map[recordKey]sentRecord
 	changes int
-	saved   int // the changes that are on the disk
+
+	saving sync.Mutex
+	saved  int // the changes that are on the disk
 }
 
 // checksum changes if a path gets another address. It is too short to show the secret of the address.
@@ -125,8 +127,12 @@ func (l *sentLog) load(from Storage, receivers []receiver) error {
 	return nil
 }
 
-// save writes the records if they have changed. It must not run twice at the same time.
+// save writes the records if they have changed. It does nothing while another call waits for the disk.
 func (l *sentLog) save(to Storage) error {
+	if !l.saving.TryLock() {
+		return nil
+	}
+	defer l.saving.Unlock()
 	l.mu.Lock()
 	changes := l.changes
 	l.mu.Unlock()
