@@ -76,6 +76,7 @@ func ReadAll(ctx context.Context, sources []Source, from, to time.Time) (Report,
 	b.networks()
 	b.ceph()
 	b.tasks()
+	b.markLate()
 	b.alerts()
 	return Report{Events: ordered(b.withoutShutdownEffects()), Unread: unread}, b.err
 }

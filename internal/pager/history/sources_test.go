@@ -121,3 +121,13 @@ func TestPageSaysWhichPagersItLacks(t *testing.T) {
 		}
 	}
 }
+
+func TestAMoveThatIsFirstSeenAfterAnOutageHasNoExactTime(t *testing.T) {
+	n := newNight(t)
+	n.add(`quorate:cluster_quorate`, at(0, 1), at(5, 0), at(15, 1))
+	n.guest(104, "db", "pve2", "pve1", 15, at(0, 1))
+	n.expect(t, `
+02:05  10m 0s       no node had quorum
+02:15               vm:104 (db) moved from pve2 to pve1 (it may have happened earlier)
+`)
+}

@@ -66,3 +66,14 @@ func (b *builder) follows(s span, healthy []span) bool {
 func (b *builder) readHealthy(rule string) []span {
 	return b.readNodes(rule + " == 1 and present_over_time(" + rule + "[30s])")
 }
+
+// markLate marks the moves and failed tasks that were first seen after a time without data or quorum. They can be from any moment of it.
+func (b *builder) markLate() {
+	blind := slices.Concat(b.unseen, b.withoutQuorum)
+	for i, e := range b.events {
+		isAfter := func(s span) bool { return s.to.Sub(s.from) > together && e.Start.Sub(s.to).Abs() <= skewSteps*b.step }
+		if (e.Kind == "migration" || e.Kind == "task") && slices.ContainsFunc(blind, isAfter) {
+			b.events[i].Text += " (it may have happened earlier)"
+		}
+	}
+}

@@ -98,5 +98,9 @@ func tells(e history.Event, t *trouble) bool {
 func (s viewer) checkEvent(e history.Event) {
 	start, lag := e.Start.Sub(s.start), settleTime+s.slack()
 	about := &sentence{reporter: s.reporter, in: span{start - lag, start + lag}, event: &e}
-	about.check(e.Text)
+	text, mayBeEarlier := strings.CutSuffix(e.Text, " (it may have happened earlier)")
+	if mayBeEarlier {
+		about.in.from = 0
+	}
+	about.check(text)
 }
