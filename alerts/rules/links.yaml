@@ -1,37 +1,65 @@
 # Corosync links and the corosync token. Each node reports its links to the other nodes. If the cable of one node is broken,
-# all other nodes report this node, and this node reports all others. So an alert names the node that most others report.
+# all other nodes report this node, and this node reports all others. So an alert names the node whose port is down, or that reaches
+# no other one. Else it names the node that most others report.
 #
 # Only nodes with quorum count as observers, and only links between members of the cluster are checked. A node that is not a
 # member is NodeDown, and not a problem of a link.
+#
+# The links of a node that fails look bad for a moment, and then are unknown. So a fault has three rules:
+#   FAULT          above 0 for the fault, 0 for health, absent if that is unknown
+#   FAULT:lasting  exists if the fault has lasted as long as "for" of its alert
+#   FAULT:state    the lasting fault, then 0 if the link is healthy or removed. Without data, its last value counts for 7 days.
 groups:
   - name: quorate-links-facts
     interval: 15s
     rules:
+      # The links of each node, also of one that is off.
+      - record: quorate:link_configured
+        expr: |
+          group by (cluster, node, link) (
+            label_replace(corosync_link_connected unless corosync_link_enabled == 0, "node", "$1", "peer", "(.+)")
+            or (corosync_link_connected unless corosync_link_enabled == 0) * on (cluster, instance) group_left (node) quorate:instance_node
+          )
+
+      # 1 if the node has no working port for the link, else 0.
+      - record: quorate:link_port_down
+        expr: |
+          max by (cluster, instance, node, link) (
+            label_replace(1 - quorate_network_up{network=~"corosync.+"}, "link", "$1", "network", "corosync(.+)")
+            * on (cluster, job, instance) group_left () up
+          )
+
       # 1 if the observer (label instance) does not reach the node on the link.
       - record: quorate:link_down
         expr: |
           max by (cluster, instance, node, link) (
             label_replace(1 - (corosync_link_connected unless corosync_link_enabled == 0), "node", "$1", "peer", "(.+)")
           )
-          and on (cluster, instance)
-          (corosync_quorate == 1 unless on (cluster, job, instance) (up == 0 or quorate_source_up{source="corosync"} == 0))
+          and on (cluster, instance) (corosync_quorate == 1 unless on (cluster, job, instance) up == 0)
           and on (cluster, node) (quorate:node_up == 1)
 
-      - record: quorate:link_down:share
-        expr: avg by (cluster, node, link) (last_over_time(quorate:link_down[10s]))
-
-      # 0 if the node itself reaches another one on the link.
+      # 1 if the fault is at the observer: it reaches no node, and its port is down, or more than one port of the others is not.
       - record: quorate:link_down:own
         expr: |
-          min by (cluster, node, link) (
-            min by (cluster, instance, link) (quorate:link_down) * on (cluster, instance) group_left (node) quorate:instance_node
+          min by (cluster, instance, link) (quorate:link_down unless on (cluster, instance) up{job="proxmox"} == 0) == 0
+          or
+          min by (cluster, instance, link) (quorate:link_down unless on (cluster, instance) up{job="proxmox"} == 0)
+          and on (cluster, instance, link)
+          (
+            quorate:link_port_down == 1
+            or count by (cluster, instance, link) (quorate:link_down unless on (cluster, node, link) quorate:link_port_down == 1) > 1
           )
 
-      # 1 for the nodes that the largest share of the observers does not reach, else 0.
-      - record: quorate:link_down:worst
+      # Share of the other nodes that do not reach the node. An observer with a fault of its own reports only about itself.
+      - record: quorate:link_down:share
         expr: |
-          (quorate:link_down:share > bool 0)
-          * (quorate:link_down:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_down:share))
+          max by (cluster, node, link) (
+            quorate:link_down:own * on (cluster, instance) group_left (node) quorate:instance_node
+            or
+            avg by (cluster, node, link) (
+              quorate:link_down and present_over_time(quorate:link_down[1m]) unless on (cluster, instance, link) quorate:link_down:own == 1
+            )
+          )
 
       # How often the link went down in 10 minutes. increase() extrapolates, so the result is rounded. An observer that has
       # left the cluster in this time lost all its links with that, and does not count.
@@ -43,18 +71,20 @@ groups:
           and on (cluster, instance) (max_over_time(corosync_quorate[10m]) == 1)
           unless on (cluster, instance) (quorate:instance_node and on (cluster, node) (min_over_time(quorate:node_up[10m]) == 0))
 
-      # The same for the best link of the node itself. A link to a node that has been away is not stable: it could not go down.
-      - record: quorate:link_down:increase10m:own
+      # Share of the connections to and from a node that went down more than twice. A restart of corosync at either end counts once,
+      # so 2 can be a restart of all nodes. A connection does not count if the port at its other end was down, or the node there away.
+      - record: quorate:link_flaps:share
         expr: |
-          min by (cluster, node, link) (
-            min by (cluster, instance, link) (quorate:link_down:increase10m unless on (cluster, node) (min_over_time(quorate:node_up[10m]) == 0))
+          avg by (cluster, node, link) (
+            quorate:link_down:increase10m > bool 2 unless on (cluster, instance, link) max_over_time(quorate:link_port_down[10m]) == 1
+            or
+            avg by (cluster, instance, link) (
+              quorate:link_down:increase10m > bool 2
+              unless on (cluster, node, link) max_over_time(quorate:link_port_down[10m]) == 1
+              unless on (cluster, node) min_over_time(quorate:node_up[10m]) == 0
+            )
             * on (cluster, instance) group_left (node) quorate:instance_node
           )
-
-      # Share of observers for which the link went down more than twice. A restart of corosync on the observer or on the other node
-      # counts once each, so 2 can be a restart of all nodes, one after the other.
-      - record: quorate:link_flaps:share
-        expr: avg by (cluster, node, link) (quorate:link_down:increase10m > bool 2)
 
       # 1 for the nodes with the largest share, else 0.
       - record: quorate:link_flaps:worst
@@ -62,13 +92,14 @@ groups:
           (quorate:link_flaps:share > bool 0)
           * (quorate:link_flaps:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_flaps:share))
 
-      # Share of observers for which the link went down in the last minute.
-      - record: quorate:link_fell:share
+      # How often the link went down in the last minute.
+      - record: quorate:link_fell
         expr: |
-          avg by (cluster, node, link) (
-            label_replace(changes(corosync_link_down_total[1m]) > bool 0, "node", "$1", "peer", "(.+)")
-            and on (cluster, instance) (corosync_quorate == 1)
-          )
+          label_replace(corosync_link_down_total - corosync_link_down_total offset 1m, "node", "$1", "peer", "(.+)")
+          and on (cluster, instance) (corosync_quorate == 1)
+
+      - record: quorate:link_fell:share
+        expr: avg by (cluster, node, link) (quorate:link_fell > bool 0)
 
       # 1 for the nodes with the largest share, else 0. A good node between two bad ones has as many reports in 10 minutes as they
       # have, but not at the same time.
@@ -122,37 +153,25 @@ groups:
   - name: quorate-links
     interval: 15s
     rules:
-      # Alerts that continue to fire, with the value 0, because their state is unknown: no node has quorum, the node in the
-      # alert is down, or no other node reports its link.
-      - record: quorate:links:stays
+      # The share, for the nodes with the largest one. A link that goes down again and again can be down at each scrape.
+      - record: quorate:link_broken
         expr: |
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", subject="links"})
-          unless on (cluster)
-          (group by (cluster) (corosync_quorate == 1 unless (up == 0)) and on (cluster) (corosync_quorate offset 1m == 1))
-          unless on (cluster) quorate:cluster_removed
-          or
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", subject="links"})
-          and on (cluster, node) (quorate:node_up == 0)
-          or
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", alertname="CorosyncLinkDown"})
-          and on (cluster, node) quorate:node_up
-          and on (cluster, link) (corosync_link_connected unless corosync_link_enabled == 0)
-          unless on (cluster, node, link) (quorate:link_down:share and present_over_time(quorate:link_down:share[20s]))
+          quorate:link_down:share
+          * (quorate:link_down:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_down:share))
+          and present_over_time(quorate:link_down:share[1m]) # not from before a restart of Prometheus
+          unless (quorate:link_down:share > 0 and min by (cluster, node, link) (quorate:link_fell) > 1)
+
+      - record: quorate:link_broken:lasting
+        expr: quorate:link_broken and quorate:link_broken offset 1m and min_over_time(quorate:link_broken[1m]) > 0
+
+      - record: quorate:link_broken:state
+        expr: |
+          quorate:link_broken and quorate:link_broken:lasting
+          or 0 * last_over_time(quorate:link_broken:lasting[7d]) and on (cluster) quorate:link_configured
+          unless (quorate:link_configured unless quorate:link_broken == 0)
 
       - alert: CorosyncLinkDown
-        # If few exporters run, a good node can have as many reports as the broken one. But it reaches a third node. A link that
-        # goes down again and again can be down at each scrape; CorosyncLinkFlapping is for that.
-        expr: |
-          quorate:link_down:share and (quorate:link_down:worst == 1)
-          unless (quorate:link_down:own == 0 and on (cluster, link) (quorate:link_down:worst == 1 unless quorate:link_down:own == 0))
-          unless on (cluster, node, link)
-          (
-            label_replace(min by (cluster, peer, link) (changes(corosync_link_down_total[1m])) > 1, "node", "$1", "peer", "(.+)")
-            unless on (cluster, node, link) ALERTS{alertname="CorosyncLinkDown", alertstate="firing"}
-          )
-          unless on (cluster, node) (quorate:node_up == 0)
-          and present_over_time(quorate:link_down:share[30s]) # after a restart, Prometheus still has the share from before
-          or on (cluster, node, link) last_over_time(quorate:links:stays{alertname="CorosyncLinkDown"}[10s])
+        expr: (quorate:link_broken or last_over_time(quorate:link_broken:state[7d]) and on (cluster) up{job="proxmox"}) > 0
         # The links of a dead node go down before corosync removes the node: up to 32 s earlier (token + consensus timeout).
         # Two scrapes of 15 s are added.
         for: 1m
@@ -161,37 +180,33 @@ groups:
           subject: links
         annotations:
           summary: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} is down{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: '{{ with $value }}{{ . | humanizePercentage }} of the other{{ else }}Other{{ end }} nodes do not reach {{ $labels.node }} on this link. Guests are not affected while another link works. If the last link fails, the cluster loses {{ $labels.node }}.{{ range printf "topk(1, timestamp(quorate_network_fault_info{cluster=%q, node=%q, network=`corosync%s`}))" (or $labels.cluster "") $labels.node $labels.link | query }} Cause: {{ .Labels.text }}.{{ end }}'
+          description: '{{ $value | humanizePercentage }} of the other nodes do not reach {{ $labels.node }} on this link. Guests are not affected while another link works. If the last link fails, the cluster loses {{ $labels.node }}{{ if printf "corosync_total_votes - on (cluster, job, instance) corosync_member_votes{cluster=%q, node=%q} < on (cluster, job, instance) corosync_quorum_votes and on (cluster, job, instance) corosync_quorate == 1" (or $labels.cluster "") $labels.node | query }} and its quorum{{ end }}.{{ range printf "topk(1, timestamp(quorate_network_fault_info{cluster=%q, node=%q, network=`corosync%s`}))" (or $labels.cluster "") $labels.node $labels.link | query }} Cause: {{ .Labels.text }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md
 
-      - alert: CorosyncLinkFlapping
-        # A node is named at once if all observers report it, and it has no stable link itself. Otherwise it must have had the most
-        # reports for a minute, because the observers are scraped at different times. If the node left the cluster in this time, as
-        # in a reboot or an outage, its links went down too and do not count.
+      # A node is named at once if all its connections flap. Otherwise it must have had the largest share for a minute, because the
+      # observers are scraped at different times. If it left the cluster, as in a reboot or an outage, its links went down with that.
+      - record: quorate:link_flapping:lasting
         expr: |
           max by (cluster, node, link) (quorate:link_down:increase10m > 2)
-          and
-          (
-            (quorate:link_flaps:share == 1 unless quorate:link_down:increase10m:own <= 2)
-            or
-            (
-              min_over_time(quorate:link_flaps:worst[1m]) == 1
-              unless
-              (
-                quorate:link_down:increase10m:own <= 2
-                and on (cluster, link) (quorate:link_flaps:worst == 1 unless quorate:link_down:increase10m:own <= 2)
-              )
-            )
-            or max by (cluster, node, link) (ALERTS{alertname="CorosyncLinkFlapping", alertstate="firing"})
-          )
+          and (quorate:link_flaps:share == 1 or min_over_time(quorate:link_flaps:worst[1m]) == 1 or max without (instance) (changes(quorate:link_port_down[10m])) > 4)
+          unless avg_over_time(quorate:link_fell:worst[10m]) < 0.1
+          unless on (cluster, node) min_over_time(quorate:node_up[10m]) == 0
+          unless on (cluster) max_over_time(quorate:outage[10m])
+
+      # A node that was named stays so while any observer counts more than 2, unless that comes from the link of another node.
+      - record: quorate:link_flapping:state
+        expr: |
+          max by (cluster, node, link) (quorate:link_down:increase10m > 2) and quorate:link_flapping:lasting
+          or 0 * last_over_time(quorate:link_flapping:lasting[7d]) and on (cluster) quorate:node_up
           unless
           (
-            avg_over_time(quorate:link_fell:worst[10m]) < 0.1
-            unless on (cluster, node, link) ALERTS{alertname="CorosyncLinkFlapping", alertstate="firing"}
+            present_over_time(quorate:link_flapping:lasting[10m]) and on (cluster, node, link) quorate:link_down:increase10m > 2
+            unless avg_over_time(quorate:link_fell:worst[10m]) < 0.1
           )
-          unless on (cluster, node) (changes(quorate:node_up[10m]) > 0)
-          unless on (cluster) max_over_time(quorate:outage[10m])
-          or on (cluster, node, link) last_over_time(quorate:links:stays{alertname="CorosyncLinkFlapping"}[10s])
+          unless on (cluster, node) quorate:node_up == 0
+
+      - alert: CorosyncLinkFlapping
+        expr: last_over_time(quorate:link_flapping:state[7d]) > 0 and on (cluster) up{job="proxmox"}
         # The value already covers 10 minutes.
         for: 0s
         labels:
@@ -199,19 +214,27 @@ groups:
           subject: links
         annotations:
           summary: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} goes down again and again{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'The link went down {{ with $value }}{{ . | humanize }}{{ else }}several{{ end }} times in 10 minutes. Each time the cluster can stop for some seconds. This does not stop guests.'
+          description: 'The link went down {{ $value | humanize }} times in 10 minutes. Each time the cluster can stop for some seconds. This does not stop guests.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkFlapping.md
 
-      - alert: CorosyncLinkSlow
+      # The round-trip time, for the nodes with the largest share.
+      - record: quorate:link_slow
         expr: |
-          max by (cluster, node, link) (quorate:link_rtt:p95)
-          and on (cluster, node, link)
-          (
-            (quorate:link_slow:share > 0)
-            == on (cluster, link) group_left ()
-            max by (cluster, link) (quorate:link_slow:share)
-          )
-          or on (cluster, node, link) last_over_time(quorate:links:stays{alertname="CorosyncLinkSlow"}[10s])
+          max by (cluster, node, link) (quorate:link_rtt:p95 >= 0)
+          * (quorate:link_slow:share > bool 0)
+          * (quorate:link_slow:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_slow:share))
+
+      - record: quorate:link_slow:lasting
+        expr: quorate:link_slow and quorate:link_slow offset 10m and min_over_time(quorate:link_slow[10m]) > 0
+
+      - record: quorate:link_slow:state
+        expr: |
+          quorate:link_slow and quorate:link_slow:lasting
+          or 0 * last_over_time(quorate:link_slow:lasting[7d]) and on (cluster) quorate:link_configured
+          unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total unless quorate:link_slow == 0)
+
+      - alert: CorosyncLinkSlow
+        expr: (quorate:link_slow or last_over_time(quorate:link_slow:state[7d]) and on (cluster) up{job="proxmox"}) > 0
         # The value covers 5 minutes. A migration or a backup that fills the network for a short time is over after 10 more. A
         # slow link is not urgent: a cluster of 3 nodes still works at 800 ms.
         for: 10m
@@ -223,16 +246,24 @@ groups:
           description: '5 % of the round trips to {{ $labels.node }} take longer than {{ with $value }}{{ . | humanizeDuration }}. The limit is {{ end }}5 ms. Guests are not affected yet, but the cluster can become unstable.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSlow.md
 
-      - alert: CorosyncLinkLossy
+      # The loss, for the nodes with the largest share.
+      - record: quorate:link_lossy
         expr: |
-          max by (cluster, node, link) (quorate:link_loss:ratio)
-          and on (cluster, node, link)
-          (
-            (quorate:link_lossy:share > 0)
-            == on (cluster, link) group_left ()
-            max by (cluster, link) (quorate:link_lossy:share)
-          )
-          or on (cluster, node, link) last_over_time(quorate:links:stays{alertname="CorosyncLinkLossy"}[10s])
+          max by (cluster, node, link) (quorate:link_loss:ratio >= 0)
+          * (quorate:link_lossy:share > bool 0)
+          * (quorate:link_lossy:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_lossy:share))
+
+      - record: quorate:link_lossy:lasting
+        expr: quorate:link_lossy and quorate:link_lossy offset 10m and min_over_time(quorate:link_lossy[10m]) > 0
+
+      - record: quorate:link_lossy:state
+        expr: |
+          quorate:link_lossy and quorate:link_lossy:lasting
+          or 0 * last_over_time(quorate:link_lossy:lasting[7d]) and on (cluster) quorate:link_configured
+          unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total unless quorate:link_lossy == 0)
+
+      - alert: CorosyncLinkLossy
+        expr: (quorate:link_lossy or last_over_time(quorate:link_lossy:state[7d]) and on (cluster) up{job="proxmox"}) > 0
         # The value covers 5 minutes, in which 1 % is 3 of 300 probes. A restart of the exporter on the other node loses as
         # many, but does not count after 10 minutes.
         for: 10m
@@ -241,7 +272,7 @@ groups:
           subject: links
         annotations:
           summary: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} loses packets{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: '{{ with $value }}{{ . | humanizePercentage }} of the{{ else }}Some{{ end }} packets to {{ $labels.node }} are lost. Guests are not affected yet. If the loss increases, the cluster can lose {{ $labels.node }}.'
+          description: '{{ $value | humanizePercentage }} of the packets to {{ $labels.node }} are lost. Guests are not affected yet. If the loss increases, the cluster can lose {{ $labels.node }}.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkLossy.md
 
       - alert: CorosyncTokenLosses

@@ -1,84 +1,100 @@
 # The ports of the nodes, and the networks of Ceph. Each node reports its own ports, and which other nodes it reaches. Only its
 # own report can blame a node, so a node that is off, or whose exporter does not report this, is never blamed.
 #
-# Values of exporters are read with last_over_time(…[1m]). That bridges the seconds that the probes need after the start of an
-# exporter, and ends the values from before a restart of Prometheus. The metrics node_* count only together with
-# quorate_network_port_up of the same target, so those of node_exporter do not.
+# Ports and paths fail for a moment when a node boots or goes off. So a fault has up to three rules:
+#   FAULT          the fault is seen now
+#   FAULT:lasting  exists if it has lasted as long as "for" of its alert
+#   FAULT:state    the lasting fault, then 0 if the subject works or is removed. Without data, its last value counts for 7 days.
+#
+# A series that ends during a restart of Prometheus stays for 5 minutes. So a rule that reads a fault also reads a series that has a
+# value for health, such as quorate:ceph_network_works. The metrics node_* count only together with quorate_network_port_up of the
+# same target, so those of node_exporter do not.
 groups:
   - name: quorate-network
     interval: 15s
     rules:
-      # 1 if the exporter of the node knows all its networks, else 0. Absent if it does not answer.
-      - record: quorate:network_read
-        expr: max by (cluster, node) (quorate_network_read unless on (cluster, job, instance) (up == 0))
+      # 1 if the exporter of the node answers, else 0.
+      - record: quorate:network_reports
+        expr: max by (cluster, node) (present_over_time(quorate_network_read[10m]) * on (cluster, job, instance) group_left () up)
 
-      # Nodes with an alert whose end cannot be seen now. Not those that were removed, or whose collector is off.
-      - record: quorate:network_unknown
+      # 1 if what is not reported of a node does not exist: the node was removed, its exporter knows all networks, or the collector is off.
+      - record: quorate:network_known
         expr: |
-          group by (cluster, node) (ALERTS{alertstate="firing", subject="network", node!=""})
-          unless on (cluster, node) (last_over_time(quorate:network_read[10s]) == 1)
-          unless on (cluster, node)
-          (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 unless on (cluster, instance) quorate_network_read))
-          unless on (cluster, node) (ALERTS{subject="network"} and on (cluster) quorate:node_up unless on (cluster, node) quorate:node_up)
-          unless on (cluster) quorate:cluster_removed
+          present_over_time(quorate:node_up[1d]) and on (cluster) quorate:node_up unless quorate:node_up
+          or max by (cluster, node) (quorate_network_read * on (cluster, job, instance) group_left () up)
+          or max by (cluster, node) (quorate:instance_node * on (cluster, instance) group_left () up{job="proxmox"})
 
       # The networks that a node uses: 0 if no port works, else 1, also if the ports are unknown.
       - record: quorate:network_up
         expr: |
-          min by (cluster, node, network) (last_over_time(quorate_network_up[1m]) or last_over_time(quorate_network_info[1m]))
-          and on (cluster, node) last_over_time(quorate:network_read[10s])
+          min by (cluster, node, network) (last_over_time(quorate_network_up[90s]) or last_over_time(quorate_network_info[90s]))
+          and on (cluster, node) quorate:network_reports == 1
 
       # The same for the networks of Ceph, and for members of a cluster with quorum.
       - record: quorate:ceph_network_member
         expr: |
-          last_over_time(quorate:network_up{network=~"ceph-.+"}[10s])
-          and on (cluster, node) (quorate:node_up == 1)
-          and on (cluster) (count by (cluster) (quorate:node_up) > 1)
+          quorate:network_up{network=~"ceph-.+"}
+          and on (cluster, node) quorate:node_up * quorate:network_reports == 1
+          and on (cluster) count by (cluster) (quorate:node_up) > 1
 
-      # The MTU of each node. It stays while the node is off, so that the majority does not change.
+      # The MTU of each node. It stays for a day while the node is off, so that the majority does not change.
       - record: quorate:ceph_network_mtu
         expr: |
-          max by (cluster, node, network) (quorate_network_mtu_bytes{network=~"ceph-.+"} and on (cluster, node) last_over_time(quorate:network_read[10s]))
-          or
-          (
-            quorate:ceph_network_mtu
-            unless on (cluster, node) (last_over_time(quorate:network_read[10s]) == 1)
-            unless on (cluster, node) (quorate:ceph_network_mtu and on (cluster) quorate:node_up unless on (cluster, node) quorate:node_up)
-            unless on (cluster) quorate:cluster_removed
+          max by (cluster, node, network) (
+            quorate_network_mtu_bytes{network=~"ceph-.+"}
+            or last_over_time(quorate_network_mtu_bytes{network=~"ceph-.+"}[1d]) and on (cluster, node) quorate:network_known == 0
           )
 
-      # Paths that lose only full-size packets, although the peer has no smaller MTU. TCP adapts to the MTU of the peer, but not to
-      # that of a switch.
+      # The window bridges the seconds that the probes need after the start of an exporter.
+      - record: quorate:ceph_network_peer_state
+        expr: |
+          max by (cluster, node, network, peer) (last_over_time(quorate_ceph_network_peer_state[90s]))
+          and on (cluster, node) quorate:network_reports == 1
+
+      # 1 if the path to a peer works, else 0. Small packets are enough if the peer has a smaller MTU: TCP adapts to that, but not to
+      # the MTU of a switch.
+      - record: quorate:ceph_network_path_up
+        expr: |
+          (
+            sgn(quorate:ceph_network_peer_state < 3)
+            or
+            sgn(quorate:ceph_network_peer_state) * on (cluster, node, network) group_left () quorate:ceph_network_mtu
+            > bool on (cluster, network, peer) group_left () label_replace(quorate:ceph_network_mtu, "peer", "$1", "node", "(.+)")
+            or 0 * quorate:ceph_network_peer_state
+          )
+          and on (cluster, node) quorate:network_reports == 1
+
+      # Paths that lose only full-size packets.
       - record: quorate:ceph_network_small_only
-        expr: |
-          group by (cluster, node, network, peer) (
-            last_over_time(quorate_ceph_network_peer_state[1m]) == 3
-            and on (cluster, node) last_over_time(quorate:network_read[10s])
-          )
-          unless
-          (
-            max by (cluster, node, network, peer) (last_over_time(quorate_ceph_network_peer_state[1m]) == bool 3)
-            * on (cluster, node, network) group_left () last_over_time(quorate:ceph_network_mtu[10s])
-            > on (cluster, network, peer) group_left ()
-            label_replace(last_over_time(quorate:ceph_network_mtu[10s]), "peer", "$1", "node", "(.+)")
-          )
+        expr: 1 - quorate:ceph_network_path_up == 1 and quorate:ceph_network_peer_state == 3
 
-      # Nodes that reach another one.
-      - record: quorate:ceph_network_reaches
+      # 1 if a node has a working port and reaches another node, else 0. If it has had no probes for a minute, the port decides.
+      - record: quorate:ceph_network_works
         expr: |
-          group by (cluster, node, network) (
-            last_over_time(quorate_ceph_network_peer_state[1m]) > 0
-            unless on (cluster, node, network, peer) last_over_time(quorate:ceph_network_small_only[10s])
+          (
+            quorate:network_up * max by (cluster, node, network) (quorate:ceph_network_path_up)
+            or quorate:network_up{network=~"ceph-.+"} == 0
+            or quorate:network_up{network=~"ceph-.+"} and present_over_time(quorate:network_up[1m] offset 1m)
           )
-          and on (cluster, node, network) (last_over_time(quorate:network_up[10s]) == 1)
+          and on (cluster, node) quorate:network_reports == 1
+
+      # 1 if the network does not work on a node while it works between others, or its ports are down and those of another are not.
+      - record: quorate:ceph_network_alone
+        expr: |
+          1 - quorate:ceph_network_works and on (cluster, network) quorate:ceph_network_path_up == 1
+          or 1 - (quorate:ceph_network_member == 0) and on (cluster, network) quorate:ceph_network_member == 1
+
+      # 1 if that has lasted for a minute. If no two nodes reach each other later, the last value shows which one failed first.
+      - record: quorate:ceph_network_first
+        expr: quorate:ceph_network_alone == 0 or quorate:ceph_network_alone * quorate:ceph_network_alone offset 1m
 
       # Nodes that lose full-size packets, and on which Ceph does not work. A firewall can drop only large probes.
       - record: quorate:ceph_network_harmed
         expr: |
-          group by (cluster, node) (last_over_time(quorate:ceph_network_small_only[10s]))
+          group by (cluster, node) (quorate:ceph_network_small_only)
           and on (cluster, node)
           (
-            quorate:instance_node and on (cluster, instance) (min_over_time(quorate_source_up{source="ceph"}[1m]) == 0)
+            quorate:instance_node and on (cluster, instance) (min_over_time(quorate_source_up{source="ceph"}[90s]) == 0)
             or max by (cluster, node) (ceph_daemon:ceph_osd_up:max) == 0
             or changes(ceph_daemon:ceph_osd_up:max[10m]) > 2
           )
@@ -87,69 +103,57 @@ groups:
       - record: quorate:ceph_network_bad_path
         expr: |
           group by (cluster, node, network, peer) (
-            last_over_time(quorate_ceph_network_peer_state[1m]) == 0
-            or last_over_time(quorate:ceph_network_small_only[10s]) and on (cluster, node) last_over_time(quorate:ceph_network_harmed[10s])
+            quorate:ceph_network_peer_state == 0 or quorate:ceph_network_path_up == 0 and on (cluster, node) quorate:ceph_network_harmed
           )
-          and on (cluster, node, network) (last_over_time(quorate:ceph_network_member[10s]) == 1)
-          and on (cluster, peer, network) label_replace(last_over_time(quorate:ceph_network_member[10s]) == 1, "peer", "$1", "node", "(.+)")
+          and on (cluster, node, network) quorate:ceph_network_member == 1
+          and on (cluster, peer, network) label_replace(quorate:ceph_network_member == 1, "peer", "$1", "node", "(.+)")
 
-      # Members that have no working port, or reach no other node. A peer that is known to be cut off proves nothing.
+      # Members that have no working port, or reach no other node. A peer that has failed first proves nothing.
       - record: quorate:ceph_network_down
         expr: |
           group by (cluster, node, network) (
-            last_over_time(quorate:ceph_network_member[10s]) == 0
-            or last_over_time(quorate:ceph_network_bad_path[10s]) unless on (cluster, node, network) last_over_time(quorate:ceph_network_reaches[10s])
-            unless on (cluster, peer) label_replace(ALERTS{alertname="CephNetworkDown", alertstate="firing"}, "peer", "$1", "node", "(.+)")
+            quorate:ceph_network_member == 0
+            or quorate:ceph_network_bad_path
+            unless on (cluster, peer, network) label_replace(last_over_time(quorate:ceph_network_first[1d]) == 1, "peer", "$1", "node", "(.+)")
           )
+          and quorate:ceph_network_works == 0
 
-      # Nodes that use a network of Ceph, and of which nothing shows that it works. If there are no probes, a port shows it.
-      - record: quorate:ceph_network_unproven
-        expr: |
-          last_over_time(quorate:network_up{network=~"ceph-.+"}[10s]) == 0
-          or
-          (
-            last_over_time(quorate:network_up[10s])
-            and on (cluster, node, network) last_over_time(quorate_ceph_network_peer_state[1m])
-            unless last_over_time(quorate:ceph_network_reaches[10s])
-          )
-
-      # Alerts about a whole network that continue to fire, with the value 0, because no exporter reports that network.
-      - record: quorate:network:stays
-        expr: |
-          0 * max without (alertstate, severity, subject) (ALERTS{alertstate="firing", subject="network", node=""})
-          and on (cluster) (up{job="proxmox"} == 0 or last_over_time(quorate:network_read[10s]) == 0)
-          unless on (cluster, network) last_over_time(quorate:network_up[10s])
-
-      # Networks that are down on all nodes that report them, if fewer members report nothing. Nodes whose own alert fires have failed
-      # earlier, so two others are needed. It stays until the network works on one node.
+      # 1 if a network is down on all nodes that report it, fewer members report nothing, and at least two have failed together.
       - record: quorate:ceph_network_outage
         expr: |
           group by (cluster, network) (
-            count by (cluster, network) (last_over_time(quorate:ceph_network_down[10s]))
+            count by (cluster, network) (quorate:ceph_network_down)
             > on (cluster) group_left ()
-            sum by (cluster) (quorate:node_up unless on (cluster, node) (last_over_time(quorate:network_read[10s]) == 1) or 0 * quorate:node_up)
-            and
-            count by (cluster, network) (
-              last_over_time(quorate:ceph_network_down[10s]) unless on (cluster, node) ALERTS{alertname="CephNetworkDown", alertstate="firing"}
-            ) > 1
-            unless on (cluster, network) (last_over_time(quorate:ceph_network_member[10s]) unless last_over_time(quorate:ceph_network_down[10s]))
-            or
-            (
-              ALERTS{alertname="CephNetworkOutage", alertstate="firing"}
-              and on (cluster, network) last_over_time(quorate:network_up[10s])
-              unless on (cluster, network) (last_over_time(quorate:network_up[10s]) unless last_over_time(quorate:ceph_network_unproven[10s]))
-            )
-            or last_over_time(quorate:network:stays{alertname="CephNetworkOutage"}[10s])
+            sum by (cluster) (quorate:node_up unless quorate:network_known * quorate:network_reports == 1 or 0 * quorate:node_up)
+            and count by (cluster, network) (quorate:ceph_network_down unless last_over_time(quorate:ceph_network_first[1d]) == 1) > 1
+            unless on (cluster, network) (quorate:ceph_network_member unless (quorate:ceph_network_down and quorate:ceph_network_works == 0))
           )
+          or 0 * group by (cluster, network) (quorate:ceph_network_works)
 
-      # If both networks fail, the alert is about the public one. It fires for 2 more minutes, in which the daemons connect again and
-      # the alerts that it suppresses end.
+      - record: quorate:ceph_network_outage:lasting
+        expr: quorate:ceph_network_outage == 1 and quorate:ceph_network_outage offset 30s == 1
+
+      # It is over if the network works on one node, or no node uses it.
+      - record: quorate:ceph_network_outage:state
+        expr: |
+          quorate:ceph_network_outage == 1 and quorate:ceph_network_outage:lasting
+          or 0 * last_over_time(quorate:ceph_network_outage:lasting[7d]) and on (cluster, network) quorate:ceph_network_works == 1
+          or 0 * last_over_time(quorate:ceph_network_outage:lasting[7d]) and on (cluster) min by (cluster) (quorate:network_known) == 1
+          unless on (cluster, network) quorate:network_up
+
+      # 1 from the first sign of an outage until 2 minutes after it. The daemons connect again in this time, and their alerts end.
+      - record: quorate:ceph_network_out
+        expr: |
+          quorate:ceph_network_outage == 1
+          or max_over_time(quorate:ceph_network_outage:state[2m])
+          or last_over_time(quorate:ceph_network_outage:state[7d])
+          or quorate:ceph_network_outage
+
+      # If both networks fail, the alert is about the public one.
       - alert: CephNetworkOutage
         expr: |
-          group by (cluster, network) (
-            (last_over_time(quorate:ceph_network_outage{network="ceph-public"}[10s]) or on (cluster) last_over_time(quorate:ceph_network_outage[10s]))
-            or ALERTS{alertname="CephNetworkOutage", alertstate="firing"} and on (cluster, network) present_over_time(quorate:ceph_network_outage[2m])
-          )
+          (quorate:ceph_network_out{network="ceph-public"} == 1 or on (cluster) quorate:ceph_network_out == 1)
+          and on (cluster) up{job="proxmox"}
         # Longer than the reports of the nodes differ (one scrape, and 10 s of probes), and shorter than for CephMonitorsUnreachable.
         for: 30s
         labels: {severity: critical, subject: network}
@@ -167,23 +171,31 @@ groups:
             network is back. HA does not react to this.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkOutage.md
 
-      # Nodes whose network is down, until it is seen to work. After a boot, a port needs up to a minute.
-      - record: quorate:ceph_network_lost
+      # 1 if the network of a node is down, and no outage explains it. After a boot, a port needs up to a minute. If both networks
+      # fail, only the public one counts.
+      - record: quorate:ceph_network_cut
         expr: |
-          group by (cluster, node, network) (
-            last_over_time(quorate:ceph_network_down[10s]) unless on (cluster, network) last_over_time(quorate:ceph_network_outage[10s])
-            unless on (cluster, node) (min_over_time(quorate:node_up[45s]) == 0)
-            or ALERTS{alertname="CephNetworkDown", alertstate="firing"} and on (cluster, node, network) last_over_time(quorate:ceph_network_unproven[10s])
-            or ALERTS{alertname="CephNetworkDown", alertstate="firing"} and on (cluster, node) last_over_time(quorate:network_unknown[10s])
-          )
+          (quorate:ceph_network_down{network="ceph-public"} or on (cluster, node) quorate:ceph_network_down)
+          and quorate:ceph_network_works == 0
+          unless on (cluster, network) (quorate:ceph_network_outage == 1 or last_over_time(quorate:ceph_network_outage:state[7d]) == 1)
+          unless on (cluster, node) (min_over_time(quorate:node_up[45s]) == 0 or quorate:network_reports == 0)
+          or 0 * last_over_time(quorate:ceph_network_works[5m])
 
-      # Two networks, and the 2 more minutes, are as in CephNetworkOutage.
-      - alert: CephNetworkDown
+      - record: quorate:ceph_network_cut:lasting
+        expr: quorate:ceph_network_cut == 1 and quorate:ceph_network_cut offset 45s == 1
+
+      - record: quorate:ceph_network_cut:state
         expr: |
-          group by (cluster, node, network) (
-            (last_over_time(quorate:ceph_network_lost{network="ceph-public"}[10s]) or on (cluster, node) last_over_time(quorate:ceph_network_lost[10s]))
-            or ALERTS{alertname="CephNetworkDown", alertstate="firing"} and on (cluster, node, network) present_over_time(quorate:ceph_network_lost[2m])
-          )
+          quorate:ceph_network_cut == 1 and quorate:ceph_network_cut:lasting
+          or 0 * last_over_time(quorate:ceph_network_cut:lasting[7d]) and on (cluster, node) quorate:network_known == 1
+          unless (quorate:network_up unless quorate:ceph_network_works == 1)
+
+      # 1 from the message until 2 minutes after the repair, as for an outage.
+      - record: quorate:ceph_network_lost
+        expr: max_over_time(quorate:ceph_network_cut:state[2m]) or last_over_time(quorate:ceph_network_cut:state[7d])
+
+      - alert: CephNetworkDown
+        expr: (quorate:ceph_network_cut == 1 or quorate:ceph_network_lost == 1) and on (cluster) up{job="proxmox"}
         # Longer than for CephNetworkOutage, and than a port needs to negotiate again. CephNodeCutOff, an effect, needs 2 minutes.
         for: 45s
         labels: {severity: critical, subject: network}
@@ -207,20 +219,16 @@ groups:
       - record: quorate:ceph_daemons_cut_off
         expr: |
           group by (cluster, node, daemon) (
-            quorate:ceph_daemon_missing and on (cluster, node) ALERTS{alertname="CephNetworkDown", alertstate="firing", network="ceph-public"}
-            or quorate:ceph_daemon_missing{daemon="osd"} and on (cluster, node) ALERTS{alertname="CephNetworkDown", alertstate="firing"}
+            quorate:ceph_daemon_missing and on (cluster, node) quorate:ceph_network_lost{network="ceph-public"} == 1
+            or quorate:ceph_daemon_missing{daemon="osd"} and on (cluster, node) quorate:ceph_network_lost == 1
           )
 
-      # Corosync links that are down for the same reason as a network of Ceph that has an alert.
+      # Corosync links that are down for the same reason as a network of Ceph.
       - record: quorate:link_shares_fault
         expr: |
           group by (cluster, node, link) (
             label_replace(quorate_network_fault_info{network=~"corosync.+"}, "link", "$1", "network", "corosync(.+)")
-            and on (cluster, node, text)
-            (
-              quorate_network_fault_info and on (cluster, node, network) ALERTS{alertname="CephNetworkDown"}
-              or quorate_network_fault_info and on (cluster, network) ALERTS{alertname="CephNetworkOutage"}
-            )
+            and on (cluster, node, text) quorate_network_fault_info{network=~"ceph-.+"}
           )
 
       # No message is sent for this alert. It fires for one more minute, so that the alert that it suppresses ends first.
@@ -233,34 +241,33 @@ groups:
           description: Both use the same ports, so only the message about Ceph is sent.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSharesFault.md
 
-      # Bad paths between nodes that reach others, as in a mesh. While their alert fires, they stay until they work or are removed.
+      # 1 for bad paths between nodes that reach others, as in a mesh. 0 for paths that work.
       - record: quorate:ceph_network_split
         expr: |
-          (
-            last_over_time(quorate:ceph_network_bad_path[10s])
-            and on (cluster, node, network) last_over_time(quorate:ceph_network_reaches[10s])
-            and on (cluster, peer, network) label_replace(last_over_time(quorate:ceph_network_reaches[10s]), "peer", "$1", "node", "(.+)")
-          )
-          or
-          (
-            quorate:ceph_network_split and on (cluster, network) ALERTS{alertname="CephNetworkPartial", alertstate="firing"}
-            unless on (cluster, node, network, peer) (
-              last_over_time(quorate_ceph_network_peer_state[1m]) > 0
-              unless on (cluster, node, network, peer) last_over_time(quorate:ceph_network_small_only[10s])
-            )
-            unless (
-              quorate:ceph_network_split and on (cluster, node) (min_over_time(quorate:network_read[2m]) == 1 and quorate:network_read offset 2m)
-              unless on (cluster, node, network, peer) last_over_time(quorate_ceph_network_peer_state[1m])
-            )
-            unless (quorate:ceph_network_split and on (cluster) quorate:node_up unless on (cluster, node) quorate:node_up)
-            unless on (cluster) quorate:cluster_removed
-          )
+          1 - (quorate:ceph_network_path_up == 1)
+          or quorate:ceph_network_bad_path
+          and on (cluster, node, network) quorate:ceph_network_works == 1
+          and on (cluster, peer, network) label_replace(quorate:ceph_network_works == 1, "peer", "$1", "node", "(.+)")
+          and on (cluster, peer) label_replace(quorate:network_reports == 1, "peer", "$1", "node", "(.+)")
+
+      - record: quorate:ceph_network_split:lasting
+        expr: quorate:ceph_network_split and quorate:ceph_network_split offset 90s and min_over_time(quorate:ceph_network_split[90s]) == 1
+
+      # A path is removed if its node has reported for 2 minutes without it.
+      - record: quorate:ceph_network_split:state
+        expr: |
+          quorate:ceph_network_split and quorate:ceph_network_split:lasting
+          or 0 * last_over_time(quorate:ceph_network_split:lasting[7d]) and quorate:ceph_network_split == 0
+          or 0 * last_over_time(quorate:ceph_network_split:lasting[7d]) unless quorate:ceph_network_path_up
+          and on (cluster, node) (min_over_time(quorate:network_known[2m]) == 1 and quorate:network_known offset 2m)
 
       - alert: CephNetworkPartial
         expr: |
           group by (cluster, network) (
-            last_over_time(quorate:ceph_network_split[10s]) or last_over_time(quorate:network:stays{alertname="CephNetworkPartial"}[10s])
+            quorate:ceph_network_split == 1 and present_over_time(quorate:ceph_network_split[1m])
+            or last_over_time(quorate:ceph_network_split:state[7d]) == 1
           )
+          and on (cluster) up{job="proxmox"}
         for: 90s # a routing protocol finds another way within 40 s, and the scrapes of both ends are added
         labels: {severity: critical, subject: network}
         annotations:
@@ -268,45 +275,48 @@ groups:
             Some nodes do not reach each other on the Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
             {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }}
-            {{- range printf "label_join(quorate:ceph_network_split{%s}, 'path', ' to ', 'node', 'peer')" $in | query | sortByLabel "path" }}No way from
+            {{- range printf "label_join((quorate:ceph_network_split{%s} or last_over_time(quorate:ceph_network_split:state{%[1]s}[7d])) == 1, 'path', ' to ', 'node', 'peer')" $in | query | sortByLabel "path" }}No way from
             {{ .Labels.path }}. {{ end }}
             {{- range printf "quorate_network_port_up == 0 and on (cluster, node, device) quorate_network_port_info{%s}" $in | query | sortByLabel "node" }}Port
             {{ .Labels.device }} of {{ .Labels.node }} is down. {{ end }}OSDs can go down and come back again and again, and guests can hang.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkPartial.md
 
-      # Nodes that lose full-size packets to all others. If there is none: those that lose them to some.
+      # Members that lose full-size packets to all others. If there is none: those that lose them to some. Not while a worse alert
+      # reports the loss.
       - record: quorate:ceph_network_drops_large
         expr: |
           group by (cluster, node, network) (
-            (
-              last_over_time(quorate:ceph_network_small_only[10s]) unless on (cluster, node, network) last_over_time(quorate:ceph_network_reaches[10s])
-              unless on (cluster, peer, network) label_replace(ALERTS{alertname="CephNetworkMTUWrong", alertstate="firing"}, "peer", "$1", "node", "(.+)")
-            )
+            quorate:ceph_network_small_only and on (cluster, node, network) quorate:ceph_network_works == 0
+            unless on (cluster, peer, network) label_replace(last_over_time(quorate:ceph_network_first[1d]) == 1, "peer", "$1", "node", "(.+)")
             or on (cluster, network)
-            (
-              last_over_time(quorate:ceph_network_small_only[10s])
-              and on (cluster, peer, network) label_replace(last_over_time(quorate:ceph_network_reaches[10s]), "peer", "$1", "node", "(.+)")
-            )
+            quorate:ceph_network_small_only
+            and on (cluster, peer, network) label_replace(quorate:ceph_network_works == 1, "peer", "$1", "node", "(.+)")
           )
+          and quorate:ceph_network_member
+          unless on (cluster, node) (quorate:ceph_network_down or quorate:ceph_network_lost == 1)
+          unless on (cluster) (quorate:ceph_network_out == 1 or quorate:ceph_network_split == 1)
 
-      # The MTU of most nodes is the median. It does not begin while a worse alert reports the loss of the packets.
-      - alert: CephNetworkMTUWrong
+      # 1 if the MTU of a node is wrong, 0 if it is right and the network works. The MTU of most nodes is the median.
+      - record: quorate:ceph_network_mtu_wrong
         expr: |
           group by (cluster, node, network) (
-            (
-              (
-                last_over_time(quorate:ceph_network_mtu[10s]) != on (cluster, network) group_left ()
-                quantile by (cluster, network) (0.5, last_over_time(quorate:ceph_network_mtu[10s]))
-                or
-                last_over_time(quorate:ceph_network_drops_large[10s])
-                unless on (cluster, node) ALERTS{alertname="CephNetworkDown"}
-                unless on (cluster) ALERTS{alertname=~"CephNetworkOutage|CephNetworkPartial"}
-              )
-              and on (cluster, node, network) (last_over_time(quorate:ceph_network_member[10s]) or ALERTS{alertname="CephNetworkMTUWrong", alertstate="firing"})
-            )
-            or ALERTS{alertname="CephNetworkMTUWrong", alertstate="firing"} and on (cluster, node, network) last_over_time(quorate:ceph_network_unproven[10s])
-            or ALERTS{alertname="CephNetworkMTUWrong", alertstate="firing"} and on (cluster, node) last_over_time(quorate:network_unknown[10s])
+            quorate:ceph_network_mtu != on (cluster, network) group_left () quantile by (cluster, network) (0.5, quorate:ceph_network_mtu)
+            or quorate:ceph_network_drops_large and on (cluster, node, network) quorate:ceph_network_peer_state == 3
           )
+          and on (cluster, node) quorate:network_reports == 1
+          or 0 * (quorate:ceph_network_works == 1)
+
+      - record: quorate:ceph_network_mtu_wrong:lasting
+        expr: quorate:ceph_network_mtu_wrong == 1 and quorate:ceph_network_mtu_wrong offset 2m == 1
+
+      - record: quorate:ceph_network_mtu_wrong:state
+        expr: |
+          quorate:ceph_network_mtu_wrong and quorate:ceph_network_mtu_wrong:lasting
+          or 0 * last_over_time(quorate:ceph_network_mtu_wrong:lasting[7d]) and on (cluster, node) quorate:network_known == 1
+          unless (quorate:network_up unless quorate:ceph_network_mtu_wrong == 0)
+
+      - alert: CephNetworkMTUWrong
+        expr: (quorate:ceph_network_mtu_wrong or last_over_time(quorate:ceph_network_mtu_wrong:state[7d]) and on (cluster) up{job="proxmox"}) == 1
         for: 2m # if Ceph fails because of it, CephNetworkDown fires before
         labels: {severity: warning, subject: network}
         annotations:
@@ -330,42 +340,49 @@ groups:
       # the monitors have slow requests for some minutes too.
       - record: quorate:ceph_network_unsettled
         expr: |
-          group by (cluster, node) (ALERTS_FOR_STATE{alertname="CephNetworkMTUWrong"} > time() - 900)
-          or group by (cluster) (present_over_time(ALERTS{alertname="CephNetworkOutage", alertstate="firing"}[10m]))
+          group by (cluster, node) (quorate:ceph_network_mtu_wrong == 1 unless last_over_time(quorate:ceph_network_mtu_wrong[1h] offset 15m) == 1)
+          or group by (cluster) (max_over_time(quorate:ceph_network_outage:state[12m]) == 1)
 
       # 1 if the port works, else 0.
       - record: quorate:port_up
         expr: |
-          min by (cluster, node, device) (quorate_network_port_up and present_over_time(quorate_network_port_up[1m]))
-          and on (cluster, node) last_over_time(quorate:network_read[10s])
+          min by (cluster, node, device) (quorate_network_port_up and present_over_time(quorate_network_port_up[90s]))
+          and on (cluster, node) quorate:network_reports == 1
 
       # Ports of a mesh whose cable can end at a node that is off, or that another alert is about.
       - record: quorate:port_explained
         expr: |
           group by (cluster, node, device) (
-            quorate_network_port_direct and on (cluster) (quorate:node_up == 0 or ALERTS{alertname=~"CephNetwork(Down|Partial)"})
+            quorate_network_port_direct
+            and on (cluster) (quorate:node_up == 0 or quorate:ceph_network_down or quorate:ceph_network_split == 1)
           )
 
-      # Bridges can have ports without a cable on purpose. If corosync or Ceph has no port left, their alerts name the ports.
-      - alert: NetworkPortDown
+      # 1 if a port is down that is needed, 0 if it works. Bridges can have ports without a cable on purpose. If corosync or Ceph has
+      # no port left, their alerts name the ports.
+      - record: quorate:port_down
         expr: |
-          group by (cluster, node, device) (
-            (
-              last_over_time(quorate:port_up[10s]) == 0
-              and on (cluster, node, device)
-              (
-                quorate_network_port_up{bond!=""}
-                or quorate_network_port_direct
-                or quorate_network_port_info and on (cluster, node, network) (last_over_time(quorate:network_up[10s]) == 0)
-              )
-              unless on (cluster, node, device)
-              (quorate_network_port_info{network!="migration"} and on (cluster, node, network) (last_over_time(quorate:network_up[10s]) == 0))
-              unless on (cluster, node) (quorate:node_up == 0)
-              unless on (cluster, node, device) last_over_time(quorate:port_explained[10s])
-            )
-            or ALERTS{alertname="NetworkPortDown", alertstate="firing"} and on (cluster, node, device) (last_over_time(quorate:port_up[10s]) == 0)
-            or ALERTS{alertname="NetworkPortDown", alertstate="firing"} and on (cluster, node) last_over_time(quorate:network_unknown[10s])
+          1 - (quorate:port_up == 1)
+          or 1 - quorate:port_up
+          and on (cluster, node, device)
+          (
+            quorate_network_port_up{bond!=""}
+            or quorate_network_port_direct
+            or quorate_network_port_info and on (cluster, node, network) quorate:network_up == 0
           )
+          unless on (cluster, node, device) (quorate_network_port_info{network!="migration"} and on (cluster, node, network) quorate:network_up == 0)
+          unless on (cluster, node) quorate:node_up == 0
+          unless quorate:port_explained
+
+      - record: quorate:port_down:lasting
+        expr: quorate:port_down and quorate:port_down offset 2m and min_over_time(quorate:port_down[2m]) == 1
+
+      - record: quorate:port_down:state
+        expr: |
+          quorate:port_down and quorate:port_down:lasting
+          or 0 * last_over_time(quorate:port_down:lasting[7d]) and on (cluster, node) quorate:network_known == 1 unless quorate:port_up == 0
+
+      - alert: NetworkPortDown
+        expr: (quorate:port_down or last_over_time(quorate:port_down:state[7d]) and on (cluster) up{job="proxmox"}) == 1
         for: 2m # after a boot or a change, a port needs up to a minute for its carrier and for LACP
         labels: {severity: warning, subject: network}
         annotations:
@@ -384,19 +401,19 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortDown.md
 
       # If corosync or Ceph is down because of it, their alerts name the port.
-      - alert: NetworkPortMissing
+      - record: quorate:port_missing
         expr: |
-          group by (cluster, node, device) (
-            (
-              quorate_network_port_missing and present_over_time(quorate_network_port_missing[1m])
-              unless on (cluster, job, instance) (up == 0)
-              unless on (cluster, node, device) (
-                quorate_network_port_missing and on (cluster, node) quorate_network_fault_info{network!="migration", text=~".*does not exist.*"}
-                unless on (cluster, node, device) ALERTS{alertname="NetworkPortMissing", alertstate="firing"}
-              )
-            )
-            or ALERTS{alertname="NetworkPortMissing", alertstate="firing"} and on (cluster, node) last_over_time(quorate:network_unknown[10s])
-          )
+          group by (cluster, node, device) (quorate_network_port_missing and present_over_time(quorate_network_port_missing[90s]))
+          unless on (cluster, node) quorate_network_fault_info{network!="migration", text=~".*does not exist.*"}
+
+      - record: quorate:port_missing:state
+        expr: |
+          quorate:port_missing and present_over_time(quorate:port_missing[1m])
+          or 0 * last_over_time(quorate:port_missing[7d]) and on (cluster, node) quorate:network_known == 1
+          unless on (cluster, node, device) (quorate_network_port_missing and present_over_time(quorate_network_port_missing[90s]))
+
+      - alert: NetworkPortMissing
+        expr: last_over_time(quorate:port_missing:state[7d]) == 1 and on (cluster) up{job="proxmox"}
         for: 5m # time to correct a typing error in the file
         labels: {severity: warning, subject: network}
         annotations:
@@ -414,20 +431,25 @@ groups:
             8 * node_network_speed_bytes * on (cluster, job, instance, device) group_left (node)
             max by (cluster, job, instance, device, node) (quorate_network_port_up == 1)
           )
-          and last_over_time(quorate:port_up[10s])
+          and quorate:port_up
+
+      # The speed if it is lower than before, else 0.
+      - record: quorate:port_slow
+        expr: |
+          quorate:port_speed < quorate:port_speed:max7d unless quorate:port_explained
+          or 0 * (quorate:port_speed >= quorate:port_speed:max7d)
+
+      - record: quorate:port_slow:lasting
+        expr: quorate:port_slow and quorate:port_slow offset 5m and min_over_time(quorate:port_slow[5m]) > 0
+
+      - record: quorate:port_slow:state
+        expr: |
+          quorate:port_slow and quorate:port_slow:lasting
+          or 0 * last_over_time(quorate:port_slow:lasting[7d]) and on (cluster, node) quorate:network_known == 1
+          unless (quorate:port_up unless quorate:port_slow == 0)
 
       - alert: NetworkPortSlow
-        expr: |
-          last_over_time(quorate:port_speed[10s]) < quorate:port_speed:max7d unless last_over_time(quorate:port_explained[10s])
-          or on (cluster, node, device)
-          0 * group by (cluster, node, device) (
-            ALERTS{alertname="NetworkPortSlow", alertstate="firing"} and on (cluster, node) last_over_time(quorate:network_unknown[10s])
-            or
-            (
-              ALERTS{alertname="NetworkPortSlow", alertstate="firing"} and on (cluster, node, device) last_over_time(quorate:port_up[10s])
-              unless on (cluster, node, device) (last_over_time(quorate:port_speed[10s]) >= quorate:port_speed:max7d)
-            )
-          )
+        expr: (quorate:port_slow or last_over_time(quorate:port_slow:state[7d]) and on (cluster) up{job="proxmox"}) > 0
         for: 5m # a switch that boots can offer a low speed at first
         labels: {severity: warning, subject: network}
         annotations:
@@ -438,23 +460,25 @@ groups:
             last 7 days it had {{ .Value | humanize }}bit/s. {{ end }}A damaged cable is the usual cause.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortSlow.md
 
-      # Plugging a cable in causes some errors at one time. The alert ends after an hour without an error.
-      - alert: NetworkPortErrors
+      # Plugging a cable in causes some errors at one time.
+      - record: quorate:port_errors
         expr: |
           max by (cluster, node, device) (
             (round(increase(node_network_receive_crc_errors_total[15m])) >= 10 and changes(node_network_receive_crc_errors_total[15m]) >= 3)
             * on (cluster, job, instance, device) group_left (node) group by (cluster, job, instance, device, node) (quorate_network_port_up)
           )
-          or
-          0 * group by (cluster, node, device) (
-            ALERTS{alertname="NetworkPortErrors", alertstate="firing"} and on (cluster, node) last_over_time(quorate:network_unknown[10s])
-            or
-            ALERTS{alertname="NetworkPortErrors", alertstate="firing"} and on (cluster, node, device)
-            (
-              last_over_time(quorate:port_up[10s]) == 0
-              or quorate_network_port_up and on (cluster, job, instance, device) (increase(node_network_receive_crc_errors_total[1h]) > 0)
-            )
-          )
+
+      # It is over after an hour without an error.
+      - record: quorate:port_errors:state
+        expr: |
+          quorate:port_errors
+          or 0 * last_over_time(quorate:port_errors[7d]) and on (cluster, node) quorate:network_known == 1
+          unless quorate:port_up == 0
+          unless on (cluster, node, device)
+          (quorate_network_port_up and on (cluster, job, instance, device) increase(node_network_receive_crc_errors_total[1h]) > 0)
+
+      - alert: NetworkPortErrors
+        expr: last_over_time(quorate:port_errors:state[7d]) > 0 and on (cluster) up{job="proxmox"}
         for: 0s # the value already covers 15 minutes
         labels: {severity: warning, subject: network}
         annotations:
@@ -471,21 +495,25 @@ groups:
             rate(quorate_ceph_network_probes_lost_total[10m]) / (rate(quorate_ceph_network_probes_sent_total[10m]) > 0)
           )
 
-      # It does not begin if the errors of a port already explain the loss. It ends below half of the limit.
-      - alert: CephNetworkLossy
+      # 1 above the limit, unless the errors of a port explain the loss. 0 below half of the limit, if the network works on all nodes.
+      - record: quorate:ceph_network_lossy
         expr: |
-          max by (cluster, network) (last_over_time(quorate:ceph_network_loss:ratio[10s])) > 0.01
-          unless on (cluster, network) (quorate_network_port_info and on (cluster, node, device) ALERTS{alertname="NetworkPortErrors"})
-          or
-          (
-            max by (cluster, network) (last_over_time(quorate:ceph_network_loss:ratio[10s])) > 0.005
-            and on (cluster, network) ALERTS{alertname="CephNetworkLossy", alertstate="firing"}
-          )
-          or
-          0 * group by (cluster, network) (
-            last_over_time(quorate:network:stays{alertname="CephNetworkLossy"}[10s])
-            or ALERTS{alertname="CephNetworkLossy", alertstate="firing"} and on (cluster, network) last_over_time(quorate:ceph_network_unproven[10s])
-          )
+          group by (cluster, network) (quorate:ceph_network_loss:ratio > 0.01)
+          unless on (cluster, network) (quorate_network_port_info and on (cluster, node, device) last_over_time(quorate:port_errors:state[1h]) > 0)
+          or 0 * (min by (cluster, network) (quorate:ceph_network_works) == 1) unless on (cluster, network) quorate:ceph_network_loss:ratio > 0.005
+
+      - record: quorate:ceph_network_lossy:lasting
+        expr: quorate:ceph_network_lossy and quorate:ceph_network_lossy offset 15m and min_over_time(quorate:ceph_network_lossy[15m]) == 1
+
+      - record: quorate:ceph_network_lossy:state
+        expr: |
+          quorate:ceph_network_lossy and quorate:ceph_network_lossy:lasting
+          or 0 * last_over_time(quorate:ceph_network_lossy:lasting[7d]) and quorate:ceph_network_lossy == 0
+          or 0 * last_over_time(quorate:ceph_network_lossy:lasting[7d]) and on (cluster) min by (cluster) (quorate:network_known) == 1
+          unless on (cluster, network) quorate:network_up
+
+      - alert: CephNetworkLossy
+        expr: (quorate:ceph_network_lossy or last_over_time(quorate:ceph_network_lossy:state[7d]) and on (cluster) up{job="proxmox"}) == 1
         for: 15m # the value covers 10 minutes, so a single event of less than 5 minutes is over by then
         labels: {severity: warning, subject: network}
         annotations:

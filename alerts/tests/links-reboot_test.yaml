@@ -5,8 +5,11 @@ tests:
   - name: only the node with the broken link is named
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve3:9921"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve3:9921"}', values: '1x60'}
       - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve1",node_id="1"}', values: '1x3 0x3 1x52'}
       - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",node_id="2"}', values: '1x60'}
@@ -24,8 +27,11 @@ tests:
   - name: also if an observer fails afterwards
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x30 0x30'}
       - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x30 stale'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve3:9921"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve3:9921"}', values: '1x60'}
       - {series: 'corosync_link_down_total{cluster="a",job="proxmox",instance="pve1:9921",peer="pve2",link="1"}', values: '1x30 stale'}
       - {series: 'corosync_link_down_total{cluster="a",job="proxmox",instance="pve1:9921",peer="pve3",link="1"}', values: '1x15 2+1x4 6x9 stale'}

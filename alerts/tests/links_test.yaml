@@ -9,6 +9,7 @@ tests:
   - name: 'a cable of one node is pulled: one alert, though five of six views of the link are of others'
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
@@ -17,6 +18,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x4 0x100'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -25,6 +27,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x4 0x100'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x4 0x100'}
@@ -48,6 +51,7 @@ tests:
   - name: two nodes do not reach each other on a link, the others do
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
@@ -56,6 +60,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -64,6 +69,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -90,6 +96,7 @@ tests:
   - name: one exporter, no label cluster, one link down
     interval: 15s
     input_series:
+      - {series: 'up{instance="10.0.0.1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{instance="10.0.0.1:9921", job="proxmox"}', values: '1x40'}
       - {series: 'corosync_member_up{instance="10.0.0.1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x40'}
       - {series: 'corosync_member_up{instance="10.0.0.1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x40'}
@@ -109,6 +116,7 @@ tests:
   - name: 'a node dies: its links are down, and that is no alert of links'
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x4 1x1 2x100'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
@@ -118,6 +126,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x6 0x100'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x4 0x100'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '1x4 0x100'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x4 1x1 2x100'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
@@ -135,6 +144,7 @@ tests:
   - name: a node that is cut off sees all its links down
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
@@ -143,6 +153,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x6 0x100'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x4 0x100'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '1x4 0x100'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -151,6 +162,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x6 0x100'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x4 0x100'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '1x4 0x100'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x6 0x100'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x6 0x100'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x4 0x100'}
@@ -166,6 +178,7 @@ tests:
   - name: a link that is switched off in the configuration
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
@@ -175,6 +188,7 @@ tests:
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '0x120'}
       - {series: 'corosync_link_enabled{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '0x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -184,6 +198,7 @@ tests:
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '0x120'}
       - {series: 'corosync_link_enabled{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '0x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -200,6 +215,7 @@ tests:
   - name: a cable is loose
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
@@ -212,6 +228,7 @@ tests:
       - {series: 'corosync_link_down_total{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x4 2+1x3 5x60'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
       - {series: 'corosync_link_down_total{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -224,6 +241,7 @@ tests:
       - {series: 'corosync_link_down_total{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x4 2+1x3 5x60'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
       - {series: 'corosync_link_down_total{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -251,6 +269,7 @@ tests:
   - name: corosync is restarted on all nodes in turn
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
@@ -263,6 +282,7 @@ tests:
       - {series: 'corosync_link_down_total{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '3x4 1x10 2x60'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
       - {series: 'corosync_link_down_total{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '3x4 1x10 2x60'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -275,6 +295,7 @@ tests:
       - {series: 'corosync_link_down_total{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '3x4 1x10 2x60'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
       - {series: 'corosync_link_down_total{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '3x4 1x10 2x60'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -294,18 +315,21 @@ tests:
   - name: 'a port is slow: one alert, for the node that all others are slow to reach'
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve2", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -362,18 +386,21 @@ tests:
   - name: round trips of all links take between 5 and 10 ms
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve2", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -439,18 +466,21 @@ tests:
   - name: round trips of all links take between 2 and 5 ms
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve2", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -499,18 +529,21 @@ tests:
   - name: one round trip in fifty is slow
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve2", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -559,18 +592,21 @@ tests:
   - name: a link is slow for eight minutes, as in a migration
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve2", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -592,18 +628,21 @@ tests:
   - name: a port loses every fifth packet
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve2", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -636,18 +675,21 @@ tests:
   - name: one packet in seventy is lost on one way
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve2", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -671,18 +713,21 @@ tests:
   - name: one packet in two hundred is lost
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve2", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -700,18 +745,21 @@ tests:
   - name: the exporter of a peer is restarted, and later stopped for good
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve2", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -731,6 +779,7 @@ tests:
   - name: a link that is down loses everything and is told as down
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
@@ -739,6 +788,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x4 0x116'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
@@ -747,6 +797,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x4 0x116'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x4 0x116'}
@@ -774,6 +825,7 @@ tests:
   - name: the token is lost again and again while all nodes stay
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x20 1x8 2x60'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x95'}
@@ -783,6 +835,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x95'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x95'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '1x95'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x20 1x8 2x60'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x95'}
@@ -792,6 +845,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x95'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x95'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '1x95'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve3:9921", job="proxmox"}', values: '0x20 1x8 2x60'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x95'}
@@ -818,6 +872,7 @@ tests:
   - name: quorum is lost for two minutes and returns
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x20 0x8 1x90'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x20 1x3 4x70'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x95'}
@@ -827,6 +882,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x95'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x95'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '1x95'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x20 0x8 1x90'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x20 1x3 4x70'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x95'}
@@ -836,6 +892,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x95'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x95'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '1x95'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x20 0x8 1x90'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve3:9921", job="proxmox"}', values: '0x20 1x3 4x70'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x95'}
@@ -856,6 +913,7 @@ tests:
   - name: 'a switch converges: one loss of the token'
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x20 1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
@@ -865,6 +923,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x20 1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
@@ -874,6 +933,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve3:9921", job="proxmox"}', values: '0x20 1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
@@ -890,6 +950,7 @@ tests:
   - name: a node leaves and returns all the time
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0x20 2x2 2x4 4x2 4x4 6x2 6x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
@@ -899,6 +960,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x20 0x2 1x4 0x2 1x4 0x2 1x80'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="1"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_token_lost_total{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x20 2x2 2x4 4x2 4x4 6x2 6x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
@@ -921,18 +983,21 @@ tests:
   - name: corosync waits for a CPU
     interval: 15s
     input_series:
+      - {series: 'up{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve2", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve1:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve3", link="0"}', values: '1x120'}
+      - {series: 'up{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x120'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve1", link="0"}', values: '1x120'}

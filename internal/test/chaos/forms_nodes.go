@@ -41,6 +41,8 @@ func nodeForms() []form {
 		says(`the disks, local pools, ports and halted VMs of {N}: the exporter does not run`, nodesLack(exporterRuns)),
 
 		says(`Corosync link {X} of node {N} is down`, alert("CorosyncLinkDown")),
+		says(`corosync link {X} of {N} is down(: on {N}, eth0 has no carrier)?`, nodeReachesNoneOnALink),
+		says(`Cause: eth0 has no carrier`, thereIs(unplugged)),
 		says(`corosync link {X} to {N} is down(: on {N}, eth0 has no carrier)?`, linkToNodeIsDown),
 		says(`Corosync link {X} of node {N} goes down again and again`, alert("CorosyncLinkFlapping")),
 		says(`Corosync link {X} of node {N} is slow`, alert("CorosyncLinkSlow")),
@@ -83,7 +85,7 @@ func nodeForms() []form {
 			`Guests are not affected yet(, but the cluster can become unstable)?`,
 			`Guests on other nodes run while they can use their disks, but you cannot start, change or migrate them`,
 			`If it stops for longer, nodes with HA guests reset themselves`,
-			`If (it waits longer|the last link fails), the cluster loses {N}`,
+			`If (it waits longer|the last link fails), the cluster loses {N}( and its quorum)?`,
 			`If the missing nodes still run, both sides can have quorum and start the same guests`,
 			`If one more node or the quorum device fails, all nodes lose quorum`,
 			`If the loss increases, the cluster can lose {N}`,
@@ -101,6 +103,14 @@ func nodeForms() []form {
 			`(risk: )?the cluster does not tolerate the loss of {N}`,
 		),
 	)
+}
+
+// nodeReachesNoneOnALink asserts that a link is broken on a node, or on all others in the cluster.
+func nodeReachesNoneOnALink(s *sentence) {
+	isGood := func(n *node) bool { return n != s.nodes[0] && n.reachable() && hasGoodLinks(n) }
+	if where(s.world.ring(), isGood) != nil {
+		nodesHave(linkDown, linkFlaps, unplugged, nodeLost)(s)
+	}
 }
 
 // linkToNodeIsDown asserts that a link is broken at one of its ends, or that corosync does not run at the other one.
