@@ -36,6 +36,8 @@ type Alert struct {
 	Silenced bool      `json:"silenced,omitempty"`
 	// Inhibited is true if it is only the effect of another alert.
 	Inhibited bool `json:"inhibited,omitempty"`
+	// Repaired is true if the network that it is about works again.
+	Repaired bool `json:"repaired,omitempty"`
 }
 
 func (a Alert) subject() string { return cmp.Or(a.Guest.ID, a.Daemon, a.Node) }

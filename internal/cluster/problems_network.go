@@ -139,17 +139,31 @@ func (s State) networkAlerts(code Code, network string) (all []Alert) {
 		return nil
 	}
 	for _, a := range s.Pager.Alerts {
-		if a.Code == code && a.Network == network {
+		if a.Code == code && a.Network == network && !a.Repaired {
 			all = append(all, a)
 		}
 	}
 	return all
 }
 
+// SetRepaired notes that the network of an alert works again. Such an alert fires for 2 more minutes, to suppress its effects.
+func (a *Alert) SetRepaired() {
+	a.Repaired = true
+	a.Severity = Warning
+	a.Summary = cephNetworkName(a.Network)
+	if a.Node != "" {
+		a.Summary += " of " + a.Node
+	}
+	a.Summary += " works again, and its alert ends within 2 minutes"
+}
+
 // whyCutOff returns why a node cannot use a network of Ceph, or "".
 func (s State) whyCutOff(n Network) string {
 	if n.Fault != "" {
 		return n.Fault
+	}
+	if s.hasOnlySilentPeer(n) {
+		return ""
 	}
 	why := ""
 	for _, p := range n.Peers {
@@ -164,6 +178,21 @@ func (s State) whyCutOff(n Network) string {
 		}
 	}
 	return why
+}
+
+// hasOnlySilentPeer reports whether the only bad path ends at a node that reports nothing. The fault can then be at either end.
+func (s State) hasOnlySilentPeer(n Network) bool {
+	var bad []string
+	for _, p := range n.Peers {
+		if s.isBadPath(n, p) {
+			bad = append(bad, p.Node)
+		}
+	}
+	if len(bad) != 1 {
+		return false
+	}
+	_, reported := s.network(bad[0], n.Name)
+	return !reported
 }
 
 // losesLarge reports whether full-size packets are lost although the peer has no smaller MTU. TCP adapts to that of the peer.
@@ -281,7 +310,9 @@ func (s State) mtuProblems(worse []Problem) (all []Problem) {
 		}
 		p := Problem{Code: CephNetworkMTUWrong, Severity: Warning, Subject: n.Node}
 		p.Text = fmt.Sprintf("the MTU of %s on %s is wrong: ", n.Node, cephNetworkName(n.Name))
-		switch others := s.otherMTUs(n); {
+		switch others, isTie := s.otherMTUs(n); {
+		case isTie:
+			p.Text = fmt.Sprintf("the MTUs on %s differ: %s has %d, but %s", cephNetworkName(n.Name), n.Node, n.MTU, others)
 		case others != "":
 			p.Text += fmt.Sprintf("it has %d, but %s", n.MTU, others)
 		case worse == nil && s.losesLargeToAll(n):
@@ -294,8 +325,8 @@ func (s State) mtuProblems(worse []Problem) (all []Problem) {
 	return all
 }
 
-// otherMTUs names the nodes with another MTU. It is "" if most nodes have the same one as n.
-func (s State) otherMTUs(n Network) string {
+// otherMTUs names the nodes with another MTU. It is "" if most nodes have the same one as n. In a tie, nothing shows which is wrong.
+func (s State) otherMTUs(n Network) (text string, isTie bool) {
 	var others []string
 	same := 0
 	for _, o := range s.Networks {
@@ -307,10 +338,10 @@ func (s State) otherMTUs(n Network) string {
 			others = append(others, fmt.Sprintf("%s has %d", o.Node, o.MTU))
 		}
 	}
-	if same > len(others) {
-		return ""
+	if others == nil || same > len(others) {
+		return "", false
 	}
-	return strings.Join(others, ", ")
+	return strings.Join(others, ", "), same == len(others)
 }
 
 // losesLargeToAll needs two peers. With one, nothing shows which end is wrong.
@@ -358,20 +389,4 @@ func (s State) portProblems() (all []Problem) {
 		all = append(all, p)
 	}
 	return all
-}
-
-// withLinkFault adds the port that explains a corosync link that is down, at either end.
-func (s State) withLinkFault(p Problem, l Link) Problem {
-	for _, node := range []string{l.Peer, s.Reader} {
-		n, _ := s.network(node, CorosyncNetwork+l.Number)
-		if n.Fault == "" {
-			continue
-		}
-		p.Text += ": on " + node + ", " + n.Fault
-		if ceph, _ := s.network(node, CephPublicNetwork); ceph.Fault == n.Fault {
-			p.Cause = s.networkCauseOn(node, true)
-		}
-		break
-	}
-	return p
 }

@@ -116,6 +116,27 @@ func TestANetworkProblemIsTheCauseOfItsOSDs(t *testing.T) {
 			s.Networks = []Network{{Node: "pve1", Name: "corosync0", Missing: []string{"enp3s0"}, Fault: "enp3s0 does not exist"}}
 			s.BadPorts = []BadPort{{Node: "pve1", Name: "enp3s0", Of: "vmbr0", Missing: true}}
 		}, []string{"port enp3s0 of pve1 is in /etc/network/interfaces, but does not exist"}},
+		{"the port of the reader has no carrier, and one node is left", func(s *State) {
+			s.Nodes[2].Online = false
+			s.Links = []Link{{Peer: "pve2", Number: "0"}, {Peer: "pve3", Number: "0"}}
+			s.Networks = append(s.Networks, Network{Node: "pve1", Name: "corosync0", Fault: "eno1 has no carrier"})
+		}, []string{"corosync link 0 of pve1 is down: on pve1, eno1 has no carrier"}},
+		{"the reader reaches no node on a link", func(s *State) {
+			s.Links = []Link{{Peer: "pve2", Number: "0"}, {Peer: "pve3", Number: "0"}}
+		}, []string{"corosync link 0 of pve1 is down"}},
+		{"the only other node does not answer, and reports nothing", func(s *State) {
+			cutOff(s)
+			s.setPaths("pve3", true, false)
+			s.Nodes[2].Online = false
+			s.Networks = s.Networks[:1]
+		}, []string{"on the Ceph network, pve1 does not reach pve2", "osd.1 on pve2 is down"}},
+		{"two nodes report different MTUs", func(s *State) {
+			s.Networks = s.Networks[:2]
+			s.Networks[1].MTU = 1500
+		}, []string{
+			"the MTUs on the Ceph network differ: pve1 has 9000, but pve2 has 1500",
+			"the MTUs on the Ceph network differ: pve2 has 1500, but pve1 has 9000",
+		}},
 		{"a corosync link names its port", func(s *State) {
 			s.Links = []Link{{Peer: "pve2", Number: "1"}}
 			s.Networks = append(s.Networks, Network{Node: "pve2", Name: "corosync1", Fault: "eno1 has no carrier"})

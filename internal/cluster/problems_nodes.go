@@ -206,8 +206,8 @@ func (s State) answerProblems() (all []Problem) {
 			p.Text = a.Node + " is not a member of the cluster, and does not answer; remove it from the cluster file"
 		default:
 			p.Text = a.Node + " does not answer, neither its API nor SSH"
-			if slices.ContainsFunc(s.Links, func(l Link) bool { return l.Peer == a.Node }) { // on the same network
-				p.Cause = Cause{Code: CorosyncLinkDown, Subject: a.Node}
+			if i := slices.IndexFunc(s.Links, func(l Link) bool { return l.Peer == a.Node }); i >= 0 { // on the same network
+				p.Cause = Cause{Code: CorosyncLinkDown, Subject: s.brokenEnd(s.Links[i])}
 			}
 			if !s.HasQuorum() {
 				p.Cause = quorumLost()
@@ -225,14 +225,4 @@ func Named(cluster string) string {
 		return "no cluster"
 	}
 	return fmt.Sprintf("cluster %q", cluster)
-}
-
-func (s State) linkProblems() (all []Problem) {
-	for _, l := range s.Links {
-		if peer, _ := s.Node(l.Peer); peer.Online {
-			text := fmt.Sprintf("corosync link %s to %s is down", l.Number, l.Peer)
-			all = append(all, s.withLinkFault(Problem{Code: CorosyncLinkDown, Severity: Warning, Subject: l.Peer, Text: text}, l))
-		}
-	}
-	return all
 }

@@ -86,6 +86,21 @@ func TestANetworkThatIsDownHasItsBestKnownCause(t *testing.T) {
 	}
 }
 
+func TestANetworkThatWorksAgainIsNotCalledDown(t *testing.T) {
+	const down = `[{"labels":{"alertname":"CephNetworkDown","severity":"critical","node":"pve2","network":"ceph-public"},
+		"annotations":{"summary":"The Ceph network of pve2 is down"}}]`
+	for node, want := range map[string]string{
+		"pve1": "The Ceph network of pve2 is down",
+		"pve2": "the Ceph network of pve2 works again, and its alert ends within 2 minutes",
+	} {
+		row := fmt.Sprintf(`{"metric":{"part":"works","node":%q,"network":"ceph-public"},"value":[1,"1"]}`, node)
+		p, err := pagerWith(`{"status":"success","data":{"resultType":"vector","result":[`+row+`]}}`, down).Problems(t.Context(), "")
+		if err != nil || len(p.Alerts) != 1 || p.Alerts[0].Summary != want {
+			t.Errorf("it works on %s: got %+v, %v; want %q", node, p, err, want)
+		}
+	}
+}
+
 func TestAnAnswerThatIsNoListOfAlertsIsAnError(t *testing.T) {
 	for _, text := range []string{"<html>", "{}", `{"status":"error"}`, fromPrometheus[:200]} {
 		if p, err := pagerWith(text, "[]").Problems(t.Context(), ""); err == nil {

@@ -29,6 +29,7 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 	var problems []*model.Sample
 	firing := map[identity]bool{}
 	causes := networkCauses{}
+	works := map[nodeNetwork]bool{} // without a node: on any node
 	for _, row := range rows {
 		switch row.Metric["part"] {
 		case "problem":
@@ -47,6 +48,10 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 			out.Failures = append(out.Failures, cluster.NewGuestFailure(id, node, cause, time.Unix(int64(row.Value), 0)))
 		case "shutdown":
 			out.Shutdown = time.Unix(int64(row.Value), 0)
+		case "works":
+			network := string(row.Metric["network"])
+			works[nodeNetwork{string(row.Metric["node"]), network}] = true
+			works[nodeNetwork{network: network}] = true
 		case "port fault":
 			causes.add(row, string(row.Metric["text"]))
 		case "small only":
@@ -67,6 +72,10 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 		if a.Code == cluster.CephNetworkDown {
 			out.Alerts[i].Reason = causes[nodeNetwork{a.Node, a.Network}].text
 		}
+		saysDown := a.Code == cluster.CephNetworkDown || a.Code == cluster.CephNetworkOutage
+		if saysDown && works[nodeNetwork{a.Node, a.Network}] {
+			out.Alerts[i].SetRepaired()
+		}
 	}
 	return out, nil
 }
@@ -80,6 +89,7 @@ func problemsQuery(clusterName string) string {
 		or label_replace(quorate_boot_timestamp_seconds, "part", "boot", "", "")
 		or label_replace(quorate:guest_failure:timestamp_seconds, "part", "failure", "", "")
 		or label_replace(quorate_shutdown_timestamp_seconds{state="off"}, "part", "shutdown", "", "")
+		or label_replace(quorate:ceph_network_works == 1, "part", "works", "", "")
 		or label_replace(timestamp(quorate_network_fault_info), "part", "port fault", "", "")
 		or label_replace(quorate:ceph_network_small_only * 0 + 2, "part", "small only", "", "")
 		or label_replace(quorate:ceph_network_bad_path * 0 + 1, "part", "bad path", "", "")`

@@ -66,6 +66,8 @@ func cephForms() []form {
 		says(`Some nodes do not reach each other on the Ceph network`, alert("CephNetworkPartial")),
 		says(`on the Ceph network, {N} does not reach {N}( does not reach {N})*|No way from {N} to {N}.*`, thereIs(badPath, cephNetworkDown)),
 		says(`The MTU of {N} on the Ceph network is wrong: ({X} differs from other nodes|it has {X}, but .*)`, alert("CephNetworkMTUWrong")),
+		says(`the MTUs on the Ceph network differ: {N} has {X}, but .*`, thereIs(wrongMTU)),
+		says(`the Ceph network( of {N})? works again, and its alert ends within {P}`, cephNetworkWorks),
 		says(`port eno[12] of {N} is down, and with it the network ceph-public`, thereIs(cephNetworkDown, cephSwitchDown)),
 		says(`bond0 of {N} has lost its port eno2|Port eno2 of {N} is down`, alert("NetworkPortDown")),
 		details(
@@ -125,6 +127,14 @@ func cephForms() []form {
 			`They continue when the network is back`,
 			`This does not stop guests`,
 		),
+	}
+}
+
+// cephNetworkWorks asserts that the switch works, and the ports of the nodes.
+func cephNetworkWorks(s *sentence) {
+	isDown := func(n *node) bool { return s.always(subject{kind: cephNetworkDown, node: n}) }
+	if s.always(subject{kind: cephSwitchDown}) || where(s.nodes, isDown) != nil {
+		s.isFalse("the Ceph network works although it is down", s.situation())
 	}
 }
 
