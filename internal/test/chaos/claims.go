@@ -115,7 +115,7 @@ var claims = map[string]claim{
 	"CephNetworkOutage":   of("", cephSwitchDown, noCephNetwork),
 	"CephNetworkPartial":  of("", badPath),
 	"CephNetworkMTUWrong": of("node", wrongMTU),
-	"NetworkPortDown":     of("node", bondDegraded, unplugged),
+	"NetworkPortDown":     of("node", bondDegraded, unplugged).after(cephNetworkDown, cephSwitchDown),
 
 	"GuestStorageLost":     of("", storageAway),
 	"StorageUnavailable":   of("", storageAway),

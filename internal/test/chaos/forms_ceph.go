@@ -1,5 +1,7 @@
 package chaos
 
+import "slices"
+
 // cephForms are the sentences about Ceph and its network.
 func cephForms() []form {
 	const portFault = `(eno1 has no carrier, eno2 has no carrier|no other node answers)`
@@ -132,8 +134,11 @@ func cephForms() []form {
 
 // cephNetworkWorks asserts that the switch works, and the ports of the nodes.
 func cephNetworkWorks(s *sentence) {
-	isDown := func(n *node) bool { return s.always(subject{kind: cephNetworkDown, node: n}) }
-	if s.always(subject{kind: cephSwitchDown}) || where(s.nodes, isDown) != nil {
+	goesOn := func(t *trouble) bool {
+		isNamed := t.kind == cephNetworkDown && slices.Contains(s.nodes, t.node)
+		return t.since <= s.in.from && (isNamed || t.kind == cephSwitchDown)
+	}
+	if slices.ContainsFunc(s.truth.open, goesOn) {
 		s.isFalse("the Ceph network works although it is down", s.situation())
 	}
 }
