@@ -36,7 +36,7 @@ groups:
             label_replace(1 - (corosync_link_connected unless corosync_link_enabled == 0), "node", "$1", "peer", "(.+)")
           )
           and on (cluster, instance) (corosync_quorate == 1 unless on (cluster, job, instance) up == 0)
-          and on (cluster, node) (quorate:node_up == 1)
+          and on (cluster, instance, node) (corosync_member_up == 1)
 
       # 1 if the fault is at the observer: it reaches no node, and its port is down, or more than one port of the others is not.
       - record: quorate:link_down:own
@@ -146,9 +146,14 @@ groups:
       - record: quorate:link_lossy:share
         expr: avg by (cluster, node, link) ((quorate:link_loss:ratio > bool 0.01) * (quorate:link_loss:ratio < bool 0.95))
 
-      # How often the token was lost in 15 minutes, on the node with the most losses.
+      # How often the token was lost in 15 minutes, on the node with the most losses. Losses in a gap of the data do not count,
+      # because nodes may have failed in it.
       - record: quorate:token_lost:increase15m
-        expr: max by (cluster) (round(increase(corosync_token_lost_total[15m])) and on (cluster, instance) (corosync_quorate == 1))
+        expr: |
+          max by (cluster) (
+            sum_over_time(clamp_min(corosync_token_lost_total - last_over_time(corosync_token_lost_total[75s] offset 1m), 0)[15m:1m])
+            and on (cluster, instance) (corosync_quorate == 1)
+          )
 
   - name: quorate-links
     interval: 15s
