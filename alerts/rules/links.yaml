@@ -92,14 +92,17 @@ groups:
           (quorate:link_flaps:share > bool 0)
           * (quorate:link_flaps:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_flaps:share))
 
-      # How often the link went down in the last minute.
+      # 1 if the link to a peer went down between the last two scrapes, else 0.
       - record: quorate:link_fell
-        expr: |
-          label_replace(corosync_link_down_total - corosync_link_down_total offset 1m, "node", "$1", "peer", "(.+)")
-          and on (cluster, instance) (corosync_quorate == 1)
+        expr: sgn(-idelta(corosync_link_connected[3m]) > 0 or abs(idelta(corosync_link_down_total[3m]))) and corosync_link_connected
 
+      # Share of observers for which the link went down in the last minute.
       - record: quorate:link_fell:share
-        expr: avg by (cluster, node, link) (quorate:link_fell > bool 0)
+        expr: |
+          avg by (cluster, node, link) (
+            label_replace(corosync_link_down_total > bool corosync_link_down_total offset 1m, "node", "$1", "peer", "(.+)")
+            and on (cluster, instance) (corosync_quorate == 1)
+          )
 
       # 1 for the nodes with the largest share, else 0. A good node between two bad ones has as many reports in 10 minutes as they
       # have, but not at the same time.
@@ -158,13 +161,18 @@ groups:
   - name: quorate-links
     interval: 15s
     rules:
-      # The share, for the nodes with the largest one. A link that goes down again and again can be down at each scrape.
+      # The share, for the nodes with the largest one. The link must stay down from one scrape to the next: one that flaps can be
+      # down at each scrape.
       - record: quorate:link_broken
         expr: |
           quorate:link_down:share
           * (quorate:link_down:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_down:share))
           and present_over_time(quorate:link_down:share[1m]) # not from before a restart of Prometheus
-          unless (quorate:link_down:share > 0 and min by (cluster, node, link) (quorate:link_fell) > 1)
+          unless
+          (
+            quorate:link_down:share > 0 and on (cluster, node, link)
+            (label_replace(quorate:link_fell, "node", "$1", "peer", "(.+)") or quorate:link_fell * on (cluster, instance) group_left (node) quorate:instance_node) == 1
+          )
 
       - record: quorate:link_broken:lasting
         expr: quorate:link_broken and quorate:link_broken offset 1m and min_over_time(quorate:link_broken[1m]) > 0

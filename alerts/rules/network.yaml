@@ -178,6 +178,7 @@ groups:
           (quorate:ceph_network_down{network="ceph-public"} or on (cluster, node) quorate:ceph_network_down)
           and quorate:ceph_network_works == 0
           unless on (cluster, network) (quorate:ceph_network_outage == 1 or last_over_time(quorate:ceph_network_outage:state[7d]) == 1)
+          unless on (cluster, network) last_over_time(quorate:ceph_network_outage:state[7d] offset 30s) == 1 # the nodes report its end one by one
           unless on (cluster, node) (min_over_time(quorate:node_up[45s]) == 0 or quorate:network_reports == 0)
           or 0 * last_over_time(quorate:ceph_network_works[5m])
 
