@@ -85,6 +85,9 @@ groups:
               quorate:alert:since{subject=~"links|exporter|ceph"}
               and on (cluster, node) quorate:alert:since{alertname=~"NodeDown|NodeNotBack|NodeAway"}
               or
+              quorate:alert:since{subject="network", alertname!="NetworkPortMissing"}
+              and on (cluster, node) quorate:alert:since{alertname=~"NodeDown|NodeNotBack|NodeAway"}
+              or
               quorate:alert:since{alertname="HALRMDead"}
               and on (cluster, node) quorate:alert:since{alertname=~"NodeDown|NodeNotBack|NodeAway"}
               or

@@ -114,6 +114,10 @@ inhibit_rules:
   - source_matchers: ['alertname =~ "NodeDown|NodeNotBack|NodeAway"']
     target_matchers: ['subject =~ "links|exporter|ceph"']
     equal: [cluster, node]
+  # Not NetworkPortMissing, which can be why the node is outside of the cluster.
+  - source_matchers: ['alertname =~ "NodeDown|NodeNotBack|NodeAway"']
+    target_matchers: [subject = network, alertname != NetworkPortMissing]
+    equal: [cluster, node]
   - source_matchers: ['alertname =~ "NodeDown|NodeNotBack|NodeAway"']
     target_matchers: ['alertname = HALRMDead']
     equal: [cluster, node]

@@ -66,7 +66,7 @@ func cephForms() []form {
 		says(`The Ceph network is down on all nodes: probably its switch has failed( \({N}: `+portFault+`\)?)?`, alert("CephNetworkOutage")),
 		says(`{N}: `+portFault+`\)?`, thereIs(cephNetworkDown, cephSwitchDown, noCephNetwork)),
 		says(`Some nodes do not reach each other on the Ceph network`, alert("CephNetworkPartial")),
-		says(`on the Ceph network, {N} does not reach {N}( does not reach {N})*|No way from {N} to {N}.*`, thereIs(badPath, cephNetworkDown)),
+		says(`on the Ceph network, {N} does not reach {N}( does not reach {N})*|No way from {N} to {N}.*`, thereIs(badPath, cephNetworkDown, cephSwitchDown)),
 		says(`The MTU of {N} on the Ceph network is wrong: ({X} differs from other nodes|it has {X}, but .*)`, alert("CephNetworkMTUWrong")),
 		says(`the MTUs on the Ceph network differ: {N} has {X}, but .*`, thereIs(wrongMTU)),
 		says(`the Ceph network( of {N})? works again, and its alert ends within {P}`, cephNetworkWorks),
