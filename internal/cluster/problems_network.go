@@ -279,7 +279,8 @@ func (s State) partialProblems(name string, reports, down []Network) []Problem {
 	for _, n := range reports {
 		for _, p := range n.Peers {
 			_, reported := s.network(p.Node, name)
-			if s.isBadPath(n, p) && !isDown(n.Node) && !isDown(p.Node) && (reported || s.cephFailsOn(p.Node)) {
+			matters := p.Unreachable && s.cephFailsOn(p.Node) // large packets are also lost if its unknown MTU is smaller
+			if s.isBadPath(n, p) && !isDown(n.Node) && !isDown(p.Node) && (reported || matters) {
 				paths = append(paths, n.Node+" does not reach "+p.Node)
 			}
 		}
