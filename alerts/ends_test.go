@@ -3,7 +3,6 @@ package alerts
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -41,7 +40,6 @@ var endsByItself = map[string]string{
 	"NodeAway":                "nobody is told",
 	"QuorateNoTargets":        "is about the absence itself",
 	"GuestRestartLoop":        "counts the restarts of the last 30 minutes",
-	"GuestStillDown":          "without the API it is QuorateSourceDown",
 	"QuorateLinksNotMeasured": "nobody is told",
 	"QuorateClustersMixed":    "is about the configuration of Prometheus",
 
@@ -227,12 +225,6 @@ func firstValues(values []parser.SequenceValue, repeat, n int) string {
 // groupsFor returns the alert and its recording rules. Groups that order does not name come first.
 func groupsFor(alert *ruleNode, graph []*ruleNode, order []string) []Group {
 	needed := alert.below()
-	for _, r := range graph {
-		if r.Alert != "" && r.file == alert.file && alert.subject() == "quorum" { // they read each other's state
-			needed[r] = true
-			maps.Copy(needed, r.below())
-		}
-	}
 	var groups []Group
 	for _, r := range graph {
 		if r != alert && !needed[r] {

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source/boot/bootwatch"
@@ -72,6 +73,7 @@ type Sources struct {
 	Boot       func(context.Context) (bootwatch.View, error)
 	Sensors    func(context.Context) ([]hardware.Sensor, error)
 	Updates    func(context.Context) (n int, known bool, err error) // packages with an update
+	Faults     *faults.Tracker
 }
 
 // Specs returns all collectors, in the order of docs/metrics.md.
@@ -79,6 +81,6 @@ func Specs() []Spec {
 	return []Spec{
 		CorosyncSpec(), LinksSpec(), NetworkSpec(), CephSpec(), HASpec(), PVESpec(), PVENodeSpec(), ForecastSpec(), TasksSpec(), SchedulesSpec(), BackupSpec(),
 		PagerSpec(), MigrationSpec(), DiskSpec(), PoolsSpec(), SensorsSpec(), UpdatesSpec(),
-		BootSpec(),
+		BootSpec(), FaultsSpec(),
 	}
 }

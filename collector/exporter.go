@@ -1,7 +1,6 @@
 package collector
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,7 +14,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/source"
 )
 
@@ -35,7 +34,7 @@ type Options struct {
 	Log      *slog.Logger
 
 	Pause time.Duration    // for which scrapes get the last result of a collector again; at least 100 ms
-	Now   func() time.Time // the clock for Pause and the durations of collectors; default time.Now
+	Now   func() time.Time // the clock; default time.Now
 }
 
 // An Exporter runs collectors. It is safe for concurrent use.
@@ -45,7 +44,7 @@ type Exporter struct {
 	sources Sources
 	dropped *source.ChangeLog
 	ceph    atomic.Pointer[seenCeph]
-	guests  atomic.Pointer[[]cluster.LastSeen] // ordered by VMID
+	guests  atomic.Pointer[[]cluster.LastSeen] // of the tracker, after the last scrape
 	ring    atomic.Pointer[ring]               // of the last scrape that has read corosync
 	states  seenStates
 }
@@ -114,6 +113,7 @@ type Scrape struct {
 	metrics  Metrics
 	exporter *Exporter
 	filter   Filter
+	faults   faults.Facts
 }
 
 // Scrape runs the selected collectors at the same time, and returns when all have ended.
@@ -140,8 +140,7 @@ func (e *Exporter) Scrape(ctx context.Context, f Filter) *Scrape {
 		if res.err != nil {
 			s.Errors[r.Name] = res.err
 		}
-		s.metrics.all = append(s.metrics.all, res.metrics.all...)
-		s.metrics.failover = cmp.Or(s.metrics.failover, res.metrics.failover)
+		s.metrics.merge(res.metrics)
 		if r.Name == "corosync" {
 			e.noteRing(res.metrics.ring)
 		}
@@ -174,8 +173,8 @@ func (e *Exporter) isLeader(ctx context.Context) bool {
 // Gather implements prometheus.Gatherer. It never fails: metrics that cannot be exported are omitted and logged.
 func (s *Scrape) Gather() ([]*dto.MetricFamily, error) {
 	families, err := s.metrics.Gather()
-	if losses := s.losses(NewFacts(families)); len(losses.all) > 0 {
-		more, _ := losses.Gather()
+	if derived := s.derived(NewFacts(families)); len(derived.all) > 0 {
+		more, _ := derived.Gather()
 		families = append(families, more...) // mergedGatherer sorts
 	}
 	if err != nil {
@@ -194,15 +193,16 @@ type seenCeph struct {
 // maxCephAge limits the age of a seenCeph. Prometheus usually has a separate scrape job for Ceph.
 const maxCephAge = 2 * time.Minute
 
-// losses returns nodeLossTolerated and the forecast of each guest, if the scrape includes corosync.
-func (s *Scrape) losses(f Facts) (m Metrics) {
-	e, now := s.exporter, time.Now()
-	if !slices.Contains(e.Names(), "corosync") {
+// derived returns the metrics that need those of several collectors: the faults, nodeLossTolerated and the forecast of each guest.
+func (s *Scrape) derived(f Facts) (m Metrics) {
+	e := s.exporter
+	hasCorosync, hasFaults := slices.Contains(e.Names(), "corosync"), slices.Contains(e.Names(), "faults")
+	if !hasCorosync && !hasFaults {
 		return m
 	}
+	now := e.opts.Now()
 	state := f.readLossState(now).State
 	state.Failover = s.Failover()
-	e.remember(state.Guests)
 	if slices.Contains(e.Names(), "ceph") {
 		if s.filter.selects("ceph") {
 			e.ceph.Store(&seenCeph{state.Ceph, now})
@@ -212,7 +212,11 @@ func (s *Scrape) losses(f Facts) (m Metrics) {
 			state.Ceph = nil
 		}
 	}
-	if s.filter.selects("corosync") {
+	if hasFaults && s.filter.selects("faults") {
+		s.observeFaults(&m, f, state)
+		e.guests.Store(new(s.faults.Guests))
+	}
+	if hasCorosync && s.filter.selects("corosync") {
 		for _, l := range state.Losses() {
 			if l.Unknown == "" {
 				m.Add(nodeLossTolerated, boolean(len(l.Reasons) == 0), l.Node)
@@ -223,23 +227,6 @@ func (s *Scrape) losses(f Facts) (m Metrics) {
 		}
 	}
 	return m
-}
-
-// remember keeps the name and status of each guest, also when Proxmox VE no longer has them. guests are ordered by VMID.
-func (e *Exporter) remember(guests []pve.Guest) {
-	if guests == nil {
-		return
-	}
-	before := e.LastSeen()
-	all := make([]cluster.LastSeen, 0, len(guests))
-	for _, g := range guests {
-		if g.Status != "unknown" && g.Name != "" {
-			all = append(all, cluster.LastSeen{VMID: g.VMID, Name: g.Name, Ran: g.Status == "running"})
-		} else if i, found := slices.BinarySearchFunc(before, g.VMID, func(s cluster.LastSeen, vmid int) int { return s.VMID - vmid }); found {
-			all = append(all, before[i])
-		}
-	}
-	e.guests.Store(&all)
 }
 
 // LastSeen returns the last name and status that scrapes had of each guest. The caller must not change them.

@@ -13,6 +13,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/watch"
 )
 
 type Family struct {
@@ -49,12 +50,26 @@ func newUntyped(name, help string, labels ...string) *Family {
 
 type Metrics struct {
 	all      []metric
-	failover *pve.Failover // of the collector forecast
-	ring     *ring         // of the collector corosync
+	failover *pve.Failover        // of the collector forecast
+	ring     *ring                // of the collector corosync
+	ha       *pve.HA              // of the collector ha, with quorum
+	tasks    *watch.TaskCounts    // of the collector tasks
+	onBoot   map[pve.GuestID]bool // of the collector pve-node
 
 	// Most samples of a large cluster are states. They share these values and labels.
 	zeroAndOne [2]*dto.Gauge
 	states     map[stateLabel]*dto.LabelPair
+}
+
+// merge adds the result of a collector.
+func (m *Metrics) merge(other Metrics) {
+	m.all = append(m.all, other.all...)
+	m.failover = cmp.Or(m.failover, other.failover)
+	m.ha = cmp.Or(m.ha, other.ha)
+	m.tasks = cmp.Or(m.tasks, other.tasks)
+	if other.onBoot != nil {
+		m.onBoot = other.onBoot
+	}
 }
 
 type stateLabel struct{ name, value string }

@@ -106,6 +106,7 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 		d.subscription = facts.subscription
 		err = errors.Join(err, facts.nodeErr)
 	}
+	m.onBoot = guests
 	kinds := map[int64]string{}
 	for g, onBoot := range guests {
 		kinds[int64(g.VMID)] = g.Kind

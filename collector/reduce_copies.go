@@ -111,9 +111,20 @@ func (s *Scrape) omitCopies(ctx context.Context, facts Facts, n int) (omitted bo
 		}
 		if c.Name == "pve" {
 			facts.omitAll(nodeLossTolerated)
+			r.omitFaultsOfOthers(facts)
 		}
 	}
 	return omitted
+}
+
+// omitFaultsOfOthers removes the guests of other nodes, unless this node has seen how theirs has left. Other nodes may have missed that.
+func (r *ring) omitFaultsOfOthers(facts Facts) {
+	seen := facts.By(nodeFailed.Name, "node")
+	facts.omit(guestLost, func(s Series) bool {
+		_, isSeen := seen[s.Label("node")]
+		return !isSeen
+	})
+	facts.omit(guestOffAt, func(s Series) bool { return s.Label("node") != r.self })
 }
 
 // guestsToKeep returns the guests of this node if it has no quorum. No other node knows then whether they run.

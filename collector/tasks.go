@@ -100,6 +100,7 @@ func TasksSpec() Spec {
 				m.Add(guestInterrupted, 0, t.Node, id)
 			}
 			if err == nil {
+				m.tasks = &t
 				m.Add(tasksRunning, float64(t.Running.Backups), t.Node, "backup")
 				m.Add(tasksRunning, float64(t.Running.Others), t.Node, "other")
 			}

@@ -58,6 +58,12 @@ or (quorate:problem{CLUSTER, alertname=~"ClusterQuorumLost|ClusterUnreachable"} 
 or (quorate:problem{CLUSTER} > bool 0) and on (cluster, id) quorate:guest_off{CLUSTER}
 or 0 * quorate:problem{CLUSTER}`
 
+// mayRestart has the guests that are off, and that HA has not given up.
+const mayRestart = `quorate:guest_off{CLUSTER} and on (cluster, id) (
+  quorate:guest_of_absent_node{outcome=~"starts|may-not-start|unknown"}
+  or quorate:guest_not_running and on (cluster, id) cluster_id_state:pve_ha_state:max{state!="error"} == 1
+)`
+
 func guestsOffTable() Panel {
 	const about = "Guests that are off or do not answer, although nobody has stopped them. The time until HA restarts one is an estimate."
 	keys := []Key{
@@ -69,9 +75,9 @@ func guestsOffTable() Panel {
 		Column{Title: "Since", Expr: `quorate:guest_off{CLUSTER} * 1000`, Unit: "dateTimeFromNow"},
 		Column{
 			Title: "Restart in",
-			Expr:  `round(quorate:guest_restart:seconds{CLUSTER}, 10) or 0 * quorate:guest_off{CLUSTER} - 1`,
+			Expr:  `round(quorate:guest_restart:seconds{CLUSTER}, 10) or 0 * (` + mayRestart + `) - 2 or 0 * quorate:guest_off{CLUSTER} - 1`,
 			Unit:  "suffix: s",
-			Words: []Word{{-1, "no restart", orange, ""}, {0, "any moment", blue, ""}},
+			Words: []Word{{-2, "unknown", grey, ""}, {-1, "no restart", orange, ""}, {0, "any moment", blue, ""}},
 			Plain: true,
 		}).none("no guest is reported, or the rules give no data").sorted("ID", false).shows(WhileAlerting)
 }

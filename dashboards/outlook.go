@@ -22,6 +22,7 @@ func outlooks() []outlook {
 	)
 	return []outlook{
 		{"NodeDown", `and on (cluster, node) quorate:guest_restart:seconds`, "HA restarts its HA guests", blue},
+		{"NodeDown", `and on (cluster, node) quorate:guest_of_absent_node{outcome=~"starts|may-not-start|unknown"}`, "HA tries to restart its HA guests", orange},
 		{"NodeDown|NodeNotBack", "", "no change until the node is back", orange},
 		{"ClusterQuorumLost", "", "no change until more nodes are back", orange},
 		{"CephPGsInactive", "", "guests hang until OSDs are back", orange},
@@ -35,7 +36,8 @@ func outlooks() []outlook {
 			"no progress: nothing is sent", orange},
 		{"MigrationNotConverging", "", "no progress: a long pause may follow", orange},
 		{"HAServiceError", "", "HA has given up; start it yourself", orange},
-		{"GuestDown", `and on (cluster, id) (pve_ha_requested_state{state="started"} == 1)`, "HA tries to start it", blue},
+		{"GuestDown", `and on (cluster, id) (cluster_id_state:pve_ha_state:max{state="started"} == 1)`, "HA tries to start it", blue},
+		{"GuestDown", `and on (cluster, id) (pve_ha_requested_state{state="started"} == 1)`, "see the runbook", grey},
 		{"GuestDown|GuestStillDown|VMStoppedByError|VMPausedAfterMigration", "", "no change until you start it", orange},
 		{".+", "", "see the runbook", grey},
 	}

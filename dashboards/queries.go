@@ -24,7 +24,7 @@ const (
   quorate:node_up{CLUSTER}
   or
   label_replace(
-    pve_up{CLUSTER, id=~"node/.+"} and on (cluster, instance) (pve_up{id=~"cluster/.+"} == 1),
+    max by (cluster, id) (pve_up{CLUSTER, id=~"node/.+"} and on (cluster, instance) (pve_up{id=~"cluster/.+"} == 1)),
     "node", "$1", "id", "node/(.+)"
   )
 )`

@@ -72,11 +72,6 @@ groups:
         expr: |
           max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds) < time() - 120
           and on (cluster, id) quorate:guest_runs
-          or
-          (
-            quorate:guest_failure_outdated:timestamp_seconds
-            and on (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds)
-          )
 
   - name: quorate-guest-failures
     interval: 5s # HAServiceError has it in its first message
@@ -98,5 +93,5 @@ groups:
             < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
             or
             max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds)
-            <= quorate:guest_failure_outdated:timestamp_seconds
+            <= last_over_time(quorate:guest_failure_outdated:timestamp_seconds[1d])
           )

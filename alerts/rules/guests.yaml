@@ -1,6 +1,6 @@
 # Guests that do not run although they should.
 #
-# Some rules read their own last value, so they remember what Proxmox VE forgets. That survives a restart of Prometheus of up to 5 minutes.
+# The exporter on the node of a guest remembers whether it should run. Any exporter with quorum knows whether it does.
 groups:
   - name: quorate-guests
     interval: 15s
@@ -30,6 +30,14 @@ groups:
             unless on (cluster, id) (max_over_time(pve_lock_state{state="backup"}[2m]) == 1)
           )
 
+      # The last status of a guest, in the first minutes without one. So no long range reads the samples of all guests.
+      - record: quorate:guest_up:last
+        expr: last_over_time(quorate:guest_up[2m]) unless on (cluster, id) quorate:guest_up
+
+      # Guests that ran when their status was last known. A storage that hangs also stops pvestatd.
+      - record: quorate:guest_ran
+        expr: (quorate:guest_up or on (cluster, id) last_over_time(quorate:guest_up:last[1d]) and on (cluster, id, node) pve_guest_info) == 1
+
       # The time of the boot of a guest's node, in the first 15 minutes after it. A node without quorum has old uptimes of the others.
       - record: quorate:guest_boot_timestamp_seconds
         expr: |
@@ -42,101 +50,23 @@ groups:
             )
           )
 
-      # Guests that were created, cloned or restored, and were not started since. They can have the option to start at boot.
-      - record: quorate:guest_new
+      # 1 for a guest that should run, 0 for one that need not. The request of HA counts before the tasks and options of the guest.
+      - record: quorate:guest_should_run
         expr: |
-          (
-            group by (cluster, id) (quorate:guest_up == 0) and on (cluster) quorate:guest_listed unless on (cluster, id) quorate:guest_listed
-            or quorate:guest_new and on (cluster, id) quorate:guest_listed
+          0 * group by (cluster, id) (pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"})
+          or max by (cluster, id) (
+            (pve_ha_requested_state{state="started"} == 1 or 0 * (pve_ha_requested_state{state=~"stopped|disabled"} == 1))
+            unless on (cluster, instance) (pve_ha_quorate == 0 or up{job="proxmox"} == 0)
           )
-          unless on (cluster, id) (quorate:guest_runs or quorate_guest_start_timestamp_seconds)
+          or max by (cluster, id) (quorate_guest_should_run and on (cluster, id, node) quorate:guest_up unless on (cluster, job, instance) up == 0)
 
-      # All guests. While the API answers no exporter, they stay. A few old series from before a restart of Prometheus are no answer.
-      - record: quorate:guest_listed
-        expr: |
-          group by (cluster, id) (pve_guest_info)
-          or quorate:guest_listed
-          unless on (cluster) ((pve_node_info or pve_guest_info) unless on (cluster, instance) (up{job="proxmox"} == 0) or quorate:cluster_removed)
-
-      # Guests that ran when their status was last known, with their node and name. The texts of NodeDown and ClusterQuorumLost list them.
-      # A guest must be off in two evaluations, because quorate:node_up can be one behind. HA restarts its guests faster than that.
-      # The second part is for a node that was lost right after it got an HA guest: the last value still has the node before. The last
-      # part is for a node that was lost while Prometheus was off for more than 5 minutes.
-      - record: quorate:guest_ran
-        expr: |
-          quorate:guest_up == 1
-          or on (cluster, id)
-          topk by (cluster, id) (1,
-            group by (cluster, id, node, name) (
-              pve_guest_info
-              and on (cluster, node) (quorate:node_up == 0 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0))
-              and on (cluster, instance, id) (pve_ha_state{state="started"} == 1)
-              and on (cluster, instance) (pve_ha_quorate == 1 unless up == 0)
-            )
-          )
-          or on (cluster, id)
-          (
-            quorate:guest_ran and on (cluster, id) quorate:guest_listed
-            unless on (cluster, id)
-            (
-              quorate:guest_up and on (cluster, id) (quorate:guest_up offset 10s == 0)
-              unless on (cluster, id, node) (quorate:guest_ran and on (cluster, id) (pve_ha_state{state="started"} == 1))
-            )
-          )
-          or on (cluster, id)
-          (
-            last_over_time(quorate:guest_up[15m]) == 1 and on (cluster, node) (quorate:node_up == 0)
-            and on (cluster, id, node) pve_guest_info
-          )
-
-      # The time of a stop after which the guest was started, or ran again for two minutes: not each start is a task. A backup starts a
-      # stopped VM in paused mode, so the time with a lock does not count. The value stays if the node of the start fails.
-      - record: quorate:guest_stop_outdated
-        expr: |
-          (
-            max by (cluster, id) (quorate_guest_stop_timestamp_seconds)
-            == max by (cluster, id) (quorate_guest_stop_timestamp_seconds offset 2m)
-            and on (cluster, id) min by (cluster, id) (min_over_time(pve_up{id=~"(qemu|lxc)/.+"}[2m])) == 1
-            unless on (cluster, id) max_over_time(pve_lock_state[2m]) == 1
-          )
-          or max by (cluster, id) (quorate_guest_stop_timestamp_seconds) < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
-          or on (cluster, id)
-          (
-            last_over_time(quorate:guest_stop_outdated[1h]) and on (cluster, id) quorate_guest_stop_timestamp_seconds
-            or quorate:guest_stop_outdated and on (cluster, id) quorate:guest_listed and on (cluster) (up{job="proxmox"} == 0)
-          )
-
-      # The time of the task that stopped a guest, until the guest starts or its node boots. A shutdown inside the guest is no task. The
-      # value stays if the exporter no longer has it: the task lists of a busy node rotate.
-      - record: quorate:guest_stopped
-        expr: |
-          (
-            max by (cluster, id) (quorate_guest_stop_timestamp_seconds)
-            or
-            (
-              quorate:guest_stopped and on (cluster, id) quorate:guest_listed
-              unless on (cluster, id) (quorate:guest_runs or quorate:guest_boot_timestamp_seconds > quorate:guest_stopped)
-            )
-          )
-          unless on (cluster, id)
-          (
-            max by (cluster, id) (quorate_guest_start_timestamp_seconds)
-            > on (cluster, id) (max by (cluster, id) (quorate_guest_stop_timestamp_seconds) or quorate:guest_stopped)
-          )
-          unless on (cluster, id)
-          (quorate:guest_stop_outdated >= on (cluster, id) max by (cluster, id) (quorate_guest_stop_timestamp_seconds))
-
-      # 1 for a guest that should run: it starts when its node boots, or HA keeps it running, and it is not off on purpose. HA has its
-      # own alerts while it moves or restarts a guest.
+      # The guests that should run now. HA has its own alerts while it moves or restarts a guest. If it has frozen one, only the exporters
+      # know whether a task has stopped that.
       - record: quorate:guest_wanted
         expr: |
-          (
-            max by (cluster, id) (pve_onboot_status) == 1
-            or on (cluster, id)
-            max by (cluster, id) (pve_ha_requested_state{id!~"node/.+", state="started"} unless on (cluster, instance) (pve_ha_quorate == 0)) == 1
-          )
-          unless on (cluster, id) (quorate:guest_stopped or quorate:guest_new)
-          unless on (cluster, id) (pve_ha_state{id!~"node/.+", state!="started"} == 1 unless on (cluster, instance) (pve_ha_quorate == 0))
+          quorate:guest_should_run == 1
+          unless on (cluster, id) (pve_ha_state{id!~"node/.+", state!~"started|freeze"} == 1 unless on (cluster, instance) (pve_ha_quorate == 0))
+          unless on (cluster, id) (pve_ha_state{state="freeze"} == 1 unless on (cluster, id) quorate_guest_off_timestamp_seconds > 0)
 
       # Guests with a lock that has a reason. The lock of a task that has died stays, also after a boot, and prevents each start. A
       # backup can take all night, and explains only its own lock.
@@ -151,83 +81,58 @@ groups:
           )
           or group by (cluster, id) (pve_lock_state{state="suspended"} == 1)
 
-      # Guests that Prometheus has seen off since they last ran, other than after a boot of their node.
-      - record: quorate:guest_seen_off
+      # Guests that should run now, and do not. Guests of a node that is off are in NodeDown. A lock means that Proxmox VE works on the guest.
+      - record: quorate:guest_missing
         expr: |
-          (
-            quorate:guest_seen_off and on (cluster, id) quorate:guest_listed
-            or group by (cluster, id) (quorate:guest_up == 0) unless on (cluster, id) quorate:guest_boot_timestamp_seconds
-          )
-          unless on (cluster, id) quorate:guest_runs
+          (quorate:guest_up == 0) + 1
+          and on (cluster, id) quorate:guest_wanted
+          unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_locked)
 
-      # Guests without HA that ran when their node failed, and that do not run again yet. Without quorum, a node counts as failed if its
-      # exporter does not answer. After a day, a guest that is still off no longer counts. If Prometheus has failed with the node, as in
-      # a power cut, only the tasks of the node show which guests ran.
+      # Those of them that ran when their node failed, and that nothing starts.
+      - record: quorate:guest_interrupted
+        expr: quorate:guest_missing and on (cluster, id) quorate_guest_off_timestamp_seconds{cause="interrupted"} > 0
+
+      # The others. After a boot, guests start one after the other, so a guest counts when its start was tried, or after 15 minutes;
+      # 90 s allow for clocks that differ.
+      - record: quorate:guest_down
+        expr: |
+          quorate:guest_missing unless quorate:guest_interrupted
+          unless on (cluster, id)
+          (
+            quorate:guest_boot_timestamp_seconds
+            unless quorate:guest_boot_timestamp_seconds - 90 < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
+          )
+
+      # 0 for a guest that was missing, and that runs again, no longer has to, or was removed.
+      - record: quorate:guest_back
+        expr: |
+          0 * last_over_time(quorate:guest_missing[14d])
+          and on (cluster) (pve_node_info or pve_guest_info)
+          unless on (cluster, id) (pve_guest_info unless on (cluster, id) (quorate:guest_runs or quorate:guest_should_run == 0))
+
+      # These two are 1 if the fault has lasted for the `for` of its alert. Then the alert ends only when the guest is back. Only the first
+      # zeros are written, so that a long range stays cheap.
+      - record: quorate:guest_down:lasting
+        expr: |
+          quorate:guest_back unless quorate:guest_back offset 2m
+          or quorate:guest_down and quorate:guest_down offset 3m unless quorate:guest_back
+      - record: quorate:guest_interrupted:lasting
+        expr: |
+          quorate:guest_back unless quorate:guest_back offset 2m
+          or quorate:guest_interrupted and quorate:guest_interrupted offset 2m unless quorate:guest_back
+
+      # Guests without HA that ran when their node failed, and that do not run again yet.
       - record: quorate:guest_lost
         expr: |
-          (
-            quorate:guest_ran
-            and on (cluster, node)
-            (
-              quorate:node_up == 0
-              or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0)
-              unless on (cluster, instance) quorate:standalone
-              unless on (cluster) quorate:node_up
-            )
-            unless on (cluster, node) quorate:node_left
-            unless on (cluster, id) (pve_ha_requested_state or quorate:guest_stopped)
-            unless on (cluster, id, node) (quorate_guest_interrupted == 0)
-            or on (cluster, id)
-            (
-              quorate:guest_lost and on (cluster, id) quorate:guest_listed
-              unless on (cluster, id) (quorate:guest_runs or quorate:guest_stopped or pve_ha_requested_state)
-              unless on (cluster, id, node) (quorate_guest_interrupted == 0)
-              and on (cluster, node)
-              (
-                min_over_time(quorate:node_up[1d]) == 0
-                or quorate:instance_node and on (cluster, instance) (min_over_time(up{job="proxmox"}[1d]) == 0)
-                or quorate_guest_interrupted
-              )
-            )
-            or on (cluster, id)
-            (
-              (quorate:guest_up == 0) + 1
-              and on (cluster, id, node) (quorate_guest_interrupted == 1)
-              and on (cluster, id) quorate:guest_boot_timestamp_seconds
-              unless on (cluster, id) (quorate:guest_seen_off or quorate:guest_stopped or pve_ha_requested_state or pve_onboot_status == 1)
-            )
+          group by (cluster, id, node, name) (
+            quorate:guest_of_absent_node{outcome="no-ha"} unless on (cluster, node) (quorate:node_left or quorate:node_alive == 1)
+            or quorate:guest_interrupted
           )
 
       - alert: GuestDown
-        # Guests of a node that is off are in NodeDown. After a boot, guests start one after the other, so a guest counts when its start
-        # was tried, or after 15 minutes; 90 s allow for clocks that differ. A lock means that Proxmox VE works on the guest.
-        #
-        # Once the alert fires, it keeps its labels. It ends only when the guest runs, or no longer has to.
         expr: |
-          (
-            max by (cluster, id, node, name) (ALERTS{alertname="GuestDown", alertstate="firing"})
-            unless on (cluster, id)
-            (
-              quorate:guest_runs
-              or quorate:guest_stopped
-              or pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}
-              or pve_ha_requested_state{state=~"stopped|disabled"} == 1
-              or pve_onboot_status == 0 unless on (cluster, id) (pve_ha_requested_state{state="started"} == 1)
-              or ALERTS{alertname="GuestDown"} and on (cluster) (pve_node_info or quorate:cluster_removed) unless on (cluster, id) pve_guest_info
-            )
-          )
-          or on (cluster, id)
-          (
-            quorate:guest_up == 0
-            and on (cluster, id) last_over_time(quorate:guest_wanted[10s])
-            unless on (cluster, id) (quorate:guest_up == 1 or last_over_time(quorate:guest_locked[10s]) or pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"})
-            unless on (cluster, id)
-            (
-              quorate:guest_boot_timestamp_seconds
-              unless quorate:guest_boot_timestamp_seconds - 90 < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
-            )
-            unless on (cluster) (quorate:outage unless on (cluster) (quorate:cluster_quorate == 1))
-          )
+          (last_over_time(quorate:guest_down:lasting[14d]) == 1 and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_down)
+          unless quorate:guest_back
         for: 3m # a guest that restarts, or that moves without HA, is off for less
         labels:
           severity: critical
@@ -249,15 +154,9 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
 
       - alert: GuestStillDown
-        # GuestDown is for guests that start at boot. The alert does not end if the node fails again.
         expr: |
-          quorate:guest_lost
-          and on (cluster, id)
-          (
-            quorate:guest_up == 0 unless on (cluster, id) (pve_onboot_status == 1)
-            or ALERTS{alertname="GuestStillDown", alertstate="firing"}
-          )
-          unless on (cluster, id) pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}
+          (last_over_time(quorate:guest_interrupted:lasting[14d]) == 1 and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_interrupted)
+          unless quorate:guest_back
         for: 2m # nothing starts this guest, so this is only the time in which the node's services and its exporter start
         labels:
           severity: warning

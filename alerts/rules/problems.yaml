@@ -7,8 +7,7 @@ groups:
       # a node is lost, during an election or while a guest moves, so they are here only after 30 s.
       #
       # A series that ends during a restart of Prometheus stays for 5 minutes. It is left out as soon as Prometheus has run
-      # for long enough to write its alerts again. If the alert ended just before the restart, the series of this rule stays. It is
-      # written once more, because Prometheus only ends a series that it has written since its start.
+      # for long enough to write its alerts again.
       - record: quorate:alert:since
         expr: |
           ALERTS_FOR_STATE{subject=~".+"}
@@ -24,7 +23,6 @@ groups:
             ALERTS_FOR_STATE{subject=~".+"} unless present_over_time(ALERTS_FOR_STATE{subject=~".+"}[75s])
             and on (cluster) present_over_time(up{job="proxmox"}[20s] offset 50s)
           )
-          or (quorate:alert:since unless present_over_time(quorate:alert:since[75s]))
 
       # The same without alerts that are only effects of another one.
       - record: quorate:problem:cause
@@ -222,38 +220,24 @@ groups:
             )
           )
 
-      # The time since which a node is not in the cluster, or does not answer in an outage.
-      - record: quorate:node_offline:since
-        expr: |
-          (
-            quorate:node_offline:since
-            or
-            time() * group by (cluster, node) (
-              quorate:node_up == 0
-              or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0) and on (cluster) quorate:outage
-            )
-          )
-          unless on (cluster, node) (quorate:node_up == 1)
-          unless on (cluster, node) (quorate:node_offline:since and on (cluster) quorate:node_up unless quorate:node_up)
-          unless on (cluster) quorate:cluster_removed
+      # The start of a problem, only in its first seconds. An alert that is pending again after a restart of Prometheus is no new problem.
+      - record: quorate:problem:began
+        expr: quorate:problem:cause unless (quorate:problem:cause offset 20s or present_over_time(quorate:problem:cause[100s] offset 20s))
 
-      # The problems with the start that they had before a restart of Prometheus. An alert can begin long after its fault: after an
-      # outage, or when it takes the place of another one.
+      # The start of the fault of each problem. An alert can begin long after it: after an outage, or when it takes the place of another one.
       - record: quorate:problem:since
         expr: |
-          min without (from) (
+          0 * quorate:problem:cause{alertname=~"Node(Down|NotBack|CorosyncDown)"} + on (cluster, node) group_left () quorate:node_offline:since
+          or 0 * quorate:problem:cause{alertname=~"Cluster(QuorumLost|Unreachable)"} + on (cluster) group_left () quorate:quorum_lost:since
+          or 0 * quorate:problem:cause{alertname=~"Guest(Still)?Down|HAFailoverSlow"}
+          + on (cluster, id) group_left () min by (cluster, id) (quorate:guest_not_running or quorate:guest_node_lost)
+          or min without (from) (
             label_replace(quorate:problem:cause, "from", "alert", "", "")
-            or label_replace(
-              (last_over_time(quorate:problem:since[2m]) or quorate:problem:since) and quorate:problem:cause,
-              "from", "before", "", ""
-            )
-            or label_replace(
-              0 * quorate:problem:cause{alertname=~"Node(Down|NotBack|CorosyncDown)"} + on (cluster, node) group_left () quorate:node_offline:since,
-              "from", "node", "", ""
-            )
+            or label_replace(last_over_time(quorate:problem:began[14d]) and quorate:problem:cause, "from", "before", "", "")
             or label_replace(
               0 * quorate:problem:cause + on (cluster, alertname) group_left () quorate:ceph_blocked:since
               or 0 * quorate:problem:cause{alertname="CephOSDDown"} + on (cluster, ceph_daemon) group_left () min by (cluster, ceph_daemon) (quorate:osd_down:since)
+              or 0 * quorate:problem:cause{alertname="CephOSDFlapping"} + on (cluster, ceph_daemon) group_left () quorate:osd_flaps:since
               or 0 * quorate:problem:cause{alertname="CephOSDHostDown"} + on (cluster, node) group_left () max by (cluster, node) (quorate:osd_down:since),
               "from", "ceph", "", ""
             )

@@ -9,6 +9,8 @@ tests:
       - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",type="qemu"}', values: '1x40'}
       - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '-900x40'}
       - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '10x40'}
+      - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x40'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
       - eval_time: 6m
         alertname: GuestDown
@@ -28,6 +30,8 @@ tests:
       - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '50x40'}
       - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '10x40'}
       - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",cause="memory"}', values: '50x40'}
+      - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x40'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
       - eval_time: 6m
         alertname: GuestDown
@@ -46,6 +50,8 @@ tests:
       - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",type="qemu"}', values: '1x40'}
       - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '50x40'}
       - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '10x40'}
+      - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x40'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
       - eval_time: 6m
         alertname: GuestDown
@@ -65,6 +71,8 @@ tests:
       - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '-900x40'}
       - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/100"}', values: '50x40'}
       - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",id="qemu/100",cause="storage"}', values: '50x40'}
+      - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x40'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
       - eval_time: 6m
         alertname: GuestDown
@@ -138,6 +146,7 @@ tests:
       - {series: 'quorate_guest_restart_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0 50 110 170x9'}
       - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0 50 110 170x9'}
       - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '_ 40 100 160x9'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
       - eval_time: 4m
         alertname: GuestRestartLoop
@@ -155,6 +164,7 @@ tests:
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x7 0x12'}
       - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '50x20'}
       - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",cause="lock"}', values: '50x20'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x20'}
     promql_expr_test:
       - {eval_time: 1m, expr: 'count(quorate:guest_failure:timestamp_seconds)', exp_samples: [{labels: '{}', value: 1}]}
       - {eval_time: 15m, expr: 'quorate:guest_failure:timestamp_seconds'}

@@ -2,31 +2,6 @@
 rule_files: [../rules/guests.yaml, ../rules/quorum.yaml]
 evaluation_interval: 15s
 tests:
-  - name: a stop still counts after the task lists have rotated
-    interval: 15s
-    input_series:
-      - {series: 'pve_uptime_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve2"}', values: '5000+15x60'}
-      - {series: 'pve_node_info{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve2",name="pve2"}', values: '1x60'}
-      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2",name="mail",template="0",tags=""}', values: '1x60'}
-      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x3 0x56'}
-      - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/100",node="pve2",type="qemu"}', values: '1x60'}
-      - {series: 'quorate_guest_stop_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/100"}', values: '_x4 60x8 stale'}
-    alert_rule_test:
-      - {eval_time: 14m, alertname: GuestDown}
-
-  - name: a clone that was never started is off on purpose
-    interval: 15s
-    input_series:
-      - {series: 'pve_uptime_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve2"}', values: '5000+15x60'}
-      - {series: 'pve_node_info{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve2",name="pve2"}', values: '1x60'}
-      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101",node="pve2",name="web",template="0",tags=""}', values: '1x60'}
-      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101"}', values: '1x60'}
-      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2",name="mail",template="0",tags=""}', values: '_x8 1x52'}
-      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '_x8 0x52'}
-      - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/100",node="pve2",type="qemu"}', values: '_x8 1x52'}
-    alert_rule_test:
-      - {eval_time: 14m, alertname: GuestDown}
-
   - name: after a boot, a guest counts as soon as its start was tried
     interval: 15s
     input_series:
@@ -40,6 +15,9 @@ tests:
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101"}', values: '0x60'}
       - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/101",node="pve2",type="qemu"}', values: '1x60'}
       - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/101"}', values: '-500x60'}
+      - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",id="qemu/100"}', values: '1x60'}
+      - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",id="qemu/101"}', values: '1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x60'}
     promql_expr_test:
       - {eval_time: 4m30s, expr: 'group by (node, id, vmid, ceph_daemon) (ALERTS{alertname="GuestDown", alertstate="firing"})', exp_samples: [{labels: '{node="pve2",id="qemu/100"}', value: 1}]}
 
@@ -58,6 +36,8 @@ tests:
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2",name="mail",template="0",tags=""}', values: '1x60'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0x49 1x10'}
       - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/100",node="pve2",type="qemu"}', values: '1x19 stale _x19 1x20'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 1x19 stale'}
+      - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",id="qemu/100"}', values: '1x19 stale _x19 1x20'}
     promql_expr_test:
       - {eval_time: 4m, expr: 'group by (node, id, vmid, ceph_daemon) (ALERTS{alertname="GuestDown", alertstate="firing"})', exp_samples: [{labels: '{node="pve2",id="qemu/100"}', value: 1}]}
       - {eval_time: 9m, expr: 'group by (node, id, vmid, ceph_daemon) (ALERTS{alertname="GuestDown", alertstate="firing"})', exp_samples: [{labels: '{node="pve2",id="qemu/100"}', value: 1}]}
@@ -76,6 +56,8 @@ tests:
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="cluster/a"}', values: '1x60'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve3:9921",id="qemu/100"}', values: '1x60'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve3:9921",id="qemu/100",node="pve2",name="mail",template="0",tags=""}', values: '1x60'}
+      - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",id="qemu/100"}', values: '1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x60'}
     promql_expr_test:
       - {eval_time: 5m, expr: 'group by (node, id, vmid, ceph_daemon) (ALERTS{alertname="GuestDown", alertstate="firing"})', exp_samples: [{labels: '{node="pve2",id="qemu/100"}', value: 1}]}
 
@@ -93,6 +75,10 @@ tests:
       - {series: 'pve_node_info{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve2",name="pve2"}', values: '1x60'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2",name="mail",template="0",tags=""}', values: '1x60'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x15 0x44'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x8 1x7 stale _x23 1x20'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x8 1x7 stale'}
+      - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve2",node="pve2",id="qemu/100"}', values: '0x7 stale _x7 1x23 stale'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve2",node="pve2",id="qemu/100",name="mail",cause="interrupted"}', values: '_x16 200x23 stale'}
     promql_expr_test:
       - {eval_time: 7m, expr: 'group by (node, id, vmid, ceph_daemon) (ALERTS{alertname="GuestStillDown", alertstate="firing"})', exp_samples: [{labels: '{node="pve2",id="qemu/100"}', value: 1}]}
       - {eval_time: 14m, expr: 'group by (node, id, vmid, ceph_daemon) (ALERTS{alertname="GuestStillDown", alertstate="firing"})', exp_samples: [{labels: '{node="pve2",id="qemu/100"}', value: 1}]}

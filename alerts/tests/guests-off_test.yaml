@@ -18,6 +18,11 @@ tests:
       - {series: 'pve_up{cluster="east",id="qemu/104"}', values: '1x23 0x36'}
       - {series: 'pve_guest_info{cluster="east",id="qemu/105",node="pve2",name="old"}', values: '1x60'}
       - {series: 'pve_up{cluster="east",id="qemu/105"}', values: '0x60'}
+      - {series: 'quorate_node_failed{cluster="east",node="pve2"}', values: '_x4 1x56'}
+      - {series: 'quorate_guest_lost_info{cluster="east",node="pve2",id="qemu/100",name="web",outcome="starts"}', values: '_x4 1x8 stale'}
+      - {series: 'quorate_guest_lost_info{cluster="east",node="pve2",id="qemu/104",name="db",outcome="no-ha"}', values: '_x4 1x56'}
+      - {series: 'quorate_node_absent_timestamp_seconds{cluster="east",node="pve2"}', values: '_x4 60x56'}
+      - {series: 'quorate_guest_expected_restart_timestamp_seconds{cluster="east",id="qemu/100"}', values: '_x4 190x8 stale'}
     promql_expr_test:
       - {expr: 'quorate:guest_off', eval_time: 45s, exp_samples: []}
       - expr: quorate:guest_off
@@ -44,6 +49,8 @@ tests:
       - {series: 'pve_up{cluster="east",id="qemu/100"}', values: '1x20'}
       - {series: 'pve_up{cluster="east",id="qemu/101"}', values: '1x20'}
       - {series: 'pve_ha_requested_state{cluster="east",id="qemu/100",state="started"}', values: '1x20'}
+      - {series: 'quorate_node_absent_timestamp_seconds{cluster="east",node="pve2"}', values: '_x4 60x56'}
+      - {series: 'quorate_guest_lost_info{cluster="east",job="proxmox",instance="pve1",node="pve2",id="qemu/100",name="web",outcome="unknown"}', values: '_x4 1x16'}
     promql_expr_test:
       - expr: quorate:guest_off
         eval_time: 2m

@@ -12,6 +12,7 @@ tests:
       - {series: 'pve_ha_requested_state{cluster="a",instance="pve1:9921",id="qemu/100",state="started"}', values: '1x43'}
       - {series: 'pve_ha_requested_state{cluster="a",instance="pve1:9921",id="qemu/102",state="started"}', values: '1x43'}
       - {series: 'pve_guest_info{cluster="a",instance="pve1:9921",id="qemu/100",node="pve1",name="mail"}', values: '1x43'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x43'}
     alert_rule_test:
       - {eval_time: 2m, alertname: GuestRestartLoop}
       - eval_time: 4m
@@ -41,6 +42,7 @@ tests:
       - {series: 'pve_lock_state{cluster="a",instance="pve1:9921",id="qemu/103",state="backup"}', values: '1x10'}
       - {series: 'quorate_guest_tasks_running{cluster="a",instance="pve1:9921",node="pve1",kind="other"}', values: '1x4 0x5'}
       - {series: 'quorate_guest_tasks_running{cluster="a",instance="pve1:9921",node="pve1",kind="backup"}', values: '0x7 1x2'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x10'}
     promql_expr_test:
       - expr: group by (id) (quorate:guest_locked{id=~"qemu/10[03]"})
         eval_time: 9m

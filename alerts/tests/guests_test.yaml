@@ -27,6 +27,12 @@ tests:
       - {series: 'pve_up{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/104"}', values: '0x80'}
       - {series: 'pve_onboot_status{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/104",node="pve1",type="qemu"}', values: '1x80'}
       - {series: 'pve_lock_state{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/104",state="backup"}', values: '1x80'}
+      - {series: 'quorate_guest_should_run{cluster="east",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x80'}
+      - {series: 'quorate_guest_should_run{cluster="east",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/101"}', values: '1x3 0x76'}
+      - {series: 'quorate_guest_should_run{cluster="east",job="proxmox",instance="pve1:9921",node="pve1",id="lxc/102"}', values: '1x80'}
+      - {series: 'quorate_guest_should_run{cluster="east",job="proxmox",instance="pve1:9921",node="pve1",id="lxc/103"}', values: '0x80'}
+      - {series: 'quorate_guest_should_run{cluster="east",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/104"}', values: '1x80'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9921"}', values: '1x85'}
     alert_rule_test:
       - {eval_time: 4m, alertname: GuestDown, exp_alerts: []}
       - eval_time: 5m
@@ -48,6 +54,8 @@ tests:
       - {series: 'pve_onboot_status{job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",type="qemu"}', values: '1x100'}
       - {series: 'pve_up{job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0x24 1x30 0x44'}
       - {series: 'pve_lock_state{job="proxmox",instance="pve1:9921",id="qemu/100",state="backup"}', values: '_x24 1x30 stale'}
+      - {series: 'quorate_guest_should_run{job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x100'}
+      - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
     alert_rule_test:
       - eval_time: 5m
         alertname: GuestDown
@@ -72,6 +80,8 @@ tests:
       - {series: 'pve_up{job="proxmox",instance="pve1:9921",id="qemu/101"}', values: '0x100'}
       - {series: 'pve_ha_requested_state{job="proxmox",instance="pve1:9921",id="qemu/101",state="started"}', values: '1x100'}
       - {series: 'pve_ha_state{job="proxmox",instance="pve1:9921",id="qemu/101",state="recovery"}', values: '1x100'}
+      - {series: 'quorate_guest_should_run{job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x100'}
+      - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
     alert_rule_test:
       - {eval_time: 15m, alertname: GuestDown, exp_alerts: []}
       - eval_time: 19m
@@ -98,6 +108,10 @@ tests:
       - {series: 'pve_ha_requested_state{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/101",state="started"}', values: '1x60'}
       - {series: 'pve_guest_info{cluster="east",job="proxmox",instance="pve1:9921",id="lxc/102",node="pve2",name="old",template="0",tags=""}', values: '1x60'}
       - {series: 'pve_up{cluster="east",job="proxmox",instance="pve1:9921",id="lxc/102"}', values: '0x60'}
+      - {series: 'quorate_node_failed{cluster="east",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x21 1x39 stale'}
+      - {series: 'quorate_guest_lost_info{cluster="east",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x21 1x40'}
+      - {series: 'quorate_guest_lost_info{cluster="east",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/101",name="web",outcome="starts"}', values: '_x21 1x40'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9921"}', values: '1x61'}
     alert_rule_test:
       - eval_time: 12m
         alertname: NodeDown
@@ -105,7 +119,7 @@ tests:
           - exp_labels: {severity: critical, subject: quorum, cluster: east, node: pve2, guests: 'off'}
             exp_annotations:
               summary: 'Node pve2 is down (east)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off: vm:100 (mail).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a guest that does not start at boot is still off after the failure of its node, and after a gap in the data
@@ -121,6 +135,13 @@ tests:
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/105"}', values: '1x20 _x20 0x30 stale _x10 0x400'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/106",node="pve3",name="web",template="0",tags=""}', values: '1x400'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/106"}', values: '1x20 _x20 0x10 1x19 stale _x10 1x400'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x21 1x20 stale'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve3",id="qemu/105",name="ci",outcome="no-ha"}', values: '_x21 1x20 stale'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve3",id="qemu/106",name="web",outcome="no-ha"}', values: '_x21 1x20 stale'}
+      - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve3",node="pve3",id="qemu/105"}', values: '_x42 1x350'}
+      - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve3",node="pve3",id="qemu/106"}', values: '_x42 1x9 0x340'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve3",node="pve3",id="qemu/105",name="ci",cause="interrupted"}', values: '_x42 600x350'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve3",node="pve3",id="qemu/106",name="web",cause="interrupted"}', values: '_x42 600x9 0x40 stale'}
     alert_rule_test:
       - {eval_time: 9m, alertname: GuestStillDown}
       - {eval_time: 12m, alertname: GuestStillDown}
@@ -144,37 +165,8 @@ tests:
       - {series: 'corosync_consensus_timeouts_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x400'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/105",node="pve3",name="ci",template="0",tags=""}', values: '1x400'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/105"}', values: '1x20 _x20 0x400'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x21 0x20 stale'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve3",id="qemu/105",name="ci",outcome="no-ha"}', values: '_x21 1x20 stale'}
     alert_rule_test:
       - {eval_time: 32m, alertname: GuestStillDown}
       - {eval_time: 80m, alertname: GuestStillDown}
-
-  - name: a stop no longer counts when the guest has run again without a start task
-    interval: 15s
-    input_series:
-      - {series: 'pve_uptime_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1"}', values: '5000+15x100'}
-      # 100 runs again after its stop, and crashes after 10 minutes.
-      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="mail",template="0",tags=""}', values: '1x100'}
-      - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",type="qemu"}', values: '1x100'}
-      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x4 0x3 1x30 0x61'}
-      - {series: 'quorate_guest_stop_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '_x4 70x96'}
-      # 101 does the same, but a second task stops it.
-      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101",node="pve1",name="web",template="0",tags=""}', values: '1x100'}
-      - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101",node="pve1",type="qemu"}', values: '1x100'}
-      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101"}', values: '1x4 0x3 1x30 0x61'}
-      - {series: 'quorate_guest_stop_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101"}', values: '_x4 70x35 600x60'}
-      # 102 only seems to run, while a backup reads its disks.
-      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/102",node="pve1",name="db",template="0",tags=""}', values: '1x100'}
-      - {series: 'pve_onboot_status{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/102",node="pve1",type="qemu"}', values: '1x100'}
-      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/102"}', values: '1x4 0x3 1x30 0x61'}
-      - {series: 'quorate_guest_stop_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/102"}', values: '_x4 70x96'}
-      - {series: 'pve_lock_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/102",state="backup"}', values: '_x9 1x29 stale'}
-    alert_rule_test:
-      - {eval_time: 12m, alertname: GuestDown}
-      - eval_time: 20m
-        alertname: GuestDown
-        exp_alerts:
-          - exp_labels: {severity: critical, subject: guests, cluster: a, id: 'qemu/100', node: pve1, name: mail}
-            exp_annotations:
-              summary: 'Guest vm:100 (mail) does not run (a)'
-              description: 'It should run on pve1, and no task has stopped it. It crashed, was killed for lack of memory, did not start, or was shut down from inside.'
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md

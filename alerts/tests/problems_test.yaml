@@ -8,6 +8,7 @@ tests:
       - {series: 'pve_guest_info{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="mail",template="0",tags="prod"}', values: '1x80'}
       - {series: 'pve_up{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x3 0x80'}
       - {series: 'pve_onboot_status{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",type="qemu"}', values: '1x80'}
+      - {series: 'quorate_guest_should_run{cluster="east",job="proxmox",instance="pve1",node="pve1",id="qemu/100"}', values: '1x80'}
     promql_expr_test:
       - expr: quorate:problem
         eval_time: 75s # the guest may be moving

@@ -32,6 +32,8 @@ tests:
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x4 _x79 1x75'}
       - {series: 'quorate_source_up{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '1x4 0x79 1x75'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '0x4 0x79 0x75'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x79 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x79 stale'}
     alert_rule_test:
       - {eval_time: 2m15s, alertname: NodeCorosyncDown}
       - eval_time: 3m
@@ -84,6 +86,8 @@ tests:
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x4 _x155'}
       - {series: 'quorate_source_up{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '1x4 0x155'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '0x4 3+15x155'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x155'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x155'}
     alert_rule_test:
       - eval_time: 3m
         alertname: NodeCorosyncDown
@@ -124,6 +128,8 @@ tests:
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x4 _x155'}
       - {series: 'quorate_source_up{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '1x4 0x155'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '0x4 0x155'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 0x155'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 0x155'}
     alert_rule_test:
       - eval_time: 3m
         alertname: NodeCorosyncDown
@@ -166,6 +172,8 @@ tests:
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x4 _x2 1x152'}
       - {series: 'quorate_source_up{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '1x4 0x2 1x152'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '0x4 0x2 0x152'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 0x3 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 0x3 stale'}
     alert_rule_test:
       - {eval_time: 2m, alertname: NodeCorosyncDown}
       - {eval_time: 5m, alertname: NodeCorosyncDown}
@@ -233,6 +241,8 @@ tests:
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x4 _x155'}
       - {series: 'quorate_source_up{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '1x4 0x155'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '0x4 0x155'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 0x155'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 0x155'}
     alert_rule_test:
       - {eval_time: 10m, alertname: NodeCorosyncDown}
       - {eval_time: 10m, alertname: NodeDown}
@@ -265,6 +275,8 @@ tests:
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x4 _x3 stale'}
       - {series: 'quorate_source_up{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '1x4 0x3 stale'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '0x4 0x3 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x155'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x155'}
     alert_rule_test:
       - {eval_time: 3m, alertname: NodeDown}
       - eval_time: 3m30s
@@ -273,7 +285,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is down (a)'
-              description: 'The cluster lost contact with pve3 more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless pve3 still runs.'
+              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
     promql_expr_test:
       - expr: 'count_over_time(ALERTS{alertname="NodeCorosyncDown", alertstate="firing"}[1h])'
@@ -308,6 +320,8 @@ tests:
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x4 _x35 stale'}
       - {series: 'quorate_source_up{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '1x4 0x35 stale'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '0x4 0x35 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x155'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x155'}
     alert_rule_test:
       - eval_time: 10m
         alertname: NodeCorosyncDown
@@ -324,7 +338,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is down (a)'
-              description: 'The cluster lost contact with pve3 more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless pve3 still runs.'
+              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
     promql_expr_test:
       # Its end would say that corosync runs again. NodeDown suppresses it.
@@ -363,6 +377,8 @@ tests:
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x4 _x35 stale'}
       - {series: 'quorate_source_up{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '1x4 0x35 stale'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '0x4 0x35 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 0x155'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 0x155'}
     alert_rule_test:
       - eval_time: 10m
         alertname: NodeCorosyncDown
@@ -379,7 +395,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is down (a)'
-              description: 'The cluster lost contact with pve3 more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless pve3 still runs.'
+              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
     promql_expr_test:
       # Its end would say that corosync runs again. NodeDown suppresses it.
@@ -418,6 +434,8 @@ tests:
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x160'}
       - {series: 'quorate_source_up{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '1x160'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve3:9921", job="proxmox", source="corosync"}', values: '0x160'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x155'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x155'}
     alert_rule_test:
       - {eval_time: 3m, alertname: NodeDown}
       - eval_time: 3m30s
@@ -426,6 +444,6 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is cut off from the cluster (a)'
-              description: 'pve3 still answers Prometheus, but the other nodes do not reach it. Its guests may still run, so do not reset it. Check its corosync network.'
+              description: 'pve3 still answers, but corosync on the other nodes does not reach it. Its guests may still run, so do not reset it. Check its corosync network.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
       - {eval_time: 30m, alertname: NodeCorosyncDown}

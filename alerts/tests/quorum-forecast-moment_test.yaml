@@ -37,6 +37,10 @@ tests:
       - {series: 'pve_ha_requested_state{job="proxmox", instance="pve1:9921", id="qemu/103", state="started"}', values: '1x60'}
       - {series: 'quorate_guest_failover_info{job="proxmox", instance="pve1:9921", id="qemu/103", node="pve2", outcome="may-not-start", target="pve1"}', values: '1x18 stale'}
       - {series: 'quorate_guest_failover_info{job="proxmox", instance="pve1:9921", id="qemu/103", node="pve2", outcome="stays-off", target="pve1"}', values: '_x19 1 1 stale'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve1",node="pve2",id="qemu/100",name="db",outcome="starts"}', values: '_x21 1x39'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve1",node="pve2",id="qemu/101",name="web",outcome="starts"}', values: '_x21 1x39'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve1",node="pve2",id="qemu/102",name="mail",outcome="starts"}', values: '_x21 1x39'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve1",node="pve2",id="qemu/103",name="wiki",outcome="starts"}', values: '_x21 1x39'}
     alert_rule_test:
       - eval_time: 5m30s
         alertname: NodeDown

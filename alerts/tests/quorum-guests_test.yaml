@@ -26,6 +26,9 @@ tests:
       - {series: 'ceph_osd_up{cluster="a",job="proxmox",instance="pve1:9921",ceph_daemon="osd.2"}', values: '1x60'}
       - {series: 'ceph_osd_metadata{cluster="a",job="proxmox",instance="pve1:9921",ceph_daemon="osd.2",hostname="pve3"}', values: '1x60'}
       - {series: 'ceph_pool_metadata{cluster="a",job="proxmox",instance="pve1:9921",pool_id="1",description="replica:3"}', values: '1x18 stale _ 1x39'} # the monitors hold an election
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 1x40'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x40'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/101",name="web",outcome="starts"}', values: '_x20 1x40'}
     alert_rule_test:
       - {eval_time: 4m45s, alertname: NodeDown}
       - eval_time: 5m
@@ -34,7 +37,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off: vm:100 (mail). Ceph has no place for a third copy until the node is back.'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. About 2 minutes after the loss, HA restarts 1 guest: vm:101 (web). 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail). Ceph has no place for a third copy until the node is back.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: the node was the HA master
@@ -51,6 +54,8 @@ tests:
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101"}', values: '1x60'}
       - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101",state="started"}', values: '1x60'}
       - {series: 'pve_ha_manager_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 1x40'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/101",name="web",outcome="starts"}', values: '_x20 1x40'}
     alert_rule_test:
       - eval_time: 5m
         alertname: NodeDown
@@ -75,6 +80,8 @@ tests:
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101"}', values: '1x60'}
       - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/101",state="started"}', values: '1x60'}
       - {series: 'pve_ha_disarmed{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 1x40'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/101",name="web",outcome="disarmed"}', values: '_x20 1x40'}
     alert_rule_test:
       - eval_time: 5m
         alertname: NodeDown
@@ -100,6 +107,9 @@ tests:
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2",name="mail",template="0",tags=""}', values: '1x39 stale'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2"}', values: '_x40 1x20'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x39 0x20'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 1x40'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="lxc/103",name="ci",outcome="no-ha"}', values: '_x20 1x40'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x40'}
     alert_rule_test:
       - eval_time: 14m
         alertname: NodeDown
@@ -107,7 +117,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 2 guests without HA stay off: ct:103 (ci), vm:100 (mail).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 2 guests without HA stay off, unless pve2 still runs: ct:103 (ci), vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a node that is shut down in good order gives no alert, also if its guests still seem to run
@@ -122,6 +132,8 @@ tests:
       - {series: 'corosync_consensus_timeouts_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x60'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2",name="mail",template="0",tags=""}', values: '1x60'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 0x40'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x40'}
     alert_rule_test:
       - {eval_time: 5m, alertname: NodeDown}
       - {eval_time: 12m, alertname: NodeDown}
@@ -138,6 +150,8 @@ tests:
       - {series: 'corosync_consensus_timeouts_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x7 1x52'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2",name="mail",template="0",tags=""}', values: '1x60'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 0x40'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x40'}
     alert_rule_test:
       - {eval_time: 5m, alertname: NodeDown}
       - {eval_time: 12m, alertname: NodeDown}
@@ -154,6 +168,8 @@ tests:
       - {series: 'corosync_consensus_timeouts_total{cluster="a",job="proxmox",instance="pve1:9921"}', values: '0x19 1x40'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2",name="mail",template="0",tags=""}', values: '1x60'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 1x40'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x40'}
     alert_rule_test:
       - {eval_time: 6m, alertname: NodeDown}
       - eval_time: 6m15s
@@ -162,7 +178,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: a node that dies while Prometheus restarts does not count with its old values
@@ -179,6 +195,8 @@ tests:
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x60'}
       - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x19'}
       - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",node_id="2"}', values: '1x19'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 1x40'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x40'}
     alert_rule_test:
       - eval_time: 5m
         alertname: NodeDown
@@ -186,7 +204,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve2 is down (a)'
-              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail).'
+              description: 'The cluster lost contact with pve2, and it does not answer Prometheus. 1 guest without HA stays off, unless pve2 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: the alert about quorum names the nodes that do not answer, and their guests
@@ -203,6 +221,7 @@ tests:
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="lxc/102"}', values: '0x60'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/104",node="pve1",name="dns",template="0",tags=""}', values: '1x60'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/104"}', values: '1x60'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x40'}
     alert_rule_test:
       - eval_time: 12m
         alertname: ClusterQuorumLost
@@ -210,7 +229,7 @@ tests:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'The cluster has no quorum (a)'
-              description: 'Nodes that do not answer: pve2, pve3. Their guests are probably off: vm:100 (mail). Guests on other nodes run while they can use their disks, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.'
+              description: 'Nodes that do not answer: pve2, pve3. Guests that may be off: vm:100 (mail). Guests on other nodes run while they can use their disks, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
 
   - name: nor does a node whose corosync crashes then
@@ -226,5 +245,6 @@ tests:
       - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x19'}
       - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",node_id="2"}', values: '1x19'}
       - {series: 'quorate_source_up{cluster="a",job="proxmox",instance="pve2:9921",source="corosync"}', values: '1x19 0x40'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 1x40'}
     promql_expr_test:
       - {eval_time: 5m, expr: 'max(quorate:node_up{node="pve2"})', exp_samples: [{labels: '{}', value: 0}]}

@@ -14,6 +14,8 @@ tests:
       - {series: 'pve_cluster_quorum{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x7 0x15 stale'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/102",node="pve2",name="vm2"}', values: '1x23 stale'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/102"}', values: '1x23 stale'}
+      - {series: 'quorate_guests_running{cluster="a",job="proxmox",instance="pve2",node="pve2"}', values: '1x23 stale'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1",node="pve2",id="qemu/102",name="vm2",outcome="no-ha"}', values: '_x8 1x40'}
     alert_rule_test:
       - {eval_time: 6m, alertname: NodeDown}
       - eval_time: 6m15s
@@ -36,6 +38,7 @@ tests:
       - {series: 'pve_cluster_quorum{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x7 0x15 stale 0x23'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/102",node="pve2",name="vm2"}', values: '1x23 stale 1x23'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/102"}', values: '1x23 stale 1x23'}
+      - {series: 'quorate_guests_running{cluster="a",job="proxmox",instance="pve2",node="pve2"}', values: '1x23 stale 1x23'}
     promql_expr_test:
       - expr: group by (alertname, node, quorum) (ALERTS{alertstate="firing", severity="critical"})
         eval_time: 9m
@@ -53,6 +56,7 @@ tests:
       - {series: 'pve_cluster_quorum{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x7 0x3 stale'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/102",node="pve2",name="vm2"}', values: '1x11 stale'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/102"}', values: '1x11 stale'}
+      - {series: 'quorate_guests_running{cluster="a",job="proxmox",instance="pve2",node="pve2"}', values: '1x11 stale'}
     promql_expr_test:
       - expr: group by (alertname, node, quorum) (ALERTS{alertstate="firing", severity="critical"})
         eval_time: 9m
@@ -70,6 +74,7 @@ tests:
       - {series: 'pve_cluster_quorum{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x7 0x15 stale'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/102",node="pve2",name="vm2"}', values: '1x23 stale'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/102"}', values: '1x23 stale'}
+      - {series: 'quorate_guests_running{cluster="a",job="proxmox",instance="pve2",node="pve2"}', values: '1x23 stale'}
     promql_expr_test:
       - expr: group by (alertname, node, quorum) (ALERTS{alertstate="firing", severity="critical"})
         eval_time: 7m30s

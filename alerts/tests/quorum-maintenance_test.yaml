@@ -17,6 +17,8 @@ tests:
       - {series: 'pve_node_info{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1",name="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve3",name="mail",template="0",tags=""}', values: '1x80'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x39 0x40'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x20 1x60'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve3",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x60'}
     alert_rule_test:
       - {eval_time: 4m30s, alertname: NodeDown}
       - {eval_time: 6m30s, alertname: NodeAway}
@@ -26,7 +28,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is down (a)'
-              description: 'The cluster lost contact with pve3, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail).'
+              description: 'The cluster lost contact with pve3, and it does not answer Prometheus. 1 guest without HA stays off, unless pve3 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
       - eval_time: 19m
         alertname: NodeDown
@@ -34,7 +36,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, guests: 'off', severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is down (a)'
-              description: 'The cluster lost contact with pve3, and it does not answer Prometheus. 1 guest without HA stays off: vm:100 (mail).'
+              description: 'The cluster lost contact with pve3, and it does not answer Prometheus. 1 guest without HA stays off, unless pve3 still runs: vm:100 (mail).'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 
   - name: it loses power after its last guest was stopped
@@ -52,6 +54,7 @@ tests:
       - {series: 'pve_node_info{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1",name="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve3",name="mail",template="0",tags=""}', values: '1x80'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x9 0x70'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x20 1x60'}
     alert_rule_test:
       - {eval_time: 8m, alertname: NodeDown}
       - {eval_time: 19m, alertname: NodeDown}
@@ -71,6 +74,8 @@ tests:
       - {series: 'pve_node_info{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1",name="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve3",name="mail",template="0",tags=""}', values: '1x80'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x19 0x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x20 0x60'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve3",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x60'}
     alert_rule_test:
       - {eval_time: 8m, alertname: NodeDown}
       - {eval_time: 19m, alertname: NodeDown}
@@ -90,6 +95,8 @@ tests:
       - {series: 'pve_node_info{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1",name="pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve3",name="mail",template="0",tags=""}', values: '1x80'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x11 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x20 1x60'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve3",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x20 1x60'}
     promql_expr_test:
       - expr: 'count by (node) (ALERTS{alertname="NodeDown", alertstate="firing"})'
         eval_time: 8m

@@ -84,6 +84,8 @@ tests:
       - {series: 'ceph_osd_metadata{job="proxmox",instance="pve3:9921",ceph_daemon="osd.4",hostname="pve3",device_class="ssd"}', values: '1x9 stale _x4 1x17 stale _x4 1x60'}
       - {series: 'ceph_osd_up{job="proxmox",instance="pve3:9921",ceph_daemon="osd.5"}', values: '1x9 stale _x4 1x17 stale _x4 1x60'}
       - {series: 'ceph_osd_metadata{job="proxmox",instance="pve3:9921",ceph_daemon="osd.5",hostname="pve3",device_class="ssd"}', values: '1x9 stale _x4 1x17 stale _x4 1x60'}
+      - {series: 'quorate_node_failed{job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x10 0x5 stale _x17 0x5 stale'}
+      - {series: 'quorate_node_failed{job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x10 0x5 stale _x17 0x5 stale'}
     promql_expr_test:
       - {expr: 'ALERTS{alertstate="firing", severity=~"critical|warning"}', eval_time: 6m, exp_samples: []}
       - {expr: 'ALERTS{alertstate="firing", severity=~"critical|warning"}', eval_time: 9m, exp_samples: []}
@@ -139,6 +141,7 @@ tests:
       - {series: 'corosync_quorate{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'corosync_member_up{job="proxmox",instance="pve1:9921",node_id="1",node="pve1"}', values: '1x100'}
       - {series: 'corosync_member_up{job="proxmox",instance="pve1:9921",node_id="3",node="pve3"}', values: '1x4 0x100'}
+      - {series: 'quorate_node_failed{job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x95 stale'}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="HAFailoverDisarmed", alertstate="firing"}', eval_time: 3m30s, exp_samples: []}
       - {expr: 'count(ALERTS{alertname="HAFailoverDisarmed", alertstate="firing"})', eval_time: 25m, exp_samples: [{labels: '{}', value: 1}]}
@@ -168,6 +171,8 @@ tests:
       - {series: 'corosync_quorate{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'corosync_member_up{job="proxmox",instance="pve1:9921",node_id="1",node="pve1"}', values: '1x100'}
       - {series: 'corosync_member_up{job="proxmox",instance="pve1:9921",node_id="3",node="pve3"}', values: '1x4 0x100'}
+      - {series: 'quorate_node_failed{job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x95 stale'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve1:9921",node="pve3",id="qemu/100",name="x",outcome="no-ha"}', values: '_x5 1x100'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="HAFailoverDisarmed", alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{}', value: 1}]}
 
@@ -186,6 +191,7 @@ tests:
       - {series: 'corosync_quorate{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'corosync_member_up{job="proxmox",instance="pve1:9921",node_id="1",node="pve1"}', values: '1x100'}
       - {series: 'corosync_member_up{job="proxmox",instance="pve1:9921",node_id="3",node="pve3"}', values: '1x4 0x100'}
+      - {series: 'quorate_node_failed{job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x95 stale'}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="HAFailoverDisarmed", alertstate="firing"}', eval_time: 5m, exp_samples: []}
       - {expr: 'ALERTS{alertname="HAFailoverDisarmed", alertstate="firing"}', eval_time: 25m, exp_samples: []}
@@ -204,6 +210,7 @@ tests:
       - {series: 'corosync_quorate{job="proxmox",instance="pve1:9921"}', values: '1x100'}
       - {series: 'corosync_member_up{job="proxmox",instance="pve1:9921",node_id="1",node="pve1"}', values: '1x100'}
       - {series: 'corosync_member_up{job="proxmox",instance="pve1:9921",node_id="3",node="pve3"}', values: '1x4 0x100'}
+      - {series: 'quorate_node_failed{job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x95 stale'}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="HAFailoverDisarmed", alertstate="firing"}', eval_time: 5m, exp_samples: []}
     alert_rule_test:

@@ -35,6 +35,8 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x4 stale _x55 1x178'}
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0"}', values: '1x4 stale _x55 1x178'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x4 stale _x55 1x178'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x3 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x3 stale'}
     promql_expr_test:
       - expr: 'sum by (alertname) (count_over_time(ALERTS{alertstate="firing", severity=~"critical|warning"}[2h]))'
         eval_time: 2m
@@ -154,6 +156,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x100'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x4 0x19 0x3 1x10 0x60'}
       - {series: 'corosync_member_up{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x4 0x96'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x40 1x60'}
     promql_expr_test:
       - {expr: 'count by (node) (ALERTS{alertname="NodeDown", alertstate="firing"})', eval_time: 11m, exp_samples: []}
       - {expr: 'count by (node) (ALERTS{alertname="NodeDown", alertstate="firing"})', eval_time: 13m, exp_samples: [{labels: '{node="pve2"}', value: 1}]}

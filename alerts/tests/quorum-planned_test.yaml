@@ -18,6 +18,7 @@ tests:
       - {series: 'corosync_member_votes{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x80'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
       - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve2",state="maintenance"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x4 0x76'}
     promql_expr_test:
       - {eval_time: 19m, expr: 'group by (node, id, vmid, ceph_daemon) (ALERTS{alertname="ClusterQuorumAtRisk", alertstate="firing"})', exp_samples: []}
 
@@ -36,5 +37,6 @@ tests:
       - {series: 'corosync_quorum_votes{cluster="a",job="proxmox",instance="pve1:9921"}', values: '2x80'}
       - {series: 'corosync_member_votes{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x80'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x4 0x76'}
     promql_expr_test:
       - {eval_time: 19m, expr: 'group by (node, id, vmid, ceph_daemon) (ALERTS{alertname="ClusterQuorumAtRisk", alertstate="firing"})', exp_samples: [{labels: '{}', value: 1}]}

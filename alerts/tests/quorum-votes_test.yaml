@@ -13,6 +13,7 @@ tests:
       - {series: 'corosync_configured_votes{cluster="a", instance="pve1:9921", job="proxmox"}', values: '3x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x80'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 15m, alertname: CorosyncExpectedVotesForced}
 
@@ -30,6 +31,8 @@ tests:
       - {series: 'corosync_member_votes{cluster="a", instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x75'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="ClusterQuorumAtRisk", alertstate="firing"})', eval_time: 15m, exp_samples: []}
       - {expr: 'count(ALERTS{alertname="ClusterQuorumAtRisk", alertstate="firing"})', eval_time: 17m, exp_samples: [{labels: '{}', value: 1}]}
@@ -39,6 +42,7 @@ tests:
     input_series:
       - {series: 'pve_cluster_quorum{cluster="a", instance="pve3:9921", job="proxmox"}', values: '_x12 0x3 1x40'}
       - {series: 'pve_cluster_quorum{cluster="a", instance="pve1:9921", job="proxmox"}', values: '_x13 1x43'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve3:9921"}', values: '1x56'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertname="ClusterQuorumLost"}[15m])', eval_time: 10m, exp_samples: []}
 
@@ -96,6 +100,11 @@ tests:
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0"}', values: '1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x5 1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve1"}', values: '_x5 1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve3:9921",node="pve1"}', values: '_x5 1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - eval_time: 2m15s
         alertname: ClusterSplitView
@@ -124,5 +133,6 @@ tests:
       - {series: 'corosync_last_man_standing{instance="pve1:9921", job="proxmox"}', values: '1x40'}
       - {series: 'corosync_member_votes{instance="pve1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x40'}
       - {series: 'corosync_member_votes{instance="pve1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x40'}
+      - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 5m, alertname: CorosyncExpectedVotesForced}

@@ -14,6 +14,8 @@ tests:
       - {series: 'pve_cluster_quorum{cluster="b", instance="pve2:9921", job="proxmox"}', values: '1x40'}
       - {series: 'pve_cluster_quorum{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x4 0x30'}
       - {series: 'pve_cluster_quorum{cluster="b", instance="pve3:9921", job="proxmox"}', values: '1x40'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x35'}
+      - {series: 'up{cluster="b",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
       - eval_time: 2m
         alertname: ClusterQuorumLost
@@ -31,6 +33,7 @@ tests:
       - {series: 'pve_cluster_quorum{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x4 0x30'}
       - {series: 'pve_cluster_quorum{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x3 stale'}
       - {series: 'pve_cluster_quorum{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x3 stale'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x35'}
     alert_rule_test:
       - eval_time: 2m
         alertname: ClusterQuorumLost
@@ -47,6 +50,7 @@ tests:
       - {series: 'pve_cluster_quorum{instance="pve1:9921", job="proxmox"}', values: '1x4 0x30'}
       - {series: 'pve_cluster_quorum{instance="pve2:9921", job="proxmox"}', values: '1x4 0x30'}
       - {series: 'pve_cluster_quorum{instance="pve3:9921", job="proxmox"}', values: '1x4 0x30'}
+      - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x35'}
     alert_rule_test:
       - eval_time: 2m
         alertname: ClusterQuorumLost
@@ -64,6 +68,7 @@ tests:
       - {series: 'pve_up{cluster="a", instance="monitor:9921", job="proxmox", id="node/pve1"}', values: '1x30'}
       - {series: 'pve_up{cluster="a", instance="monitor:9921", job="proxmox", id="node/pve2"}', values: '1x4 0x30'}
       - {series: 'pve_up{cluster="a", instance="monitor:9921", job="proxmox", id="node/pve3"}', values: '1x4 0x30'}
+      - {series: 'up{cluster="a",job="proxmox",instance="monitor:9921"}', values: '1x35'}
     alert_rule_test:
       - eval_time: 2m
         alertname: ClusterQuorumLost
@@ -129,6 +134,9 @@ tests:
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0"}', values: '1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 2m, alertname: ClusterQuorumLost}
       - {eval_time: 10m, alertname: ClusterQuorumLost}
@@ -139,8 +147,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve3 is down (a)'
-              description: 'The cluster lost contact with pve3 more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless pve3 still runs.'
+              summary: 'Node pve3 is cut off from the cluster (a)'
+              description: 'pve3 still answers, but corosync on the other nodes does not reach it. Its guests may still run, so do not reset it. Check its corosync network.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
 
   - name: partitions that meet again are told only while they are apart
@@ -149,6 +157,7 @@ tests:
       - {series: 'pve_cluster_quorum{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x4 0x1 1x30'}
       - {series: 'pve_cluster_quorum{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x4 0x1 1x30'}
       - {series: 'pve_cluster_quorum{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x4 0x1 1x30'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x37'}
     alert_rule_test:
       - eval_time: 1m30s
         alertname: ClusterQuorumLost
@@ -214,6 +223,9 @@ tests:
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x115 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x115 stale'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x125'}
     alert_rule_test:
       - {eval_time: 16m, alertname: ClusterQuorumAtRisk}
       - eval_time: 16m30s
@@ -323,6 +335,11 @@ tests:
       - {series: 'corosync_member_votes{cluster="a", instance="pve5:9921", job="proxmox", node_id="4", node="pve4"}', values: '1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve5:9921", job="proxmox", node_id="5", node="pve5"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve5:9921", job="proxmox", node_id="5", node="pve5"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve5"}', values: '_x5 1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve5"}', values: '_x5 1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve3:9921",node="pve5"}', values: '_x5 1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve4:9921",node="pve5"}', values: '_x5 1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 6m30s, alertname: ClusterQuorumAtRisk}
       - {eval_time: 15m, alertname: ClusterQuorumAtRisk}
@@ -358,6 +375,7 @@ tests:
       - {series: 'corosync_link_connected{cluster="a", instance="pve2:9921", job="proxmox", peer="pve1", link="0"}', values: '1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve2:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve2:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x80'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 15m, alertname: ClusterQuorumAtRisk}
       - {eval_time: 15m, alertname: CorosyncQdeviceLost}
@@ -433,6 +451,10 @@ tests:
       - {series: 'corosync_member_votes{cluster="a", instance="pve4:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="a", instance="pve4:9921", job="proxmox", node_id="4", node="pve4"}', values: '1x120'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve4:9921", job="proxmox", node_id="4", node="pve4"}', values: '1x120'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve4"}', values: '_x5 1x115 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve4"}', values: '_x5 1x115 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve3:9921",node="pve4"}', values: '_x5 1x115 stale'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x125'}
     alert_rule_test:
       - eval_time: 16m30s
         alertname: ClusterQuorumAtRisk
@@ -480,6 +502,7 @@ tests:
       - {series: 'corosync_qdevice_configured{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_qdevice_registered{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x120'}
       - {series: 'corosync_qdevice_cast_vote{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x4 0x120'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x125'}
     alert_rule_test:
       - {eval_time: 5m, alertname: CorosyncQdeviceLost}
       - eval_time: 6m30s
@@ -537,6 +560,7 @@ tests:
       - {series: 'corosync_qdevice_configured{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_qdevice_registered{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_qdevice_cast_vote{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x80'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - eval_time: 6m30s
         alertname: CorosyncQdeviceLost
@@ -585,6 +609,8 @@ tests:
       - {series: 'corosync_qdevice_configured{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_qdevice_registered{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_qdevice_cast_vote{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x4 0x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x5 1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 10m, alertname: CorosyncQdeviceLost}
 
@@ -693,6 +719,8 @@ tests:
       - {series: 'corosync_link_connected{cluster="b", instance="pve3:9921", job="proxmox", peer="pve2", link="0"}', values: '1x80'}
       - {series: 'corosync_member_up{cluster="b", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="b", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
+      - {series: 'up{cluster="b",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 5m, alertname: ClusterSplitView}
       - {eval_time: 5m, alertname: CorosyncExpectedVotesForced}
@@ -752,6 +780,9 @@ tests:
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0"}', values: '1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve1"}', values: '_x5 0x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve3:9921",node="pve1"}', values: '_x5 0x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 1m30s, alertname: ClusterSplitView}
       - {eval_time: 2m30s, alertname: ClusterSplitView}
@@ -765,6 +796,7 @@ tests:
       - {series: 'corosync_config_version{cluster="a", instance="pve2:9921", job="proxmox"}', values: '4x4 5x60'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '1x80'}
       - {series: 'corosync_config_version{cluster="a", instance="pve3:9921", job="proxmox"}', values: '4x80'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 5m, alertname: CorosyncConfigDiffers}
       - eval_time: 6m30s
@@ -785,6 +817,7 @@ tests:
       - {series: 'corosync_config_version{cluster="a", instance="pve2:9921", job="proxmox"}', values: '4x4 5x60'}
       - {series: 'corosync_quorate{cluster="a", instance="pve3:9921", job="proxmox"}', values: '0x80'}
       - {series: 'corosync_config_version{cluster="a", instance="pve3:9921", job="proxmox"}', values: '4x80'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 10m, alertname: CorosyncConfigDiffers}
 
@@ -842,6 +875,9 @@ tests:
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0"}', values: '1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 3m, alertname: NodeDown}
       - eval_time: 3m30s
@@ -850,7 +886,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is down (a)'
-              description: 'The cluster lost contact with pve3 more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless pve3 still runs.'
+              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
       - {eval_time: 20m, alertname: NodeNotBack}
       - {eval_time: 20m, alertname: NodeAway}
@@ -981,6 +1017,14 @@ tests:
       - {series: 'corosync_link_connected{cluster="b", instance="pve5:9921", job="proxmox", peer="pve4", link="0"}', values: '1x120'}
       - {series: 'corosync_member_up{cluster="b", instance="pve5:9921", job="proxmox", node_id="2", node="pve5"}', values: '1x120'}
       - {series: 'corosync_member_votes{cluster="b", instance="pve5:9921", job="proxmox", node_id="2", node="pve5"}', values: '1x120'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve4"}', values: '_x5 1x115 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve5"}', values: '_x5 1x115 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve4"}', values: '_x5 1x115 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve5"}', values: '_x5 1x115 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve3:9921",node="pve4"}', values: '_x5 1x115 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve3:9921",node="pve5"}', values: '_x5 1x115 stale'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x125'}
+      - {series: 'up{cluster="b",job="proxmox",instance="pve4:9921"}', values: '1x120'}
     alert_rule_test:
       - eval_time: 3m30s
         alertname: NodeDown
@@ -988,12 +1032,12 @@ tests:
           - exp_labels: {cluster: a, node: pve4, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve4 is down (a)'
-              description: 'The cluster lost contact with pve4 more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless pve4 still runs.'
+              description: 'The cluster lost contact with pve4 more than 2 minutes ago. Guests that HA has not moved are off, unless pve4 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
           - exp_labels: {cluster: a, node: pve5, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve5 is down (a)'
-              description: 'The cluster lost contact with pve5 more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless pve5 still runs.'
+              description: 'The cluster lost contact with pve5 more than 2 minutes ago. Guests that HA has not moved are off, unless pve5 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
       - eval_time: 16m30s
         alertname: ClusterQuorumAtRisk
@@ -1013,6 +1057,8 @@ tests:
       - {series: 'corosync_member_up{instance="10.0.0.1:9921", job="proxmox", node_id="1", node="pve1"}', values: '1x80'}
       - {series: 'corosync_member_up{instance="10.0.0.1:9921", job="proxmox", node_id="2", node="pve2"}', values: '1x80'}
       - {series: 'corosync_member_up{instance="10.0.0.1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x4 0x60'}
+      - {series: 'quorate_node_failed{job="proxmox",instance="10.0.0.1:9921",node="pve3"}', values: '_x5 1x60'}
+      - {series: 'up{job="proxmox",instance="10.0.0.1:9921"}', values: '1x80'}
     alert_rule_test:
       - eval_time: 3m30s
         alertname: NodeDown
@@ -1020,7 +1066,7 @@ tests:
           - exp_labels: {node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is down'
-              description: 'The cluster lost contact with pve3 more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless pve3 still runs.'
+              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
 
   - name: the exporter of a node dies, and the node does not
@@ -1139,6 +1185,9 @@ tests:
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0"}', values: '1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 0x40 stale'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 0x40 stale'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 3m30s, alertname: NodeDown}
       - {eval_time: 10m, alertname: NodeDown}
@@ -1200,6 +1249,9 @@ tests:
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0"}', values: '1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 0x90'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 0x90'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x95'}
     alert_rule_test:
       - {eval_time: 15m, alertname: NodeNotBack}
       - {eval_time: 15m, alertname: NodeDown}
@@ -1280,6 +1332,9 @@ tests:
       - {series: 'pve_ha_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x95'}
       - {series: 'pve_ha_state{cluster="a", instance="pve2:9921", job="proxmox", id="node/pve3", state="maintenance"}', values: '1x95'}
       - {series: 'pve_ha_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '1x95'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x90'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x90'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x95'}
     alert_rule_test:
       - {eval_time: 3m30s, alertname: NodeDown}
       - {eval_time: 20m, alertname: NodeDown}
@@ -1300,6 +1355,7 @@ tests:
       - {series: 'pve_up{cluster="a", instance="monitor:9921", job="proxmox", id="node/pve2"}', values: '1x80'}
       - {series: 'pve_up{cluster="a", instance="monitor:9921", job="proxmox", id="node/pve3"}', values: '1x4 0x60'}
       - {series: 'pve_up{cluster="a", instance="monitor:9921", job="proxmox", id="cluster/lab"}', values: '1x80'}
+      - {series: 'up{cluster="a",job="proxmox",instance="monitor:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 3m, alertname: NodeDown}
       - eval_time: 3m30s
@@ -1308,7 +1364,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is down (a)'
-              description: 'The cluster lost contact with pve3 more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless pve3 still runs.'
+              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
       - {eval_time: 3m30s, alertname: ClusterQuorumLost}
 
@@ -1323,6 +1379,7 @@ tests:
       - {series: 'pve_up{cluster="a", instance="m2", job="proxmox", id="node/pve1"}', values: '1x40'}
       - {series: 'pve_up{cluster="a", instance="m2", job="proxmox", id="node/pve2"}', values: '1x40'}
       - {series: 'pve_up{cluster="a", instance="m2", job="proxmox", id="node/pve3"}', values: '1x40'}
+      - {series: 'up{cluster="a",job="proxmox",instance="m1"}', values: '1x40'}
     alert_rule_test:
       - {eval_time: 5m, alertname: ClusterQuorumLost}
       - {eval_time: 5m, alertname: NodeDown}
@@ -1368,6 +1425,7 @@ tests:
       - {series: 'pve_up{cluster="a", instance="pve1:9921", job="proxmox", id="node/pve1"}', values: '0x80'}
       - {series: 'pve_up{cluster="a", instance="pve1:9921", job="proxmox", id="node/pve2"}', values: '0x80'}
       - {series: 'pve_up{cluster="a", instance="pve1:9921", job="proxmox", id="node/pve3"}', values: '0x80'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - {eval_time: 10m, alertname: NodeDown}
 
@@ -1425,6 +1483,9 @@ tests:
       - {series: 'corosync_link_connected{cluster="a", instance="pve3:9921", job="proxmox", peer="pve2", link="0"}', values: '1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - eval_time: 3m30s
         alertname: NodeDown
@@ -1432,7 +1493,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is down (a)'
-              description: 'The cluster lost contact with pve3 more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless pve3 still runs.'
+              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
 
   - name: a node is rebooted while another one, cut off, loses the token all the time
@@ -1533,6 +1594,11 @@ tests:
       - {series: 'corosync_member_votes{cluster="a", instance="pve5:9921", job="proxmox", node_id="4", node="pve4"}', values: '1x80'}
       - {series: 'corosync_member_up{cluster="a", instance="pve5:9921", job="proxmox", node_id="5", node="pve5"}', values: '1x80'}
       - {series: 'corosync_member_votes{cluster="a", instance="pve5:9921", job="proxmox", node_id="5", node="pve5"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve5"}', values: '_x5 0x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve5"}', values: '_x5 0x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve3:9921",node="pve5"}', values: '_x5 0x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve4:9921",node="pve5"}', values: '_x5 0x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - eval_time: 3m30s
         alertname: NodeAway
@@ -1548,7 +1614,7 @@ tests:
           - exp_labels: {cluster: a, node: pve4, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve4 is down (a)'
-              description: 'The cluster lost contact with pve4 more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless pve4 still runs.'
+              description: 'The cluster lost contact with pve4 more than 2 minutes ago. Guests that HA has not moved are off, unless pve4 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
 
   - name: what a node without quorum remembers of a maintenance is old
@@ -1608,6 +1674,9 @@ tests:
       - {series: 'pve_ha_state{cluster="a", instance="pve2:9921", job="proxmox", id="node/pve3", state="maintenance"}', values: '1x80'}
       - {series: 'pve_ha_quorate{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0x80'}
       - {series: 'pve_ha_quorate{cluster="a", instance="pve1:9921", job="proxmox"}', values: '1x80'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x5 1x60'}
+      - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve3"}', values: '_x5 1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
       - eval_time: 3m30s
         alertname: NodeDown
@@ -1615,13 +1684,15 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: critical, subject: quorum}
             exp_annotations:
               summary: 'Node pve3 is down (a)'
-              description: 'The cluster lost contact with pve3 more than 2 minutes ago. HA starts its HA guests on other nodes. Its other guests are off, unless pve3 still runs.'
+              description: 'The cluster lost contact with pve3 more than 2 minutes ago. Guests that HA has not moved are off, unless pve3 still runs.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
   - name: the Ceph daemons of a node that is back have two minutes to start
     interval: 15s
     input_series:
       - {series: 'corosync_quorate{cluster="east", instance="pve1:9921", job="proxmox"}', values: '1x100'}
       - {series: 'corosync_member_up{cluster="east", instance="pve1:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x8 0x40 1x40'}
+      - {series: 'quorate_node_failed{cluster="east",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x9 1x40 stale'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9921"}', values: '1x100'}
     alert_rule_test:
       - alertname: NodeAway
         eval_time: 13m

@@ -73,7 +73,7 @@ func addSourceFlags(c *kingpin.CmdClause, f *exporter.Config) {
 	c.Flag("ceph.keyring", "Read the key of the Ceph user from this keyring (default: the keyring set in ceph.conf, else the default paths of Ceph).").StringVar(&f.Ceph.Keyring)
 	c.Flag("qmp.dir", "Read the QEMU monitor sockets VMID.qmp in this directory.").
 		Default(qemu.DefaultDir).IsSetByUser(&f.QMP.DirGiven).StringVar(&f.QMP.Dir)
-	c.Flag("state.dir", "Keep the list of disks in this directory, to report disks that are missing after a restart. The systemd unit sets it.").
+	c.Flag("state.dir", "Keep lost nodes, the state of guests and the list of disks in this directory, to know them after a restart. The systemd unit sets it.").
 		Envar("STATE_DIRECTORY").StringVar(&f.StateDir)
 
 	p := &f.PVE

@@ -16,6 +16,11 @@ type Pager struct {
 	Shutdown time.Time      `json:"shutdown,omitzero"`    // see State
 	Boots    []Boot         `json:"boots,omitempty"`
 	Failures []GuestFailure `json:"guestFailures,omitempty"`
+	// These are as in State, from the facts of all exporters.
+	Absences    []Absence  `json:"absences,omitempty"`
+	RingChanged time.Time  `json:"ringChanged,omitzero"`
+	Ended       []GuestEnd `json:"endedGuests,omitempty"`
+	Ran         []LastSeen `json:"ranGuests,omitempty"` // on the nodes that are absent
 	// Broken says why Alertmanager cannot be read. Then silences are unknown, and this pager may send nothing.
 	Broken string `json:"broken,omitempty"`
 }

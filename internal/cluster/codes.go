@@ -81,6 +81,7 @@ const (
 	HAGuestNotAsRequested Code = "HAGuestNotAsRequested"
 	NodeLossNotTolerated  Code = "NodeLossNotTolerated"
 	GuestsWithoutHA       Code = "GuestsWithoutHA"
+	GuestEnded            Code = "GuestEnded"
 	PoolHasFewCopies      Code = "PoolHasFewCopies"
 	AlertsNotDelivered    Code = "AlertsNotDelivered"
 )

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
@@ -20,24 +21,31 @@ type LastSeen struct {
 
 // withLostGuests returns the state in which guests have the names and, on nodes that are offline, the status of LastSeen.
 func (s State) withLostGuests() State {
-	known := s.LastSeen
-	if s.Pager != nil {
-		known = slices.Concat(known, s.Pager.Lost)
+	seen := map[int]LastSeen{}
+	witnessed := map[string]bool{} // nodes of which the pager has all guests that ran
+	for _, g := range s.LastSeen {
+		seen[g.VMID] = g
 	}
-	if len(known) == 0 {
-		return s
+	ran := map[int]bool{}
+	if s.Pager != nil {
+		for _, g := range slices.Concat(s.Pager.Ran, s.Pager.Lost) {
+			seen[g.VMID] = g
+			ran[g.VMID] = true
+		}
+		for _, a := range s.Pager.Absences {
+			witnessed[a.Node] = a.How != ""
+		}
 	}
 	s.Guests = slices.Clone(s.Guests)
-	for _, seen := range known {
-		i, found := s.guestIndex(seen.VMID)
-		if !found {
-			continue
-		}
+	for i := range s.Guests {
 		g := &s.Guests[i]
-		if g.Name == "" {
-			g.Name = seen.Name
+		last, known := seen[g.VMID]
+		g.Name = cmp.Or(g.Name, last.Name)
+		wasOff := known && !last.Ran
+		if witnessed[g.Node] {
+			wasOff = !ran[g.VMID]
 		}
-		if g.Status == "unknown" && s.isOffline(g.Node) && !seen.Ran {
+		if g.Status == "unknown" && wasOff && s.isOffline(g.Node) {
 			g.Status = "stopped"
 		}
 	}
@@ -144,11 +152,11 @@ func (s State) lostGuestProblems(node string) []Problem {
 	switch {
 	case n == 0:
 		return nil
-	case s.mayStillRun(node):
+	case s.lifeOf(node) == Alive:
 		p.Severity = Warning
 		p.Text = human.Count(n, "guest") + " without HA may still run, but cannot be managed"
 	default:
-		p.Text = human.Count(n, "guest") + " without HA " + human.Plural(n, "is off", "are off")
+		p.Text = human.Count(n, "guest") + " without HA" + s.areOff(n, node)
 		p.Next = "nothing starts " + human.Plural(n, "it", "them") + " before " + node + ` is back, and then only with "Start at boot"`
 		if !s.Shutdown.IsZero() {
 			p.Next = "the guests that ran before `quorate shutdown` start when " + node + " is back"
@@ -157,16 +165,49 @@ func (s State) lostGuestProblems(node string) []Problem {
 	return []Problem{p}
 }
 
-// mayStillRun reports whether a node that the cluster has lost shows a sign of life: it answers, or it is up in Ceph.
-func (s State) mayStillRun(node string) bool {
-	if s.Ceph.hasUp(node) {
-		return true
+// areOff says of the guests of a lost node that they are off. Unless Ceph has lost the node too, that is only probable.
+func (s State) areOff(guests int, node string) string {
+	if s.lifeOf(node) == Dead {
+		return human.Plural(guests, " is", " are") + " off"
 	}
-	if a, asked := find(s.Answers, func(a Answer) bool { return a.Node == node }); asked {
-		return a.API || a.SSH
-	}
-	return s.Pager != nil && slices.ContainsFunc(s.Pager.Alerts, func(a Alert) bool { return a.Code == NodeCorosyncDown && a.Node == node })
+	return human.Plural(guests, " is", " are") + " probably off"
 }
+
+// A GuestEnd is the end of a guest without a task. The guest does not start at boot, so that can be on purpose.
+type GuestEnd struct {
+	VMID int       `json:"vmid"`
+	At   time.Time `json:"at"`
+}
+
+// endedGuests returns the time of each GuestEnd, by VMID. A task that has stopped a guest is in the lists only at its own end.
+func (s State) endedGuests() map[int]time.Time {
+	const taskEnds = 30 * time.Second
+	all := s.Ended
+	if s.Pager != nil {
+		all = slices.Concat(all, s.Pager.Ended)
+	}
+	ends := map[int]time.Time{}
+	for _, end := range all {
+		if g, _ := s.Guest(end.VMID); g.Status == "stopped" && !hasNoAlertTag(g) && s.At.Sub(end.At) > taskEnds {
+			ends[end.VMID] = end.At
+		}
+	}
+	return ends
+}
+
+// endRisks are the guests that have ended without a task. They do not make the cluster unhealthy.
+func (s State) endRisks() (all []Problem) {
+	ends := s.endedGuests()
+	for _, g := range s.Guests {
+		if at, ended := ends[g.VMID]; ended {
+			text := g.String() + " has crashed, or was shut down from inside"
+			all = append(all, Problem{Code: GuestEnded, Severity: Warning, Subject: g.SID(), Since: at, Text: text, Guests: []Guest{guestOf(g)}})
+		}
+	}
+	return all
+}
+
+func hasNoAlertTag(g pve.Guest) bool { return slices.Contains(strings.Split(g.Tags, ";"), "no-alert") }
 
 // A GuestCondition is the state of a guest for people.
 type GuestCondition struct {
@@ -192,6 +233,7 @@ func (s State) GuestConditions(problems []Problem) []GuestCondition {
 		}
 	}
 	critical := s.criticalStorages()
+	ends := s.endedGuests()
 	all := make([]GuestCondition, 0, len(s.Guests))
 	for _, g := range s.Guests {
 		if g.Template {
@@ -204,6 +246,9 @@ func (s State) GuestConditions(problems []Problem) []GuestCondition {
 		c := s.guestCondition(g, p)
 		if disks, affected := s.diskCondition(g, critical); affected && c.Severity == OK {
 			c = disks
+		}
+		if _, ended := ends[g.VMID]; ended && c.Severity == "" {
+			c = Condition{Warning, "crashed or shut down from inside"}
 		}
 		all = append(all, GuestCondition{Guest: g, Condition: c})
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -102,78 +101,29 @@ func (s State) waitsForFailover(v pve.HAService) bool {
 
 // failoverProblems are the HA guests of nodes that are offline. Guests with the same future are one problem.
 func (s State) failoverProblems() (all []Problem) {
-	forecasts := s.lostGuestForecasts()
+	outlooks := s.Outlooks()
 	for _, v := range s.HA.Services {
-		if !s.waitsForFailover(v) {
+		o, waits := outlooks[v.SID]
+		if !waits {
 			continue
 		}
-		code, next := s.failoverOutlook(v, forecasts[v.SID])
-		i := slices.IndexFunc(all, func(p Problem) bool { return p.Subject == v.Node && p.Next == next })
+		i := slices.IndexFunc(all, func(p Problem) bool { return p.Subject == v.Node && p.Next == o.next })
 		if i < 0 {
 			i = len(all)
-			all = append(all, Problem{Code: code, Severity: Critical, Subject: v.Node, Cause: nodeDown(v.Node), Next: next})
+			all = append(all, Problem{Code: o.code, Severity: Critical, Subject: v.Node, Cause: nodeDown(v.Node), Next: o.next})
 			all[i].also = []Code{HAFailoverSlow, HAFenceNotConfirmed, GuestDown}
 		}
 		all[i].Guests = append(all[i].Guests, s.haGuest(v))
 	}
 	for i, p := range all {
 		n := len(p.Guests)
-		all[i].Text = human.Count(n, "HA guest") + human.Plural(n, " is off", " are off")
-		if s.mayStillRun(p.Subject) {
+		all[i].Text = human.Count(n, "HA guest") + s.areOff(n, p.Subject)
+		if s.lifeOf(p.Subject) == Alive {
 			all[i].Text = human.Count(n, "HA guest") + human.Plural(n, " is on ", " are on ") + p.Subject + ", which resets itself if it still runs"
 		}
 		all[i].Next = fmt.Sprintf(p.Next, human.Plural(n, "it", "them"))
 	}
 	return all
-}
-
-// lostGuestForecasts returns the forecast for the guests of the nodes that are offline, by SID.
-func (s State) lostGuestForecasts() map[string]GuestForecast {
-	var lost []string
-	for _, n := range s.Nodes {
-		if !n.Online {
-			lost = append(lost, n.Name)
-		}
-	}
-	if lost == nil || s.Failover == nil {
-		return nil
-	}
-	all := map[string]GuestForecast{}
-	for _, g := range s.newForecaster().guests(lost) {
-		all[g.ID] = g
-	}
-	return all
-}
-
-// failoverOutlook says what HA does with a guest of a lost node. %s in next stands for the guests.
-func (s State) failoverOutlook(v pve.HAService, forecast GuestForecast) (code Code, next string) {
-	worst, _ := find(forecast.Reasons, func(i FailoverIssue) bool { return i.outcome == forecast.Outcome })
-	reason := strings.ReplaceAll(worst.Text, "%", "%%")
-	lost := s.lostAt(v.Node)
-	age := s.At.Sub(lost)
-	usual := failoverTime
-	if s.isOffline(s.HA.Master) {
-		usual = masterFailoverTime
-	}
-	switch {
-	case s.isDisarmed():
-		return HAFailoverDisarmed, "nothing restarts %s while HA is disarmed"
-	case v.State == pve.HAServiceFreeze:
-		return HAServiceFrozenOnDeadNode, "HA has frozen %s until the node is back"
-	case v.State == pve.HAServiceRecovery:
-		return HARecoveryStuck, "HA restarts %s as soon as an online node is allowed to take over"
-	case forecast.Outcome == StaysOff:
-		return NodeDown, "HA cannot start %s on another node: " + reason
-	case forecast.Outcome == MayNotStart && (lost.IsZero() || age <= failoverLimit):
-		return NodeDown, "HA tries to restart %s when the node is fenced, which may fail: " + reason
-	case lost.IsZero():
-		return NodeDown, "HA restarts %s when the node is fenced, usually 2 to 3 minutes after its loss"
-	case age < usual:
-		return NodeDown, "HA restarts %s " + about(usual-age)
-	case age <= failoverLimit:
-		return NodeDown, "HA restarts %s when the node is fenced, usually within a minute from now"
-	}
-	return HAFailoverSlow, "HA should have restarted %s by now: check `ha-manager status`"
 }
 
 // haGuest returns the guest of an HA resource, with its name if that is known.

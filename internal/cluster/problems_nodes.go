@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -32,18 +30,6 @@ func (s State) causeOn(node string) Cause {
 		return quorumLost()
 	}
 	return nodeDown(node)
-}
-
-// lostAt returns the last sign of life of a node that is offline: the last status of its HA agent. It is zero if that is unknown.
-func (s State) lostAt(node string) time.Time {
-	if s.HA == nil {
-		return time.Time{}
-	}
-	lrm, _ := find(s.HA.LRMs, func(l pve.HALRM) bool { return l.Node == node })
-	if lrm.Updated.After(s.At) { // the clocks differ
-		return time.Time{}
-	}
-	return lrm.Updated
 }
 
 // serviceProblems are services of the reader that do not answer. Without them, it has no quorum or cannot read the cluster.
@@ -175,8 +161,8 @@ func (s State) withUnknownGuests(p Problem) Problem {
 		}
 	}
 	state := "may be off"
-	if s.Ceph.hasUp(p.Subject) {
-		p.Text += ", but it is up in Ceph"
+	if s.lifeOf(p.Subject) == Alive {
+		p.Text += ", but it answers on another network"
 		state = "may still run"
 	}
 	if n := len(p.Guests); n > 0 {

@@ -46,6 +46,11 @@ type State struct {
 	Shutdown   time.Time                   // of a `quorate shutdown` after which the guests have not been started; else zero
 	Unread     map[Part]error              // why parts could not be read
 
+	// The tracker of the exporter knows these.
+	Absences    []Absence
+	RingChanged time.Time // when a node last joined or left
+	Ended       []GuestEnd
+
 	Boots         []Boot // the exporter only knows that of Reader, as of GuestFailures
 	GuestFailures []GuestFailure
 
@@ -234,19 +239,6 @@ func (c *Ceph) UpOSDs(node string) (ids []int) {
 	return ids
 }
 
-// hasUp reports whether a node is up in Ceph. If it has a monitor, that decides: Ceph needs 20 s longer to mark an OSD down.
-func (c *Ceph) hasUp(node string) bool {
-	switch {
-	case !c.Runs():
-		return false
-	case slices.Contains(c.MonNodes, node):
-		return true
-	case slices.ContainsFunc(c.MonsDown, func(m Monitor) bool { return m.Node == node }):
-		return false
-	}
-	return c.UpOSDs(node) != nil && !slices.Contains(c.Flags, "nodown")
-}
-
 // Accept returns the state in which some health checks of Ceph are muted.
 func (s State) Accept(codes []string) State {
 	if s.Ceph == nil {
@@ -344,7 +336,7 @@ func (s State) IsOff(g pve.Guest) bool {
 	const booted = 15 * 60 // seconds after which all guests of a node have started
 	n, _ := find(s.Nodes, func(n Node) bool { return n.Name == g.Node })
 	return g.Status == "stopped" && !g.Template && !s.isLocked(g) && n.Online && !s.Unreachable(g.Node) && n.Uptime > booted && s.HA != nil && !s.UnderHA(g) &&
-		!slices.Contains(strings.Split(g.Tags, ";"), "no-alert")
+		!hasNoAlertTag(g)
 }
 
 // isLocked reports whether a guest is suspended, or is locked while a task may run. A task that dies leaves its lock behind.

@@ -41,7 +41,7 @@ func (s State) Verdict() Verdict {
 			v.Risks = append(v.Risks, p)
 		}
 	}
-	risks := slices.Concat(s.failoverRisks(losses), s.risks(), s.rebuildRisks(), s.sharedHostRisks())
+	risks := slices.Concat(s.endRisks(), s.failoverRisks(losses), s.risks(), s.rebuildRisks(), s.sharedHostRisks())
 	s.markAccepted(risks)
 	v.Risks = append(v.Risks, risks...)
 	v = s.withAlerts(v)

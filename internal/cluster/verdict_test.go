@@ -113,7 +113,7 @@ warning NodeAway: pve2 is in maintenance mode
 			s.Ceph = &Ceph{Absent: true}
 		}, `
 critical NodeDown: pve1 is offline [for 5m 0s since 11:55:00]
-  critical HAFailoverSlow: 1 HA guest is off: vm:100 (web); HA should have restarted it by now: check ` + "`ha-manager status`" + `
+  critical HAFailoverSlow: 1 HA guest is probably off: vm:100 (web); HA should have restarted it by now: check ` + "`ha-manager status`" + `
 critical HAManagerDead: HA has no active master; guests fail over only when a node has become HA master, which usually takes up to 2 minutes
 warning NodeLossNotTolerated: the cluster does not tolerate the loss of pve2, pve3
 `},
@@ -161,8 +161,8 @@ critical ClusterQuorumLost: pve1 has no quorum: no guest can start, and nothing 
 		}, `
 critical ClusterQuorumLost: no node that answers has quorum: no guest can start there, and nothing can be changed; ` +
 			`nodes with HA guests reset themselves 60 s after the loss
-  warning NodeDoesNotAnswer: pve2 does not answer, neither its API nor SSH, but it is up in Ceph
-  warning NodeDoesNotAnswer: pve3 does not answer, neither its API nor SSH, but it is up in Ceph, and 1 guest there may still run: vm:104 (db)
+  warning NodeDoesNotAnswer: pve2 does not answer, neither its API nor SSH, but it answers on another network
+  warning NodeDoesNotAnswer: pve3 does not answer, neither its API nor SSH, but it answers on another network, and 1 guest there may still run: vm:104 (db)
 `},
 		{"an HA guest does not start", func(s *State) { s.Guests[0].Status = "stopped" }, `
 warning GuestDown: HA guest vm:100 (web) should be started, but does not run on pve1; HA tries to start it
@@ -386,6 +386,7 @@ func TestALostNodeExplainsOnlyAlertsThatBeganAfterItsLoss(t *testing.T) {
 
 func TestTheGuestsOfANodeThatIsUpInCephAreNotCalledOff(t *testing.T) {
 	const mayRun, off = "1 guest without HA may still run", "1 guest without HA is off"
+	const probablyOff = "1 guest without HA is probably off"
 	for name, c := range map[string]struct {
 		change func(*Ceph)
 		want   string
@@ -393,8 +394,8 @@ func TestTheGuestsOfANodeThatIsUpInCephAreNotCalledOff(t *testing.T) {
 		"its monitor is in quorum":         {func(c *Ceph) { c.MonNodes = append(c.MonNodes, "pve3") }, mayRun},
 		"it has only OSDs":                 {func(*Ceph) {}, mayRun},
 		"its OSDs are down":                {func(c *Ceph) { c.OSDs[2].Up = false }, off},
-		"its OSDs cannot be marked down":   {func(c *Ceph) { c.Flags = []string{"nodown"} }, off},
-		"its OSDs are not marked down yet": {func(c *Ceph) { c.MonsDown = []Monitor{{Name: "pve3", Node: "pve3"}} }, off},
+		"its OSDs cannot be marked down":   {func(c *Ceph) { c.Flags = []string{"nodown"} }, probablyOff},
+		"its OSDs are not marked down yet": {func(c *Ceph) { c.MonsDown = []Monitor{{Name: "pve3", Node: "pve3"}} }, probablyOff},
 	} {
 		s := named()
 		s.Nodes[2].Online = false

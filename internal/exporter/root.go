@@ -59,6 +59,9 @@ const (
 	readLocalNeeds                                // map[string]bool
 	readOperations                                // []progress.Record
 	readBoot                                      // bootwatch.View
+	readRing                                      // corosync.Snapshot
+	openFaults0                                   // *os.File, one of the two files of the tracker
+	openFaults1                                   // *os.File, the other one
 )
 
 type machine struct {
@@ -121,12 +124,15 @@ func (f *Config) handlers(on func(collector string) bool, web string, log *slog.
 		readWeb:        handler("the web configuration", (&webConfig{path: web, authkey: f.Probe.Authkey, log: log}).read),
 		readPagerLogin: handler("the login of the pager", func() (Login, error) { return ReadLogin(web, f.Probe.Authkey) }),
 		readOperations: f.PVE.operationsHandler(m),
+		openFaults0:    f.faultsFile("faults.0"),
+		openFaults1:    f.faultsFile("faults.1"),
 		openICMP4:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(true) }},
 		openICMP6:      {Read: func(context.Context) (any, error) { return linkprobe.RawICMP(false) }},
 	}
 	if on("corosync") {
 		c := corosync.New(f.CorosyncConf, log.With("component", "corosync"))
 		all[readCorosync] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return c.Quorum(ctx) }, Status: c.Status}
+		all[readRing] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return c.Ring(ctx) }}
 	}
 	if smartctl, err := exec.LookPath("smartctl"); err == nil && on("disk") {
 		m.SMART = true

@@ -34,7 +34,7 @@ type Config struct {
 		DirGiven bool
 	}
 	PVE      PVEConfig
-	StateDir string // for the list of disks and the reason for the boot; without it, they are only in memory
+	StateDir string // for the faults, the list of disks and the reason for the boot; without it, they are only in memory
 }
 
 // Sources has the open sources of one of the two processes.
@@ -114,7 +114,13 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 			return sensors.Do(ctx, func() ([]hardware.Sensor, error) { return hardware.ReadSensors(hwmon) })
 		}
 	}
-	return s, f.PVE.open(ctx, s, root, m, on, log.With("component", "pve"))
+	if err := f.PVE.open(ctx, s, root, m, on, log.With("component", "pve")); err != nil {
+		return s, err
+	}
+	if on("faults") && (s.Corosync != nil || s.PVE != nil) {
+		f.openFaults(ctx, s, root, log.With("component", "faults"))
+	}
+	return s, nil
 }
 
 func (f *Config) openLinks(s *Sources, root *privsep.Client, log *slog.Logger) {

@@ -64,7 +64,7 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			families, _ := scrape.Gather() // it never fails
 			known.latest = day.Latest
-			known.guests = h.cfg.Scraper.LastSeen()
+			known.faults = scrape.Faults()
 			known.failover = scrape.Failover()
 			v := newView(collector.NewFacts(families), time.Now(), known)
 			v.Version = h.cfg.Version

@@ -108,7 +108,7 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 				`ceph_mon_quorum_status{ceph_daemon="mon.pve3"} 0`),
 			problems: []string{
 				"pve3 is offline",
-				"1 HA guest is off: vm:100; HA restarts it when the node is fenced, usually 2 to 3 minutes after its loss",
+				"1 HA guest is probably off: vm:100; HA restarts it when the node is fenced, usually 2 to 3 minutes after its loss",
 				"Ceph monitor mon.pve3 is not in quorum",
 				"the cluster does not tolerate the loss of pve1, pve2",
 			},
@@ -127,7 +127,7 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 		},
 		"no quorum": {
 			text:     with(healthy, `pve_cluster_quorum 0`, `corosync_member_up{node="pve2",node_id="2"} 0`, `corosync_member_up{node="pve3",node_id="3"} 0`, `pve_ha_quorate 0`),
-			problems: []string{"pve1 has no quorum: " + withoutQuorum + oneMoreVote, "pve2 is not reached, but it is up in Ceph", "pve3 is not reached, but it is up in Ceph"},
+			problems: []string{"pve1 has no quorum: " + withoutQuorum + oneMoreVote, "pve2 is not reached, but it answers on another network", "pve3 is not reached, but it answers on another network"},
 			parts:    map[string]string{"Quorum": "NO, 1 of 3 votes; 2 are needed", "Nodes, HA": "unknown without quorum"},
 		},
 		"Ceph does not answer": {

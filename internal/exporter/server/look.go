@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
@@ -49,7 +50,7 @@ type migration struct {
 
 // remembered is what the page has beside the scrape: from earlier scrapes, and from the pager.
 type remembered struct {
-	guests   []cluster.LastSeen
+	faults   faults.Facts
 	failover *pve.Failover
 	latest   history.Latest
 	pager    *cluster.Pager
@@ -59,7 +60,7 @@ type remembered struct {
 // newView makes the page of one scrape.
 func newView(f collector.Facts, now time.Time, known remembered) view {
 	s := f.ClusterState(now)
-	s.LastSeen = known.guests
+	known.faults.AddTo(&s)
 	s.Failover = known.failover
 	s.SetPager(known.pager)
 	s.Unread[cluster.PartPager] = known.pagerErr

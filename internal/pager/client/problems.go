@@ -40,6 +40,18 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 			if id, ok := pve.ParseGuestID(string(row.Metric["id"])); ok {
 				out.Lost = append(out.Lost, cluster.LastSeen{VMID: id.VMID, Name: string(row.Metric["name"]), Ran: true})
 			}
+		case "ran":
+			if id, ok := pve.ParseGuestID(string(row.Metric["id"])); ok {
+				out.Ran = append(out.Ran, cluster.LastSeen{VMID: id.VMID, Name: string(row.Metric["name"]), Ran: true})
+			}
+		case "ended":
+			if id, ok := pve.ParseGuestID(string(row.Metric["id"])); ok {
+				out.Ended = append(out.Ended, cluster.GuestEnd{VMID: id.VMID, At: time.Unix(int64(row.Value), 0)})
+			}
+		case "absent", "failed", "alive":
+			out.Absences = withAbsence(out.Absences, row)
+		case "ring":
+			out.RingChanged = time.Unix(int64(row.Value), 0)
 		case "boot":
 			why := bootreason.SummaryOf(string(row.Metric["reason"]), string(row.Metric["before"]), string(row.Metric["journal"]))
 			out.Boots = append(out.Boots, cluster.Boot{Node: string(row.Metric["node"]), At: time.Unix(int64(row.Value), 0), Why: why})
@@ -86,6 +98,12 @@ func problemsQuery(clusterName string) string {
 	expr := `label_replace(quorate:problem, "part", "problem", "", "")
 		or label_replace(ALERTS{alertstate="firing", severity=~"critical|warning"}, "part", "firing", "", "")
 		or label_replace(quorate:guest_off, "part", "guest", "", "")
+		or label_replace(quorate:guest_of_absent_node, "part", "ran", "", "")
+		or label_replace(quorate_guest_off_timestamp_seconds{cause="ended"} > 0, "part", "ended", "", "")
+		or label_replace(quorate:node_offline:since, "part", "absent", "", "")
+		or label_replace(quorate:node_failed, "part", "failed", "", "")
+		or label_replace(quorate:node_alive, "part", "alive", "", "")
+		or label_replace(max by (cluster) (quorate_ring_change_timestamp_seconds and corosync_quorate == 1), "part", "ring", "", "")
 		or label_replace(quorate_boot_timestamp_seconds, "part", "boot", "", "")
 		or label_replace(quorate:guest_failure:timestamp_seconds, "part", "failure", "", "")
 		or label_replace(quorate_shutdown_timestamp_seconds{state="off"}, "part", "shutdown", "", "")
@@ -98,6 +116,29 @@ func problemsQuery(clusterName string) string {
 		expr = fmt.Sprintf(`(%s) unless on (cluster) (pve_cluster_info unless on (cluster) pve_cluster_info{id=%s})`, expr, id)
 	}
 	return strings.Join(strings.Fields(expr), " ")
+}
+
+// withAbsence adds a row to the absence of its node.
+func withAbsence(all []cluster.Absence, row *model.Sample) []cluster.Absence {
+	node := string(row.Metric["node"])
+	i := slices.IndexFunc(all, func(a cluster.Absence) bool { return a.Node == node })
+	if i < 0 {
+		i = len(all)
+		all = append(all, cluster.Absence{Node: node})
+	}
+	switch part := row.Metric["part"]; {
+	case part == "absent":
+		all[i].Since = time.Unix(int64(row.Value), 0)
+	case part == "failed" && row.Value == 1:
+		all[i].How = cluster.Failed
+	case part == "failed":
+		all[i].How = cluster.ShutDown
+	case row.Value == 1:
+		all[i].Life = cluster.Alive
+	default:
+		all[i].Life = cluster.Dead
+	}
+	return all
 }
 
 type nodeNetwork struct{ node, network string }

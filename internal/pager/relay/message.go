@@ -38,6 +38,7 @@ type Alert struct {
 	missing string // what is not back at its end
 	// firstStart is the start in an earlier message that had no end. It can be zero.
 	firstStart time.Time
+	faultStart time.Time // as the views show it; can be zero
 }
 
 // id distinguishes an alert from others, and from the same alert at another time. The API of Alertmanager has only milliseconds.
@@ -204,7 +205,11 @@ func (a Alert) solved() string {
 
 // began is the time of the fault. An alert fires later, after the "for" of its rule.
 func (a Alert) began() time.Time {
-	return a.StartsAt.Add(-waits()[ruleOf(a.Labels["alertname"], a.Labels)])
+	pending := a.StartsAt.Add(-waits()[ruleOf(a.Labels["alertname"], a.Labels)])
+	if a.faultStart.IsZero() || a.faultStart.After(pending) {
+		return pending
+	}
+	return a.faultStart
 }
 
 // A ruleID distinguishes rules. NodeDown has two, of which one sets the label guests.

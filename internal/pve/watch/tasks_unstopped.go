@@ -43,6 +43,8 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot, now time.Time) {
 		}
 	}
 
+	c.Boot = boot
+	c.ShutDown = shutDown
 	c.Interrupted = nil
 	c.StoppedBeforeBoot = nil
 	if now.Sub(boot) > interruptedFor {

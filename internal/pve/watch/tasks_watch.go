@@ -51,6 +51,8 @@ type TaskCounts struct {
 	Interrupted []string
 	// StoppedBeforeBoot has the guests whose last task has stopped them before the node's last boot.
 	StoppedBeforeBoot []string
+	// Boot is the last boot of the node, and ShutDown the last shutdown of all its guests before that.
+	Boot, ShutDown time.Time
 }
 
 // notMovedFor is the time for which a failed migration stays in TaskCounts.NotMoved.

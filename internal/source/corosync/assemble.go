@@ -259,16 +259,16 @@ var linkKeys = []struct {
 	}},
 }
 
-// readStats reads the statistics of the ring and of all links in one call.
+// readStats reads the statistics of the ring and of all links.
 func (s *Snapshot) readStats(d daemon, nodes []Member) error {
+	if err := s.Totem.read(d); err != nil {
+		return err
+	}
 	links, err := s.candidates(d, nodes)
 	if err != nil {
 		return err
 	}
-	keys := make([]string, 0, len(totemKeys)+len(links)*len(linkKeys))
-	for _, k := range totemKeys {
-		keys = append(keys, k.key)
-	}
+	keys := make([]string, 0, len(links)*len(linkKeys))
 	for _, l := range links {
 		prefix := "stats.knet.node" + strconv.FormatUint(uint64(l.PeerID), 10) + ".link" + strconv.Itoa(l.Link) + "."
 		for _, k := range linkKeys {
@@ -279,10 +279,6 @@ func (s *Snapshot) readStats(d daemon, nodes []Member) error {
 	if err != nil {
 		return err
 	}
-	for i, k := range totemKeys {
-		k.set(&s.Totem, vals[i])
-	}
-	vals = vals[len(totemKeys):]
 	for _, l := range links {
 		for i, k := range linkKeys {
 			k.set(&l, vals[i])

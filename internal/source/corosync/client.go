@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/quorate/quorate/internal/source"
@@ -19,19 +20,26 @@ const DefaultConfFile = "/etc/corosync/corosync.conf"
 // A Client reads the state of the local corosync. It keeps its connections until the process ends, because each new one needs
 // 5 ms of corosync's real-time CPU. It is safe for concurrent use.
 type Client struct {
-	confFile string
-	log      *slog.Logger
-	stats    *source.Stats
-	flight   *source.Flight[Snapshot]
-	connect  func() (daemon, error)
+	confFile   string
+	log        *slog.Logger
+	stats      *source.Stats
+	flight     *source.Flight[Snapshot]
+	ringFlight *source.Flight[Snapshot]
+	connect    func() (daemon, error)
 
-	daemon daemon // nil without a connection; only calls in flight use it
+	mu     sync.Mutex // only calls in flight take it
+	daemon daemon     // nil without a connection
+	last   Snapshot   // zero after an error
 }
 
 // New returns a Client. It connects when it is first used. If confFile does not exist, the node is standalone.
 func New(confFile string, log *slog.Logger) *Client {
 	stats := source.NewStats("corosync", nil)
-	return &Client{confFile: confFile, log: log, stats: stats, flight: source.NewFlight[Snapshot](stats, 0), connect: openDaemon}
+	return &Client{
+		confFile: confFile, log: log, stats: stats, connect: openDaemon,
+		flight:     source.NewFlight[Snapshot](stats, 0),
+		ringFlight: source.NewFlight[Snapshot](source.NewStats("corosync", nil), 0),
+	}
 }
 
 // Quorum returns the current state. While an earlier call hangs, it returns a *source.StuckError at once.
@@ -45,8 +53,10 @@ func (c *Client) Quorum(ctx context.Context) (Snapshot, error) {
 
 func (c *Client) Status() source.Status { return c.stats.Status() }
 
-// read reads the state. It runs in flight, so never concurrently.
+// read reads the state. It runs in flight.
 func (c *Client) read() (s Snapshot, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if _, err := os.Stat(c.confFile); errors.Is(err, fs.ErrNotExist) {
 		c.stats.SetConfigured(false)
 		c.disconnect()
@@ -61,6 +71,7 @@ func (c *Client) read() (s Snapshot, err error) {
 		s, err = c.readOnce()
 		return err
 	})
+	c.last = s
 	if errors.Is(err, ErrAccess) {
 		err = fmt.Errorf("with effective uid %d and gid %d: %w", os.Geteuid(), os.Getegid(), err)
 	}

@@ -184,6 +184,6 @@ func (c bootedCluster) checkWrongRuleChangesNothing(t *testing.T) {
 	t.Log(first.sh(t, "quorate pager install --auto-approve"))
 	for _, b := range c.machines {
 		b.until(t, "the own rule", query("mine", "")+" | grep -q value")
-		b.until(t, "the guests", query("count_over_time(quorate:guest_ran[1m]) > 3", "")+" | grep -q ci-runner")
+		b.until(t, "the guests", query("count_over_time(quorate:guest_up[1m]) > 3", "")+" | grep -q ci-runner")
 	}
 }

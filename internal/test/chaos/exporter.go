@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
@@ -24,16 +25,22 @@ type exporter struct {
 	journal *journalReader
 	raised  map[string]string // health checks of Ceph since the start, with their severity
 	probes  *collector.LinkMeter
+	faults  *faults.Tracker
 }
 
-// newExporter starts the exporter of a node. sent returns the messages of the relay beside it.
-func newExporter(v viewpoint, sent func(context.Context) ([]collector.PagerMessage, error)) (*exporter, error) {
+// newExporter starts the exporter of a node. saved is the memory of the one before, and sent returns the messages of the relay beside it.
+func newExporter(v viewpoint, saved []byte, sent func(context.Context) ([]collector.PagerMessage, error)) (*exporter, error) {
 	log := slog.New(slog.DiscardHandler)
 	e := &exporter{viewpoint: v, start: v.self.exporterStart, tracker: watch.NewHATracker(), raised: map[string]string{}}
 	now := func() time.Time { return v.clock(v.now) }
 	e.tasks = watch.NewTaskWatch(v.self.name, watch.TaskFiles{Root: v}, now, source.NewStats("tasks", nil), log)
 	e.journal = newJournalReader(v)
+	var err error
+	if e.faults, err = faults.New(saved, now()); err != nil {
+		return nil, err
+	}
 	sources := collector.Sources{
+		Faults:   e.faults,
 		Boot:     e.journal.View,
 		Corosync: v.corosync,
 		Ceph:     e.readCeph,
@@ -64,12 +71,12 @@ func newExporter(v viewpoint, sent func(context.Context) ([]collector.PagerMessa
 			specs = append(specs, s)
 		}
 	}
-	var err error
 	e.Exporter, err = collector.NewExporter(specs, sources, collector.Options{
 		Clusters: collector.ScopeAll,
 		Statuses: e.statuses(),
 		Timeout:  10 * time.Second,
 		Log:      log,
+		Now:      func() time.Time { return time.Now().Add(-v.shape.clockAhead) },
 	})
 	return e, err
 }

@@ -115,6 +115,9 @@ var alertName = regexp.MustCompile(`\balert (\w+)`)
 // namedAlertIsTrue asserts the claim of the alert in the note below a problem. The last sentence of the problem can have other subjects.
 func namedAlertIsTrue(s *sentence) {
 	name := alertName.FindStringSubmatch(s.text)[1]
+	if name == "ClusterQuorumLost" && s.wasCutOff() { // the problem above the note says which nodes have no quorum
+		return
+	}
 	if !slices.ContainsFunc(s.troubles, func(t *trouble) bool { return t.kind.in(claims[name].kinds...) }) {
 		s.nodes, s.guests, s.daemons = nil, nil, nil
 		alert(name)(s)

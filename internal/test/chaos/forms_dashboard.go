@@ -18,6 +18,8 @@ func outlookForms() []form {
 		says(`any moment`, restartsSoon),
 		says(`restart in {P}`, restartsInPeriod),
 		says(`Ceph makes new copies after {P}`, holds(threeHostsUp), holds(healthCheck("OSD_DOWN"))),
+		says(`HA tries to restart its HA guests`, nodesAreOutside),
+		says(`unknown`, underHA(true)),
 		advice(`repair the OSD`, `start it yourself`, `see the runbook`),
 	}
 }

@@ -8,17 +8,25 @@ import (
 // guestForms are the sentences about guests, HA and migrations.
 func guestForms() []form {
 	const list = `(: {G})?` // `quorate status` has the guests beside the text
-	const upInCeph = `, but it is up in Ceph(, and {X} guests? there may still run` + list + `)?`
+	const upInCeph = `, but it answers on another network(, and {X} guests? there may still run` + list + `)?`
 	lost := []assertion{countsGuests, guestsAreOff, guestsShouldRun, guestsAreOfLostNodes}
 	lostAnd := func(more ...assertion) []assertion { return slices.Concat(lost, more) }
+	maybeLost := func(ha bool) []assertion {
+		return []assertion{countsGuests, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes, underHA(ha)}
+	}
 	return []form{
-		says(`(Their|Its) guests are probably off: {G}`, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes),
+		says(`Its guests are probably off: {G}`, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes),
+		says(`Guests that may be off: {G}`, guestsMayBeOff, guestsShouldRun),
+		says(`{X} guests? without HA (stays? off, unless {N} still runs|(is|are) probably off)`+list, maybeLost(false)...),
+		says(`{X} HA guests? (is|are) probably off`+list, maybeLost(true)...),
+		says(`nothing restarts (it|them) before a node has become HA master`, lacks(managerWorks)),
+		says(`HA tries to restart (it|them) when the node is fenced, which may fail: Ceph does not work`, thereIs(badTarget, dataBlocked, monsLost)),
+		says(`(risk: )?{G} has crashed, or was shut down from inside`, guestsAreOff, guestsShouldRun),
 		says(`{N} is not reached, and {X} guests? there may be off`+list, nodesAreNotReached, guestsMayBeOff, countsGuests),
 		says(`{N} does not answer, neither its API nor SSH, and {X} guests? there may be off`+list, nodesAreSilent, guestsMayBeOff, countsGuests),
 		says(`{N} is not reached`+upInCeph, nodesAreNotReached, nodesRun),
 		says(`{N} does not answer, neither its API nor SSH`+upInCeph, nodesAreSilent, nodesRun),
 		says(`Guests that do not run yet: {G}`, guestsAreOff, guestsShouldRun),
-		says(`Guests without HA: {G}`, guestsShouldRun, guestsAreOfLostNodes, underHA(false)),
 		says(`{X} guests? without HA (stays?|is|are) off`+list, lostAnd(underHA(false))...),
 		says(`{X} guests? without HA may still run, but cannot be managed`+list, guestsMayRun, guestsShouldRun, guestsAreOfLostNodes, underHA(false)),
 		says(`{X} HA guests? (is|are) off`+list, lostAnd(underHA(true))...),
@@ -27,7 +35,6 @@ func guestForms() []form {
 		says(`HA is disarmed, and does not restart {X} guests?: {G}`, thereIs(disarmed), guestsAreOfLostNodes, underHA(true), staysOff),
 		says(`{X} HA guests? cannot start on another node: {G}`, guestsAreOfLostNodes, underHA(true), staysOff),
 		says(`{X} HA guests? may not start on another node: {G}`, guestsAreOfLostNodes, underHA(true)),
-		says(`HA starts its HA guests on other nodes`, haWorks),
 		says(`HA restarts (it|them) in about {P}`, restartsInPeriod),
 		says(`HA restarts (it|them) when the node is fenced, usually within a minute from now`, restartsSoon),
 		says(`HA cannot start (it|them) on another node: .*|nothing starts (it|them) before {N} is back, and then only with "Start at boot"`, staysOff),

@@ -10,6 +10,7 @@ import (
 type host struct {
 	viewpoint
 	exporter *exporter // nil while none runs
+	saved    []byte    // the memory of its last exporter
 }
 
 // newNeighbour returns a second single node without faults. StandaloneNodeDown fires only if another node answers.
@@ -46,15 +47,23 @@ func (s *sequence) stepHosts(ctx context.Context) (err error) {
 			h.step()
 			h.stepJournals(s.plan.seed)
 		}
-		if !h.self.exporterRuns {
-			h.exporter = nil
-			continue
-		}
-		if h.exporter == nil || h.exporter.start != h.self.exporterStart {
-			sent := func(context.Context) ([]collector.PagerMessage, error) { return s.monitorOn(h.self).sentMessages() }
-			if h.exporter, err = newExporter(h.viewpoint, sent); err != nil {
+		if h.exporter != nil && (!h.self.exporterRuns || h.exporter.start != h.self.exporterStart) {
+			if h.saved, err = h.exporter.faults.Memory(); err != nil {
 				return err
 			}
+			h.exporter = nil
+		}
+		if !h.self.exporterRuns {
+			continue
+		}
+		if h.exporter == nil {
+			sent := func(context.Context) ([]collector.PagerMessage, error) { return s.monitorOn(h.self).sentMessages() }
+			if h.exporter, err = newExporter(h.viewpoint, h.saved, sent); err != nil {
+				return err
+			}
+		}
+		if ring, err := h.ringOfCorosync(ctx); err == nil {
+			h.exporter.faults.ObserveRing(h.clock(h.now), ring)
 		}
 		if h.master != nil {
 			h.exporter.tracker.Observe(h.haStatus())

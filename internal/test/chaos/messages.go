@@ -212,6 +212,7 @@ func (r *reader) readStart(a relay.Alert) {
 		r.report(noise, name+" with fewer than two good links", "%q is sent, and %s", summary, r.situation())
 	case name == "QuorateScrapeIntervalTooLong" && r.scrape > usualInterval:
 		delete(r.standing, fmt.Sprint(a.Labels)) // it is true, and does not end
+	case troubles == nil && strings.HasPrefix(summary, cutOffTitle) && r.wasCutOff(): // checkText has compared it with the truth
 	case r.isOverAndSolved(a):
 		r.forget(a)
 		r.report(noise, name+" starts after its end", "%q is sent, and %s", summary, r.situation())
@@ -294,7 +295,7 @@ func (r *reader) readEnd(a relay.Alert, started bool) {
 
 // checkQuorumMessage checks that the message about quorum names the nodes that are off.
 func (r *reader) checkQuorumMessage(text string) {
-	if !strings.HasPrefix(text, "CRITICAL The cluster has no quorum") {
+	if !strings.HasPrefix(text, "CRITICAL The cluster has no quorum") && !strings.HasPrefix(text, "CRITICAL "+cutOffTitle) {
 		return
 	}
 	for _, t := range r.truth.open {

@@ -48,6 +48,15 @@ func (v reporter) circumstance() string {
 	return ""
 }
 
+// cutOffTitle begins the summary of ClusterQuorumLost if that is only about the nodes that answer.
+const cutOffTitle = "No quorum: "
+
+// wasCutOff returns whether the reporter has been apart from the other nodes, and without quorum, in the last minutes.
+func (v reporter) wasCutOff() bool {
+	in := v.truth.last(noticeLag + v.slack())
+	return v.node != nil && v.truth.held(subject{kind: nodeApart, node: v.node}, in) && v.truth.lacked(subject{kind: nodeInCluster, node: v.node}, in)
+}
+
 // lacksPager returns whether a view has no Prometheus to ask.
 func (v reporter) lacksPager() bool {
 	return v.plan.shape.setup == outsidePlain && (v.view == "page" || v.view == "status")
@@ -86,6 +95,9 @@ func (v reporter) checkStart(troubles []*trouble, start, precision time.Duration
 			to = max(t.changedAt, t.hiddenUntil)
 		} else if (start - t.changedAt).Abs() < (start - t.since).Abs() {
 			from, to = t.changedAt, t.changedAt
+		}
+		if start < from && (start-t.origin).Abs() < from-start {
+			from, to = t.origin, t.origin
 		}
 		if d := start - min(max(start, from), to); nearest == nil || d.Abs() < late.Abs() {
 			nearest, late = t, d

@@ -27,20 +27,32 @@ type target struct {
 	settled  bool // the last scrape brought only expected samples
 	key      []byte
 
-	conditions []watch.HACondition // at the last scrape; they also change while the world does not
+	conditions           []watch.HACondition // at the last scrape; they also change while the world does not
+	changedAt, scrapedAt time.Duration       // the last times
+}
+
+// trackerIsDue returns whether the facts of the tracker can have changed only because time has passed.
+func (t *target) trackerIsDue() bool {
+	return slices.ContainsFunc([]time.Duration{45 * time.Second, 75 * time.Second, 5 * time.Minute}, func(wait time.Duration) bool {
+		return t.scrapedAt < t.changedAt+wait && t.changedAt+wait <= t.now
+	})
 }
 
 // scrape writes the metrics of a host for the Prometheus on a machine. It reads them only if they can be other than expected.
 func (t *target) scrape(ctx context.Context, s *store, from *node, version int) error {
 	at := time.Now().UnixMilli()
+	if t.version != version {
+		t.changedAt = t.now
+	}
 	var ha watch.HACounts
 	if t.exporter != nil {
 		ha = t.exporter.tracker.Counts()
 	}
-	if t.settled && t.version == version && slices.Equal(t.conditions, ha.Conditions) && !s.plain {
+	if t.settled && t.version == version && slices.Equal(t.conditions, ha.Conditions) && !s.plain && !t.trackerIsDue() {
 		return nil
 	}
 	t.conditions = ha.Conditions
+	t.scrapedAt = t.now
 	changes := s.changes
 	last := t.last
 	t.last = make([]*series, 0, len(last))

@@ -89,6 +89,26 @@ func (v viewpoint) corosync(context.Context) (corosync.Snapshot, error) {
 	return s, nil
 }
 
+// ringOfCorosync adds the time since the last token. The token stops while the ring has a member that does not pass it on.
+func (v viewpoint) ringOfCorosync(ctx context.Context) (corosync.Snapshot, error) {
+	s, err := v.corosync(ctx)
+	var waited time.Duration
+	for _, n := range v.nodes {
+		if n.inRing && v.self.inRing && !n.reachable() {
+			waited = max(waited, v.now-n.reachableAt-tick)
+		}
+	}
+	s.Totem.SinceToken = corosync.Some(waited)
+	s.Totem.TokenTimeout = corosync.Some(tokenTime / 2)
+	s.Totem.ConsensusTimeout = corosync.Some(tokenTime / 2)
+	for _, n := range v.nodes { // a node that dies on an island leaves it at once, without the wait of a real one
+		if together(v.self, n) && !n.corosyncRuns() && !n.leaving {
+			s.Totem.SinceToken.Known = false
+		}
+	}
+	return s, err
+}
+
 func (v viewpoint) hasLink(peer *node, number int) bool {
 	if number == 0 {
 		return talks(v.self, peer) && reaches(v.self, peer)

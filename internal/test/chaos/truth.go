@@ -94,6 +94,7 @@ type trouble struct {
 	how          string        // can change while it lasts
 	since, until time.Duration // until is the last time at which it was true
 	changedAt    time.Duration // of how
+	origin       time.Duration // since of the first trouble that it continues, or its own
 	diedWith     *node         // whose loss has ended the guest
 
 	announcedBy string        // the alert of the first message since changedAt
@@ -192,6 +193,7 @@ func (t *truth) add(s subject, how string) {
 	if i < 0 {
 		i = len(t.open)
 		t.open = append(t.open, &trouble{subject: s, how: how, since: now, changedAt: now, silentSince: now, seenSince: now, hiddenUntil: now})
+		t.open[i].origin = t.originOf(s)
 		t.all = append(t.all, t.open[i])
 	}
 	one := t.open[i]
@@ -204,6 +206,19 @@ func (t *truth) add(s subject, how string) {
 		one.changedAt = now
 		one.announcedBy = ""
 	}
+}
+
+// originOf returns the start of the outage that a new trouble continues. A guest that HA has moved is off since the loss of its node, and
+// a cluster whose first node has booted is without quorum since all nodes went off.
+func (t *truth) originOf(s subject) time.Duration {
+	for _, before := range t.open {
+		ofGuest := s.kind.in(guestLost, guestOff) && before.kind.in(guestLost, guestOff) && before.guest == s.guest
+		ofCluster := s.kind.in(quorumLost, allOff) && before.kind.in(quorumLost, allOff)
+		if before.subject != s && (ofGuest || ofCluster) {
+			return before.origin
+		}
+	}
+	return t.world.now
 }
 
 func (t *truth) addIf(is bool, s subject) {

@@ -1,0 +1,37 @@
+# The rules about nodes and guests need what the exporters remember.
+groups:
+  - name: quorate-exporter-memory
+    interval: 1m
+    rules:
+      # 1 for a node whose exporter has its tasks, but no faults.
+      - record: quorate:faults_missing
+        expr: |
+          min by (cluster, node) (
+            0 * pve_vm_migrate_total and on (cluster, instance) quorate_faults_known_since_timestamp_seconds
+            or pve_vm_migrate_total >= bool 0
+          )
+
+      - alert: QuorateExporterTooOld
+        expr: last_over_time(quorate:faults_missing[1d]) == 1 and on (cluster) up{job="proxmox"}
+        for: 30m # time to upgrade the exporters of all nodes
+        labels:
+          severity: warning
+          subject: exporter
+        annotations:
+          summary: 'The exporter on node {{ $labels.node }} is too old for the alert rules, or lacks a collector{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: 'It has no collector faults, so a crash of a guest without HA is not reported on {{ $labels.node }}. If no exporter has it, a lost node is reported after 2 minutes, without its guests, and a reboot counts as a loss.'
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
+
+      - record: quorate:faults_unsaved
+        expr: max by (cluster, node) (quorate_faults_unsaved)
+
+      - alert: QuorateFaultsNotSaved
+        expr: last_over_time(quorate:faults_unsaved[1d]) == 1 and on (cluster) up{job="proxmox"}
+        for: 30m # the alert about a full disk comes first
+        labels:
+          severity: warning
+          subject: exporter
+        annotations:
+          summary: 'The exporter{{ with $labels.node }} on node {{ . }}{{ end }} cannot save what it has seen{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: 'Alerts still work. After its next restart, it can lack the time and the guests of a lost node, and which guests were stopped on purpose.'
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md

@@ -1,0 +1,38 @@
+rule_files: [../rules/exporter-memory.yaml]
+evaluation_interval: 1m
+tests:
+  - name: pve2 is upgraded after 50 minutes, and is off before that
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x60'}
+      - {series: 'pve_vm_migrate_total{cluster="a",job="proxmox",instance="pve1:9921",node="pve1"}', values: '0x60'}
+      - {series: 'quorate_faults_known_since_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x60'}
+      - {series: 'pve_vm_migrate_total{cluster="a",job="proxmox",instance="pve2:9921",node="pve2"}', values: '3x34 stale _x14 0x10'}
+      - {series: 'quorate_faults_known_since_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921"}', values: '_x50 3000x10'}
+    alert_rule_test:
+      - {eval_time: 29m, alertname: QuorateExporterTooOld}
+      - eval_time: 49m
+        alertname: QuorateExporterTooOld
+        exp_alerts:
+          - exp_labels: {cluster: a, node: pve2, severity: warning, subject: exporter}
+            exp_annotations:
+              summary: 'The exporter on node pve2 is too old for the alert rules, or lacks a collector (a)'
+              description: 'It has no collector faults, so a crash of a guest without HA is not reported on pve2. If no exporter has it, a lost node is reported after 2 minutes, without its guests, and a reboot counts as a loss.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
+      - {eval_time: 50m, alertname: QuorateExporterTooOld}
+
+  - name: the disk is full for 40 minutes
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x60'}
+      - {series: 'quorate_faults_unsaved{cluster="a",job="proxmox",instance="pve1:9921",node="pve1"}', values: '1x39 0x20'}
+    alert_rule_test:
+      - eval_time: 39m
+        alertname: QuorateFaultsNotSaved
+        exp_alerts:
+          - exp_labels: {cluster: a, node: pve1, severity: warning, subject: exporter}
+            exp_annotations:
+              summary: 'The exporter on node pve1 cannot save what it has seen (a)'
+              description: 'Alerts still work. After its next restart, it can lack the time and the guests of a lost node, and which guests were stopped on purpose.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
+      - {eval_time: 40m, alertname: QuorateFaultsNotSaved}

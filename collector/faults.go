@@ -1,0 +1,141 @@
+package collector
+
+import (
+	"context"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/linkprobe"
+)
+
+var (
+	faultsBegan = NewGauge("quorate_faults_known_since_timestamp_seconds",
+		"Time since which this exporter remembers faults. It begins again if its files are lost or damaged.")
+	faultsUnsaved = NewGauge("quorate_faults_unsaved",
+		"1 if the exporter cannot save what it remembers, else 0.", "node")
+	quorumLostAt = NewGauge("quorate_quorum_lost_timestamp_seconds",
+		"Time at which this node lost quorum. Absent if it has quorum, or did not see the loss.")
+	ringChangedAt = NewGauge("quorate_ring_change_timestamp_seconds",
+		"Time at which a node last joined or left the ring of this one. Only while a node is absent.")
+	nodeAbsentAt = NewGauge("quorate_node_absent_timestamp_seconds",
+		"Time at which this node lost contact with the other one. Absent if that is a member, or if the loss was not seen.", "node")
+	nodeFailed = NewGauge("quorate_node_failed",
+		"For a node that is not a member: 1 if it has failed, 0 if it was shut down. Absent if this node did not see which. "+
+			"A node without quorum reports no failure.", "node")
+	nodeAlive = NewGauge("quorate_node_alive",
+		"For a node that is not a member: 1 if it answers on a network of Ceph or is up in Ceph, 0 if not. Absent if that is unknown.", "node")
+	guestLost = NewGauge("quorate_guest_lost_info",
+		"1 for each guest that ran on a node that is not a member. Label outcome says what HA does: starts, may-not-start, stays-off, "+
+			"disarmed, no-ha or unknown.", "node", "id", "name", "outcome")
+	guestRestartAt = NewGauge("quorate_guest_expected_restart_timestamp_seconds",
+		"Time at which HA will probably have restarted such a guest. Only with the outcome starts.", "id")
+	guestOffAt = NewGauge("quorate_guest_off_timestamp_seconds",
+		"Time since which a guest of this node, or any HA guest, does not run although nobody has stopped it; then 0 for 10 minutes. "+
+			"Label cause says why it counts: ha, onboot, oom_kill, interrupted by a failure of its node, or ended, which can be a "+
+			"shutdown from inside. With node_lost, it is a guest of another node that has not run since the failure of that node.", "node", "id", "name", "cause")
+	guestShouldRun = NewGauge("quorate_guest_should_run",
+		"1 if no task has stopped a guest of this node, and it starts at boot, was killed for lack of memory, or ran when the node "+
+			"failed. Else 0. It does not include the requests of HA. Absent without quorum.", "node", "id")
+	guestsRunning = NewGauge("quorate_guests_running",
+		"Guests that run on this node, also without quorum.", "node")
+)
+
+// FaultsSpec returns the collector of what the exporter remembers. A Scrape adds the metrics, because they need all collectors.
+func FaultsSpec() Spec {
+	return Spec{
+		Name: "faults", Scope: Node, On: true,
+		Help: "What this exporter has seen and remembers: nodes that have left the cluster, their guests, and guests that are off. " +
+			"It needs the collectors `corosync`, `ha`, `pve`, `pve-node` and `tasks` in the same scrape.",
+		Families: []*Family{
+			faultsBegan, faultsUnsaved, quorumLostAt, ringChangedAt, nodeAbsentAt, nodeFailed, nodeAlive,
+			guestLost, guestRestartAt, guestOffAt, guestShouldRun, guestsRunning,
+		},
+		Has:     func(s Sources) bool { return s.Faults != nil },
+		Lacks:   "neither corosync nor the API of Proxmox VE is read: run the exporter on a node, or set --pve.token-file",
+		Collect: func(context.Context, Sources, *Metrics) error { return nil },
+	}
+}
+
+// Faults returns what the exporter remembers, after Gather. It is zero without the collector faults.
+func (s *Scrape) Faults() faults.Facts { return s.faults }
+
+// observeFaults gives the scrape to the tracker, and adds its facts.
+func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
+	if err := s.Errors["pve"]; err != nil && len(state.Guests) == 0 { // the list is missing, and not empty
+		state.Guests = nil
+	}
+	r := faults.Reading{State: state, HA: s.metrics.ha, Probes: map[string]bool{}, Own: s.ownGuests(f)}
+	for p, reach := range f.Each(cephPeer.Name) {
+		peer := p.Label("peer")
+		r.Probes[peer] = r.Probes[peer] || linkprobe.Reach(reach) != linkprobe.Unreachable
+	}
+	s.faults = s.exporter.sources.Faults.Observe(r)
+	m.Add(faultsUnsaved, boolean(s.faults.Unsaved), state.Reader)
+	m.addNodeFaults(s.faults)
+	m.addGuestFaults(s.faults, state.Reader)
+	if state.Guests != nil && state.Reader != "" {
+		m.Add(guestsRunning, float64(len(state.Running(state.Reader))), state.Reader)
+	}
+}
+
+// ownGuests returns nil unless the tasks and the files of the guests were read.
+func (s *Scrape) ownGuests(f Facts) *faults.OwnGuests {
+	tasks := s.metrics.tasks
+	if tasks == nil || s.metrics.onBoot == nil {
+		return nil
+	}
+	own := &faults.OwnGuests{Boot: tasks.Boot, ShutDown: tasks.ShutDown, Guests: map[pve.GuestID]faults.OwnGuest{}}
+	kills, interruptions := f.By(guestKilled.Name, "id"), f.By(guestInterrupted.Name, "id")
+	for id, onBoot := range s.metrics.onBoot {
+		label := id.Label()
+		g := faults.OwnGuest{OnBoot: onBoot, Started: tasks.Started[label], Stopped: tasks.Stopped[label]}
+		if at, killed := kills[label]; killed {
+			g.Killed = time.Unix(int64(at), 0)
+		}
+		if interrupted, known := interruptions[label]; known {
+			g.Interrupted = interrupted == 1
+			g.StoppedBeforeBoot = interrupted == 0
+		}
+		own.Guests[id] = g
+	}
+	return own
+}
+
+// addKnownTime adds nothing for the zero time.
+func (m *Metrics) addKnownTime(f *Family, at time.Time, labels ...string) {
+	if !at.IsZero() {
+		m.Add(f, float64(at.Unix()), labels...)
+	}
+}
+
+func (m *Metrics) addNodeFaults(f faults.Facts) {
+	m.addKnownTime(faultsBegan, f.Began)
+	m.addKnownTime(quorumLostAt, f.QuorumLost)
+	if f.Absences != nil {
+		m.addKnownTime(ringChangedAt, f.RingChanged)
+	}
+	for _, a := range f.Absences {
+		m.addKnownTime(nodeAbsentAt, a.Since, a.Node)
+		if a.How != "" {
+			m.Add(nodeFailed, boolean(a.How == cluster.Failed), a.Node)
+		}
+		if a.Life != "" {
+			m.Add(nodeAlive, boolean(a.Life == cluster.Alive), a.Node)
+		}
+	}
+}
+
+func (m *Metrics) addGuestFaults(f faults.Facts, node string) {
+	for _, g := range f.Lost {
+		m.Add(guestLost, 1, g.Node, g.ID.Label(), g.Name, string(g.Outcome))
+		m.addKnownTime(guestRestartAt, g.Restart, g.ID.Label())
+	}
+	for _, g := range f.Off {
+		m.Add(guestOffAt, float64(max(g.Since.Unix(), 0)), g.Node, g.ID.Label(), g.Name, string(g.Cause))
+	}
+	for id, should := range f.ShouldRun {
+		m.Add(guestShouldRun, boolean(should), node, id.Label())
+	}
+}

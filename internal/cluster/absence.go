@@ -1,0 +1,92 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// An Absence is what exporters have seen of a node that is not in the cluster. What is unknown is zero.
+type Absence struct {
+	Node  string    `json:"node"`
+	Since time.Time `json:"since,omitzero"`
+	How   Departure `json:"how,omitempty"`
+	Life  Life      `json:"life,omitempty"`
+}
+
+// A Departure is how a node has left the cluster.
+type Departure string
+
+// The departures.
+const (
+	ShutDown Departure = "shutdown"
+	Failed   Departure = "failure"
+)
+
+// A Life says whether a node still runs.
+type Life string
+
+// The known states of a node.
+const (
+	Alive Life = "alive"
+	Dead  Life = "dead"
+)
+
+// LifeOf returns what Ceph shows of a node. If a monitor is down, Ceph needs 20 s longer to mark the OSDs beside it down.
+func (c *Ceph) LifeOf(node string) Life {
+	switch {
+	case !c.Runs():
+		return ""
+	case slices.Contains(c.MonNodes, node):
+		return Alive
+	case c.UpOSDs(node) != nil && slices.Contains(c.Flags, "nodown"),
+		c.UpOSDs(node) != nil && slices.ContainsFunc(c.MonsDown, func(m Monitor) bool { return m.Node == node }):
+		return ""
+	case c.UpOSDs(node) != nil:
+		return Alive
+	case slices.ContainsFunc(c.OSDs, func(o pve.OSD) bool { return o.Node == node }):
+		return Dead
+	}
+	return ""
+}
+
+// absence returns what is known about a node that is offline. The pager has the facts of all exporters, so all views take its time.
+func (s State) absence(node string) Absence {
+	isOfNode := func(a Absence) bool { return a.Node == node }
+	own, _ := find(s.Absences, isOfNode)
+	if s.Pager == nil {
+		return own
+	}
+	all, _ := find(s.Pager.Absences, isOfNode)
+	own.Since = cmp.Or(all.Since, own.Since)
+	own.How = cmp.Or(all.How, own.How)
+	if own.Life != Alive {
+		own.Life = cmp.Or(all.Life, own.Life)
+	}
+	return own
+}
+
+// lostAt returns the last sign of life of a node that is offline, or zero. If no exporter with quorum has seen the loss, the last status
+// of its HA agent can be later.
+func (s State) lostAt(node string) time.Time {
+	a := s.absence(node)
+	if s.HA == nil || a.How != "" {
+		return a.Since
+	}
+	lrm, _ := find(s.HA.LRMs, func(l pve.HALRM) bool { return l.Node == node })
+	if lrm.Updated.Sub(a.Since) < pve.HADeadAfter || lrm.Updated.After(s.At) { // the clocks can differ
+		return a.Since
+	}
+	return lrm.Updated
+}
+
+// lifeOf returns whether a node that the cluster has lost still runs: it answers, or it is up in Ceph.
+func (s State) lifeOf(node string) Life {
+	answer, _ := find(s.Answers, func(a Answer) bool { return a.Node == node })
+	if answer.API || answer.SSH {
+		return Alive
+	}
+	return cmp.Or(s.absence(node).Life, s.Ceph.LifeOf(node))
+}

@@ -1,0 +1,74 @@
+package faults
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A LostGuest ran on a node that is absent now.
+type LostGuest struct {
+	ID         pve.GuestID
+	Name, Node string
+	cluster.Outlook
+}
+
+// An OffGuest does not run on its node, although nobody has stopped it.
+type OffGuest struct {
+	ID         pve.GuestID
+	Name, Node string
+	Cause      Cause
+	Since      time.Time // zero in the first minutes after the end of that
+}
+
+// addGuests adds the facts about guests. f has the absences.
+func (t *Tracker) addGuests(f *Facts, r Reading) {
+	s := r.State
+	f.ShouldRun = map[pve.GuestID]bool{}
+	for id, g := range t.memory.Guests {
+		if g.Name != "" { // else its status was never known
+			f.Guests = append(f.Guests, cluster.LastSeen{VMID: id.VMID, Name: g.Name, Ran: g.Ran})
+		}
+		if !s.HasQuorum() { // its files can be old
+			continue
+		}
+		if cause := g.Own.cause(); r.Own != nil && g.Own.Wish != "" {
+			f.ShouldRun[id] = cause != "" && cause != Ended
+		}
+		if g.Off.Cause != "" && (g.Off.Cause != NodeLost || !g.Ran) { // a node that was only cut off comes back with its guests
+			off := OffGuest{ID: id, Name: g.Name, Node: g.Node, Cause: g.Off.Cause}
+			if g.Off.lasts() {
+				off.Since = g.Off.Since
+			}
+			f.Off = append(f.Off, off)
+		}
+	}
+	slices.SortFunc(f.Guests, func(a, b cluster.LastSeen) int { return a.VMID - b.VMID })
+	if f.Absences != nil {
+		f.AddTo(&s)
+		f.Lost = t.lostGuests(s)
+	}
+}
+
+func (t *Tracker) lostGuests(s cluster.State) (all []LostGuest) {
+	outlooks := s.Outlooks()
+	for id, g := range t.memory.Guests {
+		outlook, waitsForHA := outlooks[id.String()]
+		isAbsent := slices.ContainsFunc(s.Absences, func(a cluster.Absence) bool { return a.Node == g.Node })
+		switch {
+		case !isAbsent:
+			continue
+		case waitsForHA:
+		case !g.Ran, g.HA != "" && g.HA != pve.HAServiceStarted:
+			continue
+		case g.HA == "":
+			outlook.Outcome = cluster.WithoutHA
+		default:
+			outlook.Outcome = cluster.OutcomeUnknown
+		}
+		all = append(all, LostGuest{ID: id, Name: g.Name, Node: g.Node, Outlook: outlook})
+	}
+	return all
+}

@@ -1,0 +1,235 @@
+package faults
+
+import (
+	"cmp"
+	"maps"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A guest is what is known about a guest of any node.
+type guest struct {
+	Name string `json:"name,omitempty"`
+	Node string `json:"node"`
+	Ran  bool   `json:"ran,omitempty"` // in its last status
+	HA   string `json:"ha,omitempty"`  // the requested state
+	Off  outage `json:"off,omitzero"`
+	Own  intent `json:"own,omitzero"` // only of a guest of this node
+}
+
+// An outage is a time in which a guest does not run, although nobody has stopped it.
+type outage struct {
+	Since time.Time `json:"since"`
+	Until time.Time `json:"until,omitzero"`
+	Cause Cause     `json:"cause"`
+}
+
+func (o outage) lasts() bool { return o.Cause != "" && o.Until.IsZero() }
+
+// A Cause says why a guest that is off counts.
+type Cause string
+
+// The causes.
+const (
+	UnderHA      Cause = "ha"          // HA should keep it running
+	StartsAtBoot Cause = "onboot"      // it has the option "Start at boot"
+	Killed       Cause = "oom_kill"    // the kernel has killed it
+	Interrupted  Cause = "interrupted" // it ran when its node failed
+	NodeLost     Cause = "node_lost"   // the same, as another node has seen it
+	Ended        Cause = "ended"       // it has crashed, or was shut down from inside
+)
+
+const (
+	// statusSettles is the time for which Proxmox VE can show an old status after a task, or after the return of a node.
+	statusSettles = 45 * time.Second
+	// endShown is the time for which an outage that is over stays among the facts, so that each Prometheus reads its end.
+	endShown = 10 * time.Minute
+)
+
+// observeGuests updates all guests.
+func (t *Tracker) observeGuests(r Reading) {
+	before := t.memory.Guests
+	all, listed := t.listGuests(r)
+	t.noteBackups(r)
+	services := map[string]pve.HAService{}
+	if r.HA != nil {
+		for _, v := range r.HA.Services {
+			if v.Requested != "ignored" {
+				services[v.SID] = v
+			}
+		}
+	}
+	for id, g := range all {
+		service := services[id.String()]
+		if r.HA != nil {
+			g.HA = service.Requested
+			if r.State.Guests == nil {
+				g.Node = cmp.Or(service.Node, g.Node)
+			}
+		}
+		status := t.statusOf(g, listed[id], r.State.At)
+		if g.Node != r.State.Reader {
+			g.Own = intent{}
+		} else if r.Own != nil {
+			g.Own = t.intentOf(id, status, r)
+		}
+		g.Off = t.outageOf(g, before[id], status, service, r)
+		g.Ran = t.hasRun(g, listed[id])
+		all[id] = g
+	}
+	if r.Own != nil && t.isNewBoot(r.Own) {
+		t.memory.Boot = r.Own.Boot
+		t.changes++
+	}
+	if !maps.Equal(all, before) {
+		t.changes++
+	}
+	t.memory.Guests = all
+}
+
+// listGuests returns the guests that exist now with their nodes and names, and what Proxmox VE shows of them.
+func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[pve.GuestID]pve.Guest) {
+	all = make(map[pve.GuestID]guest, len(t.memory.Guests))
+	listed = make(map[pve.GuestID]pve.Guest, len(r.State.Guests))
+	if r.State.Guests == nil {
+		maps.Copy(all, t.memory.Guests)
+	}
+	for _, shown := range r.State.Guests {
+		listed[shown.ID()] = shown
+		if shown.Template {
+			continue
+		}
+		g := t.memory.Guests[shown.ID()]
+		g.Name = cmp.Or(shown.Name, g.Name)
+		g.Node = shown.Node
+		all[shown.ID()] = g
+	}
+	if r.Own == nil {
+		return all, listed
+	}
+	for id := range r.Own.Guests {
+		if _, is := listed[id]; !is {
+			g := t.memory.Guests[id]
+			g.Node = r.State.Reader
+			all[id] = g
+		}
+	}
+	return all, listed
+}
+
+// A status is the state of a guest, as far as it is current.
+type status int
+
+const (
+	unknown status = iota
+	running
+	stopped
+	locked // it does not run, or only for its backup
+)
+
+func (t *Tracker) statusOf(g guest, shown pve.Guest, now time.Time) status {
+	since, online := t.onlineSince[g.Node]
+	switch {
+	case !online:
+		return unknown
+	case shown.Status == "stopped" && shown.Lock == "":
+		return stopped
+	case shown.Status == "stopped", t.runsForBackup(g, shown):
+		return locked
+	case shown.Status == "running" && now.Sub(since) >= statusSettles:
+		return running
+	}
+	return unknown
+}
+
+func (t *Tracker) noteBackups(r Reading) {
+	now := r.State.At
+	maps.DeleteFunc(t.backupAt, func(_ pve.GuestID, at time.Time) bool { return now.Sub(at) > 2*statusSettles })
+	for _, g := range r.State.Guests {
+		if g.Lock == "backup" {
+			t.backupAt[g.ID()] = now
+		}
+	}
+}
+
+// runsForBackup reports whether a guest may only seem to run. A backup starts a stopped VM in paused mode.
+func (t *Tracker) runsForBackup(g guest, shown pve.Guest) bool {
+	_, inBackup := t.backupAt[shown.ID()]
+	return inBackup && !g.Ran
+}
+
+// hasRun reports whether a guest runs in its last status. A backup does not change that: in mode stop, it starts the guest again.
+func (t *Tracker) hasRun(g guest, shown pve.Guest) bool {
+	_, known := t.memory.Guests[shown.ID()]
+	switch {
+	case shown.Status == "running":
+		return !known || !t.runsForBackup(g, shown)
+	case shown.Status == "stopped" && shown.Lock != "backup":
+		return false
+	}
+	return g.Ran
+}
+
+// outageOf returns the outage of a guest. Each node knows that of an HA guest. Only its own node knows why another guest is off.
+func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r Reading) outage {
+	now := r.State.At
+	cause := g.Own.cause()
+	if g.Node != r.State.Reader && t.isLostWithNode(g, now) {
+		cause = NodeLost
+	}
+	if g.HA != "" {
+		cause = ""
+	}
+	if g.HA == pve.HAServiceStarted {
+		cause = UnderHA
+	}
+	// HA freezes its guests for a reboot of their node, and needs some rounds to carry out a request to start one.
+	explained := service.State == pve.HAServiceFreeze || service.State == pve.HAServiceStopped
+	if r.HA != nil && r.HA.Arming == pve.HADisarmed && cause == UnderHA { // then people stop guests with tasks
+		explained = g.Own.Wish != wishRun
+		if g.Own.Wish == wishStop {
+			cause = ""
+		}
+	}
+	begins := s == stopped && !explained
+
+	o := g.Off
+	switch {
+	case o.lasts() && (s == running || cause == ""):
+		o.Until = now
+	case o.lasts():
+		o.Cause = cause
+	case cause == Interrupted, cause == NodeLost, cause != "" && begins:
+		o = outage{Since: cmp.Or(t.lostWithNode(before), g.Own.EndedAt, now), Cause: cause}
+	case now.Sub(o.Until) > endShown:
+		o = outage{}
+	}
+	return o
+}
+
+// isLostWithNode reports whether a guest has not run since the failure of its node, which can be back.
+func (t *Tracker) isLostWithNode(g guest, now time.Time) bool {
+	if g.Ran && t.memory.Absent[g.Node].How == cluster.Failed {
+		return true
+	}
+	return g.Off.lasts() && g.Off.Cause == NodeLost && now.Sub(g.Off.Since) < endCounts
+}
+
+// lostWithNode returns when a running guest was lost with its node. It is zero if it was not, or if that is unknown.
+func (t *Tracker) lostWithNode(g guest) time.Time {
+	if !g.Ran {
+		return time.Time{}
+	}
+	return t.memory.Absent[g.Node].At
+}
+
+func (t *Tracker) ranGuests(node string) bool {
+	for _, g := range t.memory.Guests {
+		if g.Node == node && g.Ran {
+			return true
+		}
+	}
+	return false
+}

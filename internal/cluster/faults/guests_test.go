@@ -1,0 +1,103 @@
+package faults
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
+	type steps = []func(*node)
+	var (
+		onBoot   = func(n *node) { n.mail.OnBoot = true }
+		crash    = func(n *node) { n.guests[0].Status = "stopped" }
+		runs     = func(n *node) { n.guests[0].Status = "running" }
+		stop     = func(n *node) { n.mail.Stopped = n.now; crash(n) }
+		start    = func(n *node) { n.mail.Started = n.now; runs(n) }
+		killSome = func(n *node) { n.mail.Killed = n.now }
+		kill     = func(n *node) { killSome(n); crash(n) }
+		rotate   = func(n *node) { n.mail = OwnGuest{OnBoot: n.mail.OnBoot}; n.restart() }
+		reset    = (*node).boot
+		reboot   = func(n *node) { n.own.ShutDown = n.now; n.boot() }
+		nextDay  = func(n *node) { n.now = n.now.Add(endCounts) }
+		backup   = func(n *node) {
+			n.guests[0].Lock = "backup"
+			runs(n)
+			n.run(10 * time.Minute)
+			n.guests[0].Lock = ""
+			n.run(10 * time.Second)
+			crash(n)
+		}
+	)
+	for name, tt := range map[string]struct {
+		steps
+		want Cause
+	}{
+		"it crashes":                               {steps{onBoot, crash}, StartsAtBoot},
+		"it crashes, and is started":               {steps{onBoot, crash, start}, ""},
+		"it is stopped, and the lists rotate":      {steps{onBoot, stop, rotate}, ""},
+		"it runs again without a task, and ends":   {steps{onBoot, stop, runs, crash}, StartsAtBoot},
+		"it only seems to run in a backup":         {steps{onBoot, stop, backup}, ""},
+		"it does not start after a reboot":         {steps{onBoot, reboot}, StartsAtBoot},
+		"started by hand, it ends":                 {steps{crash}, Ended},
+		"started by hand, it is killed":            {steps{kill, rotate}, Killed},
+		"it survives a kill, and ends later":       {steps{killSome, crash}, Ended},
+		"it ran when its node was reset":           {steps{rotate, reset}, Interrupted},
+		"its node is reset twice":                  {steps{reset, reset}, Interrupted},
+		"it is started after the reset":            {steps{reset, start}, ""},
+		"nobody has started it within a day":       {steps{reset, nextDay}, ""},
+		"it was stopped before the reset":          {steps{stop, reset}, ""},
+		"it had ended before the reset":            {steps{crash, reset}, Ended},
+		"started by hand, and its node shuts down": {steps{reboot}, ""},
+	} {
+		n := newNode(t)
+		for _, step := range tt.steps {
+			step(n)
+			n.run(2 * time.Minute)
+		}
+		var got Cause
+		for _, g := range n.facts.Off {
+			if !g.Since.IsZero() {
+				got = g.Cause
+			}
+		}
+		if got != tt.want {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+		needsAlert := tt.want != "" && tt.want != Ended
+		if should := n.facts.ShouldRun[pve.IDOfVM(100)]; n.guests[0].Status == "stopped" && should != needsAlert {
+			t.Errorf("%s: should run is %v", name, should)
+		}
+	}
+}
+
+func TestACloneThatWasNeverStartedIsOffOnPurpose(t *testing.T) {
+	n := newNode(t)
+	clone := pve.Guest{Kind: pve.KindVM, VMID: 400, Name: "clone", Node: "pve1", Status: "stopped"}
+	n.guests = append(n.guests, clone)
+	n.own.Guests[clone.ID()] = OwnGuest{OnBoot: true}
+	n.run(time.Minute)
+	n.restart()
+	n.run(time.Minute)
+	if should, known := n.facts.ShouldRun[clone.ID()]; should || !known || n.facts.Off != nil {
+		t.Errorf("got %v and %v", n.facts.ShouldRun, n.facts.Off)
+	}
+}
+
+func TestAnHAGuestIsOffSinceTheLossOfItsNode(t *testing.T) {
+	n := newNode(t)
+	n.ha = &pve.HA{Services: []pve.HAService{{SID: "vm:300", Node: "pve3", State: "started", Requested: "started"}}}
+	lost := n.now
+	n.waitForToken()
+	n.setMembers("pve1", "pve2")
+	n.run(2 * time.Minute)
+	n.ha.Services[0].Node = "pve2"
+	n.guests[1].Node = "pve2"
+	n.guests[1].Status = "stopped"
+	n.run(time.Minute)
+	want := OffGuest{ID: pve.IDOfVM(300), Name: "web", Node: "pve2", Cause: UnderHA, Since: lost}
+	if len(n.facts.Off) != 1 || n.facts.Off[0] != want {
+		t.Errorf("got %v, want %v", n.facts.Off, want)
+	}
+}

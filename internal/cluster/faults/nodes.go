@@ -1,0 +1,182 @@
+package faults
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/corosync"
+)
+
+// A departure is when and how a node has left the ring of this one. What was not seen is zero.
+type departure struct {
+	At  time.Time         `json:"at,omitzero"`
+	How cluster.Departure `json:"how,omitempty"`
+}
+
+const (
+	// maxPause is the longest time between two readings of the ring in which nothing is missed.
+	maxPause = 6 * time.Second
+	// ringForms is the time after the last sign of a lost token in which the new ring is a result of that loss.
+	ringForms = 10 * time.Second
+	// votesForm is the same for the first ring after the loss. Corosync can wait 30 s for a quorum device before it shows that.
+	votesForm = time.Minute
+	// cephNotices is the time in which Ceph marks the daemons of a dead node down, and a scrape reads that.
+	cephNotices = time.Minute
+)
+
+// ObserveRing takes the state of corosync. It needs the members, the quorum, the ring and the statistics of the token.
+func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	before := t.ring
+	restarted := s.Totem.MembershipChanges.V < before.Totem.MembershipChanges.V
+	if !t.watchesRing(now) || restarted {
+		before = corosync.Snapshot{}
+	}
+	t.noteToken(now, before.Totem, s.Totem)
+	t.ring = s
+	t.ringAt = now
+
+	// A node that has failed can come back and be shut down while this one does not watch.
+	missedChange := before.Members == nil && s.Ring.V.Sequence != t.memory.Ring
+	absent := map[string]departure{}
+	for _, m := range s.Members {
+		if m.Up {
+			continue
+		}
+		d := t.memory.Absent[m.Name]
+		if isMember(before, m.Name) {
+			d = t.departureAt(now)
+		}
+		if d.How == cluster.Failed && (missedChange || !s.Quorate) {
+			d.How = ""
+		}
+		absent[m.Name] = d
+	}
+
+	quorumLost := t.memory.QuorumLost
+	switch {
+	case s.Quorate || s.Standalone:
+		quorumLost = time.Time{}
+	case before.Quorate:
+		quorumLost = t.departureAt(now).At
+	}
+	if !maps.Equal(absent, t.memory.Absent) || !quorumLost.Equal(t.memory.QuorumLost) {
+		t.changes++
+	}
+	if s.Ring.V.Sequence != t.memory.Ring {
+		t.memory.RingChanged = t.departureAt(now).At
+		t.newRingAt = now
+		t.changes++
+	}
+	t.memory.Absent = absent
+	t.memory.QuorumLost = quorumLost
+	t.memory.Ring = s.Ring.V.Sequence
+}
+
+func (t *Tracker) watchesRing(now time.Time) bool { return now.Sub(t.ringAt) <= maxPause }
+
+func isMember(s corosync.Snapshot, node string) bool {
+	return slices.ContainsFunc(s.Members, func(m corosync.Member) bool { return m.Name == node && m.Up })
+}
+
+// noteToken notes signs of a lost token. Often only one survivor counts the loss, but each waits for the token until the new ring exists.
+// An idle ring holds the token for a fifth of its timeout.
+func (t *Tracker) noteToken(now time.Time, before, s corosync.Totem) {
+	counted := before.TokenLost.Known && (s.TokenLost != before.TokenLost || s.ConsensusTimeouts != before.ConsensusTimeouts)
+	waits := s.SinceToken.V > s.TokenTimeout.V/2
+	if !counted && !waits {
+		return
+	}
+	if now.Sub(t.tokenLostAt) > ringForms {
+		t.stalledAt = now.Add(-s.SinceToken.V)
+	}
+	t.tokenLostAt = now
+}
+
+// departureAt returns the departure of a node that has just left the ring.
+func (t *Tracker) departureAt(now time.Time) departure {
+	totem := t.ring.Totem
+	sinceLoss := now.Sub(t.tokenLostAt)
+	switch {
+	case sinceLoss <= ringForms, sinceLoss <= votesForm && t.tokenLostAt.After(t.newRingAt):
+		// On a bad network, the token can have been late for minutes before a node is lost.
+		earliest := now.Add(-totem.TokenTimeout.V - totem.ConsensusTimeout.V - ringForms)
+		return departure{At: latest(t.stalledAt, earliest), How: cluster.Failed}
+	case totem.SinceToken.Known:
+		return departure{At: now, How: cluster.ShutDown}
+	}
+	return departure{At: now}
+}
+
+func latest(all ...time.Time) time.Time { return slices.MaxFunc(all, time.Time.Compare) }
+
+// withdrawShutdowns finds the nodes on which only corosync was stopped. In a shutdown, the HA agent changes its mode before that.
+func (t *Tracker) withdrawShutdowns(ha *pve.HA) {
+	if ha == nil {
+		return
+	}
+	for _, lrm := range ha.LRMs {
+		d := t.memory.Absent[lrm.Node]
+		if d.How == cluster.ShutDown && lrm.Mode == "active" && d.At.Sub(lrm.Updated) < pve.HADeadAfter && t.ranGuests(lrm.Node) {
+			d.How = cluster.Failed
+			t.memory.Absent[lrm.Node] = d
+			t.changes++
+		}
+	}
+}
+
+// absences returns the nodes that are not in the ring. An exporter that cannot read corosync has those that Proxmox VE shows as offline.
+func (t *Tracker) absences(r Reading) (all []cluster.Absence) {
+	watches := t.watchesRing(r.State.At)
+	for _, n := range r.State.Nodes {
+		if n.Online || watches && isMember(t.ring, n.Name) {
+			continue
+		}
+		a := cluster.Absence{Node: n.Name}
+		if watches {
+			a.Since = t.memory.Absent[n.Name].At
+			a.How = t.memory.Absent[n.Name].How
+		}
+		a.Life = r.lifeOf(a)
+		all = append(all, a)
+	}
+	return all
+}
+
+// lifeOf returns whether a node outside of the cluster still runs. The probes notice its death at once, and Ceph only later. But a frozen
+// kernel can answer probes, and those of this node can be lost on the way.
+func (r Reading) lifeOf(a cluster.Absence) cluster.Life {
+	answers, probed := r.Probes[a.Node]
+	inCeph := r.State.Ceph.LifeOf(a.Node)
+	switch {
+	case inCeph == cluster.Dead:
+		return cluster.Dead
+	case answers, inCeph == cluster.Alive && r.State.At.Sub(a.Since) > cephNotices:
+		return cluster.Alive
+	case probed:
+		return cluster.Dead
+	}
+	return ""
+}
+
+// noteOnline notes since when each node is in the cluster together with this one.
+func (t *Tracker) noteOnline(s cluster.State) {
+	if s.Quorate == nil {
+		return
+	}
+	since := map[string]time.Time{}
+	for _, n := range s.Nodes {
+		if !n.Online || !s.HasQuorum() {
+			continue
+		}
+		since[n.Name] = s.At
+		if earlier, was := t.onlineSince[n.Name]; was {
+			since[n.Name] = earlier
+		}
+	}
+	t.onlineSince = since
+}

@@ -1,0 +1,134 @@
+// Package faults remembers what the exporter of one node has seen: which nodes have left the cluster, when and how, which guests ran
+// there, and which guests are off although nobody has stopped them. Proxmox VE forgets that, and a Prometheus can have missed it.
+//
+// A Tracker gets the ring of corosync each second, and the state of the cluster with each scrape. It does no I/O and has no
+// goroutine: its owner saves its Memory. The alert rules combine the Facts of all nodes, and decide when a fault needs a message.
+package faults
+
+import (
+	"encoding/json"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/corosync"
+)
+
+// A Tracker is safe for concurrent use.
+type Tracker struct {
+	mu      sync.Mutex
+	memory  memory
+	changes uint64 // of memory
+	unsaved bool
+
+	ring        corosync.Snapshot // the last one that was read
+	ringAt      time.Time
+	newRingAt   time.Time
+	tokenLostAt time.Time                 // the last sign of a lost token
+	stalledAt   time.Time                 // the last token before that loss
+	onlineSince map[string]time.Time      // of the nodes with quorum, while this one has it
+	backupAt    map[pve.GuestID]time.Time // of the guests that have the lock of a backup, or have just had it
+}
+
+// memoryVersion is the version of the format of Memory.
+const memoryVersion = 1
+
+// memory is what survives a restart of the exporter, and a reset of its node.
+type memory struct {
+	Version     int                   `json:"version"`
+	Began       time.Time             `json:"began"`
+	Ring        uint64                `json:"ring"` // its sequence number
+	RingChanged time.Time             `json:"ringChanged,omitzero"`
+	QuorumLost  time.Time             `json:"quorumLost,omitzero"`
+	Absent      map[string]departure  `json:"absent"`
+	Boot        time.Time             `json:"boot,omitzero"` // zero until the guests of this node were read
+	Guests      map[pve.GuestID]guest `json:"guests"`
+}
+
+// New returns a Tracker that continues with a saved Memory, which can be empty. Beside an error, it returns one that begins anew.
+func New(saved []byte, now time.Time) (*Tracker, error) {
+	t := &Tracker{changes: 1, backupAt: map[pve.GuestID]time.Time{}}
+	t.memory = memory{Version: memoryVersion, Began: now, Absent: map[string]departure{}, Guests: map[pve.GuestID]guest{}}
+	if len(saved) == 0 {
+		return t, nil
+	}
+	var m memory
+	if err := json.Unmarshal(saved, &m); err != nil {
+		return t, fmt.Errorf("read the saved faults: %w", err)
+	}
+	if m.Version != memoryVersion || m.Absent == nil || m.Guests == nil {
+		return t, fmt.Errorf("the saved faults are incomplete, or their format %d is not %d", m.Version, memoryVersion)
+	}
+	t.memory = m
+	return t, nil
+}
+
+// Changes returns a number that grows with each change of the Memory.
+func (t *Tracker) Changes() uint64 {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.changes
+}
+
+// Memory returns what New needs to continue.
+func (t *Tracker) Memory() ([]byte, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return json.Marshal(t.memory)
+}
+
+// SetUnsaved notes whether the last attempt to save the Memory has failed.
+func (t *Tracker) SetUnsaved(unsaved bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.unsaved = unsaved
+}
+
+// A Reading is what one scrape has read. A part that was not read is nil.
+type Reading struct {
+	State  cluster.State
+	HA     *pve.HA         // only with quorum
+	Probes map[string]bool // whether a node answers on a network of Ceph
+	Own    *OwnGuests
+}
+
+// Facts are what a Tracker knows.
+type Facts struct {
+	Began       time.Time // it knows nothing of the time before
+	Unsaved     bool
+	QuorumLost  time.Time // when this node lost quorum; zero if it has quorum, or did not see the loss
+	RingChanged time.Time // see cluster.State
+	Absences    []cluster.Absence
+	Guests      []cluster.LastSeen // ordered by VMID
+	Lost        []LostGuest
+	Off         []OffGuest
+	ShouldRun   map[pve.GuestID]bool // of the guests of this node, whatever HA requests
+}
+
+// Observe takes a reading, and returns the facts after it.
+func (t *Tracker) Observe(r Reading) Facts {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.noteOnline(r.State)
+	t.observeGuests(r)
+	t.withdrawShutdowns(r.HA)
+
+	f := Facts{Began: t.memory.Began, Unsaved: t.unsaved, QuorumLost: t.memory.QuorumLost, Absences: t.absences(r)}
+	f.RingChanged = t.memory.RingChanged
+	t.addGuests(&f, r)
+	return f
+}
+
+// AddTo adds the facts that the verdict needs to a state.
+func (f Facts) AddTo(s *cluster.State) {
+	s.Absences = f.Absences
+	s.RingChanged = f.RingChanged
+	s.LastSeen = f.Guests
+	for _, g := range f.Off {
+		if g.Cause == Ended && !g.Since.IsZero() {
+			s.Ended = append(s.Ended, cluster.GuestEnd{VMID: g.ID.VMID, At: g.Since})
+		}
+	}
+}

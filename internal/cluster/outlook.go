@@ -1,0 +1,128 @@
+package cluster
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// Outcomes that only a guest of a lost node has.
+const (
+	WithoutHA Outcome = "no-ha"
+	Disarmed  Outcome = "disarmed"
+)
+
+// An Outlook is what HA does with a guest of a lost node.
+type Outlook struct {
+	Outcome Outcome
+	Restart time.Time // expected; zero if that is unknown
+
+	code Code
+	next string // %s stands for the guests
+}
+
+// Outlooks returns those of the HA guests that wait for their failover, by SID.
+func (s State) Outlooks() map[string]Outlook {
+	if s.HA == nil || !slices.ContainsFunc(s.HA.Services, s.waitsForFailover) {
+		return nil
+	}
+	var lost []string
+	for _, n := range s.Nodes {
+		if !n.Online {
+			lost = append(lost, n.Name)
+		}
+	}
+	f := s.newForecaster()
+	forecasts := map[string]GuestForecast{}
+	if s.Failover != nil {
+		for _, g := range f.guests(lost) {
+			forecasts[g.ID] = g
+		}
+	}
+	all := map[string]Outlook{}
+	for _, v := range s.HA.Services {
+		if s.waitsForFailover(v) {
+			all[v.SID] = f.outlook(v, forecasts[v.SID])
+		}
+	}
+	return all
+}
+
+func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
+	worst, _ := find(forecast.Reasons, func(i FailoverIssue) bool { return i.outcome == forecast.Outcome })
+	reason := strings.ReplaceAll(worst.Text, "%", "%%")
+	began := f.failoverBegan(v.Node)
+	switch {
+	case f.isDisarmed():
+		return Outlook{Outcome: Disarmed, code: HAFailoverDisarmed, next: "nothing restarts %s while HA is disarmed"}
+	case v.State == pve.HAServiceFreeze:
+		return Outlook{Outcome: StaysOff, code: HAServiceFrozenOnDeadNode, next: "HA has frozen %s until the node is back"}
+	case v.State == pve.HAServiceRecovery:
+		return Outlook{Outcome: MayNotStart, code: HARecoveryStuck, next: "HA restarts %s as soon as an online node is allowed to take over"}
+	case forecast.Outcome == StaysOff:
+		return Outlook{Outcome: StaysOff, code: NodeDown, next: "HA cannot start %s on another node: " + reason}
+	case f.managerStoppedBefore(v.Node):
+		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "nothing restarts %s before a node has become HA master"}
+	case !began.IsZero() && f.At.Sub(began) > failoverLimit:
+		return Outlook{Outcome: MayNotStart, code: HAFailoverSlow, next: "HA should have restarted %s by now: check `ha-manager status`"}
+	case f.cephStops(v):
+		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA tries to restart %s when the node is fenced, which may fail: Ceph does not work"}
+	case forecast.Outcome == MayNotStart:
+		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA tries to restart %s when the node is fenced, which may fail: " + reason}
+	}
+	if began.IsZero() {
+		return Outlook{Outcome: Starts, code: NodeDown, next: "HA restarts %s when the node is fenced, usually 2 to 3 minutes after its loss"}
+	}
+	o := Outlook{Outcome: Starts, Restart: f.restartAt(v, began), code: NodeDown}
+	o.next = "HA restarts %s when the node is fenced, usually within a minute from now"
+	if o.Restart.After(f.At) {
+		o.next = "HA restarts %s " + about(o.Restart.Sub(f.At))
+	}
+	return o
+}
+
+// failoverBegan returns since when HA waits for the locks of a lost node, or zero. The locks of the cluster file system get their whole
+// time again when a node joins or leaves.
+func (s State) failoverBegan(node string) time.Time {
+	changed := s.RingChanged
+	if s.Pager != nil {
+		changed = cmp.Or(s.Pager.RingChanged, changed)
+	}
+	lost := s.lostAt(node)
+	if lost.IsZero() || lost.After(changed) {
+		return lost
+	}
+	return changed
+}
+
+// restartAt returns when HA usually has restarted a guest. A master marks it for fencing after a minute: if it has not, it is a new one.
+func (s State) restartAt(v pve.HAService, began time.Time) time.Time {
+	hasNewMaster := v.State != pve.HAServiceFence && s.At.Sub(began) > 100*time.Second
+	if s.isOffline(s.HA.Master) || hasNewMaster {
+		return began.Add(masterFailoverTime)
+	}
+	return began.Add(failoverTime)
+}
+
+// managerStoppedBefore reports whether HA has no master, and the loss of a node does not explain that.
+func (s State) managerStoppedBefore(node string) bool {
+	if s.haInactive() == "" {
+		return false
+	}
+	return !s.isOffline(s.HA.Master) || s.lostAt(node).Sub(s.HA.Updated) > pve.HADeadAfter
+}
+
+// cephStops reports whether Ceph may keep a guest of a lost node from starting. It needs some time to recover from the loss itself.
+func (f *forecaster) cephStops(v pve.HAService) bool {
+	const recovers = 45 * time.Second
+	g, _ := f.guestByID(v.SID)
+	if f.Ceph == nil || !f.mayUseCeph(g) {
+		return false
+	}
+	refuses := f.Ceph.raises("OSD_FULL") || f.Ceph.raises("POOL_FULL") || slices.Contains(f.Ceph.Flags, "pausewr")
+	isBlocked := f.Ceph.Silent || f.Ceph.BlockedPGs() > 0
+	return refuses || isBlocked && f.At.Sub(f.lostAt(v.Node)) > recovers
+}

@@ -1,0 +1,90 @@
+package exporter
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster/faults"
+	"github.com/quorate/quorate/internal/exporter/privsep"
+	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/corosync"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+// faultsEvery is the interval at which the ring is read, and a change is saved.
+const faultsEvery = time.Second
+
+// faultsFile returns the handler that opens a file of the tracker. The other process cannot enter its directory.
+func (f *Config) faultsFile(name string) privsep.Handler {
+	return privsep.Handler{Read: func(context.Context) (any, error) {
+		if f.StateDir == "" {
+			return nil, errors.New("no state directory is set")
+		}
+		if err := os.MkdirAll(f.StateDir, 0o700); err != nil {
+			return nil, err
+		}
+		return os.OpenFile(filepath.Join(f.StateDir, name), os.O_RDWR|os.O_CREATE, 0o600)
+	}}
+}
+
+// openFaults starts the tracker. It also works if its files do not.
+func (f *Config) openFaults(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) {
+	files := &twinFiles{open: func(ctx context.Context, i int) (*os.File, error) {
+		return call[*os.File](ctx, root, []privsep.Request{openFaults0, openFaults1}[i])
+	}}
+	var saved []byte
+	var loadErr error
+	if f.StateDir != "" {
+		saved, loadErr = files.load(ctx)
+	}
+	tracker, err := faults.New(saved, time.Now())
+	if err = errors.Join(loadErr, err); err != nil {
+		log.Warn("cannot read all saved faults; the time and the guests of an earlier loss of a node may be unknown", "dir", f.StateDir, "err", err)
+	}
+	s.Faults = tracker
+	if f.StateDir != "" {
+		s.Loop(func(ctx context.Context) error {
+			saveFaults(ctx, tracker, files, log.With("dir", f.StateDir))
+			return nil
+		})
+	}
+	if s.Corosync != nil {
+		s.Loop(func(ctx context.Context) error { watchRing(ctx, tracker, root); return nil })
+	}
+}
+
+// watchRing gives the ring to the tracker until ctx ends. The collector corosync reports errors.
+func watchRing(ctx context.Context, tracker *faults.Tracker, root *privsep.Client) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, faultsEvery) {
+		if ring, err := call[corosync.Snapshot](ctx, root, readRing); err == nil {
+			tracker.ObserveRing(time.Now(), ring)
+		}
+	}
+}
+
+// saveFaults saves each change until ctx ends.
+func saveFaults(ctx context.Context, tracker *faults.Tracker, files *twinFiles, log *slog.Logger) {
+	defer files.close()
+	problems := source.NewChangeLog(log, "cannot save the faults; they are forgotten at the next restart", "the faults are saved again")
+	var saved uint64
+	for ctx.Err() == nil {
+		_ = wait.Sleep(ctx, faultsEvery) // the last change is saved after the end
+		changes := tracker.Changes()
+		if changes == saved {
+			continue
+		}
+		data, err := tracker.Memory()
+		if err == nil {
+			err = files.save(ctx, data)
+		}
+		if err == nil {
+			saved = changes
+		}
+		tracker.SetUnsaved(err != nil)
+		problems.Report(err)
+	}
+}
