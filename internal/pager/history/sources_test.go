@@ -71,7 +71,7 @@ func TestStartsAreThoseThatTheExportersRecorded(t *testing.T) {
 	n := newNight(t)
 	minute := func(m float64) float64 { return float64(n.begin.Unix()) + 60*m }
 	n.add(`quorate:cluster_quorate`, at(0, 1), at(5, 0), at(9, 1))
-	n.add(`quorate:quorum_lost:since`, at(5, minute(4.5)), at(9, nan))
+	n.add(`quorate:quorum_lost:since`, at(5, minute(4)), at(5.25, minute(4.5)), at(9, nan))
 	// The second loss still has the time of the first one.
 	n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(20, 0), at(22, 1), at(30, 0), at(32, 1))
 	n.add(`quorate:node_offline:since{node="pve2"}`, at(20, minute(19.5)))

@@ -37,9 +37,11 @@ func (b *builder) withExactStarts(spans []span, rule string, healthy []span) (al
 	return all
 }
 
-// exactStart returns the earliest start among the values during a span, without those of an earlier loss.
+// exactStart returns the value that a rule had for the longest time during a span: its first one can lack some exporters. Values of an
+// earlier or a later loss do not count.
 func exactStart(s span, values, healthy []span) time.Time {
 	start := s.from
+	var longest time.Duration
 	for _, v := range values {
 		if !sameNode(v, s) || !v.overlaps(s) {
 			continue
@@ -48,8 +50,9 @@ func exactStart(s span, values, healthy []span) time.Time {
 		isOld := slices.ContainsFunc(healthy, func(h span) bool {
 			return sameNode(h, s) && h.from.Before(s.from) && (h.from.After(at) || h.to.Sub(at) > 2*together)
 		})
-		if !isOld {
-			start = earlier(start, at)
+		if lasted := v.to.Sub(v.from); !isOld && !at.After(s.from) && lasted > longest {
+			start = at
+			longest = lasted
 		}
 	}
 	return start
