@@ -43,7 +43,10 @@ func (r reader) whileRunning(expr string) string {
 }
 
 // viewScore is higher for a pager that reads a node with quorum, and then for one that reads more exporters.
-const viewScore = `1 + sum(up{job="proxmox"}) + 1000 * (sum(quorate:cluster_quorate) or vector(0))`
+const (
+	viewScore   = `1 + sum(up{job="proxmox"}) + %d * (sum(quorate:cluster_quorate) or vector(0))`
+	quorumScore = 1000
+)
 
 // skewSteps is the number of steps by which two pagers can differ about a change, because they scrape and evaluate at other times.
 const skewSteps = 3
@@ -66,7 +69,7 @@ func readSegments(ctx context.Context, pagers []reader) ([]segment, error) {
 
 // readScores returns the viewScore at each step. It is 0 without data.
 func (r reader) readScores(ctx context.Context) ([]int, error) {
-	runs, err := r.runs(ctx, r.whileRunning(viewScore))
+	runs, err := r.runs(ctx, r.whileRunning(fmt.Sprintf(viewScore, quorumScore)))
 	scores := make([]int, r.to.Sub(r.from)/r.step+1)
 	for _, run := range runs {
 		for step := max(int(run.from.Sub(r.from)/r.step), 0); step < min(int(run.to.Sub(r.from)/r.step), len(scores)); step++ {
@@ -96,6 +99,9 @@ func choosePagers(scores [][]int) []int {
 				continue
 			}
 			age++
+			if own[step] < quorumScore && best[step] >= quorumScore {
+				continue // even a short split must not look like an outage
+			}
 			rank := age
 			if !slices.Contains(good[step:min(step+skewSteps, len(good))], false) {
 				rank += len(good)

@@ -131,3 +131,10 @@ func TestAMoveThatIsFirstSeenAfterAnOutageHasNoExactTime(t *testing.T) {
 02:15               vm:104 (db) moved from pve2 to pve1 (it may have happened earlier)
 `)
 }
+
+func TestAShortSplitIsReadFromThePagerWithQuorum(t *testing.T) {
+	got := choosePagers([][]int{{1006, 3, 3, 1006}, {1006, 1004, 1004, 1006}})
+	if d := cmp.Diff([]int{0, 1, 1, 0}, got); d != "" {
+		t.Error(d)
+	}
+}
