@@ -131,14 +131,16 @@ groups:
       - record: quorate:guest_not_backed_up:lasting
         expr: |
           quorate:guest_not_backed_up:seen and quorate:guest_not_backed_up:seen offset 1d
-          or 0 * last_over_time(quorate:guest_not_backed_up:seen[7d]) unless quorate:guest_not_backed_up:seen
+          or 0 * (last_over_time(quorate:guest_not_backed_up:seen[2h]) or last_over_time(quorate:guest_not_backed_up:seen_hourly[7d]))
+          unless quorate:guest_not_backed_up:seen
           and on (cluster) pve_not_backed_up_total
           unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
 
       - alert: GuestNotBackedUp
         expr: |
           quorate:guest_not_backed_up:seen
-          or last_over_time(quorate:guest_not_backed_up:lasting[7d]) > 0 and on (cluster) up{job="proxmox"}
+          or (last_over_time(quorate:guest_not_backed_up:lasting[2h]) or last_over_time(quorate:guest_not_backed_up:lasting_hourly[7d])) > 0
+          and on (cluster) up{job="proxmox"}
         for: 1d # time to add a new guest to a backup job
         labels:
           severity: warning
@@ -191,7 +193,8 @@ groups:
       # 0 if the fault is no longer seen, although the status of the guest is known.
       - record: quorate:guest_backup_old:earlier
         expr: |
-          0 * last_over_time(quorate:guest_backup_old:seen[7d]) unless quorate:guest_backup_old:seen
+          0 * (last_over_time(quorate:guest_backup_old:seen[2h]) or last_over_time(quorate:guest_backup_old:seen_hourly[7d]))
+          unless quorate:guest_backup_old:seen
           and on (cluster) pve_node_info
           unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
 
@@ -212,7 +215,8 @@ groups:
       - alert: GuestBackupOld
         expr: |
           quorate:guest_backup_old:seen
-          or 0 * (last_over_time(quorate:guest_backup_old:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+          or 0 * ((last_over_time(quorate:guest_backup_old:lasting[2h]) or last_over_time(quorate:guest_backup_old:lasting_hourly[7d])) > 0)
+          and on (cluster) up{job="proxmox"}
         for: 1h # time for a node that has the log of the last backup to reboot
         labels:
           severity: warning
@@ -281,6 +285,22 @@ groups:
           summary: 'Replication job {{ $labels.id }} fails{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: 'The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
+
+  # Thousands of guests can lack a backup. The ranges of days read these copies, which have one sample in an hour.
+  - name: quorate-backup-hours
+    interval: 1h
+    rules:
+      - record: quorate:guest_not_backed_up:seen_hourly
+        expr: last_over_time(quorate:guest_not_backed_up:seen[2h])
+
+      - record: quorate:guest_not_backed_up:lasting_hourly
+        expr: last_over_time(quorate:guest_not_backed_up:lasting[2h])
+
+      - record: quorate:guest_backup_old:seen_hourly
+        expr: last_over_time(quorate:guest_backup_old:seen[2h])
+
+      - record: quorate:guest_backup_old:lasting_hourly
+        expr: last_over_time(quorate:guest_backup_old:lasting[2h])
 
   - name: quorate-storages
     interval: 15s

@@ -88,7 +88,9 @@ groups:
           0 * quorate:ceph_mons_in_quorum and (quorate:ceph_mons_missing == 0 or quorate:ceph_mons_in_quorum - 1 > quorate:ceph_mons_missing + 1)
           or quorate:ceph_mons_in_quorum unless (cluster:ceph_maintenance:bool or quorate:outage)
       - record: quorate:ceph_mons_at_risk:lasting
-        expr: quorate:ceph_mons_at_risk == 0 or quorate:ceph_mons_at_risk and quorate:ceph_mons_at_risk offset 15m > 0
+        expr: |
+          min_over_time(quorate:ceph_mons_at_risk[15m]) == 0
+          or quorate:ceph_mons_at_risk and quorate:ceph_mons_at_risk offset 15m > 0
       - alert: CephMonQuorumAtRisk
         expr: quorate:ceph_mons_at_risk > 0 or 0 * (last_over_time(quorate:ceph_mons_at_risk:lasting[1d]) > 0) and on (cluster) up
         for: 15m # longer than a server takes to reboot
@@ -137,7 +139,9 @@ groups:
       - record: quorate:ceph_clock_skew
         expr: max by (cluster) (quorate:ceph_mon_check{name="MON_CLOCK_SKEW"})
       - record: quorate:ceph_clock_skew:lasting
-        expr: quorate:ceph_clock_skew == 0 or quorate:ceph_clock_skew and quorate:ceph_clock_skew offset 10m > 0
+        expr: |
+          min_over_time(quorate:ceph_clock_skew[10m]) == 0
+          or quorate:ceph_clock_skew and quorate:ceph_clock_skew offset 10m > 0
       - alert: CephMonClockSkew
         expr: quorate:ceph_clock_skew > 0 or last_over_time(quorate:ceph_clock_skew:lasting[1d]) > 0 and on (cluster) up
         for: 10m # monitors compare their clocks every 5 minutes, so two checks must fail
@@ -181,7 +185,9 @@ groups:
       - record: quorate:ceph_no_mgr
         expr: 1 - max by (cluster) (quorate_source_up{source="ceph_mgr"}) and on (cluster) quorate_source_up{source="ceph"} == 1
       - record: quorate:ceph_no_mgr:lasting
-        expr: quorate:ceph_no_mgr == 0 or quorate:ceph_no_mgr and quorate:ceph_no_mgr offset 5m > 0
+        expr: |
+          min_over_time(quorate:ceph_no_mgr[5m]) == 0
+          or quorate:ceph_no_mgr and quorate:ceph_no_mgr offset 5m > 0
       - alert: CephNoActiveMgr
         expr: quorate:ceph_no_mgr > 0 or last_over_time(quorate:ceph_no_mgr:lasting[1d]) > 0 and on (cluster) up
         for: 5m # the monitors notice a dead manager after 30 s, then the standby loads its modules
@@ -202,7 +208,9 @@ groups:
           0 * (cluster:ceph_mgr_metadata:count >= max_over_time(quorate:ceph_mgrs_steady[7d]))
           or cluster:ceph_mgr_metadata:count unless quorate:outage
       - record: quorate:ceph_mgrs_left:lasting
-        expr: quorate:ceph_mgrs_left == 0 or quorate:ceph_mgrs_left and quorate:ceph_mgrs_left offset 15m > 0
+        expr: |
+          min_over_time(quorate:ceph_mgrs_left[15m]) == 0
+          or quorate:ceph_mgrs_left and quorate:ceph_mgrs_left offset 15m > 0
       - alert: CephMgrStandbyLost
         expr: quorate:ceph_mgrs_left > 0 or 0 * (last_over_time(quorate:ceph_mgrs_left:lasting[1d]) > 0) and on (cluster) up
         for: 15m # longer than a server takes to reboot
@@ -287,7 +295,9 @@ groups:
             name!~"OSD_FULL|POOL_FULL|MON_DISK_CRIT|PG_DAMAGED|OSD_SCRUB_ERRORS|OBJECT_UNFOUND|PG_AVAILABILITY|PG_DEGRADED|MGR_DOWN|MGR_MODULE_ERROR",
             name!~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"})
       - record: quorate:ceph_error:lasting
-        expr: quorate:ceph_error == 0 or quorate:ceph_error and quorate:ceph_error offset 5m > 0
+        expr: |
+          min_over_time(quorate:ceph_error[5m]) == 0
+          or quorate:ceph_error and quorate:ceph_error offset 5m > 0
       - alert: CephHealthError
         expr: quorate:ceph_error > 0 or last_over_time(quorate:ceph_error:lasting[1d]) > 0 and on (cluster) up
         for: 5m # errors that end with an election or a change of the manager are over by then
@@ -306,7 +316,9 @@ groups:
             name!~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"})
           unless quorate:ceph_error == 1
       - record: quorate:ceph_warning:lasting
-        expr: quorate:ceph_warning == 0 or quorate:ceph_warning and quorate:ceph_warning offset 15m > 0
+        expr: |
+          min_over_time(quorate:ceph_warning[15m]) == 0
+          or quorate:ceph_warning and quorate:ceph_warning offset 15m > 0
       - alert: CephHealthWarning
         expr: quorate:ceph_warning > 0 or last_over_time(quorate:ceph_warning:lasting[1d]) > 0 and on (cluster) up
         for: 15m # longer than Ceph needs for what it repairs by itself
@@ -357,7 +369,9 @@ groups:
           or cluster:ceph_osd_flag:max{flag!~"noscrub|nodeep_scrub"}
           or label_replace(max by (cluster) (quorate:ceph_check{name="OSD_FLAGS"}), "flag", "of a host or OSD", "", "")
       - record: quorate:ceph_flag:lasting
-        expr: quorate:ceph_flag == 0 or quorate:ceph_flag and quorate:ceph_flag offset 4h > 0
+        expr: |
+          min_over_time(quorate:ceph_flag[4h]) == 0
+          or quorate:ceph_flag and quorate:ceph_flag offset 4h > 0
       - alert: CephFlagsLeftSet
         expr: quorate:ceph_flag > 0 or last_over_time(quorate:ceph_flag:lasting[1d]) > 0 and on (cluster) up
         for: 4h # longer than a planned maintenance
@@ -371,17 +385,28 @@ groups:
             that an OSD has failed.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephFlagsLeftSet.md
 
+      # Ceph's own module has no series for the flag pause. This is 2 if some flag is set and writes have stopped. With a known flag,
+      # such as noout, that can be the maintenance of a quiet cluster, so it then needs 100,000 writes in the last day.
+      - record: quorate:ceph_paused:guess
+        expr: |
+          0 * group by (cluster) (increase(ceph_pool_wr[2m]) > 0 or ceph_health_status unless on (cluster) ceph_health_detail{name="OSDMAP_FLAGS"} == 1)
+          or 2 * group by (cluster) (increase(ceph_pool_wr[2m]) and ceph_pool_wr and on (cluster) ceph_health_status)
+          and sum by (cluster) (max by (cluster, pool_id) (increase(ceph_pool_wr[1d]))) > 100000 * max by (cluster) (cluster:ceph_osd_flag:max)
+          unless on (cluster) (cluster:ceph_pg_inactive:sum > 0 or ceph_health_detail{name="OSD_FULL"} == 1)
       # The flag pause stops every read and write, while PGs stay active+clean and OSDs stay up.
       - record: quorate:ceph_paused
-        expr: max by (cluster) (quorate_ceph_paused)
+        expr: max by (cluster) (quorate_ceph_paused) or quorate:ceph_paused:guess unless on (cluster) present_over_time(quorate_ceph_paused[1d])
       - record: quorate:ceph_paused:lasting
-        expr: quorate:ceph_paused == 0 or quorate:ceph_paused and quorate:ceph_paused offset 3m > 0
+        expr: |
+          min_over_time(quorate:ceph_paused[3m]) == 0
+          or quorate:ceph_paused and quorate:ceph_paused offset 3m > 0
       - alert: CephIOPaused
         expr: quorate:ceph_paused > 0 or last_over_time(quorate:ceph_paused:lasting[1d]) > 0 and on (cluster) up
         for: 3m # a planned shutdown of the whole cluster with this flag is usually over by then
         labels: {severity: critical, subject: ceph}
         annotations:
-          summary: "Reads and writes in Ceph are paused{{ with $labels.cluster }} ({{ . }}){{ end }}"
+          summary: "Reads and writes in Ceph {{ if lt $value 2.0 }}are{{ else }}seem to be{{ end }} paused{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
-            The OSD flag "pause" is set. All guests with disks in Ceph hang.
+            {{ if lt $value 2.0 }}The OSD flag "pause" is set.{{ else }}An OSD flag is set, probably "pause", and guests have written
+            nothing to Ceph for several minutes.{{ end }} All guests with disks in Ceph hang.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephIOPaused.md

@@ -17,11 +17,14 @@ groups:
         expr: |
           group by (cluster, ceph_daemon, node) (ceph_daemon:ceph_osd_up:max == 0)
           unless on (cluster, node) max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 0
+      # Only these get a 0, or the alert would read a week of samples of each OSD after an upgrade.
+      - record: quorate:osd_down:long
+        expr: quorate:osd_down:seen and quorate:osd_down:seen offset 5m
       - record: quorate:osd_down:lasting
         expr: |
-          0 * last_over_time(quorate:osd_down:seen[7d]) and on (cluster) ceph_daemon:ceph_osd_up:max
+          0 * last_over_time(quorate:osd_down:long[7d]) and on (cluster) ceph_daemon:ceph_osd_up:max
           unless ceph_daemon:ceph_osd_up:max == 0
-          or quorate:osd_down:seen and quorate:osd_down:seen offset 5m
+          or quorate:osd_down:seen and quorate:osd_down:long
       - alert: CephOSDDown
         expr: |
           (quorate:osd_down:seen or last_over_time(quorate:osd_down:lasting[7d]) > 0 and on (cluster) up)
@@ -114,7 +117,13 @@ groups:
       # The health checks decide, because they work without the manager. Its numbers are used only in the text. Ceph raises only the
       # worst check of an OSD, so each alert includes the worse ones. Alertmanager sends only the worst.
       - alert: CephOSDFull
-        expr: max by (cluster) (last_over_time(quorate:ceph_check{name="OSD_FULL"}[1d])) == 1 and on (cluster) up
+        # A Prometheus that was off for long does not use its old value for 2 minutes.
+        expr: |
+          max by (cluster) (
+            quorate:ceph_check{name="OSD_FULL"}
+            or last_over_time(quorate:ceph_check{name="OSD_FULL"}[1d]) and on (cluster) present_over_time(up[10m] offset 2m)
+          ) == 1
+          and on (cluster) up
         for: 0m # Ceph refuses writes from this moment on
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -160,7 +169,9 @@ groups:
           or max by (cluster) (quorate:ceph_check{name="POOL_FULL"})
           unless on (cluster) (last_over_time(quorate:ceph_quota_used[1d]) >= 1 or cluster_name:ceph_health_detail:max{name="OSD_FULL"} == 1)
       - record: quorate:ceph_pool_full:lasting
-        expr: quorate:ceph_pool_full == 0 or quorate:ceph_pool_full and quorate:ceph_pool_full offset 1m > 0
+        expr: |
+          min_over_time(quorate:ceph_pool_full[1m]) == 0
+          or quorate:ceph_pool_full and quorate:ceph_pool_full offset 1m > 0
       - alert: CephPoolFull
         expr: |
           (last_over_time(quorate:ceph_quota_used[1d]) >= 1 or quorate:ceph_pool_full == 1 or last_over_time(quorate:ceph_pool_full:lasting[1d]) == 1)

@@ -42,7 +42,9 @@ groups:
           or cluster:ceph_pg_undersized:sum and on (cluster) max by (cluster, failure_domain) (quorate_ceph_osd_down_survivable) == 0
           unless (max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0 or cluster:ceph_maintenance:bool or quorate:outage)
       - record: quorate:ceph_no_spare_copy:lasting
-        expr: quorate:ceph_no_spare_copy == 0 or quorate:ceph_no_spare_copy and quorate:ceph_no_spare_copy offset 15m > 0
+        expr: |
+          min_over_time(quorate:ceph_no_spare_copy[15m]) == 0
+          or quorate:ceph_no_spare_copy and quorate:ceph_no_spare_copy offset 15m > 0
       - alert: CephNextHostLossInactive
         expr: quorate:ceph_no_spare_copy > 0 or 0 * (last_over_time(quorate:ceph_no_spare_copy:lasting[7d]) > 0) and on (cluster) up
         for: 15m # Ceph marks OSDs out after 10 minutes, then recovery starts
@@ -61,7 +63,9 @@ groups:
           or 0 * (cluster:ceph_pg_undersized:sum < cluster:ceph_pg_undersized:sum offset 20m)
           or cluster:ceph_pg_undersized:sum unless (cluster:ceph_maintenance:bool or quorate:outage)
       - record: quorate:ceph_undersized:lasting
-        expr: quorate:ceph_undersized == 0 or quorate:ceph_undersized and quorate:ceph_undersized offset 30m > 0
+        expr: |
+          min_over_time(quorate:ceph_undersized[30m]) == 0
+          or quorate:ceph_undersized and quorate:ceph_undersized offset 30m > 0
       - alert: CephPGsUndersized
         expr: |
           (quorate:ceph_undersized > 0 or 0 * (last_over_time(quorate:ceph_undersized:lasting[1d]) > 0) and on (cluster) up)
@@ -82,7 +86,9 @@ groups:
           unless max by (cluster) (ceph_num_objects_degraded) < max by (cluster) (ceph_num_objects_degraded offset 20m)
           or cluster:ceph_pg_undersized:sum == 0 and on (cluster) ceph_num_objects_degraded unless cluster:ceph_pg_inactive:sum > 0
       - record: quorate:ceph_degraded:lasting
-        expr: quorate:ceph_degraded == 0 or quorate:ceph_degraded and quorate:ceph_degraded offset 30m > 0
+        expr: |
+          min_over_time(quorate:ceph_degraded[30m]) == 0
+          or quorate:ceph_degraded and quorate:ceph_degraded offset 30m > 0
       - alert: CephPGsDegraded
         expr: |
           (quorate:ceph_degraded > 0 or 0 * (last_over_time(quorate:ceph_degraded:lasting[7d]) > 0) and on (cluster) up)
@@ -107,7 +113,9 @@ groups:
           )
           unless cluster:ceph_pg_undersized:sum + cluster:ceph_pg_degraded:sum + cluster:ceph_pg_inactive:sum > 0
       - record: quorate:ceph_stuck:lasting
-        expr: quorate:ceph_stuck == 0 or quorate:ceph_stuck and quorate:ceph_stuck offset 30m > 0
+        expr: |
+          min_over_time(quorate:ceph_stuck[30m]) == 0
+          or quorate:ceph_stuck and quorate:ceph_stuck offset 30m > 0
       - alert: CephPGsStuck
         expr: quorate:ceph_stuck > 0 or 0 * (last_over_time(quorate:ceph_stuck:lasting[7d]) > 0) and on (cluster) up
         for: 30m # PGs wait for their turn while others recover, but then data moves
@@ -122,7 +130,9 @@ groups:
       - record: quorate:ceph_unfound
         expr: max by (cluster) (ceph_num_objects_unfound)
       - record: quorate:ceph_unfound:lasting
-        expr: quorate:ceph_unfound == 0 or quorate:ceph_unfound and quorate:ceph_unfound offset 5m > 0
+        expr: |
+          min_over_time(quorate:ceph_unfound[5m]) == 0
+          or quorate:ceph_unfound and quorate:ceph_unfound offset 5m > 0
       - alert: CephObjectsUnfound
         expr: quorate:ceph_unfound > 0 or 0 * (last_over_time(quorate:ceph_unfound:lasting[1d]) > 0) and on (cluster) up
         for: 5m # Ceph finds the objects again when a restarted OSD is back
@@ -176,7 +186,9 @@ groups:
           unless quorate:outage:ceph
           or 0 * cluster:quorate_ceph_recovery_bytes_per_second:max unless quorate:outage:ceph
       - record: quorate:ceph_starving_recovery:lasting
-        expr: quorate:ceph_starving_recovery == 0 or quorate:ceph_starving_recovery and quorate:ceph_starving_recovery offset 10m > 0
+        expr: |
+          min_over_time(quorate:ceph_starving_recovery[10m]) == 0
+          or quorate:ceph_starving_recovery and quorate:ceph_starving_recovery offset 10m > 0
       - alert: CephRecoveryStarvesClients
         expr: quorate:ceph_starving_recovery > 0 or 0 * (last_over_time(quorate:ceph_starving_recovery:lasting[1d]) > 0) and on (cluster) up
         for: 10m # PGs that start to recover are slow for a minute or two
@@ -195,7 +207,9 @@ groups:
           or max by (cluster) (ceph_healthcheck_slow_ops)
           unless on (cluster) (changes(ceph_daemon:ceph_osd_up:max[10m]) > 0 or quorate:outage:ceph or quorate:ceph_network_unsettled)
       - record: quorate:ceph_slow_ops:lasting
-        expr: quorate:ceph_slow_ops == 0 or quorate:ceph_slow_ops and quorate:ceph_slow_ops offset 2m > 0
+        expr: |
+          min_over_time(quorate:ceph_slow_ops[2m]) == 0
+          or quorate:ceph_slow_ops and quorate:ceph_slow_ops offset 2m > 0
       - alert: CephSlowOps
         expr: |
           (quorate:ceph_slow_ops > 0 or 0 * (last_over_time(quorate:ceph_slow_ops:lasting[1d]) > 0) and on (cluster) up)
@@ -216,7 +230,9 @@ groups:
       - record: quorate:ceph_clients_blocked
         expr: quorate:ceph_osds_with_slow_ops == 0 or quorate:ceph_osds_with_slow_ops unless quorate:outage:ceph
       - record: quorate:ceph_clients_blocked:lasting
-        expr: quorate:ceph_clients_blocked == 0 or quorate:ceph_clients_blocked and quorate:ceph_clients_blocked offset 10m > 0
+        expr: |
+          min_over_time(quorate:ceph_clients_blocked[10m]) == 0
+          or quorate:ceph_clients_blocked and quorate:ceph_clients_blocked offset 10m > 0
       - alert: CephClientsBlocked
         expr: quorate:ceph_clients_blocked > 0 or 0 * (last_over_time(quorate:ceph_clients_blocked:lasting[1d]) > 0) and on (cluster) up
         for: 10m # scrubs and recovery on slow disks cause slow requests that come and go

@@ -23,7 +23,9 @@ groups:
           )
           unless on (cluster) (ceph_osd_up == 0 and ceph_osd_in == 1)
       - record: quorate:ceph_no_room:lasting
-        expr: quorate:ceph_no_room == 0 or quorate:ceph_no_room and quorate:ceph_no_room offset 1h > 0
+        expr: |
+          min_over_time(quorate:ceph_no_room[1h]) == 0
+          or quorate:ceph_no_room and quorate:ceph_no_room offset 1h > 0
       - alert: CephRebuildImpossible
         expr: |
           (quorate:ceph_no_room > 0 or last_over_time(quorate:ceph_no_room:lasting[7d]) > 0 and on (cluster) up)

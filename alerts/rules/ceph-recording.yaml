@@ -10,7 +10,7 @@
 #
 # Some states are normal for a while, such as an OSD that restarts. If Ceph falls silent just then, "for" must not go on counting.
 # So their alerts read the last value of NAME:lasting, which has a fault only if it was also there one "for" ago. If you change "for",
-# change that offset too. The value of such an alert is 0 while its number is unknown.
+# change the times in that rule too. The value of such an alert is 0 while its number is unknown.
 #
 # NAME:seen exists only during a fault. It is for subjects that can be removed, and a second rule writes their last 0.
 groups:

@@ -80,7 +80,7 @@ groups:
       # 0 for each source that answers, or that the exporter no longer has.
       - record: quorate:source_well
         expr: |
-          0 * last_over_time(quorate_source_up[10m]) and on (cluster, job, instance) up == 1
+          0 * (last_over_time(quorate_source_up[10m]) or last_over_time(quorate:source_failed[7d])) and on (cluster, job, instance) up == 1
           unless quorate_source_up == 0
 
       # If the source hangs, QuorateSourceStuck fires instead. The time for Ceph begins when monitors and manager answer other
@@ -278,12 +278,16 @@ groups:
           description: 'Targets of {{ $value | humanize }} clusters have the same label cluster{{ with $labels.cluster }}="{{ . }}"{{ end }}, or none. The good state of one cluster can hide a failure of another.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateClustersMixed.md
 
-  # These series also exist without a fault. The long interval keeps a range of days cheap.
+  # Most of these series also exist without a fault. The long interval keeps a range of days cheap.
   - name: quorate-exporter-lasting
     interval: 1m
     rules:
       - record: quorate:exporter_down:lasting
         expr: min_over_time(quorate:exporter_down[4m]) == 0 or quorate:exporter_down and quorate:exporter_down offset 4m
+
+      # For the last 0 of a source that is removed while its exporter or Prometheus is off.
+      - record: quorate:source_failed
+        expr: quorate_source_up == 0
 
       - record: quorate:source_down:lasting
         expr: min_over_time(quorate:source_down[6m]) == 0 or quorate:source_down and quorate:source_down offset 6m

@@ -67,19 +67,20 @@ groups:
       - record: quorate:failover_impossible
         expr: |
           quorate:failover_impossible:lasting
-          or 0 * last_over_time(quorate:failover_impossible:lasting[1d])
+          or 0 * (last_over_time(quorate:failover_impossible:lasting[2h]) or last_over_time(quorate:failover_impossible:lasting_hourly[7d]))
             and on (cluster, id) (quorate_guest_failover_info unless on (cluster, instance, id) quorate_guest_failover_issue == 1)
             unless on (cluster, id) quorate:failover_issue
             unless on (cluster) pve_ha_disarmed == 1
-          or 0 * last_over_time(quorate:failover_impossible:lasting[1d])
+          or 0 * (last_over_time(quorate:failover_impossible:lasting[2h]) or last_over_time(quorate:failover_impossible:lasting_hourly[7d]))
             and on (cluster) pve_ha_quorate == 1
             unless on (cluster, id) pve_ha_requested_state{state="started"} == 1
 
-      # It continues for up to a day while a node or the forecast is missing.
+      # It continues for up to a week while a node or the forecast is missing.
       - alert: HAFailoverImpossible
         expr: |
           quorate:failover_impossible:seen
-          or last_over_time(quorate:failover_impossible[1d]) == 1 and on (cluster) up{job="proxmox"}
+          or (last_over_time(quorate:failover_impossible[2h]) or last_over_time(quorate:failover_impossible:hourly[7d])) == 1
+          and on (cluster) up{job="proxmox"}
         for: 8m # an ISO image can be in a guest for some minutes; the exporter needs up to 5 minutes to notice a change on another node
         labels:
           severity: warning
@@ -96,3 +97,13 @@ groups:
             {{- range printf "quorate:failover_issue{cluster=%q,id=%q}" $labels.cluster $labels.id | query | sortByLabel "reason" }}: {{ .Labels.text }} ({{ .Labels.reason }}){{ end }}.
             `quorate what-if` shows the forecast.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
+
+  # Many guests can have an issue. The ranges of days read these copies, which have one sample in an hour.
+  - name: quorate-ha-forecast-hours
+    interval: 1h
+    rules:
+      - record: quorate:failover_impossible:lasting_hourly
+        expr: last_over_time(quorate:failover_impossible:lasting[2h])
+
+      - record: quorate:failover_impossible:hourly
+        expr: last_over_time(quorate:failover_impossible[2h])

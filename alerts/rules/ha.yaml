@@ -6,6 +6,8 @@
 # conditions are normal for a moment, so "for" counts only while one is seen. The rule before an alert records a condition that has
 # lasted, and the 0 at its end. With that value, the alert continues for up to a day without data, while its cluster has a target.
 # Its limit is below "for", because the last scrape can be up to a minute old when the alert fires.
+#
+# A Prometheus that was off for long has only old values at first. So critical alerts with "for: 0s" do not use these for 2 minutes.
 groups:
   - name: quorate-ha
     interval: 15s
@@ -68,7 +70,12 @@ groups:
           )
 
       - alert: HAServiceError
-        expr: max by (cluster, id) (last_over_time(quorate:ha_condition:seconds{condition="error"}[1d])) > 0 and on (cluster) up{job="proxmox"}
+        expr: |
+          max by (cluster, id) (
+            quorate:ha_condition:seconds{condition="error"}
+            or last_over_time(quorate:ha_condition:seconds{condition="error"}[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
+          ) > 0
+          and on (cluster) up{job="proxmox"}
         for: 0s # the manager has given up: the state changes only when you act
         labels:
           severity: critical
@@ -142,7 +149,12 @@ groups:
           or quorate:ha_condition:seconds{condition="disarmed"} == 0
 
       - alert: HAFailoverDisarmed
-        expr: max by (cluster, id) (last_over_time(quorate:ha_failover_disarmed[1d])) > 0 and on (cluster) up{job="proxmox"}
+        expr: |
+          max by (cluster, id) (
+            quorate:ha_failover_disarmed
+            or last_over_time(quorate:ha_failover_disarmed[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
+          ) > 0
+          and on (cluster) up{job="proxmox"}
         for: 0s # the limit is in quorate:ha_failover_disarmed
         labels:
           severity: critical
@@ -301,12 +313,14 @@ groups:
             HA was disarmed by hand and is not armed again. If a node fails now, its HA guests are not restarted.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HADisarmed.md
 
-      # A node that was removed has the state "gone" for an hour, and so gets its 0.
+      # The second part is the 0 of a node that was removed.
       - record: quorate:ha_maintenance
         expr: |
           max by (cluster, node) (
             label_replace(pve_ha_state{id=~"node/.+", state="maintenance"}, "node", "$1", "id", "node/(.+)")
             and on (cluster, instance) last_over_time(pve_ha_quorate[90s]) == 1
+            or 0 * last_over_time(cluster_node_state:pve_ha_state:max{state="maintenance"}[1d])
+            and on (cluster) pve_ha_quorate == 1
           )
 
       - alert: HAMaintenanceLeftOn

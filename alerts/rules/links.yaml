@@ -26,7 +26,7 @@ groups:
         expr: |
           max by (cluster, instance, node, link) (
             label_replace(1 - quorate_network_up{network=~"corosync.+"}, "link", "$1", "network", "corosync(.+)")
-            * on (cluster, job, instance) group_left () up
+            * on (cluster, job, instance) group_left () max by (cluster, job, instance) (up)
           )
 
       # 1 if the observer (label instance) does not reach the node on the link.

@@ -60,7 +60,7 @@ groups:
       - record: quorate:vm_paused:seconds
         expr: |
           qemu_paused_after_migration_seconds
-            unless timestamp(qemu_paused_after_migration_seconds) < on (cluster, job, instance) group_left () timestamp(up)
+            unless timestamp(qemu_paused_after_migration_seconds) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
             unless timestamp(qemu_paused_after_migration_seconds) - qemu_paused_after_migration_seconds - 30
               < on (cluster, vmid) group_left () max by (cluster, vmid) (qemu_migration_destination_running_timestamp_seconds)
             unless timestamp(qemu_paused_after_migration_seconds) - qemu_paused_after_migration_seconds - 30
@@ -73,7 +73,12 @@ groups:
             )
 
       - alert: VMPausedAfterMigration
-        expr: max by (cluster, vmid) (last_over_time(quorate:vm_paused:seconds[1d])) > 30
+        # A Prometheus that was off for long does not use its old value for 2 minutes.
+        expr: |
+          max by (cluster, vmid) (
+            quorate:vm_paused:seconds
+            or last_over_time(quorate:vm_paused:seconds[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
+          ) > 30
         for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
         labels:
           severity: critical
@@ -90,7 +95,7 @@ groups:
       - record: quorate:vm_halted
         expr: |
           qemu_vm_halted{status!~"paused|suspended"}
-            unless timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () timestamp(up)
+            unless timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
           or 0 * last_over_time(qemu_vm_halted{status!~"paused|suspended"}[1d])
             unless on (cluster, instance, vmid) qemu_vm_silent_seconds
             unless (

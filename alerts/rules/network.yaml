@@ -13,15 +13,18 @@ groups:
   - name: quorate-network
     interval: 15s
     rules:
-      # 1 if the exporter of the node answers, else 0.
+      # 1 if the exporter of the node answers, else 0. Other jobs can have several targets with the same instance.
       - record: quorate:network_reports
-        expr: max by (cluster, node) (present_over_time(quorate_network_read[10m]) * on (cluster, job, instance) group_left () up)
+        expr: |
+          max by (cluster, node) (
+            present_over_time(quorate_network_read[10m]) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (up)
+          )
 
       # 1 if what is not reported of a node does not exist: the node was removed, its exporter knows all networks, or the collector is off.
       - record: quorate:network_known
         expr: |
           present_over_time(quorate:node_up[1d]) and on (cluster) quorate:node_up unless quorate:node_up
-          or max by (cluster, node) (quorate_network_read * on (cluster, job, instance) group_left () up)
+          or max by (cluster, node) (quorate_network_read * on (cluster, job, instance) group_left () max by (cluster, job, instance) (up))
           or max by (cluster, node) (quorate:instance_node * on (cluster, instance) group_left () up{job="proxmox"})
 
       # The networks that a node uses: 0 if no port works, else 1, also if the ports are unknown.
