@@ -208,7 +208,11 @@ var totemKeys = []struct {
 	{"stats.srp.consensus_timeouts", func(t *Totem, v value) { t.ConsensusTimeouts = v.count() }},
 	{"stats.srp.operational_entered", func(t *Totem, v value) { t.MembershipChanges = v.count() }},
 	{"stats.srp.mcast_retx", func(t *Totem, v value) { t.Retransmits = v.count() }},
-	{"stats.srp.time_since_token_last_received", func(t *Totem, v value) { t.SinceToken = v.millis() }},
+	// Before corosync 3.1.9, it is 2^32 ms too high for each 49.7 days of uptime.
+	{"stats.srp.time_since_token_last_received", func(t *Totem, v value) {
+		v.n &= math.MaxUint32
+		t.SinceToken = v.millis()
+	}},
 	// 0 is the newest.
 	{"stats.schedmiss.0.timestamp", func(t *Totem, v value) {
 		if v.kind == number && v.n <= math.MaxInt64 {

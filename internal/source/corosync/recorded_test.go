@@ -437,3 +437,12 @@ func TestMembersAndLinksAreSorted(t *testing.T) {
 		t.Errorf("%+v", s)
 	}
 }
+
+func TestTheAgeOfTheTokenIsRightAfter50Days(t *testing.T) {
+	r := loadRecordedOrSkip(t, "healthy/pve1")
+	r.maps[statsMap]["stats.srp.time_since_token_last_received"] = value{kind: number, n: 1<<32 + 250}
+	s, err := readSnapshot(r)
+	if err != nil || s.Totem.SinceToken != Some(250*time.Millisecond) {
+		t.Errorf("got %v, %v", s.Totem.SinceToken, err)
+	}
+}
