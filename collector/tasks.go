@@ -99,8 +99,10 @@ func TasksSpec() Spec {
 			for _, id := range t.StoppedBeforeBoot {
 				m.Add(guestInterrupted, 0, t.Node, id)
 			}
-			if err == nil {
+			if !t.Boot.IsZero() { // the error can be about a single log
 				m.tasks = &t
+			}
+			if err == nil {
 				m.Add(tasksRunning, float64(t.Running.Backups), t.Node, "backup")
 				m.Add(tasksRunning, float64(t.Running.Others), t.Node, "other")
 			}

@@ -60,7 +60,7 @@ func (t *Tracker) lostGuests(s cluster.State) (all []LostGuest) {
 		switch {
 		case !isAbsent:
 			continue
-		case waitsForHA:
+		case waitsForHA && (g.Ran || outlook.Outcome != cluster.StaysOff): // else HA has stopped and frozen it for a reboot
 		case !g.Ran, g.HA != "" && g.HA != pve.HAServiceStarted:
 			continue
 		case g.HA == "":

@@ -79,9 +79,12 @@ func (t *Tracker) observeGuests(r Reading) {
 		g.Ran = t.hasRun(g, listed[id])
 		all[id] = g
 	}
-	if r.Own != nil && t.isNewBoot(r.Own) {
+	if r.Own != nil && t.bootDiffers(r.Own) {
 		t.memory.Boot = r.Own.Boot
 		t.changes++
+	}
+	if r.Own != nil {
+		t.ownReadAt = r.State.At
 	}
 	if !maps.Equal(all, before) {
 		t.changes++

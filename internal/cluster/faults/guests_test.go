@@ -10,18 +10,25 @@ import (
 func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 	type steps = []func(*node)
 	var (
-		onBoot   = func(n *node) { n.mail.OnBoot = true }
-		crash    = func(n *node) { n.guests[0].Status = "stopped" }
-		runs     = func(n *node) { n.guests[0].Status = "running" }
-		stop     = func(n *node) { n.mail.Stopped = n.now; crash(n) }
-		start    = func(n *node) { n.mail.Started = n.now; runs(n) }
-		killSome = func(n *node) { n.mail.Killed = n.now }
-		kill     = func(n *node) { killSome(n); crash(n) }
-		rotate   = func(n *node) { n.mail = OwnGuest{OnBoot: n.mail.OnBoot}; n.restart() }
-		reset    = (*node).boot
-		reboot   = func(n *node) { n.own.ShutDown = n.now; n.boot() }
-		nextDay  = func(n *node) { n.now = n.now.Add(endCounts) }
-		backup   = func(n *node) {
+		onBoot    = func(n *node) { n.mail.OnBoot = true }
+		crash     = func(n *node) { n.guests[0].Status = "stopped" }
+		runs      = func(n *node) { n.guests[0].Status = "running" }
+		stop      = func(n *node) { n.mail.Stopped = n.now; crash(n) }
+		start     = func(n *node) { n.mail.Started = n.now; runs(n) }
+		killSome  = func(n *node) { n.mail.Killed = n.now }
+		kill      = func(n *node) { killSome(n); crash(n) }
+		rotate    = func(n *node) { n.mail = OwnGuest{OnBoot: n.mail.OnBoot}; n.restart() }
+		reset     = (*node).boot
+		reboot    = func(n *node) { n.own.ShutDown = n.now; n.boot() }
+		nextDay   = func(n *node) { n.now = n.now.Add(endCounts) }
+		leave     = func(n *node) { n.guests[0].Node = "pve2" }
+		arrive    = func(n *node) { n.guests[0].Node = "pve1" }
+		stopTask  = func(n *node) { n.mail.Stopped = n.now }
+		setBack   = func(n *node) { n.now = n.now.Add(-2 * time.Hour); n.own.Boot = n.own.Boot.Add(-2 * time.Hour) }
+		lose      = func(n *node) { n.waitForToken(); n.setMembers("pve1", "pve3") }
+		take      = func(n *node) { arrive(n); crash(n) }
+		failStart = func(n *node) { n.mail.Started = n.now }
+		backup    = func(n *node) {
 			n.guests[0].Lock = "backup"
 			runs(n)
 			n.run(10 * time.Minute)
@@ -45,6 +52,13 @@ func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 		"it survives a kill, and ends later":       {steps{killSome, crash}, Ended},
 		"it ran when its node was reset":           {steps{rotate, reset}, Interrupted},
 		"its node is reset twice":                  {steps{reset, reset}, Interrupted},
+		"it is stopped while pvestatd hangs":       {steps{onBoot, stopTask, crash}, ""},
+		"it is stopped elsewhere, and moves back":  {steps{onBoot, leave, crash, arrive}, ""},
+		"it has moved here before the reset":       {steps{leave, reboot, runs, rotate, arrive, reset}, Interrupted},
+		"it is stopped after a step of the clock":  {steps{onBoot, setBack, stop}, ""},
+		"it was killed a day ago":                  {steps{kill, nextDay}, Killed},
+		"it is taken from a dead node":             {steps{leave, lose, take}, ""},
+		"the same, and its start fails":            {steps{leave, lose, take, failStart}, NodeLost},
 		"it is started after the reset":            {steps{reset, start}, ""},
 		"nobody has started it within a day":       {steps{reset, nextDay}, ""},
 		"it was stopped before the reset":          {steps{stop, reset}, ""},

@@ -21,7 +21,8 @@ const (
 	maxPause = 6 * time.Second
 	// ringForms is the time after the last sign of a lost token in which the new ring is a result of that loss.
 	ringForms = 10 * time.Second
-	// votesForm is the same for the first ring after the loss. Corosync can wait 30 s for a quorum device before it shows that.
+	// votesForm is the same for the first ring after the loss. Corosync can wait 30 s for a quorum device before it shows that, and
+	// does not answer in this time.
 	votesForm = time.Minute
 	// cephNotices is the time in which Ceph marks the daemons of a dead node down, and a scrape reads that.
 	cephNotices = time.Minute
@@ -33,6 +34,7 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 	defer t.mu.Unlock()
 	before := t.ring
 	restarted := s.Totem.MembershipChanges.V < before.Totem.MembershipChanges.V
+	paused := now.Sub(t.ringAt) > maxPause
 	if !t.watchesRing(now) || restarted {
 		before = corosync.Snapshot{}
 	}
@@ -50,6 +52,9 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 		d := t.memory.Absent[m.Name]
 		if isMember(before, m.Name) {
 			d = t.departureAt(now)
+			if paused && d.How == cluster.ShutDown { // a lost token can have been missed
+				d.How = ""
+			}
 		}
 		if d.How == cluster.Failed && (missedChange || !s.Quorate) {
 			d.How = ""
@@ -77,7 +82,7 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 	t.memory.Ring = s.Ring.V.Sequence
 }
 
-func (t *Tracker) watchesRing(now time.Time) bool { return now.Sub(t.ringAt) <= maxPause }
+func (t *Tracker) watchesRing(now time.Time) bool { return now.Sub(t.ringAt) <= votesForm }
 
 func isMember(s corosync.Snapshot, node string) bool {
 	return slices.ContainsFunc(s.Members, func(m corosync.Member) bool { return m.Name == node && m.Up })
@@ -102,9 +107,9 @@ func (t *Tracker) departureAt(now time.Time) departure {
 	totem := t.ring.Totem
 	sinceLoss := now.Sub(t.tokenLostAt)
 	switch {
-	case sinceLoss <= ringForms, sinceLoss <= votesForm && t.tokenLostAt.After(t.newRingAt):
+	case sinceLoss <= ringForms, t.ring.QDevice.Configured && sinceLoss <= votesForm && t.tokenLostAt.After(t.newRingAt):
 		// On a bad network, the token can have been late for minutes before a node is lost.
-		earliest := now.Add(-totem.TokenTimeout.V - totem.ConsensusTimeout.V - ringForms)
+		earliest := t.tokenLostAt.Add(-totem.TokenTimeout.V - totem.ConsensusTimeout.V - ringForms)
 		return departure{At: latest(t.stalledAt, earliest), How: cluster.Failed}
 	case totem.SinceToken.Known:
 		return departure{At: now, How: cluster.ShutDown}
@@ -114,13 +119,19 @@ func (t *Tracker) departureAt(now time.Time) departure {
 
 func latest(all ...time.Time) time.Time { return slices.MaxFunc(all, time.Time.Compare) }
 
-// withdrawShutdowns finds the nodes on which only corosync was stopped. In a shutdown, the HA agent changes its mode before that.
-func (t *Tracker) withdrawShutdowns(ha *pve.HA) {
+// correctDepartures compares them with the last status of each HA agent. In a shutdown, that changes its mode first. If it has not,
+// only corosync was stopped.
+func (t *Tracker) correctDepartures(ha *pve.HA) {
 	if ha == nil {
 		return
 	}
 	for _, lrm := range ha.LRMs {
 		d := t.memory.Absent[lrm.Node]
+		if !d.At.IsZero() && lrm.Updated.Sub(d.At) > 2*time.Minute { // the node was back while this one did not watch
+			t.memory.Absent[lrm.Node] = departure{At: lrm.Updated}
+			t.changes++
+			continue
+		}
 		if d.How == cluster.ShutDown && lrm.Mode == "active" && d.At.Sub(lrm.Updated) < pve.HADeadAfter && t.ranGuests(lrm.Node) {
 			d.How = cluster.Failed
 			t.memory.Absent[lrm.Node] = d

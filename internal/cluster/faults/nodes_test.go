@@ -14,6 +14,11 @@ func TestOnlyASeenShutdownCountsAsOne(t *testing.T) {
 	agent := func(mode string, age time.Duration) func(*node) {
 		return func(n *node) { n.ha = &pve.HA{LRMs: []pve.HALRM{{Node: "pve3", Mode: mode, Updated: n.now.Add(-age)}}} }
 	}
+	waitForDevice := func(n *node) {
+		n.ring.QDevice.Configured = true
+		n.waitForToken()
+		n.now = n.now.Add(30 * time.Second)
+	}
 	for name, tt := range map[string]struct {
 		before func(*node)
 		want   cluster.Departure
@@ -21,8 +26,8 @@ func TestOnlyASeenShutdownCountsAsOne(t *testing.T) {
 		"the token goes on":                  {func(*node) {}, cluster.ShutDown},
 		"another node counts the lost token": {(*node).waitForToken, cluster.Failed},
 		"this node counts it":                {func(n *node) { n.ring.Totem.TokenLost.V++ }, cluster.Failed},
-		"corosync waits for a quorum device": {func(n *node) { n.waitForToken(); n.run(30 * time.Second) }, cluster.Failed},
-		"the token was lost minutes ago":     {func(n *node) { n.waitForToken(); n.run(2 * time.Minute) }, cluster.ShutDown},
+		"corosync waits for a quorum device": {waitForDevice, cluster.Failed},
+		"the token was lost 20 s ago":        {func(n *node) { n.waitForToken(); n.run(20 * time.Second) }, cluster.ShutDown},
 		"the exporter restarts":              {(*node).restart, ""},
 		"corosync does not answer":           {func(n *node) { n.now = n.now.Add(10 * time.Second) }, ""},
 		"corosync has no statistics":         {func(n *node) { n.ring.Totem.SinceToken.Known = false }, ""},
@@ -131,5 +136,19 @@ func TestNothingIsSavedWhileNothingChanges(t *testing.T) {
 	n.run(time.Hour)
 	if after := n.tracker.Changes(); after != before {
 		t.Errorf("%d changes", after-before)
+	}
+}
+
+func TestAnOldShutdownDoesNotExcuseALaterLoss(t *testing.T) {
+	n := newNode(t)
+	n.setMembers("pve1", "pve2")
+	n.run(time.Minute)
+	n.now = n.now.Add(time.Hour)
+	want := []cluster.Absence{{Node: "pve3", Since: n.now}}
+	n.ha = &pve.HA{LRMs: []pve.HALRM{{Node: "pve3", Mode: "active", Updated: n.now}}}
+	n.restart()
+	n.run(time.Second)
+	if !slices.Equal(n.facts.Absences, want) {
+		t.Errorf("got %v, want %v", n.facts.Absences, want)
 	}
 }

@@ -24,7 +24,8 @@ type OwnGuest struct {
 // An intent is whether people want a guest to run.
 type intent struct {
 	Wish    wish      `json:"wish,omitempty"`
-	Since   time.Time `json:"since,omitzero"` // of the task that has set Wish
+	Since   time.Time `json:"since,omitzero"`    // of the event that has set Wish
+	SeenOff bool      `json:"seenOff,omitempty"` // since then
 	OnBoot  bool      `json:"onBoot,omitempty"`
 	EndedBy Cause     `json:"endedBy,omitempty"` // if it has ended without a task
 	EndedAt time.Time `json:"endedAt,omitzero"`
@@ -38,80 +39,123 @@ const (
 	wishStop wish = "stop"
 )
 
-// endCounts is the time for which the end of a guest counts that does not start at boot. Nobody seems to miss it then.
-const endCounts = 24 * time.Hour
+const (
+	// endCounts is the time for which the end of a guest counts that does not start at boot, unless it has a critical alert.
+	endCounts = 24 * time.Hour
+	// statusExpires is longer than Proxmox VE repeats the last status of a guest if pvestatd hangs.
+	statusExpires = 6 * time.Minute
+)
 
 // cause returns why the guest counts if it is off, or "".
 func (i intent) cause() Cause {
 	if i.OnBoot && i.Wish == wishRun {
 		return StartsAtBoot
 	}
+	if i.EndedBy == NodeLost && !i.Since.After(i.EndedAt) { // nobody has tried to start it here
+		return ""
+	}
 	return i.EndedBy
 }
 
-// isNewBoot allows for corrections of the clock, from which the time of the boot is calculated.
-func (t *Tracker) isNewBoot(own *OwnGuests) bool {
+// bootDiffers allows for small corrections of the clock, from which the time of the boot is calculated.
+func (t *Tracker) bootDiffers(own *OwnGuests) bool {
 	return own.Boot.Sub(t.memory.Boot).Abs() > 30*time.Second
 }
 
 // intentOf returns the intent of a guest of this node after a reading.
 func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 	now := r.State.At
-	before, known := t.memory.Guests[id]
+	i := t.intentBefore(id, r.State.Reader)
 	own, exists := r.Own.Guests[id]
-	i := before.Own
-	switch {
-	case !exists: // it has just moved away
+	if !exists { // it moves just now
 		return i
-	case t.memory.Boot.IsZero():
-		i.Wish = wishRun
-	case !known: // it was created, cloned or restored
-		i.Wish = wishStop
-	case before.Node != r.State.Reader && before.Ran:
-		i.Wish = wishRun
 	}
+	// The clock can have been set back.
+	horizon := now.Add(time.Minute)
+	if i.Since.After(horizon) {
+		i.Since = now.Add(-time.Minute)
+	}
+	isNew := func(at time.Time) bool { return at.After(i.Since) && at.Before(horizon) }
 
-	started := own.Started.After(i.Since)
-	switch {
-	case own.Stopped.After(i.Since) && !own.Stopped.Before(own.Started):
+	ran := t.memory.Guests[id].Ran
+	unseenStart := isNew(own.Started)
+	if isNew(own.Stopped) {
 		i = intent{Wish: wishStop, Since: own.Stopped}
-	case started:
+	}
+	if isNew(own.Started) {
 		i.Wish = wishRun
 		i.Since = own.Started
 	}
-	if t.isNewBoot(r.Own) {
-		i = i.afterBoot(own, r.Own, before.Ran || own.Interrupted && started)
+	if t.ownReadAt.IsZero() && t.bootDiffers(r.Own) { // later, only the clock can have changed
+		wasShutDown := r.Own.ShutDown.After(latest(i.Since, t.memory.Boot))
+		i = i.afterBoot(own, r.Own.Boot, ran || own.Interrupted && unseenStart, wasShutDown)
+		ran = false
 	}
-
-	settled := now.Sub(latest(i.Since, i.EndedAt)) >= statusSettles
-	switch {
-	case i.Wish == wishRun && own.Killed.After(i.Since): // a container can survive that
+	if i.Wish == wishRun && isNew(own.Killed) { // a container can survive that
 		i = intent{Wish: wishRun, Since: own.Killed, EndedBy: Killed, EndedAt: own.Killed}
-	case s == running && (settled || i.Wish == wishRun && i.Since.After(i.EndedAt)): // not each start is a task
-		i = intent{Wish: wishRun, Since: i.Since}
-	case i.Wish != wishRun:
-	case s == stopped && before.Ran && i.EndedBy == "" && !t.isNewBoot(r.Own):
-		i.EndedBy = Ended
-		i.EndedAt = now
-	case now.Sub(i.EndedAt) > endCounts:
-		i = intent{Wish: wishRun, Since: i.Since}
 	}
+	i = i.withStatus(s, ran, now)
 	i.OnBoot = own.OnBoot
 	return i
 }
 
-// afterBoot returns the intent in a new boot of the node. ran is the last known state of the guest before it.
-func (i intent) afterBoot(g OwnGuest, node *OwnGuests, ran bool) intent {
-	wasStopped := g.StoppedBeforeBoot || node.ShutDown.After(i.Since)
+// intentBefore returns the intent of the last reading. If the guest is new here, older tasks are of an earlier stay, or of another guest.
+func (t *Tracker) intentBefore(id pve.GuestID, self string) intent {
+	before, known := t.memory.Guests[id]
+	var arrived time.Time
+	if !t.ownReadAt.IsZero() {
+		arrived = t.ownReadAt.Add(-time.Minute)
+	}
 	switch {
-	case i.Since.After(node.Boot):
+	case t.memory.Boot.IsZero():
+		return intent{Wish: wishRun}
+	case !known: // it was created, cloned or restored
+		return intent{Wish: wishStop, Since: arrived, SeenOff: true}
+	case before.Node == self:
+		return before.Own
+	case before.Ran && t.onlineSince[before.Node].IsZero(): // it was taken from a dead node
+		return intent{Wish: wishRun, Since: arrived, EndedBy: NodeLost, EndedAt: arrived}
+	case before.Ran:
+		return intent{Wish: wishRun, Since: arrived}
+	}
+	return intent{Since: arrived, SeenOff: true}
+}
+
+// withStatus returns the intent of a guest that has a status now. ran is its last one.
+func (i intent) withStatus(s status, ran bool, now time.Time) intent {
+	switch {
+	case s == running && i.trustsRunning(now):
+		return intent{Wish: wishRun, Since: i.Since}
+	case i.Wish != wishRun:
+		i.SeenOff = i.SeenOff || s == stopped
+	case s == stopped && ran && i.EndedBy == "":
+		i.EndedBy = Ended
+		i.EndedAt = now
+	case i.EndedBy != Killed && i.EndedBy != NodeLost && now.Sub(i.EndedAt) > endCounts:
+		return intent{Wish: wishRun, Since: i.Since}
+	}
+	return i
+}
+
+// trustsRunning reports whether the status "running" is from after the last stop or end of the guest. Not each start is a task.
+func (i intent) trustsRunning(now time.Time) bool {
+	if i.Wish != wishRun {
+		return i.SeenOff || now.Sub(i.Since) > statusExpires
+	}
+	return i.Since.After(i.EndedAt) || now.Sub(i.EndedAt) >= statusSettles
+}
+
+// afterBoot returns the intent in a new boot of the node. ran is the last known state of the guest before it.
+func (i intent) afterBoot(g OwnGuest, boot time.Time, ran, wasShutDown bool) intent {
+	switch {
+	case i.Since.After(boot):
 	case g.OnBoot && g.Stopped.IsZero(): // the stops of the shutdown are not in Stopped
 		i.Wish = wishRun
-	case ran && wasStopped:
+	case ran && (wasShutDown || g.StoppedBeforeBoot):
 		i.Wish = wishStop
 	case ran && i.Wish == wishRun && i.EndedBy == "":
 		i.EndedBy = Interrupted
-		i.EndedAt = node.Boot
+		i.EndedAt = boot
 	}
 	return i
 }

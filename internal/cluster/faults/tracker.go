@@ -25,6 +25,7 @@ type Tracker struct {
 
 	ring        corosync.Snapshot // the last one that was read
 	ringAt      time.Time
+	ownReadAt   time.Time // of the last reading with the guests of this node
 	newRingAt   time.Time
 	tokenLostAt time.Time                 // the last sign of a lost token
 	stalledAt   time.Time                 // the last token before that loss
@@ -113,7 +114,7 @@ func (t *Tracker) Observe(r Reading) Facts {
 	defer t.mu.Unlock()
 	t.noteOnline(r.State)
 	t.observeGuests(r)
-	t.withdrawShutdowns(r.HA)
+	t.correctDepartures(r.HA)
 
 	f := Facts{Began: t.memory.Began, Unsaved: t.unsaved, QuorumLost: t.memory.QuorumLost, Absences: t.absences(r)}
 	f.RingChanged = t.memory.RingChanged

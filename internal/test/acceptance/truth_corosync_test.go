@@ -31,6 +31,8 @@ var corosyncTruths = []truth{
 	{
 		name: "node down", faults: []string{"node-down 3"},
 		claims: []string{
+			`pve1,pve2: quorate_node_failed{node="pve3"} == 1`,
+			`pve1,pve2: quorate_node_absent_timestamp_seconds{node="pve3"} present`,
 			`pve1,pve2: corosync_member_up{node="pve3"} == 0`,
 			`pve1,pve2: corosync_member_up{node="pve2"} == 1`,
 			`pve1,pve2: corosync_total_votes == 2`,
@@ -58,6 +60,9 @@ var corosyncTruths = []truth{
 	{
 		name: "partition", faults: []string{"partition 1 2,3"},
 		claims: []string{
+			`pve2,pve3: quorate_node_failed{node="pve1"} == 1`,
+			`pve1: quorate_node_failed absent`,
+			`pve1: quorate_quorum_lost_timestamp_seconds present`,
 			`pve1: corosync_quorate == 0`,
 			`pve2,pve3: corosync_quorate == 1`,
 			`pve1,pve2: corosync_ring_leader_node_id differ`,
@@ -100,6 +105,7 @@ var corosyncTruths = []truth{
 	{
 		name: "corosync stopped", faults: []string{"corosync-stop 2"},
 		claims: []string{
+			`pve1,pve3: quorate_node_failed{node="pve2"} == 0`,
 			`pve2: quorate_source_up{source="corosync"} == 0`,
 			`pve2: pve_cluster_quorum == 0`,
 			`pve2: corosync_quorate absent`,
@@ -113,6 +119,7 @@ var corosyncTruths = []truth{
 	{
 		name: "corosync hung", faults: []string{"corosync-hang 2"},
 		claims: []string{
+			`pve1,pve3: quorate_node_failed{node="pve2"} == 1`,
 			`pve2: quorate_source_up{source="corosync"} == 0`,
 			`pve2: quorate_source_stuck_seconds{source="corosync"} > 0`,
 			`pve2: pve_cluster_quorum == 0`,
@@ -168,6 +175,8 @@ func TestLabQDeviceTruth(t *testing.T) {
 		`pve1,pve2: corosync_qdevice_cast_vote == 1`,
 	}
 	proveAll(t, l, startExporters(t, l), healthy, []truth{
+		{name: "node down", faults: []string{"node-down 2"}, claims: []string{`pve1: quorate_node_failed{node="pve2"} == 1`}},
+		{name: "corosync stopped", faults: []string{"corosync-stop 2"}, claims: []string{`pve1: quorate_node_failed{node="pve2"} == 0`}},
 		{
 			name: "qnetd lost", faults: []string{"qnetd-down"},
 			claims: []string{
