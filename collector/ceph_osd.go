@@ -39,8 +39,6 @@ var (
 		"Number of entries in the OSD blocklist.")
 	cephPaused = NewGauge("quorate_ceph_paused",
 		"1 if the flag pause is set in the OSD map, so that Ceph serves no reads or writes.")
-	cephOSDDownAt = NewGauge("quorate_ceph_osd_down_timestamp_seconds",
-		"Time at which the monitors marked the OSD down. Absent while it is up, and if it has never run.", "ceph_daemon")
 
 	diskLabels = []string{"ceph_daemon", "device", "db_device", "wal_device", "instance", "devices", "device_ids"}
 )
@@ -57,7 +55,7 @@ var cephFlags = func() map[string]*Family {
 func cephOSDFamilies() []*Family {
 	return append([]*Family{
 		cephOSDUp, cephOSDIn, cephOSDWeight, cephOSDMeta, cephDisk, cephDiskHuman, cephOSDApply, cephOSDCommit,
-		cephOSDBytes, cephOSDBytesUsed, cephOSDNumPG, cephFullRatio, cephNearfullRatio, cephBlocklist, cephPaused, cephOSDDownAt,
+		cephOSDBytes, cephOSDBytesUsed, cephOSDNumPG, cephFullRatio, cephNearfullRatio, cephBlocklist, cephPaused,
 	}, sortedFamilies(cephFlags)...)
 }
 
@@ -83,11 +81,6 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 		m.Add(cephOSDUp, boolean(o.Up), name)
 		m.Add(cephOSDIn, boolean(o.In), name)
 		m.Add(cephOSDWeight, o.Weight, name)
-		if !o.Up {
-			if at, known := osds.MarkedDown(o.ID); known {
-				m.Add(cephOSDDownAt, float64(at.Unix()), name)
-			}
-		}
 		d, known := osds.Metadata[o.ID]
 		public, private := withoutPort(o.PublicAddr), withoutPort(o.ClusterAddr)
 		if !known || strings.Trim(public, "-") == "" || strings.Trim(private, "-") == "" {

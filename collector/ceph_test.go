@@ -70,12 +70,9 @@ func TestCephDropsAllSeriesWhenMonitorsHaveNoQuorum(t *testing.T) {
 	}
 }
 
-func TestCephExportsAPauseAndWhenAnOSDWentDown(t *testing.T) {
+func TestCephExportsAPause(t *testing.T) {
 	var osds ceph.OSDMap
-	if err := json.Unmarshal([]byte(`{"flags_set": ["pauserd", "pausewr"],
-		"osds": [{"osd": 0, "up": 1}, {"osd": 1, "up": 0}, {"osd": 2, "up": 0}],
-		"osd_xinfo": [{"osd": 0, "down_stamp": "1970-01-01T00:01:00.000000+0000"},
-			{"osd": 1, "down_stamp": "1970-01-01T01:02:00.123456+0100"}, {"osd": 2, "down_stamp": "0.000000"}]}`), &osds); err != nil {
+	if err := json.Unmarshal([]byte(`{"flags_set": ["pauserd", "pausewr"]}`), &osds); err != nil {
 		t.Fatal(err)
 	}
 	families, err := cephScrape(t, ceph.Snapshot{HasMon: true, Mon: ceph.MonPart{OSDMap: &osds}}, nil).Gather()
@@ -88,8 +85,7 @@ func TestCephExportsAPauseAndWhenAnOSDWentDown(t *testing.T) {
 			have += line
 		}
 	}
-	const want = `quorate_ceph_osd_down_timestamp_seconds{ceph_daemon="osd.1"} 120
-quorate_ceph_paused 1
+	const want = `quorate_ceph_paused 1
 `
 	if have != want {
 		t.Errorf("have\n%swant\n%s", have, want)

@@ -3,13 +3,9 @@ groups:
   - name: ceph-osd
     interval: 15s
     rules:
-      - record: quorate:osd_down:began
-        expr: |
-          max by (cluster, ceph_daemon) (quorate_ceph_osd_down_timestamp_seconds)
-          + on (cluster, ceph_daemon) group_right () (ceph_daemon:ceph_osd_up:max == 0)
       # The time since which an OSD is down, for dashboards.
       - record: quorate:osd_down:since
-        expr: last_over_time(quorate:osd_down:began[1d]) unless ceph_daemon:ceph_osd_up:max == 1
+        expr: last_over_time(quorate:osd_down:began[14d]) unless ceph_daemon:ceph_osd_up:max == 1
 
       # Ceph's own check OSD_DOWN ends when the OSD is marked out, 10 minutes after it failed. The health is then
       # HEALTH_OK, although a disk is dead. So this alert uses the OSD map. It does not end if the other OSDs of the node fail too.

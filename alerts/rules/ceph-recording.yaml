@@ -56,6 +56,9 @@ groups:
             * on (cluster, ceph_daemon) group_left (node) ceph_daemon:ceph_osd_metadata:info
           or on (cluster, ceph_daemon)
           max by (cluster, ceph_daemon) (ceph_osd_up unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
+      # The time, in the first evaluation in which an OSD is down. Ceph's own down_stamp is not set for an OSD that was killed.
+      - record: quorate:osd_down:began
+        expr: time() + (ceph_daemon:ceph_osd_up:max == 0) unless last_over_time(ceph_daemon:ceph_osd_up:max[2h] offset 10s) == 0
       # Nodes without which fewer than three hosts have OSDs that are up, if a pool keeps three copies or more on different
       # hosts. For the text of NodeDown, which looks back over an election of the monitors.
       # The pool .mgr has no data of guests, and keeps three copies also if all others keep two.

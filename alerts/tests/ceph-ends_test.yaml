@@ -98,7 +98,6 @@ tests:
     interval: 1m
     input_series:
       - {series: 'ceph_osd_up{job="proxmox",instance="pve1:9921",ceph_daemon="osd.0"}', values: '1 0 1 0 1 0 0 stale'}
-      - {series: 'quorate_ceph_osd_down_timestamp_seconds{job="proxmox",instance="pve1:9921",ceph_daemon="osd.0"}', values: '_ 50 stale 170 stale 290 290 stale'}
     promql_expr_test:
-      - {eval_time: 8m, expr: 'max(quorate:osd_down:since)', exp_samples: [{labels: '{}', value: 290}]}
-      - {eval_time: 8m, expr: 'max(quorate:osd_flaps:since)', exp_samples: [{labels: '{}', value: 50}]}
+      - {eval_time: 8m, expr: 'max(quorate:osd_down:since)', exp_samples: [{labels: '{}', value: 300}]}
+      - {eval_time: 8m, expr: 'max(quorate:osd_flaps:since)', exp_samples: [{labels: '{}', value: 60}]}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
@@ -20,7 +19,6 @@ type OSDMap struct {
 	Profiles          map[string]map[string]string `json:"erasure_code_profiles"`
 	OSDs              []OSD
 	Pools             []Pool
-	Histories         []OSDHistory `json:"osd_xinfo"`
 
 	// The answers to other commands. ParseOSDMap leaves them nil.
 	Metadata map[int]OSDMetadata  `json:"-"` // by ID of the OSD
@@ -47,26 +45,6 @@ func (o OSD) Destroyed() bool { return slices.Contains(o.State, "destroyed") }
 
 // Serves reports whether the OSD is up and in.
 func (o OSD) Serves() bool { return bool(o.Up && o.In) }
-
-// TimeLayout is the format of times in Ceph's answers.
-const TimeLayout = "2006-01-02T15:04:05.999999-0700"
-
-// An OSDHistory is what the monitors remember about an OSD.
-type OSDHistory struct {
-	ID        int    `json:"osd"`
-	DownStamp string `json:"down_stamp"` // "0.000000" if it has never gone down
-}
-
-// MarkedDown returns when the monitors last marked an OSD down, if they ever did.
-func (m OSDMap) MarkedDown(id int) (time.Time, bool) {
-	for _, h := range m.Histories {
-		if h.ID == id {
-			at, err := time.Parse(TimeLayout, h.DownStamp)
-			return at, err == nil
-		}
-	}
-	return time.Time{}, false
-}
 
 // A Flag is 0 or 1 in JSON.
 type Flag bool

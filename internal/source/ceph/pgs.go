@@ -173,7 +173,7 @@ func oldestInactive(r *reading, totals PGSummary, now time.Time) *time.Duration 
 	}
 	known := false
 	for _, p := range list.PGs {
-		at, err := time.Parse(TimeLayout, p.LastActive)
+		at, err := time.Parse("2006-01-02T15:04:05.999999-0700", p.LastActive)
 		if err == nil && at.Year() > 2000 && !hasBit(p.State, "active") { // it was active once, and is not active again
 			known, oldest = true, max(oldest, now.Sub(at))
 		}

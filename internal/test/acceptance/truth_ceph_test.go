@@ -28,7 +28,6 @@ var cephTruths = []truth{
 		name: "OSD down", faults: []string{"osd-down 0"},
 		claims: []string{
 			`pve1,pve2,pve3: ceph_osd_up{ceph_daemon="osd.0"} == 0`,
-			`pve1: quorate_ceph_osd_down_timestamp_seconds{ceph_daemon="osd.0"} > 0`,
 			`pve1: sum ceph_osd_up == 5`,
 			`pve1: ceph_health_status == 1`,
 			`pve1: ceph_health_detail{name="OSD_DOWN",severity="HEALTH_WARN"} == 1`,

@@ -51,9 +51,6 @@ func (c *cephCluster) monPart() (p ceph.MonPart) {
 		const address = "192.0.2.1:6800/1"
 		p.OSDMap.OSDs = append(p.OSDMap.OSDs, ceph.OSD{ID: o.number, Up: ceph.Flag(o.up), In: ceph.Flag(o.in), PublicAddr: address, ClusterAddr: address})
 		p.OSDMap.Metadata[o.number] = ceph.OSDMetadata{ID: o.number, Hostname: o.node.name}
-		if !o.up {
-			p.OSDMap.Histories = append(p.OSDMap.Histories, ceph.OSDHistory{ID: o.number, DownStamp: c.world.clock(o.downAt).Format(ceph.TimeLayout)})
-		}
 	}
 	p.Status.Health = c.health()
 	return p

@@ -42,7 +42,6 @@ type daemon struct {
 	name   string
 	node   *node
 	ranAt  time.Duration
-	downAt time.Duration // when the monitors last marked it down
 }
 
 type daemonState struct {
@@ -159,9 +158,6 @@ func (c *cephCluster) step() {
 			o.up = true
 			o.in = true
 		case o.node.on && c.world.reachesCeph(o.node) || o.node.leaving || now-o.ranAt > osdGrace:
-			if o.up {
-				o.downAt = now
-			}
 			o.up = false
 			o.in = o.in && (now-o.ranAt < osdOutAfter || !c.canMarkOut())
 		}
