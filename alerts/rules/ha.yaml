@@ -7,7 +7,7 @@
 # lasted, and the 0 at its end. With that value, the alert continues for up to a day without data, while its cluster has a target.
 # Its limit is below "for", because the last scrape can be up to a minute old when the alert fires.
 #
-# A Prometheus that was off for long has only old values at first. So critical alerts with "for: 0s" do not use these for 2 minutes.
+# A Prometheus that was off for long has only old values at first. So critical alerts with "for: 0s" do not use these for 75 s.
 groups:
   - name: quorate-ha
     interval: 15s
@@ -73,7 +73,7 @@ groups:
         expr: |
           max by (cluster, id) (
             quorate:ha_condition:seconds{condition="error"}
-            or last_over_time(quorate:ha_condition:seconds{condition="error"}[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
+            or last_over_time(quorate:ha_condition:seconds{condition="error"}[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 75s)
           ) > 0
           and on (cluster) up{job="proxmox"}
         for: 0s # the manager has given up: the state changes only when you act
@@ -152,7 +152,7 @@ groups:
         expr: |
           max by (cluster, id) (
             quorate:ha_failover_disarmed
-            or last_over_time(quorate:ha_failover_disarmed[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
+            or last_over_time(quorate:ha_failover_disarmed[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 75s)
           ) > 0
           and on (cluster) up{job="proxmox"}
         for: 0s # the limit is in quorate:ha_failover_disarmed
@@ -191,8 +191,9 @@ groups:
             It will not do this later either: you must act.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceFrozenOnDeadNode.md
 
+      # A new master can wait 130 s for the lock. That must not count on if a node joins then.
       - record: quorate:ha_manager_dead
-        expr: quorate:ha_condition:seconds{condition="manager"} >= 120 or quorate:ha_condition:seconds{condition="manager"} == 0
+        expr: quorate:ha_condition:seconds{condition="manager"} >= 165 or quorate:ha_condition:seconds{condition="manager"} == 0
 
       - alert: HAManagerDead
         expr: |

@@ -115,6 +115,9 @@ func (c *haConditions) observe(s haSnapshot) {
 }
 
 func (c *haConditions) observeHeartbeats(h pve.HA) {
+	if c.at.IsZero() { // this node itself can just have joined
+		c.membersChanged = h.At
+	}
 	c.manager = c.manager.next(h.Updated, h.At)
 	for _, l := range h.LRMs {
 		before, known := c.agents[l.Node]
