@@ -20,6 +20,7 @@ import (
 	versioncollector "github.com/prometheus/client_golang/prometheus/collectors/version"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/exporter/server"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pve"
@@ -85,7 +86,9 @@ type madeUpNode struct {
 func (m madeUpNode) handler(t *testing.T) http.Handler {
 	t.Helper()
 	links := collector.NewLinkMeter()
+	tracker, _ := faults.New(nil, time.Now()) // only a saved memory can be wrong
 	sources := collector.Sources{
+		Faults:   tracker,
 		Corosync: func(context.Context) (corosync.Snapshot, error) { return m.corosync(links), nil },
 		Links:    links,
 		Ceph:     func(context.Context) (ceph.Snapshot, error) { return m.ceph() },
@@ -260,6 +263,7 @@ func (m madeUpNode) onBoot() map[pve.GuestID]bool {
 func (m madeUpNode) tasks() watch.TaskCounts {
 	none := map[string]uint64{"vzdump": 0, "qmstart": 0, "vzstart": 0, "hamigrate": 0, "replication": 0}
 	t := watch.TaskCounts{
+		Boot: time.Unix(1_700_000_000, 0),
 		Node: nodeName(m.self), Total: none, Failed: none,
 		Started: map[string]time.Time{}, Backups: map[string]watch.Backups{}, Stored: map[watch.StoredGuest]time.Time{},
 	}

@@ -229,7 +229,7 @@ import (
 )
 
 func main() {
-	var c install.Config
+	var c pager.Config
 	if err := json.NewDecoder(os.Stdin).Decode(&c); err != nil {
 		panic(err)
 	}
@@ -250,7 +250,7 @@ func lastRelease(t *testing.T) release {
 		t.Fatal(err)
 	}
 	runIn(t, source, `go build -trimpath -o bin/ ./cmd/quorate ./cmd/print-pager; touch "$0"`)
-	return release{name: commit, program: source + "/bin/quorate", lacks: []string{"forecast", "schedules"}, files: func(c install.Config) (files []install.File) {
+	return release{name: commit, program: source + "/bin/quorate", lacks: []string{"forecast", "schedules", "faults"}, files: func(c install.Config) (files []install.File) {
 		config, err := json.Marshal(c)
 		if err != nil {
 			t.Fatal(err)
