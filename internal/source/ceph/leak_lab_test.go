@@ -84,8 +84,19 @@ func failToConnect(t *testing.T, access Access, want Kind, atOnce int) {
 		}
 	}
 	dial(50) // the first connections fill the pools of malloc and of the Go runtime
+	// Sometimes a pool grows once more. A leak grows in each round.
+	for range 2 {
+		if leavesNothing(t, func() { dial(200) }) {
+			return
+		}
+	}
+	t.Error("the failed connections have left threads, files or memory")
+}
+
+func leavesNothing(t *testing.T, do func()) bool {
+	t.Helper()
 	before := readFootprint(t)
-	dial(200)
+	do()
 
 	// A handle that is not freed keeps a thread and more than 100 KiB. The Go runtime keeps each thread that it has once needed.
 	level := func(now footprint) bool {
@@ -96,9 +107,7 @@ func failToConnect(t *testing.T, access Access, want Kind, atOnce int) {
 		time.Sleep(100 * time.Millisecond)
 	}
 	t.Logf("before %+v, after %+v", before, after)
-	if !level(after) {
-		t.Error("the failed connections have left threads, files or memory")
-	}
+	return level(after)
 }
 
 type footprint struct{ threads, files, memoryKiB int }
