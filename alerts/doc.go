@@ -19,6 +19,8 @@
 //     series. Values that several exporters have are aggregated, so that three copies are one alert.
 //   - No job is named but up{job="proxmox"}.
 //
+// A fault is 1, known health is 0, and unknown is absent. No rule reads itself: the exporters remember what they have seen.
+//
 // Each group has its own interval, so that the evaluation_interval of a Prometheus does not matter.
 //
 // A runbook page has the sections Meaning, Confirm (with a command), Likely causes, What to do,

@@ -237,22 +237,6 @@ func TestRulesKeepClustersApart(t *testing.T) {
 	}
 }
 
-// After a restart, Prometheus has the series from before for 5 minutes. An alert would fire for that long after its end.
-func TestRulesContinueOnlyWithValuesOfThisEvaluation(t *testing.T) {
-	stays := regexp.MustCompile(`(last_over_time\()?(quorate:\w+:stays)(?:\{[^}]*\})?(\[10s\])?`)
-	for _, g := range loaded(t) {
-		var recorded []string
-		for _, r := range g.Rules {
-			for _, use := range stays.FindAllStringSubmatch(r.Expr, -1) {
-				if use[1] == "" || use[3] == "" || !slices.Contains(recorded, use[2]) {
-					t.Errorf("%s: %s%s must read %s with last_over_time(…[10s]), after it in its group", g.File, r.Alert, r.Record, use[2])
-				}
-			}
-			recorded = append(recorded, r.Record)
-		}
-	}
-}
-
 func TestRulesAllHaveTwoTests(t *testing.T) {
 	fires, silent := map[string]bool{}, map[string]bool{}
 	for _, u := range unitTests(t) {

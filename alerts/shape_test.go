@@ -11,10 +11,10 @@ import (
 
 // Rules that keep state work only on Prometheus, and a user cannot change an alert with many operators.
 const (
-	maxSelfReaders     = 38 // recording rules that read themselves, also through other recording rules
-	maxAlertsReaders   = 94 // rules that read ALERTS or ALERTS_FOR_STATE
-	maxMedianOperators = 44 // binary operators of an alert with its recording rules
-	maxOperators       = 266
+	maxSelfReaders     = 0  // recording rules that read themselves, also through other recording rules
+	maxAlertsReaders   = 2  // of ALERTS or ALERTS_FOR_STATE: the list of problems, and the name that a disk had at the start of its alert
+	maxMedianOperators = 25 // binary operators of an alert with its recording rules
+	maxOperators       = 305
 )
 
 // With -v, it prints the figures of each alert.

@@ -392,6 +392,9 @@ func (r *stateReader) readCeph() {
 			c.Flags = append(c.Flags, strings.ReplaceAll(flag, "_", "-"))
 		}
 	}
+	if r.Is(cephPaused.Name, 1) {
+		c.Flags = append(c.Flags, "pause")
+	}
 	slices.Sort(c.Flags)
 	r.readDaemons(c)
 	r.readRebuilds(c)

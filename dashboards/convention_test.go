@@ -338,6 +338,9 @@ func stands(n float64, a alerts.Rule, recorded map[string]alerts.Rule) bool {
 	read, _ := testkit.ReadPromQL(a.Expr) // whose own tests say if it cannot be read
 	for _, s := range read.Selectors {
 		texts = append(texts, recorded[s.Name].Expr)
+		if share, has := recorded[s.Name+":share"]; has { // of the nodes that measure a link beyond the limit
+			texts = append(texts, share.Expr)
+		}
 	}
 	for _, text := range texts {
 		for _, have := range numberForm.FindAllString(text, -1) {

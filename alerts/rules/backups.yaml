@@ -327,7 +327,8 @@ groups:
             pve_storage_info{plugintype=~"rbd|cephfs"}
             and on (cluster, node) (
               quorate:instance_node and on (cluster, instance) (quorate_source_up{source="ceph"} == 0)
-              or quorate:ceph_network_down{network="ceph-public"} == 1 # also if its exporter fails
+              or quorate:ceph_network_down{network="ceph-public"} == 1
+              or quorate:ceph_network_lost{network="ceph-public"} == 1 # also if its exporter fails
             )
           )
 

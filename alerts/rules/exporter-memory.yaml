@@ -3,12 +3,12 @@ groups:
   - name: quorate-exporter-memory
     interval: 1m
     rules:
-      # 1 for a node whose exporter has its tasks, but no faults.
+      # 1 for a node whose exporter lacks the faults, or the tasks that these need.
       - record: quorate:faults_missing
         expr: |
           min by (cluster, node) (
             0 * pve_vm_migrate_total and on (cluster, instance) quorate_faults_known_since_timestamp_seconds
-            or pve_vm_migrate_total >= bool 0
+            or (pve_vm_migrate_total or pve_onboot_status) >= bool 0
           )
 
       - alert: QuorateExporterTooOld
@@ -19,7 +19,7 @@ groups:
           subject: exporter
         annotations:
           summary: 'The exporter on node {{ $labels.node }} is too old for the alert rules, or lacks a collector{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'It has no collector faults, so a crash of a guest without HA is not reported on {{ $labels.node }}. If no exporter has it, a lost node is reported after 2 minutes, without its guests, and a reboot counts as a loss.'
+          description: 'It lacks the collector faults or tasks, so a crash of a guest without HA is not reported on {{ $labels.node }}. If all exporters are too old, most alerts about HA and migrations cannot fire, a lost node is reported after 2 minutes, and a reboot counts as a loss.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
 
       - record: quorate:faults_unsaved

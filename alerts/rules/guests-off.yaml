@@ -42,8 +42,8 @@ groups:
       # The time since which a guest is off or does not answer, for any reason. A container that moves is off for a moment.
       - record: quorate:guest_off
         expr: |
-          bottomk by (cluster, id) (1, quorate:guest_not_running < time() - 30)
-          or on (cluster, id) quorate:guest_node_lost
+          bottomk by (cluster, id) (1, quorate:guest_not_running < time() - 30 unless on (cluster, id) quorate:guest_up == 1)
+          or on (cluster, id) (quorate:guest_node_lost unless on (cluster, id) quorate:guest_up == 1)
           or on (cluster, id)
           min by (cluster, id) (
             quorate:alert:since{alertname=~"GuestDown|GuestStillDown|HAServiceError"} unless on (cluster, id) quorate:guest_up == 1

@@ -82,9 +82,10 @@ groups:
           or group by (cluster, id) (pve_lock_state{state="suspended"} == 1)
 
       # Guests that should run now, and do not. Guests of a node that is off are in NodeDown. A lock means that Proxmox VE works on the guest.
+      # One without a name has no status yet.
       - record: quorate:guest_missing
         expr: |
-          (quorate:guest_up == 0) + 1
+          (quorate:guest_up{name!=""} == 0) + 1
           and on (cluster, id) quorate:guest_wanted
           unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_locked)
 
@@ -93,7 +94,7 @@ groups:
         expr: quorate:guest_missing and on (cluster, id) quorate_guest_off_timestamp_seconds{cause="interrupted"} > 0
 
       # The others. After a boot, guests start one after the other, so a guest counts when its start was tried, or after 15 minutes;
-      # 90 s allow for clocks that differ.
+      # 90 s allow for clocks that differ. Nothing starts one that HA has frozen.
       - record: quorate:guest_down
         expr: |
           quorate:guest_missing unless quorate:guest_interrupted
@@ -101,13 +102,15 @@ groups:
           (
             quorate:guest_boot_timestamp_seconds
             unless quorate:guest_boot_timestamp_seconds - 90 < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
+            unless on (cluster, id) pve_ha_state{state="freeze"} == 1
           )
 
-      # 0 for a guest that was missing, and that runs again, no longer has to, or was removed.
+      # 0 for a guest that was missing, and that runs again, no longer has to, or was removed. A node without a cluster lists only its own.
       - record: quorate:guest_back
         expr: |
           0 * last_over_time(quorate:guest_missing[14d])
           and on (cluster) (pve_node_info or pve_guest_info)
+          unless on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, instance) pve_node_info)
           unless on (cluster, id) (pve_guest_info unless on (cluster, id) (quorate:guest_runs or quorate:guest_should_run == 0))
 
       # These two are 1 if the fault has lasted for the `for` of its alert. Then the alert ends only when the guest is back. Only the first
@@ -115,7 +118,7 @@ groups:
       - record: quorate:guest_down:lasting
         expr: |
           quorate:guest_back unless quorate:guest_back offset 2m
-          or quorate:guest_down and quorate:guest_down offset 3m unless quorate:guest_back
+          or quorate:guest_down and quorate:guest_down offset 3m unless (quorate:guest_back or max_over_time(quorate:guest_up[3m]) == 1)
       - record: quorate:guest_interrupted:lasting
         expr: |
           quorate:guest_back unless quorate:guest_back offset 2m
@@ -145,7 +148,8 @@ groups:
             {{ if printf "quorate_shutdown_timestamp_seconds{cluster=%q, state='off'}" (or $labels.cluster "") | query -}}
             `quorate shutdown` has stopped it, and the start of the cluster is not complete. `quorate status` shows what is missing.
             {{- else -}}
-            It should run on {{ $labels.node }}, and no task has stopped it.
+            It should run on {{ with printf "quorate:guest_up{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}
+            {{- . | first | label "node" }}{{ else }}{{ $labels.node }}{{ end }}, and no task has stopped it.
             {{- with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }}
             {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory.
             {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}

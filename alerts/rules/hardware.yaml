@@ -244,13 +244,22 @@ groups:
             A disk of {{ $labels.pool }} has failed or is offline. If another one fails, the data of the pool can be lost.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolDegraded.md
 
+      # A state that has ended during a restart of Prometheus is older than 90 s.
       - record: quorate:zfs_pool_unavailable
         expr: |
-          max by (cluster, instance, node, pool) (quorate_zfs_pool_state{state=~"suspended|faulted|unavail"})
+          max by (cluster, instance, node, pool) (
+            quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} and present_over_time(quorate_zfs_pool_state[90s])
+          )
           or quorate:local_pool:known
 
+      - record: quorate:zfs_pool_unavailable:lasting
+        expr: quorate:zfs_pool_unavailable == 0 or quorate:zfs_pool_unavailable and quorate:zfs_pool_unavailable offset 2m > 0
+
       - alert: ZFSPoolUnavailable
-        expr: max by (cluster, node, pool) (last_over_time(quorate:zfs_pool_unavailable[7d]) == 1 and on (cluster, instance) up)
+        expr: |
+          max by (cluster, node, pool) (
+            (quorate:zfs_pool_unavailable or last_over_time(quorate:zfs_pool_unavailable:lasting[7d])) > 0 and on (cluster, instance) up
+          )
         for: 2m # two readings of the pool
         labels: {severity: critical, subject: hardware}
         annotations:
@@ -283,8 +292,14 @@ groups:
           max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio > 0.95 or quorate_thin_pool_failed == 1)
           or quorate:local_pool:known
 
+      - record: quorate:thin_pool_full:lasting
+        expr: quorate:thin_pool_full == 0 or quorate:thin_pool_full and quorate:thin_pool_full offset 2m > 0
+
       - alert: ThinPoolMetadataFull
-        expr: max by (cluster, node, pool) (last_over_time(quorate:thin_pool_full[7d]) > 0 and on (cluster, instance) up)
+        expr: |
+          max by (cluster, node, pool) (
+            (quorate:thin_pool_full or last_over_time(quorate:thin_pool_full:lasting[7d])) > 0 and on (cluster, instance) up
+          )
         for: 2m # two readings of the pool
         labels: {severity: critical, subject: hardware}
         annotations:

@@ -317,7 +317,10 @@ groups:
       - alert: CorosyncStarved
         expr: |
           max by (cluster, node) (
-            (corosync_schedule_miss_last_delay_seconds and (time() - corosync_schedule_miss_last_timestamp_seconds < 600))
+            (
+              last_over_time(corosync_schedule_miss_last_delay_seconds[10m])
+              and time() - last_over_time(corosync_schedule_miss_last_timestamp_seconds[10m]) < 600
+            )
             * on (cluster, instance) group_left (node)
             quorate:instance_node
           )

@@ -8,7 +8,7 @@ groups:
       #
       # A series that ends during a restart of Prometheus stays for 5 minutes. It is left out as soon as Prometheus has run
       # for long enough to write its alerts again.
-      - record: quorate:alert:since
+      - record: quorate:alert:seen
         expr: |
           ALERTS_FOR_STATE{subject=~".+"}
           and ignoring (alertstate)
@@ -23,6 +23,12 @@ groups:
             ALERTS_FOR_STATE{subject=~".+"} unless present_over_time(ALERTS_FOR_STATE{subject=~".+"}[75s])
             and on (cluster) present_over_time(up{job="proxmox"}[20s] offset 50s)
           )
+
+      # If an alert has ended just before the restart, it is the series of the rule above that stays.
+      - record: quorate:alert:since
+        expr: |
+          quorate:alert:seen and present_over_time(quorate:alert:seen[75s])
+          or quorate:alert:seen unless on (cluster) present_over_time(up{job="proxmox"}[20s] offset 50s)
 
       # The same without alerts that are only effects of another one.
       - record: quorate:problem:cause
@@ -218,6 +224,8 @@ groups:
               ),
               "id", "qemu/$1", "vmid", "(.+)"
             )
+            # The alert about a halted VM goes on if its node dies, because nothing is solved. But the VM is off then.
+            unless on (cluster, id, subject) label_replace(quorate:guest_node_lost, "subject", "migration", "", "")
           )
 
       # The start of a problem, only in its first seconds. An alert that is pending again after a restart of Prometheus is no new problem.
@@ -238,8 +246,10 @@ groups:
               0 * quorate:problem:cause + on (cluster, alertname) group_left () quorate:ceph_blocked:since
               or 0 * quorate:problem:cause{alertname="CephOSDDown"} + on (cluster, ceph_daemon) group_left () min by (cluster, ceph_daemon) (quorate:osd_down:since)
               or 0 * quorate:problem:cause{alertname="CephOSDFlapping"} + on (cluster, ceph_daemon) group_left () quorate:osd_flaps:since
+              or 0 * quorate:problem:cause{alertname="MigrationFailing"}
+              + on (cluster, node) group_left () min by (cluster, node) (quorate_migration_failed_timestamp_seconds)
               or 0 * quorate:problem:cause{alertname="CephOSDHostDown"} + on (cluster, node) group_left () max by (cluster, node) (quorate:osd_down:since),
-              "from", "ceph", "", ""
+              "from", "fact", "", ""
             )
           )
 

@@ -43,9 +43,9 @@ groups:
       - record: quorate:targets
         expr: count by (cluster) (up{job="proxmox"})
 
-      # Exists if Prometheus has run for half of the last minute. Before that, its last values can be from before a long pause.
+      # 1 if Prometheus has run for half of the last minute. Before that, its last values can be from before a long pause.
       - record: quorate:watched
-        expr: quorate:targets and count_over_time(present_over_time(quorate:targets[16s])[1m:5s]) >= 6
+        expr: count_over_time(present_over_time(quorate:targets[16s])[1m:5s]) >= bool 6 or 0 * quorate:targets
 
       # 1 while no node answers. With a single target, a planned reboot looks the same as a failure, so that needs 10 minutes. One outage is
       # one alert: after a loss of quorum, this counts only if guests have run on.
@@ -78,7 +78,7 @@ groups:
 
       - alert: ClusterQuorumLost
         # If a node that answers has quorum, NodeDown fires for the others.
-        expr: last_over_time(quorate:quorum_lost[1d]) == 1 and quorate:watched
+        expr: last_over_time(quorate:quorum_lost[1d]) == 1 and quorate:watched == 1
         # At once, because the message must leave before HA resets the last node.
         for: 0s
         labels:
@@ -103,7 +103,7 @@ groups:
             {{ with printf "%s and on (node) (%s)" $silent $alive | query | sortByLabel "node" }}Nodes that still answer in Ceph:
             {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}.
             {{ end }}
-            {{- with printf "group by (id, name) (quorate_guest_lost_info and on (cluster, node) (%s) unless on (node) (%s))" $silent $alive | query | sortByLabel "id" }}Guests that may be off:
+            {{- with printf "group by (id, name) ((quorate_guest_lost_info or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) unless on (node) (%s))" $silent $alive | query | sortByLabel "id" }}Guests that may be off:
             {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
             {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.
             {{ end }}Guests on other nodes run while they can use their disks{{ else }}Guests continue to run{{ end }}, but you cannot
@@ -127,7 +127,7 @@ groups:
 
       # Exists while the cluster has no quorum, or does not answer.
       - record: quorate:outage
-        expr: (last_over_time(quorate:quorum_lost[1d]) == 1 or last_over_time(quorate:cluster_unreachable[1d]) == 1) and quorate:watched
+        expr: (last_over_time(quorate:quorum_lost[1d]) == 1 or last_over_time(quorate:cluster_unreachable[1d]) == 1) and quorate:targets
 
       # The time at which the last node lost quorum. If it went off at once, Prometheus has had its values for up to 30 s longer.
       - record: quorate:quorum_lost:since
@@ -196,13 +196,16 @@ groups:
 
       # 1 if the node is a member of the partition with quorum, 0 if not. Absent while no partition has quorum. If no
       # exporter can read corosync, the value comes from the API of Proxmox VE. After a restart, Prometheus still has the
-      # last values of a node that failed in the meantime; they do not count.
+      # last values of a node that failed in the meantime; they do not count. Nor does a forced quorum beside a real one.
       - record: quorate:node_up
         expr: |
           max by (cluster, node) (
             corosync_member_up
             and on (cluster, instance) (corosync_quorate == 1)
             unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="corosync"} == 0)
+            unless on (cluster, instance) (
+              corosync_quorum_votes < on (cluster) group_left () max by (cluster) (corosync_quorum_votes and corosync_quorate * up == 1)
+            )
           )
           or on (cluster, node)
           (
@@ -230,9 +233,9 @@ groups:
           )
           and on (cluster, node) (quorate:node_up == 0)
 
-      # 0 for a node that is a member, or was removed from the cluster. That ends each alert about its absence.
-      - record: quorate:node_back
-        expr: 0 * last_over_time(quorate:node_up[1d]) and on (cluster) quorate:node_up unless quorate:node_up == 0
+      # 0 for a node that is a member, or was removed from the cluster. That ends each alert about its absence. Else 1.
+      - record: quorate:node_absent
+        expr: 1 - quorate:node_up or 0 * last_over_time(quorate:node_up[1d]) and on (cluster) quorate:node_up
 
       # For a node that is not a member: 1 if an exporter saw it fail, 0 if it was shut down. Absent if none saw it leave.
       - record: quorate:node_failed
@@ -249,11 +252,17 @@ groups:
 
       # 1 for a node whose exporter has run on without corosync. In a shutdown, the exporter stops first or at about the same time.
       - record: quorate:node_stayed
-        expr: quorate:node_back or group by (cluster, node) (quorate:node_corosync_down and quorate:node_corosync_down offset 30s)
+        expr: quorate:node_absent == 0 or group by (cluster, node) (quorate:node_corosync_down and quorate:node_corosync_down offset 30s)
+
+      # The last value says whether the node was shut down, also while the exporters that saw that do not answer.
+      - record: quorate:node_shut_down
+        expr: 1 - quorate:node_failed or quorate:node_absent == 0
 
       # 1 for a node that was shut down or rebooted.
       - record: quorate:node_left
-        expr: (quorate:node_failed == 0) + 1 unless last_over_time(quorate:node_stayed[1d]) == 1
+        expr: |
+          (1 - quorate:node_failed or last_over_time(quorate:node_shut_down[1d])) == 1 and on (cluster) up{job="proxmox"}
+          unless last_over_time(quorate:node_stayed[1d]) == 1
 
       # The guests that ran on a node that is not a member. Exporters that saw the node leave know them best.
       - record: quorate:guest_of_absent_node
@@ -283,28 +292,29 @@ groups:
       # same time. One that has booted and does not join is not included.
       - record: quorate:node_boots
         expr: |
-          (quorate:node_up == 0) + 1
+          quorate:node_absent == 1
           and on (cluster) max_over_time(quorate:outage[10m])
           unless (quorate:node_failed or min_over_time(quorate:node_alive[3m]) == 1 and quorate:node_alive offset 3m == 1)
 
       # 1 for a node that is away on purpose or still boots, else 0.
       - record: quorate:node_excused
         expr: |
-          (quorate:node_left or quorate:node_maintenance or quorate:node_boots) and quorate:node_up == 0
-          or 0 * quorate:node_up or quorate:node_back
+          (quorate:node_left or quorate:node_maintenance or quorate:node_boots and present_over_time(quorate:node_boots[1m]))
+          and quorate:node_up == 0
+          or 0 * quorate:node_absent
 
       # The number of guests that run on a node without quorum. After 90 s, the nodes with active HA guests have reset themselves.
       - record: quorate:guests_without_quorum
         expr: |
-          0 * quorate:node_up or quorate:node_back
+          0 * quorate:node_absent
           or max by (cluster, node) (quorate_guests_running unless on (cluster, job, instance) up == 0)
-          and on (cluster) (quorate:outage and quorate:outage offset 90s)
+          and on (cluster) max_over_time(quorate:cluster_quorate[90s]) == 0
 
       # 1 for a node with such guests that has missed two scrapes, and that no other node reaches. If no node answers, ClusterUnreachable
       # fires instead.
       - record: quorate:node_lost_without_quorum
         expr: |
-          quorate:node_back
+          quorate:node_absent == 0
           or group by (cluster, node) (
             quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0 and up offset 15s == 0)
             and on (cluster, node) last_over_time(quorate:guests_without_quorum[3m]) > 0
@@ -317,36 +327,36 @@ groups:
       # must miss two scrapes: it can be restarting.
       - record: quorate:node_lost_with_guests
         expr: |
-          quorate:node_back
-          or group by (cluster, node) (quorate:guest_of_absent_node) and quorate:node_excused == 0
-          unless quorate:node_alive == 1
+          quorate:node_absent == 0
+          or group by (cluster, node) (quorate:guest_of_absent_node) and quorate:node_up == 0
+          unless (quorate:node_left or quorate:node_excused == 1 or quorate:node_alive == 1)
           unless on (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
           unless last_over_time(quorate:node_lost_without_quorum[1d]) == 1
 
       # 1 for a node that is not a member, has no excuse, and no alert that says more.
       - record: quorate:node_missing
         expr: |
-          (quorate:node_up == 0) + 1 and quorate:node_excused == 0
+          quorate:node_absent == 1 and quorate:node_excused == 0
           unless (quorate:node_corosync_down and quorate:node_corosync_down offset 75s)
           unless (last_over_time(quorate:node_lost_with_guests[1d]) == 1 or last_over_time(quorate:node_lost_without_quorum[1d]) == 1)
-          or 0 * quorate:node_up or quorate:node_back
+          or 0 * quorate:node_absent
 
       # These three are 1 if the fault has lasted for the `for` of its alert. Then the alert ends only when the node is back.
       - record: quorate:node_missing:lasting
-        expr: quorate:node_back or min_over_time(quorate:node_missing[2m]) == 1 and quorate:node_missing offset 2m == 1 and quorate:node_missing
+        expr: quorate:node_absent == 0 or min_over_time(quorate:node_missing[2m]) == 1 and quorate:node_missing offset 2m == 1 and quorate:node_missing
       - record: quorate:node_corosync_down:lasting
         expr: |
-          quorate:node_back
+          quorate:node_absent == 0
           or group by (cluster, node) (quorate:node_corosync_down and quorate:node_corosync_down offset 90s) unless quorate:node_maintenance
       - record: quorate:node_left:lasting
         expr: |
-          quorate:node_back
+          quorate:node_absent == 0
           or quorate:node_left and quorate:node_left offset 15m and quorate:node_up == 0
           unless (quorate:node_maintenance or max_over_time(quorate:node_up[14m]) == 1)
 
       # The last time at which Prometheus saw a node in the cluster.
       - record: quorate:node_seen_at
-        expr: timestamp(quorate:node_up == 1) and on (cluster) quorate:watched
+        expr: timestamp(quorate:node_up == 1) and on (cluster) last_over_time(quorate:watched[1m]) == 1
 
       # The time since which a node is not in the cluster, or does not answer in an outage. Of the exporters, the one that had contact
       # for the longest time is right. If none saw the loss, Prometheus has the last sign of life.
@@ -354,6 +364,7 @@ groups:
         expr: |
           (
             max by (cluster, node) (quorate_node_absent_timestamp_seconds)
+            unless max by (cluster, node) (quorate_node_absent_timestamp_seconds) < last_over_time(quorate:node_seen_at[1d]) - 180
             or last_over_time(quorate:node_seen_at[1d])
             or max by (cluster, node) (pve_ha_lrm_last_update_timestamp_seconds)
           )
@@ -409,13 +420,14 @@ groups:
               unless on (cluster, job, instance) (up == 0 or quorate_source_up{source="corosync"} == 0)
             )
           )
+          or 0 * group by (cluster) (up{job="proxmox"})
 
-      # The same, unless it has just changed.
+      # The same, unless it has just changed, or no node with quorum answers.
       - record: quorate:quorate_partitions:lasting
-        expr: min_over_time(quorate:quorate_partitions[1m]) and quorate:quorate_partitions
+        expr: min_over_time(quorate:quorate_partitions[1m]) and quorate:quorate_partitions > 0
 
       - alert: ClusterSplitView
-        expr: (quorate:quorate_partitions or last_over_time(quorate:quorate_partitions:lasting[1d])) > 1 and on (cluster) up{job="proxmox"}
+        expr: (quorate:quorate_partitions > 0 or last_over_time(quorate:quorate_partitions:lasting[1d])) > 1 and on (cluster) up{job="proxmox"}
         # After a change of membership, Prometheus has old values of some nodes and new values of others for one scrape of
         # 15 s, or for two if a scrape failed. A third one confirms the alert.
         for: 45s
@@ -492,7 +504,7 @@ groups:
       - alert: NodeCorosyncDown
         # If the node stops answering, NodeDown suppresses it.
         expr: |
-          quorate:node_corosync_down unless (quorate:node_maintenance or quorate:node_back)
+          quorate:node_corosync_down unless (quorate:node_maintenance or quorate:node_absent == 0)
           or 0 * (last_over_time(quorate:node_corosync_down:lasting[1d]) == 1) and on (cluster) up{job="proxmox"}
         # A node with active HA guests resets itself 60 s after it lost the cluster, and is NodeDown then. That is over
         # after 90 s, and NodeDown, which this alert replaces, does not fire before 2 minutes.
@@ -530,7 +542,7 @@ groups:
 
       - alert: NodeDown
         # The same at once, if guests ran on the node and it shows no sign of life.
-        expr: last_over_time(quorate:node_lost_with_guests[1d]) == 1 and on (cluster) quorate:watched
+        expr: last_over_time(quorate:node_lost_with_guests[1d]) == 1 and on (cluster) last_over_time(quorate:watched[1m]) == 1
         # Corosync has waited already, and an orderly shutdown is known when the node leaves. From the loss to the message: up
         # to 25 s until the scrape of the node has failed, 15 s until this rule, and 5 s in Alertmanager.
         for: 0s
@@ -577,7 +589,7 @@ groups:
 
       - alert: NodeDown
         # The same while the cluster has no quorum. ClusterQuorumLost has said that the guests of this node run, and does not suppress it.
-        expr: last_over_time(quorate:node_lost_without_quorum[1d]) == 1 and on (cluster) quorate:watched
+        expr: last_over_time(quorate:node_lost_without_quorum[1d]) == 1 and on (cluster) last_over_time(quorate:watched[1m]) == 1
         for: 0s # the expression waits for two scrapes, in which an exporter restarts
         labels:
           severity: critical
@@ -587,7 +599,7 @@ groups:
         annotations:
           summary: 'Node {{ $labels.node }} went down during the loss of quorum{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: >-
-            {{ $ran := printf "group by (id, name) (quorate:guest_of_absent_node{cluster=%q, node=%q})" (or $labels.cluster "") $labels.node -}}
+            {{ $ran := printf "group by (id, name) (quorate:guest_of_absent_node{cluster=%q, node=%q} or on (node) quorate:guest_ran{cluster=%[1]q, node=%[2]q})" (or $labels.cluster "") $labels.node -}}
             {{ $labels.node }} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it.
             {{- with query $ran | sortByLabel "id" }}
             Its guests are probably off:
@@ -636,8 +648,8 @@ groups:
         expr: |
           last_over_time(quorate:node_excused[1d]) == 1 and on (cluster) up{job="proxmox"}
           or max_over_time(quorate:node_boots[3m]) and quorate:node_up == 0
-          or quorate:node_back and (min_over_time(quorate:node_up[2m]) == 0 or quorate:node_up and last_over_time(quorate:node_up[1d] offset 2m) == 0)
-          or quorate:node_back and on (cluster) max_over_time(quorate:outage[2m])
+          or quorate:node_absent == 0 and (min_over_time(quorate:node_up[2m]) == 0 or quorate:node_up and last_over_time(quorate:node_up[1d] offset 2m) == 0)
+          or quorate:node_absent == 0 and on (cluster) max_over_time(quorate:outage[2m])
           and on (cluster, node) (quorate:instance_node and on (cluster, instance) min_over_time(up{job="proxmox"}[2m]) == 0)
         # At once, because the alerts that it suppresses must not fire earlier.
         for: 0s

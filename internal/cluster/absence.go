@@ -61,7 +61,6 @@ func (s State) absence(node string) Absence {
 	}
 	all, _ := find(s.Pager.Absences, isOfNode)
 	own.Since = cmp.Or(all.Since, own.Since)
-	own.How = cmp.Or(all.How, own.How)
 	if own.Life != Alive {
 		own.Life = cmp.Or(all.Life, own.Life)
 	}
@@ -72,7 +71,7 @@ func (s State) absence(node string) Absence {
 // of its HA agent can be later.
 func (s State) lostAt(node string) time.Time {
 	a := s.absence(node)
-	if s.HA == nil || a.How != "" {
+	if s.HA == nil {
 		return a.Since
 	}
 	lrm, _ := find(s.HA.LRMs, func(l pve.HALRM) bool { return l.Node == node })

@@ -119,7 +119,7 @@ func (s State) withAlerts(v Verdict) Verdict {
 		switch {
 		case i >= 0:
 			v.Problems[i].add(a)
-		case !a.Inhibited && !s.isAccepted(a):
+		case !a.Inhibited && !s.isAccepted(a) && !s.isOutdated(a):
 			more = append(more, s.alertProblem(a))
 		}
 	}
@@ -151,6 +151,12 @@ func (s State) unnamedGuestProblems(told []Problem) (all []Problem) {
 		all = append(all, p)
 	}
 	return all
+}
+
+// isOutdated reports whether an alert is about a halted VM that has since been lost with its node.
+func (s State) isOutdated(a Alert) bool {
+	g, _ := s.guestByID(a.Guest.ID)
+	return (a.Code == VMStoppedByError || a.Code == VMPausedAfterMigration) && s.isOffline(g.Node) && s.lifeOf(g.Node) != Alive
 }
 
 // isAccepted reports whether an alert is about a health check of Ceph that is muted or accepted.

@@ -122,7 +122,7 @@ func (f *forecaster) cephStops(v pve.HAService) bool {
 	if f.Ceph == nil || !f.mayUseCeph(g) {
 		return false
 	}
-	refuses := f.Ceph.raises("OSD_FULL") || f.Ceph.raises("POOL_FULL") || slices.Contains(f.Ceph.Flags, "pausewr")
+	refuses := f.Ceph.raises("OSD_FULL") || f.Ceph.raises("POOL_FULL") || slices.Contains(f.Ceph.Flags, "pause")
 	isBlocked := f.Ceph.Silent || f.Ceph.BlockedPGs() > 0
 	return refuses || isBlocked && f.At.Sub(f.lostAt(v.Node)) > recovers
 }

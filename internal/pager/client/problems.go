@@ -28,6 +28,7 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 	out := &cluster.Pager{Alerts: []cluster.Alert{}}
 	var problems []*model.Sample
 	firing := map[identity]bool{}
+	pending := map[identity]time.Time{}
 	causes := networkCauses{}
 	works := map[nodeNetwork]bool{} // without a node: on any node
 	for _, row := range rows {
@@ -36,6 +37,8 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 			problems = append(problems, row)
 		case "firing":
 			firing[identify(row.Metric)] = true
+		case "pending":
+			pending[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
 		case "guest":
 			if id, ok := pve.ParseGuestID(string(row.Metric["id"])); ok {
 				out.Lost = append(out.Lost, cluster.LastSeen{VMID: id.VMID, Name: string(row.Metric["name"]), Ran: true})
@@ -79,7 +82,7 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 			out.Broken = "Alertmanager does not answer: " + err.Error()
 		}
 	}
-	out.Alerts = mergeAlerts(problems, firing, managed)
+	out.Alerts = mergeAlerts(problems, firing, pending, managed)
 	for i, a := range out.Alerts {
 		if a.Code == cluster.CephNetworkDown {
 			out.Alerts[i].Reason = causes[nodeNetwork{a.Node, a.Network}].text
@@ -97,6 +100,7 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 func problemsQuery(clusterName string) string {
 	expr := `label_replace(quorate:problem, "part", "problem", "", "")
 		or label_replace(ALERTS{alertstate="firing", severity=~"critical|warning"}, "part", "firing", "", "")
+		or label_replace(ALERTS_FOR_STATE{severity=~"critical|warning"}, "part", "pending", "", "")
 		or label_replace(quorate:guest_off, "part", "guest", "", "")
 		or label_replace(quorate:guest_of_absent_node, "part", "ran", "", "")
 		or label_replace(quorate_guest_off_timestamp_seconds{cause="ended"} > 0, "part", "ended", "", "")
@@ -176,7 +180,8 @@ func identify(labels model.Metric) identity {
 }
 
 // mergeAlerts returns the alerts of Alertmanager with their start from Prometheus, and the problems that Alertmanager does not have.
-func mergeAlerts(problems []*model.Sample, firing map[identity]bool, managed []Alert) []cluster.Alert {
+// An alert that is not among the problems starts when it became pending.
+func mergeAlerts(problems []*model.Sample, firing map[identity]bool, pending map[identity]time.Time, managed []Alert) []cluster.Alert {
 	starts := map[identity]time.Time{}
 	for _, row := range problems {
 		starts[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
@@ -190,7 +195,7 @@ func mergeAlerts(problems []*model.Sample, firing map[identity]bool, managed []A
 		}
 		id := identify(labels)
 		a := newAlert(labels)
-		a.Since = cmp.Or(starts[id], m.StartsAt)
+		a.Since = cmp.Or(starts[id], pending[id], m.StartsAt)
 		a.Firing = true
 		a.Silenced = len(m.Status.SilencedBy) > 0
 		a.Inhibited = len(m.Status.InhibitedBy) > 0

@@ -142,7 +142,7 @@ func (r reader) readLost(ctx context.Context, node span) ([]lostGuest, error) {
 	}
 	// If a guest has moved during a restart of Prometheus, its old series is older than the last scrape.
 	there := fmt.Sprintf(`pve_guest_info{node=%q, template!="1"}`, node.label("node"))
-	ran := fmt.Sprintf(`max by (id) (%s unless (timestamp(%[1]s) < on (cluster, job, instance) group_left () timestamp(up)))
+	ran := fmt.Sprintf(`max by (id) (%s unless (timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))))
 		and on (id) max by (id) (pve_up%s) == 1`, there, allGuests)
 	// The value is 2 for a guest under HA. Without a manager, it has only its requested state.
 	found, err := r.vector(ctx, fmt.Sprintf(`2 * (%s) and on (id) (pve_ha_state == 1 or pve_ha_requested_state{state="started"} == 1) or %[1]s`, ran), node.from.Add(-r.step))

@@ -26,7 +26,7 @@ func (b *builder) nodes() {
 	maintenance := b.read(current("quorate:node_maintenance"))
 	corosyncDown := b.read(current("quorate:node_corosync_down"))
 	left := b.read(current("quorate:node_left"))
-	for _, l := range b.withExactStarts(b.readNodes(outagesQuery), "quorate:node_offline:since", online) {
+	for _, l := range b.withExactStarts(b.readNodes(outagesQuery), seenLoss, online) {
 		s := l.seen
 		// The rules need a moment to find the reason, and to drop a wrong one.
 		settled := s

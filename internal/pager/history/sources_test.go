@@ -75,6 +75,7 @@ func TestStartsAreThoseThatTheExportersRecorded(t *testing.T) {
 	// The second loss still has the time of the first one.
 	n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(20, 0), at(22, 1), at(30, 0), at(32, 1))
 	n.add(`quorate:node_offline:since{node="pve2"}`, at(20, minute(19.5)))
+	n.add(`quorate_node_absent_timestamp_seconds{node="pve2"}`, at(20, minute(19.5)))
 	n.add(`quorate:node_up{node="pve3"}`, at(0, 1), at(40, nan), at(50, 0), at(52, 1))
 	n.expect(t, `
 02:04  4m 30s       no node had quorum

@@ -11,6 +11,9 @@ type loss struct {
 	seen span // the first part that Prometheus has seen
 }
 
+// seenLoss is the start of the loss of a node, if an exporter has seen it. Else the rule has only the last sign of life.
+const seenLoss = `quorate:node_offline:since and on (cluster, node) quorate_node_absent_timestamp_seconds`
+
 // withExactStarts gives spans the start from the values of a rule with the same labels. Parts of one loss on both sides of a time
 // without data become one. healthy are the times in which the subject was known to work.
 func (b *builder) withExactStarts(spans []span, rule string, healthy []span) (all []loss) {

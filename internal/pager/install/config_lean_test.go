@@ -27,7 +27,7 @@ func TestALargeClusterKeepsWhatIsRead(t *testing.T) {
 	}
 	kept := regexp.MustCompile("^(?:" + relabel[0].Regex + ")$") // as Prometheus does it
 	for name, want := range map[string]bool{
-		"ceph_osd_up": true, "corosync_link_probe_rtt_seconds_bucket": true, "process_start_time_seconds": true, "quorate_build_info": true,
+		"ceph_osd_up": true, "corosync_link_probe_rtt_seconds_bucket": true, "process_resident_memory_bytes": true, "quorate_build_info": true,
 		"pve_disk_read_bytes_total": true, "smartctl_device_power_on_seconds": true, "quorate_scrape_copies_omitted": true,
 		"pve_disk_read_bytes": false, "smartctl_device_attribute": false, "go_gc_duration_seconds": false,
 	} {

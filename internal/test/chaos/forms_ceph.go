@@ -6,6 +6,7 @@ import "slices"
 func cephForms() []form {
 	const portFault = `(eno1 has no carrier, eno2 has no carrier|no other node answers)`
 	return []form{
+		says(`guests cannot read or write: the OSD flag pause is set`, thereIs(cephPaused)),
 		says(`Ceph monitors do not answer or have no quorum`, alert("CephMonitorsUnreachable")),
 		says(`No node can reach Ceph monitors that have quorum|Only {X} % of the nodes can reach Ceph monitors that have quorum`,
 			thereIs(monsLost, cephNetworkDown, firewalled)),

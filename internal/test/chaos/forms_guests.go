@@ -35,6 +35,7 @@ func guestForms() []form {
 		says(`HA is disarmed, and does not restart {X} guests?: {G}`, thereIs(disarmed), guestsAreOfLostNodes, underHA(true), staysOff),
 		says(`{X} HA guests? cannot start on another node: {G}`, guestsAreOfLostNodes, underHA(true), staysOff),
 		says(`{X} HA guests? may not start on another node: {G}`, guestsAreOfLostNodes, underHA(true)),
+		says(`HA restarts (it|them) when the node is fenced, usually {X} to {P} after its loss`, restartsInPeriod),
 		says(`HA restarts (it|them) in about {P}`, restartsInPeriod),
 		says(`HA restarts (it|them) when the node is fenced, usually within a minute from now`, restartsSoon),
 		says(`HA cannot start (it|them) on another node: .*|nothing starts (it|them) before {N} is back, and then only with "Start at boot"`, staysOff),

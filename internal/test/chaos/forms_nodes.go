@@ -55,6 +55,7 @@ func nodeForms() []form {
 	},
 		// The reader compares the reason for a boot with the journal.
 		says(`(risk: )?(Node {N} (rebooted (after a hardware error|after a kernel panic|without a shutdown)|was reset by the HA watchdog))`, nodesHaveBooted),
+		says(`risk: {N}: A node has booted, and was not shut down before`, nodesHaveBooted),
 		says(`(risk: )?(The HA watchdog nearly reset node {N}|{N}: The HA watchdog of a node was less than {P} from its expiry)`),
 		details(
 			`{N} has booted again`,

@@ -106,6 +106,7 @@ func (v viewpoint) clusterAnswer(u *url.URL) (any, error) {
 		return v.managerAnswer(), nil
 	case "/cluster/ceph/flags":
 		rows = append(rows, object{"name": "noout", "value": v.ceph != nil && v.ceph.noout})
+		rows = append(rows, object{"name": "pause", "value": v.has(cephPaused)})
 	case "/cluster/tasks":
 		for _, n := range v.members() {
 			rows = append(rows, viewpoint{v.world, n}.taskRows("")...)

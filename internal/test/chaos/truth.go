@@ -209,8 +209,11 @@ func (t *truth) add(s subject, how string) {
 }
 
 // originOf returns the start of the outage that a new trouble continues. A guest that HA has moved is off since the loss of its node, and
-// a cluster whose first node has booted is without quorum since all nodes went off.
+// a cluster whose first node has booted is without quorum since all nodes went off. A node is offline since it was last in the cluster.
 func (t *truth) originOf(s subject) time.Duration {
+	if in := t.states[subject{kind: nodeInCluster, node: s.node}]; s.kind == nodeLost && in != nil {
+		return in[len(in)-1].to
+	}
 	for _, before := range t.open {
 		ofGuest := s.kind.in(guestLost, guestOff) && before.kind.in(guestLost, guestOff) && before.guest == s.guest
 		ofCluster := s.kind.in(quorumLost, allOff) && before.kind.in(quorumLost, allOff)

@@ -129,7 +129,7 @@ func (l *Lab) installQuorate(ctx context.Context, program string, step func(stri
 // pagerWatches returns nil when the pager of a node has seen each node up, with its guests. Before that, the message about a
 // lost node would come late and would not name them.
 func (l *Lab) pagerWatches(ctx context.Context, node int) error {
-	query := fmt.Sprintf(`count((quorate:node_up == 1) and on (node) quorate:guest_up == 1 and on () quorate:watched and on (node) (quorate:instance_node and on (instance) up{job="proxmox"} == 1)) == %d`, l.o.Nodes)
+	query := fmt.Sprintf(`count((quorate:node_up == 1) and on (node) quorate:guest_up == 1 and on () quorate:watched == 1 and on (node) (quorate:instance_node and on (instance) up{job="proxmox"} == 1)) == %d`, l.o.Nodes)
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+prometheusAddress+"/api/v1/query?query="+url.QueryEscape(query), nil)
 	if err != nil {
 		return permanent(err)

@@ -48,10 +48,8 @@ func Faults() []Fault {
 		{
 			Name: "NodeDown ignores maintenance mode",
 			File: "alerts/rules/quorum.yaml",
-			Old: `last_over_time(quorate:node_maintenance[10s])
-          unless on (cluster, node)
-          last_over_time(quorate:node_boots[10s])`,
-			New: `last_over_time(quorate:node_boots[10s])`,
+			Old:  `quorate:node_maintenance or quorate:node_boots`,
+			New:  `quorate:node_boots`,
 		},
 		{
 			Name: "CephOSDDown ends when Ceph is silent",
@@ -82,7 +80,7 @@ func Faults() []Fault {
 		{
 			Name: "NodeDown names the guests of all nodes",
 			File: "alerts/rules/quorum.yaml",
-			Old:  `printf "quorate:guest_ran{%s, node=%q}" $in $labels.node`,
+			Old:  `printf "quorate:guest_of_absent_node{%s, outcome='no-ha'}" $of`,
 			New:  `printf "quorate:guest_ran{%s}" $in`,
 		},
 
@@ -96,14 +94,14 @@ func Faults() []Fault {
 		{
 			Name: "NodeDown takes each lost node for the HA master",
 			File: "alerts/rules/quorum.yaml",
-			Old:  `printf "pve_ha_manager_info{%s, node=%q}" $in $labels.node`,
+			Old:  `printf "pve_ha_manager_info{%s}" $of`,
 			New:  `printf "pve_ha_manager_info{%s}" $in`,
 		},
 		{
 			Name: "a crash of a node counts as a shutdown",
-			File: "alerts/rules/quorum.yaml",
-			Old:  `changes(corosync_consensus_timeouts_total[75s]) == 0`,
-			New:  `changes(corosync_consensus_timeouts_total[75s]) == bool 0`,
+			File: "internal/cluster/faults/nodes.go",
+			Old:  `earliest), How: cluster.Failed`,
+			New:  `earliest), How: cluster.ShutDown`,
 		},
 		{
 			Name: "CorosyncLinkDown leaves out the enabled links",
@@ -120,9 +118,8 @@ func Faults() []Fault {
 		{
 			Name: "GuestDown does not end when the guest runs again",
 			File: "alerts/rules/guests.yaml",
-			Old: `quorate:guest_runs
-              or quorate:guest_stopped`,
-			New: `quorate:guest_stopped`,
+			Old:  `(quorate:guest_runs or quorate:guest_should_run == 0)`,
+			New:  `(quorate:guest_should_run == 0)`,
 		},
 		{
 			Name: "CephOSDHostDown fires for a single OSD",
@@ -179,7 +176,7 @@ func Faults() []Fault {
 		{
 			Name: "the verdict says that guests of a dead node may still run",
 			File: "internal/cluster/problems_guests.go",
-			Old:  `s.Ceph.hasUp(node)`,
+			Old:  `s.lifeOf(node) == Alive`,
 			New:  `s.Ceph.Runs()`,
 		},
 		{
