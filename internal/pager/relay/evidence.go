@@ -83,13 +83,13 @@ func (e *evidence) isOver(ctx context.Context, a Alert) bool {
 	return over && err == nil
 }
 
-// slowSubject is that of the alerts whose rules run only once a minute. Their series are often older than 45 s.
-const slowSubject = "hardware"
+// isSlow returns whether the rule of an alert runs only once a minute. Its series is often older than 45 s.
+func (a Alert) isSlow() bool { return a.timing().interval >= time.Minute }
 
 // isFromBeforeRestart returns whether an alert has ended during a restart of Prometheus. Alertmanager keeps it for some minutes, and
 // sends it if another alert no longer suppresses it.
 func (e *evidence) isFromBeforeRestart(ctx context.Context, a Alert) bool {
-	if a.Labels["subject"] == slowSubject {
+	if a.isSlow() {
 		return false
 	}
 	const old = `ALERTS{alertname=%[1]q, alertstate="firing"} unless ignoring (alertstate) present_over_time(ALERTS{alertname=%[1]q}[45s])`
@@ -203,7 +203,7 @@ func (e *evidence) endOfExpired(ctx context.Context, a Alert) end {
 	if active, err := e.has(ctx, a, `present_over_time(ALERTS{alertname=%q}[30s])`, e.now); active && err == nil {
 		return endNotOver
 	}
-	if a.Labels["subject"] == slowSubject || !e.writesAlerts(ctx) {
+	if a.isSlow() || !e.writesAlerts(ctx) {
 		return endUnknown
 	}
 	return endSolved

@@ -205,7 +205,7 @@ func (a Alert) solved() string {
 
 // began is the time of the fault. An alert fires later, after the "for" of its rule.
 func (a Alert) began() time.Time {
-	pending := a.StartsAt.Add(-waits()[ruleOf(a.Labels["alertname"], a.Labels)])
+	pending := a.StartsAt.Add(-a.timing().wait)
 	if a.faultStart.IsZero() || a.faultStart.After(pending) {
 		return pending
 	}
@@ -217,17 +217,22 @@ type ruleID struct{ alert, guests string }
 
 func ruleOf(alert string, labels map[string]string) ruleID { return ruleID{alert, labels["guests"]} }
 
-// waits has the "for" of each rule.
-var waits = sync.OnceValue(func() map[ruleID]time.Duration {
-	all := map[ruleID]time.Duration{}
+// A timing has the "for" of a rule, and the interval of its group.
+type timing struct{ wait, interval time.Duration }
+
+func (a Alert) timing() timing { return timings()[ruleOf(a.Labels["alertname"], a.Labels)] }
+
+var timings = sync.OnceValue(func() map[ruleID]timing {
+	all := map[ruleID]timing{}
 	groups, err := alerts.Load(alerts.Rules())
 	if err != nil {
 		return all // tests load the same rules
 	}
 	for _, g := range groups {
+		interval, _ := model.ParseDuration(g.Interval) // each group has one
 		for _, r := range g.Rules {
 			if d, err := model.ParseDuration(r.For); err == nil {
-				all[ruleOf(r.Alert, r.Labels)] = time.Duration(d)
+				all[ruleOf(r.Alert, r.Labels)] = timing{time.Duration(d), time.Duration(interval)}
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -138,7 +139,7 @@ func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state
 	switch {
 	case wasReported && e.isOver(ctx, a): // a pager waits for the pagers before it with the alerts that it had then
 		return a, isOutdated
-	case a.known && a.Labels["subject"] == EventSubject:
+	case a.known && a.Labels["subject"] == EventSubject, e.isOvertaken(ctx, a, state):
 		return a, isOutdated
 	case a.known:
 		return a, e.classifyRepetition(ctx, a, e.now.Sub(state.start))
@@ -146,6 +147,21 @@ func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state
 		return a, mustWait
 	}
 	return a, isNews
+}
+
+// isOvertaken returns whether the node of an alert has since been lost with its guests, which has its own message.
+func (e *evidence) isOvertaken(ctx context.Context, a Alert, state receiverState) bool {
+	var query string
+	switch {
+	case a.Labels["alertname"] == "NodeDown" && a.Labels["guests"] == "":
+		query = fmt.Sprintf(`quorate:node_lost_with_guests{cluster=%q, node=%q} == 1`, a.Labels["cluster"], a.Labels["node"])
+	case a.Labels["vmid"] != "" && state.isOpen():
+		query = fmt.Sprintf(`quorate:guest_node_lost{cluster=%q, id=%q}`, a.Labels["cluster"], "qemu/"+a.Labels["vmid"])
+	default:
+		return false
+	}
+	lost, _ := e.query(ctx, query, e.now) // two messages are better than none
+	return len(lost) > 0
 }
 
 func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time.Duration) relevance {
