@@ -28,7 +28,7 @@ func TestEachKnownViolationStillOccurs(t *testing.T) {
 }
 
 func TestTheListOfKnownViolationsDoesNotGrow(t *testing.T) {
-	const most = 33 // lower it with each repair
+	const most = 20 // lower it with each repair
 	if kinds := len(knownViolations()); kinds > most {
 		t.Errorf("known.go has %d kinds, and had %d: repair the violation instead of listing it", kinds, most)
 	}

@@ -14,23 +14,18 @@ const (
 )
 
 // vmalertDifferences returns what a user of vmalert suffers with the shipped rules.
-//
-// NodeDown depends on the phase of its rule group. With the phase of this test, it fires neither for the power loss nor for the reboot.
-// With other paths of the rule files, it fires for both, about 2 minutes after the fault.
 func vmalertDifferences() []toleratedDifference {
 	late := []firingDeviation{firesLate}
-	wrong := []firingDeviation{firesWrongly}
+	unsteady := []firingDeviation{firesLate, firesEarly, firesAgain}
 	return []toleratedDifference{
-		{incident: "reboot", alert: "NodeDown", sometimes: wrong, harm: "an orderly reboot sends a critical alert"},
-		{incident: "reboot", alert: "NodeAway", always: late, harm: "the node counts as away only after it is back"},
-		{incident: "power-loss", alert: "NodeDown", always: []firingDeviation{firesTooFew}, harm: "no alert for a dead node with guests"},
-		{incident: "power-loss", alert: "NodeAway", sometimes: late, harm: "alerts about the booting node are suppressed late"},
+		{incident: "reboot", alert: "NodeAway", sometimes: unsteady, harm: "alerts about the node are suppressed late, and with a break"},
+		{incident: "power-loss", alert: "NodeDown", always: late, harm: "a dead node is reported 2 minutes late"},
+		{incident: "power-loss", alert: "NodeAway", sometimes: unsteady, harm: "alerts about the booting node are suppressed late"},
 		{incident: "power-loss", alert: "NodeRebootedUnexpectedly", always: late, harm: "the reset is reported a minute late"},
 		{incident: "quorum-loss", alert: "ClusterQuorumLost", always: late, harm: "the alert comes after the watchdog has reset the node"},
 		{incident: "quorum-loss", alert: "NodeAway", always: late, harm: "alerts about the booting nodes are suppressed late"},
 		{incident: "quorum-loss", alert: "NodeRebootedUnexpectedly", always: late, harm: "the resets are reported a minute late"},
 		{incident: "ha-error", alert: "HAServiceError", always: late, harm: "the guest is off for a further minute without an alert"},
-		{incident: "ha-error", alert: "HAFailoverFailed", sometimes: wrong, harm: "a false warning about a node that has not failed"},
 		{incident: "osd-down", alert: "CephOSDDown", sometimes: late, harm: "the warning comes about 40 s late"},
 	}
 }
