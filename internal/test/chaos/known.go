@@ -88,8 +88,9 @@ func knownViolations() []knownViolation {
 			`silence: (late: )?guest off, while HA does not work, after an outage`,
 			`views: status: does not name guest off, while HA does not work`,
 		}},
-		{"A node that dies right after its corosync has stopped can count as shut down.", 235, []string{
+		{"A node that dies right after its corosync has stopped counts as shut down, unless it had guests and HA is used.", 235, []string{
 			`(silence|views|all-clear): .*, right after its corosync was stopped.*`,
+			`truth: history: a lost node was off on purpose, after its corosync was stopped`,
 		}},
 		{"The message about quorum comes late if its first attempt has no way out.", 39, []string{
 			`silence: late: quorum lost, after a time without a way out`,

@@ -194,8 +194,8 @@ func Faults() []Fault {
 		{
 			Name: "a message adds the waiting time of a rule to the start of the fault",
 			File: "internal/pager/relay/message.go",
-			Old:  `a.StartsAt.Add(-waits()`,
-			New:  `a.StartsAt.Add(waits()`,
+			Old:  `a.StartsAt.Add(-a.timing().wait)`,
+			New:  `a.StartsAt.Add(a.timing().wait)`,
 		},
 	}
 }
