@@ -154,7 +154,10 @@ groups:
       - record: quorate:token_lost:increase15m
         expr: |
           max by (cluster) (
-            sum_over_time(clamp_min(corosync_token_lost_total - last_over_time(corosync_token_lost_total[75s] offset 1m), 0)[15m:1m])
+            (
+              sum_over_time(clamp_min(corosync_token_lost_total - last_over_time(corosync_token_lost_total[75s] offset 1m), 0)[15m:1m])
+              or 0 * corosync_token_lost_total # in the first minute with data
+            )
             and on (cluster, instance) (corosync_quorate == 1)
           )
 
