@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 const (
@@ -156,7 +158,8 @@ func (e *evidence) isOvertaken(ctx context.Context, a Alert, state receiverState
 	case a.Labels["alertname"] == "NodeDown" && a.Labels["guests"] == "":
 		query = fmt.Sprintf(`quorate:node_lost_with_guests{cluster=%q, node=%q} == 1`, a.Labels["cluster"], a.Labels["node"])
 	case a.Labels["vmid"] != "" && state.isOpen():
-		query = fmt.Sprintf(`quorate:guest_node_lost{cluster=%q, id=%q}`, a.Labels["cluster"], "qemu/"+a.Labels["vmid"])
+		id := pve.GuestIDOfKind(pve.KindVM, a.Labels["vmid"])
+		query = fmt.Sprintf(`quorate:guest_node_lost{cluster=%q, id=%q}`, a.Labels["cluster"], id.Label())
 	default:
 		return false
 	}
