@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
@@ -32,6 +33,7 @@ type stateLab struct {
 	apis    []*pve.Client
 	read    []func(context.Context) (pve.HA, error)
 	track   []*watch.HATracker
+	faults  []*faults.Tracker
 }
 
 func (l *stateLab) must(err error) {
@@ -72,6 +74,9 @@ func newStateLab(t *testing.T) *stateLab {
 		l.must(err)
 		t.Cleanup(func() { _ = api.Close() })
 		l.apis, l.read, l.track = append(l.apis, api), append(l.read, func(ctx context.Context) (pve.HA, error) { return pve.ReadHA(ctx, api, l.fake.Now) }), append(l.track, watch.NewHATracker())
+		tracker, err := faults.New(nil, l.fake.Now())
+		l.must(err)
+		l.faults = append(l.faults, tracker)
 	}
 	w.Certificates, err = nodes.OpenCertificates("")
 	l.must(err)
@@ -109,9 +114,9 @@ func (l *stateLab) scrape(i int, s clusterState) collector.Facts {
 			statuses[name] = append(statuses[name], x.status(source))
 		}
 	}
-	e, err := collector.NewExporter([]collector.Spec{collector.CorosyncSpec(), collector.CephSpec(), collector.HASpec(), collector.PVESpec(), collector.TasksSpec(), collector.ForecastSpec()},
-		collector.Sources{Corosync: x.Quorum, Ceph: x.Ceph, HA: x.HA, PVE: &collector.PVESource{API: l.apis[i-1]}, Tasks: x.Tasks, Failover: x.failover},
-		collector.Options{Clusters: collector.ScopeAll, Statuses: statuses, Timeout: 10 * time.Second, Log: slog.New(slog.DiscardHandler)})
+	e, err := collector.NewExporter([]collector.Spec{collector.CorosyncSpec(), collector.CephSpec(), collector.HASpec(), collector.PVESpec(), collector.TasksSpec(), collector.ForecastSpec(), collector.FaultsSpec()},
+		collector.Sources{Corosync: x.Quorum, Ceph: x.Ceph, HA: x.HA, PVE: &collector.PVESource{API: l.apis[i-1]}, Tasks: x.Tasks, Failover: x.failover, Faults: l.faults[i-1]},
+		collector.Options{Clusters: collector.ScopeAll, Statuses: statuses, Timeout: 10 * time.Second, Now: l.fake.Now, Log: slog.New(slog.DiscardHandler)})
 	l.must(err)
 	scrape := func(f collector.Filter) collector.Facts {
 		families, err := e.Scrape(l.t.Context(), f).Gather()

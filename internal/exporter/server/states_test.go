@@ -68,7 +68,7 @@ var clusterStates = []clusterState{
 		problems: []string{"pve3 is offline", ">Ceph monitor mon.pve3 is not in quorum", ">osd.2 on pve3 is down", fewCopies, ">the cluster does not tolerate the loss of pve1, pve2"},
 		loss:     noNode + "pve1, pve2",
 		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "1", "HA guests": "OK", "Ceph": "WARN"},
-		alerts:   []string{"NodeDown"}}, // those about its daemons are pending since NodeDown fires
+		alerts:   []string{"CephMonDown", "CephOSDHostDown", "NodeDown"}}, // in Alertmanager, NodeDown suppresses the other two
 	{name: "only corosync dead on a node", silent: map[int][]string{3: {"corosync"}}, fault: func(l *stateLab) { l.cut(3) },
 		problems: []string{"pve3 is offline", ">the cluster does not tolerate the loss of pve1, pve2"},
 		status:   []string{">pve3 still runs, but has no quorum and reaches only pve3; check `systemctl status corosync` on this node"},
