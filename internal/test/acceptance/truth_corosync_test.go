@@ -28,6 +28,21 @@ var healthyCorosync = []string{
 }
 
 var corosyncTruths = []truth{
+	// This is first: a node that leaves within 10 s after a lost token counts as failed.
+	{
+		name: "corosync stopped", faults: []string{"corosync-stop 2"},
+		claims: []string{
+			`pve1,pve3: quorate_node_failed{node="pve2"} == 0`,
+			`pve2: quorate_source_up{source="corosync"} == 0`,
+			`pve2: pve_cluster_quorum == 0`,
+			`pve2: corosync_quorate absent`,
+			`pve2: corosync_member_up absent`,
+			`pve2: quorate_source_request_errors_total{source="corosync",reason="stopped"} > 0`,
+			`pve2: quorate_scrape_collector_success{collector="links"} == 1`,
+			`pve1,pve3: corosync_member_up{node="pve2"} == 0`,
+			`pve1,pve3: corosync_quorate == 1`,
+		},
+	},
 	{
 		name: "node down", faults: []string{"node-down 3"},
 		claims: []string{
@@ -103,20 +118,6 @@ var corosyncTruths = []truth{
 		},
 	},
 	{
-		name: "corosync stopped", faults: []string{"corosync-stop 2"},
-		claims: []string{
-			`pve1,pve3: quorate_node_failed{node="pve2"} == 0`,
-			`pve2: quorate_source_up{source="corosync"} == 0`,
-			`pve2: pve_cluster_quorum == 0`,
-			`pve2: corosync_quorate absent`,
-			`pve2: corosync_member_up absent`,
-			`pve2: quorate_source_request_errors_total{source="corosync",reason="stopped"} > 0`,
-			`pve2: quorate_scrape_collector_success{collector="links"} == 1`,
-			`pve1,pve3: corosync_member_up{node="pve2"} == 0`,
-			`pve1,pve3: corosync_quorate == 1`,
-		},
-	},
-	{
 		name: "corosync hung", faults: []string{"corosync-hang 2"},
 		claims: []string{
 			`pve1,pve3: quorate_node_failed{node="pve2"} == 1`,
@@ -175,8 +176,8 @@ func TestLabQDeviceTruth(t *testing.T) {
 		`pve1,pve2: corosync_qdevice_cast_vote == 1`,
 	}
 	proveAll(t, l, startExporters(t, l), healthy, []truth{
-		{name: "node down", faults: []string{"node-down 2"}, claims: []string{`pve1: quorate_node_failed{node="pve2"} == 1`}},
 		{name: "corosync stopped", faults: []string{"corosync-stop 2"}, claims: []string{`pve1: quorate_node_failed{node="pve2"} == 0`}},
+		{name: "node down", faults: []string{"node-down 2"}, claims: []string{`pve1: quorate_node_failed{node="pve2"} == 1`}},
 		{
 			name: "qnetd lost", faults: []string{"qnetd-down"},
 			claims: []string{
