@@ -32,7 +32,7 @@ func TestEachRequiredAlertFiresAndEnds(t *testing.T) {
 		e := event{at: warmUp, lasts: max(a.least+5*time.Minute, 25*time.Minute), action: a.name, pick: 6}
 		s := where(shapes, a.fits)[0]
 		add(s, e)
-		if a.name == "disarm-around-loss" || a.name == "migrations-fail" || a.name == "blackout" {
+		if a.name == "disarm-around-loss" || a.name == "migrations-fail" || a.name == "blackout" || a.name == string(pinned) {
 			e.pick = 3
 			add(s, e)
 		}

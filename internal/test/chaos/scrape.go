@@ -29,10 +29,15 @@ type target struct {
 
 	conditions           []watch.HACondition // at the last scrape; they also change while the world does not
 	changedAt, scrapedAt time.Duration       // the last times
+	trackerChanges       uint64              // at the last scrape
+	forgetsAt            []time.Duration     // after these times, the tracker can drop an outage that is over
 }
 
 // trackerIsDue returns whether the facts of the tracker can have changed only because time has passed.
 func (t *target) trackerIsDue() bool {
+	if slices.ContainsFunc(t.forgetsAt, func(at time.Duration) bool { return t.scrapedAt <= at && at < t.now }) {
+		return true
+	}
 	return slices.ContainsFunc([]time.Duration{45 * time.Second, 75 * time.Second, 5 * time.Minute}, func(wait time.Duration) bool {
 		return t.scrapedAt < t.changedAt+wait && t.changedAt+wait <= t.now
 	})
@@ -66,6 +71,10 @@ func (t *target) scrape(ctx context.Context, s *store, from *node, version int) 
 		if one.written != at {
 			s.markStale(one, at)
 		}
+	}
+	if t.exporter != nil && t.exporter.faults.Changes() != t.trackerChanges {
+		t.trackerChanges = t.exporter.faults.Changes()
+		t.forgetsAt = append(t.forgetsAt, t.now+10*time.Minute)
 	}
 	t.version = version
 	t.settled = s.changes == changes && len(ha.InProgress) == 0 && len(ha.Late) == 0
