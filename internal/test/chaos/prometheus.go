@@ -115,7 +115,7 @@ func (p *prometheus) evaluateGroups(ctx context.Context, now time.Duration) erro
 
 func (p *prometheus) evaluateRule(ctx context.Context, g *ruleGroup, r *rule, t time.Time) error {
 	result, same, err := p.evaluate(ctx, r.query, t)
-	if err != nil || same && (r.Record != "" || len(r.active) == 0) {
+	if err != nil || same && len(r.active) == 0 && !slices.ContainsFunc(r.outputs, (*series).goesWithClock) {
 		return err
 	}
 	var outputs []*series

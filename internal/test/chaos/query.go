@@ -3,8 +3,10 @@ package chaos
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql"
 	"github.com/prometheus/prometheus/promql/parser"
 )
@@ -110,7 +112,10 @@ func (e *engine) newQuery(text string, tree parser.Expr, interval time.Duration)
 }
 
 // forget drops the results that were calculated in advance.
-func (q *query) forget() { q.changes = -1 }
+func (q *query) forget() {
+	q.changes = -1
+	q.last = nil
+}
 
 // evaluate returns the result at t. same is true if it is known to be the last result again.
 func (e *engine) evaluate(ctx context.Context, q *query, t time.Time) (result promql.Vector, same bool, err error) {
@@ -136,9 +141,10 @@ func (e *engine) evaluate(ctx context.Context, q *query, t time.Time) (result pr
 			return nil, false, err
 		}
 	}
+	same = slices.EqualFunc(q.last, q.ahead[0], func(a, b promql.Sample) bool { return a.F == b.F && labels.Equal(a.Metric, b.Metric) })
 	q.last = q.ahead[0]
 	q.ahead = q.ahead[1:]
-	return q.last, false, nil
+	return q.last, same, nil
 }
 
 func (e *engine) evaluateAhead(ctx context.Context, q *query, t time.Time) (err error) {
@@ -247,6 +253,9 @@ func (c treeCopy) ofBinary(n *parser.BinaryExpr, reach int64) (parser.Expr, bool
 }
 
 func (c treeCopy) ofCall(n *parser.Call, reach int64) (parser.Expr, bool) {
+	if m, is := keptRange(n); is {
+		return c.ofKept(n, m, reach)
+	}
 	call := *n
 	call.Args = make(parser.Expressions, len(n.Args))
 	moves := n.Func.Name == "time" || n.Func.Name == "timestamp"
@@ -262,4 +271,25 @@ func (c treeCopy) ofCall(n *parser.Call, reach int64) (parser.Expr, bool) {
 		moves = moves || argMoves
 	}
 	return &call, moves
+}
+
+// keptRange returns the range of a call whose result no repeated sample changes, if no sample leaves that range during a sequence.
+func keptRange(n *parser.Call) (*parser.MatrixSelector, bool) {
+	switch n.Func.Name {
+	case "last_over_time", "max_over_time", "min_over_time", "present_over_time":
+		m, is := n.Args[0].(*parser.MatrixSelector)
+		return m, is && m.Range >= never
+	}
+	return nil, false
+}
+
+func (c treeCopy) ofKept(n *parser.Call, m *parser.MatrixSelector, reach int64) (parser.Expr, bool) {
+	selector := m.VectorSelector.(*parser.VectorSelector)
+	if c.store.watched[selector.LabelMatchers[0]].changes == 0 {
+		return nil, false
+	}
+	_, moves := c.of(selector, reach)
+	kept := *m
+	kept.VectorSelector = new(*selector)
+	return &parser.Call{Func: n.Func, Args: parser.Expressions{&kept}}, moves
 }

@@ -46,6 +46,18 @@ type series struct {
 
 func (s *series) continues() bool { return len(s.runs) > 0 && s.runs[len(s.runs)-1].to == forever }
 
+func (s *series) goesWithClock() bool { return s.continues() && s.runs[len(s.runs)-1].clock }
+
+// lastSample returns the time of the last value until t, or 0.
+func (s *series) lastSample(t int64) int64 {
+	for i := sort.Search(len(s.runs), func(i int) bool { return s.runs[i].from > t }) - 1; i >= 0; i-- {
+		if r := s.runs[i]; !value.IsStaleNaN(r.value) {
+			return r.from + (min(t, r.to)-r.from)/s.interval*s.interval
+		}
+	}
+	return 0
+}
+
 // A selection has the series that match a selector.
 type selection struct {
 	matchers  []*labels.Matcher
@@ -197,9 +209,17 @@ func (q querier) Select(_ context.Context, _ bool, hints *storage.SelectHints, m
 	}
 	set := &seriesSet{all: make([]window, 0, len(sel.series))}
 	for _, one := range sel.series {
-		first := sort.Search(len(one.runs), func(i int) bool { return one.runs[i].to >= hints.Start })
+		from := hints.Start
+		switch { // the engine would step through samples that it does not use
+		case q.store.plain:
+		case hints.Range == 0:
+			from = max(from, one.lastSample(from+lookback-1))
+		case hints.Func == "last_over_time":
+			from = max(from, one.lastSample(from+hints.Range-1))
+		}
+		first := sort.Search(len(one.runs), func(i int) bool { return one.runs[i].to >= from })
 		if first < len(one.runs) && one.runs[first].from <= hints.End {
-			set.all = append(set.all, window{series: one, from: hints.Start, to: hints.End, run: first})
+			set.all = append(set.all, window{series: one, from: from, to: hints.End, run: first})
 		}
 	}
 	return set
