@@ -156,7 +156,8 @@ CHAOS        = @$(TIED) $(GO) test -vet=off -count=1 -timeout 0 $(1) -run '^Test
 chaos: $(addprefix chaos-,$(or $(PART),alerts operations)) ## test with random faults: make chaos SEED=1 RUNS=100 [PART=alerts|operations] (docs/dev/chaos.md)
 
 chaos-alerts:
-	$(call CHAOS,-v ./internal/test/chaos) -scrape '$(or $(SCRAPE),15s)' $(if $(filter no,$(VIEWS)),-skip-views) $(if $(filter yes,$(KNOWN)),-known)
+	$(call CHAOS,-v ./internal/test/chaos) -scrape '$(or $(SCRAPE),15s)' -dump '$(abspath $(DUMP))' -until '$(or $(UNTIL),0)' \
+	  $(if $(filter no,$(VIEWS)),-skip-views) $(if $(filter yes,$(KNOWN)),-known)
 
 chaos-operations:
 	$(call CHAOS,-v ./internal/test/opchaos)

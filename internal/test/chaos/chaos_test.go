@@ -25,6 +25,8 @@ var (
 	scrape    = flag.Duration("scrape", usualInterval, "interval of the scrapes, a multiple of 5s")
 	first     = flag.Bool("first", false, "end after the first sequence with a violation that is not known")
 	withKnown = flag.Bool("known", false, "also report the known violations")
+	dumpDir   = flag.String("dump", "", "write the story and all series of each sequence with a violation into this directory")
+	until     = flag.Duration("until", 0, "end each sequence at this time")
 	show      = flag.String("show", "", "print the changes of the series that match this selector, and the whole messages")
 )
 
@@ -134,7 +136,7 @@ func TestChaos(t *testing.T) {
 		t.Fatalf("-scrape: %s is no multiple of %s", *scrape, tick)
 	}
 	counts := func(v violation) bool { return wanted.MatchString(v.sort()) && (*withKnown || isNew(v)) }
-	f := explore(t, plansFrom(*firstSeed, *runs), options{skipViews: *skipViews, scrape: *scrape}, counts)
+	f := explore(t, plansFrom(*firstSeed, *runs), options{skipViews: *skipViews, scrape: *scrape, until: *until}, counts)
 	f.summarise(t)
 }
 

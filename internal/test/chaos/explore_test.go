@@ -72,7 +72,14 @@ func explore(t *testing.T, plans []plan, o options, counts func(violation) bool)
 					t.Fatal(err)
 				}
 				for p, has := f.next(); has; p, has = f.next() {
-					f.add(play(t, own, p, o), counts)
+					s := play(t, own, p, o)
+					f.add(s, counts)
+					if *dumpDir == "" || (len(plans) > 1 && len(s.violations) == 0) {
+						continue
+					}
+					if err := s.dump(*dumpDir); err != nil {
+						t.Error(err)
+					}
 				}
 			})
 		}

@@ -41,6 +41,7 @@ type options struct {
 	plain     bool // scrape and evaluate everything at each time
 	skipViews bool
 	scrape    time.Duration // the interval; 0 is usualInterval
+	until     time.Duration // at which the sequence ends early; 0 is never
 	// stopAt is a sort of violation at which the sequence ends.
 	stopAt string
 	// prepare changes the world before the sequence begins. It can be nil.
@@ -142,6 +143,9 @@ func (s *sequence) play(ctx context.Context, stepProduct func(context.Context) e
 			if err := s.look(ctx); err != nil {
 				return fmt.Errorf("at %s: %w", w.now, err)
 			}
+		}
+		if s.until > 0 && w.now >= s.until {
+			return nil
 		}
 		if slices.ContainsFunc(s.violations, func(v violation) bool { return v.sort() == s.stopAt }) {
 			return nil
