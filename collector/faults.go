@@ -11,6 +11,8 @@ import (
 )
 
 var (
+	ownNode = NewGauge("quorate_node_info",
+		"1, with the node on which this exporter runs. Absent on a machine outside of the cluster.", "node")
 	faultsBegan = NewGauge("quorate_faults_known_since_timestamp_seconds",
 		"Time since which this exporter remembers faults. It begins again if its files are lost or damaged.")
 	faultsUnsaved = NewGauge("quorate_faults_unsaved",
@@ -49,7 +51,7 @@ func FaultsSpec() Spec {
 		Help: "What this exporter has seen and remembers: nodes that have left the cluster, their guests, and guests that are off. " +
 			"It needs the collectors `corosync`, `ha`, `pve`, `pve-node` and `tasks` in the same scrape.",
 		Families: []*Family{
-			faultsBegan, faultsUnsaved, quorumLostAt, ringChangedAt, nodeAbsentAt, nodeFailed, nodeAlive,
+			ownNode, faultsBegan, faultsUnsaved, quorumLostAt, ringChangedAt, nodeAbsentAt, nodeFailed, nodeAlive,
 			guestLost, guestRestartAt, guestOffAt, guestShouldRun, guestsRunning,
 		},
 		Has:     func(s Sources) bool { return s.Faults != nil },
@@ -73,6 +75,9 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	}
 	s.faults = s.exporter.sources.Faults.Observe(r)
 	m.Add(faultsUnsaved, boolean(s.faults.Unsaved), state.Reader)
+	if state.Reader != "" {
+		m.Add(ownNode, 1, state.Reader)
+	}
 	m.addNodeFaults(s.faults)
 	m.addGuestFaults(s.faults, state.Reader)
 	if state.Guests != nil && state.Reader != "" {
