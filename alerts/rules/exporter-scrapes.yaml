@@ -1,15 +1,15 @@
-# The other rules count scrapes, and compare values that are seconds apart. They need a scrape every 15 s.
+# The ranges of the other rules need a scrape in each minute.
 groups:
   - name: quorate-scrapes
-    interval: 15s
+    interval: 1m
     rules:
       - alert: QuorateScrapeIntervalTooLong
-        # 10 minutes have 40 scrapes, and one can fall outside. A scrape that fails counts too. The job for Ceph can have any name.
+        # 10 minutes have at least 10 scrapes, and one can fall outside. A scrape that fails counts too. The job for Ceph can have any name.
         expr: |
           min by (cluster) (
             count_over_time(up[10m])
             and on (cluster, job, instance) (present_over_time(up{job="proxmox"}[10m]) or present_over_time(quorate_source_up[10m]))
-          ) < 39
+          ) < 9
         # Scrapes are missing for 10 minutes after a start of Prometheus, and after a target was added or removed. Two of these can
         # follow each other.
         for: 30m
@@ -18,5 +18,5 @@ groups:
           subject: exporter
         annotations:
           summary: 'Prometheus scrapes the exporters too seldom{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'Scrapes of an exporter in 10 minutes: {{ $value }}. The alert rules need 40, one every 15 s. Alerts can come late, be false, or not end.'
+          description: 'Scrapes of an exporter in 10 minutes: {{ $value }}. The alert rules need at least 10. Alerts can come late, be false, or not end.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateScrapeIntervalTooLong.md

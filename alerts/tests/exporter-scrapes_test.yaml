@@ -2,26 +2,26 @@
 rule_files: [../rules/exporter-scrapes.yaml]
 evaluation_interval: 1m
 tests:
-  - name: the interval is a minute, and is corrected
-    interval: 15s
+  - name: the interval is 2 minutes, and is corrected to one
+    interval: 1m
     input_series:
-      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '_ 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1x60'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1x15'}
     alert_rule_test:
-      - {eval_time: 30m, alertname: QuorateScrapeIntervalTooLong, exp_alerts: []}
+      - {eval_time: 29m, alertname: QuorateScrapeIntervalTooLong, exp_alerts: []}
       - eval_time: 35m
         alertname: QuorateScrapeIntervalTooLong
         exp_alerts:
           - exp_labels: {severity: warning, subject: exporter, cluster: a}
             exp_annotations:
               summary: Prometheus scrapes the exporters too seldom (a)
-              description: 'Scrapes of an exporter in 10 minutes: 10. The alert rules need 40, one every 15 s. Alerts can come late, be false, or not end.'
+              description: 'Scrapes of an exporter in 10 minutes: 5. The alert rules need at least 10. Alerts can come late, be false, or not end.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateScrapeIntervalTooLong.md
       - {eval_time: 46m, alertname: QuorateScrapeIntervalTooLong, exp_alerts: []}
 
-  - name: the interval is 16 s
-    interval: 16s
+  - name: the interval is 80 s
+    interval: 80s
     input_series:
-      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x150'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x30'}
     alert_rule_test:
       - eval_time: 35m
         alertname: QuorateScrapeIntervalTooLong
@@ -29,15 +29,15 @@ tests:
           - exp_labels: {severity: warning, subject: exporter, cluster: a}
             exp_annotations:
               summary: Prometheus scrapes the exporters too seldom (a)
-              description: 'Scrapes of an exporter in 10 minutes: 38. The alert rules need 40, one every 15 s. Alerts can come late, be false, or not end.'
+              description: 'Scrapes of an exporter in 10 minutes: 8. The alert rules need at least 10. Alerts can come late, be false, or not end.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateScrapeIntervalTooLong.md
 
   - name: only the job for Ceph has a long interval
-    interval: 15s
+    interval: 1m
     input_series:
-      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x150'}
-      - {series: 'up{cluster="a",job="ceph",instance="pve1:9921"}', values: '_ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1'}
-      - {series: 'quorate_source_up{cluster="a",job="ceph",instance="pve1:9921",source="ceph"}', values: '_ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
+      - {series: 'up{cluster="a",job="ceph",instance="pve1:9921"}', values: '1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _'}
+      - {series: 'quorate_source_up{cluster="a",job="ceph",instance="pve1:9921",source="ceph"}', values: '1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _'}
     alert_rule_test:
       - eval_time: 35m
         alertname: QuorateScrapeIntervalTooLong
@@ -45,7 +45,7 @@ tests:
           - exp_labels: {severity: warning, subject: exporter, cluster: a}
             exp_annotations:
               summary: Prometheus scrapes the exporters too seldom (a)
-              description: 'Scrapes of an exporter in 10 minutes: 20. The alert rules need 40, one every 15 s. Alerts can come late, be false, or not end.'
+              description: 'Scrapes of an exporter in 10 minutes: 5. The alert rules need at least 10. Alerts can come late, be false, or not end.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateScrapeIntervalTooLong.md
 
   - name: an exporter is down, targets come and go, and Prometheus is off for a while
@@ -60,9 +60,9 @@ tests:
       - {eval_time: 60m, alertname: QuorateScrapeIntervalTooLong, exp_alerts: []}
 
   - name: a job of another exporter has a long interval
-    interval: 15s
+    interval: 1m
     input_series:
-      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x150'}
-      - {series: 'up{cluster="a",job="node",instance="pve1:9100"}', values: '1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1 _x3 1'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
+      - {series: 'up{cluster="a",job="node",instance="pve1:9921"}', values: '1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _ 1 _'}
     alert_rule_test:
       - {eval_time: 35m, alertname: QuorateScrapeIntervalTooLong, exp_alerts: []}

@@ -3,7 +3,7 @@
 # so do not add a label "node" to the targets.
 # Then check this file: promtool check config prometheus.yml
 global:
-  # The alert rules need a scrape every 15 s. With a longer interval, alerts come late, are false or do not end.
+  # At most a minute. With 15 s, the message about a lost node comes within a minute.
   scrape_interval: 15s
   scrape_timeout: 10s
   evaluation_interval: 15s

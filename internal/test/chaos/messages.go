@@ -210,8 +210,6 @@ func (r *reader) readStart(a relay.Alert) {
 	case r.linksAreUnclear(name):
 		r.announce(a)
 		r.report(noise, name+" with fewer than two good links", "%q is sent, and %s", summary, r.situation())
-	case name == "QuorateScrapeIntervalTooLong" && r.scrape > usualInterval:
-		delete(r.standing, fmt.Sprint(a.Labels)) // it is true, and does not end
 	case troubles == nil && strings.HasPrefix(summary, cutOffTitle) && r.wasCutOff(): // checkText has compared it with the truth
 	case r.isOverAndSolved(a):
 		r.forget(a)

@@ -160,7 +160,6 @@ func (s viewer) checkProblems(rows promql.Vector) {
 		lag := noticeLag + s.slack() + claims[alert].past
 		troubles := where(s.truth.all, func(t *trouble) bool { return s.world.now-t.until <= lag && aboutRow(labels, t) })
 		switch {
-		case alert == "QuorateScrapeIntervalTooLong" && s.scrape > usualInterval:
 		case troubles == nil && !s.linksAreUnclear(alert):
 			s.report(truthful, "dashboard: "+alert+" without its fault"+s.afterUnseenShutdown(labels["node"], s.world.now), "%s, and %s", row, s.situation())
 		case claims[alert].past == 0:
