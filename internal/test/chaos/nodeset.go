@@ -187,6 +187,9 @@ func (v viewpoint) managerAnswer() object {
 		lrms[l.Node] = object{"state": l.State, "mode": l.Mode, "timestamp": l.Updated.Unix()}
 	}
 	manager := object{"master_node": h.Master, "node_status": states, "service_status": services}
+	if v.master == nil {
+		lrms = nil // the API lists the agents of the nodes that the manager knows
+	}
 	if h.Master != "" {
 		manager["timestamp"] = h.Updated.Unix()
 	}

@@ -55,9 +55,6 @@ func (v viewpoint) haStatus() pve.HA {
 		return h
 	}
 	h := pve.HA{At: v.clock(v.now), Quorate: v.quorate(), Arming: pve.HAStandby}
-	if v.master == nil {
-		return h
-	}
 	for _, n := range v.members() {
 		lrm := pve.HALRM{Node: n.name, State: "wait_for_agent_lock", Mode: n.lrmMode, Updated: v.clock(n.lrmWroteAt)}
 		if n.lrmLock {
@@ -65,7 +62,7 @@ func (v viewpoint) haStatus() pve.HA {
 		}
 		h.LRMs = append(h.LRMs, lrm)
 	}
-	if v.has(noMaster) { // its status file was deleted
+	if v.master == nil || v.has(noMaster) { // the manager has no status file
 		for _, g := range where(v.guests, func(g *guest) bool { return g.ha }) {
 			h.Services = append(h.Services, pve.HAService{SID: g.haID, Requested: g.haRequested})
 		}

@@ -395,6 +395,9 @@ func (w *world) stepNode(n *node) {
 		if g.node == n && n.inRing && n.reachable() {
 			g.reported = g.running
 		}
+		if g.node == n && !n.planned && g.haState == "freeze" && !g.busy && g.lock == "" { // a reboot is over, and HA does not start it
+			g.excused = false
+		}
 	}
 }
 

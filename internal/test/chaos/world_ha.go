@@ -13,11 +13,11 @@ const (
 )
 
 func (w *world) stepHA() {
+	for _, n := range w.nodes {
+		w.stepLRM(n) // it writes its status also if HA was never used
+	}
 	if w.master == nil {
 		return
-	}
-	for _, n := range w.nodes {
-		w.stepLRM(n)
 	}
 	worked := w.masterWorks
 	w.masterWorks = w.electMaster()

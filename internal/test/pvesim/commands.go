@@ -95,6 +95,7 @@ func commands() []command {
 			if s.followShutdownPolicy() {
 				return
 			}
+			s.stopIdleLRM("shutdown")
 			s.c.later(5*time.Second, func() { s.endShutdown(false) })
 		})},
 		{`which quorate`, func(s *shell) string {
@@ -103,7 +104,10 @@ func commands() []command {
 			return s.end("", bit(!packaged && !copied), "")
 		}},
 		{`(?:qm|pct) stop (\d+) --skiplock 1`, do(func(s *shell) { delete(s.c.running, numberOr(s.args[1], 0)) })},
-		{`systemctl reboot`, do(func(s *shell) { s.c.later(3*time.Second, func() { s.endShutdown(true) }) })},
+		{`systemctl reboot`, do(func(s *shell) {
+			s.stopIdleLRM("restart")
+			s.c.later(3*time.Second, func() { s.endShutdown(true) })
+		})},
 		{`systemctl poweroff --force --force`, do(func(s *shell) { s.goDown(false) })},
 		{`bash -c echo b > /proc/sysrq-trigger`, do(func(s *shell) { s.goDown(true) })},
 		{`true|systemctl (?:daemon-reload|mask .+|unmask .+|disable .+)|pmxcfs -l|killall pmxcfs|dpkg --force-confold --configure -a`, do(func(*shell) {})},

@@ -54,3 +54,13 @@ func (n *node) stopLRM() {
 	n.released = true
 	n.c.later(5*time.Second, func() { n.endShutdown(false) })
 }
+
+// stopIdleLRM ends an LRM that has no service to stop. Its last status has the mode of the shutdown.
+func (n *node) stopIdleLRM(mode string) {
+	l := n.c.live.ha.lrm[n.name]
+	if l == nil || l.mode != "active" || !n.quorate || n.halted["pve-ha-lrm"] || n.runsHAGuests() {
+		return
+	}
+	l.mode = mode
+	n.halt("pve-ha-lrm")
+}
