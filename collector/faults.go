@@ -27,7 +27,10 @@ var (
 		"For a node that is not a member: 1 if it has failed, 0 if it was shut down. Absent if this node did not see which. "+
 			"A node without quorum reports no failure.", "node")
 	nodeAlive = NewGauge("quorate_node_alive",
-		"For a node that is not a member: 1 if it answers on a network of Ceph or is up in Ceph, 0 if not. Absent if that is unknown.", "node")
+		"For a node that is not a member: 1 if it answers on a network of Ceph or is up in Ceph, 0 if it fell silent there when it "+
+			"left the cluster. Else absent.", "node")
+	nodeLostGuests = NewGauge("quorate_node_lost_guests",
+		"For a node that has failed: the guests that ran there. The number stays when HA moves them.", "node")
 	guestLost = NewGauge("quorate_guest_lost_info",
 		"1 for each guest that ran on a node that is not a member. Label outcome says what HA does: starts, may-not-start, stays-off, "+
 			"disarmed, no-ha or unknown.", "node", "id", "name", "outcome")
@@ -51,7 +54,7 @@ func FaultsSpec() Spec {
 		Help: "What this exporter has seen and remembers: nodes that have left the cluster, their guests, and guests that are off. " +
 			"It needs the collectors `corosync`, `ha`, `pve`, `pve-node` and `tasks` in the same scrape.",
 		Families: []*Family{
-			ownNode, faultsBegan, faultsUnsaved, quorumLostAt, ringChangedAt, nodeAbsentAt, nodeFailed, nodeAlive,
+			ownNode, faultsBegan, faultsUnsaved, quorumLostAt, ringChangedAt, nodeAbsentAt, nodeFailed, nodeAlive, nodeLostGuests,
 			guestLost, guestRestartAt, guestOffAt, guestShouldRun, guestsRunning,
 		},
 		Has:     func(s Sources) bool { return s.Faults != nil },
@@ -133,6 +136,9 @@ func (m *Metrics) addNodeFaults(f faults.Facts) {
 }
 
 func (m *Metrics) addGuestFaults(f faults.Facts, node string) {
+	for name, guests := range f.RanOn {
+		m.Add(nodeLostGuests, float64(guests), name)
+	}
 	for _, g := range f.Lost {
 		m.Add(guestLost, 1, g.Node, g.ID.Label(), g.Name, string(g.Outcome))
 		m.addKnownTime(guestRestartAt, g.Restart, g.ID.Label())

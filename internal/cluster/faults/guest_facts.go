@@ -50,6 +50,12 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 		f.AddTo(&s)
 		f.Lost = t.lostGuests(s)
 	}
+	f.RanOn = map[string]int{}
+	for _, a := range f.Absences {
+		if a.How == cluster.Failed {
+			f.RanOn[a.Node] = t.memory.Absent[a.Node].Guests
+		}
+	}
 }
 
 func (t *Tracker) lostGuests(s cluster.State) (all []LostGuest) {

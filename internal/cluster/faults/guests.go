@@ -3,6 +3,7 @@ package faults
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
@@ -24,6 +25,7 @@ type outage struct {
 	Since time.Time `json:"since"`
 	Until time.Time `json:"until,omitzero"`
 	Cause Cause     `json:"cause"`
+	Due   time.Time `json:"due,omitzero"` // since when a guest that was off on purpose has waited for its start
 }
 
 func (o outage) lasts() bool { return o.Cause != "" && o.Until.IsZero() }
@@ -44,6 +46,8 @@ const (
 const (
 	// statusSettles is the time for which Proxmox VE can show an old status after a task, or after the return of a node.
 	statusSettles = 45 * time.Second
+	// startTakes is the time in which HA or a boot starts a guest, and Proxmox VE shows that.
+	startTakes = 75 * time.Second
 	// endShown is the time for which an outage that is over stays among the facts, so that each Prometheus reads its end.
 	endShown = 10 * time.Minute
 )
@@ -141,7 +145,7 @@ func (t *Tracker) statusOf(g guest, shown pve.Guest, now time.Time) status {
 		return stopped
 	case shown.Status == "stopped", t.runsForBackup(g, shown):
 		return locked
-	case shown.Status == "running" && now.Sub(since) >= statusSettles:
+	case shown.Status == "running" && (!g.Ran || now.Sub(since) >= statusSettles): // a status that has changed is not old
 		return running
 	}
 	return unknown
@@ -175,37 +179,54 @@ func (t *Tracker) hasRun(g guest, shown pve.Guest) bool {
 	return g.Ran
 }
 
-// outageOf returns the outage of a guest. Each node knows that of an HA guest. Only its own node knows why another guest is off.
+// causeOf returns why a guest counts if it is off, or "". Each node knows that of an HA guest. Only its own node knows that of another one.
+func (t *Tracker) causeOf(g guest, r Reading) Cause {
+	switch {
+	case r.isDisarmed() && g.Own.Wish == wishStop: // then people stop HA guests with tasks
+		return ""
+	case g.HA == pve.HAServiceStarted:
+		return UnderHA
+	case g.HA != "":
+		return ""
+	case g.Node != r.State.Reader && t.isLostWithNode(g, r.State.At):
+		return NodeLost
+	}
+	return g.Own.cause()
+}
+
+func (r Reading) isDisarmed() bool { return r.HA != nil && r.HA.Arming == pve.HADisarmed }
+
+// mayBeStopped reports whether HA can have stopped a guest on purpose, or has let a task do that.
+func (r Reading) mayBeStopped(g guest, service pve.HAService) bool {
+	if r.isDisarmed() && g.HA != "" {
+		return g.Own.Wish != wishRun
+	}
+	if service.State != pve.HAServiceFreeze {
+		return service.State == pve.HAServiceStopped
+	}
+	// HA freezes its guests for a reboot of their node. That is over when its agent is active again.
+	return !slices.ContainsFunc(r.HA.LRMs, func(l pve.HALRM) bool { return l.Node == g.Node && l.Mode == "active" })
+}
+
+// outageOf returns the outage of a guest after a reading.
 func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r Reading) outage {
 	now := r.State.At
-	cause := g.Own.cause()
-	if g.Node != r.State.Reader && t.isLostWithNode(g, now) {
-		cause = NodeLost
-	}
-	if g.HA != "" {
-		cause = ""
-	}
-	if g.HA == pve.HAServiceStarted {
-		cause = UnderHA
-	}
-	// HA freezes its guests for a reboot of their node, and needs some rounds to carry out a request to start one.
-	explained := service.State == pve.HAServiceFreeze || service.State == pve.HAServiceStopped
-	if r.HA != nil && r.HA.Arming == pve.HADisarmed && cause == UnderHA { // then people stop guests with tasks
-		explained = g.Own.Wish != wishRun
-		if g.Own.Wish == wishStop {
-			cause = ""
-		}
-	}
-	begins := s == stopped && !explained
+	cause := t.causeOf(g, r)
+	isMissing := cause != "" && s == stopped && !r.mayBeStopped(g, service)
+	hasEnded := before.Ran || g.Own.EndedBy != ""
 
 	o := g.Off
+	o.Due = time.Time{}
+	due := cmp.Or(g.Off.Due, now)
 	switch {
 	case o.lasts() && (s == running || cause == ""):
 		o.Until = now
 	case o.lasts():
 		o.Cause = cause
-	case cause == Interrupted, cause == NodeLost, cause != "" && begins:
-		o = outage{Since: cmp.Or(t.lostWithNode(before), g.Own.EndedAt, now), Cause: cause}
+	case cause == Interrupted, cause == NodeLost, isMissing && (hasEnded || now.Sub(due) >= startTakes):
+		o = outage{Since: cmp.Or(t.lostWithNode(before), g.Own.EndedAt, due), Cause: cause}
+	case isMissing:
+		o.Due = due
 	case now.Sub(o.Until) > endShown:
 		o = outage{}
 	}
@@ -228,11 +249,11 @@ func (t *Tracker) lostWithNode(g guest) time.Time {
 	return t.memory.Absent[g.Node].At
 }
 
-func (t *Tracker) ranGuests(node string) bool {
+func (t *Tracker) runningOn(node string) (guests int) {
 	for _, g := range t.memory.Guests {
 		if g.Node == node && g.Ran {
-			return true
+			guests++
 		}
 	}
-	return false
+	return guests
 }

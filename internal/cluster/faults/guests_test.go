@@ -114,4 +114,38 @@ func TestAnHAGuestIsOffSinceTheLossOfItsNode(t *testing.T) {
 	if len(n.facts.Off) != 1 || n.facts.Off[0] != want {
 		t.Errorf("got %v, want %v", n.facts.Off, want)
 	}
+	if got := n.facts.RanOn["pve3"]; got != 1 {
+		t.Errorf("pve3 has failed with %d guests, want 1", got)
+	}
+}
+
+func TestAnHAGuestGetsTimeToStartAfterAReboot(t *testing.T) {
+	for name, after := range map[string]struct{ state, arming, mode string }{
+		"its start takes long": {"started", pve.HAArmed, "active"},
+		"the manager is dead":  {"freeze", pve.HAStandby, "active"},
+		"HA is disarmed":       {"freeze", pve.HADisarmed, "disarm"},
+	} {
+		n := newNode(t)
+		n.ha = &pve.HA{
+			Services: []pve.HAService{{SID: "vm:100", Node: "pve1", State: "freeze", Requested: "started"}},
+			LRMs:     []pve.HALRM{{Node: "pve1", Mode: "restart"}},
+		}
+		n.mail.Stopped = n.now
+		n.guests[0].Status = "stopped"
+		n.run(2 * time.Minute)
+		n.boot()
+		n.mail = OwnGuest{}
+		n.ha.Services[0].State = after.state
+		n.ha.Arming = after.arming
+		n.ha.LRMs[0].Mode = after.mode
+		due := n.now.Add(time.Second)
+		n.run(time.Minute)
+		if n.facts.Off != nil {
+			t.Errorf("%s: after a minute: %v", name, n.facts.Off)
+		}
+		n.run(time.Minute)
+		if len(n.facts.Off) != 1 || !n.facts.Off[0].Since.Equal(due) {
+			t.Errorf("%s: got %v, want one since %v", name, n.facts.Off, due)
+		}
+	}
 }

@@ -20,6 +20,8 @@ type node struct {
 	own     OwnGuests
 	mail    OwnGuest // vm:100
 	ha      *pve.HA
+	ceph    *cluster.Ceph
+	probes  map[string]bool
 	facts   Facts
 }
 
@@ -52,12 +54,12 @@ func (n *node) run(d time.Duration) {
 	for range d / time.Second {
 		n.now = n.now.Add(time.Second)
 		n.tracker.ObserveRing(n.now, n.ring)
-		s := cluster.State{At: n.now, Reader: "pve1", Quorate: new(n.ring.Quorate), Guests: n.guests, HA: n.ha}
+		s := cluster.State{At: n.now, Reader: "pve1", Quorate: new(n.ring.Quorate), Guests: n.guests, HA: n.ha, Ceph: n.ceph}
 		for _, m := range n.ring.Members {
 			s.Nodes = append(s.Nodes, cluster.Node{Name: m.Name, Online: m.Up})
 		}
 		n.own.Guests[pve.IDOfVM(100)] = n.mail
-		n.facts = n.tracker.Observe(Reading{State: s, HA: n.ha, Own: &n.own})
+		n.facts = n.tracker.Observe(Reading{State: s, HA: n.ha, Probes: n.probes, Own: &n.own})
 	}
 }
 

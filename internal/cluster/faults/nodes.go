@@ -12,8 +12,9 @@ import (
 
 // A departure is when and how a node has left the ring of this one. What was not seen is zero.
 type departure struct {
-	At  time.Time         `json:"at,omitzero"`
-	How cluster.Departure `json:"how,omitempty"`
+	At     time.Time         `json:"at,omitzero"`
+	How    cluster.Departure `json:"how,omitempty"`
+	Guests int               `json:"guests,omitempty"` // that ran there
 }
 
 const (
@@ -24,8 +25,6 @@ const (
 	// votesForm is the same for the first ring after the loss. Corosync can wait 30 s for a quorum device before it shows that, and
 	// does not answer in this time.
 	votesForm = time.Minute
-	// cephNotices is the time in which Ceph marks the daemons of a dead node down, and a scrape reads that.
-	cephNotices = time.Minute
 )
 
 // ObserveRing takes the state of corosync. It needs the members, the quorum, the ring and the statistics of the token.
@@ -52,6 +51,7 @@ func (t *Tracker) ObserveRing(now time.Time, s corosync.Snapshot) {
 		d := t.memory.Absent[m.Name]
 		if isMember(before, m.Name) {
 			d = t.departureAt(now)
+			d.Guests = t.runningOn(m.Name)
 			if paused && d.How == cluster.ShutDown { // a lost token can have been missed
 				d.How = ""
 			}
@@ -119,8 +119,8 @@ func (t *Tracker) departureAt(now time.Time) departure {
 
 func latest(all ...time.Time) time.Time { return slices.MaxFunc(all, time.Time.Compare) }
 
-// correctDepartures compares them with the last status of each HA agent. In a shutdown, that changes its mode first. If it has not,
-// only corosync was stopped.
+// correctDepartures compares them with the last status of each HA agent. In a shutdown, that changes its mode first, also in a cluster
+// without HA guests (shutdown_request in LRM.pm). If it has not, only corosync was stopped.
 func (t *Tracker) correctDepartures(ha *pve.HA) {
 	if ha == nil {
 		return
@@ -132,7 +132,7 @@ func (t *Tracker) correctDepartures(ha *pve.HA) {
 			t.changes++
 			continue
 		}
-		if d.How == cluster.ShutDown && lrm.Mode == "active" && d.At.Sub(lrm.Updated) < pve.HADeadAfter && t.ranGuests(lrm.Node) {
+		if d.How == cluster.ShutDown && lrm.Mode == "active" && d.At.Sub(lrm.Updated) < pve.HADeadAfter {
 			d.How = cluster.Failed
 			t.memory.Absent[lrm.Node] = d
 			t.changes++
@@ -152,26 +152,10 @@ func (t *Tracker) absences(r Reading) (all []cluster.Absence) {
 			a.Since = t.memory.Absent[n.Name].At
 			a.How = t.memory.Absent[n.Name].How
 		}
-		a.Life = r.lifeOf(a)
+		a.Life = t.lifeOf(a, r)
 		all = append(all, a)
 	}
 	return all
-}
-
-// lifeOf returns whether a node outside of the cluster still runs. The probes notice its death at once, and Ceph only later. But a frozen
-// kernel can answer probes, and those of this node can be lost on the way.
-func (r Reading) lifeOf(a cluster.Absence) cluster.Life {
-	answers, probed := r.Probes[a.Node]
-	inCeph := r.State.Ceph.LifeOf(a.Node)
-	switch {
-	case inCeph == cluster.Dead:
-		return cluster.Dead
-	case answers, inCeph == cluster.Alive && r.State.At.Sub(a.Since) > cephNotices:
-		return cluster.Alive
-	case probed:
-		return cluster.Dead
-	}
-	return ""
 }
 
 // noteOnline notes since when each node is in the cluster together with this one.

@@ -32,6 +32,7 @@ func TestOnlyASeenShutdownCountsAsOne(t *testing.T) {
 		"corosync does not answer":           {func(n *node) { n.now = n.now.Add(10 * time.Second) }, ""},
 		"corosync has no statistics":         {func(n *node) { n.ring.Totem.SinceToken.Known = false }, ""},
 		"only corosync is stopped":           {agent("active", 0), cluster.Failed},
+		"the same without guests":            {func(n *node) { n.guests = n.guests[:1]; agent("active", 0)(n) }, cluster.Failed},
 		"the HA agent announces a reboot":    {agent("restart", 0), cluster.ShutDown},
 		"the HA agent has long been dead":    {agent("active", time.Hour), cluster.ShutDown},
 	} {
@@ -83,24 +84,37 @@ func TestANodeWithoutQuorumBlamesNoOther(t *testing.T) {
 }
 
 func TestProbesAndCephShowWhetherANodeRuns(t *testing.T) {
-	withOSD := func(up bool) *cluster.Ceph { return &cluster.Ceph{OSDs: []pve.OSD{{Node: "pve3", Up: up}}} }
-	answers, silent := map[string]bool{"pve3": true}, map[string]bool{"pve3": false}
+	type steps = []func(*node)
+	osd := func(up bool) func(*node) {
+		return func(n *node) { n.ceph = &cluster.Ceph{OSDs: []pve.OSD{{Node: "pve3", Up: up}}} }
+	}
+	probes := func(pve2, pve3 bool) func(*node) {
+		return func(n *node) { n.probes = map[string]bool{"pve2": pve2, "pve3": pve3} }
+	}
+	leave := func(n *node) { n.setMembers("pve1", "pve2") }
+	wait := func(n *node) { n.run(5 * time.Minute) }
 	for name, tt := range map[string]struct {
-		probes map[string]bool
-		ceph   *cluster.Ceph
-		after  time.Duration
-		want   cluster.Life
+		steps
+		want cluster.Life
 	}{
-		"it is cut off":                  {answers, withOSD(true), 0, cluster.Alive},
-		"Ceph has not noticed its death": {silent, withOSD(true), 0, cluster.Dead},
-		"the same without probes":        {nil, withOSD(true), 0, ""},
-		"only the probes are lost":       {silent, withOSD(true), 2 * time.Minute, cluster.Alive},
-		"only its kernel answers":        {answers, withOSD(false), 0, cluster.Dead},
-		"there is no Ceph":               {nil, nil, time.Hour, ""},
+		"it is cut off":                     {steps{probes(true, true), osd(true), leave}, cluster.Alive},
+		"Ceph has not noticed its death":    {steps{probes(true, false), osd(true), leave}, cluster.Dead},
+		"the same without probes":           {steps{osd(true), leave}, ""},
+		"the same, and its loss was missed": {steps{osd(true), (*node).restart, leave}, ""},
+		"only the probes are lost":          {steps{probes(true, false), osd(true), leave, wait}, cluster.Alive},
+		"only its kernel answers":           {steps{probes(true, true), osd(false), leave}, cluster.Dead},
+		"the exporter restarts later":       {steps{osd(false), leave, wait, (*node).restart}, cluster.Dead},
+		"no node answers the probes":        {steps{probes(false, false), leave}, ""},
+		"Ceph has lost it long before":      {steps{osd(false), wait, leave}, ""},
+		"Ceph loses it much later":          {steps{osd(true), leave, wait, osd(false)}, ""},
+		"the cluster has no Ceph":           {steps{leave, wait}, ""},
 	} {
-		since := time.Unix(1000, 0)
-		r := Reading{State: cluster.State{At: since.Add(tt.after), Ceph: tt.ceph}, Probes: tt.probes}
-		if got := r.lifeOf(cluster.Absence{Node: "pve3", Since: since}); got != tt.want {
+		n := newNode(t)
+		for _, step := range tt.steps {
+			step(n)
+		}
+		n.run(time.Second)
+		if got := n.facts.Absences[0].Life; got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
 		}
 	}

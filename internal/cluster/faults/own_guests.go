@@ -88,7 +88,8 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 	}
 	if t.ownReadAt.IsZero() && t.bootDiffers(r.Own) { // later, only the clock can have changed
 		wasShutDown := r.Own.ShutDown.After(latest(i.Since, t.memory.Boot))
-		i = i.afterBoot(own, r.Own.Boot, ran || own.Interrupted && unseenStart, wasShutDown)
+		restarts := own.OnBoot || t.memory.Guests[id].HA == pve.HAServiceStarted
+		i = i.afterBoot(own, r.Own.Boot, restarts, ran || own.Interrupted && unseenStart, wasShutDown)
 		ran = false
 	}
 	if i.Wish == wishRun && isNew(own.Killed) { // a container can survive that
@@ -145,11 +146,12 @@ func (i intent) trustsRunning(now time.Time) bool {
 	return i.Since.After(i.EndedAt) || now.Sub(i.EndedAt) >= statusSettles
 }
 
-// afterBoot returns the intent in a new boot of the node. ran is the last known state of the guest before it.
-func (i intent) afterBoot(g OwnGuest, boot time.Time, ran, wasShutDown bool) intent {
+// afterBoot returns the intent in a new boot of the node. restarts is true if the boot or HA should start the guest, and ran is its last
+// known state before the boot.
+func (i intent) afterBoot(g OwnGuest, boot time.Time, restarts, ran, wasShutDown bool) intent {
 	switch {
 	case i.Since.After(boot):
-	case g.OnBoot && g.Stopped.IsZero(): // the stops of the shutdown are not in Stopped
+	case restarts && g.Stopped.IsZero(): // the stops of the shutdown are not in Stopped
 		i.Wish = wishRun
 	case ran && (wasShutDown || g.StoppedBeforeBoot):
 		i.Wish = wishStop

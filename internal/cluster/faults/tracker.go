@@ -44,7 +44,8 @@ type memory struct {
 	RingChanged time.Time             `json:"ringChanged,omitzero"`
 	QuorumLost  time.Time             `json:"quorumLost,omitzero"`
 	Absent      map[string]departure  `json:"absent"`
-	Boot        time.Time             `json:"boot,omitzero"` // zero until the guests of this node were read
+	Silent      map[string]time.Time  `json:"silent,omitempty"` // since when a node has not answered on the networks of Ceph
+	Boot        time.Time             `json:"boot,omitzero"`    // zero until the guests of this node were read
 	Guests      map[pve.GuestID]guest `json:"guests"`
 }
 
@@ -104,6 +105,7 @@ type Facts struct {
 	Absences    []cluster.Absence
 	Guests      []cluster.LastSeen // ordered by VMID
 	Lost        []LostGuest
+	RanOn       map[string]int // the number of guests with which a node has left, also after HA has moved them
 	Off         []OffGuest
 	ShouldRun   map[pve.GuestID]bool // of the guests of this node, whatever HA requests
 }
@@ -113,6 +115,7 @@ func (t *Tracker) Observe(r Reading) Facts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.noteOnline(r.State)
+	t.noteSilence(r)
 	t.observeGuests(r)
 	t.correctDepartures(r.HA)
 

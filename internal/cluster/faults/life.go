@@ -1,0 +1,68 @@
+package faults
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+)
+
+const (
+	// cephNotices is the time in which Ceph marks the daemons of a dead node down.
+	cephNotices = time.Minute
+	// cephIsRead is the longest time from then until a reading has it: one scrape reads Ceph, and the next one uses that.
+	cephIsRead = 2 * time.Minute
+)
+
+// noteSilence notes since when each node has not answered in Ceph or on its networks.
+func (t *Tracker) noteSilence(r Reading) {
+	since := map[string]time.Time{}
+	for _, n := range r.State.Nodes {
+		before := t.memory.Silent[n.Name]
+		switch life := r.lifeOnCephNetwork(n.Name); {
+		case life == cluster.Dead:
+			since[n.Name] = cmp.Or(before, r.State.At)
+		case life == "" && !before.IsZero():
+			since[n.Name] = before
+		}
+	}
+	if r.State.Nodes != nil && !maps.Equal(since, t.memory.Silent) {
+		t.memory.Silent = since
+		t.changes++
+	}
+}
+
+// lifeOnCephNetwork combines the probes, which notice a death at once, with Ceph. A frozen kernel can answer probes. If no node
+// answers them, the fault can be on this one.
+func (r Reading) lifeOnCephNetwork(node string) cluster.Life {
+	answers, probed := r.Probes[node]
+	inCeph := r.State.Ceph.LifeOf(node)
+	switch {
+	case inCeph == cluster.Dead:
+		return cluster.Dead
+	case answers:
+		return cluster.Alive
+	case probed && slices.Contains(slices.Collect(maps.Values(r.Probes)), true):
+		return cluster.Dead
+	}
+	return inCeph
+}
+
+// lifeOf returns whether a node outside of the cluster still runs. It counts as dead only if it fell silent on all networks together.
+// One that has lost them one after the other can have two broken networks.
+func (t *Tracker) lifeOf(a cluster.Absence, r Reading) cluster.Life {
+	life := r.lifeOnCephNetwork(a.Node)
+	left := cmp.Or(a.Since, t.memory.RingChanged)
+	silentAfter := t.memory.Silent[a.Node].Sub(a.Since)
+	switch {
+	case life == cluster.Alive && r.Probes[a.Node]:
+		return cluster.Alive
+	case r.State.Ceph.LifeOf(a.Node) == cluster.Alive && r.State.At.Sub(left) > cephNotices:
+		return cluster.Alive
+	case life == cluster.Dead && -ringForms <= silentAfter && silentAfter <= cephNotices+cephIsRead:
+		return cluster.Dead
+	}
+	return ""
+}
