@@ -59,4 +59,4 @@ groups:
             0 * quorate:guest_node_lost + on (cluster, id) group_left () max by (cluster, id) (quorate_guest_expected_restart_timestamp_seconds) - time(),
             0
           )
-          unless on (cluster, id) quorate:guest_of_absent_node{outcome!="starts"}
+          unless on (cluster, id) quorate:guest_outlook{outcome!="starts"}

@@ -43,15 +43,18 @@ groups:
       - record: quorate:targets
         expr: count by (cluster) (up{job="proxmox"})
 
-      # 1 if Prometheus has run for half of the last minute. Before that, its last values can be from before a long pause.
+      # 1 if Prometheus has run for half of the last minute, and has scraped all targets: one of them twice. Before that, its last values
+      # can be from before a long pause.
       - record: quorate:watched
-        expr: count_over_time(present_over_time(quorate:targets[16s])[1m:5s]) >= bool 6 or 0 * quorate:targets
+        expr: |
+          count_over_time(present_over_time(quorate:targets[16s])[1m:5s]) >= bool 6 and on (cluster) count_over_time(up{job="proxmox"}[135s]) > 1
+          or 0 * quorate:targets
 
       # 1 while no node answers. With a single target, a planned reboot looks the same as a failure, so that needs 10 minutes. One outage is
       # one alert: after a loss of quorum, this counts only if guests have run on.
       - record: quorate:cluster_silent
         expr: |
-          max by (cluster) (up{job="proxmox"}) == bool 0
+          max by (cluster) (up{job="proxmox"}) == bool 0 and on (cluster) count_over_time(up{job="proxmox"}[135s]) > 1
           and (quorate:targets > 1 or max by (cluster) (max_over_time(up{job="proxmox"}[10m])) == 0)
           unless (last_over_time(quorate:cluster_quorate[1d]) == 0 unless on (cluster) last_over_time(quorate:guests_without_quorum[1d]) > 0)
           or 0 * quorate:targets
@@ -98,12 +101,13 @@ groups:
             {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
             {{- $silent := printf "quorate:instance_node{%s} and on (cluster, instance) (up{job='proxmox'} == 0)" $in }}
             {{- $alive := printf "quorate_node_alive{%s} == 1 and on (cluster, instance) up{job='proxmox'} == 1" $in }}
+            {{- $reached := printf "corosync_member_up{%s} == 1 and on (cluster, instance) up{job='proxmox'} > corosync_quorate" $in }}
             {{- with query $silent | sortByLabel "node" }}Nodes that do not answer:
             {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}.
             {{ with printf "%s and on (node) (%s)" $silent $alive | query | sortByLabel "node" }}Nodes that still answer in Ceph:
             {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}.
             {{ end }}
-            {{- with printf "group by (id, name) ((quorate_guest_lost_info or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) unless on (node) (%s))" $silent $alive | query | sortByLabel "id" }}Guests that may be off:
+            {{- with printf "group by (id, name) ((quorate_guest_lost_info or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) unless on (node) (%s or %s))" $silent $alive $reached | query | sortByLabel "id" }}Guests that may be off:
             {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
             {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.
             {{ end }}Guests on other nodes run while they can use their disks{{ else }}Guests continue to run{{ end }}, but you cannot
@@ -276,6 +280,26 @@ groups:
           )
           unless on (cluster, node) quorate:node_up == 1
 
+      # The same with one outcome for each guest: the worst one. Before the loss, the exporter on its node can have known more than the others.
+      - record: quorate:guest_outlook
+        expr: |
+          quorate:guest_of_absent_node{outcome=~"no-ha|disarmed"}
+          or on (cluster, id) quorate:guest_of_absent_node{outcome="stays-off"}
+          or on (cluster, id) label_replace(
+            group without (outcome) (quorate:guest_of_absent_node{outcome!="starts"} or quorate:guest_of_absent_node and on (cluster, node, id) quorate:guest_may_stay_off),
+            "outcome", "may-not-start", "", ""
+          )
+          or on (cluster, id) quorate:guest_of_absent_node
+
+      # The time from the loss of a node until HA has restarted its guests. It is longer if the HA master was there, or if quorum was lost too.
+      - record: quorate:failover:minutes
+        expr: |
+          round((
+            max by (cluster, node) (quorate:guest_outlook * on (cluster, id) group_left () max by (cluster, id) (quorate_guest_expected_restart_timestamp_seconds))
+            - max by (cluster, node) (quorate_node_absent_timestamp_seconds)
+          ) / 60) >= 2
+          or 3 * group by (cluster, node) (pve_ha_manager_info) and quorate:node_up == 0
+
       # 1 for a node in maintenance mode: enabled by a command, or by a shutdown with the policy "migrate". HA keeps this
       # state while the node is off, also after a failure. So it does not count for a node that was lost with running guests.
       - record: quorate:node_maintenance
@@ -328,7 +352,7 @@ groups:
       - record: quorate:node_lost_with_guests
         expr: |
           quorate:node_absent == 0
-          or group by (cluster, node) (quorate:guest_of_absent_node) and quorate:node_up == 0
+          or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_up == 0
           unless (quorate:node_left or quorate:node_excused == 1 or quorate:node_alive == 1)
           unless on (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
           unless last_over_time(quorate:node_lost_without_quorum[1d]) == 1
@@ -556,34 +580,19 @@ groups:
             {{ if printf "quorate:node_alive{cluster=%q, node=%q} == 1" (or $labels.cluster "") $labels.node | query }}cut off from the cluster
             {{- else }}down{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
-            {{- $of := printf "%s, node=%q" $in $labels.node }}
-            {{- $ha := printf "group by (cluster, node, id, name) (quorate:guest_of_absent_node{%s, outcome!='no-ha'})" $of }}
-            {{- $cannot := "(quorate:guest_stays_off or quorate:guest_of_absent_node{outcome='stays-off'})" }}
-            {{- $doubt := "(quorate:guest_may_stay_off or quorate:guest_of_absent_node{outcome=~'stays-off|may-not-start|unknown'})" -}}
-            The cluster lost contact with {{ $labels.node }}
-            {{- if not (printf "quorate:node_alive{%s} == 1" $of | query) }}, and it does not answer Prometheus{{ end }}.
-            {{- with printf "%s unless on (cluster, node, id) %s" $ha $doubt | query | sortByLabel "id" }}
-            {{ if printf "quorate:guest_of_absent_node{%s, outcome='disarmed'}" $of | query }}HA is disarmed, and does not restart
-            {{- else if printf "pve_ha_manager_info{%s}" $of | query }}Another node becomes HA master. About 3
-            minutes after the loss, HA restarts{{ else }}About 2 minutes after the loss, HA restarts{{ end }}
-            {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}:
-            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
+            {{ define "guests" }}{{ range $i, $g := sortByLabel "id" . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
             {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}
-            {{- with printf "%s and on (cluster, node, id) %s" $ha $cannot | query | sortByLabel "id" }}
-            {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node:
-            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
-            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}
-            {{- with printf "%s and on (cluster, node, id) %s unless on (cluster, node, id) %s" $ha $doubt $cannot | query | sortByLabel "id" }}
-            {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node:
-            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
-            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}
-            {{- with printf "quorate:guest_of_absent_node{%s, outcome='no-ha'}" $of | query | sortByLabel "id" }}
-            {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off
-            {{- if not (printf "quorate:node_alive{%s} == 0" $of | query) }}, unless {{ $labels.node }} still runs{{ end }}:
-            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
-            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}
-            {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s, node=%q}[1m])" $in $labels.node | query }} Ceph has no place for a third copy
+            {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
+            {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}}
+            The cluster lost contact with {{ $labels.node }}{{ if not (printf "quorate:node_alive{%s} == 1" $of | query) }}, and it does not answer Prometheus{{ end }}.
+            {{- with printf $lost $of "starts" | query }}{{ if printf "pve_ha_manager_info{%s}" $of | query }} Another node becomes HA master.{{ end }}
+            About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }}
+            {{- with printf $lost $of "disarmed" | query }} HA is disarmed, and does not restart {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }}
+            {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }}
+            {{- with printf $lost $of "may-not-start" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node: {{ template "guests" . }}{{ end }}
+            {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off
+            {{- if not (printf "quorate:node_alive{%s} == 0" $of | query) }}, unless {{ $labels.node }} still runs{{ end }}: {{ template "guests" . }}{{ end }}
+            {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s}[1m])" $of | query }} Ceph has no place for a third copy
             until the node is back.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
 

@@ -21,7 +21,7 @@ tests:
       - {series: 'pve_ha_requested_state{job="proxmox", instance="pve1:9921", id="qemu/101", state="started"}', values: '1x30'}
       - {series: 'quorate_guest_failover_info{job="proxmox", instance="pve1:9921", id="qemu/100", node="pve2", outcome="stays-off", target="pve1"}', values: '1x4 stale'}
       - {series: 'quorate_guest_failover_info{job="proxmox", instance="pve1:9921", id="qemu/101", node="pve2", outcome="starts", target="pve1"}', values: '1x4 stale'}
-      - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve1",node="pve2",id="qemu/100",name="db",outcome="starts"}', values: '_x5 1x20'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve1",node="pve2",id="qemu/100",name="db",outcome="stays-off"}', values: '_x5 1x20'}
       - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve1",node="pve2",id="qemu/101",name="web",outcome="starts"}', values: '_x5 1x20'}
     alert_rule_test:
       - eval_time: 9m

@@ -248,3 +248,30 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '_x20 1x40'}
     promql_expr_test:
       - {eval_time: 5m, expr: 'max(quorate:node_up{node="pve2"})', exp_samples: [{labels: '{}', value: 0}]}
+
+  - name: a new Prometheus gives the alert the same labels, after HA has moved the guests
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x20'}
+      - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x20'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x20'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",node_id="2"}', values: '0x20'}
+      - {series: 'quorate_node_lost_guests{cluster="a",job="proxmox",instance="pve1:9921",node="pve2"}', values: '2x20'}
+    promql_expr_test:
+      - expr: count by (node, guests) (ALERTS{alertname="NodeDown"})
+        eval_time: 3m
+        exp_samples: [{labels: '{node="pve2", guests="off"}', value: 1}]
+
+  - name: the time until the restart is that of the exporters, and their worst outcome counts
+    interval: 15s
+    input_series:
+      - {series: 'quorate_node_absent_timestamp_seconds{instance="pve1:9921",node="pve2"}', values: '10x4'}
+      - {series: 'quorate_guest_expected_restart_timestamp_seconds{instance="pve1:9921",id="qemu/100"}', values: '730x4'}
+      - {series: 'quorate_guest_lost_info{instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="starts"}', values: '1x4'}
+      - {series: 'quorate_guest_lost_info{instance="pve1:9921",node="pve2",id="qemu/101",name="web",outcome="starts"}', values: '1x4'}
+      - {series: 'quorate_guest_lost_info{instance="pve3:9921",node="pve2",id="qemu/101",name="web",outcome="unknown"}', values: '1x4'}
+    promql_expr_test:
+      - {expr: 'sum(quorate:failover:minutes)', eval_time: 1m, exp_samples: [{labels: '{}', value: 12}]}
+      - expr: count by (name, outcome) (quorate:guest_outlook)
+        eval_time: 1m
+        exp_samples: [{labels: '{name="mail", outcome="starts"}', value: 1}, {labels: '{name="web", outcome="may-not-start"}', value: 1}]

@@ -145,7 +145,7 @@ tests:
       - expr: 'sum by (alertname) (count_over_time(ALERTS{alertstate="firing", severity=~"critical|warning"}[2h]))'
         eval_time: 29m
         exp_samples:
-          - {labels: '{alertname="ClusterUnreachable"}', value: 15}
+          - {labels: '{alertname="ClusterUnreachable"}', value: 14}
 
   - name: 'a node that is back after an outage is lost again, and another one has not come back yet'
     interval: 15s

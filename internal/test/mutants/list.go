@@ -80,8 +80,8 @@ func Faults() []Fault {
 		{
 			Name: "NodeDown names the guests of all nodes",
 			File: "alerts/rules/quorum.yaml",
-			Old:  `printf "quorate:guest_of_absent_node{%s, outcome='no-ha'}" $of`,
-			New:  `printf "quorate:guest_ran{%s}" $in`,
+			Old:  `printf $lost $of "no-ha"`,
+			New:  `"quorate:guest_ran"`,
 		},
 
 		// The other eighteen were chosen without a look at the test. First the rules, their texts and the inhibition rules.
@@ -95,7 +95,7 @@ func Faults() []Fault {
 			Name: "NodeDown takes each lost node for the HA master",
 			File: "alerts/rules/quorum.yaml",
 			Old:  `printf "pve_ha_manager_info{%s}" $of`,
-			New:  `printf "pve_ha_manager_info{%s}" $in`,
+			New:  `"pve_ha_manager_info"`,
 		},
 		{
 			Name: "a crash of a node counts as a shutdown",
