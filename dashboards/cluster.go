@@ -45,7 +45,7 @@ label_replace(min by (cluster) (quorate:node_up{CLUSTER}), "node", "all nodes", 
 func problemTable() Panel {
 	return table("What is wrong", "All alerts that fire, and what is down now. Problems that are only effects of another one are left out.",
 		problemKeys(), Column{Title: "Since", Expr: namingGuests(`quorate:problem{CLUSTER} * 1000`), Unit: "dateTimeFromNow"},
-		Column{Title: "Guests off", Expr: namingGuests(guestsOffByProblem)},
+		Column{Title: "Guests hit", Expr: namingGuests(guestsOffByProblem)},
 		Column{Title: "What happens next", Expr: namingGuests(outlookExpr()), Words: outlookWords(), Plain: true}).
 		none("no problem is reported, or the rules give no data").size(24, 6).sorted("Severity", false).shows(WhileAlerting)
 }
@@ -65,13 +65,20 @@ const mayRestart = `quorate:guest_off{CLUSTER} and on (cluster, id) (
 )`
 
 func guestsOffTable() Panel {
-	const about = "Guests that are off or do not answer, although nobody has stopped them. The time until HA restarts one is an estimate."
+	const about = "Guests that are off or do not answer, although no task has stopped them. A lost node can still run its guests. " +
+		"The time until HA restarts one is an estimate."
 	keys := []Key{
 		{Label: "name", Title: "Guest"},
 		{Label: "id", Title: "ID", Width: 80, guest: true},
 		{Label: "node", Title: "Node", Link: uidGuests, Width: 70},
 	}
-	return table("Guests that are off", about, keys,
+	return table("Guests that are off or lost", about, keys,
+		Column{
+			Title: "State",
+			Expr: `0 * (quorate:guest_off{CLUSTER} and quorate:guest_node_lost unless on (cluster, node) quorate:node_alive == 0)
+or quorate:guest_off{CLUSTER} > bool 0`,
+			Words: []Word{{0, "node lost", orange, ""}, {1, "off", red, ""}},
+		},
 		Column{Title: "Since", Expr: `quorate:guest_off{CLUSTER} * 1000`, Unit: "dateTimeFromNow"},
 		Column{
 			Title: "Restart in",
@@ -120,7 +127,7 @@ func clusterTiles() []Panel {
 		canLoseNode().detail(uidQuorum),
 		tile("Nodes down", "Nodes that failed or lost contact with the cluster, not those that were shut down normally. Without quorum: nodes that do not answer.", nodesDown).
 			steps(first(red, "NodeDown")).detail(uidQuorum),
-		tile("Guests down", "Guests that are off or do not answer, although nobody has stopped them. Without quorum there can be more.", guestsDown).
+		tile("Guests down or lost", "Guests that are off or do not answer, although no task has stopped them, and those of lost nodes. Without quorum there can be more.", guestsDown).
 			steps(first(red, "GuestDown")).detail(uidGuests),
 		tile("HA guests", "The worst state of all HA guests.", haNow).
 			words(haWords()...).none("no HA, or no quorum").detail(uidHA),

@@ -34,7 +34,7 @@ const (
   (` + nodeUp + ` == bool 0)
   unless on (cluster, node) quorate:node_left
   unless on (cluster, node) quorate:node_maintenance
-  or on (cluster, node) ` + silentNodes + `
+  or on (cluster, node) ` + silentNodes + ` unless (present_over_time(quorate:node_maintenance[1d]) and last_over_time(quorate:node_excused[1d]) == 1)
 )`
 
 	// silentNodes has 1 for each node that does not answer while its cluster has no quorum.
@@ -72,9 +72,7 @@ or on (cluster, node) (group by (cluster, node) (quorate:instance_node{CLUSTER})
 	// guestsDown is the number of guests that should run and do not. It has no value without the rules, which always record
 	// instance_node. Without quorum, nodes know only their own guests, so it is never 0 then.
 	guestsDown = `sum(
-  count by (cluster) (
-    quorate:guest_off{CLUSTER} or on (cluster, id) (quorate:guest_lost{CLUSTER} unless on (cluster, id) (quorate:guest_up == 1))
-  )
+  count by (cluster) (quorate:guest_off{CLUSTER})
   or (0 * count by (cluster) (quorate:instance_node{CLUSTER}) unless on (cluster) (quorate:cluster_quorate{CLUSTER} == 0))
 )`
 

@@ -42,7 +42,7 @@ func knownViolations() []knownViolation {
 		}},
 		{"The guests of a node that runs are listed as off, mostly if it has lost all networks.", 9, []string{
 			`truth: \w+: (a node is down that is known to run|guests are off on a node that is known to run|guests are off that may run)` + anyone,
-			`truth: dashboard: Guests down is too high, beside a node that is cut off` + anyone,
+			`truth: dashboard: Guests down or lost is too high, beside a node that is cut off` + anyone,
 		}},
 		{"Guests are called probably off, although Ceph or the exporter shows that their node runs.", 71, []string{
 			`truth: \w+: guests may be off on a node that is known to run` + anyone,
@@ -72,8 +72,8 @@ func knownViolations() []knownViolation {
 			`(views|truth): history: .*` + gap,
 		}},
 		{"If no exporter that answers has seen a loss, the views do not know which guests it has hit.", 29, []string{
-			`(views|all-clear): \w+: .*(guest off|guest lost with its node|Guests down is too low).*` + gap,
-			`views: dashboard: Guests down is too low` + cutOff,
+			`(views|all-clear): \w+: .*(guest off|guest lost with its node|Guests down or lost is too low).*` + gap,
+			`views: dashboard: Guests down or lost is too low` + cutOff,
 			view + `names a guest that was stopped on purpose` + partial,
 			`truth: status: names a guest that was stopped on purpose`,
 			`views: dashboard: What is wrong lacks (guest halted, .*|monitors without quorum)` + partial,
@@ -112,13 +112,13 @@ func knownViolations() []knownViolation {
 		{"Rare: a message is late, or a view lacks a guest.", 97, []string{
 			`silence: late: guest off, under HA, after an outage`,
 			`views: (page|status): does not name guest off, (starts at boot|under HA)`,
-			`views: dashboard: Guests down is too low`,
+			`views: dashboard: Guests down or lost is too low`,
 		}},
 		{"Rare: a sentence is false.", 39, []string{
 			`noise: CephMonDown without its fault`,
 			view + `(CephOSDHostDown|GuestDown|NodeDown) without its fault`,
 			view + `guests are off that run in the cluster`,
-			`truth: dashboard: (Guests down is too high.*|Nodes down is too high|Quorum is LOST)`,
+			`truth: dashboard: (Guests down or lost is too high.*|Nodes down is too high|Quorum is LOST)`,
 		}},
 	}
 }

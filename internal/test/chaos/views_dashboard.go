@@ -16,6 +16,8 @@ type tile struct {
 	bad         func(*trouble) bool
 }
 
+const guestsTile = "Guests down or lost"
+
 // couldBe returns a test for the troubles that a tile may count now.
 func (t tile) couldBe(s viewer) func(*trouble) bool {
 	return func(one *trouble) bool {
@@ -35,10 +37,14 @@ func (s *sequence) checkDashboard(ctx context.Context) error {
 }
 
 func (s viewer) checkPanels(ctx context.Context) error {
+	inDoubt, err := s.checkGuests(ctx)
+	if err != nil {
+		return err
+	}
 	for _, tile := range []tile{
 		{"Quorum", "yes", func(t *trouble) bool { return t.kind.in(quorumLost, allOff) }},
 		{"Nodes down", "0", func(t *trouble) bool { return t.kind == nodeLost }},
-		{"Guests down", "0", func(t *trouble) bool { return t.kind.in(guestLost, guestOff, guestHalted) }},
+		{guestsTile, "0", func(t *trouble) bool { return t.kind.in(guestLost, guestOff, guestHalted) }},
 		{"HA guests", "OK", func(t *trouble) bool { return t.kind.in(guestLost, guestOff, guestHalted) && t.guest.ha }},
 		{"Ceph", "OK", func(t *trouble) bool { return t.kind.in(dataBlocked, monsLost, osdDown, monDown) }},
 	} {
@@ -48,6 +54,12 @@ func (s viewer) checkPanels(ctx context.Context) error {
 		}
 		word, name := p.word(result), "dashboard: "+tile.title
 		troubles := where(s.settled(), tile.bad)
+		most := len(where(s.truth.all, tile.couldBe(s)))
+		if tile.title == guestsTile {
+			most += len(where(inDoubt, func(g *guest) bool {
+				return !slices.ContainsFunc(s.truth.all, func(t *trouble) bool { return t.guest == g && tile.couldBe(s)(t) })
+			}))
+		}
 		count, err := strconv.Atoi(word)
 		switch {
 		case word == tile.good && troubles != nil:
@@ -56,7 +68,7 @@ func (s viewer) checkPanels(ctx context.Context) error {
 			s.report(views, name+" is bad without a trouble", "it shows %q", word)
 		case err == nil && count < len(troubles):
 			s.report(views, name+" is too low", "it shows %d, in spite of: %s", count, troubles)
-		case err == nil && count > len(where(s.truth.all, tile.couldBe(s))):
+		case err == nil && count > most:
 			s.report(truthful, name+" is too high"+s.whyTooHigh(), "it shows %d, and %s", count, s.situation())
 		case word == "LOST" && !s.truth.lacked(subject{kind: hasQuorum}, s.truth.last(noticeLag+s.slack())):
 			s.report(truthful, name+" is LOST", "%s", s.situation())
@@ -65,19 +77,32 @@ func (s viewer) checkPanels(ctx context.Context) error {
 	return s.checkTables(ctx)
 }
 
-func (s viewer) checkTables(ctx context.Context) error {
-	table, guests, err := s.queryPanel(ctx, "Guests that are off")
+// checkGuests checks the table of guests, and returns those of which it says only that their node is lost.
+func (s viewer) checkGuests(ctx context.Context) (inDoubt []*guest, err error) {
+	table, rows, err := s.queryPanel(ctx, "Guests that are off or lost")
 	if err != nil {
-		return err
+		return nil, err
 	}
-	for _, row := range guests {
-		about := s.about(row, "the table Guests that are off has "+row.Metric.String())
-		guestsAreOff(&about)
+	words, err := table.wordsOf("State")
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range rows {
+		state := words.word(row.F)
+		about := s.about(row, row.Metric.String()+" has the state "+state)
 		guestsShouldRun(&about)
+		if state != "node lost" {
+			guestsAreOff(&about)
+			continue
+		}
+		guestsMayBeOff(&about)
+		guestsAreOfLostNodes(&about)
+		inDoubt = append(inDoubt, about.guests...)
 	}
-	if err := s.checkOutlook(ctx, table, "Restart in"); err != nil {
-		return err
-	}
+	return inDoubt, s.checkOutlook(ctx, table, "Restart in")
+}
+
+func (s viewer) checkTables(ctx context.Context) error {
 	table, problems, err := s.queryPanel(ctx, "What is wrong")
 	if err != nil {
 		return err
