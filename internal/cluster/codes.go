@@ -34,6 +34,7 @@ const (
 	CephSlowOps               Code = "CephSlowOps"
 	ClusterQuorumAtRisk       Code = "ClusterQuorumAtRisk"
 	ClusterQuorumLost         Code = "ClusterQuorumLost"
+	ClusterSplitView          Code = "ClusterSplitView"
 	CorosyncLinkDown          Code = "CorosyncLinkDown"
 	CorosyncQdeviceLost       Code = "CorosyncQdeviceLost"
 	DiskFailing               Code = "DiskFailing"

@@ -119,7 +119,7 @@ func (s State) haltProblems() (all []Problem) {
 
 func (s State) guestProblems() (all []Problem) {
 	for _, n := range s.Nodes {
-		if !n.Online && s.HA != nil {
+		if !n.Online && s.HA != nil && !s.lacksMajority() {
 			all = append(all, s.lostGuestProblems(n.Name)...)
 		}
 	}

@@ -120,6 +120,11 @@ func (s State) nodeProblems() (all []Problem) {
 			p.Since = s.lostAt(n.Name)
 			p.also = []Code{NodeCorosyncDown, NodeNotBack}
 		}
+		if !n.Online && s.lacksMajority() {
+			p.Text = n.Name + " is not reached"
+			p.Next = s.reader() + " has quorum without a majority, so the other nodes can have quorum too"
+			p = s.withUnknownGuests(p)
+		}
 		if !n.Usable() {
 			all = append(all, p)
 		}
@@ -132,6 +137,21 @@ func (s State) nodeProblems() (all []Problem) {
 		all = append(all, s.unread(PartNodes)...)
 	}
 	return all
+}
+
+// lacksMajority reports whether at most half of the nodes and the quorum device are with the reader. If it has quorum, as after
+// `pvecm expected 1`, that says nothing about the other nodes.
+func (s State) lacksMajority() bool {
+	if s.Votes == nil {
+		return false
+	}
+	offline := 0
+	for _, n := range s.Nodes {
+		if !n.Online {
+			offline++
+		}
+	}
+	return offline >= len(s.Nodes)-offline+s.Votes.Device
 }
 
 // silence says what is unknown about a node that is Silent.
@@ -184,6 +204,10 @@ func (s State) answerProblems() (all []Problem) {
 			p.Code = NodeCorosyncDown
 			p.Text = fmt.Sprintf("%s still runs, but has no quorum and reaches only %s; check `systemctl status corosync` on this node",
 				a.Node, strings.Join(a.Reaches, ", "))
+		case a.API && s.isOffline(a.Node) && !slices.Contains(a.Reaches, s.Reader):
+			p = Problem{Code: ClusterSplitView, Severity: Critical, Subject: a.Node}
+			p.Text = fmt.Sprintf("%s does not reach %s, and both have quorum", a.Node, s.Reader)
+			p.Next = "each part can start the same guests and destroy their disks"
 		case a.API || s.isOffline(a.Node):
 			continue
 		case a.SSH:

@@ -286,7 +286,6 @@ func TestConditionsShowNothingGoodThatIsNotKnown(t *testing.T) {
 var onlyByPager = map[string]string{
 	"ClusterUnreachable":  "without a node there is no state: the page does not load, and status fails",
 	"StandaloneNodeDown":  "the same for a single node",
-	"ClusterSplitView":    "it compares the rings of all nodes; each side reports the other one as offline",
 	"CephClientsBlocked":  "it is CephSlowOps that lasts for 10 minutes",
 	"CephPGRepairFailed":  "it is a kind of CephPGsDamaged",
 	"TemperatureCritical": "a CPU reaches this temperature for seconds under load, so one moment says nothing",

@@ -36,7 +36,7 @@ func Read(ctx context.Context, c *operation.Cluster, accept ...string) (*Report,
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	found := cluster.Find(ctx, c.Name, c.Names, func(_ context.Context, n string) (pve.Members, error) {
+	found := cluster.Find(ctx, c.Name, largestPartitionFirst(r.Answers), func(_ context.Context, n string) (pve.Members, error) {
 		i := slices.Index(c.Names, n)
 		return members[i], errs[i]
 	})
@@ -65,6 +65,15 @@ func Read(ctx context.Context, c *operation.Cluster, accept ...string) (*Report,
 	r.fill(accept)
 	r.Next = append(r.Next, unread...)
 	return r, ctx.Err()
+}
+
+// largestPartitionFirst returns the nodes in the order in which they are read. A node with a forced quorum sees only itself.
+func largestPartitionFirst(answers []cluster.Answer) (names []string) {
+	byReach := func(a, b cluster.Answer) int { return len(b.Reaches) - len(a.Reaches) }
+	for _, a := range slices.SortedStableFunc(slices.Values(answers), byReach) {
+		names = append(names, a.Node)
+	}
+	return names
 }
 
 // askNode asks a node which members it sees. If its API does not answer, it reads over SSH whether the node has quorum.

@@ -20,6 +20,8 @@ func nodeForms() []form {
 		says(`Nodes that are not back yet: {N}`, nodesAreOutside),
 		says(`The cluster loses quorum with the next failure`, alert("ClusterQuorumAtRisk")),
 		says(`Split brain: several parts of the cluster have quorum`, alert("ClusterSplitView")),
+		says(`{N} does not reach {N}, and both have quorum`, thereIs(twoQuorums)),
+		says(`{N} has quorum without a majority, so the other nodes can have quorum too`, thereIs(votesForced)),
 		says(`The cluster needs fewer votes for quorum than configured`, alert("CorosyncExpectedVotesForced")),
 		says(`The quorum device does not vote`, thereIs(qdeviceDown, quorumLost, nodeLost)),
 		says(`Nodes use different versions of corosync.conf`, alert("CorosyncConfigDiffers")),
