@@ -27,3 +27,21 @@ func TestTwoQuorumsAreAProblemWithoutAPager(t *testing.T) {
 	s.Answers = []Answer{{Node: "pve2", Cluster: s.Name, API: true, Quorate: new(true), Reaches: []string{"pve2"}}}
 	expectLines(t, s, "critical ClusterSplitView: pve2 does not reach pve1, and both have quorum", "has no quorum")
 }
+
+func TestAGuestThatNoExporterSawRunningIsNotCountedAsLost(t *testing.T) {
+	s := named()
+	powerOff(&s, "pve3", time.Hour)
+	s.Guests[1].Status = "unknown"
+	s.Guests[2].Status = "unknown"
+	s.Pager = &Pager{Ran: []LastSeen{{VMID: 104, Ran: true}}}
+	expectLines(t, s, "1 guest without HA may have been off before the loss: ct:105 (old)", "2 guests")
+}
+
+func TestAnHAGuestIsNamedWhileItMovesAfterAFailedStart(t *testing.T) {
+	s := named()
+	s.Guests[0].Status = "stopped"
+	s.Guests[0].Lock = "migrate"
+	s.HA.Services[0].State = "relocate"
+	s.HA.Services[0].FailedNodes = 1
+	expectLines(t, s, "HA guest vm:100 (web) should be started, but does not run on pve1", "HA tries to start it")
+}

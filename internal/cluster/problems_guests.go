@@ -19,6 +19,9 @@ type LastSeen struct {
 	Ran  bool   `json:"ran"`
 }
 
+// notSeenRunning is the status of a guest of an offline node that no exporter remembers as running. But none has seen the loss.
+const notSeenRunning = "not seen running"
+
 // withLostGuests returns the state in which guests have the names and, on nodes that are offline, the status of LastSeen.
 func (s State) withLostGuests() State {
 	seen := map[int]LastSeen{}
@@ -45,8 +48,12 @@ func (s State) withLostGuests() State {
 		if witnessed[g.Node] {
 			wasOff = !ran[g.VMID]
 		}
-		if g.Status == "unknown" && wasOff && s.isOffline(g.Node) {
+		switch {
+		case g.Status != "unknown" || !s.isOffline(g.Node):
+		case wasOff:
 			g.Status = "stopped"
+		case !known && s.Pager != nil:
+			g.Status = notSeenRunning
 		}
 	}
 	return s
@@ -120,7 +127,7 @@ func (s State) haltProblems() (all []Problem) {
 func (s State) guestProblems() (all []Problem) {
 	for _, n := range s.Nodes {
 		if !n.Online && s.HA != nil && !s.lacksMajority() {
-			all = append(all, s.lostGuestProblems(n.Name)...)
+			all = slices.Concat(all, s.lostGuestProblems(n.Name), s.unseenGuestProblems(n.Name))
 		}
 	}
 	if s.Unread[PartStopped] != nil {
@@ -144,7 +151,7 @@ func (s State) guestProblems() (all []Problem) {
 func (s State) lostGuestProblems(node string) []Problem {
 	p := Problem{Code: NodeDown, Severity: Critical, Subject: node, Cause: nodeDown(node), also: []Code{GuestDown, GuestStillDown}}
 	for _, g := range s.Guests {
-		if g.Node == node && !g.Template && g.Status != "stopped" && !s.UnderHA(g) {
+		if g.Node == node && g.Status != notSeenRunning && !g.Template && g.Status != "stopped" && !s.UnderHA(g) {
 			p.Guests = append(p.Guests, guestOf(g))
 		}
 	}
@@ -162,6 +169,21 @@ func (s State) lostGuestProblems(node string) []Problem {
 			p.Next = "the guests that ran before `quorate shutdown` start when " + node + " is back"
 		}
 	}
+	return []Problem{p}
+}
+
+// unseenGuestProblems are the guests without HA on a node that is offline, which may have been stopped on purpose.
+func (s State) unseenGuestProblems(node string) []Problem {
+	p := Problem{Code: NodeDown, Severity: Warning, Subject: node, Cause: nodeDown(node)}
+	for _, g := range s.Guests {
+		if g.Node == node && g.Status == notSeenRunning && !g.Template && !s.UnderHA(g) {
+			p.Guests = append(p.Guests, guestOf(g))
+		}
+	}
+	if p.Guests == nil {
+		return nil
+	}
+	p.Text = human.Count(len(p.Guests), "guest") + " without HA may have been off before the loss"
 	return []Problem{p}
 }
 

@@ -43,7 +43,9 @@ func (s State) haProblems() []Problem {
 			p.Cause = Cause{Code: HADisarmed, Subject: "HA"}
 		case s.isStarting(v):
 			p.Code = GuestDown
-			p.Next = "HA tries to start it"
+			if v.State == pve.HAServiceStarted {
+				p.Next = "HA tries to start it"
+			}
 		}
 		all = append(all, p)
 	}
@@ -138,7 +140,8 @@ func (s State) isStarting(v pve.HAService) bool {
 		return false
 	}
 	g, _ := s.guestByID(v.SID)
-	return g.Status == "stopped" && g.Lock == "" && !s.isOffline(g.Node)
+	isBusy := g.Lock != "" && v.FailedNodes == 0 // after a failed start, the lock is from the move to the next node
+	return g.Status == "stopped" && !isBusy && !s.isOffline(g.Node)
 }
 
 // notAsRequested says why an HA guest is not in the requested state, or is "". That the HA manager stops or moves a guest is no

@@ -18,6 +18,7 @@ func guestForms() []form {
 		says(`Its guests are probably off: {G}`, guestsMayBeOff, guestsShouldRun, guestsAreOfLostNodes),
 		says(`Guests that may be off: {G}`, guestsMayBeOff, guestsShouldRun),
 		says(`{X} guests? without HA (stays? off, unless {N} still runs|(is|are) probably off)`+list, maybeLost(false)...),
+		says(`{X} guests? without HA may have been off before the loss`+list, countsGuests, guestsAreOfLostNodes, underHA(false)),
 		says(`{X} HA guests? (is|are) probably off`+list, maybeLost(true)...),
 		says(`nothing restarts (it|them) before a node has become HA master`, lacks(managerWorks)),
 		says(`HA tries to restart (it|them) when the node is fenced, which may fail: Ceph does not work`, thereIs(badTarget, dataBlocked, monsLost)),
