@@ -87,5 +87,8 @@ func (s State) lifeOf(node string) Life {
 	if answer.API || answer.SSH {
 		return Alive
 	}
+	if s.Pager != nil && slices.Contains(s.Pager.Sight.Answering, node) {
+		return Alive
+	}
 	return cmp.Or(s.absence(node).Life, s.Ceph.LifeOf(node))
 }

@@ -21,6 +21,7 @@ type Pager struct {
 	RingChanged time.Time  `json:"ringChanged,omitzero"`
 	Ended       []GuestEnd `json:"endedGuests,omitempty"`
 	Ran         []LastSeen `json:"ranGuests,omitempty"` // on the nodes that are absent
+	Sight       Sight      `json:"sight,omitzero"`
 	// Broken says why Alertmanager cannot be read. Then silences are unknown, and this pager may send nothing.
 	Broken string `json:"broken,omitempty"`
 }
@@ -41,6 +42,10 @@ type Alert struct {
 	Silenced bool      `json:"silenced,omitempty"`
 	// Inhibited is true if it is only the effect of another alert.
 	Inhibited bool `json:"inhibited,omitempty"`
+	// Topic is its label subject: ceph, ha, hardware.
+	Topic string `json:"topic,omitempty"`
+	// Stale is true if Prometheus has not evaluated it again after a restart.
+	Stale bool `json:"stale,omitempty"`
 	// Repaired is true if the network that it is about works again.
 	Repaired bool `json:"repaired,omitempty"`
 }
@@ -183,6 +188,14 @@ func (s State) alertProblem(a Alert) Problem {
 		p.Text = p.Subject + " is not started yet"
 	}
 	p.add(a)
+	if fact := s.contradiction(a); fact != "" {
+		p.Severity = Warning
+		p.Text = fmt.Sprintf("%s, but the alert %s has not ended yet", fact, a.Code)
+		p.isPast = true
+	} else if s.isUnconfirmed(a) {
+		p.Text = "last known state: " + p.Text
+		p.isPast = true
+	}
 	return p
 }
 

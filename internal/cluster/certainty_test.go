@@ -45,3 +45,31 @@ func TestAnHAGuestIsNamedWhileItMovesAfterAFailedStart(t *testing.T) {
 	s.HA.Services[0].FailedNodes = 1
 	expectLines(t, s, "HA guest vm:100 (web) should be started, but does not run on pve1", "HA tries to start it")
 }
+
+func TestAnAlertWithoutCurrentDataIsOnlyTheLastKnownState(t *testing.T) {
+	for topic, sight := range map[string]Sight{
+		"hardware": {MissedNodes: []string{"pve2"}},
+		"ceph":     {MissedCeph: true},
+		"ha":       {MissedQuorum: true},
+	} {
+		s := named()
+		alert := Alert{Code: "Any", Topic: topic, Node: "pve2", Severity: Critical, Summary: "It is broken", Since: s.At, Firing: true}
+		s.Pager = &Pager{Alerts: []Alert{alert}, Sight: Sight{MissedNodes: []string{"pve3"}}}
+		expectLines(t, s, "critical Any: It is broken", "last known")
+		s.Pager.Sight = sight
+		expectLines(t, s, "critical Any: last known state: It is broken", "since")
+	}
+}
+
+func TestTheStateOutweighsAnOldAlert(t *testing.T) {
+	s := named()
+	s.Pager = &Pager{Alerts: []Alert{{Code: NodeDown, Node: "pve2", Severity: Critical, Summary: "Node pve2 is down", Firing: true}}}
+	expectLines(t, s, "warning NodeDown: pve2 is online, but the alert NodeDown has not ended yet", "is down")
+}
+
+func TestTheGuestsOfANodeThatAnswersThePagerAreNotCalledOff(t *testing.T) {
+	s := named()
+	powerOff(&s, "pve3", time.Minute)
+	s.Pager = &Pager{Sight: Sight{Answering: []string{"pve3"}}}
+	expectLines(t, s, "1 guest without HA may still run", "HA is off")
+}

@@ -51,6 +51,7 @@ type Problem struct {
 	also    []Code   // other alerts that report it
 	parts   []string // other subjects that these alerts can have: daemons, nodes
 	detail  string   // as in Alert
+	isPast  bool     // only an alert reports it, and it may be over
 	network string   // of Ceph that is down
 }
 
@@ -111,6 +112,9 @@ func (p Problem) Sentence() string {
 
 // Note says since when the problem exists and whether its alert fires. It is "" if neither is known.
 func (p Problem) Note(now time.Time) string {
+	if p.isPast && !p.Silenced {
+		return ""
+	}
 	var parts []string
 	if !p.Since.IsZero() {
 		layout := time.TimeOnly

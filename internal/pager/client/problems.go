@@ -92,6 +92,7 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 			out.Alerts[i].SetRepaired()
 		}
 	}
+	addSight(out, rows)
 	return out, nil
 }
 
@@ -108,13 +109,14 @@ func problemsQuery(clusterName string) string {
 		or label_replace(quorate:node_failed, "part", "failed", "", "")
 		or label_replace(quorate:node_alive, "part", "alive", "", "")
 		or label_replace(max by (cluster) (quorate_ring_change_timestamp_seconds and corosync_quorate == 1), "part", "ring", "", "")
-		or label_replace(quorate_boot_timestamp_seconds, "part", "boot", "", "")
+		or label_replace(quorate_boot_timestamp_seconds or on (cluster, node) last_over_time(quorate_boot_timestamp_seconds[1d]), "part", "boot", "", "")
 		or label_replace(quorate:guest_failure:timestamp_seconds, "part", "failure", "", "")
 		or label_replace(quorate_shutdown_timestamp_seconds{state="off"}, "part", "shutdown", "", "")
 		or label_replace(quorate:ceph_network_works == 1, "part", "works", "", "")
 		or label_replace(timestamp(quorate_network_fault_info), "part", "port fault", "", "")
 		or label_replace(quorate:ceph_network_small_only * 0 + 2, "part", "small only", "", "")
 		or label_replace(quorate:ceph_network_bad_path * 0 + 1, "part", "bad path", "", "")`
+	expr += sightQuery
 	if clusterName != "" {
 		id := strconv.Quote("cluster/" + clusterName)
 		expr = fmt.Sprintf(`(%s) unless on (cluster) (pve_cluster_info unless on (cluster) pve_cluster_info{id=%s})`, expr, id)

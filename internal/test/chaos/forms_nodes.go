@@ -20,6 +20,7 @@ func nodeForms() []form {
 		says(`Nodes that are not back yet: {N}`, nodesAreOutside),
 		says(`The cluster loses quorum with the next failure`, alert("ClusterQuorumAtRisk")),
 		says(`Split brain: several parts of the cluster have quorum`, alert("ClusterSplitView")),
+		says(`{N} (is online|has quorum), but the alert \w+ has not ended yet`, nodesReportQuorum),
 		says(`{N} does not reach {N}, and both have quorum`, thereIs(twoQuorums)),
 		says(`{N} has quorum without a majority, so the other nodes can have quorum too`, thereIs(votesForced)),
 		says(`The cluster needs fewer votes for quorum than configured`, alert("CorosyncExpectedVotesForced")),
@@ -131,6 +132,13 @@ func answeringNodesLackQuorum(s *sentence) {
 		if reaches(s.node, n) && s.always(subject{kind: nodeInCluster, node: n}) {
 			s.isFalse("denies that a node that answers has quorum", n.name+" has")
 		}
+	}
+}
+
+// nodesReportQuorum asserts that the nodes are in the cluster, or have a forced quorum.
+func nodesReportQuorum(s *sentence) {
+	if !s.nodes[0].forced {
+		nodesHold(nodeInCluster)(s)
 	}
 }
 

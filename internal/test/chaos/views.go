@@ -207,7 +207,28 @@ func (s viewer) checkPage(ctx context.Context) error {
 // checkProblem compares the sentences about one problem with the truth.
 func (s viewer) checkProblem(text string, guests ...*guest) {
 	about := &sentence{reporter: s.reporter, in: s.truth.last(viewLag + s.slack()), guests: guests}
+	if before, after, isOld := strings.Cut(text, "last known state: "); isOld {
+		about.text = text
+		dataWasMissing(about)
+		about.in.from = 0
+		text = before + after
+	}
 	about.check(text)
+}
+
+// dataWasMissing asserts that something has lately kept a pager from reading the whole cluster.
+func dataWasMissing(s *sentence) {
+	const kept = 5 * time.Minute // by Prometheus after a restart
+	in := s.truth.last(noticeLag + s.slack())
+	wasMissed := func(n *node) bool {
+		return s.truth.lacked(subject{kind: exporterRuns, node: n}, in) || s.truth.lacked(subject{kind: nodeInCluster, node: n}, in) ||
+			s.truth.held(subject{kind: nodeApart, node: n}, in)
+	}
+	hadGap := func(m *monitor) bool { return m.installs > 0 && m.missed(s.world.now-kept, s.world.now) }
+	cephWasSilent := s.world.ceph != nil && s.truth.lacked(subject{kind: managerAnswers}, in)
+	if !cephWasSilent && !slices.ContainsFunc(s.world.nodes, wasMissed) && !slices.ContainsFunc(s.monitors, hadGap) {
+		s.isFalse("a state is unknown that can be read", "no data was missing")
+	}
 }
 
 // checkRow checks a row of a table of the page.

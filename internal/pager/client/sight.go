@@ -1,0 +1,48 @@
+package client
+
+import (
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/cluster"
+)
+
+// sightQuery is the part of problemsQuery that shows how current the alerts are. Prometheus repeats the last value of an alert for
+// 5 minutes if it has ended during a restart, and Alertmanager keeps it for 4. Some rules of hardware and backups run only seldom.
+const sightQuery = `
+	or label_replace(quorate:instance_node and on (cluster, instance) last_over_time(up{job="proxmox"}[75s]) == 1, "part", "answering", "", "")
+	or label_replace(quorate:instance_node unless on (cluster, instance) min_over_time(up{job="proxmox"}[75s]) == 1, "part", "missed node", "", "")
+	or label_replace(max by (cluster) (min_over_time(quorate_source_up{source="ceph_mgr"}[75s])) == 0, "part", "missed ceph", "", "")
+	or label_replace(min_over_time(quorate:cluster_quorate[1m]) == 0, "part", "missed quorum", "", "")
+	or label_replace(time() - timestamp(ALERTS_FOR_STATE{subject!~"hardware|backups"}) > 90, "part", "stale", "", "")`
+
+// addSight adds the results of sightQuery to a pager that has its alerts.
+func addSight(p *cluster.Pager, rows model.Vector) {
+	topics := map[cluster.Code]string{}
+	type key struct {
+		code                cluster.Code
+		node, daemon, guest string
+	}
+	keyOf := func(a cluster.Alert) key { return key{a.Code, a.Node, a.Daemon, a.Guest.ID} }
+	stale := map[key]bool{}
+	for _, row := range rows {
+		if topic := row.Metric["subject"]; topic != "" {
+			topics[cluster.Code(row.Metric["alertname"])] = string(topic)
+		}
+		switch node := string(row.Metric["node"]); row.Metric["part"] {
+		case "answering":
+			p.Sight.Answering = append(p.Sight.Answering, node)
+		case "missed node":
+			p.Sight.MissedNodes = append(p.Sight.MissedNodes, node)
+		case "missed ceph":
+			p.Sight.MissedCeph = true
+		case "missed quorum":
+			p.Sight.MissedQuorum = true
+		case "stale":
+			stale[keyOf(newAlert(row.Metric))] = true
+		}
+	}
+	for i, a := range p.Alerts {
+		p.Alerts[i].Topic = topics[a.Code]
+		p.Alerts[i].Stale = stale[keyOf(a)]
+	}
+}
