@@ -233,9 +233,18 @@ func guestsAreOff(s *sentence) {
 
 // guestsMayBeOff asserts that the reporter cannot know that the guests run.
 func guestsMayBeOff(s *sentence) {
-	for _, g := range where(s.runningGuests(), func(g *guest) bool { return s.canKnowItRuns(g.node) }) {
+	for _, g := range where(s.runningGuests(), func(g *guest) bool { return s.canKnowItsNode(g) && s.canKnowItRuns(g.node) }) {
 		s.isFalse("guests may be off on a node that is known to run", g.name+" runs on "+g.node.name)
 	}
+}
+
+// canKnowItsNode is false if a guest has moved while the reporter has been apart from the other nodes.
+func (s *sentence) canKnowItsNode(g *guest) bool {
+	if s.node == nil || reaches(s.node, g.node) {
+		return true
+	}
+	home, _ := viewpoint{s.world, s.node}.filesOf(g)
+	return home == g.node
 }
 
 // guestsMayRun asserts that the reporter cannot know that the nodes of the guests are off. It can if Ceph has lost them too.

@@ -209,7 +209,7 @@ func (s viewer) checkBootOnPage(row string) {
 			continue
 		}
 		last := all[len(all)-1]
-		read := n == s.node || (s.plan.shape.setup != outsidePlain && s.informed && s.watches(n) && s.world.now-s.lastGap() > settleTime)
+		read := n == s.node || (s.plan.shape.setup != outsidePlain && s.informed && s.watches(n) && reaches(s.node, n) && s.world.now-s.lastGap() > settleTime)
 		mustShow := n.exporterRuns && s.world.now-n.exporterStartedAt > settleTime && s.node.apiAnswers() && read
 		if (mustShow || strings.Contains(row, "last boot: ")) && !strings.Contains(row, "last boot: "+last.sentence()) {
 			s.report(views, "page: lacks the reason for a boot", "%q is not in %q", last.sentence(), row)
