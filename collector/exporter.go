@@ -44,6 +44,7 @@ type Exporter struct {
 	sources Sources
 	dropped *source.ChangeLog
 	ceph    atomic.Pointer[seenCeph]
+	answer  atomic.Pointer[seenCeph]           // the last one in which Ceph answered
 	guests  atomic.Pointer[[]cluster.LastSeen] // of the tracker, after the last scrape
 	ring    atomic.Pointer[ring]               // of the last scrape that has read corosync
 	states  seenStates
@@ -193,6 +194,26 @@ type seenCeph struct {
 // maxCephAge limits the age of a seenCeph. Prometheus usually has a separate scrape job for Ceph.
 const maxCephAge = 2 * time.Minute
 
+// noteCephAnswer keeps the state of a Ceph that answers, and adds it to one that has just fallen silent.
+func (e *Exporter) noteCephAnswer(c *cluster.Ceph, now time.Time) {
+	if c.Runs() {
+		e.answer.Store(&seenCeph{c, now})
+	} else if last := e.answer.Load(); c != nil && last != nil && now.Sub(last.at) < maxCephAge {
+		c.LastAnswer = last.ceph
+	}
+}
+
+// State returns the cluster with all that the exporter remembers, and the metrics of the scrape. It replaces a call of Gather.
+func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
+	families, _ := s.Gather() // it never fails
+	facts := NewFacts(families)
+	state := facts.ClusterState(at)
+	state.Failover = s.Failover()
+	s.faults.AddTo(&state)
+	s.exporter.noteCephAnswer(state.Ceph, s.exporter.opts.Now())
+	return state, facts
+}
+
 // derived returns the metrics that need those of several collectors: the faults, nodeLossTolerated and the forecast of each guest.
 func (s *Scrape) derived(f Facts) (m Metrics) {
 	e := s.exporter
@@ -205,6 +226,7 @@ func (s *Scrape) derived(f Facts) (m Metrics) {
 	state.Failover = s.Failover()
 	if slices.Contains(e.Names(), "ceph") {
 		if s.filter.selects("ceph") {
+			e.noteCephAnswer(state.Ceph, now)
 			e.ceph.Store(&seenCeph{state.Ceph, now})
 		} else if seen := e.ceph.Load(); seen != nil && now.Sub(seen.at) < maxCephAge {
 			state.Ceph = seen.ceph

@@ -63,9 +63,6 @@ func FaultsSpec() Spec {
 	}
 }
 
-// Faults returns what the exporter remembers, after Gather. It is zero without the collector faults.
-func (s *Scrape) Faults() faults.Facts { return s.faults }
-
 // observeFaults gives the scrape to the tracker, and adds its facts.
 func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	if err := s.Errors["pve"]; err != nil && len(state.Guests) == 0 { // the list is missing, and not empty

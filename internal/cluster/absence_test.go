@@ -15,8 +15,8 @@ func TestTheVerdictUsesWhatTheExportersRemember(t *testing.T) {
 		"1 HA guest is on pve1, which resets itself if it still runs": func(s *State) {
 			s.Absences = []Absence{{Node: "pve1", Life: Alive}}
 		},
-		"HA restarts it in about 190 s":      func(s *State) { s.RingChanged = s.At.Add(-10 * time.Second) },
-		"which may fail: Ceph does not work": func(s *State) { s.Ceph = &Ceph{Silent: true} },
+		"HA restarts it in about 190 s":         func(s *State) { s.RingChanged = s.At.Add(-10 * time.Second) },
+		"which fails unless Ceph works by then": func(s *State) { s.Ceph = &Ceph{Silent: true} },
 	} {
 		s := named()
 		s.Failover = nil // so the guest may have disks in Ceph

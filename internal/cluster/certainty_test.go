@@ -73,3 +73,20 @@ func TestTheGuestsOfANodeThatAnswersThePagerAreNotCalledOff(t *testing.T) {
 	s.Pager = &Pager{Sight: Sight{Answering: []string{"pve3"}}}
 	expectLines(t, s, "1 guest without HA may still run", "HA is off")
 }
+
+func TestDuringAnElectionOfCephTheForecastUsesItsLastAnswer(t *testing.T) {
+	const restarts, fails = "HA restarts it in about", "fails unless Ceph works"
+	for _, change := range []func(*Ceph){
+		func(c *Ceph) { c.Checks = []Check{{Code: "POOL_FULL"}} },
+		func(c *Ceph) { c.Needed = map[string]bool{"pve1": true} },
+		func(c *Ceph) { c.Quorum = []string{"pve1", "pve2"} },
+	} {
+		s := named()
+		s.Failover = nil // so the guest may have disks in Ceph
+		powerOff(&s, "pve1", 20*time.Second)
+		s.Ceph = &Ceph{Silent: true, LastAnswer: named().Ceph}
+		expectLines(t, s, restarts, fails)
+		change(s.Ceph.LastAnswer)
+		expectLines(t, s, fails, restarts)
+	}
+}

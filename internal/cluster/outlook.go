@@ -69,7 +69,7 @@ func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 	case !began.IsZero() && f.At.Sub(began) > failoverLimit:
 		return Outlook{Outcome: MayNotStart, code: HAFailoverSlow, next: "HA should have restarted %s by now: check `ha-manager status`"}
 	case f.cephStops(v):
-		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA tries to restart %s when the node is fenced, which may fail: Ceph does not work"}
+		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA tries to restart %s when the node is fenced, which fails unless Ceph works by then"}
 	case forecast.Outcome == MayNotStart:
 		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA tries to restart %s when the node is fenced, which may fail: " + reason}
 	}
@@ -122,7 +122,33 @@ func (f *forecaster) cephStops(v pve.HAService) bool {
 	if f.Ceph == nil || !f.mayUseCeph(g) {
 		return false
 	}
-	refuses := f.Ceph.raises("OSD_FULL") || f.Ceph.raises("POOL_FULL") || slices.Contains(f.Ceph.Flags, "pause")
 	isBlocked := f.Ceph.Silent || f.Ceph.BlockedPGs() > 0
-	return refuses || isBlocked && f.At.Sub(f.lostAt(v.Node)) > recovers
+	if isBlocked && f.At.Sub(f.lostAt(v.Node)) > recovers {
+		return true
+	}
+	last := cmp.Or(f.Ceph.LastAnswer, f.Ceph)
+	switch {
+	case last.Silent, last.raises("OSD_FULL"), last.raises("POOL_FULL"), slices.Contains(last.Flags, "pause"):
+		return true
+	case isBlocked && slices.ContainsFunc(last.OSDs, func(o pve.OSD) bool { return !o.Up && o.In && o.Node != v.Node }):
+		return true
+	}
+	return f.needsLostNodes(last)
+}
+
+// needsLostNodes reports whether Ceph will stop when it notices the loss of the nodes that are offline.
+func (s State) needsLostNodes(c *Ceph) bool {
+	monitors := len(c.Quorum)
+	for _, n := range s.Nodes {
+		if n.Online {
+			continue
+		}
+		if c.Needed[n.Name] && c.UpOSDs(n.Name) != nil {
+			return true
+		}
+		if slices.Contains(c.MonNodes, n.Name) {
+			monitors--
+		}
+	}
+	return monitors < len(c.Quorum) && monitors <= c.Monitors/2
 }

@@ -133,6 +133,8 @@ type Link struct{ Peer, Number string }
 type Ceph struct {
 	Absent bool `json:"-"` // Ceph is not installed, or has no monitors yet
 	Silent bool `json:"-"` // no monitor with quorum answers, so nothing else is known
+	// LastAnswer is the state shortly before Ceph fell Silent. Only the exporter has it.
+	LastAnswer *Ceph `json:"-"`
 
 	Health       string   `json:"health"` // HEALTH_OK, HEALTH_WARN or HEALTH_ERR
 	Checks       []Check  `json:"checks,omitempty"`

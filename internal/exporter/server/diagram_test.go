@@ -72,7 +72,7 @@ func TestTheDiagramMarksTheFault(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := newView(told(t, c.metrics), time.Now(), remembered{pager: &cluster.Pager{Alerts: c.alerts}})
+			v := viewOf(told(t, c.metrics), time.Now(), remembered{pager: &cluster.Pager{Alerts: c.alerts}})
 			if d := cmp.Diff(c.want, describe(v.Diagram)); d != "" {
 				t.Error(d)
 			}
@@ -83,7 +83,7 @@ func TestTheDiagramMarksTheFault(t *testing.T) {
 func TestNoNodeOrGuestIsGreenWithoutQuorum(t *testing.T) {
 	metrics := with(sample{nodes: 3, guests: 3}.metrics(), `pve_cluster_quorum 0`, `corosync_member_up{node="pve2"} 0`, `corosync_member_up{node="pve3"} 0`, `quorate_source_up{source="ceph"} 0`)
 	metrics = regexp.MustCompile(`(?m)^(ceph_|corosync_link).*\n`).ReplaceAllString(metrics, "")
-	d := newView(told(t, metrics), time.Now(), remembered{}).Diagram
+	d := viewOf(told(t, metrics), time.Now(), remembered{}).Diagram
 	want := []string{"pve1=unknown vm:100=unknown", "pve2=critical vm:101=unknown", "pve3=critical vm:102=unknown"}
 	if diff := cmp.Diff(want, describe(d)); diff != "" || !d.CephUnknown {
 		t.Errorf("Ceph is unknown: %t\n%s", d.CephUnknown, diff)
@@ -92,7 +92,7 @@ func TestNoNodeOrGuestIsGreenWithoutQuorum(t *testing.T) {
 
 func TestTheDiagramSaysThatGuestsWereNotRead(t *testing.T) {
 	withoutAPI := regexp.MustCompile(`(?m)^pve_(up|guest_info).*\n`).ReplaceAllString(healthy, "")
-	if !newView(told(t, withoutAPI), time.Now(), remembered{}).Diagram.GuestsUnknown {
+	if !viewOf(told(t, withoutAPI), time.Now(), remembered{}).Diagram.GuestsUnknown {
 		t.Error("the nodes look as if they had no guests")
 	}
 }
@@ -113,7 +113,7 @@ func TestALargeDiagramBeginsWithTheFaultsAndNamesThem(t *testing.T) {
 }
 
 func TestCephIsNotGreenWithoutAMonitor(t *testing.T) {
-	v := newView(told(t, with(healthy, `ceph_mon_quorum_status{ceph_daemon="mon.pve3"} 0`)), time.Now(), remembered{})
+	v := viewOf(told(t, with(healthy, `ceph_mon_quorum_status{ceph_daemon="mon.pve3"} 0`)), time.Now(), remembered{})
 	var got cluster.Severity
 	for _, s := range v.Sections {
 		if s.Title == "Ceph" {

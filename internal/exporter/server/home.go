@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/history"
 )
@@ -49,12 +50,13 @@ func newHome(cfg Config) (home, error) {
 
 func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {
 	return "", func(ctx context.Context) http.Handler {
-		var known remembered
+		var pager *cluster.Pager
+		var pagerErr error
 		var day history.Day
 		var err error
 		var wg sync.WaitGroup
 		if h.cfg.Alerts != nil {
-			wg.Go(func() { known.pager, known.pagerErr = h.cfg.Alerts.Read(ctx) })
+			wg.Go(func() { pager, pagerErr = h.cfg.Alerts.Read(ctx) })
 		}
 		wg.Go(func() { day, err = h.cfg.History.Read(ctx) })
 		var running operations
@@ -62,11 +64,10 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 		scrape := h.cfg.Scraper.Scrape(ctx, collector.Filter{})
 		wg.Wait()
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			families, _ := scrape.Gather() // it never fails
-			known.latest = day.Latest
-			known.faults = scrape.Faults()
-			known.failover = scrape.Failover()
-			v := newView(collector.NewFacts(families), time.Now(), known)
+			state, facts := scrape.State(time.Now())
+			state.SetPager(pager)
+			state.Unread[cluster.PartPager] = pagerErr
+			v := newView(state, facts, day.Latest)
 			v.Version = h.cfg.Version
 			v.Operations = running
 			v.addHistory(day, err)

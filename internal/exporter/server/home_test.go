@@ -147,7 +147,7 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 		"nothing is known": {unknown: []string{"quorum: corosync cannot be read on this node"}, parts: map[string]string{"Quorum": "unknown"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			v := newView(told(t, c.text), time.Now(), remembered{failover: c.failover})
+			v := viewOf(told(t, c.text), time.Now(), remembered{failover: c.failover})
 			if problems, unknown := cluster.Sentences(v.Problems); !slices.Equal(problems, c.problems) || !slices.Equal(unknown, c.unknown) {
 				t.Errorf("problems %q, unknown %q", problems, unknown)
 			}
@@ -165,7 +165,7 @@ func TestTheOverviewNamesGuestsWithIDAndName(t *testing.T) {
 	text := with(healthy, `pve_guest_info{id="qemu/100",name="db",node="pve1",template="0"} 1`, `pve_up{id="qemu/100"} 1`,
 		`pve_not_backed_up_info{id="qemu/100"} 1`, `qemu_migration_active{vmid="100"} 1`, `qemu_migration_active{vmid="101"} 1`)
 	names := map[string][]string{}
-	for _, c := range newView(told(t, text), time.Now(), remembered{}).Sections {
+	for _, c := range viewOf(told(t, text), time.Now(), remembered{}).Sections {
 		for _, l := range c.Lines {
 			names[c.Title] = append(names[c.Title], l.Name)
 		}
@@ -190,7 +190,7 @@ func TestThePageEscapesWhatItShows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := newView(told(t, with(healthy, `pve_guest_info{id="qemu/1",name="<script>alert(1)</script>",node="pve1",template="0"} 1`, `pve_not_backed_up_info{id="qemu/1"} 1`)), time.Now(), remembered{})
+	v := viewOf(told(t, with(healthy, `pve_guest_info{id="qemu/1",name="<script>alert(1)</script>",node="pve1",template="0"} 1`, `pve_not_backed_up_info{id="qemu/1"} 1`)), time.Now(), remembered{})
 	v.Version = h.cfg.Version
 	var b strings.Builder
 	if err := h.page.Execute(&b, v); err != nil {
@@ -247,7 +247,7 @@ func TestTheHeadHasStartSilenceAndRunbookOfAnAlert(t *testing.T) {
 	now := time.Date(2026, 3, 4, 12, 0, 0, 0, time.UTC)
 	alert := cluster.Alert{Code: "CorosyncLinkFlapping", Severity: cluster.Warning, Summary: "<b>", Since: now.Add(-time.Hour), Firing: true, Silenced: true}
 	var b strings.Builder
-	if err := h.page.Execute(&b, newView(told(t, healthy), now, remembered{pager: &cluster.Pager{Alerts: []cluster.Alert{alert}}})); err != nil {
+	if err := h.page.Execute(&b, viewOf(told(t, healthy), now, remembered{pager: &cluster.Pager{Alerts: []cluster.Alert{alert}}})); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
@@ -260,7 +260,7 @@ func TestTheHeadHasStartSilenceAndRunbookOfAnAlert(t *testing.T) {
 }
 
 func TestTablesOfThePage(t *testing.T) {
-	v := newView(told(t, with(healthy, `corosync_member_up{node="pve3",node_id="3"} 0`,
+	v := viewOf(told(t, with(healthy, `corosync_member_up{node="pve3",node_id="3"} 0`,
 		`pve_guest_info{id="qemu/100",name="db",node="pve3",template="0"} 1`, `pve_up{id="qemu/100"} 1`,
 		`pve_guest_info{id="lxc/101",name="dns",node="pve1",template="0"} 1`, `pve_up{id="lxc/101"} 1`, `pve_cpu_usage_ratio{id="lxc/101"} 0.25`,
 		`pve_memory_usage_bytes{id="lxc/101"} 1e9`, `pve_memory_size_bytes{id="lxc/101"} 4e9`,
@@ -312,7 +312,7 @@ func BenchmarkStatusPage(b *testing.B) {
 	}
 	b.Run("page", func(b *testing.B) {
 		for b.Loop() {
-			if err := h.page.Execute(io.Discard, newView(collector.NewFacts(all), time.Now(), remembered{})); err != nil {
+			if err := h.page.Execute(io.Discard, viewOf(collector.NewFacts(all), time.Now(), remembered{})); err != nil {
 				b.Fatal(err)
 			}
 		}
@@ -327,4 +327,21 @@ func BenchmarkStatusPage(b *testing.B) {
 			}
 		}
 	})
+}
+
+// remembered is what the page has beside the metrics.
+type remembered struct {
+	failover *pve.Failover
+	latest   history.Latest
+	pager    *cluster.Pager
+	pagerErr error
+}
+
+// viewOf makes the page of some metrics.
+func viewOf(f collector.Facts, now time.Time, known remembered) view {
+	s := f.ClusterState(now)
+	s.Failover = known.failover
+	s.SetPager(known.pager)
+	s.Unread[cluster.PartPager] = known.pagerErr
+	return newView(s, f, known.latest)
 }

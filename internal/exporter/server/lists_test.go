@@ -84,7 +84,7 @@ func TestNodesAreInTheOrderOfTheirNumbers(t *testing.T) {
 
 func TestTheBarOfAFullRootDiskHasTheColourOfItsProblem(t *testing.T) {
 	metrics := with(sample{nodes: 3}.metrics(), `pve_disk_usage_bytes{id="node/pve2"} 0.92e11`, `pve_disk_usage_bytes{id="node/pve3"} 0.99e11`)
-	nodes := listOf(t, newView(told(t, metrics), time.Now(), remembered{}), "Nodes")
+	nodes := listOf(t, viewOf(told(t, metrics), time.Now(), remembered{}), "Nodes")
 	var got []string
 	for _, row := range nodes.Rows {
 		got = append(got, row[0].Text+"="+string(row[slices.Index(nodes.Columns, "Root disk")].Severity))
@@ -99,7 +99,7 @@ func TestAlertsThatWereNotReadAreUnknown(t *testing.T) {
 		"Unknown: timeout": {pagerErr: errors.New("timeout")},
 		"Unknown whether alerts are sent or silenced: timeout": {pager: &cluster.Pager{Broken: "timeout"}},
 	} {
-		if l := listOf(t, newView(told(t, healthy), time.Now(), known), "Alerts"); l.Note != want || l.Fault() != cluster.Unknown {
+		if l := listOf(t, viewOf(told(t, healthy), time.Now(), known), "Alerts"); l.Note != want || l.Fault() != cluster.Unknown {
 			t.Errorf("the tab is %q and says %q, want %q", l.Fault(), l.Note, want)
 		}
 	}
@@ -130,7 +130,7 @@ func TestTextStaysTextInTablesAndInTheDiagram(t *testing.T) {
 	}
 	metrics := strings.NewReplacer("gateway", `\"'><u>`, "prod", `\"'><u>`, "pve2", `\"'><u>`).Replace(sample{nodes: 3, guests: 3, faults: true}.metrics())
 	alert := cluster.Alert{Code: text, Severity: text, Node: text, Summary: text, Firing: true}
-	v := newView(told(t, metrics), time.Now(), remembered{pager: &cluster.Pager{Alerts: []cluster.Alert{alert}}})
+	v := viewOf(told(t, metrics), time.Now(), remembered{pager: &cluster.Pager{Alerts: []cluster.Alert{alert}}})
 	v.addHistory(history.Day{Events: []history.Event{{Text: text}, {Text: text, Effect: true}}}, errors.New(text))
 	w := httptest.NewRecorder()
 	h.write(w, v)

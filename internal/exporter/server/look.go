@@ -9,7 +9,6 @@ import (
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
@@ -48,24 +47,10 @@ type migration struct {
 	Done int
 }
 
-// remembered is what the page has beside the scrape: from earlier scrapes, and from the pager.
-type remembered struct {
-	faults   faults.Facts
-	failover *pve.Failover
-	latest   history.Latest
-	pager    *cluster.Pager
-	pagerErr error
-}
-
-// newView makes the page of one scrape.
-func newView(f collector.Facts, now time.Time, known remembered) view {
-	s := f.ClusterState(now)
-	known.faults.AddTo(&s)
-	s.Failover = known.failover
-	s.SetPager(known.pager)
-	s.Unread[cluster.PartPager] = known.pagerErr
+// newView makes the page of one scrape. The metrics are for the values that no verdict needs.
+func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 	verdict := s.Verdict()
-	v := view{Node: s.Reader, Cluster: s.Name, At: now, Problems: verdict.Problems}
+	v := view{Node: s.Reader, Cluster: s.Name, At: s.At, Problems: verdict.Problems}
 	for _, p := range verdict.Risks {
 		if p.Severity != cluster.Info {
 			v.Risks = append(v.Risks, p)
@@ -85,7 +70,7 @@ func newView(f collector.Facts, now time.Time, known remembered) view {
 	guests := s.GuestConditions(v.Problems)
 	load := newLoads(f)
 	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
-	v.Lists = lists(f, s, verdict, guests, load, known.latest)
+	v.Lists = lists(f, s, verdict, guests, load, latest)
 	return v
 }
 

@@ -24,7 +24,7 @@ func TestThePageShowsAnOperationBeforeTheProblems(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		v := newView(told(t, with(healthy, `corosync_member_up{node="pve3",node_id="3"} 0`, `pve_up{id="node/pve3"} 0`)), time.Now(), remembered{})
+		v := viewOf(told(t, with(healthy, `corosync_member_up{node="pve3",node_id="3"} 0`, `pve_up{id="node/pve3"} 0`)), time.Now(), remembered{})
 		v.Operations = h.readOperations(t.Context())
 		var b strings.Builder
 		if err := h.page.Execute(&b, v); err != nil {

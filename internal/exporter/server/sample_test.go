@@ -111,7 +111,7 @@ func (c sample) view(t *testing.T, now time.Time) view {
 			{Code: cluster.NodeDown, Severity: cluster.Critical, Node: fmt.Sprintf("pve%d", c.nodes), Summary: "The cluster lost contact with this node", Since: now.Add(-4 * time.Minute), Firing: true},
 		}
 	}
-	v := newView(told(t, c.metrics()), now, known)
+	v := viewOf(told(t, c.metrics()), now, known)
 	v.addHistory(history.Day{Events: sampleEvents(now), Charts: sampleCharts()}, nil)
 	return v
 }

@@ -143,7 +143,7 @@ func TestClusterStates(t *testing.T) {
 			}
 			text := regexp.MustCompile(` \(for .* since .*\)`).ReplaceAllString(status.Text(), "")
 			known := remembered{failover: status.State().Failover}
-			page, other := newView(after[0], l.fake.Now(), known), newView(after[2], l.fake.Now(), known)
+			page, other := viewOf(after[0], l.fake.Now(), known), viewOf(after[2], l.fake.Now(), known)
 			want := slices.Concat(s.problems, s.status)
 			if status.Reader == "" { // it has asked all nodes
 				asked := strings.NewReplacer("pve1 has no quorum: no guest can start", "no node that answers has quorum: no guest can start there", oneMoreVote, "", "is not reached", "does not answer, neither its API nor SSH")
