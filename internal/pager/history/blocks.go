@@ -145,7 +145,7 @@ func (r reader) readSteps(ctx context.Context, expr string, guests map[int][]str
 	for _, block := range slices.Sorted(maps.Keys(guests)) {
 		ids := slices.Compact(slices.Sorted(slices.Values(guests[block])))
 		for some := range slices.Chunk(ids, guestsPerQuery) {
-			matcher := fmt.Sprintf("id=~%q", strings.Join(some, "|"))
+			matcher := fmt.Sprintf("cluster=%q, id=~%q", r.cluster, strings.Join(some, "|"))
 			runs, err := r.block(block).runs(ctx, strings.ReplaceAll(expr, "GUESTS", matcher))
 			if err != nil {
 				return nil, err

@@ -118,3 +118,14 @@ func TestHistoryOfANodeWithoutACluster(t *testing.T) {
 02:20  5m 0s        vm:100 (dns) on pve1 did not run, and no task had stopped it
 `)
 }
+
+func TestGuestsOfTwoClustersWithTheSameIDDoNotMix(t *testing.T) {
+	n := newNight(t)
+	n.guest(100, "dns", "pve1", "", 0, at(0, 1), at(20, 0), at(25, 1))
+	n.add(`up{cluster="other",job="proxmox",instance="b1:9921"}`, at(0, 1))
+	n.add(`pve_up{cluster="other",id="qemu/100"}`, at(0, 1))
+	n.add(`pve_guest_info{cluster="other",id="qemu/100",name="mail",node="b1"}`, at(0, 1))
+	n.expect(t, `
+02:20  5m 0s        vm:100 (dns) on pve1 did not run, and no task had stopped it
+`)
+}

@@ -60,15 +60,35 @@ func compareVMIDs(a, b absence) int {
 	return cmp.Compare(first.VMID, second.VMID)
 }
 
-// guests reports guests that did not run, as effects of the outage of their node where there was one, and guests that moved.
-func (b *builder) guests() error {
-	facts, err := b.readGuests(b.ctx, b.outages)
+// guests reports the guests of each cluster by itself, because clusters can have the same VMIDs and names of nodes.
+func (b *builder) guests() {
+	clusters := map[string]bool{}
+	for _, s := range b.readNodes(`group by (cluster) (up{job="proxmox"})`) {
+		clusters[s.label("cluster")] = true
+	}
+	for _, name := range slices.Sorted(maps.Keys(clusters)) {
+		if b.err == nil {
+			b.cluster = name
+			b.err = b.guestsOfCluster()
+		}
+	}
+}
+
+// guestsOfCluster reports guests that did not run, as effects of the outage of their node where there was one, and guests that moved.
+func (b *builder) guestsOfCluster() error {
+	var outages []span
+	for _, o := range b.outages {
+		if o.label("cluster") == b.cluster {
+			outages = append(outages, o)
+		}
+	}
+	facts, err := b.readGuests(b.ctx, outages)
 	if err != nil {
 		return err
 	}
 	stays, names, off := facts.stays, facts.names, facts.off
 	var all []absence
-	for i, node := range b.outages {
+	for i, node := range outages {
 		var lost []absence
 		for _, g := range facts.lost[i] {
 			id := g.id
@@ -149,7 +169,7 @@ func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported
 // on purpose, or that lost their node while they moved.
 func (b *builder) otherAbsences(told []absence) {
 	halted := `label_replace(ALERTS{alertname=~"VMStoppedByError|VMPausedAfterMigration"}, "id", "qemu/$1", "vmid", "(.+)")`
-	for _, s := range b.read(`group by (cluster, id) (quorate:guest_off unless on (cluster, id) ` + halted + `)`) {
+	for _, s := range b.read(`group by (cluster, id) (quorate:guest_off` + b.allGuests() + ` unless on (cluster, id) ` + halted + `)`) {
 		known := slices.ContainsFunc(told, func(a absence) bool { return a.id == s.label("id") && a.overlaps(s) })
 		if known || !s.lasts && s.to.Sub(s.from) < time.Minute || during(b.switchedOff, s, together) {
 			continue

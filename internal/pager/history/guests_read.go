@@ -9,7 +9,10 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-const allGuests = `{id=~"(qemu|lxc)/.+"}`
+// allGuests selects the guests of the reader's cluster.
+func (r reader) allGuests() string {
+	return fmt.Sprintf(`{cluster=%q, id=~"(qemu|lxc)/.+"}`, r.cluster)
+}
 
 // fromQuorum leaves out the old values of a selector: those of a node without quorum, and those that were not in the last scrape. Prometheus
 // repeats a series for 5 minutes if it has ended during a restart of Prometheus.
@@ -40,12 +43,12 @@ type lostGuest struct {
 func (r reader) readGuests(ctx context.Context, outages []span) (guestFacts, error) {
 	guestUp := `max by (cluster, id) (` + fromQuorum(`pve_up{GUESTS}`) + `)`
 	running := guestStates{
-		inBlock: `label_replace(min by (cluster, id) (min_over_time(pve_up` + allGuests + `[BLOCK])) == 0, "state", "off", "", "")
-			or label_replace(max by (cluster, id) (max_over_time(pve_up` + allGuests + `[BLOCK])) == 1, "state", "on", "", "")`,
+		inBlock: `label_replace(min by (cluster, id) (min_over_time(pve_up` + r.allGuests() + `[BLOCK])) == 0, "state", "off", "", "")
+			or label_replace(max by (cluster, id) (max_over_time(pve_up` + r.allGuests() + `[BLOCK])) == 1, "state", "on", "", "")`,
 		atStep: `label_replace(` + guestUp + ` == 0, "state", "off", "", "") or label_replace(` + guestUp + ` == 1, "state", "on", "", "")`,
 	}
 	placed := guestStates{
-		inBlock: `max by (cluster, id, node, name) (present_over_time(pve_guest_info[BLOCK]))`,
+		inBlock: `max by (cluster, id, node, name) (present_over_time(pve_guest_info` + r.allGuests() + `[BLOCK]))`,
 		atStep:  `max by (cluster, id, node, name) (` + fromQuorum(`pve_guest_info{GUESTS}`) + `)`,
 	}
 	var f guestFacts
@@ -141,11 +144,11 @@ func (r reader) readLost(ctx context.Context, node span) ([]lostGuest, error) {
 		return nil, nil
 	}
 	// If a guest has moved during a restart of Prometheus, its old series is older than the last scrape.
-	there := fmt.Sprintf(`pve_guest_info{node=%q, template!="1"}`, node.label("node"))
-	ran := fmt.Sprintf(`max by (id) (%s unless (timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))))
-		and on (id) max by (id) (pve_up%s) == 1`, there, allGuests)
+	there := fmt.Sprintf(`pve_guest_info{cluster=%q, node=%q, template!="1"}`, r.cluster, node.label("node"))
+	ran := fmt.Sprintf(`max by (cluster, id) (%s unless (timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))))
+		and on (cluster, id) max by (cluster, id) (pve_up%s) == 1`, there, r.allGuests())
 	// The value is 2 for a guest under HA. Without a manager, it has only its requested state.
-	found, err := r.vector(ctx, fmt.Sprintf(`2 * (%s) and on (id) (pve_ha_state == 1 or pve_ha_requested_state{state="started"} == 1) or %[1]s`, ran), node.from.Add(-r.step))
+	found, err := r.vector(ctx, fmt.Sprintf(`2 * (%s) and on (cluster, id) (pve_ha_state == 1 or pve_ha_requested_state{state="started"} == 1) or %[1]s`, ran), node.from.Add(-r.step))
 	if err != nil {
 		return nil, err
 	}

@@ -68,9 +68,7 @@ func ReadAll(ctx context.Context, sources []Source, from, to time.Time) (Report,
 	b.boots()
 	b.incidents()
 	b.maintenance()
-	if b.err == nil {
-		b.err = b.guests()
-	}
+	b.guests()
 	b.halted()
 	b.links()
 	b.networks()

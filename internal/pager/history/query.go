@@ -25,6 +25,7 @@ type reader struct {
 	segments []segment // oldest first
 	from, to time.Time
 	step     time.Duration
+	cluster  string   // whose guests it reads
 	part     int      // steps in one query
 	steady   []period // in which the series that it reads did not change, oldest first
 }
