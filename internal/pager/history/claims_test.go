@@ -101,7 +101,7 @@ func TestNodesThatDoNotAnswerWithoutQuorumAndNormalWork(t *testing.T) {
 	n.add(`quorate_shutdown_timestamp_seconds{state="off"}`, at(40, float64(n.begin.Add(40*time.Minute).Unix())), at(45, nan))
 	n.guest(100, "dns", "pve1", "", 0, at(0, 1), at(41, 0), at(49, 1))
 	n.expect(t, `
-02:05  4m 0s        no node that answered had quorum
+02:05  4m 0s        no node that answered had quorum: pve1
 02:05  4m 0s        pve2 did not answer
 02:05  4m 0s          guests off: vm:104 (db) (not under HA)
 02:15  1m 0s        pve4 was added to the cluster, and was not online yet
@@ -127,5 +127,20 @@ func TestGuestsOfTwoClustersWithTheSameIDDoNotMix(t *testing.T) {
 	n.add(`pve_guest_info{cluster="other",id="qemu/100",name="mail",node="b1"}`, at(0, 1))
 	n.expect(t, `
 02:20  5m 0s        vm:100 (dns) on pve1 did not run, and no task had stopped it
+`)
+}
+
+func TestTheLostGuestsAreThoseThatTheExportersReport(t *testing.T) {
+	n := newNight(t)
+	n.add(`quorate:node_up{node="pve3"}`, at(0, 1), at(10, 0), at(30, 1))
+	n.guest(100, "web", "pve3", "", 0, at(0, 0), at(10, 1), at(15, 0), at(30, 1))
+	n.add(`quorate:guest_of_absent_node{node="pve3",id="qemu/100",outcome="no-ha"}`, at(10, 1), at(30, nan))
+	n.add(`cluster_node_state:pve_ha_state:max{node="pve3",state="fence"}`, at(11, 1), at(12, 0))
+	n.add(`quorate:cluster_quorate`, at(0, 1), at(12, 0), at(30, 1))
+	n.expect(t, `
+02:10  20m 0s       pve3 lost contact with the cluster
+02:10  20m 0s         guests off: vm:100 (web) (not under HA)
+02:11  1m 0s          HA waited to fence pve3 until quorum was lost
+02:12  18m 0s       no node had quorum
 `)
 }

@@ -181,7 +181,8 @@ func (b *builder) otherAbsences(told []absence) {
 
 // halted reports VMs that QEMU did not run, while Proxmox VE showed them as running.
 func (b *builder) halted() {
-	for _, s := range b.read(`max by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended"}) == 1`) {
+	const halted = `max by (cluster, vmid, status) (qemu_vm_halted{status!~"paused|suspended"} unless on (cluster, job, instance) up == 0) == 1`
+	for _, s := range b.readAny(halted) {
 		b.add("guest", s, "QEMU had stopped %s with the status %s", b.nameOf(guestOf(s), s), s.label("status"))
 		b.events[len(b.events)-1].alone = true
 	}

@@ -143,6 +143,27 @@ func (r reader) readLost(ctx context.Context, node span) ([]lostGuest, error) {
 	if node.before {
 		return nil, nil
 	}
+	// After a minute, each exporter has been scraped, and HA has not moved a guest yet.
+	recorded := fmt.Sprintf(`quorate:guest_of_absent_node{cluster=%q, node=%q}`, r.cluster, node.label("node"))
+	found, err := r.vector(ctx, current(recorded), earlier(node.from.Add(time.Minute), node.to.Add(-r.step)))
+	if err != nil {
+		return nil, err
+	}
+	if len(found) == 0 {
+		return r.readLastRunning(ctx, node)
+	}
+	var lost []lostGuest
+	for _, s := range found {
+		id := string(s.Metric["id"])
+		if !slices.ContainsFunc(lost, func(g lostGuest) bool { return g.id == id }) {
+			lost = append(lost, lostGuest{id: id, ha: s.Metric["outcome"] != "no-ha"})
+		}
+	}
+	return lost, nil
+}
+
+// readLastRunning is readLost from the last status in Proxmox VE, for a time of which the exporters have reported no lost guests.
+func (r reader) readLastRunning(ctx context.Context, node span) ([]lostGuest, error) {
 	// If a guest has moved during a restart of Prometheus, its old series is older than the last scrape.
 	there := fmt.Sprintf(`pve_guest_info{cluster=%q, node=%q, template!="1"}`, r.cluster, node.label("node"))
 	ran := fmt.Sprintf(`max by (cluster, id) (%s unless (timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))))

@@ -244,9 +244,13 @@ func (b *builder) quorum() {
 	quorate := b.readHealthy("quorate:cluster_quorate")
 	// If most nodes do not answer, they can have quorum among themselves.
 	mostAnswered := b.readNodes(`avg by (cluster) (up{job="proxmox"}) > 0.5`)
+	answered := b.readNodes(`quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 1`)
 	for _, l := range b.withExactStarts(b.withoutQuorum, "quorate:quorum_lost:since", quorate) {
 		text := "no node that answered had quorum"
-		if slices.ContainsFunc(mostAnswered, func(s span) bool { return sameNode(s, l.seen) && s.overlaps(b.middle(l.seen)) }) {
+		if some := overlapping(answered, b.middle(l.seen)); some != nil {
+			text += ": " + names(some, "node")
+		}
+		if overlapping(mostAnswered, b.middle(l.seen)) != nil {
 			text = "no node had quorum"
 		}
 		if !b.follows(l.span, quorate) {
@@ -254,6 +258,16 @@ func (b *builder) quorum() {
 		}
 		b.add("quorum", l.span, "%s", text)
 	}
+}
+
+// overlapping returns the spans of the same cluster that overlap s.
+func overlapping(spans []span, s span) (all []span) {
+	for _, o := range spans {
+		if o.label("cluster") == s.label("cluster") && o.overlaps(s) {
+			all = append(all, o)
+		}
+	}
+	return all
 }
 
 // middle returns a span without its first and last steps, in which the scrapes of the nodes disagree.

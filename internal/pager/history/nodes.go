@@ -61,6 +61,8 @@ func (b *builder) nodes() {
 		text := "HA fenced %s"
 		if s.lasts {
 			text = "HA waits until %s is fenced"
+		} else if end := (span{labels: s.labels, from: s.to}); during(b.withoutQuorum, end, 2*b.step) {
+			text = "HA waited to fence %s until quorum was lost"
 		}
 		b.add("ha", s, text, s.label("node"))
 	}
