@@ -180,8 +180,9 @@ func (v viewpoint) managerAnswer() object {
 	for _, n := range h.Nodes {
 		states[n.Name] = n.State
 	}
-	for _, s := range h.Services {
-		services[s.SID] = object{"state": s.State, "node": s.Node, "target": s.Target, "running": s.Running}
+	for _, s := range where(h.Services, func(s pve.HAService) bool { return s.Known }) {
+		failed := slices.Repeat([]string{s.Node}, s.FailedNodes)
+		services[s.SID] = object{"state": s.State, "node": s.Node, "target": s.Target, "running": s.Running, "failed_nodes": failed}
 	}
 	for _, l := range h.LRMs {
 		lrms[l.Node] = object{"state": l.State, "mode": l.Mode, "timestamp": l.Updated.Unix()}
