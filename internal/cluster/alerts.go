@@ -188,15 +188,7 @@ func (s State) alertProblem(a Alert) Problem {
 		p.Text = p.Subject + " is not started yet"
 	}
 	p.add(a)
-	if fact := s.contradiction(a); fact != "" {
-		p.Severity = Warning
-		p.Text = fmt.Sprintf("%s, but the alert %s has not ended yet", fact, a.Code)
-		p.isPast = true
-	} else if s.isUnconfirmed(a) {
-		p.Text = "last known state: " + p.Text
-		p.isPast = true
-	}
-	return p
+	return s.withDoubt(p, a)
 }
 
 // alertSection counts the alerts that fire, and lists those that the problems leave out.

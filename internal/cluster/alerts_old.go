@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 )
 
@@ -22,14 +23,32 @@ func (v Sight) misses(node string) bool {
 	return slices.Contains(v.MissedNodes, node)
 }
 
+// withDoubt changes the problem of an alert if its fault may be over. It stays a problem, because the alert can suppress others.
+func (s State) withDoubt(p Problem, a Alert) Problem {
+	switch fact := s.contradiction(a); {
+	case fact != "":
+		p.Severity = Warning
+		p.Text = fmt.Sprintf("%s, but the alert %s has not ended yet", fact, a.Code)
+	case a.Stale:
+		p.Text = fmt.Sprintf("Prometheus has not confirmed the alert %s for more than a minute", a.Code)
+		if subject := cmp.Or(a.Guest.String(), a.subject()); subject != "" {
+			p.Text = subject + ": " + p.Text
+		}
+	case s.isUnconfirmed(a):
+		p.Text = "last known state: " + p.Text
+	default:
+		return p
+	}
+	p.isPast = true
+	return p
+}
+
 // isUnconfirmed reports whether the pager has no current data for an alert.
 func (s State) isUnconfirmed(a Alert) bool {
 	sight := s.Pager.Sight
 	g, _ := s.guestByID(a.Guest.ID)
 	node := cmp.Or(a.Node, g.Node)
 	switch {
-	case a.Stale:
-		return true
 	case a.Code == CephMonitorsUnreachable, a.Code == CephNoActiveMgr, a.Repaired: // the first two report the missing data
 		return false
 	case a.Code == HAFailoverImpossible:

@@ -81,6 +81,7 @@ func otherForms() []form {
 		says(`over SSH, {N} reports quorum`, nodesHold(nodeInCluster)),
 		says(`(unknown: )?the alerts of the pager: .*`, aPagerIsUnread),
 		says(`{N}: its Prometheus does not answer: connection refused`, aPagerIsUnread),
+		says(`(risk: ({G}: )?)?Prometheus has not confirmed the alert \w+ for more than a minute`, dataWasMissing),
 		says(`seen from {N}, {X}-{X}-{X} {T} UTC`),
 		// The reader checks an end.
 		says(`the cluster has quorum again|the nodes answer again|the exporter on node {N} answers again|the HA manager works again|` +

@@ -1,0 +1,26 @@
+package client
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/cluster"
+)
+
+func TestOnlyTheAlertThatPrometheusNoLongerEvaluatesIsStale(t *testing.T) {
+	got := cluster.Pager{Alerts: []cluster.Alert{{Code: "DiskHot", Node: "pve1"}, {Code: "DiskHot", Node: "pve2"}}}
+	addSight(&got, model.Vector{
+		{Metric: model.Metric{"part": "stale", "alertname": "DiskHot", "subject": "hardware", "node": "pve2"}},
+		{Metric: model.Metric{"part": "answering", "node": "pve1"}},
+		{Metric: model.Metric{"part": "missed node", "node": "pve2"}},
+	})
+	want := cluster.Pager{
+		Alerts: []cluster.Alert{{Code: "DiskHot", Node: "pve1", Topic: "hardware"}, {Code: "DiskHot", Node: "pve2", Topic: "hardware", Stale: true}},
+		Sight:  cluster.Sight{Answering: []string{"pve1"}, MissedNodes: []string{"pve2"}},
+	}
+	if d := cmp.Diff(want, got); d != "" {
+		t.Error(d)
+	}
+}
