@@ -1,4 +1,4 @@
-rule_files: [../rules/quorum.yaml, ../rules/guests-off.yaml]
+rule_files: [../rules/quorum.yaml, ../rules/starts.yaml, ../rules/guests-off.yaml]
 group_eval_order: [quorate-outage, quorate-quorum, quorate-guests-off]
 evaluation_interval: 15s
 tests:

@@ -1,4 +1,4 @@
-rule_files: [../rules/problems.yaml, ../rules/guests.yaml, ../rules/quorum.yaml, ../rules/links.yaml]
+rule_files: [../rules/problems.yaml, ../rules/guests.yaml, ../rules/quorum.yaml, ../rules/starts.yaml, ../rules/links.yaml]
 evaluation_interval: 15s
 tests:
   - name: a problem has a subject with a name, and is there before its alert fires
