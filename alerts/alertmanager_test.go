@@ -202,8 +202,8 @@ var faults = []fault{
 	},
 	{
 		name:  "two partitions with quorum",
-		fires: []string{`ClusterSplitView`, `CorosyncExpectedVotesForced`, `ClusterQuorumAtRisk`, `CorosyncTokenLosses`, `HAServiceError{id="qemu/100"}`},
-		told:  []string{"ClusterSplitView", "HAServiceError"},
+		fires: []string{`ClusterSplitView`, `CorosyncExpectedVotesForced`, `ClusterQuorumAtRisk`, `CorosyncTokenLosses`, `HAServiceError{id="qemu/100"}`, `NodeDown{node="pve3"}`},
+		told:  []string{"ClusterSplitView", "HAServiceError", "NodeDown"},
 	},
 	{
 		name:  "monitors lose their quorum, corosync does not",
