@@ -79,6 +79,10 @@ func (t *Tracker) observeGuests(r Reading) {
 		} else if r.Own != nil {
 			g.Own = t.intentOf(id, status, r)
 		}
+		wasDisabled := before[id].HA != "" && before[id].HA != pve.HAServiceStarted
+		if wasDisabled && g.HA == pve.HAServiceStarted && g.Own.Wish == wishStop { // a request to HA is not a task of this node
+			g.Own.Wish = wishRun
+		}
 		g.Off = t.outageOf(g, before[id], status, service, r)
 		g.Ran = t.hasRun(g, listed[id])
 		all[id] = g

@@ -149,3 +149,16 @@ func TestAnHAGuestGetsTimeToStartAfterAReboot(t *testing.T) {
 		}
 	}
 }
+
+func TestARequestToStartAGuestCountsWhileHAIsDisarmed(t *testing.T) {
+	n := newNode(t)
+	n.ha = &pve.HA{Arming: pve.HADisarmed, Services: []pve.HAService{{SID: "vm:100", Node: "pve1", State: "freeze", Requested: "stopped"}}}
+	n.mail.Stopped = n.now
+	n.guests[0].Status = "stopped"
+	n.run(2 * time.Minute)
+	n.ha.Services[0].Requested = "started"
+	n.run(2 * time.Minute)
+	if len(n.facts.Off) != 1 || n.facts.Off[0].Cause != UnderHA {
+		t.Errorf("got %v", n.facts.Off)
+	}
+}
