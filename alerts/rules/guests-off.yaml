@@ -35,7 +35,7 @@ groups:
             quorate_guest_off_timestamp_seconds{cause!="ended"} > 0 unless on (cluster, job, instance) up == 0
             or on (cluster, id)
             last_over_time(quorate_guest_off_timestamp_seconds{cause=~"onboot|oom_kill|interrupted"}[1d]) > 0 and on (cluster, node) quorate:node_offline:since
-            and on (cluster, id, node) pve_guest_info
+            and on (cluster, id, node) pve_guest_info unless on (cluster, id) quorate:guest_of_absent_node{outcome="no-ha"}
           )
           unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_should_run == 0)
 

@@ -51,6 +51,7 @@ groups:
           )
 
       # 1 for a guest that should run, 0 for one that need not. The request of HA counts before the tasks and options of the guest.
+      # 90 s bridge a restart of its exporter.
       - record: quorate:guest_should_run
         expr: |
           0 * group by (cluster, id) (pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"})
@@ -58,7 +59,7 @@ groups:
             (pve_ha_requested_state{state="started"} == 1 or 0 * (pve_ha_requested_state{state=~"stopped|disabled"} == 1))
             unless on (cluster, instance) (pve_ha_quorate == 0 or up{job="proxmox"} == 0)
           )
-          or max by (cluster, id) (quorate_guest_should_run and on (cluster, id, node) quorate:guest_up unless on (cluster, job, instance) up == 0)
+          or max by (cluster, id) (last_over_time(quorate_guest_should_run[90s]) and on (cluster, id, node) quorate:guest_up)
 
       # The guests that should run now. HA has its own alerts while it moves or restarts a guest. If it has frozen one, only the exporters
       # know whether a task has stopped that.
@@ -91,7 +92,7 @@ groups:
 
       # Those of them that ran when their node failed, and that nothing starts.
       - record: quorate:guest_interrupted
-        expr: quorate:guest_missing and on (cluster, id) quorate_guest_off_timestamp_seconds{cause="interrupted"} > 0
+        expr: quorate:guest_missing and on (cluster, id) last_over_time(quorate_guest_off_timestamp_seconds{cause="interrupted"}[90s]) > 0
 
       # The others. After a boot, guests start one after the other, so a guest counts when its start was tried, or after 15 minutes;
       # 90 s allow for clocks that differ. Nothing starts one that HA has frozen.

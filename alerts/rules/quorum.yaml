@@ -240,11 +240,15 @@ groups:
       - record: quorate:node_failed
         expr: max by (cluster, node) (quorate_node_failed and ignoring (node_id) corosync_member_up == 0 unless on (cluster, job, instance) up == 0)
 
-      # For a node that is not a member: 1 if it answers Prometheus or in Ceph, 0 if Ceph has lost it too.
+      # For a node that is not a member: 1 if it answers Prometheus, a node without quorum or in Ceph, 0 if Ceph has lost it too.
       - record: quorate:node_alive
         expr: |
           max by (cluster, node) (
-            (quorate_node_alive or quorate:instance_node and on (cluster, instance) pve_cluster_quorum)
+            (
+              quorate_node_alive
+              or quorate:instance_node and on (cluster, instance) pve_cluster_quorum
+              or corosync_member_up == 1 and on (cluster, instance) corosync_quorate == 0
+            )
             unless on (cluster, instance) up{job="proxmox"} == 0
           )
           unless quorate:node_up == 1
@@ -338,7 +342,7 @@ groups:
             quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0 and up offset 15s == 0)
             and on (cluster, node) last_over_time(quorate:guests_without_quorum[3m]) > 0
             and on (cluster) min_over_time(up{job="proxmox"}[1m]) == 1
-            unless on (cluster, node) (quorate:node_alive == 1 or corosync_member_up == 1 unless on (cluster, job, instance) up == 0)
+            unless on (cluster, node) quorate:node_alive == 1
             unless on (cluster) max_over_time(quorate:cluster_silent[3m]) == 1
           )
 
@@ -347,7 +351,7 @@ groups:
       - record: quorate:node_lost_with_guests
         expr: |
           quorate:node_absent == 0
-          or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_up == 0
+          or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_absent == 1
           unless (quorate:node_left or quorate:node_excused == 1 or quorate:node_alive == 1)
           unless on (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
           unless last_over_time(quorate:node_lost_without_quorum[1d]) == 1
@@ -584,7 +588,10 @@ groups:
           guests: 'off'
           quorum: lost
         annotations:
-          summary: 'Node {{ $labels.node }} went down during the loss of quorum{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: >-
+            Node {{ $labels.node }}
+            {{ if printf "quorate:node_alive{cluster=%q, node=%q} == 1" (or $labels.cluster "") $labels.node | query }}is cut off from the cluster
+            {{- else }}went down during the loss of quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
             {{ $ran := printf "group by (id, name) (quorate:guest_of_absent_node{cluster=%q, node=%q} or on (node) quorate:guest_ran{cluster=%[1]q, node=%[2]q})" (or $labels.cluster "") $labels.node -}}
             {{ $labels.node }} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it.
