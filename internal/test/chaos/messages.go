@@ -51,6 +51,8 @@ type reader struct {
 	closed   map[string]*notice       // by labels: the last one that is over
 	ended    map[string]time.Duration // when the last end was read, by labels
 	missed   []relay.Alert            // critical alerts that were not sent when a pager stopped
+
+	unsentQuorum string // the labels of a loss of quorum whose message had no way out, until it is sent
 }
 
 // solvedLine returns the words with which the relay reports the end of an alert.
@@ -128,6 +130,9 @@ func (r *reader) readAlerts(m message, title string) {
 				labels: a.Labels, summary: a.Annotations["summary"], text: m.text,
 				sentAt: now, trueAt: now, listedAt: now, from: m.from, senders: []*monitor{m.from},
 			}
+			if id == r.unsentQuorum {
+				r.unsentQuorum = ""
+			}
 			r.readStart(a)
 			r.checkGuestReason(a)
 		}
@@ -174,6 +179,10 @@ func (r *reader) readLate(text string) {
 		}
 		return strings.Contains(text, a.Annotations["summary"])
 	})
+	if r.unsentQuorum != "" && strings.HasPrefix(title, lateQuorum) {
+		r.unsentQuorum = ""
+		return
+	}
 	if len(r.missed) == before {
 		r.report(noise, "a late message about an alert that was not missed", "%q is sent", title)
 	}

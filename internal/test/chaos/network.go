@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -35,7 +36,7 @@ func (n network) RoundTrip(req *http.Request) (*http.Response, error) {
 	var err error
 	switch port, _ := strconv.Atoi(req.URL.Port()); {
 	case req.URL.Host == phoneHost && !n.world.hasWayOut(n.node):
-		err = syscall.ENETUNREACH
+		err = cmp.Or[error](n.noteUnsentQuorum(), syscall.ENETUNREACH)
 	case req.URL.Host == phoneHost:
 		var note struct{ Title, Message string }
 		if err = json.NewDecoder(req.Body).Decode(&note); err == nil {

@@ -131,6 +131,17 @@ func (m *monitor) noteMissed() error {
 	return err
 }
 
+// noteUnsentQuorum notes a loss of quorum that the reader has not got when a message cannot leave.
+func (m *monitor) noteUnsentQuorum() error {
+	lost, err := m.firing(`alertname="ClusterQuorumLost"`)
+	for _, a := range lost.Alerts {
+		if id := fmt.Sprint(a.Labels); m.reader.standing[id] == nil {
+			m.reader.unsentQuorum = id
+		}
+	}
+	return err
+}
+
 // firing returns the alerts of Alertmanager that match a filter, and are not suppressed.
 func (m *monitor) firing(filter string) (relay.Message, error) {
 	all, err := network{m}.activeAlerts(filter)
