@@ -21,7 +21,8 @@ route:
       # A group of their own: a message also lists alerts of its group that were resolved in the last 15 minutes.
       group_by: [cluster, alertname]
       group_wait: 0s
-      group_interval: 1m
+      # Prometheus repeats an end for 15 minutes. A further loss of quorum in that time waits for this interval.
+      group_interval: 30s
       repeat_interval: 4h
     # Each node has its own message, with its guests. So it does not wait for the group_interval of another node.
     - matchers: [alertname = NodeDown]
