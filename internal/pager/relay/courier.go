@@ -13,9 +13,10 @@ import (
 )
 
 const (
-	// urgentRetry is the time between two attempts to send the urgent alert. After urgentAttempts, only Alertmanager tries.
+	// urgentRetry is the time between two attempts to send the urgent alert. After urgentAttempts, it is slowRetry.
 	urgentRetry    = 5 * time.Second
 	urgentAttempts = 12
+	slowRetry      = 45 * time.Second
 )
 
 // A courier sends one receiver the messages of the outbox for which no webhook comes in time: the urgent alert, and late messages.
@@ -58,7 +59,7 @@ func (c *courier) sendUrgent(ctx context.Context, a Alert) {
 	if c.urgentID != a.id() {
 		c.urgentID = a.id()
 		c.attempts = 0
-	} else if c.attempts >= urgentAttempts || r.Now().Before(c.nextUrgent) {
+	} else if r.Now().Before(c.nextUrgent) {
 		return
 	}
 	err := r.sendBeforeWebhook(ctx, c.to, a)
@@ -69,10 +70,10 @@ func (c *courier) sendUrgent(ctx context.Context, a Alert) {
 	r.logFailure(c.to, err)
 	c.attempts++
 	c.nextUrgent = r.Now().Add(urgentRetry)
-	if ctx.Err() != nil || isCutOff(err) {
-		// A node without a network has this alert also if the others have quorum. A further attempt would succeed in the seconds
-		// between the return of the network and the end of the alert, with a false message.
-		c.attempts = urgentAttempts
+	// A node without a network has this alert also if the others have quorum. Frequent attempts would always succeed in the seconds
+	// between the return of the network and the end of the alert.
+	if c.attempts >= urgentAttempts || ctx.Err() != nil || isCutOff(err) {
+		c.nextUrgent = r.Now().Add(slowRetry)
 	}
 }
 

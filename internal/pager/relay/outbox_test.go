@@ -346,3 +346,13 @@ func TestTheEndOfAnEarlierOutageIsNotSentDuringTheNext(t *testing.T) {
 	l.webhook(second, "resolved")
 	l.want("at its end", toBoth("Solved: the cluster has quorum again (home)")...)
 }
+
+func TestTheLossOfQuorumIsSentSoonAfterTheRouterIsBack(t *testing.T) {
+	l := newResetLab(t)
+	l.cutOff()
+	l.fire(pager.QuorumAlert, "active")
+	l.pass(10 * time.Minute)
+	clear(l.fails)
+	l.pass(46 * time.Second)
+	l.want("without a webhook", toBoth(quorumStart)...)
+}
