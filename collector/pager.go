@@ -13,7 +13,7 @@ var pagerBootSent = NewGauge("quorate_pager_boot_sent_timestamp_seconds",
 	"to", "node", "boot")
 
 var pagerAlertSent = NewGauge("quorate_pager_alert_sent_timestamp_seconds",
-	"Time when the pager of this node last sent the start (firing) or the end (resolved) of one alert to a receiver. Present until a day after the end.",
+	"Time when a pager last sent the start (firing) or the end (resolved) of one alert to a receiver, according to the pager of this node. Present for at least a day.",
 	"alertname", "fingerprint", "to", "status")
 
 var pagerAlertStart = NewGauge("quorate_pager_alert_start_timestamp_seconds",

@@ -273,7 +273,7 @@ func TestTheEndOfAnOutageNamesWhatIsNotBack(t *testing.T) {
 		{"metric":{"id":"qemu/100","name":"mail"},"value":[1,"1"]}]`
 	l.send("firing ClusterQuorumLost all")
 	l.send("resolved ClusterQuorumLost all")
-	const want = "\nNodes that are not back yet: pve3. Guests that do not run yet: vm:100 (mail), ct:101, vm:1000."
+	const want = "\nNodes that are not back yet: pve3. Guests that may still be off: vm:100 (mail), ct:101, vm:1000."
 	if got := l.messages[1]; !strings.HasSuffix(got, want) {
 		t.Errorf("the message is %q", got)
 	}

@@ -24,22 +24,32 @@ func (a Alert) hasEnd() bool {
 	return a.Labels["subject"] != EventSubject
 }
 
-// isOldEvent returns whether an alert is the end of an event, or a boot that the receiver knows. Alertmanager forgets what it has
+// isOldEvent returns whether an alert is the end of an event, or an event that the receiver knows. Alertmanager forgets what it has
 // sent when it restarts, and when Prometheus is off for some minutes. If Prometheus does not answer, a boot is sent again.
-func (e *evidence) isOldEvent(ctx context.Context, t receiver, a Alert) bool {
+func (e *evidence) isOldEvent(ctx context.Context, t receiver, a Alert, state receiverState) bool {
 	switch {
 	case a.Labels["subject"] != EventSubject:
 		return false
 	case a.Status != "firing":
 		return true
+	case a.Labels["alertname"] == "WatchdogNearlyExpired":
+		return e.lastNearMissIsBefore(ctx, a, state.start)
 	case a.Labels["boot"] == "":
 		return false
-	case !e.relay.sentLog.last(t, a).At.IsZero():
+	case !state.start.IsZero():
 		return true
 	}
+	// A pager of an earlier version exports only this record.
 	const record = `present_over_time(quorate_pager_boot_sent_timestamp_seconds{to=%q, node=%q, boot=%q}[%ds])`
 	records, err := e.query(ctx, fmt.Sprintf(record, t.path, a.Labels["node"], a.Labels["boot"], int(bootLasts.Seconds())), e.now)
 	return err == nil && len(records) > 0
+}
+
+// lastNearMissIsBefore takes the place of a label: the alerts about all near misses of a node are equal.
+func (e *evidence) lastNearMissIsBefore(ctx context.Context, a Alert, sentAt time.Time) bool {
+	const before = `max(last_over_time(quorate_watchdog_near_miss_timestamp_seconds{cluster=%q, node=%q}[1h])) < %d`
+	misses, err := e.query(ctx, fmt.Sprintf(before, a.Labels["cluster"], a.Labels["node"], sentAt.Unix()), e.now)
+	return err == nil && len(misses) > 0
 }
 
 // sentBoots returns the recent messages about boots. Each has the last time of its alerts.

@@ -19,6 +19,7 @@ import (
 type evidence struct {
 	relay   *Relay
 	now     time.Time
+	unread  model.Duration // by the shared log
 	answers map[question]model.Vector
 	indexes map[question]map[string]float64
 }
@@ -29,7 +30,14 @@ type question struct {
 }
 
 func newEvidence(r *Relay) *evidence {
-	return &evidence{relay: r, now: r.Now(), answers: map[question]model.Vector{}, indexes: map[question]map[string]float64{}}
+	now := r.Now()
+	return &evidence{
+		relay:   r,
+		now:     now,
+		unread:  r.sharedLog.unread(now),
+		answers: map[question]model.Vector{},
+		indexes: map[question]map[string]float64{},
+	}
 }
 
 func (e *evidence) query(ctx context.Context, query string, at time.Time) (model.Vector, error) {
@@ -170,7 +178,7 @@ func (e *evidence) stillMissing(ctx context.Context, a Alert) string {
 		sentences = append(sentences, "Nodes that are not back yet: "+strings.Join(nodes, ", ")+".")
 	}
 	if guests := e.guestsOff(ctx, a.Labels["cluster"]); guests != nil {
-		sentences = append(sentences, "Guests that do not run yet: "+strings.Join(guests, ", ")+".")
+		sentences = append(sentences, "Guests that may still be off: "+strings.Join(guests, ", ")+".")
 	}
 	return strings.Join(sentences, " ")
 }

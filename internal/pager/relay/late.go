@@ -101,7 +101,7 @@ func (r *Relay) position(ctx context.Context) (before int) {
 // wasReported returns whether another pager has sent the alert of an entry, or has reported this node as lost while the cluster went
 // on without it. Without an answer of Prometheus, the result is false.
 func (e *evidence) wasReported(ctx context.Context, t receiver, entry outboxEntry) bool {
-	if state, err := e.stateOf(ctx, t, entry.Alert, lastScrapes); err == nil {
+	if state, err := e.stateOf(ctx, t, entry.Alert); err == nil {
 		isRepetition := state.isOpen() && !entry.Alert.isUrgent()
 		if isRepetition || state.start.After(entry.Since.Add(-pagersDiffer)) {
 			return true

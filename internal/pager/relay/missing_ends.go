@@ -13,6 +13,8 @@ const (
 	// These are longer than Alertmanager needs for an end: a group_interval, and the wait for two peers.
 	criticalEndWait = RetryInterval + 3*PeerTimeout
 	otherEndWait    = 5*time.Minute + 3*PeerTimeout
+	// endTurn is the time for which a pager waits for each one before it. They notice an end, and its message, at different scrapes.
+	endTurn = 2 * PeerTimeout
 	// missingEndsEvery is the time between two checks.
 	missingEndsEvery = 10 * time.Second
 )
@@ -64,6 +66,7 @@ func (k *endKeeper) sendNext(ctx context.Context) {
 	k.next = r.Now().Add(missingEndsEvery)
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
+	k.adoptStarts()
 	ends := k.missingEnds(ctx)
 	if ends == nil {
 		return
@@ -77,18 +80,28 @@ func (k *endKeeper) sendNext(ctx context.Context) {
 	}
 }
 
+// adoptStarts notes the firing alerts that other pagers have sent. Each relay sends the urgent alert itself.
+func (k *endKeeper) adoptStarts() {
+	firing, _ := k.relay.firing.current(k.relay.Now())
+	for _, a := range firing {
+		if state := k.relay.sharedLog.state(k.to, a); state.isOpen() && a.hasEnd() && !a.isUrgent() {
+			k.relay.sentLog.adopt(k.to, a, state.start)
+		}
+	}
+}
+
 // missingEnds returns the ends that are due, and notes those that another pager has sent.
 func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	e := newEvidence(k.relay)
 	// The pagers can have the same records. As in Alertmanager, each waits for those before it.
-	turn := sync.OnceValue(func() time.Duration { return time.Duration(k.relay.position(ctx)) * PeerTimeout })
+	turn := sync.OnceValue(func() time.Duration { return time.Duration(k.relay.position(ctx)) * endTurn })
 	before := k.goneAt
 	k.goneAt = map[string]time.Time{}
 	for _, record := range k.openButNotFiring() {
 		a := record.Alert
-		switch state, err := e.stateOf(ctx, k.to, a, longestRepeat); {
+		switch state, err := e.stateOf(ctx, k.to, a); {
 		case errors.Is(err, errClock):
 		case err != nil:
 			return nil
@@ -103,7 +116,7 @@ func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
 			goneAt = e.now
 		}
 		k.goneAt[a.key()] = goneAt
-		if gone := e.now.Sub(goneAt); gone >= a.endWait() && gone >= a.endWait()+turn() {
+		if gone := e.now.Sub(goneAt); gone >= record.endWait() && gone >= record.endWait()+turn() {
 			ends = append(ends, e.missingEnd(ctx, record))
 		}
 	}
@@ -126,11 +139,16 @@ func (k *endKeeper) openButNotFiring() (all []sentRecord) {
 	return all
 }
 
-func (a Alert) endWait() time.Duration {
-	if a.Labels["severity"] == "critical" {
-		return criticalEndWait
+// endWait lets the pager that has sent the start go first.
+func (r sentRecord) endWait() time.Duration {
+	wait := otherEndWait
+	if r.Alert.Labels["severity"] == "critical" {
+		wait = criticalEndWait
 	}
-	return otherEndWait
+	if r.Adopted {
+		wait += 3 * endTurn
+	}
+	return wait
 }
 
 // isGone returns whether no pager has an alert, although this one reads a cluster with quorum. That about a node waits for the node.

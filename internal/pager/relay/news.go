@@ -90,15 +90,18 @@ func (r *Relay) needsSecondLook(t receiver, a Alert) bool {
 
 // classify returns an alert with what its text needs, and its relevance.
 func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, relevance) {
-	if e.isOldEvent(ctx, t, a) {
+	state, err := e.stateOf(ctx, t, a)
+	if e.isOldEvent(ctx, t, a, state) {
 		return a, isOutdated
 	}
-	state, err := e.stateOf(ctx, t, a, longestRepeat)
 	if own := e.relay.sentLog.last(t, a); own.isOpen() && own.At.After(state.end) {
 		a.firstStart = own.Since
 	}
 	if a.Status == "firing" {
-		return e.classifyStart(ctx, t, a, state)
+		if state.isOpen() {
+			a.known = e.relay.sentLog.has(t, a) || (err == nil && e.startWasSent(ctx, t, a, state))
+		}
+		return e.classifyStart(ctx, a, state)
 	}
 	return e.classifyEnd(ctx, t, a, state, err == nil)
 }
@@ -111,6 +114,7 @@ func (e *evidence) classifyEnd(ctx context.Context, t receiver, a Alert, state r
 	case !known, state.isOpen():
 	case state.end.After(a.StartsAt):
 		return a, isOutdated
+	case a.StartsAt.Before(e.relay.sentLog.addressSince(t.path)): // the same person may have got the start at the old address
 	case !e.earlierVersionMayHaveSent(ctx, a): // Alertmanager also lists the end of an alert that was suppressed
 		return a, isOutdated
 	}
@@ -127,16 +131,15 @@ func (e *evidence) classifyEnd(ctx context.Context, t receiver, a Alert, state r
 
 // lastsElsewhere returns whether another pager still has an alert that has ended here. It would send the start again after the end.
 func (e *evidence) lastsElsewhere(ctx context.Context, a Alert) bool {
-	if ago := e.now.Sub(a.EndsAt); a.isUrgent() || ago < endSpreads+lastScrapes || ago > longestEndWait {
+	if ago := e.now.Sub(a.EndsAt); a.isUrgent() || ago < endSpreads+pagersDiffer || ago > longestEndWait {
 		return false
 	}
 	since, err := e.firesSince(ctx, a)
 	return err == nil && !since.IsZero() && since.Before(a.EndsAt)
 }
 
-func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state receiverState) (Alert, relevance) {
-	a.known = state.isOpen() && e.startWasSent(ctx, t, a)
-	wasReported := state.start.After(a.StartsAt.Add(-pagersDiffer)) || state.end.After(a.StartsAt)
+func (e *evidence) classifyStart(ctx context.Context, a Alert, state receiverState) (Alert, relevance) {
+	wasReported := state.isOpen() || state.start.After(a.StartsAt.Add(-pagersDiffer)) || state.end.After(a.StartsAt)
 	hasJustEnded := state.isEnded() && a.StartsAt.Before(state.end) && e.now.Sub(state.end) < endSpreads
 	switch {
 	case wasReported && e.isOver(ctx, a): // a pager waits for the pagers before it with the alerts that it had then
@@ -145,7 +148,7 @@ func (e *evidence) classifyStart(ctx context.Context, t receiver, a Alert, state
 		return a, isOutdated
 	case a.known:
 		return a, e.classifyRepetition(ctx, a, e.now.Sub(state.start))
-	case hasJustEnded && !a.isUrgent(), e.isFromBeforeRestart(ctx, a), e.waitsForPeers(a, state):
+	case hasJustEnded && !a.isUrgent(), e.isFromBeforeRestart(ctx, a), e.waitsForPeers(a, state), e.isFromOldData(ctx, a, state):
 		return a, mustWait
 	}
 	return a, isNews
@@ -171,7 +174,7 @@ func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time
 	switch {
 	case sentAgo >= reminderAfter:
 		return isNews
-	case a.isUrgent(), !e.mayMissAPager(ctx):
+	case a.isUrgent(), e.hasJustStarted(), !e.mayMissAPager(ctx): // a new Alertmanager posts each alert again
 		return isKnown
 	case sentAgo >= blindReminderAfter:
 		return isNews
@@ -180,15 +183,9 @@ func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time
 }
 
 // startWasSent returns whether an alert has fired without a break, on any pager, since a message about it. Otherwise it can be a new
-// fault. Only pagers that run count: the path of a receiver can have had another address. Two messages are better than none.
-func (e *evidence) startWasSent(ctx context.Context, t receiver, a Alert) bool {
-	if e.relay.sentLog.has(t, a) {
-		return true
-	}
-	state, err := e.stateOf(ctx, t, a, lastScrapes)
+// fault. Two messages are better than none.
+func (e *evidence) startWasSent(ctx context.Context, t receiver, a Alert, state receiverState) bool {
 	switch {
-	case err != nil:
-		return false
 	case a.isUrgent() && !e.relay.sentLog.last(t, a).isOpen(): // a pager that is cut off has this alert too
 		return false
 	case a.isUrgent():

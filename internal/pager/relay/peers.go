@@ -16,7 +16,7 @@ import (
 	"github.com/quorate/quorate/collector"
 )
 
-// The relays do not talk to each other. The exporter beside each one exports what it has sent, and the alerts of its Alertmanager. Each
+// The relays do not talk to each other. The exporter beside each one exports its shared log, and the alerts of its Alertmanager. Each
 // relay reads those of all pagers from its own Prometheus. That takes one scrape, which is less than PeerTimeout.
 
 // fingerprint is the same for an alert on all pagers.
@@ -41,17 +41,13 @@ func (r *Relay) writeSent(w io.Writer, withAlerts bool) {
 	_ = json.NewEncoder(w).Encode(all) // the client may have closed the connection
 }
 
-func (r *Relay) singleAlerts(records []sentRecord) (all []collector.PagerMessage) {
-	add := func(a Alert, to string, at time.Time) {
-		one := &collector.PagerAlert{Fingerprint: a.fingerprint(), To: to, Status: a.Status}
-		all = append(all, collector.PagerMessage{Alert: a.Labels["alertname"], At: at, One: one})
-	}
-	for _, record := range records {
-		add(record.Alert, record.To, record.At)
-	}
+func (r *Relay) singleAlerts(records []sentRecord) []collector.PagerMessage {
+	all := r.sharedLog.listWith(records)
 	firing, _ := r.firing.current(r.Now())
 	for _, key := range slices.Sorted(maps.Keys(firing)) {
-		add(firing[key], "", firing[key].StartsAt)
+		a := firing[key]
+		one := &collector.PagerAlert{Fingerprint: a.fingerprint(), Status: a.Status}
+		all = append(all, collector.PagerMessage{Alert: a.Labels["alertname"], At: a.StartsAt, One: one})
 	}
 	return all
 }
@@ -62,11 +58,12 @@ type receiverState struct{ start, end time.Time }
 func (s receiverState) isOpen() bool  { return s.start.After(s.end) }
 func (s receiverState) isEnded() bool { return !s.end.IsZero() && !s.isOpen() }
 
-// lastScrapes is the age up to which a value is that of a pager that runs.
-const lastScrapes = 30 * time.Second
+func (s receiverState) with(other receiverState) receiverState {
+	return receiverState{start: later(s.start, other.start), end: later(s.end, other.end)}
+}
 
-// stateOf combines the log of this relay with what the pagers have exported in a time. With an error, it has only the former.
-func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert, exportedIn time.Duration) (s receiverState, err error) {
+// stateOf combines the logs of this relay with what the pagers have exported since. With an error, it has only its own messages.
+func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (s receiverState, err error) {
 	switch own := e.relay.sentLog.last(t, a); {
 	case e.isInFuture(own.At):
 		return s, errClock
@@ -75,9 +72,13 @@ func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert, exportedIn 
 	default:
 		s.end = own.At
 	}
-	const sent = `max by (fingerprint) (max_over_time(quorate_pager_alert_sent_timestamp_seconds{alertname=%q, to=%q, status=%q}[%ds]))`
+	const sent = `max by (fingerprint) (max_over_time(quorate_pager_alert_sent_timestamp_seconds{alertname=%q, to=%q, status=%q}[%s]))`
 	lastSent := func(status string) (time.Time, error) {
-		return e.timeOf(ctx, a, fmt.Sprintf(sent, a.Labels["alertname"], t.path, status, int(exportedIn.Seconds())))
+		at, err := e.timeOf(ctx, a, fmt.Sprintf(sent, a.Labels["alertname"], t.path, status, e.unread))
+		if at.Before(e.relay.sentLog.addressSince(t.path)) {
+			return time.Time{}, err
+		}
+		return at, err
 	}
 	start, err := lastSent("firing")
 	if err != nil {
@@ -87,10 +88,11 @@ func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert, exportedIn 
 	if err != nil {
 		return s, err
 	}
-	if e.isInFuture(later(start, end)) {
+	all := e.relay.sharedLog.state(t, a).with(receiverState{start, end})
+	if e.isInFuture(later(all.start, all.end)) {
 		return s, errClock
 	}
-	return receiverState{start: later(s.start, start), end: later(s.end, end)}, nil
+	return all.with(s), nil
 }
 
 var errClock = errors.New("a message has a time in the future, so the order of the messages is unknown")
@@ -114,8 +116,10 @@ func later(a, b time.Time) time.Time {
 
 // firesSince returns the earliest start of an alert on the pagers that have it now, or zero if none has it.
 func (e *evidence) firesSince(ctx context.Context, a Alert) (time.Time, error) {
-	const starts = `min by (fingerprint) (last_over_time(quorate_pager_alert_start_timestamp_seconds{alertname=%q}[%ds]))`
-	return e.timeOf(ctx, a, fmt.Sprintf(starts, a.Labels["alertname"], int(lastScrapes.Seconds())))
+	// A series that has ended during a restart of Prometheus stays for 5 minutes.
+	const starts = `min by (fingerprint) (quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}
+		and present_over_time(quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}[65s]))`
+	return e.timeOf(ctx, a, fmt.Sprintf(starts, a.Labels["alertname"]))
 }
 
 // timeOf returns the value that a query has for the fingerprint of an alert, or zero.
@@ -125,7 +129,11 @@ func (e *evidence) timeOf(ctx context.Context, a Alert, query string) (time.Time
 	if !has {
 		return time.Time{}, err
 	}
-	return time.UnixMilli(int64(math.Round(seconds * 1000))), nil
+	return timeOfSeconds(seconds), nil
+}
+
+func timeOfSeconds(seconds float64) time.Time {
+	return time.UnixMilli(int64(math.Round(seconds * 1000)))
 }
 
 // earlierVersionMayHaveSent returns whether the last message with the name of an alert is in no log, and at most a day old. If Prometheus

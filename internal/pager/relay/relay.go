@@ -64,6 +64,7 @@ type Relay struct {
 	sent       map[message]time.Time
 	firstLooks map[recordKey]time.Time // see needsSecondLook
 	sentLog    sentLog
+	sharedLog  sharedLog
 	firing     firingAlerts
 	outbox     outbox
 	urgent     urgentTurns
@@ -77,6 +78,7 @@ func New(c Config) *Relay {
 		firstLooks: map[recordKey]time.Time{},
 		tokens:     map[string]string{},
 		sent:       map[message]time.Time{},
+		sentLog:    sentLog{records: map[recordKey]sentRecord{}},
 	}
 }
 

@@ -12,6 +12,8 @@ const (
 	refiresIn = 20 * time.Minute
 	// peersBootIn is the time by which the other pagers can start later after an outage.
 	peersBootIn = time.Minute
+	// unitsStartIn is the time by which Prometheus can start before the relay.
+	unitsStartIn = 30 * time.Second
 )
 
 // firesAfterRestart returns whether the receiver got the start of an alert before the restart of this relay, and no end since.
@@ -23,10 +25,10 @@ func (e *evidence) firesAfterRestart(a Alert, state receiverState) bool {
 // isSameFault returns whether such an alert is about the fault of the message at a time. Without evidence, the result is false.
 func (e *evidence) isSameFault(ctx context.Context, a Alert, sentAt time.Time) bool {
 	ago := int(e.now.Sub(sentAt).Seconds())
-	// The pager on a node that has gone since the message may have sent an end.
-	const sameNodes = `group(present_over_time(up{job="proxmox"}[30s]))
-		unless on () (up{job="proxmox"} == 0 unless min_over_time(up{job="proxmox"}[1m] offset %ds) == 0)`
-	query := fmt.Sprintf(sameNodes, max(ago-int(lastScrapes.Seconds()), 1))
+	// The pager on a node that has gone while this one was off may have sent an end.
+	const sameNodes = `group(present_over_time(up{job="proxmox"}[1m]))
+		unless on () (up{job="proxmox"} == 0 unless last_over_time(up{job="proxmox"}[3h] offset %ds) == 0)`
+	query := fmt.Sprintf(sameNodes, int((e.now.Sub(e.relay.startedAt) + unitsStartIn).Seconds()))
 	switch cluster := a.Labels["cluster"]; {
 	case a.isAboutOutage():
 		query += fmt.Sprintf(` unless on () max_over_time(quorate:cluster_quorate{cluster=%q}[%ds]) == 1`, cluster, max(ago, 1))
@@ -37,7 +39,38 @@ func (e *evidence) isSameFault(ctx context.Context, a Alert, sentAt time.Time) b
 	return err == nil && len(same) > 0
 }
 
-// waitsForPeers returns whether an alert is probably known, and the pagers that can confirm it may still boot.
+// hasJustStarted returns whether alerts from before the restart can still fire again.
+func (e *evidence) hasJustStarted() bool { return e.now.Sub(e.relay.startedAt) < refiresIn }
+
+// waitsForPeers returns whether an alert is probably known, and the pagers that can confirm it may still boot. A warning can wait longer.
 func (e *evidence) waitsForPeers(a Alert, state receiverState) bool {
-	return !a.isUrgent() && e.firesAfterRestart(a, state) && e.now.Sub(e.relay.startedAt) < peersBootIn
+	limit := blindReminderAfter
+	if a.Labels["severity"] == "critical" {
+		limit = peersBootIn
+	}
+	return !a.isUrgent() && e.firesAfterRestart(a, state) && e.now.Sub(e.relay.startedAt) < limit
+}
+
+// isFromOldData returns whether an alert was ended while this pager was off, and nothing confirms that it has begun again. A rule
+// keeps a fault until it reads a new value.
+func (e *evidence) isFromOldData(ctx context.Context, a Alert, state receiverState) bool {
+	if a.isUrgent() || !state.isEnded() || !e.hasJustStarted() {
+		return false
+	}
+	if ran, err := e.query(ctx, `group(present_over_time(up[1m]))`, state.end); err != nil || len(ran) > 0 {
+		return false
+	}
+	if e.now.Sub(e.relay.startedAt) < settleTime {
+		return true
+	}
+	// Alertmanager waits for its peers with the alerts that it had before.
+	firing, known := e.relay.firing.current(e.now)
+	if _, fires := firing[a.key()]; known && !fires && e.now.Sub(a.StartsAt) > 2*othersEvery {
+		return true
+	}
+	const onlySomePagers = `quorate_pager_alert_sent_timestamp_seconds{status="resolved", alertname=%[1]q}
+		and on (fingerprint) quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}
+		unless on (instance, fingerprint) quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}`
+	disputed, err := e.has(ctx, a, onlySomePagers, e.now)
+	return err == nil && disputed
 }

@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -9,7 +10,7 @@ import (
 
 // Parts of queries.
 const (
-	sameFault   = `unless min_over_time(up`
+	sameFault   = `unless last_over_time(up`
 	forcedVotes = "corosync_expected_votes"
 )
 
@@ -49,7 +50,7 @@ func TestALateMessageAboutQuorum(t *testing.T) {
 			toBoth("CRITICAL Quorum was lost on pve3 (home)"),
 		},
 		"another pager sent the alert before its own reset": {
-			func(l *resetLab, a Alert) { l.results[startExported] = timeFor(a, a.StartsAt) },
+			func(l *resetLab, a Alert) { l.results[startSent] = timeFor(a, a.StartsAt) },
 			nil,
 		},
 	} {
@@ -88,4 +89,46 @@ func TestAnAlertThatWasSentRightBeforeAResetGetsItsEnd(t *testing.T) {
 	l.reset()
 	l.pass(10 * time.Minute)
 	l.want("after the reset", toBoth(unsureEnd)...)
+}
+
+func TestAnAlertThatWasEndedWhileThePagerWasOffNeedsNewData(t *testing.T) {
+	start := toBoth("CRITICAL home: CephOSDFull")
+	nothing := func(*resetLab, Alert) {}
+	dispute := func(l *resetLab, a Alert) { l.results["unless on (instance, fingerprint)"] = timeFor(a, l.now) }
+	for name, c := range map[string]struct {
+		after  time.Duration
+		change func(*resetLab, Alert)
+		want   []string
+	}{
+		"the pager has just started":   {20 * time.Second, nothing, nil},
+		"it has seen the end":          {20 * time.Second, func(l *resetLab, _ Alert) { l.results["(up[1m])"] = samples("", 1) }, start},
+		"new data has ended the alert": {time.Minute, func(l *resetLab, _ Alert) { l.alerts = nil }, nil},
+		"the alert goes on":            {time.Minute, nothing, start},
+		"another pager lacks it":       {time.Minute, dispute, nil},
+		"it lacks it for a long time":  {refiresIn, dispute, start},
+	} {
+		l := newResetLab(t)
+		a := l.fire("CephOSDFull", "active")
+		l.results[endSent] = timeFor(a, l.now.Add(-time.Hour))
+		c.change(l, a)
+		l.pass(c.after)
+		l.webhook(a, "firing")
+		l.want(name, c.want...)
+	}
+}
+
+func TestANearMissIsSentAfterAResetOnlyIfItIsNew(t *testing.T) {
+	for isOld, want := range map[string][]string{samples("", 1): nil, "[]": toBoth("CRITICAL home: WatchdogNearlyExpired")} {
+		l := newResetLab(t)
+		a := l.fire("WatchdogNearlyExpired", "active")
+		a.Labels["subject"] = EventSubject
+		l.webhook(a, "firing")
+		l.messages = nil
+		l.now = l.now.Add(5 * time.Minute)
+		l.reset()
+		l.results[fmt.Sprintf("[1h])) < %d", endNow().Unix())] = isOld
+		a.StartsAt = l.now
+		l.webhook(a, "firing")
+		l.want(isOld, want...)
+	}
 }

@@ -19,8 +19,15 @@ const (
 )
 
 type sentLogFile struct {
-	Version int          `json:"version"`
-	Records []sentRecord `json:"records"`
+	Version   int                      `json:"version"`
+	Records   []sentRecord             `json:"records"`
+	Addresses map[string]addressRecord `json:"addresses"` // by path
+}
+
+// An addressRecord is the address that the path of a receiver has.
+type addressRecord struct {
+	Checksum string    `json:"checksum"`
+	Since    time.Time `json:"since,omitzero"` // zero if no other address is known
 }
 
 // A sentRecord is the last message of this relay about one alert to one receiver.
@@ -30,6 +37,8 @@ type sentRecord struct {
 	Alert   Alert     `json:"alert"`   // its status is that in the message
 	Since   time.Time `json:"since"`   // the first start without an end: a restart of Prometheus changes that of the alert
 	At      time.Time `json:"at"`
+	// Adopted is true if another pager has sent the start. This relay sends the end if that one does not.
+	Adopted bool `json:"adopted,omitempty"`
 }
 
 // isOpen returns whether the end of the alert is still to be sent.
@@ -39,9 +48,10 @@ type recordKey struct{ to, labels string }
 
 // A sentLog has what this relay has sent in the last day, and each open alert. It is safe for concurrent use.
 type sentLog struct {
-	mu      sync.Mutex
-	records map[recordKey]sentRecord
-	changes int
+	mu        sync.Mutex
+	records   map[recordKey]sentRecord
+	addresses map[string]addressRecord // it is not changed after load
+	changes   int
 
 	saving sync.Mutex
 	saved  int // the changes that are on the disk
@@ -62,14 +72,37 @@ func (l *sentLog) last(t receiver, a Alert) sentRecord {
 
 // has returns whether the last message about an alert had the same start and status.
 func (l *sentLog) has(t receiver, a Alert) bool {
-	last := l.last(t, a).Alert
-	return last.id() == a.id() && last.Status == a.Status
+	last := l.last(t, a)
+	return !last.Adopted && last.Alert.id() == a.id() && last.Alert.Status == a.Status
+}
+
+// addressSince returns the time before which the messages to a path went to another address.
+func (l *sentLog) addressSince(path string) time.Time {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.addresses[path].Since
 }
 
 // add notes that a receiver has got the start or the end of an alert.
-func (l *sentLog) add(t receiver, a Alert, at time.Time) {
+func (l *sentLog) add(t receiver, a Alert, at time.Time) { l.put(newSentRecord(t, a, at)) }
+
+// adopt notes a start that another pager has sent, unless the alert is open or has a later record.
+func (l *sentLog) adopt(t receiver, a Alert, at time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	key := recordKey{t.path, a.key()}
+	if last := l.records[key]; last.isOpen() || !at.After(last.At) {
+		return
+	}
+	record := newSentRecord(t, a, at)
+	record.Adopted = true
+	l.records[key] = record
+	l.changes++
+}
+
+func newSentRecord(t receiver, a Alert, at time.Time) sentRecord {
 	short := Alert{Status: a.Status, Labels: a.Labels, Annotations: map[string]string{"summary": a.Annotations["summary"]}, StartsAt: a.StartsAt}
-	l.put(sentRecord{To: t.path, Address: t.checksum(), Alert: short, Since: cmp.Or(a.firstStart, a.StartsAt), At: at})
+	return sentRecord{To: t.path, Address: t.checksum(), Alert: short, Since: cmp.Or(a.firstStart, a.StartsAt), At: at}
 }
 
 // addEnd notes that a receiver needs no further end of an alert.
@@ -81,9 +114,6 @@ func (l *sentLog) addEnd(t receiver, a Alert, at time.Time) {
 func (l *sentLog) put(r sentRecord) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.records == nil {
-		l.records = map[recordKey]sentRecord{}
-	}
 	l.records[recordKey{r.To, r.Alert.key()}] = r
 	l.changes++
 }
@@ -107,24 +137,43 @@ func (l *sentLog) list() (all []sentRecord) {
 }
 
 // load reads the records of the last process. It leaves out those of other addresses.
-func (l *sentLog) load(from Storage, receivers []receiver) error {
-	data, err := from.Load(sentLogName)
-	if err != nil || data == nil {
-		return err
-	}
-	var file sentLogFile
-	if err := json.Unmarshal(data, &file); err != nil {
-		return err
-	}
-	if file.Version != sentLogVersion {
-		return fmt.Errorf("it has version %d, and this program reads version %d", file.Version, sentLogVersion)
+func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error {
+	file, err := readSentLog(from)
+	addresses := map[string]addressRecord{}
+	for _, t := range receivers {
+		address := file.Addresses[t.path]
+		if file.Addresses != nil && address.Checksum != t.checksum() {
+			address.Since = now
+		}
+		address.Checksum = t.checksum()
+		addresses[t.path] = address
 	}
 	for _, r := range file.Records {
-		if slices.ContainsFunc(receivers, func(t receiver) bool { return t.path == r.To && t.checksum() == r.Address }) {
+		if address, exists := addresses[r.To]; exists && address.Checksum == r.Address {
 			l.put(r)
 		}
 	}
-	return nil
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.addresses = addresses
+	l.changes++
+	return err
+}
+
+// readSentLog returns an empty file if there is none, and with an error.
+func readSentLog(from Storage) (sentLogFile, error) {
+	data, err := from.Load(sentLogName)
+	if err != nil || data == nil {
+		return sentLogFile{}, err
+	}
+	var file sentLogFile
+	if err := json.Unmarshal(data, &file); err != nil {
+		return sentLogFile{}, err
+	}
+	if file.Version != sentLogVersion {
+		return sentLogFile{}, fmt.Errorf("it has version %d, and this program reads version %d", file.Version, sentLogVersion)
+	}
+	return file, nil
 }
 
 // save writes the records if they have changed. It does nothing while another call waits for the disk.
@@ -139,7 +188,7 @@ func (l *sentLog) save(to Storage) error {
 	if changes == l.saved {
 		return nil
 	}
-	data, err := json.Marshal(sentLogFile{Version: sentLogVersion, Records: l.list()})
+	data, err := json.Marshal(sentLogFile{Version: sentLogVersion, Records: l.list(), Addresses: l.addresses})
 	if err != nil {
 		return err
 	}

@@ -15,9 +15,8 @@ import (
 
 // Parts of the queries for what the pagers export.
 const (
-	startSent     = `status="firing"}[90000s]))`
-	startExported = `status="firing"}[30s]))`
-	endSent       = `status="resolved"}[90000s]))`
+	startSent     = `status="firing"}[`
+	endSent       = `status="resolved"}[`
 	firesOnAPager = "quorate_pager_alert_start"
 	unreadPager   = "quorate:instance_node"
 )
@@ -129,7 +128,6 @@ func TestAStartIsRepeatedUnlessAPagerHasHadItSinceTheMessage(t *testing.T) {
 		l.now = l.now.Add(peersBootIn)
 		a := l.fire("CephOSDFull", "active")
 		l.results[startSent] = timeFor(a, l.now.Add(-c.sentAgo))
-		l.results[startExported] = l.results[startSent]
 		l.results[firesOnAPager] = timeFor(a, l.now.Add(-c.firesFor))
 		l.webhook(a, "firing")
 		l.want(name, c.want...)

@@ -34,6 +34,7 @@ type watch struct {
 	readProblems *source.ChangeLog
 	saveProblems *source.ChangeLog
 	nextOthers   time.Time
+	nextShared   time.Time
 }
 
 func newWatch(r *Relay) *watch {
@@ -60,7 +61,7 @@ func newWatch(r *Relay) *watch {
 		if err := r.outbox.load(r.Storage, paths, r.Now()); err != nil {
 			r.Log.Error("cannot read the outbox, so messages from before the restart are lost", "err", err)
 		}
-		if err := r.sentLog.load(r.Storage, receiversOf(r.Notify)); err != nil {
+		if err := r.sentLog.load(r.Storage, receiversOf(r.Notify), r.Now()); err != nil {
 			r.Log.Error("cannot read the log of sent alerts, so some ends can be missing", "file", sentLogName, "err", err)
 		}
 	}
@@ -77,6 +78,11 @@ func (w *watch) run(ctx context.Context) {
 			}
 		})
 	}
+	running.Go(func() {
+		for ; ctx.Err() == nil; _ = wait.Sleep(ctx, urgentEvery) {
+			w.readShared(ctx)
+		}
+	})
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, urgentEvery) {
 		w.read(ctx)
 		w.save()
@@ -89,6 +95,7 @@ func (r *Relay) Stepper() func(context.Context) {
 	w := newWatch(r)
 	return func(ctx context.Context) {
 		w.read(ctx)
+		w.readShared(ctx)
 		for _, sendNext := range w.senders {
 			sendNext(ctx)
 		}
@@ -113,6 +120,18 @@ func (w *watch) read(ctx context.Context) {
 	}
 }
 
+// readShared tries again soon if Prometheus does not answer, as after a boot.
+func (w *watch) readShared(ctx context.Context) {
+	now := w.relay.Now()
+	if now.Before(w.nextShared) {
+		return
+	}
+	w.nextShared = now.Add(sharedEvery)
+	if w.relay.readSharedLog(ctx) != nil {
+		w.nextShared = now.Add(othersEvery)
+	}
+}
+
 func (w *watch) readUrgent(ctx context.Context) error {
 	answer, err := w.relay.pager().Alerts(ctx, fmt.Sprintf("alertname=%q", pager.QuorumAlert))
 	if err == nil {
@@ -134,7 +153,7 @@ func (w *watch) readOthers(ctx context.Context) error {
 	}
 	firing := map[string]Alert{}
 	for _, one := range slices.Concat(critical, warnings) {
-		a := Alert{Status: "firing", Labels: one.Labels, StartsAt: one.StartsAt}
+		a := Alert{Status: "firing", Labels: one.Labels, Annotations: map[string]string{"summary": one.Annotations["summary"]}, StartsAt: one.StartsAt}
 		firing[a.key()] = a
 	}
 	w.relay.firing.set(firing, w.relay.Now())

@@ -28,7 +28,7 @@ func guestForms() []form {
 		says(`{N} does not answer, neither its API nor SSH, and {X} guests? there may be off`+list, nodesAreSilent, guestsMayBeOff, countsGuests),
 		says(`{N} is not reached`+upInCeph, nodesAreNotReached, nodesRun),
 		says(`{N} does not answer, neither its API nor SSH`+upInCeph, nodesAreSilent, nodesRun),
-		says(`Guests that do not run yet: {G}`, guestsAreOff, guestsShouldRun),
+		says(`Guests that may still be off: {G}`, guestsMayBeOff, guestsShouldRun),
 		says(`{X} guests? without HA (stays?|is|are) off`+list, lostAnd(underHA(false))...),
 		says(`{X} guests? without HA may still run, but cannot be managed`+list, guestsMayRun, guestsShouldRun, guestsAreOfLostNodes, underHA(false)),
 		says(`{X} HA guests? (is|are) off`+list, lostAnd(underHA(true))...),

@@ -1,0 +1,101 @@
+package relay
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/collector"
+)
+
+// sharedEvery is the time between two reads of the messages of all pagers.
+const sharedEvery = time.Minute
+
+// A sharedKey is the start or the end of one alert for one receiver.
+type sharedKey struct {
+	name string
+	collector.PagerAlert
+}
+
+func sharedKeyOf(to string, a Alert, status string) sharedKey {
+	return sharedKey{a.Labels["alertname"], collector.PagerAlert{Fingerprint: a.fingerprint(), To: to, Status: status}}
+}
+
+// A sharedLog has the times of the last messages of all pagers. Each relay exports it, so the records of a dead pager still reach one
+// that is new or was off. After a restart, it is read from Prometheus again. It is safe for concurrent use.
+type sharedLog struct {
+	mu     sync.Mutex
+	times  map[sharedKey]time.Time
+	readAt time.Time
+}
+
+// unread returns the range of a query for the records that the log can lack.
+func (l *sharedLog) unread(now time.Time) model.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return model.Duration(min(now.Sub(l.readAt).Abs(), longestRepeat).Truncate(time.Second) + sharedEvery)
+}
+
+// merge takes a result of Prometheus, and removes the old records.
+func (l *sharedLog) merge(times map[sharedKey]time.Time, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for key, at := range l.times {
+		times[key] = later(times[key], at)
+	}
+	maps.DeleteFunc(times, func(_ sharedKey, at time.Time) bool { return now.Sub(at) > longestRepeat })
+	l.times = times
+	l.readAt = now
+}
+
+func (l *sharedLog) state(t receiver, a Alert) receiverState {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return receiverState{start: l.times[sharedKeyOf(t.path, a, "firing")], end: l.times[sharedKeyOf(t.path, a, "resolved")]}
+}
+
+// listWith returns the records, sorted, together with those of this relay.
+func (l *sharedLog) listWith(own []sentRecord) (all []collector.PagerMessage) {
+	times := map[sharedKey]time.Time{}
+	l.mu.Lock()
+	maps.Copy(times, l.times)
+	l.mu.Unlock()
+	for _, record := range own {
+		key := sharedKeyOf(record.To, record.Alert, record.Alert.Status)
+		times[key] = later(times[key], record.At)
+	}
+	for key, at := range times {
+		all = append(all, collector.PagerMessage{Alert: key.name, At: at, One: &key.PagerAlert})
+	}
+	slices.SortFunc(all, func(a, b collector.PagerMessage) int {
+		return cmp.Or(cmp.Compare(a.One.Fingerprint, b.One.Fingerprint), cmp.Compare(a.One.To, b.One.To), cmp.Compare(a.One.Status, b.One.Status))
+	})
+	return all
+}
+
+// readSharedLog adds what the pagers have exported since its last success.
+func (r *Relay) readSharedLog(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
+	defer cancel()
+	e := newEvidence(r)
+	const sent = `max by (alertname, fingerprint, to, status) (max_over_time(quorate_pager_alert_sent_timestamp_seconds[%s]))`
+	all, err := e.query(ctx, fmt.Sprintf(sent, e.unread), e.now)
+	if err != nil {
+		return err
+	}
+	times := map[sharedKey]time.Time{}
+	for _, s := range all {
+		one := collector.PagerAlert{Fingerprint: string(s.Metric["fingerprint"]), To: string(s.Metric["to"]), Status: string(s.Metric["status"])}
+		if at := timeOfSeconds(float64(s.Value)); !e.isInFuture(at) && at.After(r.sentLog.addressSince(one.To)) {
+			times[sharedKey{string(s.Metric["alertname"]), one}] = at
+		}
+	}
+	r.sharedLog.merge(times, e.now)
+	return nil
+}
