@@ -51,10 +51,11 @@ func runRuleEngines(t *testing.T, replay *exporterReplay) (fromPrometheus, fromV
 	// vmalert takes the phase of a rule group from the path of its file. With a relative path, each run has the same phases.
 	commands := [][]string{
 		{"prometheus", "--web.listen-address=" + testkit.Address(t), "--config.file=prometheus.yml", "--storage.tsdb.path=prometheus"},
-		{"victoria-metrics", "-httpListenAddr=" + store, "-promscrape.config=scrape.yml", "-storageDataPath=victoria-metrics"},
+		{"victoria-metrics", "-httpListenAddr=" + store, "-promscrape.config=scrape.yml", "-storageDataPath=victoria-metrics", "-search.latencyOffset=1s"},
 		{
 			"vmalert", "-httpListenAddr=" + testkit.Address(t), "-rule=rules/*.yaml", "-evaluationInterval=15s",
 			"-datasource.url=http://" + store, "-remoteWrite.url=http://" + store, "-notifier.url=" + vmalertReceiver.URL,
+			"-remoteWrite.flushInterval=1s", "-datasource.queryTimeAlignment=false",
 		},
 	}
 
