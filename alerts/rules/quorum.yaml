@@ -490,12 +490,14 @@ groups:
           description: '{{ with $value }}Nodes without its vote: {{ . | humanize }}. {{ end }}Guests are not affected now, but the next failure of a node can end the quorum.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md
 
-      # The number of versions of corosync.conf on the nodes with quorum.
-      - record: quorate:config_versions
-        expr: count by (cluster) (count_values by (cluster) ("version", corosync_config_version and corosync_quorate == 1))
+      # 1 if a node with quorum has an older corosync.conf than another one has, or last had while it answered.
+      - record: quorate:config_outdated
+        expr: |
+          min by (cluster) (corosync_config_version and corosync_quorate == 1)
+          < bool max by (cluster) (last_over_time(corosync_config_version[1d]) and up)
 
       - alert: CorosyncConfigDiffers
-        expr: last_over_time(quorate:config_versions[1d]) > 1 and on (cluster) up{job="proxmox"}
+        expr: last_over_time(quorate:config_outdated[1d]) == 1 and on (cluster) up{job="proxmox"}
         # pmxcfs writes a new corosync.conf to all nodes and loads it within seconds. While a node joins, the versions can
         # differ for one or two minutes.
         for: 5m

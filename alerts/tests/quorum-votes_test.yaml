@@ -136,3 +136,14 @@ tests:
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x41'}
     alert_rule_test:
       - {eval_time: 5m, alertname: CorosyncExpectedVotesForced}
+
+  - name: a corosync.conf stays old when the only node with the new one fails
+    interval: 1m
+    input_series:
+      - {series: 'up{job="proxmox", instance="pve1:9921"}', values: '1x3'}
+      - {series: 'up{job="proxmox", instance="pve2:9921"}', values: '1 0x2'}
+      - {series: 'corosync_quorate{job="proxmox", instance="pve1:9921"}', values: '1x3'}
+      - {series: 'corosync_config_version{job="proxmox", instance="pve1:9921"}', values: '4x3'}
+      - {series: 'corosync_config_version{job="proxmox", instance="pve2:9921"}', values: '5 stale'}
+    promql_expr_test:
+      - {expr: 'sum(quorate:config_outdated)', eval_time: 3m, exp_samples: [{labels: '{}', value: 1}]}
