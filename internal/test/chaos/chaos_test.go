@@ -23,8 +23,7 @@ var (
 	shrinks   = flag.Int("shrink", 3, "number of sorts of violations whose sequence is shortened")
 	skipViews = flag.Bool("skip-views", false, "check only the messages")
 	scrape    = flag.Duration("scrape", usualInterval, "interval of the scrapes, a multiple of 5s")
-	first     = flag.Bool("first", false, "end after the first sequence with a violation that is not known")
-	withKnown = flag.Bool("known", false, "also report the known violations")
+	first     = flag.Bool("first", false, "end after the first sequence with a violation")
 	dumpDir   = flag.String("dump", "", "write the story and all series of each sequence with a violation into this directory")
 	until     = flag.Duration("until", 0, "end each sequence at this time")
 	show      = flag.String("show", "", "print the changes of the series that match this selector, and the whole messages")
@@ -109,16 +108,12 @@ func (s *sequence) find(sort string) (violation, bool) {
 	return s.violations[i], true
 }
 
-// isNew returns whether a violation is not in the list of the known ones.
-func isNew(v violation) bool {
-	_, known := knownAs(v)
-	return !known
-}
+func anyViolation(violation) bool { return true }
 
-// reportNew fails the test for each violation of a sequence that is not known.
-func reportNew(t *testing.T, s *sequence) {
+// reportViolations fails the test for each violation of a sequence.
+func reportViolations(t *testing.T, s *sequence) {
 	t.Helper()
-	for _, v := range where(s.violations, isNew) {
+	for _, v := range s.violations {
 		t.Errorf("%s\n%s", v.sort(), s.story(v))
 	}
 }
@@ -135,17 +130,17 @@ func TestChaos(t *testing.T) {
 	if *scrape < tick || *scrape%tick != 0 {
 		t.Fatalf("-scrape: %s is no multiple of %s", *scrape, tick)
 	}
-	counts := func(v violation) bool { return wanted.MatchString(v.sort()) && (*withKnown || isNew(v)) }
+	counts := func(v violation) bool { return wanted.MatchString(v.sort()) }
 	f := explore(t, plansFrom(*firstSeed, *runs), options{skipViews: *skipViews, scrape: *scrape, until: *until}, counts)
 	f.summarise(t)
 }
 
-func TestASampleOfSequencesHasNoNewViolation(t *testing.T) {
+func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 	plans := plansFrom(1, 2)
 	if !testing.Short() {
 		plans = append(plansFrom(1, 5), earlierPlans(t)...)
 	}
-	explore(t, plans, options{}, isNew)
+	explore(t, plans, options{}, anyViolation)
 }
 
 // earlierPlans returns the sequences that have found a fault. They are stored, because a new action changes the plan of each seed.

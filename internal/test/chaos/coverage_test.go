@@ -48,7 +48,7 @@ func TestEachRequiredAlertFiresAndEnds(t *testing.T) {
 	add(cluster, twice("mgr-fails")...)
 	add(cluster, twice("osd-fails")...)
 
-	f := explore(t, plans, options{skipViews: true}, isNew)
+	f := explore(t, plans, options{skipViews: true}, anyViolation)
 	if missing, _ := f.coverage.missing(testBundle(t)); missing != nil {
 		t.Errorf("these alerts did not fire and end: %v", missing)
 	}

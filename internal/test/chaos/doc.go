@@ -10,7 +10,7 @@
 // `quorate history` read the same sources (views*.go).
 //
 // The checks go in both directions. Each trouble must be reported (messages.go, views*.go), and each report must be true (claims.go,
-// forms*.go, assertions.go). exemptions*.go has each case in which a check does not apply, and known.go the faults of today's product.
+// forms*.go, assertions.go). exemptions*.go has each case in which a check does not apply.
 //
 // A sequence runs in one bubble of testing/synctest, and opens no socket.
 package chaos

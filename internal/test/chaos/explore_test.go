@@ -16,9 +16,9 @@ type findings struct {
 	mu       sync.Mutex
 	left     []plan
 	played   int
+	failed   int
 	seeds    map[string][]uint64 // by the sort of a violation that counts
 	examples map[string]example
-	known    map[string][]uint64 // by their effect
 	coverage coverage
 }
 
@@ -44,11 +44,11 @@ func (f *findings) add(s *sequence, counts func(violation) bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.played++
+	if slices.ContainsFunc(s.violations, counts) {
+		f.failed++
+	}
 	f.coverage.add(s.coverage)
 	for _, v := range s.violations {
-		if k, known := knownAs(v); known && !slices.Contains(f.known[k.effect], s.plan.seed) {
-			f.known[k.effect] = append(f.known[k.effect], s.plan.seed)
-		}
 		if !counts(v) {
 			continue
 		}
@@ -61,7 +61,7 @@ func (f *findings) add(s *sequence, counts func(violation) bool) {
 
 // explore plays sequences on all cores, and reports each sort of violation once, with its shortest sequence.
 func explore(t *testing.T, plans []plan, o options, counts func(violation) bool) *findings {
-	f := &findings{left: plans, seeds: map[string][]uint64{}, examples: map[string]example{}, known: map[string][]uint64{}, coverage: coverage{}}
+	f := &findings{left: plans, seeds: map[string][]uint64{}, examples: map[string]example{}, coverage: coverage{}}
 	b := testBundle(t)
 	t.Run("sequences", func(t *testing.T) {
 		for range min(runtime.GOMAXPROCS(0), len(plans)) {
@@ -89,9 +89,6 @@ func explore(t *testing.T, plans []plan, o options, counts func(violation) bool)
 		story := fmt.Sprintf("    at %s: %s\n", e.at, e.text)
 		if i < *shrinks {
 			story = shortStory(t, b, e, o)
-		}
-		if k, known := knownAs(e.violation); known {
-			story += "    known: " + k.effect + "\n"
 		}
 		t.Errorf("VIOLATION seed %d: %s\n    in %d of %d sequences, first %v; make chaos SEED=%[1]d RUNS=1 ONLY='%[6]s'\n%[7]s",
 			e.plan.seed, sort, len(seeds), f.played, seeds[:min(len(seeds), 5)], regexp.QuoteMeta(sort), story)
@@ -123,14 +120,10 @@ func shortStory(t *testing.T, b *bundle, e example, o options) string {
 	return story
 }
 
-// summarise prints how often the known violations occurred, and the alerts that did not fire and end.
+// summarise prints how many sequences have failed, and the alerts that did not fire and end.
 func (f *findings) summarise(t *testing.T) {
 	var b strings.Builder
-	fmt.Fprintf(&b, "\nKnown violations, in %d sequences:\n", f.played)
-	for _, k := range knownViolations() {
-		seeds := slices.Sorted(slices.Values(f.known[k.effect]))
-		fmt.Fprintf(&b, "%5d  %s %v\n", len(seeds), k.effect, seeds[:min(len(seeds), 3)])
-	}
+	fmt.Fprintf(&b, "\n%d of %d sequences have a violation.\n", f.failed, f.played)
 	required, others := f.coverage.missing(testBundle(t))
 	fmt.Fprintf(&b, "Critical alerts, and alerts about quorum, HA, PGs, OSDs and migrations, that did not fire and end: %d %v\n", len(required), required)
 	fmt.Fprintf(&b, "Other alerts that did not: %d %v", len(others), others)

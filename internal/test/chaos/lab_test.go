@@ -87,7 +87,7 @@ func TestLabChaos(t *testing.T) {
 			if differences != nil {
 				t.Errorf("the model and the lab differ:\n%s", strings.Join(differences, "\n"))
 			}
-			for _, v := range where(s.violations, isNew) {
+			for _, v := range s.violations {
 				t.Errorf("%s, at %s: %s", v.sort(), v.at, v.text)
 			}
 			t.Logf("%d messages\n%s", len(s.messages), s.diary(s.world.now))

@@ -89,7 +89,7 @@ func TestMessagesNameTheReason(t *testing.T) {
 					t.Errorf("%q is sent %d times, want %d:\n%s%s", text, got, want, s.diary(s.world.now), &all)
 				}
 			}
-			reportNew(t, s)
+			reportViolations(t, s)
 		})
 	}
 }

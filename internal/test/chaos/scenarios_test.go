@@ -104,7 +104,7 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 				{at: 10 * minute, lasts: never, action: "corosync-crash", pick: 3},
 				{at: 10*minute + 2*tick, lasts: 20 * minute, action: "power-loss"},
 			},
-			want: "Node pve1 was shut down and is not back",
+			want: "CRITICAL Node pve1 is down",
 		},
 		{
 			name: "the only observer of a broken link ends during a restart of Prometheus", shape: twoNodes, first: atBoot,
@@ -142,7 +142,7 @@ func TestSequencesThatMustSendAMessage(t *testing.T) {
 			if !slices.ContainsFunc(s.messages, func(m entry) bool { return strings.Contains(m.text, tt.want) }) {
 				t.Errorf("no message says %q:\n%s", tt.want, s.diary(s.world.now))
 			}
-			reportNew(t, s)
+			reportViolations(t, s)
 		})
 	}
 }

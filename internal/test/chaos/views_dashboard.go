@@ -129,7 +129,7 @@ func (s viewer) checkOutlook(ctx context.Context, table panel, column string) er
 		}
 		about := s.about(row, text)
 		about.nodes = where(s.world.nodes, func(n *node) bool { return n.name == row.Metric.Get("node") })
-		about.view += " (" + shapeOf(text, nil) + ")" // so that a known violation of one outlook hides no other
+		about.view += " (" + shapeOf(text, nil) + ")"
 		about.check(text)
 	}
 	return err

@@ -22,12 +22,10 @@ func TestANetworkFaultSendsOneMessageAndItsEnd(t *testing.T) {
 			threeNodes := shape{nodes: 3, guestsPerNode: 1, osdsPerNode: 2, links: 2, ha: true, bootTime: time.Minute, watchesPorts: true}
 			events := []event{{at: warmUp, lasts: 20 * time.Minute, action: action}}
 			s := play(t, b, plan{seed: 1, shape: threeNodes, events: events, aftermath: 8 * time.Minute}, options{})
-			// known.go has the second message that a node without Ceph causes.
-			sent := where(s.messages, func(m entry) bool { return !strings.Contains(m.text, "may not start on another node") })
-			if !slices.EqualFunc(sent, want, func(m entry, title string) bool { return strings.HasPrefix(m.text, title) }) {
+			if !slices.EqualFunc(s.messages, want, func(m entry, title string) bool { return strings.HasPrefix(m.text, title) }) {
 				t.Errorf("the messages are not %q:\n%s", want, s.diary(s.world.now))
 			}
-			reportNew(t, s)
+			reportViolations(t, s)
 		})
 	}
 }
