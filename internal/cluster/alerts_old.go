@@ -68,6 +68,11 @@ func (s State) isUnconfirmed(a Alert) bool {
 // contradiction returns the fact of the state that contradicts an alert, or "". The state is newer than the alert.
 func (s State) contradiction(a Alert) string {
 	if !s.HasQuorum() {
+		// Without any quorum, the pager cannot tell a dead node from a dead exporter.
+		runs := a.Node == s.Reader || s.lifeOf(a.Node) == Alive
+		if a.Code == NodeDown && s.Pager.Sight.MissedQuorum && runs {
+			return a.Node + " runs"
+		}
 		return ""
 	}
 	switch a.Code {

@@ -90,3 +90,19 @@ func TestDuringAnElectionOfCephTheForecastUsesItsLastAnswer(t *testing.T) {
 		expectLines(t, s, fails, restarts)
 	}
 }
+
+func TestAnExporterThatMissedALossDoesNotTrustItsOldStatus(t *testing.T) {
+	s := named()
+	powerOff(&s, "pve3", time.Hour)
+	s.Guests[1].Status = "unknown"
+	s.LastSeen = []LastSeen{{VMID: 104}}
+	s.Absences = []Absence{{Node: "pve3"}}
+	expectLines(t, s, "may have been off before the loss: vm:104 (db)", "HA is off")
+}
+
+func TestANodeWithoutQuorumDoesNotCallItselfDown(t *testing.T) {
+	s := named()
+	s.Quorate = new(false)
+	s.Pager = &Pager{Alerts: []Alert{{Code: NodeDown, Node: "pve1", Summary: "Node pve1 went down"}}, Sight: Sight{MissedQuorum: true}}
+	expectLines(t, s, "pve1 runs, but the alert NodeDown has not ended yet", "went down")
+}

@@ -50,6 +50,8 @@ func (s State) withLostGuests() State {
 		}
 		switch {
 		case g.Status != "unknown" || !s.isOffline(g.Node):
+		case !witnessed[g.Node] && !last.Ran && s.missedLossOf(g.Node):
+			g.Status = notSeenRunning
 		case wasOff:
 			g.Status = "stopped"
 		case !known && s.Pager != nil:
@@ -57,6 +59,11 @@ func (s State) withLostGuests() State {
 		}
 	}
 	return s
+}
+
+// missedLossOf reports whether the exporter of the reader has not seen a node leave. Then LastSeen can be from long before that.
+func (s State) missedLossOf(node string) bool {
+	return slices.ContainsFunc(s.Absences, func(a Absence) bool { return a.Node == node && a.Since.IsZero() })
 }
 
 // guestIndex returns the place of a guest in Guests.

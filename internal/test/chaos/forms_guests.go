@@ -20,6 +20,8 @@ func guestForms() []form {
 		says(`{X} guests? without HA (stays? off, unless {N} still runs|(is|are) probably off)`+list, maybeLost(false)...),
 		says(`{X} guests? without HA may have been off before the loss`+list, countsGuests, guestsAreOfLostNodes, underHA(false)),
 		says(`{X} HA guests? (is|are) probably off`+list, maybeLost(true)...),
+		says(`HA tries to restart (it|them) when the node is fenced, which may fail: the HA agent of {N} does not report`,
+			nodesHave(agentDead, nodeLost)),
 		says(`nothing restarts (it|them) before a node has become HA master`, lacks(managerWorks)),
 		says(`HA tries to restart (it|them) when the node is fenced, which fails unless Ceph works by then`,
 			thereIs(badTarget, dataBlocked, monsLost, monsAtRisk, copyMissing)),

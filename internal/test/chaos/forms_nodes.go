@@ -21,6 +21,7 @@ func nodeForms() []form {
 		says(`The cluster loses quorum with the next failure`, alert("ClusterQuorumAtRisk")),
 		says(`Split brain: several parts of the cluster have quorum`, alert("ClusterSplitView")),
 		says(`{N} (is online|has quorum), but the alert \w+ has not ended yet`, nodesReportQuorum),
+		says(`{N} runs, but the alert NodeDown has not ended yet`, nodesRun),
 		says(`{N} does not reach {N}, and both have quorum`, thereIs(twoQuorums)),
 		says(`{N} has quorum without a majority, so the other nodes can have quorum too`, thereIs(votesForced)),
 		says(`The cluster needs fewer votes for quorum than configured`, alert("CorosyncExpectedVotesForced")),
