@@ -155,6 +155,7 @@ type builder struct {
 	events        []Event
 	outages       []span // of nodes
 	withoutQuorum []span
+	answered      []span // in which any pager has read a node; only if there was a time without quorum
 	switchedOff   []span // by `quorate shutdown`
 	unseen        []span // in which Prometheus did not run
 	steadyNodes   []period
@@ -244,10 +245,11 @@ func (b *builder) quorum() {
 	quorate := b.readHealthy("quorate:cluster_quorate")
 	// If most nodes do not answer, they can have quorum among themselves.
 	mostAnswered := b.readNodes(`avg by (cluster) (up{job="proxmox"}) > 0.5`)
-	answered := b.readNodes(`quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 1`)
+	const answers = `quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 1`
+	b.answered = b.join(b.queryEach(b.whileRunning(answers)))
 	for _, l := range b.withExactStarts(b.withoutQuorum, "quorate:quorum_lost:since", quorate) {
 		text := "no node that answered had quorum"
-		if some := overlapping(answered, b.middle(l.seen)); some != nil {
+		if some := overlapping(b.answered, b.middle(l.seen)); some != nil {
 			text += ": " + names(some, "node")
 		}
 		if overlapping(mostAnswered, b.middle(l.seen)) != nil {

@@ -49,6 +49,8 @@ func (b *builder) nodes() {
 			text = "corosync did not run on %s"
 		case has(left):
 			text = "%s was shut down or rebooted"
+		case during(b.withoutQuorum, s, 0) && s.around(l.from, together) && b.answeredAnyPager(s):
+			text = "%s ran, but not all nodes reached it"
 		case during(b.withoutQuorum, s, 0) && s.around(l.from, together):
 			text = "%s did not answer"
 		case !b.follows(l.span, online):
@@ -66,6 +68,16 @@ func (b *builder) nodes() {
 		}
 		b.add("ha", s, text, s.label("node"))
 	}
+}
+
+// answeredAnyPager reports whether a pager has read a node during its whole outage. In a split, each side misses the other one.
+func (b *builder) answeredAnyPager(outage span) bool {
+	if outage.to.Sub(outage.from) < together { // it can have been between two scrapes of that pager
+		return false
+	}
+	return slices.ContainsFunc(b.answered, func(s span) bool {
+		return sameNode(s, outage) && !s.from.After(outage.from) && !s.to.Before(outage.to)
+	})
 }
 
 // isJoining reports whether a node appeared in a running cluster, without having been online before.

@@ -18,6 +18,7 @@ func historyForms() []form {
 		says(`{N} was not in the cluster \(it may have left earlier\)`, nodesAreOutside),
 		says(`no node answered`, thereIs(allOff, noExporter, quorumLost)),
 		says(`{N} did not answer`, whileItLasted(nodesAreSilent)),
+		says(`{N} ran, but not all nodes reached it`, nodesHold(exporterRuns), aNodeWasApart),
 		says(`{N} lost contact with the cluster`, nodesWereLost, eventBegan),
 		says(`corosync did not run on {N}`, nodesLack(corosyncRuns)),
 		says(`{N} was (shut down or rebooted|off for maintenance)`, nodesAreOutside, nodesLeftOnPurpose),
@@ -85,6 +86,12 @@ func atItsEnd(a assertion) assertion {
 
 func eventBegan(s *sentence) {
 	s.checkStart(s.troubles, s.event.Start.Sub(s.start), usualInterval, s.text)
+}
+
+func aNodeWasApart(s *sentence) {
+	if !slices.ContainsFunc(s.world.nodes, func(n *node) bool { return s.truth.held(subject{kind: nodeApart, node: n}, s.in) }) {
+		s.isFalse("a node is not reached that is", "no node was apart")
+	}
 }
 
 func monitorWasOff(s *sentence) {
