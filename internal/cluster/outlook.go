@@ -133,14 +133,16 @@ func (f *forecaster) cephStops(v pve.HAService) bool {
 	case isBlocked && slices.ContainsFunc(last.OSDs, func(o pve.OSD) bool { return !o.Up && o.In && o.Node != v.Node }):
 		return true
 	}
-	return f.needsLostNodes(last)
+	return f.needsLostNodes(last, v.Node)
 }
 
-// needsLostNodes reports whether Ceph will stop when it notices the loss of the nodes that are offline.
-func (s State) needsLostNodes(c *Ceph) bool {
+// needsLostNodes reports whether Ceph will stop when it notices the loss of the nodes that are offline. Those that still run keep
+// their daemons, except the one that HA fences.
+func (s State) needsLostNodes(c *Ceph, fenced string) bool {
 	monitors := len(c.Quorum)
 	for _, n := range s.Nodes {
-		if n.Online {
+		runsOn := n.Name != fenced && s.absence(n.Name).Life == Alive
+		if n.Online || runsOn {
 			continue
 		}
 		if c.Needed[n.Name] && c.UpOSDs(n.Name) != nil {
