@@ -180,6 +180,9 @@ func TestRuleTestsUseWhatExists(t *testing.T) {
 					t.Errorf("%s: %s: nothing exports %s", u.file, test.Name, in.Series)
 					continue
 				}
+				if strings.HasPrefix(name, "ALERTS") { // each alert has other labels
+					continue
+				}
 				for l := range have {
 					if !slices.Contains(labels, l) && !slices.Contains(targetLabels, l) {
 						t.Errorf("%s: %s: %s has no label %s", u.file, test.Name, name, l)

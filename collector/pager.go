@@ -19,6 +19,10 @@ var pagerAlertSent = NewGauge("quorate_pager_alert_sent_timestamp_seconds",
 var pagerAlertStart = NewGauge("quorate_pager_alert_start_timestamp_seconds",
 	"Start of a critical alert or a warning that the Alertmanager of this node has now.", "alertname", "fingerprint")
 
+var pagerAlertSince = NewGauge("quorate_pager_alert_since_timestamp_seconds",
+	"Time that the pager of this node has named in its message about an alert that has not ended. Label kind is start, or seen if the fault can be older.",
+	"alertname", "fingerprint", "to", "kind")
+
 // PagerAlertsParameter in the query of PagerMessagesPath also asks for the PagerMessages about single alerts.
 const PagerAlertsParameter = "alerts"
 
@@ -35,7 +39,23 @@ type PagerMessage struct {
 	At    time.Time   `json:"at"`
 	Boot  *SentBoot   `json:"boot,omitempty"` // instead of Alert and Kind
 	One   *PagerAlert `json:"one,omitempty"`  // instead of Kind
+	Since FaultTime   `json:"since,omitzero"` // that the message about One has named
 }
+
+// A FaultTime is the start of a fault, or its first sight.
+type FaultTime struct {
+	At   time.Time     `json:"at"`
+	Kind FaultTimeKind `json:"kind"`
+}
+
+// A FaultTimeKind says what a FaultTime is.
+type FaultTimeKind string
+
+// The kinds of a FaultTime.
+const (
+	FaultStart FaultTimeKind = "start" // an exporter has witnessed it
+	FaultSeen  FaultTimeKind = "seen"  // the fault can be older
+)
 
 // A PagerAlert is one alert that was sent to a receiver. Without To, it is one that fires, and At is its start.
 type PagerAlert struct {
@@ -55,7 +75,7 @@ func PagerSpec() Spec {
 	return Spec{
 		Name: "pager", Scope: Node, On: true,
 		Help:     "Messages that the pager of this node has sent. Without a pager, there are no metrics.",
-		Families: []*Family{pagerSent, pagerBootSent, pagerAlertSent, pagerAlertStart},
+		Families: []*Family{pagerSent, pagerBootSent, pagerAlertSent, pagerAlertStart, pagerAlertSince},
 		Has:      func(s Sources) bool { return s.Pager != nil },
 		Lacks:    "no Proxmox VE on this machine: run the exporter on a node",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
@@ -79,5 +99,6 @@ func addPagerMessage(m *Metrics, p PagerMessage) {
 		m.Add(pagerAlertStart, exact, p.Alert, p.One.Fingerprint)
 	default:
 		m.Add(pagerAlertSent, exact, p.Alert, p.One.Fingerprint, p.One.To, p.One.Status)
+		m.addKnownTime(pagerAlertSince, p.Since.At, p.Alert, p.One.Fingerprint, p.One.To, string(p.Since.Kind))
 	}
 }

@@ -44,7 +44,7 @@ label_replace(min by (cluster) (quorate:node_up{CLUSTER}), "node", "all nodes", 
 // problemTable shows critical problems first, with those whose alert is about to fire.
 func problemTable() Panel {
 	return table("What is wrong", "All alerts that fire, and what is down now. Problems that are only effects of another one are left out.",
-		problemKeys(), Column{Title: "Since", Expr: namingGuests(`quorate:problem{CLUSTER} * 1000`), Unit: "dateTimeFromNow"},
+		problemKeys(), Column{Title: "Seen since", Expr: namingGuests(`quorate:problem{CLUSTER} * 1000`), Unit: "dateTimeFromNow"},
 		Column{Title: "Guests hit", Expr: namingGuests(guestsOffByProblem)},
 		Column{Title: "What happens next", Expr: namingGuests(outlookExpr()), Words: outlookWords(), Plain: true}).
 		none("no problem is reported, or the rules give no data").size(24, 6).sorted("Severity", false).shows(WhileAlerting)
@@ -79,7 +79,7 @@ func guestsOffTable() Panel {
 or quorate:guest_off{CLUSTER} > bool 0`,
 			Words: []Word{{0, "node lost", orange, ""}, {1, "off", red, ""}},
 		},
-		Column{Title: "Since", Expr: `quorate:guest_off{CLUSTER} * 1000`, Unit: "dateTimeFromNow"},
+		Column{Title: "Seen since", Expr: `quorate:guest_off{CLUSTER} * 1000`, Unit: "dateTimeFromNow"},
 		Column{
 			Title: "Restart in",
 			Expr:  `round(quorate:guest_restart:seconds{CLUSTER}, 10) or 0 * (` + mayRestart + `) - 2 or 0 * quorate:guest_off{CLUSTER} - 1`,
@@ -94,9 +94,9 @@ func pastTable() Panel {
   and count_over_time(quorate:problem{CLUSTER}[$__range]) > 9`
 	return table("Problems in this time range", "All problems that existed for more than 45 seconds in the selected time range, the newest first.",
 		problemKeys(),
-		Column{Title: "Last start", Expr: namingGuests(`max_over_time(quorate:problem{CLUSTER}[$__range]) * 1000` + long), Unit: "time:MM-DD HH:mm"},
+		Column{Title: "Seen since", Expr: namingGuests(`max_over_time(quorate:problem{CLUSTER}[$__range]) * 1000` + long), Unit: "time:MM-DD HH:mm"},
 		Column{Title: "Times", Expr: namingGuests(`changes(quorate:problem{CLUSTER}[$__range]) + 1` + long)}).
-		none("no problem is reported, or the rules give no data").sorted("Last start", true).shows(WhileAlerting)
+		none("no problem is reported, or the rules give no data").sorted("Seen since", true).shows(WhileAlerting)
 }
 
 func problemKeys() []Key {

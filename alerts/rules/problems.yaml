@@ -3,8 +3,13 @@ groups:
   - name: quorate-problems
     interval: 5s # people look at this list in the first minute
     rules:
-      # The start of each alert that fires, or that says that something is down. Some of the latter are pending for a moment when
-      # a node is lost, during an election or while a guest moves, so they are here only after 30 s.
+      # The time since which each target was scraped. Its samples also show when Prometheus has run, at any scrape interval.
+      - record: quorate:scraped_at
+        expr: min by (cluster) (timestamp(up{job="proxmox"}))
+
+      # The time at which an alert became pending, if it fires or says that something is down. Some of the latter are pending for a moment
+      # when a node is lost, during an election or while a guest moves. They are here only after 30 s, and after a further scrape.
+      # A guest that only waits for its start is not down.
       #
       # A series that ends during a restart of Prometheus stays for 5 minutes. It is left out as soon as Prometheus has run
       # for long enough to write its alerts again.
@@ -15,20 +20,24 @@ groups:
           (ALERTS{alertstate="firing"} or ALERTS{alertname=~".+Down|.+Unreachable|ClusterQuorumLost|CephPGsInactive|MigrationNotConverging", subject!="exporter"})
           unless
           (
-            ALERTS_FOR_STATE{alertname=~"CephMonitorsUnreachable|CephNetworkDown|CephPGsInactive|CorosyncLinkDown|GuestDown|NetworkPortDown"} > time() - 30
+            (
+              ALERTS_FOR_STATE{alertname=~"CephMonitorsUnreachable|CephNetworkDown|CephPGsInactive|CorosyncLinkDown|GuestDown|NetworkPortDown"}
+              and (ALERTS_FOR_STATE > time() - 30 or ALERTS_FOR_STATE > on (cluster) group_left () quorate:scraped_at offset 15s)
+              or ALERTS_FOR_STATE{alertname="GuestDown"} unless on (cluster, id) quorate_guest_off_timestamp_seconds > 0
+            )
             unless ignoring (alertstate) ALERTS{alertstate="firing"}
           )
           unless
           (
             ALERTS_FOR_STATE{subject=~".+"} unless present_over_time(ALERTS_FOR_STATE{subject=~".+"}[75s])
-            and on (cluster) present_over_time(up{job="proxmox"}[20s] offset 50s)
+            and on (cluster) present_over_time(quorate:scraped_at[20s] offset 50s)
           )
 
       # If an alert has ended just before the restart, it is the series of the rule above that stays.
       - record: quorate:alert:since
         expr: |
           quorate:alert:seen and present_over_time(quorate:alert:seen[75s])
-          or quorate:alert:seen unless on (cluster) present_over_time(up{job="proxmox"}[20s] offset 50s)
+          or quorate:alert:seen unless on (cluster) present_over_time(quorate:scraped_at[20s] offset 50s)
 
       # The same without alerts that are only effects of another one.
       - record: quorate:problem:cause
@@ -228,17 +237,30 @@ groups:
             unless on (cluster, id, subject) label_replace(quorate:guest_node_lost, "subject", "migration", "", "")
           )
 
-      # The start of a problem, only in its first seconds. An alert that is pending again after a restart of Prometheus is no new problem.
+      # The first sight of a problem, only in its first seconds. An alert that is pending again after a restart of Prometheus is no new problem.
       - record: quorate:problem:began
         expr: quorate:problem:cause unless (quorate:problem:cause offset 20s or present_over_time(quorate:problem:cause[100s] offset 20s))
 
-      # The start of the fault of each problem. An alert can begin long after it: after an outage, or when it takes the place of another one.
+      # The start of the fault of a problem, if an exporter has witnessed it.
+      - record: quorate:problem:start
+        expr: |
+          0 * quorate:problem:cause{alertname=~"Node(Down|NotBack|CorosyncDown)"} + on (cluster, node) group_left () quorate:node_lost:start
+          or 0 * quorate:problem:cause{alertname=~"Cluster(QuorumLost|Unreachable)"} + on (cluster) group_left () quorate:quorum_lost:start
+
+      # The time since which an exporter sees an HA guest in the state error. It is rounded up, so that each scrape gives the same.
+      - record: quorate:ha_error:since
+        expr: |
+          30 * ceil(
+            min by (cluster, id) (timestamp(quorate_ha_condition_seconds{condition="error"}) - (quorate_ha_condition_seconds{condition="error"} > 0)) / 30
+          )
+
+      # The time since which each problem is seen: its start, or else its first sight by an exporter or by this Prometheus. The fault can
+      # be older than that. The time of an exporter is the same on all pagers.
       - record: quorate:problem:since
         expr: |
-          0 * quorate:problem:cause{alertname=~"Node(Down|NotBack|CorosyncDown)"} + on (cluster, node) group_left () quorate:node_offline:since
-          or 0 * quorate:problem:cause{alertname=~"Cluster(QuorumLost|Unreachable)"} + on (cluster) group_left () quorate:quorum_lost:since
+          quorate:problem:start
           or 0 * quorate:problem:cause{alertname=~"Guest(Still)?Down|HAFailoverSlow"}
-          + on (cluster, id) group_left () min by (cluster, id) (quorate:guest_not_running or quorate:guest_node_lost)
+          + on (cluster, id) group_left () min by (cluster, id) (quorate:guest_not_running)
           or min without (from) (
             label_replace(quorate:problem:cause, "from", "alert", "", "")
             or label_replace(last_over_time(quorate:problem:began[14d]) and quorate:problem:cause, "from", "before", "", "")
@@ -246,6 +268,8 @@ groups:
               0 * quorate:problem:cause + on (cluster, alertname) group_left () quorate:ceph_blocked:since
               or 0 * quorate:problem:cause{alertname="CephOSDDown"} + on (cluster, ceph_daemon) group_left () min by (cluster, ceph_daemon) (quorate:osd_down:since)
               or 0 * quorate:problem:cause{alertname="CephOSDFlapping"} + on (cluster, ceph_daemon) group_left () quorate:osd_flaps:since
+              or 0 * quorate:problem:cause{alertname="HAFailoverSlow"} + on (cluster, id) group_left () min by (cluster, id) (quorate:guest_node_lost)
+              or 0 * quorate:problem:cause{alertname="HAServiceError"} + on (cluster, id) group_left () quorate:ha_error:since
               or 0 * quorate:problem:cause{alertname="MigrationFailing"}
               + on (cluster, node) group_left () min by (cluster, node) (quorate_migration_failed_timestamp_seconds)
               or 0 * quorate:problem:cause{alertname="CephOSDHostDown"} + on (cluster, node) group_left () max by (cluster, node) (quorate:osd_down:since),

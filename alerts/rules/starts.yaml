@@ -1,4 +1,5 @@
-# The times at which faults began.
+# The times at which nodes and the quorum were lost. A rule with :start has a loss that an exporter has witnessed, and is absent
+# otherwise. Only that is shown as a start. A rule with :since also estimates, for forecasts and for the history.
 groups:
   - name: quorate-starts
     interval: 5s
@@ -24,3 +25,22 @@ groups:
       - record: quorate:quorum_lost:since
         expr: |
           (max by (cluster) (last_over_time(quorate_quorum_lost_timestamp_seconds[1d]) or last_over_time(quorate:node_seen_at[1d]) - 30)) and quorate:outage
+
+      # A node that is cut off itself also loses contact. So the time of an exporter counts only if it saw how the node left the
+      # cluster, or if the last status of the node's HA agent confirms it.
+      - record: quorate:node_lost:start
+        expr: |
+          max by (cluster, node) (
+            quorate_node_absent_timestamp_seconds
+            and (
+              quorate_node_failed
+              or abs(quorate_node_absent_timestamp_seconds - on (cluster, node) group_left () max by (cluster, node) (pve_ha_lrm_last_update_timestamp_seconds)) < 15
+            )
+          )
+
+      # The last loss of quorum on any node, unless the cluster had quorum after it. Prometheus has old values for up to 100 s.
+      - record: quorate:quorum_lost:start
+        expr: |
+          max by (cluster) (last_over_time(quorate_quorum_lost_timestamp_seconds[1d]))
+          unless
+          max by (cluster) (last_over_time(quorate_quorum_lost_timestamp_seconds[1d])) < max by (cluster) (last_over_time(quorate:node_seen_at[1d])) - 100

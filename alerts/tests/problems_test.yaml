@@ -9,6 +9,7 @@ tests:
       - {series: 'pve_up{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x3 0x80'}
       - {series: 'pve_onboot_status{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",type="qemu"}', values: '1x80'}
       - {series: 'quorate_guest_should_run{cluster="east",job="proxmox",instance="pve1",node="pve1",id="qemu/100"}', values: '1x80'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="east",job="proxmox",instance="pve1",node="pve1",id="qemu/100",name="mail",cause="onboot"}', values: '_x4 60x76'}
     promql_expr_test:
       - expr: quorate:problem
         eval_time: 75s # the guest may be moving
@@ -37,3 +38,23 @@ tests:
         eval_time: 5m
         exp_samples:
           - {labels: 'quorate:problem{cluster="east",severity="warning",alertname="CephOSDDown",what="cluster"}', value: 5}
+  - name: with scrapes every 60 s, one scrape is no problem, nor is a guest that waits for its start
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9921"}', values: '1x3'}
+      - {series: 'ALERTS{cluster="east",alertname="CephPGsInactive",alertstate="pending",severity="critical",subject="ceph"}', values: '_ 1x2'}
+      - {series: 'ALERTS_FOR_STATE{cluster="east",alertname="CephPGsInactive",severity="critical",subject="ceph"}', values: '_ 61x2'}
+      - {series: 'ALERTS{cluster="east",alertname="GuestDown",alertstate="pending",severity="critical",subject="guests",id="qemu/100"}', values: '1x3'}
+      - {series: 'ALERTS_FOR_STATE{cluster="east",alertname="GuestDown",severity="critical",subject="guests",id="qemu/100"}', values: '0x3'}
+    promql_expr_test:
+      - {expr: count(quorate:problem), eval_time: 105s, exp_samples: []}
+      - {expr: count by (alertname) (quorate:problem), eval_time: 135s, exp_samples: [{labels: '{alertname="CephPGsInactive"}', value: 1}]}
+  - name: a pager that sees an HA error late takes the time of the exporters, and does not call it the start
+    interval: 1m
+    input_series:
+      - {series: 'quorate_ha_condition_seconds{cluster="east",instance="pve1",condition="error",node="",id="qemu/100"}', values: '_ _ 95'}
+      - {series: 'ALERTS{cluster="east",alertname="HAServiceError",alertstate="firing",severity="critical",subject="ha",id="qemu/100"}', values: '_ _ 1'}
+      - {series: 'ALERTS_FOR_STATE{cluster="east",alertname="HAServiceError",severity="critical",subject="ha",id="qemu/100"}', values: '_ _ 120'}
+    promql_expr_test:
+      - {expr: max(quorate:problem), eval_time: 2m, exp_samples: [{labels: '{}', value: 30}]}
+      - {expr: 'quorate:problem:start', eval_time: 2m, exp_samples: []}

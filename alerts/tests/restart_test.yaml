@@ -32,7 +32,7 @@ tests:
   - name: an alert that has ended is no problem once Prometheus writes its alerts again
     interval: 15s
     input_series:
-      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9921"}', values: '1x3 _x8 1x12'}
+      - {series: 'up{cluster="east",job="proxmox",instance="pve1:9921"}', values: '1x3 stale _x7 1x12'}
       - {series: 'ALERTS{cluster="east",alertname="CephOSDDown",alertstate="firing",severity="warning",subject="ceph",storage=""}', values: '1x3'}
       - {series: 'ALERTS_FOR_STATE{cluster="east",alertname="CephOSDDown",severity="warning",subject="ceph",source="",vmid="",name="",daemon="",type=""}', values: '5x3'}
     promql_expr_test:

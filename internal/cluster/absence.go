@@ -12,6 +12,7 @@ import (
 type Absence struct {
 	Node  string    `json:"node"`
 	Since time.Time `json:"since,omitzero"`
+	Start time.Time `json:"start,omitzero"` // only from the pager, whose Since can be an estimate
 	How   Departure `json:"how,omitempty"`
 	Life  Life      `json:"life,omitempty"`
 }
@@ -79,6 +80,19 @@ func (s State) lostAt(node string) time.Time {
 		return a.Since
 	}
 	return lrm.Updated
+}
+
+// startOfLoss returns when a node has left the cluster, or zero. With a pager, it is the start that the messages have.
+func (s State) startOfLoss(node string) time.Time {
+	if s.Pager == nil {
+		return s.lostAt(node)
+	}
+	isOfNode := func(a Absence) bool { return a.Node == node }
+	all, _ := find(s.Pager.Absences, isOfNode)
+	if own, _ := find(s.Absences, isOfNode); own.How != "" {
+		return cmp.Or(all.Start, own.Since)
+	}
+	return all.Start
 }
 
 // lifeOf returns whether a node that the cluster has lost still runs: it answers, or it is up in Ceph.

@@ -10,7 +10,13 @@ func TestTheVerdictUsesWhatTheExportersRemember(t *testing.T) {
 	for want, change := range map[string]func(*State){
 		"pve1 is offline [for 55s since 11:59:05]": func(s *State) {
 			s.Absences = []Absence{{Node: "pve1", Since: s.At.Add(-57 * time.Second), How: Failed}}
-			s.Pager = &Pager{Absences: []Absence{{Node: "pve1", Since: s.At.Add(-55 * time.Second)}}}
+			s.Pager = &Pager{Absences: []Absence{{Node: "pve1", Start: s.At.Add(-55 * time.Second)}}}
+		},
+		"pve1 is offline [seen for 20s since 11:59:40]": func(s *State) {
+			s.Pager = &Pager{
+				Absences: []Absence{{Node: "pve1", Since: s.At.Add(-time.Hour)}},
+				Alerts:   []Alert{{Code: NodeDown, Node: "pve1", Since: s.At.Add(-20 * time.Second), OnlySeen: true}},
+			}
 		},
 		"1 HA guest is on pve1, which resets itself if it still runs": func(s *State) {
 			s.Absences = []Absence{{Node: "pve1", Life: Alive}}

@@ -38,6 +38,7 @@ type Alert struct {
 	Guest    Guest     `json:"guest,omitzero"`
 	Summary  string    `json:"summary"`
 	Since    time.Time `json:"since"`
+	OnlySeen bool      `json:"onlySeen,omitempty"` // as in Problem
 	Firing   bool      `json:"firing"`
 	Silenced bool      `json:"silenced,omitempty"`
 	// Inhibited is true if it is only the effect of another alert.
@@ -76,10 +77,24 @@ func (p Problem) reports(a Alert) bool {
 		slices.ContainsFunc(p.Guests, func(g Guest) bool { return g.ID == subject })
 }
 
+// takesTimeOf reports whether an alert has a better time for its problem: a start, or an earlier sight.
+func (p Problem) takesTimeOf(a Alert) bool {
+	switch {
+	case a.Guest.ID != "" && a.Guest.ID != p.Subject && a.Code != p.Code: // one guest of a node can be off for longer than the others
+		return false
+	case p.Since.IsZero():
+		return true
+	case p.OnlySeen != a.OnlySeen:
+		return p.OnlySeen
+	}
+	return a.Code == p.Code && a.Since.Before(p.Since)
+}
+
 // add adds what an alert knows to its problem.
 func (p *Problem) add(a Alert) {
-	if p.Since.IsZero() || a.Code == p.Code && a.Since.Before(p.Since) {
+	if p.takesTimeOf(a) {
 		p.Since = a.Since
+		p.OnlySeen = a.OnlySeen
 	}
 	if !a.Firing || a.Inhibited {
 		return

@@ -34,12 +34,13 @@ func Worst(all ...Severity) Severity {
 type Problem struct {
 	Code     Code      `json:"code"`
 	Severity Severity  `json:"severity"`
-	Subject  string    `json:"subject"`          // pve3, vm:100, Ceph, HA, quorum
-	Since    time.Time `json:"since,omitzero"`   // zero if it is unknown
-	Cause    Cause     `json:"cause,omitzero"`   // zero unless it is the effect of exactly one other problem
-	Text     string    `json:"text"`             // what is wrong
-	Guests   []Guest   `json:"guests,omitempty"` // that it affects
-	Next     string    `json:"next,omitempty"`   // what happens next; "" if that is unknown
+	Subject  string    `json:"subject"`            // pve3, vm:100, Ceph, HA, quorum
+	Since    time.Time `json:"since,omitzero"`     // zero if it is unknown
+	OnlySeen bool      `json:"onlySeen,omitempty"` // Since is its first sight, and it can be older
+	Cause    Cause     `json:"cause,omitzero"`     // zero unless it is the effect of exactly one other problem
+	Text     string    `json:"text"`               // what is wrong
+	Guests   []Guest   `json:"guests,omitempty"`   // that it affects
+	Next     string    `json:"next,omitempty"`     // what happens next; "" if that is unknown
 	Runbook  string    `json:"runbook,omitempty"`
 	Alerts   []Code    `json:"alerts,omitempty"`   // that fire for it
 	Silenced bool      `json:"silenced,omitempty"` // silences prevent the messages of all of them
@@ -121,7 +122,11 @@ func (p Problem) Note(now time.Time) string {
 		if now.Sub(p.Since) > 12*time.Hour {
 			layout = time.DateTime
 		}
-		parts = append(parts, "for "+human.Duration(max(now.Sub(p.Since), 0))+" since "+p.Since.In(now.Location()).Format(layout))
+		since := "for " + human.Duration(max(now.Sub(p.Since), 0)) + " since " + p.Since.In(now.Location()).Format(layout)
+		if p.OnlySeen {
+			since = "seen " + since
+		}
+		parts = append(parts, since)
 	}
 	state := " fires"
 	if p.Silenced {

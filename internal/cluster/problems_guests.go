@@ -113,6 +113,7 @@ func (s State) haltProblems() (all []Problem) {
 		case vm.Status == NoAnswer:
 			p.Code = VMStoppedByError
 			p.Since = s.At.Add(-vm.Silent)
+			p.OnlySeen = true
 			p.Text = fmt.Sprintf("%s seems to hang: its QEMU does not answer, but Proxmox VE shows it as running", g)
 		case vm.Status != "paused" && vm.Status != "suspended":
 			p.Code = VMStoppedByError
@@ -230,7 +231,7 @@ func (s State) endRisks() (all []Problem) {
 	for _, g := range s.Guests {
 		if at, ended := ends[g.VMID]; ended {
 			text := g.String() + " has crashed, or was shut down from inside"
-			all = append(all, Problem{Code: GuestEnded, Severity: Warning, Subject: g.SID(), Since: at, Text: text, Guests: []Guest{guestOf(g)}})
+			all = append(all, Problem{Code: GuestEnded, Severity: Warning, Subject: g.SID(), Since: at, OnlySeen: true, Text: text, Guests: []Guest{guestOf(g)}})
 		}
 	}
 	return all

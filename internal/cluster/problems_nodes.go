@@ -117,7 +117,7 @@ func (s State) nodeProblems() (all []Problem) {
 		if !n.Online {
 			p.Code = NodeDown
 			p.Severity = Critical
-			p.Since = s.lostAt(n.Name)
+			p.Since = s.startOfLoss(n.Name)
 			p.also = []Code{NodeCorosyncDown, NodeNotBack}
 		}
 		if !n.Online && s.lacksMajority() {

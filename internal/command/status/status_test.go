@@ -144,7 +144,7 @@ func TestStatusProblems(t *testing.T) {
 					"annotations":{"summary":"Link 1 of pve2 flaps"},"status":{"silencedBy":["1"]}}]`, nil
 			})
 		}, []string{
-			"! Link 1 of pve2 flaps (for 30s since 00:00:10, alert CorosyncLinkFlapping is silenced)\n",
+			"! Link 1 of pve2 flaps (seen for 30s since 00:00:10, alert CorosyncLinkFlapping is silenced)\n",
 			"/docs/runbooks/CorosyncLinkFlapping.md\n", "Alerts     1 firing, 1 of them silenced, read from pve3",
 		}, []string{"unknown"}},
 		{"the only pager does not answer", func(t *testing.T, l *lab) {

@@ -12,7 +12,7 @@ import (
 func alertTable(s cluster.State) table {
 	t := table{
 		Title:   "Alerts",
-		Columns: []string{"Alert", "Severity", "State", "Subject", "Since", "For", "Summary"},
+		Columns: []string{"Alert", "Severity", "State", "Subject", "Seen since", "For", "Summary"},
 		Filters: []string{"Severity", "State"},
 	}
 	switch err := s.Unread[cluster.PartPager]; {

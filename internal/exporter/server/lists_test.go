@@ -64,7 +64,7 @@ func TestTablesHaveAbsoluteValuesAndFaultsFirst(t *testing.T) {
 			"osd.3|nvme|pve2|up|33 % 1.2 TiB of 3.6 TiB",
 		},
 		"Alerts": {
-			"Alert|Severity|State|Subject|Since|For|Summary",
+			"Alert|Severity|State|Subject|Seen since|For|Summary",
 			"NodeDown|critical|firing|pve3|2026-03-04 11:56:00|4m 0s|The cluster lost contact with this node",
 			"CephOSDDown|warning|silenced|osd.2|2026-03-04 11:00:00|1h 0m|osd.2 on pve2 is down",
 		},

@@ -141,7 +141,7 @@ func TestClusterStates(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			text := regexp.MustCompile(` \(for .* since .*\)`).ReplaceAllString(status.Text(), "")
+			text := regexp.MustCompile(` \((seen )?for .* since .*\)`).ReplaceAllString(status.Text(), "")
 			known := remembered{failover: status.State().Failover}
 			page, other := viewOf(after[0], l.fake.Now(), known), viewOf(after[2], l.fake.Now(), known)
 			want := slices.Concat(s.problems, s.status)

@@ -20,6 +20,7 @@ import (
 
 const fromPrometheus = `{"status":"success","data":{"resultType":"vector","result":[
 	{"metric":{"part":"problem","alertname":"NodeDown","severity":"critical","node":"pve3","what":"pve3"},"value":[1,"1000"]},
+	{"metric":{"part":"start","alertname":"NodeDown","severity":"critical","node":"pve3"},"value":[1,"1000"]},
 	{"metric":{"part":"firing","alertname":"NodeDown","severity":"critical","node":"pve3"},"value":[1,"1"]},
 	{"metric":{"part":"problem","alertname":"NewAlert","severity":"warning","id":"lxc/7","name":"dns","what":"7 dns"},"value":[1,"1100"]},
 	{"metric":{"part":"guest","id":"qemu/104","name":"db","node":"pve3"},"value":[1,"1000"]},
@@ -54,8 +55,8 @@ func TestAlertsHaveTheStartFromPrometheusAndTheSilenceFromAlertmanager(t *testin
 	want := &cluster.Pager{
 		Alerts: []cluster.Alert{
 			{Code: "NodeDown", Severity: "critical", Node: "pve3", Summary: "Node pve3 is down", Since: time.Unix(1000, 0), Firing: true, Silenced: true},
-			{Code: "NewAlert", Severity: "warning", Guest: cluster.Guest{ID: "ct:7", Name: "dns"}, Summary: "NewAlert", Since: time.Unix(1100, 0)},
-			{Code: "CephMonDown", Severity: "warning", Daemon: "mon.pve3", Summary: "A monitor is down", Since: time.Unix(1200, 0), Firing: true, Inhibited: true},
+			{Code: "NewAlert", Severity: "warning", Guest: cluster.Guest{ID: "ct:7", Name: "dns"}, Summary: "NewAlert", Since: time.Unix(1100, 0), OnlySeen: true},
+			{Code: "CephMonDown", Severity: "warning", Daemon: "mon.pve3", Summary: "A monitor is down", Since: time.Unix(1200, 0), OnlySeen: true, Firing: true, Inhibited: true},
 		},
 		Lost:     []cluster.LastSeen{{VMID: 104, Name: "db", Ran: true}},
 		Shutdown: time.Unix(900, 0),

@@ -29,12 +29,15 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 	var problems []*model.Sample
 	firing := map[identity]bool{}
 	pending := map[identity]time.Time{}
+	starts := map[identity]time.Time{}
 	causes := networkCauses{}
 	works := map[nodeNetwork]bool{} // without a node: on any node
 	for _, row := range rows {
 		switch row.Metric["part"] {
 		case "problem":
 			problems = append(problems, row)
+		case "start":
+			starts[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
 		case "firing":
 			firing[identify(row.Metric)] = true
 		case "pending":
@@ -51,7 +54,7 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 			if id, ok := pve.ParseGuestID(string(row.Metric["id"])); ok {
 				out.Ended = append(out.Ended, cluster.GuestEnd{VMID: id.VMID, At: time.Unix(int64(row.Value), 0)})
 			}
-		case "absent", "failed", "alive":
+		case "absent", "lost", "failed", "alive":
 			out.Absences = withAbsence(out.Absences, row)
 		case "ring":
 			out.RingChanged = time.Unix(int64(row.Value), 0)
@@ -82,7 +85,7 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 			out.Broken = "Alertmanager does not answer: " + err.Error()
 		}
 	}
-	out.Alerts = mergeAlerts(problems, firing, pending, managed)
+	out.Alerts = mergeAlerts(problems, firing, pending, starts, managed)
 	for i, a := range out.Alerts {
 		if a.Code == cluster.CephNetworkDown {
 			out.Alerts[i].Reason = causes[nodeNetwork{a.Node, a.Network}].text
@@ -105,6 +108,8 @@ func problemsQuery(clusterName string) string {
 		or label_replace(quorate:guest_off, "part", "guest", "", "")
 		or label_replace(quorate:guest_of_absent_node, "part", "ran", "", "")
 		or label_replace(quorate_guest_off_timestamp_seconds{cause="ended"} > 0, "part", "ended", "", "")
+		or label_replace(quorate:problem:start, "part", "start", "", "")
+		or label_replace(quorate:node_lost:start, "part", "lost", "", "")
 		or label_replace(quorate:node_offline:since, "part", "absent", "", "")
 		or label_replace(quorate:node_failed, "part", "failed", "", "")
 		or label_replace(quorate:node_alive, "part", "alive", "", "")
@@ -135,6 +140,8 @@ func withAbsence(all []cluster.Absence, row *model.Sample) []cluster.Absence {
 	switch part := row.Metric["part"]; {
 	case part == "absent":
 		all[i].Since = time.Unix(int64(row.Value), 0)
+	case part == "lost":
+		all[i].Start = time.Unix(int64(row.Value), 0)
 	case part == "failed" && row.Value == 1:
 		all[i].How = cluster.Failed
 	case part == "failed":
@@ -182,11 +189,11 @@ func identify(labels model.Metric) identity {
 }
 
 // mergeAlerts returns the alerts of Alertmanager with their start from Prometheus, and the problems that Alertmanager does not have.
-// An alert that is not among the problems starts when it became pending.
-func mergeAlerts(problems []*model.Sample, firing map[identity]bool, pending map[identity]time.Time, managed []Alert) []cluster.Alert {
-	starts := map[identity]time.Time{}
+// An alert that is not among the problems is seen since it became pending.
+func mergeAlerts(problems []*model.Sample, firing map[identity]bool, pending, starts map[identity]time.Time, managed []Alert) []cluster.Alert {
+	seen := map[identity]time.Time{}
 	for _, row := range problems {
-		starts[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
+		seen[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
 	}
 	all := []cluster.Alert{}
 	sent := map[identity]bool{}
@@ -197,7 +204,8 @@ func mergeAlerts(problems []*model.Sample, firing map[identity]bool, pending map
 		}
 		id := identify(labels)
 		a := newAlert(labels)
-		a.Since = cmp.Or(starts[id], pending[id], m.StartsAt)
+		a.Since = cmp.Or(starts[id], seen[id], pending[id], m.StartsAt)
+		a.OnlySeen = starts[id].IsZero()
 		a.Firing = true
 		a.Silenced = len(m.Status.SilencedBy) > 0
 		a.Inhibited = len(m.Status.InhibitedBy) > 0
@@ -209,7 +217,8 @@ func mergeAlerts(problems []*model.Sample, firing map[identity]bool, pending map
 	for _, row := range problems {
 		if id := identify(row.Metric); !sent[id] {
 			a := newAlert(row.Metric)
-			a.Since = starts[id]
+			a.Since = cmp.Or(starts[id], seen[id])
+			a.OnlySeen = starts[id].IsZero()
 			a.Firing = firing[id]
 			all = append(all, a)
 		}

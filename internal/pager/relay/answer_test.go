@@ -140,11 +140,11 @@ func TestOptionsOfTelegram(t *testing.T) {
 		m    telegramMessage
 		text string
 	}{
-		"chats=1234":                                   {telegramMessage{Chat: "1234", Mode: "HTML"}, "<b>CRITICAL a &lt; b</b>\nSince"},
+		"chats=1234":                                   {telegramMessage{Chat: "1234", Mode: "HTML"}, "<b>CRITICAL a &lt; b</b>\nSeen since"},
 		"chats=-100123:77&parsemode=HTML":              {telegramMessage{Chat: "-100123", Thread: 77, Mode: "HTML"}, "see &lt;i&gt;this&lt;/i&gt;"},
 		"channels=@home&notification=no&preview=no":    {telegramMessage{Chat: "@home", Mode: "HTML", Silent: true, NoPreview: true}, "see &lt;i&gt;this"},
-		"chats=1234&parsemode=Markdown&title=Anything": {telegramMessage{Chat: "1234", Mode: "Markdown"}, "a < b\nSince"},
-		"chats=1234&parsemode=MarkdownV2":              {telegramMessage{Chat: "1234"}, "a < b\nSince"}, // refused at first
+		"chats=1234&parsemode=Markdown&title=Anything": {telegramMessage{Chat: "1234", Mode: "Markdown"}, "a < b\nSeen since"},
+		"chats=1234&parsemode=MarkdownV2":              {telegramMessage{Chat: "1234"}, "a < b\nSeen since"}, // refused at first
 	} {
 		var got []telegramMessage
 		s := relayTo(t, "telegram://"+telegramToken+"@telegram?"+options, func(w http.ResponseWriter, req *http.Request) {

@@ -4,49 +4,118 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/prometheus/common/model"
 
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// withFaultStarts adds the start that the views show to the alerts of a message. Without an answer, a message has that of its alert.
-func (r *Relay) withFaultStarts(ctx context.Context, m Message) Message {
+// withFaultTimes adds the time of its fault to each alert of a message. A new alert has the time that the views show. A reminder and an
+// end have that of the first message.
+func (r *Relay) withFaultTimes(ctx context.Context, t receiver, m Message) Message {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	e := newEvidence(r)
-	alerts := make([]Alert, len(m.Alerts))
+	all := make([]Alert, len(m.Alerts))
 	for i, a := range m.Alerts {
-		a.faultStart = e.faultStart(ctx, a)
-		alerts[i] = a
+		if a.known || a.Status != "firing" {
+			a.since = e.sentTime(ctx, t, a)
+		}
+		if a.since.At.IsZero() {
+			a.since = e.shownTime(ctx, a)
+		}
+		all[i] = a
 	}
-	m.Alerts = alerts
+	m.Alerts = all
 	return m
 }
 
-// faultStart returns when the fault of an alert has begun, or zero.
-func (e *evidence) faultStart(ctx context.Context, a Alert) time.Time {
-	// The messages about nodes and quorum can leave before the list of problems has them.
-	series := fmt.Sprintf("quorate:problem:since{alertname=%q}", a.Labels["alertname"])
+// shownTime returns the time that the views show for an alert. Without an answer, it is the time at which the alert became pending.
+func (e *evidence) shownTime(ctx context.Context, a Alert) collector.FaultTime {
+	var start time.Time
 	switch {
 	case a.isAboutLostNode():
-		series = "quorate:node_offline:since"
+		start = e.timeOfSubject(ctx, a, "quorate:node_lost:start")
 	case a.isAboutOutage():
-		series = "quorate:quorum_lost:since"
+		start = e.timeOfSubject(ctx, a, "quorate:quorum_lost:start")
 	}
+	if !start.IsZero() {
+		return collector.FaultTime{At: start, Kind: collector.FaultStart}
+	}
+	seen := e.timeOfSubject(ctx, a, fmt.Sprintf("quorate:problem:since{alertname=%q}", a.Labels["alertname"]))
+	return collector.FaultTime{At: cmp.Or(seen, a.began()), Kind: collector.FaultSeen}
+}
+
+// timeOfSubject returns the value of a recorded series for an alert, or zero.
+func (e *evidence) timeOfSubject(ctx context.Context, a Alert, series string) time.Time {
+	query := cmp.Or(startRules()[series], series)
 	at := e.now
 	if a.Status != "firing" {
+		query = "last_over_time(" + series + "[1m])"
 		at = cmp.Or(a.EndsAt, at)
-		series = "last_over_time(" + series + "[1m])"
 	}
-	all, _ := e.query(ctx, series, at)
+	all, _ := e.query(ctx, query, at) // the message must not wait for Prometheus
 	for _, s := range all {
-		if start := time.Unix(int64(s.Value), 0); a.hasSubject(s.Metric) && !start.After(a.StartsAt) {
-			return start
+		if since := time.Unix(int64(s.Value), 0); a.hasSubject(s.Metric) && !since.After(a.StartsAt) {
+			return since
 		}
 	}
 	return time.Time{}
+}
+
+// startRules has the expressions of the rules about starts, by name. A message about quorum can leave before their next evaluation.
+var startRules = sync.OnceValue(func() map[string]string {
+	all := map[string]string{}
+	groups, _ := alerts.Load(alerts.Rules()) // tests load the same rules
+	for _, g := range groups {
+		if g.Name != "quorate-starts" {
+			continue
+		}
+		for _, r := range g.Rules {
+			all[r.Record] = r.Expr
+		}
+	}
+	return all
+})
+
+// sentTime returns the time that any pager has named in the message about an open alert, or zero.
+func (e *evidence) sentTime(ctx context.Context, t receiver, a Alert) collector.FaultTime {
+	if own := e.relay.sentLog.last(t, a).Named; !a.firstStart.IsZero() && !own.At.IsZero() {
+		return own
+	}
+	state, err := e.stateOf(ctx, t, a)
+	if err != nil || !state.isOpen() {
+		return collector.FaultTime{}
+	}
+	// A pager that was off can still export the time of an earlier fault.
+	const named = `topk by (fingerprint) (1, last_over_time(quorate_pager_alert_since_timestamp_seconds{alertname=%q, to=%q}[%ds]))`
+	ago := max(int(e.now.Sub(state.start).Seconds()), 1)
+	all, _ := e.query(ctx, fmt.Sprintf(named, a.Labels["alertname"], t.path, ago), e.now) // the views have a time too
+	fingerprint := a.fingerprint()
+	for _, s := range all {
+		if string(s.Metric["fingerprint"]) == fingerprint {
+			return collector.FaultTime{At: time.Unix(int64(s.Value), 0), Kind: collector.FaultTimeKind(s.Metric["kind"])}
+		}
+	}
+	return collector.FaultTime{}
+}
+
+// withNamedTimes adds the times of the open alerts to the messages about single alerts, for the other pagers.
+func withNamedTimes(all []collector.PagerMessage, records []sentRecord) []collector.PagerMessage {
+	named := map[collector.PagerAlert]collector.FaultTime{}
+	for _, r := range records {
+		if r.isOpen() {
+			named[collector.PagerAlert{Fingerprint: r.Alert.fingerprint(), To: r.To, Status: r.Alert.Status}] = r.Named
+		}
+	}
+	for i, m := range all {
+		all[i].Since = named[*m.One]
+	}
+	return all
 }
 
 // hasSubject returns whether a series is about the same thing as the alert.

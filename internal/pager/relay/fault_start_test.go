@@ -5,17 +5,44 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/collector"
 )
 
 func TestAMessageHasTheStartOfTheFaultAndNotOfItsAlert(t *testing.T) {
 	lost := endNow().Add(-34 * time.Minute).Unix()
-	for node, want := range map[string]string{"pve3": "Since 02:42 (34 min).", "pve2": "Since 03:14 (2 min)."} {
+	for node, want := range map[string]string{"pve3": "Since 02:42 (34 min).", "pve2": "Seen since 03:14 (2 min)."} {
 		l := newEndLab(t)
-		l.results["quorate:node_offline:since"] = fmt.Sprintf(`[{"metric":{"node":"pve3"},"value":[0,"%d"]}]`, lost)
+		l.results["quorate_node_absent_timestamp_seconds"] = fmt.Sprintf(`[{"metric":{"node":"pve3"},"value":[0,"%d"]}]`, lost)
 		a := Alert{Status: "firing", Labels: map[string]string{"alertname": "NodeDown", "node": node}, StartsAt: endNow()}
-		_, body := l.relay.withFaultStarts(t.Context(), Message{Alerts: []Alert{a}}).Text(endNow())
+		_, body := l.relay.withFaultTimes(t.Context(), receiver{}, Message{Alerts: []Alert{a}}).Text(endNow())
 		if !strings.HasPrefix(body, want) {
 			t.Errorf("%s: got %q, want %q", node, body, want)
+		}
+	}
+}
+
+func TestAnEndHasTheTimeOfTheFirstMessage(t *testing.T) {
+	since := collector.FaultTime{At: endNow().Add(-34 * time.Minute), Kind: collector.FaultStart}
+	sentAt := endNow().Add(-30 * time.Minute)
+	to := receiver{path: "phone"}
+	start := Alert{Status: "firing", Labels: map[string]string{"alertname": "NodeDown", "node": "pve3"}, StartsAt: sentAt, since: since}
+	end := Alert{Status: "resolved", Labels: start.Labels, StartsAt: endNow().Add(-time.Minute), EndsAt: endNow(), firstStart: sentAt}
+
+	sender := newEndLab(t)
+	sender.relay.sentLog.add(to, start, sentAt)
+	records := sender.relay.sentLog.list()
+	exported := withNamedTimes(sender.relay.singleAlerts(records), records)[0].Since
+
+	other := newEndLab(t)
+	const row = `[{"metric":{"fingerprint":%q,"kind":%q},"value":[0,"%d"]}]`
+	other.results[startSent] = fmt.Sprintf(row, start.fingerprint(), "", sentAt.Unix())
+	other.results["quorate_pager_alert_since"] = fmt.Sprintf(row, start.fingerprint(), exported.Kind, exported.At.Unix())
+
+	for name, l := range map[string]*endLab{"the sender": sender, "another pager": other} {
+		_, body := l.relay.withFaultTimes(t.Context(), to, Message{Alerts: []Alert{end}}).Text(endNow())
+		if want := "From 02:42 to 03:16 (34 min)."; body != want {
+			t.Errorf("%s: got %q, want %q", name, body, want)
 		}
 	}
 }

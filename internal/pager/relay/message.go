@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/docs/runbooks"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
@@ -38,7 +39,7 @@ type Alert struct {
 	missing string // what is not back at its end
 	// firstStart is the start in an earlier message that had no end. It can be zero.
 	firstStart time.Time
-	faultStart time.Time // as the views show it; can be zero
+	since      collector.FaultTime // can be zero
 }
 
 // id distinguishes an alert from others, and from the same alert at another time. The API of Alertmanager has only milliseconds.
@@ -98,7 +99,7 @@ func (m Message) Text(now time.Time) (title, body string) {
 		if a.Labels["severity"] == "critical" {
 			title = "CRITICAL " + title
 		}
-		line("Since %s (%s).", human.Clock(a.began(), now), human.RoundedDuration(now.Sub(a.began())))
+		line("%s", a.age(now))
 		if d := strings.TrimSpace(a.Annotations["description"]); d != "" {
 			line("%s", d)
 		}
@@ -137,14 +138,26 @@ func (m Message) Text(now time.Time) (title, body string) {
 	return title, strings.TrimSpace(b.String())
 }
 
-// period says when an alert has begun, and when it has ended if that is known.
+// age says since when the fault of an alert exists, or is seen.
+func (a Alert) age(now time.Time) string {
+	since := fmt.Sprintf("%s (%s).", human.Clock(a.began(), now), human.RoundedDuration(now.Sub(a.began())))
+	if a.since.Kind == collector.FaultStart {
+		return "Since " + since
+	}
+	return "Seen since " + since
+}
+
+// period says when the fault of an alert has begun or was first seen, and when it has ended if that is known.
 func (a Alert) period(now time.Time) string {
-	a.StartsAt = cmp.Or(a.firstStart, a.StartsAt)
+	withoutEnd, withEnd := "It was seen at %s.", "Seen from %s to %s (%s)."
+	if a.since.Kind == collector.FaultStart {
+		withoutEnd, withEnd = "It began at %s.", "From %s to %s (%s)."
+	}
 	from := human.Clock(a.began(), now)
 	if a.EndsAt.IsZero() {
-		return "It began at " + from + "."
+		return fmt.Sprintf(withoutEnd, from)
 	}
-	return fmt.Sprintf("From %s to %s (%s).", from, human.Clock(a.EndsAt, now), human.RoundedDuration(a.EndsAt.Sub(a.began())))
+	return fmt.Sprintf(withEnd, from, human.Clock(a.EndsAt, now), human.RoundedDuration(a.EndsAt.Sub(a.began())))
 }
 
 // summary is one line about the alert, with the name of the cluster.
@@ -205,11 +218,11 @@ func (a Alert) solved() string {
 
 // began is the time of the fault. An alert fires later, after the "for" of its rule.
 func (a Alert) began() time.Time {
-	pending := a.StartsAt.Add(-a.timing().wait)
-	if a.faultStart.IsZero() || a.faultStart.After(pending) {
-		return pending
+	fired := a.StartsAt
+	if a.Status != "firing" {
+		fired = cmp.Or(a.firstStart, fired)
 	}
-	return a.faultStart
+	return cmp.Or(a.since.At, fired.Add(-a.timing().wait))
 }
 
 // A ruleID distinguishes rules. NodeDown has two, of which one sets the label guests.

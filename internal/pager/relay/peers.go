@@ -36,7 +36,7 @@ func (r *Relay) writeSent(w io.Writer, withAlerts bool) {
 	records := r.sentLog.list()
 	all = append(all, sentBoots(records, r.Now())...)
 	if withAlerts {
-		all = append(all, r.singleAlerts(records)...)
+		all = append(all, withNamedTimes(r.singleAlerts(records), records)...)
 	}
 	_ = json.NewEncoder(w).Encode(all) // the client may have closed the connection
 }

@@ -262,7 +262,8 @@ func (r *Relay) sendOnce(ctx context.Context, t receiver, m Message) error {
 
 // sendAlerts sends a message, and records its alerts.
 func (r *Relay) sendAlerts(ctx context.Context, t receiver, m Message) error {
-	title, body := r.withFaultStarts(ctx, m).Text(r.Now())
+	m = r.withFaultTimes(ctx, t, m)
+	title, body := m.Text(r.Now())
 	if err := r.deliver(ctx, t, note{title, body, m.rings()}); err != nil {
 		return err
 	}

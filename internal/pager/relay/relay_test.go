@@ -69,7 +69,7 @@ func TestRelayTellsAPersonWhatToDo(t *testing.T) {
 	if m["title"] != "CRITICAL home: Quorum lost" {
 		t.Errorf("title %q", m["title"])
 	}
-	for _, want := range []string{"Since 03:12 (4 min).", "No node sees a quorum.", "\nFirst step: ", ".\nRunbook: https://example.com/q"} {
+	for _, want := range []string{"Seen since 03:12 (4 min).", "No node sees a quorum.", "\nFirst step: ", ".\nRunbook: https://example.com/q"} {
 		if !strings.Contains(m["message"], want) {
 			t.Errorf("no %q in %q", want, m["message"])
 		}
@@ -130,14 +130,14 @@ func TestText(t *testing.T) {
 			`"},"startsAt":"2026-01-01T23:10:00Z","endsAt":"2026-01-02T03:10:00Z"}`
 	}
 	for name, c := range map[string]struct{ in, title, body string }{
-		"over": {alert("resolved", "A on home"), "Solved: A on home", "From 1 January 23:10 to 03:10 (4 h)."},
+		"over": {alert("resolved", "A on home"), "Solved: A on home", "Seen from 1 January 23:10 to 03:10 (4 h)."},
 		"one is over": {alert("resolved", "A") + "," + alert("firing", "B"), "home: B",
-			"Since 1 January 23:10 (4 h).\n\nSolved:\n- home: A"},
+			"Seen since 1 January 23:10 (4 h).\n\nSolved:\n- home: A"},
 		"two fire": {alert("firing", "A") + "," + alert("firing", "B"), "home: A (and 1 more)",
-			"Since 1 January 23:10 (4 h).\n\nOther alerts:\n- home: B"},
+			"Seen since 1 January 23:10 (4 h).\n\nOther alerts:\n- home: B"},
 		// NodeDown fires when the node has been down for 2 minutes.
 		"the rule waits": {`{"status":"resolved","labels":{"alertname":"NodeDown","node":"pve3","cluster":"home"},"annotations":{"summary":"pve3 is down"},"startsAt":"2026-01-02T03:12:00Z","endsAt":"2026-01-02T03:15:00Z"}`,
-			"Solved: node pve3 is back (home)", "From 03:10 to 03:15 (5 min)."},
+			"Solved: node pve3 is back (home)", "Seen from 03:10 to 03:15 (5 min)."},
 	} {
 		var m Message
 		if err := json.Unmarshal([]byte(`{"alerts":[`+c.in+`]}`), &m); err != nil {

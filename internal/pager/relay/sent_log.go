@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/quorate/quorate/collector"
 )
 
 const (
@@ -39,6 +41,8 @@ type sentRecord struct {
 	At      time.Time `json:"at"`
 	// Adopted is true if another pager has sent the start. This relay sends the end if that one does not.
 	Adopted bool `json:"adopted,omitempty"`
+	// Named is the time of the fault in the message. It is zero if this relay has not sent that.
+	Named collector.FaultTime `json:"named,omitzero"`
 }
 
 // isOpen returns whether the end of the alert is still to be sent.
@@ -102,7 +106,7 @@ func (l *sentLog) adopt(t receiver, a Alert, at time.Time) {
 
 func newSentRecord(t receiver, a Alert, at time.Time) sentRecord {
 	short := Alert{Status: a.Status, Labels: a.Labels, Annotations: map[string]string{"summary": a.Annotations["summary"]}, StartsAt: a.StartsAt}
-	return sentRecord{To: t.path, Address: t.checksum(), Alert: short, Since: cmp.Or(a.firstStart, a.StartsAt), At: at}
+	return sentRecord{To: t.path, Address: t.checksum(), Alert: short, Since: cmp.Or(a.firstStart, a.StartsAt), At: at, Named: a.since}
 }
 
 // addEnd notes that a receiver needs no further end of an alert.

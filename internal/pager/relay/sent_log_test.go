@@ -142,7 +142,7 @@ func TestTheEndOfAnOutageHasItsStartFromBeforeTheReset(t *testing.T) {
 	l.webhook(a, "firing")
 	l.now = l.now.Add(time.Minute)
 	l.webhook(a, "resolved")
-	if want := "phone: Solved: the cluster has quorum again (home)|From 03:15 to 03:20 (4 min)."; !slices.Contains(l.messages, want) {
+	if want := "phone: Solved: the cluster has quorum again (home)|Seen from 03:15 to 03:20 (4 min)."; !slices.Contains(l.messages, want) {
 		t.Errorf("messages %q, want %q", l.messages, want)
 	}
 }

@@ -66,6 +66,10 @@ func otherForms() []form {
 		says(`Since {T} \({P}\)|for {P} since {T}`, beganAgo),
 		says(`for {P} since {T}(, alert \w+ fires)+`, namedAlertIsTrue, beganAgo),
 		says(`From {T} to {T} \({P}\)|It began at {T}`, beganAt),
+		says(`Seen since {T} \({P}\)|Seen from {T} to {T} \({P}\)|It was seen at {T}`, seenAt),
+		says(`seen for {P} since {T}`, seenAgo),
+		says(`seen for {P} since {T}(, alert \w+ fires)+`, namedAlertIsTrue, seenAgo),
+		says(`alert \w+ fires(, alert \w+ fires)*`, namedAlertIsTrue),
 
 		says(`Guests (on {N} )?have lost their storage nas|Storage nas is not available( on (several nodes|{N}))?`+withGuests, thereIs(storageAway)),
 		says(`storage rbd is not available( on {N})?`+withGuests, cannotOpenDisks),

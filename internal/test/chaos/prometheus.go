@@ -28,9 +28,10 @@ const (
 // rules/alerting.go). The expressions and the templates run in the libraries of Prometheus.
 type prometheus struct {
 	*engine
-	settings *settings
-	groups   []*ruleGroup
-	send     func(sentAlert, time.Time)
+	settings  *settings
+	groups    []*ruleGroup
+	send      func(sentAlert, time.Time)
+	sightings []sighting
 }
 
 type ruleGroup struct {
@@ -161,6 +162,7 @@ func (p *prometheus) alert(ctx context.Context, g *ruleGroup, r *rule, result pr
 		if a == nil || !a.resolvedAt.IsZero() {
 			a = p.newAlert(g, l, t)
 			r.active[key] = a
+			p.sightings = append(p.sightings, sighting{l.Map(), t.Sub(epoch())})
 		}
 		if a.seenAt.Equal(t) {
 			return nil, fmt.Errorf("it returns %s twice", l)

@@ -262,7 +262,11 @@ func (s viewer) checkStatus(ctx context.Context) {
 			return slices.ContainsFunc(p.Guests, func(named cluster.Guest) bool { return named.ID == g.haID })
 		})...)
 		lost := where(s.truth.open, func(t *trouble) bool { return t.kind == nodeLost && t.node.name == p.Subject })
-		if p.Code == cluster.NodeDown && !p.Since.IsZero() {
+		switch {
+		case p.Code != cluster.NodeDown, p.Since.IsZero():
+		case p.OnlySeen:
+			s.checkSeen(lost, p.Since.Sub(s.start), time.Second, p.Text)
+		default:
 			s.checkStart(lost, p.Since.Sub(s.start), time.Second, p.Text)
 		}
 	}

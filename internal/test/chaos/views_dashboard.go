@@ -108,7 +108,21 @@ func (s viewer) checkTables(ctx context.Context) error {
 		return err
 	}
 	s.checkProblems(s.withoutEvents(problems))
+	if err := s.checkWitnessedStarts(ctx); err != nil {
+		return err
+	}
 	return s.checkOutlook(ctx, table, "What happens next")
+}
+
+// checkWitnessedStarts checks those times in the table of problems that the other views call a start.
+func (s viewer) checkWitnessedStarts(ctx context.Context) error {
+	rows, err := s.queryDashboard(ctx, "quorate:problem and ignoring (what) quorate:problem:start")
+	for _, row := range rows {
+		labels := labelsOfRow(row)
+		troubles := where(s.truth.all, func(t *trouble) bool { return s.world.now-t.until <= noticeLag+s.slack() && about(labels, t) })
+		s.checkStart(troubles, time.Unix(int64(row.F), 0).Sub(s.start), time.Second, row.Metric.String())
+	}
+	return err
 }
 
 // checkOutlook checks each cell of a column as a sentence. A value without a word is the time until a restart.
@@ -163,7 +177,7 @@ func labelsOfRow(row promql.Sample) map[string]string {
 	return labels
 }
 
-// checkProblems checks the table of problems. The value of a row is its start in milliseconds.
+// checkProblems checks the table of problems. The value of a row is the time since which it is seen, in milliseconds.
 func (s viewer) checkProblems(rows promql.Vector) {
 	const name = "dashboard: What is wrong"
 	if len(rows) > 0 && s.quiet() {
@@ -188,7 +202,7 @@ func (s viewer) checkProblems(rows promql.Vector) {
 		case troubles == nil && !s.linksAreUnclear(alert):
 			s.report(truthful, "dashboard: "+alert+" without its fault"+s.afterUnseenShutdown(labels["node"], s.world.now), "%s, and %s", row, s.situation())
 		case claims[alert].past == 0:
-			s.checkStart(troubles, time.UnixMilli(int64(row.F)).Sub(s.start), time.Second, row.Metric.String())
+			s.checkSeen(troubles, time.UnixMilli(int64(row.F)).Sub(s.start), time.Second, row.Metric.String())
 		}
 	}
 }

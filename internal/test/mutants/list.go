@@ -193,9 +193,9 @@ func Faults() []Fault {
 		},
 		{
 			Name: "a message adds the waiting time of a rule to the start of the fault",
-			File: "internal/pager/relay/message.go",
-			Old:  `a.StartsAt.Add(-a.timing().wait)`,
-			New:  `a.StartsAt.Add(a.timing().wait)`,
+			File: "internal/pager/relay/fault_start.go",
+			Old:  `cmp.Or(seen, a.began())`,
+			New:  `cmp.Or(seen, a.began()).Add(a.timing().wait)`,
 		},
 	}
 }
