@@ -121,6 +121,7 @@ var alertName = regexp.MustCompile(`\balert (\w+)`)
 func namedAlertIsTrue(s *sentence) {
 	name := alertName.FindStringSubmatch(s.text)[1]
 	if name == "ClusterQuorumLost" && s.wasCutOff() { // the problem above the note says which nodes have no quorum
+		s.troubles = s.withOwnOutage(name, s.troubles)
 		return
 	}
 	if !slices.ContainsFunc(s.troubles, func(t *trouble) bool { return t.kind.in(claims[name].kinds...) }) {

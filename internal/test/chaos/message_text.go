@@ -69,6 +69,9 @@ func (r *reader) beginAlert(s *sentence, hook relay.Message, line string) {
 			return g.id() == a.Labels["id"] || (subject{guest: g}).label("vmid") == a.Labels["vmid"]
 		})
 		s.troubles = where(r.truth.all, func(t *trouble) bool { return about(a.Labels, t) })
+		if a.Labels["alertname"] == "ClusterQuorumLost" && (ends || strings.HasPrefix(summaryOf(a), cutOffTitle)) {
+			s.troubles = append(s.troubles, r.ownOutages()...)
+		}
 		return
 	}
 }

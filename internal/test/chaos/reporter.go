@@ -57,6 +57,29 @@ func (v reporter) wasCutOff() bool {
 	return v.node != nil && v.truth.held(subject{kind: nodeApart, node: v.node}, in) && v.truth.lacked(subject{kind: nodeInCluster, node: v.node}, in)
 }
 
+// ownOutages returns the times in which the reporter's node had no quorum and was apart from the others. Its ClusterQuorumLost is about these.
+func (v reporter) ownOutages() (all []*trouble) {
+	quorate := v.truth.states[subject{kind: nodeInCluster, node: v.node}]
+	for i, before := range quorate {
+		without := span{before.to, v.world.now}
+		if i+1 < len(quorate) {
+			without.to = quorate[i+1].from
+		}
+		if without.from < without.to && v.truth.held(subject{kind: nodeApart, node: v.node}, without) {
+			all = append(all, &trouble{subject: subject{kind: quorumLost}, since: without.from, origin: without.from, changedAt: without.from, until: without.to})
+		}
+	}
+	return all
+}
+
+// withOwnOutage adds the last of these to the troubles of an alert on a view, while the reporter is cut off.
+func (v reporter) withOwnOutage(alert string, troubles []*trouble) []*trouble {
+	if own := v.ownOutages(); alert == "ClusterQuorumLost" && own != nil && v.wasCutOff() {
+		return append(troubles, own[len(own)-1])
+	}
+	return troubles
+}
+
 // lacksPager returns whether a view has no Prometheus to ask.
 func (v reporter) lacksPager() bool {
 	return v.plan.shape.setup == outsidePlain && (v.view == "page" || v.view == "status")

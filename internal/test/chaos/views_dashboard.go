@@ -120,7 +120,7 @@ func (s viewer) checkWitnessedStarts(ctx context.Context) error {
 	for _, row := range rows {
 		labels := labelsOfRow(row)
 		troubles := where(s.truth.all, func(t *trouble) bool { return s.world.now-t.until <= noticeLag+s.slack() && about(labels, t) })
-		s.checkStart(troubles, time.Unix(int64(row.F), 0).Sub(s.start), time.Second, row.Metric.String())
+		s.checkStart(s.withOwnOutage(labels["alertname"], troubles), time.Unix(int64(row.F), 0).Sub(s.start), time.Second, row.Metric.String())
 	}
 	return err
 }
@@ -202,7 +202,7 @@ func (s viewer) checkProblems(rows promql.Vector) {
 		case troubles == nil && !s.linksAreUnclear(alert):
 			s.report(truthful, "dashboard: "+alert+" without its fault"+s.afterUnseenShutdown(labels["node"], s.world.now), "%s, and %s", row, s.situation())
 		case claims[alert].past == 0:
-			s.checkSeen(troubles, time.UnixMilli(int64(row.F)).Sub(s.start), time.Second, row.Metric.String())
+			s.checkSeen(s.withOwnOutage(alert, troubles), time.UnixMilli(int64(row.F)).Sub(s.start), time.Second, row.Metric.String())
 		}
 	}
 }
