@@ -25,10 +25,18 @@ func (e *evidence) firesAfterRestart(a Alert, state receiverState) bool {
 // isSameFault returns whether such an alert is about the fault of the message at a time. Without evidence, the result is false.
 func (e *evidence) isSameFault(ctx context.Context, a Alert, sentAt time.Time) bool {
 	ago := int(e.now.Sub(sentAt).Seconds())
-	// The pager on a node that has gone while this one was off may have sent an end.
+	// The pager on a node that has gone while this one was off may have sent an end. A node has a pager if it has exported the
+	// alert or any message.
 	const sameNodes = `group(present_over_time(up{job="proxmox"}[1m]))
-		unless on () (up{job="proxmox"} == 0 unless last_over_time(up{job="proxmox"}[3h] offset %ds) == 0)`
-	query := fmt.Sprintf(sameNodes, int((e.now.Sub(e.relay.startedAt) + unitsStartIn).Seconds()))
+		unless on () (
+			(up{job="proxmox"} == 0 unless last_over_time(up{job="proxmox"}[3h] offset %[1]ds) == 0)
+			and on (instance) (
+				present_over_time(quorate_pager_alert_start_timestamp_seconds{alertname=%[2]q}[3h])
+				or present_over_time(quorate_pager_sent_timestamp_seconds[3h])
+			)
+		)`
+	sinceStart := e.now.Sub(e.relay.startedAt) + unitsStartIn
+	query := fmt.Sprintf(sameNodes, int(sinceStart.Seconds()), a.Labels["alertname"])
 	switch cluster := a.Labels["cluster"]; {
 	case a.isAboutOutage():
 		query += fmt.Sprintf(` unless on () max_over_time(quorate:cluster_quorate{cluster=%q}[%ds]) == 1`, cluster, max(ago, 1))

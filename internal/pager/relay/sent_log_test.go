@@ -17,7 +17,7 @@ import (
 const (
 	startSent     = `status="firing"}[`
 	endSent       = `status="resolved"}[`
-	firesOnAPager = "quorate_pager_alert_start"
+	firesOnAPager = "min by (fingerprint) (quorate_pager_alert_start"
 	unreadPager   = "quorate:instance_node"
 )
 
