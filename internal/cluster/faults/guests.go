@@ -227,6 +227,9 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 		o.Until = now
 	case o.lasts():
 		o.Cause = cause
+		if silent := t.memory.Silent[g.Node]; cause == NodeLost && g.Ran && silent.Sub(o.Since) > cephNotices {
+			o.Since = silent // until then, its node was only cut off
+		}
 	case cause == Interrupted, cause == NodeLost, isMissing && (hasEnded || now.Sub(due) >= startTakes):
 		o = outage{Since: cmp.Or(t.lostWithNode(before), g.Own.EndedAt, due), Cause: cause}
 	case isMissing:

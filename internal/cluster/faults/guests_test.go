@@ -162,3 +162,21 @@ func TestARequestToStartAGuestCountsWhileHAIsDisarmed(t *testing.T) {
 		t.Errorf("got %v", n.facts.Off)
 	}
 }
+
+func TestAGuestIsNotOffWhileItsNodeIsOnlyCutOff(t *testing.T) {
+	n := newNode(t)
+	n.probes = map[string]bool{"pve2": true, "pve3": true}
+	n.waitForToken()
+	n.setMembers("pve1", "pve2")
+	n.run(5 * time.Minute)
+	n.probes["pve3"] = false
+	died := n.now.Add(time.Second)
+	n.run(time.Minute)
+	n.probes["pve3"] = true
+	n.guests[1].Status = "stopped"
+	n.setMembers("pve1", "pve2", "pve3")
+	n.run(time.Minute)
+	if off := n.facts.Off; len(off) != 1 || !off[0].Since.Equal(died) {
+		t.Errorf("got %v, want vm:300 since %v", off, died)
+	}
+}
