@@ -125,6 +125,9 @@ func (c *cephCluster) mgrPart() (p ceph.MgrPart) {
 		if len(states) == 0 && c.world.has(pgsPeering) {
 			state = strings.Replace(strings.TrimSuffix(state, "+clean"), "active", "peering", 1)
 		}
+		if len(states) == 0 {
+			state += c.damage()
+		}
 		states[state]++
 	}
 	p.PoolPGs = map[int64]map[string]int{1: states}
@@ -140,6 +143,17 @@ func (c *cephCluster) mgrPart() (p ceph.MgrPart) {
 	return p
 }
 
+// damage returns the flags of a damaged placement group. Ceph raises PG_DAMAGED only while one has them.
+func (c *cephCluster) damage() string {
+	switch w := c.world; {
+	case w.has(repairFailed):
+		return "+inconsistent+failed_repair"
+	case w.has(pgsDamaged):
+		return "+inconsistent"
+	}
+	return ""
+}
+
 // stateOfWholePG returns the state of a placement group whose OSDs are all up. The conditions are in the first one.
 func (c *cephCluster) stateOfWholePG(first bool, sum *ceph.PGSummary) string {
 	switch w := c.world; {
@@ -147,10 +161,7 @@ func (c *cephCluster) stateOfWholePG(first bool, sum *ceph.PGSummary) string {
 	case w.has(unfound):
 		sum.Unfound = 2
 		return "active+recovery_unfound"
-	case w.has(repairFailed):
-		return "active+clean+inconsistent+failed_repair"
-	case w.has(pgsDamaged):
-		return "active+clean+inconsistent"
+	case w.has(repairFailed, pgsDamaged):
 	case w.has(heavyRecovery):
 		sum.RecoveryBytesPerSec = 400 << 20
 		return "active+remapped+backfilling"
