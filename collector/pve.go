@@ -70,6 +70,9 @@ type PVENodeSource struct {
 	Guests  func(context.Context) (map[pve.GuestID]bool, error) // of this node: whether they start when it boots
 	API     PVEAPI                                              // nil without an API token
 	Facts   *PVEFacts                                           // nil without an API token
+
+	// CephManager reports whether a Ceph manager should run on this node. It may be nil.
+	CephManager func(context.Context) (bool, error)
 }
 
 func PVENodeSpec() Spec {
@@ -100,7 +103,7 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 			return replicationErr
 		}
 	}
-	err = readAll(reads)
+	err = errors.Join(readAll(reads), s.addCephManager(ctx, m, members.Node))
 	if s.Facts != nil && (replicationErr == nil || errors.Is(replicationErr, errNoQuorum)) { // else the facts are old
 		facts := s.Facts.current()
 		d.subscription = facts.subscription
@@ -120,6 +123,18 @@ func (s *PVENodeSource) collect(ctx context.Context, m *Metrics) error {
 		}
 	}
 	return err
+}
+
+func (s *PVENodeSource) addCephManager(ctx context.Context, m *Metrics, node string) error {
+	if s.CephManager == nil {
+		return nil
+	}
+	enabled, err := s.CephManager(ctx)
+	if err != nil {
+		return fmt.Errorf("read the units of Ceph managers: %w", err)
+	}
+	m.Add(cephMgrEnabled, boolean(enabled), node)
+	return nil
 }
 
 // pveData has answers of the API. What was not read is empty.

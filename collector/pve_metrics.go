@@ -110,9 +110,12 @@ func pveClusterFamilies() []*Family {
 var replicationDue = NewGauge("quorate_replication_due_timestamp_seconds",
 	"Time at which the replication job should run next. Absent if it is disabled, is being removed, or waits for its target node.", "id")
 
+var cephMgrEnabled = NewGauge("quorate_ceph_mgr_enabled",
+	"1 if the systemd unit of a Ceph manager is enabled on this node, so that a manager should run.", "node")
+
 func pveNodeFamilies() []*Family {
 	return slices.Concat([]*Family{pveOnBoot, pveReplicationInfo}, pveReplication.families,
-		[]*Family{replicationDue, pveSubscriptionInfo, pveSubscriptionStatus, pveSubscriptionDue})
+		[]*Family{replicationDue, pveSubscriptionInfo, pveSubscriptionStatus, pveSubscriptionDue, cephMgrEnabled})
 }
 
 // pveLocks are the locks that prometheus-pve-exporter knows. Some other locks of containers are missing.

@@ -305,6 +305,19 @@ func pveNodeText(t *testing.T, f *pveNodeFake) (string, error) {
 	return pveText(t, built(t, PVENodeSpec(), Sources{PVENode: &PVENodeSource{Members: members, Guests: guests, API: f, Facts: facts}}))
 }
 
+func TestPVENodeExportsWhetherACephManagerShouldRun(t *testing.T) {
+	for failure, want := range map[error]string{nil: `quorate_ceph_mgr_enabled{node="pve1"} 1`, context.DeadlineExceeded: ""} {
+		have, err := pveText(t, built(t, PVENodeSpec(), Sources{PVENode: &PVENodeSource{
+			Members:     func(context.Context) (pve.Members, error) { return aNode().members, nil },
+			Guests:      func(context.Context) (map[pve.GuestID]bool, error) { return nil, nil },
+			CephManager: func(context.Context) (bool, error) { return true, failure },
+		}}))
+		if strings.TrimSpace(sortedLines(have)) != want || !errors.Is(err, failure) {
+			t.Errorf("with error %v: have %q, %v", failure, have, err)
+		}
+	}
+}
+
 func TestPVENodeExposition(t *testing.T) {
 	have, err := pveNodeText(t, aNode())
 	if err != nil {

@@ -199,27 +199,24 @@ groups:
             data and full pools cannot fire.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNoActiveMgr.md
 
-      # A manager that moves to another node is counted twice for a while.
-      - record: quorate:ceph_mgrs_steady
-        expr: min_over_time(cluster:ceph_mgr_metadata:count[1h])
-      # The number of managers, if there were more. Ceph forgets one that is down, so this cannot be told from one that was removed.
-      - record: quorate:ceph_mgrs_left
+      # The number of missing managers, while another one runs. It does not begin in an outage.
+      - record: quorate:ceph_mgrs_missing
         expr: |
-          0 * (cluster:ceph_mgr_metadata:count >= max_over_time(quorate:ceph_mgrs_steady[7d]))
-          or cluster:ceph_mgr_metadata:count unless quorate:outage
-      - record: quorate:ceph_mgrs_left:lasting
+          count by (cluster) (quorate:ceph_mgr_missing) unless quorate:outage
+          or 0 * group by (cluster) (quorate:ceph_mgr_node) unless on (cluster) quorate:ceph_mgr_missing
+      - record: quorate:ceph_mgrs_missing:lasting
         expr: |
-          min_over_time(quorate:ceph_mgrs_left[15m]) == 0
-          or quorate:ceph_mgrs_left and quorate:ceph_mgrs_left offset 15m > 0
+          min_over_time(quorate:ceph_mgrs_missing[15m]) == 0
+          or quorate:ceph_mgrs_missing and quorate:ceph_mgrs_missing offset 15m > 0
       - alert: CephMgrStandbyLost
-        expr: quorate:ceph_mgrs_left > 0 or 0 * (last_over_time(quorate:ceph_mgrs_left:lasting[1d]) > 0) and on (cluster) up
+        expr: quorate:ceph_mgrs_missing > 0 or last_over_time(quorate:ceph_mgrs_missing:lasting[1d]) > 0 and on (cluster) up
         for: 15m # longer than a server takes to reboot
         labels: {severity: warning, subject: ceph}
         annotations:
           summary: "A Ceph manager is missing{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
-            Ceph had more managers in the last 7 days{{ with $value }} (now {{ . }}){{ end }}. If the last one
-            fails, Ceph no longer updates its numbers about data and space.
+            {{ range printf "quorate:ceph_mgr_missing{cluster=%q}" (or $labels.cluster "") | query | sortByLabel "node" -}}
+            The manager on {{ .Labels.node }} is missing. {{ end }}If the last manager fails, Ceph no longer updates its numbers about data and space.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMgrStandbyLost.md
 
       # Without a manager there are no checks of its modules, and a new one loads them first.
@@ -242,16 +239,13 @@ groups:
   - name: ceph-away
     interval: 15s
     rules:
-      - record: quorate:ceph_mgr_node
-        expr: group by (cluster, node) (label_replace(ceph_mgr_metadata, "node", "$1", "hostname", "([^.]+).*"))
-
-      # Nodes on which a monitor, an OSD or a manager is missing. Ceph forgets a manager that is down.
+      # Nodes on which a monitor, an OSD or a manager is missing.
       - record: quorate:ceph_daemon_missing
         expr: |
           group by (cluster, daemon, node) (
             label_replace(ceph_daemon:ceph_mon_quorum_status:max == 0, "daemon", "mon", "", "")
             or label_replace(ceph_daemon:ceph_osd_up:max{node!=""} == 0, "daemon", "osd", "", "")
-            or label_replace(present_over_time(quorate:ceph_mgr_node[7d]) unless quorate:ceph_mgr_node and on (cluster) quorate:ceph_mgr_node, "daemon", "mgr", "", "")
+            or label_replace(quorate:ceph_mgr_missing, "daemon", "mgr", "", "")
           )
 
       # 1 if all missing daemons of a kind are on nodes that are off or cut off, else 0. After a boot, they get 2 minutes to start.

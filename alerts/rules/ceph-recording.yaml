@@ -125,6 +125,20 @@ groups:
               )
       - record: cluster:ceph_mgr_metadata:count
         expr: count by (cluster) (max by (cluster, ceph_daemon) (ceph_mgr_metadata))
+      # Nodes on which a manager runs. It is named like a monitor.
+      - record: quorate:ceph_mgr_node
+        expr: |
+          group by (cluster, node) (
+            label_replace(label_replace(ceph_mgr_metadata, "node", "$1", "ceph_daemon", "mgr[.]([^.]+).*"), "node", "$1", "hostname", "([^.]+).*")
+            unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1)
+          )
+      # Nodes on which a manager should run. Ceph forgets one that is down. If no exporter has reported its unit, it is expected for 12 hours.
+      - record: quorate:ceph_mgr_expected
+        expr: |
+          group by (cluster, node) (last_over_time(quorate_ceph_mgr_enabled[1d]) == 1 and on (cluster, instance) up)
+          or present_over_time(quorate:ceph_mgr_node[12h]) unless on (cluster, node) max_over_time(quorate_ceph_mgr_enabled[1d]) == 1
+      - record: quorate:ceph_mgr_missing
+        expr: quorate:ceph_mgr_expected unless quorate:ceph_mgr_node and on (cluster) quorate:ceph_mgr_node
 
       - record: cluster:ceph_pg_undersized:sum
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_undersized))

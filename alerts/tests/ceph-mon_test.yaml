@@ -395,7 +395,7 @@ tests:
           - exp_labels: {severity: warning, subject: ceph}
             exp_annotations:
               summary: 'A Ceph manager is missing'
-              description: 'Ceph had more managers in the last 7 days (now 1). If the last one fails, Ceph no longer updates its numbers about data and space.'
+              description: 'The manager on pve1 is missing. If the last manager fails, Ceph no longer updates its numbers about data and space.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMgrStandbyLost.md'
   - name: 'there never was more than one manager'
     interval: 1m

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
@@ -46,6 +47,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 		members = files.Read
 		if on("pve-node") {
 			s.PVENode = &collector.PVENodeSource{Members: members, Guests: privsep.NewRemote[map[pve.GuestID]bool](root, "pmxcfs", readGuests).Read}
+			s.PVENode.CephManager = cephManagerReader()
 			s.Statuses["pve-node"] = []func() source.Status{files.Status}
 		}
 		if on("backup") {
@@ -98,6 +100,14 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 	}
 	s.Statuses[exports] = append(s.Statuses[exports], client.Status)
 	return nil
+}
+
+// cephManagerReader returns a function that ends with its context, also if the system disk hangs.
+func cephManagerReader() func(context.Context) (bool, error) {
+	calls := source.NewFlight[bool](source.NewStats("units", nil), 0)
+	return func(ctx context.Context) (bool, error) {
+		return calls.Do(ctx, func() (bool, error) { return ceph.ManagerEnabled("/etc/systemd/system") })
+	}
 }
 
 // Client returns the API client, or nil without a token.

@@ -174,7 +174,7 @@ func (a Alert) solved() string {
 	text := map[string]string{
 		"CephClientsBlocked":      "guests no longer wait for their disks in Ceph",
 		"CephIOPaused":            "Ceph reads and writes again",
-		"CephMgrStandbyLost":      "Ceph has its highest number of managers of the last 7 days",
+		"CephMgrStandbyLost":      "no Ceph manager is known to be missing",
 		"CephMonitorsUnreachable": "the Ceph monitors answer again",
 		"CephNetworkDown":         "the network $network of node $node works again",
 		"CephNetworkLossy":        "the network $network no longer loses packets",

@@ -12,7 +12,7 @@ type amount string
 const (
 	missingVotes    amount = "missing votes"
 	monsInQuorum    amount = "monitors in quorum"
-	managersUp      amount = "Ceph managers"
+	managersMissing amount = "missing Ceph managers of a node"
 	osdsUpOnNode    amount = "OSDs of a node that are up"
 	osdsDownOnNode  amount = "OSDs of a node that are down"
 	inactivePGs     amount = "inactive PGs"
@@ -39,7 +39,9 @@ func (t *truth) observeAmounts() {
 		return
 	}
 	t.note(true, subject{kind: monsInQuorum.is(len(where(c.mons, isUp)))})
-	t.note(true, subject{kind: managersUp.is(len(where(c.mgrs, isUp)))})
+	for _, m := range c.mgrs {
+		t.note(!m.up, subject{kind: managersMissing.is(1), node: m.node})
+	}
 	for _, n := range w.nodes {
 		osds := where(c.osds, func(o *daemon) bool { return o.node == n })
 		up := len(where(osds, isUp))

@@ -46,7 +46,7 @@ func newExporter(v viewpoint, saved []byte, sent func(context.Context) ([]collec
 		Ceph:     e.readCeph,
 		HA:       e.readHA,
 		PVE:      &collector.PVESource{API: exporterAPI{viewpoint: v}},
-		PVENode:  &collector.PVENodeSource{Members: v.membersFile, Guests: v.guestFiles},
+		PVENode:  &collector.PVENodeSource{Members: v.membersFile, Guests: v.guestFiles, CephManager: v.managerEnabled},
 		Tasks:    e.tasks.Tasks,
 		Failover: e.readFailover,
 		Pager:    sent,

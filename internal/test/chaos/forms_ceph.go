@@ -22,8 +22,8 @@ func cephForms() []form {
 		says(`The other monitors have quorum, so guests are not affected|Other nodes reach Ceph, so check the Ceph network of {N}`, holds(cephAnswers)),
 		says(`No Ceph manager answers`, alert("CephNoActiveMgr")),
 		says(`A Ceph manager is missing`, alert("CephMgrStandbyLost")),
-		says(`Ceph has its highest number of managers of the last {P}`), // the reader checks an end
-		says(`Ceph had more managers in the last {P} \(now {X}\)`, countsInCluster(managersUp)),
+		says(`no Ceph manager is known to be missing`), // the reader checks an end
+		says(`The manager on {N} is missing`, nodesHold(managersMissing.is(1))),
 		says(`(unknown: )?(the placement groups of Ceph: its manager does not answer|whether the cluster tolerates the loss of {N}: `+
 			`the Ceph manager does not report the placement groups)`, lacks(managerAnswers)),
 		says(`Ceph reports an error: MDS_DAMAGE`, alert("CephHealthError")),
@@ -102,7 +102,7 @@ func cephForms() []form {
 			`OSDs can go down and come back again and again, and guests can hang`,
 			`All nodes need the same MTU, and the switch at least as much`,
 			`At {X}% Ceph refuses writes`,
-			`(But|If the last one fails,) Ceph no longer updates its numbers about data and space.*`,
+			`(But|If the last manager fails,) Ceph no longer updates its numbers about data and space.*`,
 			`Ceph does without (it|them) until you repair or remove (it|them)`,
 			`Ceph has no place for a (second|third) copy until (the node is|OSDs are) back`,
 			`Ceph itself may report only a warning`,

@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,6 +21,11 @@ func (c *cephCluster) snapshot() (ceph.Snapshot, error) {
 	s.HasMgr = true
 	s.Mgr = c.mgrPart()
 	return s, nil
+}
+
+func (v viewpoint) managerEnabled(context.Context) (bool, error) {
+	c := v.world.ceph
+	return c != nil && slices.ContainsFunc(c.mgrs, func(m *daemon) bool { return m.node == v.self && !m.destroyed }), nil
 }
 
 func (c *cephCluster) monPart() (p ceph.MonPart) {
