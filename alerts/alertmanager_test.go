@@ -231,6 +231,16 @@ var faults = []fault{
 		told:  []string{"CephPGsInactive", "CephHealthWarning"},
 	},
 	{
+		name:  "quorum is back, and Ceph does not answer yet",
+		fires: []string{`CephNotRead`, `CephMgrStandbyLost`, `CephOSDFull`, `CephPGsInactive`},
+		told:  []string{"CephPGsInactive"},
+	},
+	{
+		name:  "quorum is back, and requests to Ceph still wait",
+		fires: []string{`CephInOutage`, `CephClientsBlocked`, `CephSlowOps`, `CephOSDFull`},
+		told:  []string{"CephOSDFull"},
+	},
+	{
 		name:  "an OSD has been dead for weeks, and others are slow",
 		fires: []string{`CephOSDDown{node="pve2",ceph_daemon="osd.4"}`, `CephSlowOps`, `CephPGsStuck`},
 		told:  []string{"CephOSDDown", "CephSlowOps", "CephPGsStuck"},

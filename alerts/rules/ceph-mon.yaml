@@ -53,14 +53,14 @@ groups:
       - record: quorate:ceph_cut_off:lasting
         expr: |
           0 * last_over_time(quorate:ceph_cut_off:seen[7d]) and quorate:ceph_reached == 1
-          or quorate:ceph_cut_off:seen and quorate:ceph_cut_off:seen offset 2m
+          or quorate:ceph_cut_off:seen and quorate:ceph_cut_off:seen offset 90s
           or 0 * last_over_time(quorate:ceph_cut_off:seen[7d]) and on (cluster) pve_storage_info
           unless on (cluster, node) (pve_storage_info{plugintype="rbd"} unless on (cluster, id) pve_up{id=~"storage/.+"} == 1)
       - alert: CephNodeCutOff
         expr: |
           (quorate:ceph_cut_off:seen or last_over_time(quorate:ceph_cut_off:lasting[7d]) == 1 and on (cluster) up)
           unless quorate:ceph_reached == 1
-        for: 2m # guests report hung tasks after 2 minutes; after an election, all exporters are connected again before that
+        for: 90s # longer than an election of the monitors; shorter than the 2 minutes in which NodeAway suppresses its effects after a boot
         labels: {severity: critical, subject: ceph}
         annotations:
           summary: >-
@@ -183,13 +183,11 @@ groups:
 
       # Only the manager counts PGs, space and latencies. Without it, the monitors show its last numbers.
       - record: quorate:ceph_no_mgr
-        expr: 1 - max by (cluster) (quorate_source_up{source="ceph_mgr"}) and on (cluster) quorate_source_up{source="ceph"} == 1
+        expr: max by (cluster) (quorate_source_up{source="ceph"} == 1) - max by (cluster) (quorate_source_up{source="ceph_mgr"})
       - record: quorate:ceph_no_mgr:lasting
-        expr: |
-          min_over_time(quorate:ceph_no_mgr[5m]) == 0
-          or quorate:ceph_no_mgr and quorate:ceph_no_mgr offset 5m > 0
+        expr: min_over_time(quorate:ceph_no_mgr[5m]) and quorate:ceph_no_mgr
       - alert: CephNoActiveMgr
-        expr: quorate:ceph_no_mgr > 0 or last_over_time(quorate:ceph_no_mgr:lasting[1d]) > 0 and on (cluster) up
+        expr: (quorate:ceph_no_mgr or last_over_time(quorate:ceph_no_mgr:lasting[1d]) and on (cluster) up) > 0
         for: 5m # the monitors notice a dead manager after 30 s, then the standby loads its modules
         labels: {severity: critical, subject: ceph}
         annotations:
@@ -278,6 +276,29 @@ groups:
             Ceph daemons of the kind {{ $labels.daemon }} are missing only on nodes that are off{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: Alerts that follow from the loss of these daemons are not sent.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonsAway.md
+
+  # These send no message. They suppress other alerts.
+  - name: ceph-context
+    interval: 15s
+    rules:
+      # It ends one evaluation after the data is back, so that the alerts about faults that are over end first.
+      - alert: CephNotRead
+        expr: present_over_time(quorate:ceph_read[1d] offset 1m) and on (cluster) up unless present_over_time(quorate:ceph_read[90s] offset 15s)
+        for: 0s # the range is already longer than an election of the monitors
+        labels: {severity: info, subject: ceph}
+        annotations:
+          summary: "Prometheus has no current data of Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}"
+          description: Alerts about the last known state of Ceph are not sent.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNotRead.md
+
+      - alert: CephInOutage
+        expr: present_over_time(quorate:outage:ceph[2m]) and present_over_time(quorate:ceph_read[1d])
+        for: 0s # at once, because the alerts that it suppresses must not fire earlier
+        labels: {severity: info, subject: ceph}
+        annotations:
+          summary: "An outage of the cluster can delay requests to Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}"
+          description: Alerts about slow requests are not sent until 2 minutes after the outage.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephInOutage.md
 
   - name: ceph-health
     interval: 15s

@@ -18,7 +18,7 @@ groups:
         labels: {alertname: CephPGsInactive}
       - record: quorate:ceph_blocked:since
         expr: last_over_time(quorate:ceph_data_blocked:began[1d]) or last_over_time(quorate:ceph_unreachable:began[1d])
-      # This alert and those about slow requests do not begin during an outage that explains them.
+      # It does not begin during an outage that explains it.
       - alert: CephPGsInactive
         expr: |
           quorate:ceph_data_blocked != 0 unless quorate:outage:ceph
@@ -130,9 +130,7 @@ groups:
       - record: quorate:ceph_unfound
         expr: max by (cluster) (ceph_num_objects_unfound)
       - record: quorate:ceph_unfound:lasting
-        expr: |
-          min_over_time(quorate:ceph_unfound[5m]) == 0
-          or quorate:ceph_unfound and quorate:ceph_unfound offset 5m > 0
+        expr: min_over_time(quorate:ceph_unfound[5m]) and quorate:ceph_unfound
       - alert: CephObjectsUnfound
         expr: quorate:ceph_unfound > 0 or 0 * (last_over_time(quorate:ceph_unfound:lasting[1d]) > 0) and on (cluster) up
         for: 5m # Ceph finds the objects again when a restarted OSD is back
@@ -183,12 +181,9 @@ groups:
             max by (cluster) (ceph_healthcheck_slow_ops) > 0
             or (cluster:ceph_osd_commit_latency_ms:avg > 20) > 4 * avg_over_time(cluster:ceph_osd_commit_latency_ms:avg[1d] offset 1h)
           )
-          unless quorate:outage:ceph
-          or 0 * cluster:quorate_ceph_recovery_bytes_per_second:max unless quorate:outage:ceph
+          or 0 * cluster:quorate_ceph_recovery_bytes_per_second:max
       - record: quorate:ceph_starving_recovery:lasting
-        expr: |
-          min_over_time(quorate:ceph_starving_recovery[10m]) == 0
-          or quorate:ceph_starving_recovery and quorate:ceph_starving_recovery offset 10m > 0
+        expr: min_over_time(quorate:ceph_starving_recovery[10m]) and quorate:ceph_starving_recovery
       - alert: CephRecoveryStarvesClients
         expr: quorate:ceph_starving_recovery > 0 or 0 * (last_over_time(quorate:ceph_starving_recovery:lasting[1d]) > 0) and on (cluster) up
         for: 10m # PGs that start to recover are slow for a minute or two
@@ -205,7 +200,7 @@ groups:
         expr: |
           max by (cluster) (ceph_healthcheck_slow_ops) == 0
           or max by (cluster) (ceph_healthcheck_slow_ops)
-          unless on (cluster) (changes(ceph_daemon:ceph_osd_up:max[10m]) > 0 or quorate:outage:ceph or quorate:ceph_network_unsettled)
+          unless on (cluster) (changes(ceph_daemon:ceph_osd_up:max[10m]) > 0 or quorate:ceph_network_unsettled)
       - record: quorate:ceph_slow_ops:lasting
         expr: |
           min_over_time(quorate:ceph_slow_ops[2m]) == 0
@@ -224,15 +219,11 @@ groups:
             Recovery moves {{ . | first | value | humanize1024 }}B/s.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephSlowOps.md
 
-      # Slow requests of monitors are left out, because they do not block the disks of guests.
-      - record: quorate:ceph_osds_with_slow_ops
-        expr: sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*"}))
+      # The number of OSDs with slow requests. Those of monitors are left out, because they do not block the disks of guests.
       - record: quorate:ceph_clients_blocked
-        expr: quorate:ceph_osds_with_slow_ops == 0 or quorate:ceph_osds_with_slow_ops unless quorate:outage:ceph
+        expr: sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*"}))
       - record: quorate:ceph_clients_blocked:lasting
-        expr: |
-          min_over_time(quorate:ceph_clients_blocked[10m]) == 0
-          or quorate:ceph_clients_blocked and quorate:ceph_clients_blocked offset 10m > 0
+        expr: min_over_time(quorate:ceph_clients_blocked[10m]) and quorate:ceph_clients_blocked
       - alert: CephClientsBlocked
         expr: quorate:ceph_clients_blocked > 0 or 0 * (last_over_time(quorate:ceph_clients_blocked:lasting[1d]) > 0) and on (cluster) up
         for: 10m # scrubs and recovery on slow disks cause slow requests that come and go

@@ -9,7 +9,7 @@
 # removed. It names no job, because the series of Ceph can come from any.
 #
 # Some states are normal for a while, such as an OSD that restarts. If Ceph falls silent just then, "for" must not go on counting.
-# So their alerts read the last value of NAME:lasting, which has a fault only if it was also there one "for" ago. If you change "for",
+# So their alerts read the last value of NAME:lasting, which has a fault only if it has lasted for one "for". If you change "for",
 # change the times in that rule too. The value of such an alert is 0 while its number is unknown.
 #
 # NAME:seen exists only during a fault. It is for subjects that can be removed, and a second rule writes their last 0.
@@ -19,6 +19,8 @@ groups:
     rules:
       - record: quorate:ceph_mgr_up
         expr: max by (cluster) (quorate_source_up{source="ceph_mgr"})
+      - record: quorate:ceph_read
+        expr: group by (cluster) (ceph_health_status)
       # A muted health check is a known problem, so no warnings about it are sent. Ceph's own module does not export
       # mutes: there, a check that is raised while the health is HEALTH_OK must be muted.
       - record: cluster_name:ceph_health_detail:unmuted

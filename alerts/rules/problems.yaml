@@ -62,6 +62,12 @@ groups:
               quorate:alert:since{subject="exporter", source=~"ceph|ceph_mgr"}
               and on (cluster) quorate:alert:since{alertname="CephMonitorsUnreachable"}
               or
+              quorate:alert:since{subject="ceph", alertname!~"CephNotRead|CephMonitorsUnreachable|CephNodeCutOff|CephPGsInactive"}
+              and on (cluster) quorate:alert:since{alertname="CephNotRead"}
+              or
+              quorate:alert:since{alertname=~"CephClientsBlocked|CephSlowOps|CephRecoveryStarvesClients"}
+              and on (cluster) quorate:alert:since{alertname="CephInOutage"}
+              or
               quorate:alert:since{subject="exporter", source="ceph_mgr"}
               and on (cluster) quorate:alert:since{alertname="CephNoActiveMgr"}
               or

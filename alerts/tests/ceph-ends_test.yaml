@@ -51,7 +51,7 @@ tests:
       - {series: 'ceph_pg_stale{job="proxmox",instance="pve1:9921",pool_id="1"}', values: '0x2 stale'}
     promql_expr_test:
       - eval_time: 7m
-        expr: 'group by (alertname) (ALERTS{subject="ceph", alertstate="firing"})'
+        expr: 'group by (alertname) (ALERTS{subject="ceph", severity!="info", alertstate="firing"})'
         exp_samples: []
 
   - name: Ceph falls silent after the alerts, and comes back without the OSD and the check
@@ -68,10 +68,10 @@ tests:
       - {series: 'ceph_pg_stale{job="proxmox",instance="pve1:9921",pool_id="1"}', values: '0x24 stale _x15 0x20'}
     promql_expr_test:
       - eval_time: 9m
-        expr: 'group by (alertname) (ALERTS{subject="ceph", alertstate="firing"})'
+        expr: 'group by (alertname) (ALERTS{subject="ceph", severity!="info", alertstate="firing"})'
         exp_samples: [{labels: '{alertname="CephHealthError"}', value: 1}, {labels: '{alertname="CephOSDDown"}', value: 1}, {labels: '{alertname="CephPGsInactive"}', value: 1}]
       - eval_time: 12m
-        expr: 'group by (alertname) (ALERTS{subject="ceph", alertstate="firing"})'
+        expr: 'group by (alertname) (ALERTS{subject="ceph", severity!="info", alertstate="firing"})'
         exp_samples: []
 
   - name: Ceph falls silent after the alerts, and the cluster is removed
@@ -88,10 +88,10 @@ tests:
       - {series: 'ceph_pg_stale{job="proxmox",instance="pve1:9921",pool_id="1"}', values: '0x24 stale'}
     promql_expr_test:
       - eval_time: 7m
-        expr: 'group by (alertname) (ALERTS{subject="ceph", alertstate="firing"})'
+        expr: 'group by (alertname) (ALERTS{subject="ceph", severity!="info", alertstate="firing"})'
         exp_samples: [{labels: '{alertname="CephHealthError"}', value: 1}, {labels: '{alertname="CephOSDDown"}', value: 1}, {labels: '{alertname="CephPGsInactive"}', value: 1}]
       - eval_time: 9m
-        expr: 'group by (alertname) (ALERTS{subject="ceph", alertstate="firing"})'
+        expr: 'group by (alertname) (ALERTS{subject="ceph", severity!="info", alertstate="firing"})'
         exp_samples: []
 
   - name: the start of a fault is the time at which Ceph marked the OSD down

@@ -72,6 +72,13 @@ inhibit_rules:
   - source_matchers: [alertname = CephMonitorsUnreachable]
     target_matchers: [subject = exporter, 'source =~ "ceph|ceph_mgr"']
     equal: [cluster]
+  # Alerts go on without data, so their faults may be over. Those about lost access to Ceph are still sent.
+  - source_matchers: [alertname = CephNotRead]
+    target_matchers: [subject = ceph, 'alertname !~ "CephNotRead|CephMonitorsUnreachable|CephNodeCutOff|CephPGsInactive"']
+    equal: [cluster]
+  - source_matchers: [alertname = CephInOutage]
+    target_matchers: ['alertname =~ "CephClientsBlocked|CephSlowOps|CephRecoveryStarvesClients"']
+    equal: [cluster]
   - source_matchers: [alertname = CephNoActiveMgr]
     target_matchers: [subject = exporter, source = ceph_mgr]
     equal: [cluster]
