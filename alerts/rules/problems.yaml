@@ -9,7 +9,7 @@ groups:
 
       # The time at which an alert became pending, if it fires or says that something is down. Some of the latter are pending for a moment
       # when a node is lost, during an election or while a guest moves. They are here only after 30 s, and after a further scrape.
-      # A guest that only waits for its start is not down.
+      # A guest that only waits for its start is not down. Nor is a Ceph manager whose node does not reach Ceph.
       #
       # A series that ends during a restart of Prometheus stays for 5 minutes. It is left out as soon as Prometheus has run
       # for long enough to write its alerts again.
@@ -17,12 +17,13 @@ groups:
         expr: |
           ALERTS_FOR_STATE{subject=~".+"}
           and ignoring (alertstate)
-          (ALERTS{alertstate="firing"} or ALERTS{alertname=~".+Down|.+Unreachable|ClusterQuorumLost|CephPGsInactive|MigrationNotConverging", subject!="exporter"})
+          (ALERTS{alertstate="firing"} or ALERTS{alertname=~".+Down|.+Unreachable|ClusterQuorumLost|CephMgrStandbyLost|CephPGsInactive|MigrationNotConverging", subject!="exporter"})
           unless
           (
             (
-              ALERTS_FOR_STATE{alertname=~"CephMonitorsUnreachable|CephNetworkDown|CephPGsInactive|CorosyncLinkDown|GuestDown|NetworkPortDown"}
+              ALERTS_FOR_STATE{alertname=~"CephMgrStandbyLost|CephMonitorsUnreachable|CephNetworkDown|CephPGsInactive|CorosyncLinkDown|GuestDown|NetworkPortDown"}
               and (ALERTS_FOR_STATE > time() - 30 or ALERTS_FOR_STATE > on (cluster) group_left () quorate:scraped_at offset 15s)
+              or ALERTS_FOR_STATE{alertname="CephMgrStandbyLost"} unless on (cluster) (quorate:ceph_mgr_missing and quorate:ceph_reached == 1)
               or ALERTS_FOR_STATE{alertname="GuestDown"} unless on (cluster, id) quorate_guest_off_timestamp_seconds > 0
             )
             unless ignoring (alertstate) ALERTS{alertstate="firing"}
