@@ -56,10 +56,14 @@ groups:
           or quorate:ceph_cut_off:seen and quorate:ceph_cut_off:seen offset 90s
           or 0 * last_over_time(quorate:ceph_cut_off:seen[7d]) and on (cluster) pve_storage_info
           unless on (cluster, node) (pve_storage_info{plugintype="rbd"} unless on (cluster, id) pve_up{id=~"storage/.+"} == 1)
+      # It ends 45 s late, so that the alerts about the daemons of the node end first.
       - alert: CephNodeCutOff
         expr: |
-          (quorate:ceph_cut_off:seen or last_over_time(quorate:ceph_cut_off:lasting[7d]) == 1 and on (cluster) up)
-          unless quorate:ceph_reached == 1
+          (
+            quorate:ceph_cut_off:seen
+            or (max_over_time(quorate:ceph_cut_off:lasting[45s]) or last_over_time(quorate:ceph_cut_off:lasting[7d])) == 1 and on (cluster) up
+          )
+          unless min_over_time(quorate:ceph_reached[45s]) == 1
         for: 90s # longer than an election of the monitors; shorter than the 2 minutes in which NodeAway suppresses its effects after a boot
         labels: {severity: critical, subject: ceph}
         annotations:

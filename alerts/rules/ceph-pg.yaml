@@ -160,8 +160,6 @@ groups:
             one.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDamaged.md
 
-      - record: cluster:ceph_pg_failed_repair:sum
-        expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_failed_repair))
       - alert: CephPGRepairFailed
         expr: last_over_time(cluster:ceph_pg_failed_repair:sum[1d]) > 0 and on (cluster) up
         for: 5m # the state remains until another repair
@@ -220,19 +218,22 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephSlowOps.md
 
       # The number of OSDs with slow requests. Those of monitors are left out, because they do not block the disks of guests.
+      # A scrape with states=seen has no series for healthy OSDs.
       - record: quorate:ceph_clients_blocked
-        expr: sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*"}))
+        expr: |
+          sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*"}))
+          or 0 * max by (cluster) (ceph_healthcheck_slow_ops)
       - record: quorate:ceph_clients_blocked:lasting
         expr: min_over_time(quorate:ceph_clients_blocked[10m]) and quorate:ceph_clients_blocked
       - alert: CephClientsBlocked
-        expr: quorate:ceph_clients_blocked > 0 or 0 * (last_over_time(quorate:ceph_clients_blocked:lasting[1d]) > 0) and on (cluster) up
+        expr: (quorate:ceph_clients_blocked or last_over_time(quorate:ceph_clients_blocked:lasting[1d]) and on (cluster) up) > 0
         for: 10m # scrubs and recovery on slow disks cause slow requests that come and go
         labels: {severity: critical, subject: ceph}
         annotations:
           summary: "Guests wait for their disks in Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: >-
-            For 10 minutes, some OSDs have had requests that wait for more than 30 s{{ with $value }} (number of OSDs:
-            {{ . }}){{ end }}. Guests with data there hang, although Ceph reports only a warning.
+            For 10 minutes, some OSDs have had requests that wait for more than 30 s (number of OSDs:
+            {{ $value }}). Guests with data there hang, although Ceph reports only a warning.
             {{- with printf "cluster:quorate_ceph_recovery_bytes_per_second:max{cluster=%q} > 0" (or $labels.cluster "") | query }}
             Recovery moves {{ . | first | value | humanize1024 }}B/s.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephClientsBlocked.md

@@ -10,7 +10,7 @@
 #
 # Some states are normal for a while, such as an OSD that restarts. If Ceph falls silent just then, "for" must not go on counting.
 # So their alerts read the last value of NAME:lasting, which has a fault only if it has lasted for one "for". If you change "for",
-# change the times in that rule too. The value of such an alert is 0 while its number is unknown.
+# change the times in that rule too. "0 *" in such an alert keeps an old number out of its text.
 #
 # NAME:seen exists only during a fault. It is for subjects that can be removed, and a second rule writes their last 0.
 groups:
@@ -148,6 +148,8 @@ groups:
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_degraded))
       - record: cluster:ceph_pg_inconsistent:sum
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_inconsistent))
+      - record: cluster:ceph_pg_failed_repair:sum
+        expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_failed_repair))
       - record: cluster:ceph_pg_remapped:sum
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_remapped))
       - record: cluster:ceph_pg_unclean:sum
