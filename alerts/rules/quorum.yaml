@@ -346,15 +346,22 @@ groups:
             unless on (cluster) max_over_time(quorate:cluster_silent[3m]) == 1
           )
 
-      # 1 for a node that was lost with running guests, and shows no sign of life. If its exporter has reported the loss of the cluster, it
-      # must miss two scrapes: it can be restarting.
+      # 1 for a node that has booted since it was lost with running guests, and has not joined. It answers, but they are off.
+      - record: quorate:node_reset
+        expr: group by (cluster, node) (quorate_guest_interrupted == 1 and on (cluster, node, id) quorate:guest_of_absent_node)
+
+      # 1 for a node that was lost with running guests, and shows no sign of life or was reset. If its exporter has reported the loss of the
+      # cluster, it must miss two scrapes: it can be restarting.
       - record: quorate:node_lost_with_guests
         expr: |
           quorate:node_absent == 0
-          or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_absent == 1
-          unless (quorate:node_left or quorate:node_excused == 1 or quorate:node_alive == 1)
-          unless on (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
-          unless last_over_time(quorate:node_lost_without_quorum[1d]) == 1
+          or (
+            quorate:node_reset
+            or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) unless quorate:node_alive == 1
+            unless on (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
+          )
+          and quorate:node_excused == 0
+          unless (quorate:node_left or last_over_time(quorate:node_lost_without_quorum[1d]) == 1)
 
       # 1 for a node that is not a member, has no excuse, and no alert that says more.
       - record: quorate:node_missing
@@ -541,7 +548,7 @@ groups:
           description: >-
             {{ $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
             {{- if printf "quorate:node_alive{%s} == 1" $of | query }}{{ $labels.node }} still answers, but corosync on the other nodes does not reach it.
-            Its guests may still run, so do not reset it. Check its corosync network.
+            {{ if printf "quorate:node_reset{%s}" $of | query }}{{ $labels.node }} has booted again, without quorum.{{ else }}Its guests may still run, so do not reset it.{{ end }} Check its corosync network.
             {{- range printf "group by (text) (quorate_network_fault_info{%s, network=~'corosync.+'})" $of | query | sortByLabel "text" }}
             On {{ $labels.node }}, {{ .Labels.text }}.{{ end }}
             {{- else }}The cluster lost contact with {{ $labels.node }} more than 2 minutes ago.
@@ -569,13 +576,14 @@ groups:
             {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
             {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}}
             The cluster lost contact with {{ $labels.node }}{{ if not (printf "quorate:node_alive{%s} == 1" $of | query) }}, and it does not answer Prometheus{{ end }}.
+            {{- if printf "quorate:node_reset{%s}" $of | query }} {{ $labels.node }} has booted again, without quorum.{{ end }}
             {{- with printf $lost $of "starts" | query }}{{ if printf "pve_ha_manager_info{%s}" $of | query }} Another node becomes HA master.{{ end }}
             About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }}
             {{- with printf $lost $of "disarmed" | query }} HA is disarmed, and does not restart {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }}
             {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }}
             {{- with printf $lost $of "may-not-start" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node: {{ template "guests" . }}{{ end }}
             {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off
-            {{- if not (printf "quorate:node_alive{%s} == 0" $of | query) }}, unless {{ $labels.node }} still runs{{ end }}: {{ template "guests" . }}{{ end }}
+            {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }}, unless {{ $labels.node }} still runs{{ end }}: {{ template "guests" . }}{{ end }}
             {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s}[1m])" $of | query }} Ceph has no place for a third copy
             until the node is back.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md

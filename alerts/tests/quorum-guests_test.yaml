@@ -275,3 +275,27 @@ tests:
       - expr: count by (name, outcome) (quorate:guest_outlook)
         eval_time: 1m
         exp_samples: [{labels: '{name="mail", outcome="starts"}', value: 1}, {labels: '{name="web", outcome="may-not-start"}', value: 1}]
+
+  - name: a node is cut off, and answers again right after the watchdog has reset it
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x20'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x7 0 1x11'}
+      - {series: 'pve_cluster_quorum{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x3 0x3 stale 0x11'}
+      - {series: 'pve_cluster_quorum{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x20'}
+      - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x20'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x20'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",node_id="2"}', values: '1x3 0x16'}
+      - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x4 1x16'}
+      - {series: 'quorate_guest_interrupted{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",id="qemu/100"}', values: '_x9 1x11'}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: NodeDown}
+      - eval_time: 2m15s
+        alertname: NodeDown
+        exp_alerts: &reset
+          - exp_labels: {cluster: a, node: pve2, guests: 'off', severity: critical, subject: quorum}
+            exp_annotations:
+              summary: 'Node pve2 is cut off from the cluster (a)'
+              description: 'The cluster lost contact with pve2. pve2 has booted again, without quorum. 1 guest without HA stays off: vm:100 (mail).'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
+      - {eval_time: 4m, alertname: NodeDown, exp_alerts: *reset}

@@ -32,6 +32,8 @@ func nodeForms() []form {
 		says(`{N} is offline|The cluster lost contact with {N}( more than {P} ago)?`, nodesAreOutside),
 		says(`The cluster lost contact with {N}, and it does not answer Prometheus`, nodesAreOutside, nodesAreSilent),
 		says(`{N} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it`, nodesAreOutside, nodesAreSilent),
+		says(`{N} has booted again, without quorum`, nodesAreOutside, nodesHaveBooted),
+		says(`Its guests may still run, so do not reset it`, guestsOutliveTheLoss),
 		says(`Node {N} is cut off from the cluster`, nodesAreOutside),
 		says(`{N} still (answers, but corosync on the other nodes does not reach it|runs, but has no quorum and reaches only {N})`, nodesAreOutside, nodesRun),
 		says(`Corosync does not (run on node|answer on) {N}|The cluster lost {N}, because corosync does not run there`, nodesLack(corosyncRuns)),
@@ -97,7 +99,6 @@ func nodeForms() []form {
 			`If one more node or the quorum device fails, all nodes lose quorum`,
 			`If the loss increases, the cluster can lose {N}`,
 			`Its guests are off, unless they were moved to other nodes`,
-			`Its guests may still run, so do not reset it`,
 			`Guests that HA has not moved are off, unless {N} still runs`,
 			`No other alert of this cluster can fire`,
 			`Nodes with (active )?HA guests reset themselves {P} after the loss`,
@@ -148,5 +149,14 @@ func aboutQuorum(s *sentence) { s.find([]kind{quorumLost, allOff}, 0, anyTrouble
 func nodesHaveBooted(s *sentence) {
 	for _, n := range where(s.nodes, func(n *node) bool { return n.boots == 0 }) {
 		s.isFalse("a node has rebooted that has not", n.name+" has never been off")
+	}
+}
+
+// guestsOutliveTheLoss asserts that no guest has ended with a reset of its node that the exporter there could report.
+func guestsOutliveTheLoss(s *sentence) {
+	for _, n := range where(s.nodes, func(n *node) bool { return s.always(subject{kind: exporterRuns, node: n}) && reaches(s.node, n) }) {
+		for _, g := range where(s.world.guestsOn(n), func(g *guest) bool { return g.diedWith == n && n.inRingAt < n.bootedAt }) {
+			s.isFalse("guests may run on a node that was reset", g.name+" has ended")
+		}
 	}
 }
