@@ -101,7 +101,7 @@ func (b *bundle) pagerFiles(guests int) (map[string][]byte, error) {
 	return all, err
 }
 
-// read takes the defaults of the programs for units that are missing.
+// read takes flags from the units, or from the comment of the example. Other flags have the defaults of the programs.
 func (s *settings) read(files map[string][]byte) (err error) {
 	if s.jobs, err = readJobs(files["prometheus.yml"]); err != nil {
 		return err
@@ -109,7 +109,7 @@ func (s *settings) read(files map[string][]byte) (err error) {
 	if err := yaml.Unmarshal(files["alertmanager.yml"], &s.routing); err != nil {
 		return fmt.Errorf("alertmanager.yml: %w", err)
 	}
-	units := string(files[pager.PrometheusUnit]) + string(files[pager.AlertmanagerUnit])
+	units := string(files[pager.PrometheusUnit]) + string(files[pager.AlertmanagerUnit]) + string(files["prometheus.yml"])
 	option := func(to *time.Duration, name, text string) (err error) {
 		if found := regexp.MustCompile("--" + name + `=(\w+)`).FindStringSubmatch(units); found != nil {
 			text = found[1]
