@@ -21,7 +21,8 @@ var (
 		"A disk, what it is used for, and its type. Always 1. `path` selects the disk in smartctl.", "type")
 	diskState = newDiskGauge("state",
 		"The state of each disk that the node has or had. Always 1. ok: it has answered with health data. asleep: it is in standby. "+
-			"no_data: it has never had health data. virtual: it needs none. unreadable: it no longer answers. missing: it is gone.", "state")
+			"no_data: it has never had health data. virtual: it needs none. unreadable: it no longer answers. missing: it is gone. "+
+			"denied: the exporter may no longer open it.", "state")
 	diskReadAt = newDiskGauge("report_timestamp_seconds",
 		"Time of the last report of the disk. Absent if there never was one.")
 	diskPending = newDiskGauge("pending_sectors",

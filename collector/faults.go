@@ -56,6 +56,7 @@ func FaultsSpec() Spec {
 		Families: []*Family{
 			ownNode, faultsBegan, faultsUnsaved, quorumLostAt, ringChangedAt, nodeAbsentAt, nodeFailed, nodeAlive, nodeLostGuests,
 			guestLost, guestRestartAt, guestOffAt, guestShouldRun, guestsRunning,
+			poolsComplete,
 		},
 		Has:     func(s Sources) bool { return s.Faults != nil },
 		Lacks:   "neither corosync nor the API of Proxmox VE is read: run the exporter on a node, or set --pve.token-file",
@@ -77,6 +78,9 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	m.Add(faultsUnsaved, boolean(s.faults.Unsaved), state.Reader)
 	if state.Reader != "" {
 		m.Add(ownNode, 1, state.Reader)
+	}
+	if tasks := s.metrics.tasks; tasks != nil && f.hasAllPools(state.Reader, s.exporter.opts.Now().Sub(tasks.Boot)) {
+		m.Add(poolsComplete, 1, state.Reader)
 	}
 	m.addNodeFaults(s.faults)
 	m.addGuestFaults(s.faults, state.Reader)

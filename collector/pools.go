@@ -1,10 +1,16 @@
 package collector
 
-import "context"
+import (
+	"context"
+	"time"
+)
 
 var (
 	poolsReadAt = NewGauge("quorate_pools_read_timestamp_seconds",
 		"Time at which all ZFS pools and thin pools of the node were read. Absent if some could not be read.", "node")
+	poolsComplete = NewGauge("quorate_pools_complete",
+		"1 if all local pools were read, the node has run for 5 minutes, and all its ZFS and LVM-thin storages are available. Else absent. "+
+			"A pool that is then not reported was removed.", "node")
 	zfsPoolState = NewGauge("quorate_zfs_pool_state",
 		"The state of an imported ZFS pool, as in `zpool status`: online, degraded, suspended, faulted and others. Always 1.",
 		"node", "pool", "state")
@@ -39,4 +45,28 @@ func PoolsSpec() Spec {
 			return err
 		},
 	}
+}
+
+// poolsSettleTime is the time after a boot in which pools are imported, and Proxmox VE can have the status from before the boot.
+const poolsSettleTime = 5 * time.Minute
+
+// hasAllPools returns whether the pools in f are all that the node should have. A damaged pool is often missing after a boot.
+func (f Facts) hasAllPools(node string, uptime time.Duration) bool {
+	if _, read := f.One(poolsReadAt.Name); !read || uptime < poolsSettleTime {
+		return false
+	}
+	up := f.By("pve_up", "id")
+	listed := false
+	for s := range f.Each(pveStorageInfo.Name) {
+		if s.Label("node") != node {
+			continue
+		}
+		listed = true
+		isPool := s.Label("plugintype") == "zfspool" || s.Label("plugintype") == "lvmthin"
+		if isPool && up[s.Label("id")] != 1 {
+			return false
+		}
+	}
+	_, hasAPI := f.By("quorate_source_up", "source")["pve"]
+	return listed || !hasAPI
 }

@@ -3,44 +3,61 @@
 # A series :seen exists while a fault is seen. A series :lasting is above 0 if the fault has lasted about as long as the for of its
 # alert, 0 if it is known to be over, and else absent. Its last value keeps the alert firing for 7 days without data, with the value 0.
 groups:
+  # Seldom, so that a range of weeks is cheap.
+  - name: quorate-disk-lists
+    interval: 4m
+    rules:
+      # The label disk is the serial number, or the device if there is none.
+      - record: quorate:disk:seen_at
+        expr: |
+          max by (cluster, instance, node, disk) (
+            label_replace(label_replace(timestamp(quorate_disk_state), "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
+          )
+
+      - record: quorate:disk:last_seen_at
+        expr: last_over_time(quorate:disk:seen_at[30d])
+
   # The exporter reads the disks every 5 minutes. A disk is identified by its serial number, because names such as sda can change at
   # each boot. An alert that fires keeps its labels, or its end would be reported as solved. It ends only with a good value, or when
   # the exporter has forgotten the disk.
   - name: quorate-disks
     interval: 1m
     rules:
-      - record: quorate:disk_node
-        expr: group by (cluster, instance, node) (quorate_disk_state)
+      - record: quorate:disk_state
+        expr: label_replace(label_replace(quorate_disk_state, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
 
-      # The alerts about disks that fire, with the value 0, until the disk is missing in a complete list of its node, or the target is
-      # removed. This rule reads ALERTS because only the alert has the name and use that the disk had at its start, which can be months
-      # ago. Each alert checks for a good value itself, so an old value of this rule can only delay an end.
+      # The disks in the last list of each target. After a restart of Prometheus, this group can be evaluated first.
+      - record: quorate:disk_known
+        expr: |
+          last_over_time(quorate:disk:last_seen_at[1h])
+          == on (cluster, instance) group_left () max by (cluster, instance) (last_over_time(quorate:disk:last_seen_at[1h]))
+          and on (cluster, instance) up
+
+      # The alerts that fire about known disks. This rule reads ALERTS because only the alert has the name and use that the disk had at
+      # its start: the exporter does not have the limits. Each alert checks for a good value itself, so an old value can only delay an end.
       - record: quorate:disk_alert
         expr: |
-          0 * max without (alertstate, severity, subject) (
-            ALERTS{alertstate="firing", subject="hardware", alertname=~"Disk[A-Z].*"}
-            unless (
-              ALERTS{subject="hardware"}
-              and on (cluster, node)
-              (quorate_disk_state and on (cluster, instance) (quorate_scrape_collector_success{collector="disk"} == 1))
-              unless on (cluster, node, serial) quorate_disk_state{serial!=""}
-              unless on (cluster, node, serial, device) quorate_disk_state
+          group without (alertstate, severity, subject) (
+            label_replace(
+              label_replace(ALERTS{alertstate="firing", subject="hardware", alertname=~"Disk[A-Z].*"}, "disk", "$1", "device", "(.+)"),
+              "disk", "$1", "serial", "(.+)"
             )
           )
-          and on (cluster, node) (last_over_time(quorate:disk_node[30d]) and on (cluster, instance) up)
+          and on (cluster, node, disk) quorate:disk_known
+
+      # The same with only the labels of the alert and the value 0, for alerts whose text has a value.
+      - record: quorate:disk_alert:labels
+        expr: 0 * group without (disk) (quorate:disk_alert)
 
       # One alert for a disk that does not answer and for one that is gone, because the first often becomes the second. The label pool
       # is for the inhibition of ZFSPoolDegraded.
       - alert: DiskLost
         expr: |
-          quorate:disk_alert{alertname="DiskLost"}
-          unless on (cluster, node, serial) quorate_disk_state{serial!="", state=~"ok|asleep|no_data|virtual"}
-          unless on (cluster, node, serial, device) quorate_disk_state{state=~"ok|asleep|no_data|virtual"}
-          or on (cluster, node, serial, device)
-          label_replace(
-            max without (instance, job, state) (quorate_disk_state{state=~"unreadable|missing"})
-            unless on (cluster, node, serial) quorate:disk_alert{alertname="DiskLost", serial!=""},
-            "pool", "$1", "use", ".*ZFS pool ([^,]+).*"
+          max without (instance, job, state, disk) (
+            quorate:disk_alert{alertname="DiskLost"}
+            unless on (cluster, node, disk) quorate:disk_state{state=~"ok|asleep|no_data|virtual"}
+            or on (cluster, node, disk)
+            label_replace(quorate:disk_state{state=~"unreadable|missing"}, "pool", "$1", "use", ".*ZFS pool ([^,]+).*")
           )
         for: 7m # two readings of the disk; one can meet a reset of the bus, or a controller that is not ready after a boot
         labels: {severity: warning, subject: hardware}
@@ -55,13 +72,9 @@ groups:
 
       - alert: DiskHealthUnknown
         expr: |
-          quorate:disk_alert{alertname="DiskHealthUnknown"}
-          unless on (cluster, node, serial) quorate_disk_state{serial!="", state=~"ok|virtual"}
-          unless on (cluster, node, serial, device) quorate_disk_state{state=~"ok|virtual"}
-          or on (cluster, node, serial, device)
-          (
-            max without (instance, job, state) (quorate_disk_state{state="no_data"})
-            unless on (cluster, node, serial) quorate:disk_alert{alertname="DiskHealthUnknown", serial!=""}
+          max without (instance, job, state, disk) (
+            quorate:disk_alert{alertname="DiskHealthUnknown"} unless on (cluster, node, disk) quorate:disk_state{state=~"ok|virtual"}
+            or on (cluster, node, disk) quorate:disk_state{state="no_data"}
           )
         for: 6h # longer than an installer on a USB stick is plugged in
         labels: {severity: warning, subject: hardware}
@@ -73,11 +86,15 @@ groups:
             smartctl gets no health data for {{ $labels.path }}, so no alert can announce its failure.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskHealthUnknown.md
 
+      - record: quorate:disk_failing
+        expr: label_replace(label_replace(quorate_disk_failing, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
+
       - alert: DiskFailing
         expr: |
-          quorate:disk_alert{alertname="DiskFailing"} unless on (cluster, node, serial) (quorate_disk_failing == 0)
-          or on (cluster, node, serial)
-          max without (instance, job) (quorate_disk_failing) == 1
+          max without (instance, job, disk) (
+            (quorate:disk_alert{alertname="DiskFailing"} or on (cluster, node, disk) quorate:disk_failing)
+            unless on (cluster, node, disk) quorate:disk_failing == 0
+          )
         for: 10m # two readings of the disk
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -100,13 +117,13 @@ groups:
       - alert: DiskErrors
         expr: |
           (
-            quorate:disk_alert{alertname="DiskErrors"}
+            quorate:disk_alert:labels{alertname="DiskErrors"}
             or on (cluster, node, serial, type) 0 * max without (instance, job) (quorate_disk_errors)
           )
           + on (cluster, node, model, serial, type) group_left ()
           (quorate:disk_errors:growth1w{type="media"} > 0 or quorate:disk_errors:growth1w{type="link"} > 10)
           or on (cluster, node, serial, type)
-          (quorate:disk_alert{alertname="DiskErrors"} unless on (cluster, node, serial, type) quorate_disk_errors)
+          (quorate:disk_alert:labels{alertname="DiskErrors"} unless on (cluster, node, serial, type) quorate_disk_errors)
         for: 10m # two readings of the disk; a bad sector can disappear when it is written again
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -123,7 +140,7 @@ groups:
       # A disk with hundreds of bad sectors still reports that it works, and DiskErrors sees only their growth.
       - alert: DiskDamaged
         expr: |
-          quorate:disk_alert{alertname="DiskDamaged"}
+          quorate:disk_alert:labels{alertname="DiskDamaged"}
           unless on (cluster, node, serial)
           (quorate_disk_errors{type="media"} < 50 unless on (cluster, node, serial) (quorate_disk_pending_sectors > 0))
           or on (cluster, node, serial)
@@ -140,11 +157,15 @@ groups:
             Its name is now {{ .Labels.path }}.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskDamaged.md
 
+      - record: quorate:disk_spare_low
+        expr: label_replace(label_replace(quorate_disk_spare_low, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
+
       - alert: DiskSpareLow
         expr: |
-          quorate:disk_alert{alertname="DiskSpareLow"} unless on (cluster, node, serial) (quorate_disk_spare_low == 0)
-          or on (cluster, node, serial)
-          max without (instance, job) (quorate_disk_spare_low) == 1
+          max without (instance, job, disk) (
+            (quorate:disk_alert{alertname="DiskSpareLow"} or on (cluster, node, disk) quorate:disk_spare_low)
+            unless on (cluster, node, disk) quorate:disk_spare_low == 0
+          )
         for: 10m # two readings of the disk
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -165,7 +186,7 @@ groups:
       - alert: DiskWearOut
         expr: |
           (
-            quorate:disk_alert{alertname="DiskWearOut"}
+            quorate:disk_alert:labels{alertname="DiskWearOut"}
             or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_wear_ratio)
           )
           + on (cluster, node, model, serial) group_left ()
@@ -178,7 +199,7 @@ groups:
             >= 0.99
           )
           or on (cluster, node, serial)
-          (quorate:disk_alert{alertname="DiskWearOut"} unless on (cluster, node, serial) quorate_disk_wear_ratio)
+          (quorate:disk_alert:labels{alertname="DiskWearOut"} unless on (cluster, node, serial) quorate_disk_wear_ratio)
         for: 1h # disks report the wear in steps of 1%, so this value changes seldom
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -195,14 +216,14 @@ groups:
       - alert: DiskHot
         expr: |
           (
-            quorate:disk_alert{alertname="DiskHot"}
+            quorate:disk_alert:labels{alertname="DiskHot"}
             or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_temperature_celsius)
           )
           + on (cluster, node, model, serial) group_left ()
           max by (cluster, node, model, serial) (quorate_disk_temperature_celsius > quorate_disk_temperature_limit_celsius)
           or on (cluster, node, serial)
           (
-            quorate:disk_alert{alertname="DiskHot"}
+            quorate:disk_alert:labels{alertname="DiskHot"}
             unless on (cluster, node, serial) (quorate_disk_temperature_celsius or quorate_disk_state{state="asleep"})
           )
         for: 30m # a scrub or a backup can heat a disk for some minutes
@@ -215,26 +236,32 @@ groups:
             {{ with $value }}The temperature is {{ . | printf "%.0f" }} °C.{{ else }}It was too hot when it was last read.{{ end }} Heat makes disks slow and shortens their life.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskHot.md
 
-      - record: quorate:local_pool
-        expr: 0 * max by (cluster, instance, node, pool) (quorate_zfs_pool_state or quorate_thin_pool_failed)
+  # A damaged pool is often not imported or activated at the next boot. So its last state counts for 7 days, unless a later, complete
+  # list of its node lacks it.
+  - name: quorate-local-pools
+    interval: 1m
+    rules:
+      # This rule is the first, so that a scrape between two rules cannot make a pool older than its list.
+      - record: quorate:pools_complete:seen_at
+        expr: max by (cluster, instance) (timestamp(quorate_pools_complete))
 
-      # 0 for each pool that is reported or removed. A damaged pool is often not imported or activated at the next boot. So a pool that
-      # is gone counts as removed only if the node has been up for 4 minutes, and has no such storage that is unavailable.
-      - record: quorate:local_pool:known
+      - record: quorate:zfs_pool_state:seen_at
+        expr: max by (cluster, instance, node, pool, state) (timestamp(quorate_zfs_pool_state))
+
+      - record: quorate:zfs_pool_removed
         expr: |
-          quorate:local_pool
-          or last_over_time(quorate:local_pool[7d]) and on (cluster, instance) quorate_pools_read_timestamp_seconds
-          unless on (cluster, instance) min_over_time(up[4m]) == 0
-          unless on (cluster, node) (pve_storage_info{plugintype=~"zfspool|lvmthin"} and on (cluster, instance, id) pve_up == 0)
+          max by (cluster, instance, node, pool) (last_over_time(quorate:zfs_pool_state:seen_at[7d]))
+          < on (cluster, instance) group_left () last_over_time(quorate:pools_complete:seen_at[7d])
 
-      # It also fires in the worse states, so that it does not end when the next disk fails.
-      - record: quorate:zfs_pool_degraded
-        expr: |
-          max by (cluster, instance, node, pool) (quorate_zfs_pool_state{state!="online"})
-          or quorate:local_pool:known
-
+      # The newest state is not online. It also fires in the worse states, so that it does not end when the next disk fails.
       - alert: ZFSPoolDegraded
-        expr: max by (cluster, node, pool) (last_over_time(quorate:zfs_pool_degraded[7d]) == 1 and on (cluster, instance) up)
+        expr: |
+          group by (cluster, node, pool) (
+            topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
+            and last_over_time(quorate:zfs_pool_state:seen_at{state!="online"}[7d])
+            and on (cluster, instance) up
+            unless on (cluster, instance, pool) quorate:zfs_pool_removed
+          )
         for: 15m # if the cause is a lost disk, DiskLost fires before and names it
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -244,21 +271,13 @@ groups:
             A disk of {{ $labels.pool }} has failed or is offline. If another one fails, the data of the pool can be lost.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolDegraded.md
 
-      # A state that has ended during a restart of Prometheus is older than 90 s.
-      - record: quorate:zfs_pool_unavailable
-        expr: |
-          max by (cluster, instance, node, pool) (
-            quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} and present_over_time(quorate_zfs_pool_state[90s])
-          )
-          or quorate:local_pool:known
-
-      - record: quorate:zfs_pool_unavailable:lasting
-        expr: quorate:zfs_pool_unavailable == 0 or quorate:zfs_pool_unavailable and quorate:zfs_pool_unavailable offset 2m > 0
-
       - alert: ZFSPoolUnavailable
         expr: |
-          max by (cluster, node, pool) (
-            (quorate:zfs_pool_unavailable or last_over_time(quorate:zfs_pool_unavailable:lasting[7d])) > 0 and on (cluster, instance) up
+          group by (cluster, node, pool) (
+            topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
+            and last_over_time(quorate:zfs_pool_state:seen_at{state=~"suspended|faulted|unavail"}[7d])
+            and on (cluster, instance) up
+            unless on (cluster, instance, pool) quorate:zfs_pool_removed
           )
         for: 2m # two readings of the pool
         labels: {severity: critical, subject: hardware}
@@ -269,14 +288,23 @@ groups:
             Too many disks of {{ $labels.pool }} have failed. Guests with disks in this pool hang.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolUnavailable.md
 
+      - record: quorate:thin_pool:seen_at
+        expr: max by (cluster, instance, node, pool) (timestamp(quorate_thin_pool_failed))
+
+      - record: quorate:thin_pool_removed
+        expr: |
+          last_over_time(quorate:thin_pool:seen_at[7d])
+          < on (cluster, instance) group_left () last_over_time(quorate:pools_complete:seen_at[7d])
+
       # Proxmox VE shows only the space for data as the usage of the storage.
       - record: quorate:thin_pool_metadata:ratio
-        expr: |
-          max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio)
-          or quorate:local_pool:known unless on (cluster, node, pool) quorate_thin_pool_failed == 1
+        expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio)
 
       - alert: ThinPoolMetadataNearFull
-        expr: max by (cluster, node, pool) (last_over_time(quorate:thin_pool_metadata:ratio[7d]) > 0.8 and on (cluster, instance) up)
+        expr: |
+          max by (cluster, node, pool) (
+            last_over_time(quorate:thin_pool_metadata:ratio[7d]) > 0.8 and on (cluster, instance) up unless quorate:thin_pool_removed
+          )
         for: 30m # the snapshot of a backup needs metadata for a while
         labels: {severity: warning, subject: hardware}
         annotations:
@@ -288,17 +316,12 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
 
       - record: quorate:thin_pool_full
-        expr: |
-          max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio > 0.95 or quorate_thin_pool_failed == 1)
-          or quorate:local_pool:known
-
-      - record: quorate:thin_pool_full:lasting
-        expr: quorate:thin_pool_full == 0 or quorate:thin_pool_full and quorate:thin_pool_full offset 2m > 0
+        expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio > 0.95 or quorate_thin_pool_failed)
 
       - alert: ThinPoolMetadataFull
         expr: |
           max by (cluster, node, pool) (
-            (quorate:thin_pool_full or last_over_time(quorate:thin_pool_full:lasting[7d])) > 0 and on (cluster, instance) up
+            last_over_time(quorate:thin_pool_full[7d]) > 0 and on (cluster, instance) up unless quorate:thin_pool_removed
           )
         for: 2m # two readings of the pool
         labels: {severity: critical, subject: hardware}

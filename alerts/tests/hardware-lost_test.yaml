@@ -1,6 +1,7 @@
 # Disks that die or change their names, disks without health data, and local pools.
 rule_files: [../rules/hardware.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-disk-lists, quorate-disks]
 tests:
   - name: a failing disk stops answering, vanishes, and is forgotten two hours later
     interval: 1m
@@ -57,6 +58,7 @@ tests:
       - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x19 0x99 1x39 stale'}
       - {series: 'quorate_scrape_collector_success{job="proxmox",instance="pve1:9221",collector="disk"}', values: '1x19 stale _x99 0x39 stale'}
       - {series: 'quorate_disk_state{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="M",serial="A",use="ZFS pool rpool, boot loader",state="ok"}', values: '1x19 stale'}
+      - {series: 'quorate_disk_state{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="M",serial="A",use="ZFS pool rpool, boot loader",state="denied"}', values: '_x120 1x39 stale'}
       - {series: 'quorate_disk_state{job="proxmox",instance="pve1:9221",node="pve1",device="sdb",path="/dev/sdb",model="M",serial="B",use="ZFS pool rpool, boot loader",state="ok"}', values: '1x19 stale _x99 1x39 stale'}
       - {series: 'quorate_disk_failing{job="proxmox",instance="pve1:9221",node="pve1",device="sda",path="/dev/sda",model="M",serial="A",use="ZFS pool rpool, boot loader"}', values: '1x19 stale'}
     alert_rule_test:
@@ -186,7 +188,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x130'}
-      - {series: 'quorate_pools_read_timestamp_seconds{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x39 stale _x19 1x20'}
+      - {series: 'quorate_pools_complete{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x39 stale _x19 1x20'}
       - {series: 'quorate_zfs_pool_state{job="proxmox",instance="pve1:9221",node="pve1",pool="rpool",state="online"}', values: '1x39 stale _x19 1x20'}
       - {series: 'quorate_zfs_pool_state{job="proxmox",instance="pve1:9221",node="pve1",pool="tank",state="degraded"}', values: '1x29 stale'}
       - {series: 'quorate_zfs_pool_state{job="proxmox",instance="pve1:9221",node="pve1",pool="tank",state="suspended"}', values: '_x30 1x9 stale'}
@@ -225,7 +227,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="proxmox",instance="pve1:9221"}', values: 1x80}
-      - {series: 'quorate_pools_read_timestamp_seconds{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x80'}
+      - {series: 'quorate_pools_complete{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x80'}
       - {series: 'quorate_thin_pool_metadata_ratio{job="proxmox",instance="pve1:9221",node="pve1",pool="pve/data"}', values: '0.5x4 0.85x39 0.97x9 stale _x9 0.3x15'}
       - {series: 'quorate_thin_pool_failed{job="proxmox",instance="pve1:9221",node="pve1",pool="pve/data"}', values: '0x54 1x9 0x15'}
     alert_rule_test:
@@ -270,11 +272,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x9 0x4 1x25'}
-      - {series: 'quorate_pools_read_timestamp_seconds{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x9 stale _x4 1x25'}
+      - {series: 'quorate_pools_complete{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x9 stale _x19 1x10'}
       - {series: 'quorate_zfs_pool_state{job="proxmox",instance="pve1:9221",node="pve1",pool="tank",state="suspended"}', values: '1x9 stale'}
-      # The API answers two minutes after the exporter.
-      - {series: 'pve_storage_info{job="proxmox",instance="pve1:9221",node="pve1",id="storage/pve1/vms",storage="vms",plugintype="zfspool"}', values: '_x17 1x12 stale'}
-      - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="storage/pve1/vms"}', values: '_x17 0x12 stale'}
     alert_rule_test:
       - eval_time: 29m
         alertname: ZFSPoolUnavailable
@@ -290,11 +289,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="proxmox",instance="pve1:9221"}', values: '1x9 0x4 1x25'}
-      - {series: 'quorate_pools_read_timestamp_seconds{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x9 stale _x4 1x25'}
+      - {series: 'quorate_pools_complete{job="proxmox",instance="pve1:9221",node="pve1"}', values: '1x9 stale _x19 1x10'}
       - {series: 'quorate_thin_pool_failed{job="proxmox",instance="pve1:9221",node="pve1",pool="pve/data"}', values: '1x9 stale'}
-      # The API answers two minutes after the exporter.
-      - {series: 'pve_storage_info{job="proxmox",instance="pve1:9221",node="pve1",id="storage/pve1/vms",storage="vms",plugintype="lvmthin"}', values: '_x17 1x12 stale'}
-      - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="storage/pve1/vms"}', values: '_x17 0x12 stale'}
     alert_rule_test:
       - eval_time: 29m
         alertname: ThinPoolMetadataFull

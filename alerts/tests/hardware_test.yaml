@@ -68,6 +68,7 @@ tests:
     interval: 5m
     input_series:
       - {series: 'quorate_disk_state{job="proxmox",instance="pve1:9221",node="pve1",device="nvme0",path="/dev/nvme0",model="KXG60",serial="A",use="",state="ok"}', values: 1x30}
+      - {series: 'quorate_disk_state{job="proxmox",instance="pve1:9221",node="pve1",device="nvme1",path="/dev/nvme1",model="KXG60",serial="B",use="osd.1",state="ok"}', values: 1x30}
       - {series: 'quorate_disk_spare_low{job="proxmox",instance="pve1:9221",node="pve1",device="nvme0",path="/dev/nvme0",model="KXG60",serial="A",use=""}', values: '0x30'}
       - {series: 'quorate_disk_spare_low{job="proxmox",instance="pve1:9221",node="pve1",device="nvme1",path="/dev/nvme1",model="KXG60",serial="B",use="osd.1"}', values: '0x3 1x27'}
       - {series: 'quorate_disk_temperature_celsius{job="proxmox",instance="pve1:9221",node="pve1",device="nvme0",path="/dev/nvme0",model="KXG60",serial="A",use=""}', values: '70x30'}

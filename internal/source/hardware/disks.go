@@ -33,6 +33,7 @@ const (
 	DiskVirtual    DiskState = "virtual"    // it needs none: a LUN, or a RAID volume whose disks are read
 	DiskUnreadable DiskState = "unreadable" // the kernel lists it, but it does not answer, or no longer has health data
 	DiskMissing    DiskState = "missing"    // the kernel no longer lists it
+	DiskDenied     DiskState = "denied"     // it has answered before, but the exporter may no longer open it
 )
 
 // A Disk is a disk with the last output of smartctl. A missing disk has the names that it had last.

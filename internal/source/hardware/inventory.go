@@ -68,7 +68,7 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 			continue
 		}
 		kept = append(kept, e)
-		if !e.denied {
+		if !e.denied || !e.readAt.IsZero() { // a disk that leaves the list ends its alerts
 			disks = append(disks, e.disk())
 		}
 	}
@@ -185,6 +185,10 @@ func (inv *inventory) isGoneOnPurpose(e *entry, probes []probe) bool {
 
 func (e *entry) disk() Disk {
 	d := Disk{Device: e.Device, Path: e.Path, Use: e.Use, Model: e.Model, Serial: e.Serial, State: e.state, ReadAt: e.readAt}
+	if e.denied {
+		d.State = DiskDenied
+		return d
+	}
 	d.Asleep = e.state == DiskAsleep
 	if e.state != DiskMissing {
 		d.Report = e.report
