@@ -6,20 +6,13 @@ groups:
   - name: quorate-backups
     interval: 15s
     rules:
-      # The node of each exporter that reads tasks, also while it is off.
-      - record: quorate:task_node
+      - record: quorate:backups_failed:total
         expr: |
-          group by (cluster, instance, node) (pve_vm_migrate_total)
-          or on (cluster, instance) topk by (cluster, instance) (1,
-            group by (cluster, instance, node) (last_over_time(pve_vm_migrate_total[1d]) and on (cluster, instance) up)
-          )
+          pve_task_failed_total{type="vzdump"}
+          * on (cluster, instance) group_left (node) group by (cluster, instance, node) (pve_vm_migrate_total)
 
       - alert: BackupFailed
-        expr: |
-          max by (cluster, node) (
-            increase(pve_task_failed_total{type="vzdump"}[1d])
-              * on (cluster, instance) group_left (node) quorate:task_node
-          ) > 0
+        expr: max by (cluster, node) (increase(quorate:backups_failed:total[1d])) > 0
         for: 0s # each increase is a failed backup; the range of a day keeps the alert until working hours
         labels:
           severity: warning
@@ -312,6 +305,7 @@ groups:
           group by (cluster, node, storage) (pve_storage_info unless on (cluster, id) (pve_up{id=~"storage/.+"} == 1))
 
       # Storages without an answer, on nodes that are online. If Ceph does not answer most nodes or this node, its own alerts fire.
+      # The hour bridges a failure of the exporter.
       - record: quorate:storage_away
         expr: |
           max by (cluster, node, storage) (
@@ -325,11 +319,8 @@ groups:
             pve_storage_info{plugintype=~"rbd|cephfs"} and on (cluster) (avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5)
             or
             pve_storage_info{plugintype=~"rbd|cephfs"}
-            and on (cluster, node) (
-              quorate:instance_node and on (cluster, instance) (quorate_source_up{source="ceph"} == 0)
-              or quorate:ceph_network_down{network="ceph-public"} == 1
-              or quorate:ceph_network_lost{network="ceph-public"} == 1 # also if its exporter fails
-            )
+            and on (cluster, node)
+            (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph"}[1h]) == 0)
           )
 
       # Storages that were away, and are not known to be available. A node without a cluster is listed only by its own exporter.
@@ -337,7 +328,7 @@ groups:
         expr: |
           present_over_time(quorate:storage_away[7d]) and quorate:storage_not_up
           or present_over_time(quorate:storage_away[7d]) and on (cluster, node)
-          (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, instance) pve_storage_info)
+          (quorate:instance_node unless on (cluster, instance) pve_storage_info unless on (cluster) pve_up{id=~"cluster/.+"})
 
       # Storages that are not back on all nodes. A node that is offline does not count if the storage is shared and works on another.
       - record: quorate:storage_not_back
@@ -502,7 +493,7 @@ groups:
 
       # A node without a cluster is listed only by its own exporter.
       - record: quorate:storages_unlisted
-        expr: quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, instance) pve_storage_info
+        expr: quorate:instance_node unless on (cluster, instance) pve_storage_info unless on (cluster) pve_up{id=~"cluster/.+"}
 
       # Only storages for disks of guests, and root file systems. If a storage for backups is full, StorageNearFull fires.
       - record: quorate:storage_full:seen

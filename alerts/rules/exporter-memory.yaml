@@ -8,7 +8,7 @@ groups:
         expr: |
           min by (cluster, node) (
             0 * pve_vm_migrate_total and on (cluster, instance) quorate_faults_known_since_timestamp_seconds
-            or (pve_vm_migrate_total or pve_onboot_status) >= bool 0
+            or group by (cluster, node) (pve_vm_migrate_total or pve_onboot_status)
           )
 
       - alert: QuorateExporterTooOld

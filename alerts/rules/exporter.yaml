@@ -227,7 +227,7 @@ groups:
           unless on (cluster, node)
           label_replace(pve_node_info unless on (cluster, id) pve_uptime_seconds{id=~"node/.+"}, "node", "$1", "id", "node/(.+)")
           unless on (cluster, node)
-          (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, instance) pve_node_info)
+          (quorate:instance_node unless on (cluster, instance) pve_node_info unless on (cluster) pve_up{id=~"cluster/.+"})
 
       - alert: NodeStatusUnknown
         expr: |
@@ -263,11 +263,16 @@ groups:
 
       - alert: QuorateClustersMixed
         # All rules use the label cluster to separate clusters. Without it, the quorum of one cluster hides the loss of quorum
-        # in another. A node that belongs to no cluster always reports quorum.
+        # in another. A node that belongs to no cluster always reports quorum, and counts as a cluster of its own.
         expr: |
-          count by (cluster) (group by (cluster, id) (pve_cluster_info)) + on (cluster) count by (cluster) (quorate:standalone)
-          or on (cluster)
-          count by (cluster) (group by (cluster, id) (pve_cluster_info)) > 1
+          count by (cluster) (
+            group by (cluster, id) (
+              pve_cluster_info
+              or on (cluster, instance)
+              pve_up{id=~"node/.+"} unless on (cluster, instance) quorate_source_up{source="corosync"}
+            )
+          ) > 1
+          and on (cluster) pve_cluster_info
         # When a cluster is renamed, Prometheus sees both names for one scrape.
         for: 15m
         labels:
