@@ -46,6 +46,7 @@ func nodeForms() []form {
 		says(`the API of {N} does not answer, but SSH does`, nodesLack(apiAnswers)),
 		says(`The exporter of node {N} does not answer`, alert("QuorateDown")),
 		says(`The exporter on node {N} gets no data from pve`, alert("QuorateSourceDown")),
+		says(`The exporter on node {N} gets no data from ceph(_mgr)?`, nodesLack(onCephNetwork)),
 		says(`the disks, local pools, ports and halted VMs of {N}: the exporter does not run`, nodesLack(exporterRuns)),
 
 		says(`Corosync link {X} of node {N} is down`, alert("CorosyncLinkDown")),
