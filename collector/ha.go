@@ -46,7 +46,7 @@ var (
 		"Time since the lost node's last status update, for each guest that waits for its failover.", "id")
 	haCondition = NewGauge("quorate_ha_condition_seconds",
 		"Time for which this node has seen a [condition of HA](exporter.md#conditions-of-ha) that is a fault if it lasts. At least 1 while it holds, "+
-			"then 0 for 2 minutes. Absent without quorum.", "condition", "id", "node")
+			"else 0. A guest has the 0 only for 2 minutes. Absent without quorum.", "condition", "id", "node")
 	haLate = NewGauge("quorate_ha_failover_late_timestamp_seconds",
 		"End of a failover of the guest from this lost node that missed a limit of pve_ha_failover_failed_total, but was not stuck "+
 			"and did not end in the state error. Present for 15 minutes.", "id", "node")

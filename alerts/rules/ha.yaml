@@ -3,9 +3,8 @@
 # when the lock of that node expires, after 120 s. The guests get a new node in the next round, 10 s later.
 #
 # The exporters measure for how long a condition such as "fence" has lasted. The value is 1 while its time does not run. Most
-# conditions are normal for a moment, so "for" counts only while one is seen. The rule before an alert records a condition that has
-# lasted, and the 0 at its end. With that value, the alert continues for up to a day without data, while its cluster has a target.
-# Its limit is below "for", because the last scrape can be up to a minute old when the alert fires.
+# conditions are normal for a moment. So the rule before an alert records a condition only from a limit on, and the 0 at its end.
+# "for" is added to that limit. The alert continues for up to a day without data, while its cluster has a target.
 #
 # A Prometheus that was off for long has only old values at first. So critical alerts with "for: 0s" do not use these for 75 s.
 groups:
@@ -60,22 +59,25 @@ groups:
       - record: cluster:pve_ha_disarmed:group
         expr: group by (cluster) ((pve_ha_disarmed == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)))
 
-      # For how long a condition has lasted, and 0 if a node with quorum no longer reports it. 90 s are more than one scrape, and less
-      # than the 5 minutes for which Prometheus keeps a series that has ended during its restart.
+      # For how long a condition has lasted, 0 for health. 90 s are more than one scrape, and less than the 5 minutes for which
+      # Prometheus keeps a series that has ended during its restart.
       - record: quorate:ha_condition:seconds
+        expr: max by (cluster, condition, node) (last_over_time(quorate_ha_condition_seconds{id=""}[90s]))
+
+      # The same for guests. A healthy guest has no series, so its condition is over if only the others are reported.
+      - record: quorate:ha_guest_condition:seconds
         expr: |
           max by (cluster, condition, id, node) (
-            last_over_time(quorate_ha_condition_seconds[90s])
-            or 0 * last_over_time(quorate_ha_condition_seconds[1d]) and on (cluster) last_over_time(pve_ha_quorate[90s]) == 1
+            last_over_time(quorate_ha_condition_seconds{id!=""}[90s])
+            or 0 * last_over_time(quorate_ha_condition_seconds{id!=""}[1d]) and on (cluster) last_over_time(quorate_ha_condition_seconds{id=""}[90s])
           )
 
       - alert: HAServiceError
         expr: |
           max by (cluster, id) (
-            quorate:ha_condition:seconds{condition="error"}
-            or last_over_time(quorate:ha_condition:seconds{condition="error"}[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 75s)
+            quorate:ha_guest_condition:seconds{condition="error"}
+            or last_over_time(quorate:ha_guest_condition:seconds{condition="error"}[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 75s)
           ) > 0
-          and on (cluster) up{job="proxmox"}
         for: 0s # the manager has given up: the state changes only when you act
         labels:
           severity: critical
@@ -94,16 +96,13 @@ groups:
             {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
 
+      # The guest of a fenced node gets a new node within one round of 10 s, or never.
       - record: quorate:ha_recovery_stuck
-        expr: quorate:ha_condition:seconds{condition="recovery"} >= 45 or quorate:ha_condition:seconds{condition="recovery"} == 0
+        expr: quorate:ha_guest_condition:seconds{condition="recovery"} >= 30 or quorate:ha_guest_condition:seconds{condition="recovery"} == 0
 
       - alert: HARecoveryStuck
-        expr: |
-          max by (cluster, id, node) (
-            quorate_ha_condition_seconds{condition="recovery"} > 1 and present_over_time(quorate_ha_condition_seconds[90s])
-            or last_over_time(quorate:ha_recovery_stuck[1d]) > 0 and on (cluster) up{job="proxmox"}
-          )
-        for: 1m # the guest of a fenced node gets a new node within one round of 10 s, or never
+        expr: max by (cluster, id, node) (last_over_time(quorate:ha_recovery_stuck[1d])) > 0 and on (cluster) up{job="proxmox"}
+        for: 30s # a minute with the limit above
         labels:
           severity: critical
           subject: ha
@@ -116,16 +115,13 @@ groups:
             {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}. The guest stays off until there is one.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HARecoveryStuck.md
 
+      # Fencing usually takes 60 to 70 s; the lock of the lost node expires after 120 s.
       - record: quorate:ha_fence_not_confirmed
         expr: quorate:ha_condition:seconds{condition="fence"} >= 120 or quorate:ha_condition:seconds{condition="fence"} == 0
 
       - alert: HAFenceNotConfirmed
-        expr: |
-          max by (cluster, node) (
-            quorate_ha_condition_seconds{condition="fence"} > 1 and present_over_time(quorate_ha_condition_seconds[90s])
-            or last_over_time(quorate:ha_fence_not_confirmed[1d]) > 0 and on (cluster) up{job="proxmox"}
-          )
-        for: 3m # fencing usually takes 60 to 70 s; the lock of the lost node expires after 120 s
+        expr: max by (cluster, node) (last_over_time(quorate:ha_fence_not_confirmed[1d])) > 0 and on (cluster) up{job="proxmox"}
+        for: 1m # 3 minutes with the limit above
         labels:
           severity: critical
           subject: ha
@@ -142,11 +138,11 @@ groups:
       # node matters: Proxmox VE shows the guests of a lost node as running for 5 more minutes.
       - record: quorate:ha_failover_disarmed
         expr: |
-          0 * quorate:ha_condition:seconds{condition="disarmed"}
+          0 * quorate:ha_guest_condition:seconds{condition="disarmed"}
             and on (cluster, id) pve_up == 1
             and on (cluster, id) (pve_guest_info and on (cluster, node) quorate:node_up == 1)
-          or quorate:ha_condition:seconds{condition="disarmed"} >= 60
-          or quorate:ha_condition:seconds{condition="disarmed"} == 0
+          or quorate:ha_guest_condition:seconds{condition="disarmed"} >= 60
+          or quorate:ha_guest_condition:seconds{condition="disarmed"} == 0
 
       - alert: HAFailoverDisarmed
         expr: |
@@ -168,16 +164,13 @@ groups:
             the guest ran on another node. The guest stays off until you run "ha-manager crm-command arm-ha".
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverDisarmed.md
 
+      # The HA manager marks a lost node "fence" after 60 s.
       - record: quorate:ha_service_frozen
-        expr: quorate:ha_condition:seconds{condition="unfenced"} >= 120 or quorate:ha_condition:seconds{condition="unfenced"} == 0
+        expr: quorate:ha_guest_condition:seconds{condition="unfenced"} >= 120 or quorate:ha_guest_condition:seconds{condition="unfenced"} == 0
 
       - alert: HAServiceFrozenOnDeadNode
-        expr: |
-          max by (cluster, id, node) (
-            quorate_ha_condition_seconds{condition="unfenced"} > 1 and present_over_time(quorate_ha_condition_seconds[90s])
-            or last_over_time(quorate:ha_service_frozen[1d]) > 0 and on (cluster) up{job="proxmox"}
-          )
-        for: 3m # the HA manager marks a lost node "fence" after 60 s; this is three times as long
+        expr: max by (cluster, id, node) (last_over_time(quorate:ha_service_frozen[1d])) > 0 and on (cluster) up{job="proxmox"}
+        for: 1m # 3 minutes with the limit above
         labels:
           severity: critical
           subject: ha
@@ -191,17 +184,13 @@ groups:
             It will not do this later either: you must act.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceFrozenOnDeadNode.md
 
-      # A new master can wait 130 s for the lock. That must not count on if a node joins then.
+      # The lock of the old master expires after 120 s, also after an outage; then the next master needs a round of 10 s.
       - record: quorate:ha_manager_dead
-        expr: quorate:ha_condition:seconds{condition="manager"} >= 165 or quorate:ha_condition:seconds{condition="manager"} == 0
+        expr: quorate:ha_condition:seconds{condition="manager"} >= 150 or quorate:ha_condition:seconds{condition="manager"} == 0
 
       - alert: HAManagerDead
-        expr: |
-          max by (cluster) (
-            quorate_ha_condition_seconds{condition="manager"} > 1 and present_over_time(quorate_ha_condition_seconds[90s])
-            or last_over_time(quorate:ha_manager_dead[1d]) > 0 and on (cluster) up{job="proxmox"}
-          )
-        for: 3m # the lock of the old master expires after 120 s, also after an outage; then the next master needs a round of 10 s
+        expr: max by (cluster) (last_over_time(quorate:ha_manager_dead[1d])) > 0 and on (cluster) up{job="proxmox"}
+        for: 30s # 3 minutes with the limit above
         labels:
           severity: critical
           subject: ha
@@ -212,16 +201,13 @@ groups:
             its HA guests are not restarted.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAManagerDead.md
 
+      # The first master needs a round of 10 s, or 120 s if the lock of a former master must expire first.
       - record: quorate:ha_no_master
         expr: quorate:ha_condition:seconds{condition="no_master"} >= 60 or quorate:ha_condition:seconds{condition="no_master"} == 0
 
       - alert: HANoMaster
-        expr: |
-          max by (cluster) (
-            quorate_ha_condition_seconds{condition="no_master"} > 1 and present_over_time(quorate_ha_condition_seconds[90s])
-            or last_over_time(quorate:ha_no_master[1d]) > 0 and on (cluster) up{job="proxmox"}
-          )
-        for: 2m # the first master needs a round of 10 s, or 120 s if the lock of a former master must expire first
+        expr: max by (cluster) (last_over_time(quorate:ha_no_master[1d])) > 0 and on (cluster) up{job="proxmox"}
+        for: 1m # 2 minutes with the limit above
         labels:
           severity: critical
           subject: ha
@@ -234,16 +220,13 @@ groups:
             does not start these guests, and does not restart them when a node fails.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HANoMaster.md
 
+      # Proxmox VE calls the agent dead after 30 s; if it manages guests, the watchdog resets the node within 60 s more.
       - record: quorate:ha_lrm_dead
         expr: quorate:ha_condition:seconds{condition="agent"} >= 120 or quorate:ha_condition:seconds{condition="agent"} == 0
 
       - alert: HALRMDead
-        expr: |
-          max by (cluster, node) (
-            quorate_ha_condition_seconds{condition="agent"} > 1 and present_over_time(quorate_ha_condition_seconds[90s])
-            or last_over_time(quorate:ha_lrm_dead[1d]) > 0 and on (cluster) up{job="proxmox"}
-          )
-        for: 3m # Proxmox VE calls the agent dead after 30 s; if it manages guests, the watchdog resets the node within 60 s more
+        expr: max by (cluster, node) (last_over_time(quorate:ha_lrm_dead[1d])) > 0 and on (cluster) up{job="proxmox"}
+        for: 1m # 3 minutes with the limit above
         labels:
           severity: warning
           subject: ha
@@ -261,10 +244,10 @@ groups:
         expr: |
           max by (cluster, id) (
             pve_ha_failover_in_progress_seconds > 240
-              and on (cluster, id) quorate:ha_condition:seconds{condition="failover"} >= 120
+              and on (cluster, id) quorate:ha_guest_condition:seconds{condition="failover"} >= 120
               unless on (cluster, instance, id) pve_ha_state{state="fence"} == 1
-              unless on (cluster, id) quorate:ha_condition:seconds{condition="unfenced"} > 0
-            or quorate:ha_condition:seconds{condition="failover"} == 0
+              unless on (cluster, id) quorate:ha_guest_condition:seconds{condition="unfenced"} > 0
+            or quorate:ha_guest_condition:seconds{condition="failover"} == 0
           )
 
       - alert: HAFailoverSlow
@@ -314,18 +297,16 @@ groups:
             HA was disarmed by hand and is not armed again. If a node fails now, its HA guests are not restarted.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HADisarmed.md
 
-      # The second part is the 0 of a node that was removed.
       - record: quorate:ha_maintenance
         expr: |
           max by (cluster, node) (
             label_replace(pve_ha_state{id=~"node/.+", state="maintenance"}, "node", "$1", "id", "node/(.+)")
             and on (cluster, instance) last_over_time(pve_ha_quorate[90s]) == 1
-            or 0 * last_over_time(cluster_node_state:pve_ha_state:max{state="maintenance"}[1d])
-            and on (cluster) pve_ha_quorate == 1
           )
 
+      # Old values count only while no node has a new one, so the alert of a removed node ends.
       - alert: HAMaintenanceLeftOn
-        expr: last_over_time(quorate:ha_maintenance[1d]) == 1 and on (cluster) up{job="proxmox"}
+        expr: (quorate:ha_maintenance or on (cluster) last_over_time(quorate:ha_maintenance[1d])) == 1 and on (cluster) up{job="proxmox"}
         for: 8h # a working day
         labels:
           severity: warning

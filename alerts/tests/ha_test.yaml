@@ -179,7 +179,7 @@ tests:
       - {series: 'up{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
     alert_rule_test:
-      - {eval_time: 4m30s, alertname: HAManagerDead, exp_alerts: []}
+      - {eval_time: 4m15s, alertname: HAManagerDead, exp_alerts: []}
       - eval_time: 4m45s
         alertname: HAManagerDead
         exp_alerts:
@@ -251,7 +251,7 @@ tests:
       - {series: 'up{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
       - {series: 'pve_ha_quorate{cluster="west",job="proxmox",instance="pve1:9221"}', values: '1x100'}
     alert_rule_test:
-      - {eval_time: 4m30s, alertname: HALRMDead, exp_alerts: []}
+      - {eval_time: 4m15s, alertname: HALRMDead, exp_alerts: []}
       - eval_time: 4m45s
         alertname: HALRMDead
         exp_alerts:
@@ -317,12 +317,12 @@ tests:
       - {series: 'up{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x120'}
       - {series: 'pve_ha_quorate{cluster="east",job="proxmox",instance="pve1:9221"}', values: '1x19 0x39 1x60'}
       - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="recovery",id="qemu/100",node="pve3"}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
-      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="fence",id="",node="pve3"}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="fence",id="",node="pve3"}', values: '5+15x19 stale _x39 1x9 5 20 35 50 0x20'}
       - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="unfenced",id="qemu/101",node="pve3"}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
       - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="disarmed",id="qemu/102",node=""}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
-      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="manager",id="",node=""}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
-      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="no_master",id="",node=""}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
-      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="agent",id="",node="pve2"}', values: '5+15x19 stale _x39 1x9 5 20 stale'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="manager",id="",node=""}', values: '5+15x19 stale _x39 1x9 5 20 35 50 0x20'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="no_master",id="",node=""}', values: '5+15x19 stale _x39 1x9 5 20 35 50 0x20'}
+      - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="agent",id="",node="pve2"}', values: '5+15x19 stale _x39 1x9 5 20 35 50 0x20'}
     promql_expr_test:
       - {eval_time: 4m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
       - {eval_time: 14m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
@@ -389,6 +389,6 @@ tests:
       - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="no_master",id="",node=""}', values: '5+60x9 0 0 stale'}
       - {series: 'quorate_ha_condition_seconds{cluster="east",job="proxmox",instance="pve1:9221",condition="agent",id="",node="pve2"}', values: '5+60x9 0 0 stale'}
     promql_expr_test:
-      - {eval_time: 3m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
+      - {eval_time: 3m30s, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
       - {eval_time: 9m45s, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: [{labels: '{}', value: 7}]}
       - {eval_time: 10m, expr: 'count(ALERTS{alertname=~"HA.+", alertstate="firing"})', exp_samples: []}

@@ -32,6 +32,7 @@ tests:
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x3 stale _x20 1x4'}
       - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9921"}', values: '1x3 stale _x20 1x4'}
       - {series: 'pve_ha_state{job="proxmox",instance="pve1:9921",id="node/pve4",state="maintenance"}', values: '1x3 stale'}
+      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9921",id="node/pve1",state="maintenance"}', values: '0x3 stale _x20 0x4'}
     promql_expr_test:
       - eval_time: 3m
         expr: 'count(ALERTS{alertname="HAMaintenanceLeftOn"})'

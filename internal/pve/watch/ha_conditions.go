@@ -2,6 +2,7 @@ package watch
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -31,7 +32,7 @@ type HASubject struct {
 	ID, Node string
 }
 
-// An HACondition is a condition that holds, or has just ended.
+// An HACondition is the state of a condition. That of a service is reported only while it holds, and shortly after.
 type HACondition struct {
 	HASubject
 	// Lasted is the time for which the condition was seen without a break and without another cause. It is at least a second
@@ -79,6 +80,9 @@ type heartbeat struct {
 }
 
 func (b heartbeat) next(written, now time.Time) heartbeat {
+	if written.IsZero() { // a status that is missing is no sign of life
+		written = b.written
+	}
 	switch {
 	case b.written.IsZero() && now.Sub(written).Abs() > pve.HADeadAfter: // only a change can show that it works
 	case !written.Equal(b.written):
@@ -147,9 +151,20 @@ func (c *haConditions) lasted(subject HASubject) time.Duration {
 	return max(time.Second, c.at.Sub(t.since))
 }
 
-// list returns the conditions in a fixed order.
-func (c *haConditions) list() (all []HACondition) {
+// list returns the conditions in a fixed order. Those of the cluster and of these nodes are included also if they do not hold.
+func (c *haConditions) list(nodes iter.Seq[string]) (all []HACondition) {
+	if c.at.IsZero() {
+		return nil
+	}
+	subjects := map[HASubject]bool{{Kind: HAManager}: true, {Kind: HANoMaster}: true}
+	for node := range nodes {
+		subjects[HASubject{Kind: HAFence, Node: node}] = true
+		subjects[HASubject{Kind: HAAgent, Node: node}] = true
+	}
 	for subject := range c.timers {
+		subjects[subject] = true
+	}
+	for subject := range subjects {
 		all = append(all, HACondition{subject, c.lasted(subject)})
 	}
 	slices.SortFunc(all, func(a, b HACondition) int {

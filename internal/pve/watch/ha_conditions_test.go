@@ -35,6 +35,32 @@ func (s *haStory) keep(d time.Duration, change func(*pve.HA)) *haStory {
 func managerStops(h *pve.HA) { h.Updated = haEpoch }
 func agent2Stops(h *pve.HA)  { h.LRMs[1].Updated = haEpoch }
 
+func disarmedWithAgent3(mode string) func(*pve.HA) {
+	return func(h *pve.HA) {
+		h.Arming = pve.HADisarmed
+		h.LRMs[2].Mode = mode
+	}
+}
+
+// alwaysReported is the number of conditions of a cluster and of its three nodes.
+const alwaysReported = 2 + 3*2
+
+func TestHealthOfHAIsReportedOnlyWithQuorum(t *testing.T) {
+	s := newHAStory(t).hold(time.Minute).has("")
+	if all := s.tracker.Counts().Conditions; len(all) != alwaysReported {
+		t.Errorf("with quorum: %v", all)
+	}
+	s.see(10*time.Second, func(h *pve.HA) { h.Quorate = false })
+	if all := s.tracker.Counts().Conditions; all != nil {
+		t.Errorf("without quorum: %v", all)
+	}
+}
+
+func TestAnAgentStaysDeadIfItsStatusIsMissing(t *testing.T) {
+	s := newHAStory(t).keep(5*time.Minute, agent2Stops)
+	s.see(10*time.Second, func(h *pve.HA) { h.LRMs[1].Updated = time.Time{} }).has("agent pve2 4m20s")
+}
+
 func TestHAConditionsAfterFiveMinutes(t *testing.T) {
 	lost := both(node3("unknown"), func(h *pve.HA) { h.LRMs[2].Updated = haEpoch.Add(-time.Minute) })
 	for _, c := range []struct {
@@ -58,7 +84,8 @@ func TestHAConditionsAfterFiveMinutes(t *testing.T) {
 		{"frozen on a lost node", both(lost, guest("freeze", "pve3")), "agent pve3 1s, failover qemu/1 4m50s, unfenced qemu/1 pve3 4m50s"},
 		{"started on a node that is gone", both(lost, node3("gone")), "failover qemu/1 4m50s, unfenced qemu/1 pve3 4m50s"},
 		{"frozen for a reboot", both(lost, guest("freeze", "pve3"), func(h *pve.HA) { h.LRMs[2].Mode = "restart" }), "agent pve3 1s"},
-		{"lost while disarmed", both(lost, func(h *pve.HA) { h.Arming = pve.HADisarmed }), "agent pve3 1s, disarmed qemu/1 1s, failover qemu/1 1s"},
+		{"lost while disarmed", both(lost, disarmedWithAgent3("disarm")), "agent pve3 1s, disarmed qemu/1 1s, failover qemu/1 1s"},
+		{"lost before it was disarmed", both(lost, disarmedWithAgent3("active")), "agent pve3 1s, disarmed qemu/1 4m50s, failover qemu/1 1s"},
 	} {
 		t.Run(c.name, func(t *testing.T) { newHAStory(t).keep(5*time.Minute, c.change).has(c.want) })
 	}
@@ -70,10 +97,10 @@ func TestHAConditionsOfAFailoverEndWhenTheGuestRuns(t *testing.T) {
 	s.tracker = NewHATracker()
 	s.hold(time.Minute).has("agent pve3 1s, failover qemu/1 1s")
 	s.see(10*time.Second, running).hold(2 * time.Minute).has("agent pve3 1s")
-	if all := s.tracker.Counts().Conditions; len(all) != 2 {
+	if all := s.tracker.Counts().Conditions; len(all) != alwaysReported+1 {
 		t.Errorf("the end is not reported: %v", all)
 	}
-	if all := s.hold(10 * time.Second).tracker.Counts().Conditions; len(all) != 1 {
+	if all := s.hold(10 * time.Second).tracker.Counts().Conditions; len(all) != alwaysReported {
 		t.Errorf("the end is still reported: %v", all)
 	}
 }

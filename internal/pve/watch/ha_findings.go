@@ -28,7 +28,7 @@ func (c *haConditions) find(s haSnapshot) haFindings {
 		if n.State == pve.HANodeFence {
 			found[HASubject{Kind: HAFence, Node: n.Name}] = c.manager.alive
 		}
-		if !s.lrms[n.Name].Updated.IsZero() && !c.agents[n.Name].alive && n.State != pve.HANodeGone {
+		if !c.agents[n.Name].written.IsZero() && !c.agents[n.Name].alive && n.State != pve.HANodeGone {
 			found[HASubject{Kind: HAAgent, Node: n.Name}] = c.manager.alive && n.State == pve.HANodeOnline
 		}
 	}
@@ -43,7 +43,8 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, v pve.HASer
 	// The tracker lacks a failover if it has started while HA was disarmed or had no manager. That must not look like its end.
 	stranded := nodeIsLost && s.mustBeRecovered(v)
 	tracked := s.services[v.SID] != nil && s.services[v.SID].failover != nil
-	runs := tracked && s.h.Trusted() && c.manager.alive
+	managerWorks := s.h.Trusted() && c.manager.alive
+	runs := tracked && managerWorks
 	switch {
 	case v.State == pve.HAServiceError:
 		found[HASubject{Kind: HAError, ID: id}] = true
@@ -59,7 +60,9 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, v pve.HASer
 	case tracked, stranded:
 		found[failover] = runs
 		if s.disarmed {
-			found[HASubject{Kind: HADisarmed, ID: id}] = runs
+			// An LRM that was lost before the command keeps the mode "active". The manager recovers its services when HA is armed.
+			lostWhileArmed := tracked || s.lrms[v.Node].Mode == "active"
+			found[HASubject{Kind: HADisarmed, ID: id}] = lostWhileArmed && managerWorks
 		}
 	case c.holds(failover), c.at.IsZero(): // it can be the rest of a failover
 		if awaitsStart(v) {

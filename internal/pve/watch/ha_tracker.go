@@ -118,7 +118,7 @@ func (t *HATracker) Counts() HACounts {
 	c := t.counts
 	c.Fences, c.Failovers, c.Failed = maps.Clone(c.Fences), maps.Clone(c.Failovers), maps.Clone(c.Failed)
 	c.InProgress = maps.Clone(c.InProgress)
-	c.Conditions = t.conditions.list()
+	c.Conditions = t.conditions.list(maps.Keys(c.Fences)) // also of removed nodes, so that their alerts end
 	c.Late = slices.Clone(c.Late)
 	c.Durations = slices.Clip(c.Durations)
 	return c

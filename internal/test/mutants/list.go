@@ -112,8 +112,8 @@ func Faults() []Fault {
 		{
 			Name: "HARecoveryStuck waits for an hour",
 			File: "alerts/rules/ha.yaml",
-			Old:  `for: 1m # the guest of a fenced node`,
-			New:  `for: 1h # the guest of a fenced node`,
+			Old:  `for: 30s # a minute with the limit`,
+			New:  `for: 1h # a minute with the limit`,
 		},
 		{
 			Name: "GuestDown does not end when the guest runs again",
