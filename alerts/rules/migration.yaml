@@ -50,27 +50,39 @@ groups:
           group by (cluster, vmid) (label_replace(
             pve_guest_info{id=~"qemu/.+"}
               and on (cluster) up{job="proxmox"} == 0
-              and on (cluster, node) (quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 1),
+              and on (cluster, node) (quorate_node_info and on (cluster, instance) up{job="proxmox"} == 1),
             "vmid", "$1", "id", "qemu/(.+)"
           ))
 
-      # For how long a VM has been paused since its migration. It is no fault if another node reports an event since the start of this
-      # pause, give or take 30 s: the VM runs there, so this is its old process; or it was paused before it left. The second is known
-      # for 30 days, if Prometheus keeps its data for that long.
+      # VMs that have begun to run on a node in the last 10 minutes, after a migration, and have not left it.
+      - record: quorate:vm_arrived
+        expr: |
+          group by (cluster, vmid) (
+            qemu_migration_destination_running_timestamp_seconds
+            unless (qemu_migration_source_stopped_timestamp_seconds or qemu_paused_after_migration_seconds)
+          )
+
+      # For how long a VM has been paused since its migration. If it runs on another node, this is only its old process. An exporter
+      # that has restarted reports only the status paused, which is no end.
       - record: quorate:vm_paused:seconds
         expr: |
           qemu_paused_after_migration_seconds
             unless timestamp(qemu_paused_after_migration_seconds) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
-            unless timestamp(qemu_paused_after_migration_seconds) - qemu_paused_after_migration_seconds - 30
-              < on (cluster, vmid) group_left () max by (cluster, vmid) (qemu_migration_destination_running_timestamp_seconds)
-            unless timestamp(qemu_paused_after_migration_seconds) - qemu_paused_after_migration_seconds - 30
-              < on (cluster, vmid) group_left () max by (cluster, vmid) (last_over_time(qemu_migration_source_paused_timestamp_seconds[30d]))
+            unless on (cluster, vmid) quorate:vm_arrived
           or 0 * last_over_time(qemu_paused_after_migration_seconds[1d])
-            unless on (cluster, instance, vmid) qemu_vm_silent_seconds
+            unless on (cluster, instance, vmid) (qemu_vm_silent_seconds or qemu_vm_halted{status="paused"})
             unless (
               last_over_time(qemu_paused_after_migration_seconds[1d]) and on (cluster, instance) up{job="proxmox"} == 0
               unless on (cluster, vmid) quorate:vm_accounted_for
             )
+
+      # 1 if the old node reports that the VM was paused before it left. 0 if the VM has run on another node, or its pause is over.
+      - record: quorate:vm_paused_on_purpose
+        expr: |
+          0 * group by (cluster, vmid) (qemu_migration_destination_running_timestamp_seconds unless qemu_migration_source_paused_timestamp_seconds)
+          or group by (cluster, vmid) (qemu_migration_source_paused_timestamp_seconds)
+          or max by (cluster, vmid) (last_over_time(quorate:vm_paused:seconds[1d])) == 0
+            and on (cluster, vmid) present_over_time(qemu_migration_source_paused_timestamp_seconds[30d])
 
       - alert: VMPausedAfterMigration
         # A Prometheus that was off for long does not use its old value for 2 minutes.
@@ -79,6 +91,7 @@ groups:
             quorate:vm_paused:seconds
             or last_over_time(quorate:vm_paused:seconds[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
           ) > 30
+          unless last_over_time(quorate:vm_paused_on_purpose[30d]) == 1
         for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
         labels:
           severity: critical

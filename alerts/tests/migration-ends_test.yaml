@@ -26,6 +26,7 @@ tests:
     input_series:
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x40'}
       - {series: 'up{job="proxmox",instance="pve2:9921"}', values: '1x9 0x30'}
+      - {series: 'quorate_node_info{job="proxmox",instance="pve1:9921",node="pve1"}', values: '1x40'}
       - {series: 'pve_guest_info{job="proxmox",instance="pve1:9921",id="qemu/100",node="pve2"}', values: '1x19 stale'}
       - {series: 'pve_guest_info{job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1"}', values: '_x20 1x20'}
       - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9921",vmid="100",status="io-error"}', values: '1x9 stale'}

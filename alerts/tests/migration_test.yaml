@@ -208,3 +208,35 @@ tests:
       - {eval_time: 1m15s, alertname: MigrationLongPause, exp_alerts: []}
       - {eval_time: 1m45s, alertname: MigrationLongPause, exp_alerts: []}
       - {eval_time: 5m, alertname: MigrationLongPause, exp_alerts: []}
+
+  - name: a guest that was paused on purpose leaves a node whose clock is slow
+    interval: 15s
+    input_series:
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '_x8 0+15x60'}
+      - {series: 'qemu_migration_source_paused_timestamp_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '_x8 1x40 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 4m, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 15m, exp_samples: []}
+
+  - name: a guest moves while it is paused, is resumed, and stays paused after its next migration
+    interval: 15s
+    input_series:
+      - {series: 'qemu_migration_source_paused_timestamp_seconds{job="proxmox",instance="pve1:9221",vmid="100"}', values: '900x40 stale'}
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '0+15x3 stale'}
+      - {series: 'qemu_migration_destination_running_timestamp_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '_x4 55x40 stale'}
+      - {series: 'qemu_migration_source_stopped_timestamp_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '_x8 120x40 stale'}
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve3:9221",vmid="100"}', values: '_x8 0+15x60'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 45s, exp_samples: []}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 3m, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 15m, exp_samples: [{value: 1}]}
+
+  - name: a restart of the exporter does not end the pause
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox",instance="pve2:9221"}', values: '1x40'}
+      - {series: 'qemu_paused_after_migration_seconds{job="proxmox",instance="pve2:9221",vmid="100"}', values: '0+15x11 stale'}
+      - {series: 'qemu_vm_halted{job="proxmox",instance="pve2:9221",vmid="100",status="paused"}', values: '1x23 stale'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 5m, exp_samples: [{value: 1}]}
+      - {expr: 'count(ALERTS{alertname="VMPausedAfterMigration"})', eval_time: 7m, exp_samples: []}
