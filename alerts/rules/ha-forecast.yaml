@@ -11,20 +11,13 @@ groups:
             quorate_guest_failover_issue{reason!~"FailoverUnknown|HAAgentDown|HAServiceFrozen", text!~"storage .+ is not active on .+"} == 1
           )
 
-      # The forecast of an HA guest: 2 if it stays off, 1 if it may not start, else 0. The exporter of a lost node may have known more
+      # The forecast of an HA guest: 1 if it stays off or may not start, else 0. The exporter of a lost node may have known more
       # than the others, and its series end up to 45 s before theirs. Ceph and corosync miss a node before Proxmox VE calls it offline,
       # and a forecast of that moment counts the loss twice. So an outcome needs three scrapes, or an age of 45 s if scrapes are rare.
       - record: quorate:guest_failover_risk
         expr: |
           (
-            2 * group by (cluster, id, node) (
-              present_over_time(quorate_guest_failover_info{outcome="stays-off"}[45s])
-              and on (cluster, instance, id) (sum by (cluster, instance, id) (count_over_time(quorate_guest_failover_info{outcome="stays-off"}[2m])) >= 3)
-              or
-              quorate_guest_failover_info{outcome="stays-off"}
-              and on (cluster, instance, id) quorate_guest_failover_info{outcome="stays-off"} offset 45s
-            )
-            or group by (cluster, id, node) (
+            group by (cluster, id, node) (
               present_over_time(quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}[45s])
               and on (cluster, instance, id) (sum by (cluster, instance, id) (count_over_time(quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}[2m])) >= 3)
               or
@@ -39,11 +32,7 @@ groups:
       - record: quorate:guest_failover_risk:last
         expr: last_over_time(quorate:guest_failover_risk[2m]) unless on (cluster, id) quorate_guest_failover_info
 
-      # HA guests that start on no other node. The last forecast stays for up to a week, for the text of NodeDown.
-      - record: quorate:guest_stays_off
-        expr: group by (cluster, id, node) ((quorate:guest_failover_risk or on (cluster, id) last_over_time(quorate:guest_failover_risk:last[7d])) == 2)
-
-      # The same with the guests that may not start.
+      # HA guests that may not start on another node. The last forecast stays for up to a week, for the text of NodeDown.
       - record: quorate:guest_may_stay_off
         expr: group by (cluster, id, node) ((quorate:guest_failover_risk or on (cluster, id) last_over_time(quorate:guest_failover_risk:last[7d])) >= 1)
 

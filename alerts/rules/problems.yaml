@@ -242,6 +242,8 @@ groups:
             )
             # The alert about a halted VM goes on if its node dies, because nothing is solved. But the VM is off then.
             unless on (cluster, id, subject) label_replace(quorate:guest_node_lost, "subject", "migration", "", "")
+            # The guests of a lost node have no forecast, so its alert cannot end.
+            unless on (cluster, id, alertname) label_replace(quorate:guest_of_absent_node, "alertname", "HAFailoverImpossible", "", "")
           )
 
       # The first sight of a problem, only in its first seconds. An alert that is pending again after a restart of Prometheus is no new problem.
