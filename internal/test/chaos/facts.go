@@ -92,7 +92,7 @@ func (t *truth) observeFacts() {
 		t.note(n.exporterRuns, subject{kind: exporterRuns, node: n})
 		t.note(n.apiAnswers(), subject{kind: apiAnswers, node: n})
 		t.note(n.on && w.reachesCeph(n), subject{kind: onCephNetwork, node: n})
-		t.note(!w.disksWork(n), subject{kind: disksHang, node: n})
+		t.note(!w.disksWork(n) || w.lastPathIsBroken(), subject{kind: disksHang, node: n})
 	}
 	for _, g := range w.guests {
 		t.note(true, subject{kind: guestIsOn, guest: g, node: g.node})

@@ -56,10 +56,8 @@ func (v viewpoint) addCephPorts(s *netports.Snapshot) {
 }
 
 func (v viewpoint) reach(peer *node) linkprobe.Reach {
-	// The broken path is that from the node of the condition to the next one.
-	isBroken := func(from, to *node) bool { return v.hasOn(from, badPath) && to.id == from.id%v.shape.nodes+1 }
 	switch {
-	case !peer.on || !v.onCephNetwork(peer) || !v.onCephNetwork(v.self) || isBroken(v.self, peer) || isBroken(peer, v.self):
+	case !peer.on || !v.onCephNetwork(peer) || !v.onCephNetwork(v.self) || v.isPathBroken(v.self, peer) || v.isPathBroken(peer, v.self):
 		return linkprobe.Unreachable
 	case peer.probesBlocked || v.self.probesBlocked:
 		return linkprobe.OnlyTCP

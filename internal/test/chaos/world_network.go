@@ -53,6 +53,20 @@ func (w *world) hasCarrier(n *node) bool { return !n.cablesPulled && !w.cephSwit
 // onCephNetwork returns whether the network passes the packets of a node.
 func (w *world) onCephNetwork(n *node) bool { return w.hasCarrier(n) && !n.driverHangs }
 
+// lastPathIsBroken returns whether only two nodes are left, and these do not reach each other. Real Ceph cannot write two copies then.
+func (w *world) lastPathIsBroken() bool {
+	if !w.has(badPath) {
+		return false
+	}
+	left := where(w.nodes[:w.shape.nodes], func(n *node) bool { return n.on && w.onCephNetwork(n) })
+	return len(left) == 2 && (w.isPathBroken(left[0], left[1]) || w.isPathBroken(left[1], left[0]))
+}
+
+// isPathBroken is true for the path from the node of the condition to the next one.
+func (w *world) isPathBroken(from, to *node) bool {
+	return w.hasOn(from, badPath) && to.id == from.id%w.shape.nodes+1
+}
+
 func (t *truth) observeNetwork() {
 	w := t.world
 	if !w.shape.watchesPorts {
