@@ -178,7 +178,7 @@ groups:
           )
 
       - record: quorate:link_broken:lasting
-        expr: quorate:link_broken and quorate:link_broken offset 1m and min_over_time(quorate:link_broken[1m]) > 0
+        expr: quorate:link_broken and quorate:link_broken offset 1m > 0 and min_over_time(quorate:link_broken[1m]) > 0
 
       - record: quorate:link_broken:state
         expr: |
@@ -241,7 +241,7 @@ groups:
           * (quorate:link_slow:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_slow:share))
 
       - record: quorate:link_slow:lasting
-        expr: quorate:link_slow and quorate:link_slow offset 10m and min_over_time(quorate:link_slow[10m]) > 0
+        expr: quorate:link_slow and quorate:link_slow offset 10m > 0 and min_over_time(quorate:link_slow[10m]) > 0
 
       - record: quorate:link_slow:state
         expr: |
@@ -270,7 +270,7 @@ groups:
           * (quorate:link_lossy:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_lossy:share))
 
       - record: quorate:link_lossy:lasting
-        expr: quorate:link_lossy and quorate:link_lossy offset 10m and min_over_time(quorate:link_lossy[10m]) > 0
+        expr: quorate:link_lossy and quorate:link_lossy offset 10m > 0 and min_over_time(quorate:link_lossy[10m]) > 0
 
       - record: quorate:link_lossy:state
         expr: |
@@ -325,7 +325,7 @@ groups:
               and time() - last_over_time(corosync_schedule_miss_last_timestamp_seconds[10m]) < 600
             )
             * on (cluster, instance) group_left (node)
-            quorate:instance_node
+            group by (cluster, instance, node) (last_over_time(quorate_node_info[10m]))
           )
         # At once: corosync reports a wait only if it took most of the token timeout.
         for: 0s

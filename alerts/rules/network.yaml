@@ -84,7 +84,7 @@ groups:
       # 1 if the network does not work on a node while it works between others, or its ports are down and those of another are not.
       - record: quorate:ceph_network_alone
         expr: |
-          1 - quorate:ceph_network_works and on (cluster, network) quorate:ceph_network_path_up == 1
+          1 - quorate:ceph_network_works and on (cluster, network) (quorate:ceph_network_path_up == 1 and on (cluster, node) quorate:network_reports == 1)
           or 1 - (quorate:ceph_network_member == 0) and on (cluster, network) quorate:ceph_network_member == 1
 
       # 1 if that has lasted for a minute. If no two nodes reach each other later, the last value shows which one failed first.
@@ -129,7 +129,10 @@ groups:
             > on (cluster) group_left ()
             sum by (cluster) (quorate:node_up unless quorate:network_known * quorate:network_reports == 1 or 0 * quorate:node_up)
             and count by (cluster, network) (quorate:ceph_network_down unless last_over_time(quorate:ceph_network_first[1d]) == 1) > 1
-            unless on (cluster, network) (quorate:ceph_network_member unless (quorate:ceph_network_down and quorate:ceph_network_works == 0))
+            unless on (cluster, network) (
+              quorate:ceph_network_member and on (cluster, node) quorate:network_reports == 1
+              unless (quorate:ceph_network_down and quorate:ceph_network_works == 0)
+            )
           )
           or 0 * group by (cluster, network) (quorate:ceph_network_works)
 
@@ -186,7 +189,7 @@ groups:
           or 0 * last_over_time(quorate:ceph_network_works[5m])
 
       - record: quorate:ceph_network_cut:lasting
-        expr: quorate:ceph_network_cut == 1 and quorate:ceph_network_cut offset 45s == 1
+        expr: quorate:ceph_network_cut == 1 and quorate:ceph_network_cut offset 1m == 1
 
       - record: quorate:ceph_network_cut:state
         expr: |
@@ -200,8 +203,8 @@ groups:
 
       - alert: CephNetworkDown
         expr: (quorate:ceph_network_cut == 1 or quorate:ceph_network_lost == 1) and on (cluster) up{job="proxmox"}
-        # Longer than for CephNetworkOutage, and than a port needs to negotiate again. CephNodeCutOff, an effect, needs 2 minutes.
-        for: 45s
+        # In this time all nodes are scraped, which shows an outage, and a port negotiates again. CephNodeCutOff, an effect, needs 2 minutes.
+        for: 1m
         labels: {severity: critical, subject: network}
         annotations:
           summary: >-
@@ -255,13 +258,22 @@ groups:
           and on (cluster, peer) label_replace(quorate:network_reports == 1, "peer", "$1", "node", "(.+)")
 
       - record: quorate:ceph_network_split:lasting
-        expr: quorate:ceph_network_split and quorate:ceph_network_split offset 90s and min_over_time(quorate:ceph_network_split[90s]) == 1
+        expr: quorate:ceph_network_split and quorate:ceph_network_split offset 90s == 1 and min_over_time(quorate:ceph_network_split[90s]) == 1
 
-      # A path is removed if its node has reported for 2 minutes without it.
+      # Paths whose peer reaches the node. Each probe needs both directions.
+      - record: quorate:ceph_network_way_back
+        expr: |
+          group by (cluster, node, network, peer) (
+            label_replace(label_replace(label_replace(
+              quorate:ceph_network_peer_state == 1, "from", "$1", "node", "(.+)"), "node", "$1", "peer", "(.+)"), "peer", "$1", "from", "(.+)")
+          )
+
+      # The peer decides for a node that does not report. A path is removed if its node has reported for 2 minutes without it.
       - record: quorate:ceph_network_split:state
         expr: |
           quorate:ceph_network_split and quorate:ceph_network_split:lasting
-          or 0 * last_over_time(quorate:ceph_network_split:lasting[7d]) and quorate:ceph_network_split == 0
+          or 0 * last_over_time(quorate:ceph_network_split:lasting[7d])
+          and (quorate:ceph_network_split == 0 or quorate:ceph_network_way_back unless quorate:ceph_network_peer_state)
           or 0 * last_over_time(quorate:ceph_network_split:lasting[7d]) unless quorate:ceph_network_path_up
           and on (cluster, node) (min_over_time(quorate:network_known[2m]) == 1 and quorate:network_known offset 2m)
 
@@ -358,7 +370,7 @@ groups:
         expr: |
           group by (cluster, node, device) (
             quorate_network_port_direct
-            and on (cluster) (quorate:node_up == 0 or quorate:ceph_network_down or quorate:ceph_network_split == 1)
+            and on (cluster) (quorate:node_up == 0 or quorate:ceph_network_peer_state == 0)
           )
 
       # 1 if a port is down that is needed, 0 if it works. Bridges can have ports without a cable on purpose. If corosync or Ceph has
@@ -378,7 +390,7 @@ groups:
           unless quorate:port_explained
 
       - record: quorate:port_down:lasting
-        expr: quorate:port_down and quorate:port_down offset 2m and min_over_time(quorate:port_down[2m]) == 1
+        expr: quorate:port_down and quorate:port_down offset 2m == 1 and min_over_time(quorate:port_down[2m]) == 1
 
       - record: quorate:port_down:state
         expr: |
@@ -444,7 +456,7 @@ groups:
           or 0 * (quorate:port_speed >= quorate:port_speed:max7d)
 
       - record: quorate:port_slow:lasting
-        expr: quorate:port_slow and quorate:port_slow offset 5m and min_over_time(quorate:port_slow[5m]) > 0
+        expr: quorate:port_slow and quorate:port_slow offset 5m > 0 and min_over_time(quorate:port_slow[5m]) > 0
 
       - record: quorate:port_slow:state
         expr: |
@@ -507,7 +519,7 @@ groups:
           or 0 * (min by (cluster, network) (quorate:ceph_network_works) == 1) unless on (cluster, network) quorate:ceph_network_loss:ratio > 0.005
 
       - record: quorate:ceph_network_lossy:lasting
-        expr: quorate:ceph_network_lossy and quorate:ceph_network_lossy offset 15m and min_over_time(quorate:ceph_network_lossy[15m]) == 1
+        expr: quorate:ceph_network_lossy and quorate:ceph_network_lossy offset 15m == 1 and min_over_time(quorate:ceph_network_lossy[15m]) == 1
 
       - record: quorate:ceph_network_lossy:state
         expr: |

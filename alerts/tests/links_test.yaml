@@ -1006,6 +1006,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a", instance="pve3:9921", job="proxmox", node_id="3", node="pve3"}', values: '1x120'}
       - {series: 'corosync_schedule_miss_last_timestamp_seconds{cluster="a", instance="pve3:9921", job="proxmox"}', values: '_x8 115x100'}
       - {series: 'corosync_schedule_miss_last_delay_seconds{cluster="a", instance="pve3:9921", job="proxmox"}', values: '_x8 13.168x100'}
+      - {series: 'quorate_node_info{cluster="a", instance="pve3:9921", job="proxmox", node="pve3"}', values: '1x108'}
     alert_rule_test:
       - {eval_time: 1m30s, alertname: CorosyncStarved}
       - eval_time: 3m
