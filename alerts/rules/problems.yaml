@@ -187,7 +187,7 @@ groups:
               and on (cluster) quorate:alert:since{alertname="CephPGRepairFailed"}
               or
               quorate:alert:since{alertname="HAFailoverSlow"}
-              and on (cluster, id) quorate:alert:since{alertname=~"HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed"}
+              and on (cluster, id) quorate:alert:since{alertname=~"HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed|GuestDown"}
               or
               quorate:alert:since{alertname="HAFailoverFailed"}
               and on (cluster, node) quorate:alert:since{alertname=~"HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFenceNotConfirmed"}
@@ -197,9 +197,6 @@ groups:
               or
               quorate:alert:since{alertname=~"HADisarmed|HALRMDead"}
               and on (cluster) quorate:alert:since{alertname=~"HAManagerDead|HANoMaster"}
-              or
-              quorate:alert:since{alertname="HAMigrationFailed"}
-              and on (cluster, node) quorate:alert:since{alertname="MigrationFailing"}
               or
               quorate:alert:since{alertname="GuestStillDown"}
               and on (cluster, id) quorate:alert:since{alertname="GuestDown"}

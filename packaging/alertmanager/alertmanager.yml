@@ -221,7 +221,7 @@ inhibit_rules:
 
   # HA. The cause of a slow or failed failover is more useful than the failover alert.
   # The state of a guest explains only its own failover.
-  - source_matchers: ['alertname =~ "HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed"']
+  - source_matchers: ['alertname =~ "HAServiceError|HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFailoverDisarmed|GuestDown"']
     target_matchers: [alertname = HAFailoverSlow]
     equal: [cluster, id]
   - source_matchers: ['alertname =~ "HARecoveryStuck|HAServiceFrozenOnDeadNode|HAFenceNotConfirmed"']
@@ -233,9 +233,6 @@ inhibit_rules:
   - source_matchers: ['alertname =~ "HAManagerDead|HANoMaster"']
     target_matchers: ['alertname =~ "HADisarmed|HALRMDead"']
     equal: [cluster]
-  - source_matchers: [alertname = MigrationFailing]
-    target_matchers: [alertname = HAMigrationFailed]
-    equal: [cluster, node]
 
   # Guests.
   - source_matchers: [alertname = GuestDown]
