@@ -131,7 +131,7 @@ groups:
       - record: quorate:link_slow:share
         expr: avg by (cluster, node, link) (quorate:link_rtt:p95 > bool 0.005)
 
-      # Share of lost probes.
+      # Share of lost probes. It is unknown if the node was away in this time.
       - record: quorate:link_loss:ratio
         expr: |
           max by (cluster, instance, node, link) (
@@ -143,6 +143,7 @@ groups:
           unless on (cluster, instance, node, link) (quorate:link_down == 1)
           and on (cluster, instance) (corosync_quorate == 1)
           and on (cluster, node) (quorate:node_up == 1)
+          unless on (cluster, instance, node) (min_over_time(corosync_member_up[5m]) == 0)
 
       # Share of observers that lose more than 1 %. If nearly all probes are lost, but the heartbeats of corosync are not, the
       # exporter of the other node does not run. The link is good then.
