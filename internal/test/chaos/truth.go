@@ -328,7 +328,7 @@ func (t *truth) observeHAGuest(g *guest) {
 	t.addIf(g.haState == "error", subject{kind: haError, guest: g})
 	t.addIf(g.haState == "recovery" && w.nodeFor(g) == nil, subject{kind: recoveryStuck, guest: g})
 	t.addIf(isLeft && g.haState == "freeze" && !w.has(disarmed) && n.lrmMode != "restart", subject{kind: frozen, guest: g})
-	t.addIf(isLeft && g.haState == "freeze" && w.has(disarmed) && n.lrmMode != "restart", subject{kind: notRecovered, guest: g})
+	t.addIf(isLeft && !g.running && g.haState == "freeze" && w.has(disarmed) && n.lrmMode != "restart", subject{kind: notRecovered, guest: g})
 }
 
 func (t *truth) observeCeph(c *cephCluster) {
