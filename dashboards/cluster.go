@@ -54,12 +54,12 @@ func problemTable() Panel {
 const guestsOffByProblem = `(quorate:problem{CLUSTER, alertname=~"Node.+"} > bool 0) * on (cluster, node) group_left ()
   count by (cluster, node) (quorate:guest_node_lost{CLUSTER})
 or (quorate:problem{CLUSTER, alertname=~"ClusterQuorumLost|ClusterUnreachable"} > bool 0) * on (cluster) group_left ()
-  count by (cluster) (quorate:guest_off{CLUSTER})
-or (quorate:problem{CLUSTER} > bool 0) and on (cluster, id) quorate:guest_off{CLUSTER}
+  count by (cluster) (` + guestsOff + `)
+or (quorate:problem{CLUSTER} > bool 0) and on (cluster, id) ` + guestsOff + `
 or 0 * quorate:problem{CLUSTER}`
 
 // mayRestart has the guests that are off, and that HA has not given up.
-const mayRestart = `quorate:guest_off{CLUSTER} and on (cluster, id) (
+const mayRestart = guestsOff + ` and on (cluster, id) (
   quorate:guest_of_absent_node{outcome=~"starts|may-not-start|unknown"}
   or quorate:guest_not_running and on (cluster, id) cluster_id_state:pve_ha_state:max{state!="error"} == 1
 )`
@@ -75,14 +75,14 @@ func guestsOffTable() Panel {
 	return table("Guests that are off or lost", about, keys,
 		Column{
 			Title: "State",
-			Expr: `0 * (quorate:guest_off{CLUSTER} and quorate:guest_node_lost unless on (cluster, node) quorate:node_alive == 0)
-or quorate:guest_off{CLUSTER} > bool 0`,
-			Words: []Word{{0, "node lost", orange, ""}, {1, "off", red, ""}},
+			Expr: `0 * (` + guestsOff + ` and quorate:guest_node_lost unless on (cluster, node) quorate:node_alive == 0)
+or ` + guestsOff + ` > bool 0`,
+			Words: []Word{{0, "node lost", red, "NodeDown"}, {1, "off", red, "GuestDown"}},
 		},
-		Column{Title: "Seen since", Expr: `quorate:guest_off{CLUSTER} * 1000`, Unit: "dateTimeFromNow"},
+		Column{Title: "Seen since", Expr: guestsOff + ` * 1000`, Unit: "dateTimeFromNow"},
 		Column{
 			Title: "Restart in",
-			Expr:  `round(quorate:guest_restart:seconds{CLUSTER}, 10) or 0 * (` + mayRestart + `) - 2 or 0 * quorate:guest_off{CLUSTER} - 1`,
+			Expr:  `round(quorate:guest_restart:seconds{CLUSTER}, 10) or 0 * (` + mayRestart + `) - 2 or 0 * ` + guestsOff + ` - 1`,
 			Unit:  "suffix: s",
 			Words: []Word{{-2, "unknown", grey, ""}, {-1, "no restart", orange, ""}, {0, "any moment", blue, ""}},
 			Plain: true,

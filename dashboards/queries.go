@@ -69,10 +69,13 @@ or on (cluster, node) (group by (cluster, node) (quorate:instance_node{CLUSTER})
 	clientRead  = `sum(clamp_min(max by (cluster, pool_id) (deriv(ceph_pool_rd_bytes{CLUSTER}[$__rate_interval])), 0))`
 	clientWrite = `sum(clamp_min(max by (cluster, pool_id) (deriv(ceph_pool_wr_bytes{CLUSTER}[$__rate_interval])), 0))`
 
+	// guestsOff leaves out series that have ended during a restart of Prometheus, and so stay for 5 minutes.
+	guestsOff = `(quorate:guest_off{CLUSTER} and present_over_time(quorate:guest_off[1m]))`
+
 	// guestsDown is the number of guests that should run and do not. It has no value without the rules, which always record
 	// instance_node. Without quorum, nodes know only their own guests, so it is never 0 then.
 	guestsDown = `sum(
-  count by (cluster) (quorate:guest_off{CLUSTER})
+  count by (cluster) (` + guestsOff + `)
   or (0 * count by (cluster) (quorate:instance_node{CLUSTER}) unless on (cluster) (quorate:cluster_quorate{CLUSTER} == 0))
 )`
 
@@ -92,7 +95,7 @@ or on (cluster, node) (group by (cluster, node) (quorate:instance_node{CLUSTER})
   or (pve_ha_failover_in_progress_seconds{CLUSTER}` + frozen + `) * 0 + 4
   or quorate:guest_restart:seconds{CLUSTER} * 0 + 4
   or (
-    quorate:guest_off{CLUSTER} and on (cluster, id) (pve_ha_requested_state{state="started"} == 1)
+    ` + guestsOff + ` and on (cluster, id) (pve_ha_requested_state{state="started"} == 1)
     unless on (cluster, id) quorate:guest_restart:seconds
   ) * 0 + 5
 )`
