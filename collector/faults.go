@@ -13,6 +13,8 @@ import (
 var (
 	ownNode = NewGauge("quorate_node_info",
 		"1, with the node on which this exporter runs. Absent on a machine outside of the cluster.", "node")
+	nodeNotJoined = NewGauge("quorate_node_not_joined",
+		"1 if this node is known to have had no quorum since its boot, else 0. Its guests are off then.", "node")
 	faultsBegan = NewGauge("quorate_faults_known_since_timestamp_seconds",
 		"Time since which this exporter remembers faults. It begins again if its files are lost or damaged.")
 	faultsUnsaved = NewGauge("quorate_faults_unsaved",
@@ -54,7 +56,8 @@ func FaultsSpec() Spec {
 		Help: "What this exporter has seen and remembers: nodes that have left the cluster, their guests, and guests that are off. " +
 			"It needs the collectors `corosync`, `ha`, `pve`, `pve-node` and `tasks` in the same scrape.",
 		Families: []*Family{
-			ownNode, faultsBegan, faultsUnsaved, quorumLostAt, ringChangedAt, nodeAbsentAt, nodeFailed, nodeAlive, nodeLostGuests,
+			ownNode, nodeNotJoined, faultsBegan, faultsUnsaved, quorumLostAt, ringChangedAt,
+			nodeAbsentAt, nodeFailed, nodeAlive, nodeLostGuests,
 			guestLost, guestRestartAt, guestOffAt, guestShouldRun, guestsRunning,
 			poolsComplete,
 		},
@@ -69,7 +72,13 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	if err := s.Errors["pve"]; err != nil && len(state.Guests) == 0 { // the list is missing, and not empty
 		state.Guests = nil
 	}
-	r := faults.Reading{State: state, HA: s.metrics.ha, Probes: map[string]bool{}, Own: s.ownGuests(f)}
+	r := faults.Reading{State: state, Probes: map[string]bool{}, Own: s.ownGuests(f)}
+	if ha := s.metrics.ha; ha != nil {
+		r.Agents = ha.LRMs
+		if ha.Quorate {
+			r.HA = ha
+		}
+	}
 	for p, reach := range f.Each(cephPeer.Name) {
 		peer := p.Label("peer")
 		r.Probes[peer] = r.Probes[peer] || linkprobe.Reach(reach) != linkprobe.Unreachable
@@ -78,6 +87,7 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	m.Add(faultsUnsaved, boolean(s.faults.Unsaved), state.Reader)
 	if state.Reader != "" {
 		m.Add(ownNode, 1, state.Reader)
+		m.Add(nodeNotJoined, boolean(s.faults.NotJoined), state.Reader)
 	}
 	if tasks := s.metrics.tasks; tasks != nil && f.hasAllPools(state.Reader, s.exporter.opts.Now().Sub(tasks.Boot)) {
 		m.Add(poolsComplete, 1, state.Reader)
@@ -96,6 +106,8 @@ func (s *Scrape) ownGuests(f Facts) *faults.OwnGuests {
 		return nil
 	}
 	own := &faults.OwnGuests{Boot: tasks.Boot, ShutDown: tasks.ShutDown, Guests: map[pve.GuestID]faults.OwnGuest{}}
+	others, counted := f.By(tasksRunning.Name, "kind")["other"]
+	own.Idle = counted && others == 0
 	kills, interruptions := f.By(guestKilled.Name, "id"), f.By(guestInterrupted.Name, "id")
 	for id, onBoot := range s.metrics.onBoot {
 		label := id.Label()

@@ -91,9 +91,7 @@ func HASpec() Spec {
 			for _, c := range v.Counts.Conditions {
 				m.Add(haCondition, c.Lasted.Round(time.Second).Seconds(), string(c.Kind), c.ID, c.Node)
 			}
-			if v.HA.Quorate {
-				m.ha = &v.HA
-			}
+			m.ha = &v.HA
 			addHAStates(m, v.HA)
 			addHAManagers(m, v.HA)
 			return nil

@@ -346,21 +346,20 @@ groups:
             unless on (cluster) max_over_time(quorate:cluster_silent[3m]) == 1
           )
 
-      # 1 for a node that has booted since it was lost with running guests, and has not joined. It answers, but they are off.
+      # 1 for a node that has booted since its loss, and has not joined. It answers, but its guests are off.
       - record: quorate:node_reset
-        expr: group by (cluster, node) (quorate_guest_interrupted == 1 and on (cluster, node, id) quorate:guest_of_absent_node)
+        expr: group by (cluster, node) (quorate_node_not_joined == 1) unless quorate:node_up == 1
 
       # 1 for a node that was lost with running guests, and shows no sign of life or was reset. If its exporter has reported the loss of the
       # cluster, it must miss two scrapes: it can be restarting.
       - record: quorate:node_lost_with_guests
         expr: |
           quorate:node_absent == 0
-          or (
-            quorate:node_reset
-            or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) unless quorate:node_alive == 1
-            unless on (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
+          or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_excused == 0
+          unless on (cluster, node) (
+            (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
+            unless on (cluster, node) quorate:node_reset
           )
-          and quorate:node_excused == 0
           unless (quorate:node_left or last_over_time(quorate:node_lost_without_quorum[1d]) == 1)
 
       # 1 for a node that is not a member, has no excuse, and no alert that says more.

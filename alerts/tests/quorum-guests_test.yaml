@@ -287,7 +287,7 @@ tests:
       - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",node_id="1"}', values: '1x20'}
       - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",node_id="2"}', values: '1x3 0x16'}
       - {series: 'quorate_guest_lost_info{cluster="a",job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="no-ha"}', values: '_x4 1x16'}
-      - {series: 'quorate_guest_interrupted{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",id="qemu/100"}', values: '_x9 1x11'}
+      - {series: 'quorate_node_not_joined{cluster="a",job="proxmox",instance="pve2:9921",node="pve2"}', values: '_x9 1x11'}
     alert_rule_test:
       - {eval_time: 2m, alertname: NodeDown}
       - eval_time: 2m15s

@@ -63,10 +63,11 @@ func (t *Tracker) lostGuests(s cluster.State) (all []LostGuest) {
 	for id, g := range t.memory.Guests {
 		outlook, waitsForHA := outlooks[id.String()]
 		isAbsent := slices.ContainsFunc(s.Absences, func(a cluster.Absence) bool { return a.Node == g.Node })
+		hasFailed := t.memory.Absent[g.Node].How == cluster.Failed
 		switch {
 		case !isAbsent:
 			continue
-		case waitsForHA && (g.Ran || outlook.Outcome != cluster.StaysOff): // else HA has stopped and frozen it for a reboot
+		case waitsForHA && (g.Ran || hasFailed || outlook.Outcome != cluster.StaysOff): // else HA has stopped and frozen it for a reboot
 		case !g.Ran, g.HA != "" && g.HA != pve.HAServiceStarted:
 			continue
 		case g.HA == "":

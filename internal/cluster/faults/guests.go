@@ -108,6 +108,9 @@ func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[p
 		maps.Copy(all, t.memory.Guests)
 	}
 	for _, shown := range r.State.Guests {
+		if r.Own != nil && r.Own.Idle && shown.Node == r.State.Reader && shown.Lock != "suspended" && shown.Lock != "backup" {
+			shown.Lock = "" // of a task that has died
+		}
 		listed[shown.ID()] = shown
 		if shown.Template {
 			continue

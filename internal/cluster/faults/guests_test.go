@@ -27,6 +27,8 @@ func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 		setBack   = func(n *node) { n.now = n.now.Add(-2 * time.Hour); n.own.Boot = n.own.Boot.Add(-2 * time.Hour) }
 		lose      = func(n *node) { n.waitForToken(); n.setMembers("pve1", "pve3") }
 		take      = func(n *node) { arrive(n); crash(n) }
+		lock      = func(n *node) { n.guests[0].Lock = "snapshot" }
+		idle      = func(n *node) { n.own.Idle = true }
 		failStart = func(n *node) { n.mail.Started = n.now }
 		backup    = func(n *node) {
 			n.guests[0].Lock = "backup"
@@ -41,7 +43,8 @@ func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 		steps
 		want Cause
 	}{
-		"it crashes":                               {steps{onBoot, crash}, StartsAtBoot},
+		"it crashes": {steps{onBoot, crash}, StartsAtBoot},
+		"it has the lock of a task that has died":  {steps{onBoot, lock, crash, idle}, StartsAtBoot},
 		"it crashes, and is started":               {steps{onBoot, crash, start}, ""},
 		"it is stopped, and the lists rotate":      {steps{onBoot, stop, rotate}, ""},
 		"it runs again without a task, and ends":   {steps{onBoot, stop, runs, crash}, StartsAtBoot},

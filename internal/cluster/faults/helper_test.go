@@ -59,7 +59,14 @@ func (n *node) run(d time.Duration) {
 			s.Nodes = append(s.Nodes, cluster.Node{Name: m.Name, Online: m.Up})
 		}
 		n.own.Guests[pve.IDOfVM(100)] = n.mail
-		n.facts = n.tracker.Observe(Reading{State: s, HA: n.ha, Probes: n.probes, Own: &n.own})
+		r := Reading{State: s, Probes: n.probes, Own: &n.own}
+		if n.ha != nil {
+			r.Agents = n.ha.LRMs
+		}
+		if n.ring.Quorate {
+			r.HA = n.ha
+		}
+		n.facts = n.tracker.Observe(r)
 	}
 }
 

@@ -21,7 +21,12 @@ func (t *Tracker) noteSilence(r Reading) {
 	since := map[string]time.Time{}
 	for _, n := range r.State.Nodes {
 		before := t.memory.Silent[n.Name]
+		d, isAbsent := t.memory.Absent[n.Name]
 		switch life := r.lifeOnCephNetwork(n.Name); {
+		case life == cluster.Alive && isAbsent && !d.Survived && r.State.At.Sub(d.At) > cephNotices:
+			d.Survived = true
+			t.memory.Absent[n.Name] = d
+			t.changes++
 		case life == cluster.Dead:
 			since[n.Name] = cmp.Or(before, r.State.At)
 		case life == "" && !before.IsZero():
@@ -61,8 +66,31 @@ func (t *Tracker) lifeOf(a cluster.Absence, r Reading) cluster.Life {
 		return cluster.Alive
 	case r.State.Ceph.LifeOf(a.Node) == cluster.Alive && r.State.At.Sub(left) > cephNotices:
 		return cluster.Alive
+	case t.memory.Absent[a.Node].Survived:
+		return ""
 	case life == cluster.Dead && -ringForms <= silentAfter && silentAfter <= cephNotices+cephIsRead:
 		return cluster.Dead
 	}
 	return ""
+}
+
+// noteJoin notes that this node has had quorum since its boot.
+func (t *Tracker) noteJoin(r Reading) {
+	if r.State.HasQuorum() && !t.memory.JoinedBoot.Equal(t.memory.Boot) {
+		t.memory.JoinedBoot = t.memory.Boot
+		t.changes++
+	}
+}
+
+// hasNotJoined reports whether this node has had no quorum since its boot. A guest that has started shows a quorum that was not seen.
+func (t *Tracker) hasNotJoined(r Reading) bool {
+	if r.Own == nil || t.memory.JoinedBoot.IsZero() || t.memory.JoinedBoot.Equal(t.memory.Boot) {
+		return false
+	}
+	for _, g := range r.Own.Guests {
+		if g.Started.After(r.Own.Boot) {
+			return false
+		}
+	}
+	return len(r.State.Running(r.State.Reader)) == 0
 }

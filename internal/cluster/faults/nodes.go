@@ -12,9 +12,10 @@ import (
 
 // A departure is when and how a node has left the ring of this one. What was not seen is zero.
 type departure struct {
-	At     time.Time         `json:"at,omitzero"`
-	How    cluster.Departure `json:"how,omitempty"`
-	Guests int               `json:"guests,omitempty"` // that ran there
+	At       time.Time         `json:"at,omitzero"`
+	How      cluster.Departure `json:"how,omitempty"`
+	Guests   int               `json:"guests,omitempty"`   // that ran there
+	Survived bool              `json:"survived,omitempty"` // it still answered in Ceph later
 }
 
 const (
@@ -121,11 +122,8 @@ func latest(all ...time.Time) time.Time { return slices.MaxFunc(all, time.Time.C
 
 // correctDepartures compares them with the last status of each HA agent. In a shutdown, that changes its mode first, also in a cluster
 // without HA guests (shutdown_request in LRM.pm). If it has not, only corosync was stopped.
-func (t *Tracker) correctDepartures(ha *pve.HA) {
-	if ha == nil {
-		return
-	}
-	for _, lrm := range ha.LRMs {
+func (t *Tracker) correctDepartures(agents []pve.HALRM) {
+	for _, lrm := range agents {
 		d := t.memory.Absent[lrm.Node]
 		if !d.At.IsZero() && lrm.Updated.Sub(d.At) > 2*time.Minute { // the node was back while this one did not watch
 			t.memory.Absent[lrm.Node] = departure{At: lrm.Updated}

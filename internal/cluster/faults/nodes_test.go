@@ -92,7 +92,7 @@ func TestProbesAndCephShowWhetherANodeRuns(t *testing.T) {
 		return func(n *node) { n.probes = map[string]bool{"pve2": pve2, "pve3": pve3} }
 	}
 	leave := func(n *node) { n.setMembers("pve1", "pve2") }
-	wait := func(n *node) { n.run(5 * time.Minute) }
+	wait := func(n *node) { n.run(90 * time.Second) }
 	for name, tt := range map[string]struct {
 		steps
 		want cluster.Life
@@ -164,5 +164,36 @@ func TestAnOldShutdownDoesNotExcuseALaterLoss(t *testing.T) {
 	n.run(time.Second)
 	if !slices.Equal(n.facts.Absences, want) {
 		t.Errorf("got %v, want %v", n.facts.Absences, want)
+	}
+}
+
+func TestAStopOfCorosyncThatEndsTheQuorumIsNoShutdown(t *testing.T) {
+	n := newNode(t)
+	n.setMembers("pve1", "pve3")
+	n.run(time.Minute)
+	n.ha = &pve.HA{LRMs: []pve.HALRM{{Node: "pve3", Mode: "active", Updated: n.now}}}
+	n.setMembers("pve1")
+	n.run(2 * time.Second)
+	if got := n.facts.Absences[1]; got.How != "" {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestANodeKnowsThatItHasNotJoinedSinceItsBoot(t *testing.T) {
+	n := newNode(t)
+	var got []bool
+	for _, step := range []func(){
+		func() { n.setMembers("pve1") },
+		n.boot,
+		n.restart,
+		func() { n.setMembers("pve1", "pve2") },
+		func() { n.setMembers("pve1") },
+	} {
+		step()
+		n.run(time.Minute)
+		got = append(got, n.facts.NotJoined)
+	}
+	if want := []bool{false, true, true, false, false}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -10,6 +10,7 @@ import (
 type OwnGuests struct {
 	Boot     time.Time
 	ShutDown time.Time // the last shutdown of all guests before the boot; can be zero
+	Idle     bool      // no task runs that can lock a guest
 	Guests   map[pve.GuestID]OwnGuest
 }
 

@@ -44,8 +44,9 @@ type memory struct {
 	RingChanged time.Time             `json:"ringChanged,omitzero"`
 	QuorumLost  time.Time             `json:"quorumLost,omitzero"`
 	Absent      map[string]departure  `json:"absent"`
-	Silent      map[string]time.Time  `json:"silent,omitempty"` // since when a node has not answered on the networks of Ceph
-	Boot        time.Time             `json:"boot,omitzero"`    // zero until the guests of this node were read
+	Silent      map[string]time.Time  `json:"silent,omitempty"`    // since when a node has not answered on the networks of Ceph
+	Boot        time.Time             `json:"boot,omitzero"`       // zero until the guests of this node were read
+	JoinedBoot  time.Time             `json:"joinedBoot,omitzero"` // the last boot in which this node had quorum
 	Guests      map[pve.GuestID]guest `json:"guests"`
 }
 
@@ -92,6 +93,7 @@ func (t *Tracker) SetUnsaved(unsaved bool) {
 type Reading struct {
 	State  cluster.State
 	HA     *pve.HA         // only with quorum
+	Agents []pve.HALRM     // also without quorum, as they were at its loss
 	Probes map[string]bool // whether a node answers on a network of Ceph
 	Own    *OwnGuests
 }
@@ -101,6 +103,7 @@ type Facts struct {
 	Began       time.Time // it knows nothing of the time before
 	Unsaved     bool
 	QuorumLost  time.Time // when this node lost quorum; zero if it has quorum, or did not see the loss
+	NotJoined   bool      // this node has had no quorum since its boot, so no guest has started
 	RingChanged time.Time // see cluster.State
 	Absences    []cluster.Absence
 	Guests      []cluster.LastSeen // ordered by VMID
@@ -117,10 +120,12 @@ func (t *Tracker) Observe(r Reading) Facts {
 	t.noteOnline(r.State)
 	t.noteSilence(r)
 	t.observeGuests(r)
-	t.correctDepartures(r.HA)
+	t.correctDepartures(r.Agents)
+	t.noteJoin(r)
 
 	f := Facts{Began: t.memory.Began, Unsaved: t.unsaved, QuorumLost: t.memory.QuorumLost, Absences: t.absences(r)}
 	f.RingChanged = t.memory.RingChanged
+	f.NotJoined = t.hasNotJoined(r)
 	t.addGuests(&f, r)
 	return f
 }
