@@ -20,7 +20,7 @@ import (
 
 const fromPrometheus = `{"status":"success","data":{"resultType":"vector","result":[
 	{"metric":{"part":"problem","alertname":"NodeDown","severity":"critical","node":"pve3","what":"pve3"},"value":[1,"1000"]},
-	{"metric":{"part":"start","alertname":"NodeDown","severity":"critical","node":"pve3"},"value":[1,"1000"]},
+	{"metric":{"part":"lost","node":"pve3"},"value":[1,"1000"]},
 	{"metric":{"part":"firing","alertname":"NodeDown","severity":"critical","node":"pve3"},"value":[1,"1"]},
 	{"metric":{"part":"problem","alertname":"NewAlert","severity":"warning","id":"lxc/7","name":"dns","what":"7 dns"},"value":[1,"1100"]},
 	{"metric":{"part":"guest","id":"qemu/104","name":"db","node":"pve3"},"value":[1,"1000"]},
@@ -53,6 +53,7 @@ func (a answers) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestAlertsHaveTheStartFromPrometheusAndTheSilenceFromAlertmanager(t *testing.T) {
 	got, err := pagerWith(fromPrometheus, fromAlertmanager).Problems(t.Context(), "home")
 	want := &cluster.Pager{
+		Absences: []cluster.Absence{{Node: "pve3", Start: time.Unix(1000, 0)}},
 		Alerts: []cluster.Alert{
 			{Code: "NodeDown", Severity: "critical", Node: "pve3", Summary: "Node pve3 is down", Since: time.Unix(1000, 0), Firing: true, Silenced: true},
 			{Code: "NewAlert", Severity: "warning", Guest: cluster.Guest{ID: "ct:7", Name: "dns"}, Summary: "NewAlert", Since: time.Unix(1100, 0), OnlySeen: true},
@@ -164,5 +165,14 @@ func TestFinder(t *testing.T) {
 				t.Errorf("got %s, want %s", got, tt.want)
 			}
 		})
+	}
+}
+
+func TestALossOfQuorumHasItsStartBeforeItIsAmongTheProblems(t *testing.T) {
+	const rows = `{"data":{"resultType":"vector","result":[{"metric":{"part":"outage"},"value":[1,"1000"]}]}}`
+	const alerts = `[{"labels":{"alertname":"ClusterQuorumLost","severity":"critical"},"startsAt":"1970-01-01T00:17:07Z"}]`
+	got, err := pagerWith(rows, alerts).Problems(t.Context(), "")
+	if err != nil || got.Alerts[0].Since.Unix() != 1000 || got.Alerts[0].OnlySeen {
+		t.Errorf("got %+v, %v", got, err)
 	}
 }

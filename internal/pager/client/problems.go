@@ -36,8 +36,11 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 		switch row.Metric["part"] {
 		case "problem":
 			problems = append(problems, row)
-		case "start":
-			starts[identify(row.Metric)] = time.Unix(int64(row.Value), 0)
+		case "outage":
+			addStart(starts, row, "ClusterQuorumLost", "ClusterUnreachable")
+		case "lost":
+			addStart(starts, row, "NodeDown", "NodeNotBack", "NodeCorosyncDown")
+			out.Absences = withAbsence(out.Absences, row)
 		case "firing":
 			firing[identify(row.Metric)] = true
 		case "pending":
@@ -54,7 +57,7 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 			if id, ok := pve.ParseGuestID(string(row.Metric["id"])); ok {
 				out.Ended = append(out.Ended, cluster.GuestEnd{VMID: id.VMID, At: time.Unix(int64(row.Value), 0)})
 			}
-		case "absent", "lost", "failed", "alive":
+		case "absent", "failed", "alive":
 			out.Absences = withAbsence(out.Absences, row)
 		case "ring":
 			out.RingChanged = time.Unix(int64(row.Value), 0)
@@ -108,7 +111,7 @@ func problemsQuery(clusterName string) string {
 		or label_replace(quorate:guest_off, "part", "guest", "", "")
 		or label_replace(quorate:guest_of_absent_node, "part", "ran", "", "")
 		or label_replace(quorate_guest_off_timestamp_seconds{cause="ended"} > 0, "part", "ended", "", "")
-		or label_replace(quorate:problem:start, "part", "start", "", "")
+		or label_replace(quorate:quorum_lost:start, "part", "outage", "", "")
 		or label_replace(quorate:node_lost:start, "part", "lost", "", "")
 		or label_replace(quorate:node_offline:since, "part", "absent", "", "")
 		or label_replace(quorate:node_failed, "part", "failed", "", "")
@@ -127,6 +130,13 @@ func problemsQuery(clusterName string) string {
 		expr = fmt.Sprintf(`(%s) unless on (cluster) (pve_cluster_info unless on (cluster) pve_cluster_info{id=%s})`, expr, id)
 	}
 	return strings.Join(strings.Fields(expr), " ")
+}
+
+// addStart notes a row as the start of some alerts. Alertmanager can have them before the list of problems does.
+func addStart(starts map[identity]time.Time, row *model.Sample, alerts ...string) {
+	for _, name := range alerts {
+		starts[identity{name: name, node: string(row.Metric["node"])}] = time.Unix(int64(row.Value), 0)
+	}
 }
 
 // withAbsence adds a row to the absence of its node.
