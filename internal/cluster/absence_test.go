@@ -47,3 +47,12 @@ func TestAGuestThatHasEndedIsShownButIsNoProblem(t *testing.T) {
 		t.Errorf("its row has %v", got)
 	}
 }
+
+func TestAProblemHasTheTimeOfTheAlertThatItNames(t *testing.T) {
+	p := Problem{Code: NodeLossNotTolerated}
+	p.add(Alert{Code: CephMonQuorumAtRisk, Since: time.Unix(100, 0), OnlySeen: true, Firing: true, Inhibited: true})
+	p.add(Alert{Code: ClusterQuorumAtRisk, Since: time.Unix(400, 0), OnlySeen: true, Firing: true})
+	if p.Since.Unix() != 400 {
+		t.Errorf("got %+v", p)
+	}
+}
