@@ -28,11 +28,12 @@ groups:
           topk by (cluster, id) (1, group by (cluster, id, node, name) (quorate:guest_of_absent_node and on (cluster, node) quorate:node_off))
           * on (cluster, node) group_left () (quorate:node_offline:since or time() * quorate:node_off)
 
-      # The time since which a guest does not run on its node, as the exporters report it.
+      # The time since which a guest does not run on its node, as the exporters report it. Of the losses of its node, the last one counts.
       - record: quorate:guest_not_running
         expr: |
           min by (cluster, id, node, name) (
-            quorate_guest_off_timestamp_seconds{cause!="ended"} > 0 unless on (cluster, job, instance) up == 0
+            quorate_guest_off_timestamp_seconds{cause!~"ended|node_lost"} > 0 unless on (cluster, job, instance) up == 0
+            or topk by (cluster, id) (1, quorate_guest_off_timestamp_seconds{cause="node_lost"} > 0 unless on (cluster, job, instance) up == 0)
             or on (cluster, id)
             last_over_time(quorate_guest_off_timestamp_seconds{cause=~"onboot|oom_kill|interrupted"}[1d]) > 0 and on (cluster, node) quorate:node_offline:since
             and on (cluster, id, node) pve_guest_info unless on (cluster, id) quorate:guest_of_absent_node{outcome="no-ha"}

@@ -57,3 +57,11 @@ tests:
         exp_samples:
           - {labels: 'quorate:guest_off{cluster="east",id="qemu/100",node="pve2",name="web"}', value: 60}
       - {expr: 'quorate:guest_restart:seconds', eval_time: 2m, exp_samples: []}
+  - name: an exporter that was off does not date the loss of a guest back
+    interval: 15s
+    input_series:
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="east",instance="pve1",node="pve3",id="qemu/100",name="web",cause="node_lost"}', values: '700'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="east",instance="pve2",node="pve3",id="qemu/100",name="web",cause="node_lost"}', values: '500'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="east",instance="pve3",node="pve3",id="qemu/100",name="web",cause="interrupted"}', values: '900'}
+    promql_expr_test:
+      - {expr: 'max(quorate:guest_not_running)', eval_time: 0s, exp_samples: [{labels: '{}', value: 700}]}
