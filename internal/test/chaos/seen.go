@@ -30,7 +30,7 @@ func (v reporter) checkSeen(troubles []*trouble, at, precision time.Duration, te
 	}
 	last := troubles[len(troubles)-1]
 	precision += v.plan.shape.clockAhead
-	existing := where(v.truth.withEarlierForms(troubles), func(t *trouble) bool {
+	existing := where(v.withEarlierForms(troubles), func(t *trouble) bool {
 		return min(t.since, t.origin)-roughStart <= at+precision && at-precision <= t.until+noticeLag+v.slack()+countedFor(t.kind)
 	})
 	isFirstSight := func(t *trouble) bool { return at-precision <= v.sightOf(t) }
@@ -73,20 +73,20 @@ func countedFor(k kind) (longest time.Duration) {
 }
 
 // withEarlierForms adds the troubles that some troubles continue. The network of a node stays down if its switch fails before its port works.
-func (t *truth) withEarlierForms(troubles []*trouble) []*trouble {
+func (v reporter) withEarlierForms(troubles []*trouble) []*trouble {
 	all := slices.Clone(troubles)
-	for _, earlier := range slices.Backward(t.all) {
-		if slices.ContainsFunc(all, earlier.goesOnAs) {
+	for _, earlier := range slices.Backward(v.truth.all) {
+		if slices.ContainsFunc(all, func(next *trouble) bool { return earlier.goesOnAs(next, v.scrape) }) {
 			all = append(all, earlier)
 		}
 	}
 	return all
 }
 
-// goesOnAs returns whether a trouble has lasted until the start of one that the same alert reports.
-func (t *trouble) goesOnAs(next *trouble) bool {
+// goesOnAs returns whether a trouble has lasted until the start of one that the same alert reports. A break between two scrapes is not seen.
+func (t *trouble) goesOnAs(next *trouble, scrape time.Duration) bool {
 	isSameSubject := t.isOfCluster() || next.isOfCluster() || t.home() == next.home()
-	if !isSameSubject || t.guest != next.guest || t.since >= next.since || t.until+tick < next.since {
+	if !isSameSubject || t.guest != next.guest || t.since >= next.since || t.until+tick+scrape < next.since {
 		return false
 	}
 	for _, c := range claims {
