@@ -33,6 +33,8 @@ type Life string
 const (
 	Alive Life = "alive"
 	Dead  Life = "dead"
+	// Reset is a node that has booted since its loss, and has had no quorum since. It answers, but its guests are off.
+	Reset Life = "reset"
 )
 
 // LifeOf returns what Ceph shows of a node. If a monitor is down, Ceph needs 20 s longer to mark the OSDs beside it down.
@@ -97,6 +99,9 @@ func (s State) startOfLoss(node string) time.Time {
 
 // lifeOf returns whether a node that the cluster has lost still runs: it answers, or it is up in Ceph.
 func (s State) lifeOf(node string) Life {
+	if s.Pager != nil && slices.Contains(s.Pager.Sight.Reset, node) {
+		return Reset
+	}
 	answer, _ := find(s.Answers, func(a Answer) bool { return a.Node == node })
 	if answer.API || answer.SSH {
 		return Alive
@@ -104,5 +109,9 @@ func (s State) lifeOf(node string) Life {
 	if s.Pager != nil && slices.Contains(s.Pager.Sight.Answering, node) {
 		return Alive
 	}
-	return cmp.Or(s.absence(node).Life, s.Ceph.LifeOf(node))
+	a, inCeph := s.absence(node), s.Ceph.LifeOf(node)
+	if inCeph == Dead && !a.Since.IsZero() { // the exporters know whether Ceph and corosync have lost it together
+		return a.Life
+	}
+	return cmp.Or(a.Life, inCeph)
 }

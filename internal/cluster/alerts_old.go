@@ -9,7 +9,8 @@ import (
 // A Sight says what a pager can read. An alert goes on while its data is missing, so it can be about a fault that is over.
 type Sight struct {
 	Answering []string `json:"answering,omitempty"` // nodes whose exporter has answered the last scrape
-	// The pager could not read these at some time in the last minute. The rules need that long to end an alert.
+	Reset     []string `json:"reset,omitempty"`     // those of them that have booted, and have not joined
+	// The pager could not read these at some time in the last minute or two. The rules need that long to end an alert.
 	MissedNodes  []string `json:"missedNodes,omitempty"`
 	MissedCeph   bool     `json:"missedCeph,omitempty"`
 	MissedQuorum bool     `json:"missedQuorum,omitempty"` // any node with quorum
@@ -69,7 +70,7 @@ func (s State) isUnconfirmed(a Alert) bool {
 func (s State) contradiction(a Alert) string {
 	if !s.HasQuorum() {
 		// Without any quorum, the pager cannot tell a dead node from a dead exporter.
-		runs := a.Node == s.Reader || s.lifeOf(a.Node) == Alive
+		runs := a.Node == s.Reader || s.lifeOf(a.Node) == Alive || s.lifeOf(a.Node) == Reset
 		if a.Code == NodeDown && s.Pager.Sight.MissedQuorum && runs {
 			return a.Node + " runs"
 		}

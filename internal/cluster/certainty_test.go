@@ -72,6 +72,8 @@ func TestTheGuestsOfANodeThatAnswersThePagerAreNotCalledOff(t *testing.T) {
 	powerOff(&s, "pve3", time.Minute)
 	s.Pager = &Pager{Sight: Sight{Answering: []string{"pve3"}}}
 	expectLines(t, s, "1 guest without HA may still run", "HA is off")
+	s.Pager.Sight.Reset = []string{"pve3"}
+	expectLines(t, s, "1 guest without HA is off", "may still run")
 }
 
 func TestDuringAnElectionOfCephTheForecastUsesItsLastAnswer(t *testing.T) {

@@ -30,9 +30,12 @@ func (s State) Outlooks() map[string]Outlook {
 		return nil
 	}
 	var lost []string
-	for _, n := range s.Nodes {
+	s.Nodes = slices.Clone(s.Nodes)
+	for i, n := range s.Nodes {
 		if !n.Online {
 			lost = append(lost, n.Name)
+		} else if n.HA == "unknown" { // the master changes that in its next round, before it moves a guest
+			s.Nodes[i].HA = pve.HANodeOnline
 		}
 	}
 	f := s.newForecaster()

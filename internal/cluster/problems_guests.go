@@ -195,9 +195,9 @@ func (s State) unseenGuestProblems(node string) []Problem {
 	return []Problem{p}
 }
 
-// areOff says of the guests of a lost node that they are off. Unless Ceph has lost the node too, that is only probable.
+// areOff says of the guests of a lost node that they are off. Unless Ceph has lost the node too or it was reset, that is only probable.
 func (s State) areOff(guests int, node string) string {
-	if s.lifeOf(node) == Dead {
+	if life := s.lifeOf(node); life == Dead || life == Reset {
 		return human.Plural(guests, " is", " are") + " off"
 	}
 	return human.Plural(guests, " is", " are") + " probably off"

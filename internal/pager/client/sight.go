@@ -10,9 +10,10 @@ import (
 // 5 minutes if it has ended during a restart, and Alertmanager keeps it for 4. Each alert rule runs at least once a minute.
 const sightQuery = `
 	or label_replace(quorate:instance_node and on (cluster, instance) last_over_time(up{job="proxmox"}[75s]) == 1, "part", "answering", "", "")
-	or label_replace(quorate:instance_node unless on (cluster, instance) min_over_time(up{job="proxmox"}[75s]) == 1, "part", "missed node", "", "")
+	or label_replace(quorate:instance_node unless on (cluster, instance) min_over_time(up{job="proxmox"}[2m]) == 1, "part", "missed node", "", "")
 	or label_replace(max by (cluster) (min_over_time(quorate_source_up{source="ceph_mgr"}[75s])) == 0, "part", "missed ceph", "", "")
 	or label_replace(min_over_time(quorate:cluster_quorate[1m]) == 0, "part", "missed quorum", "", "")
+	or label_replace(quorate:node_reset, "part", "reset", "", "")
 	or label_replace(time() - timestamp(ALERTS_FOR_STATE{subject!=""}) > 90, "part", "stale", "", "")`
 
 // addSight adds the results of sightQuery to a pager that has its alerts.
@@ -31,6 +32,8 @@ func addSight(p *cluster.Pager, rows model.Vector) {
 		switch node := string(row.Metric["node"]); row.Metric["part"] {
 		case "answering":
 			p.Sight.Answering = append(p.Sight.Answering, node)
+		case "reset":
+			p.Sight.Reset = append(p.Sight.Reset, node)
 		case "missed node":
 			p.Sight.MissedNodes = append(p.Sight.MissedNodes, node)
 		case "missed ceph":
