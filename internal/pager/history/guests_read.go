@@ -22,6 +22,9 @@ func fromQuorum(selector string) string {
 	unless (timestamp(` + selector + `) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up)))`
 }
 
+// hadQuorum leaves out the values of a node that had no quorum in a whole block.
+const hadQuorum = ` unless on (cluster, instance) max_over_time(pve_up{id=~"cluster/.+"}[BLOCK]) == 0`
+
 // guestFacts are what Prometheus knows about the guests that stopped, moved or lost their node.
 type guestFacts struct {
 	stays map[string]stay        // by ID
@@ -43,12 +46,12 @@ type lostGuest struct {
 func (r reader) readGuests(ctx context.Context, outages []span) (guestFacts, error) {
 	guestUp := `max by (cluster, id) (` + fromQuorum(`pve_up{GUESTS}`) + `)`
 	running := guestStates{
-		inBlock: `label_replace(min by (cluster, id) (min_over_time(pve_up` + r.allGuests() + `[BLOCK])) == 0, "state", "off", "", "")
-			or label_replace(max by (cluster, id) (max_over_time(pve_up` + r.allGuests() + `[BLOCK])) == 1, "state", "on", "", "")`,
+		inBlock: `label_replace(min by (cluster, id) (min_over_time(pve_up` + r.allGuests() + `[BLOCK])` + hadQuorum + `) == 0, "state", "off", "", "")
+			or label_replace(max by (cluster, id) (max_over_time(pve_up` + r.allGuests() + `[BLOCK])` + hadQuorum + `) == 1, "state", "on", "", "")`,
 		atStep: `label_replace(` + guestUp + ` == 0, "state", "off", "", "") or label_replace(` + guestUp + ` == 1, "state", "on", "", "")`,
 	}
 	placed := guestStates{
-		inBlock: `max by (cluster, id, node, name) (present_over_time(pve_guest_info` + r.allGuests() + `[BLOCK]))`,
+		inBlock: `max by (cluster, id, node, name) (present_over_time(pve_guest_info` + r.allGuests() + `[BLOCK])` + hadQuorum + `)`,
 		atStep:  `max by (cluster, id, node, name) (` + fromQuorum(`pve_guest_info{GUESTS}`) + `)`,
 	}
 	var f guestFacts

@@ -36,6 +36,7 @@ type Event struct {
 	node  string // that it is about, "" for the whole cluster
 	alone bool   // the loss of a node does not explain it
 	alert string // its name, if the event is an alert
+	late  bool   // it may have happened before its start
 	sent  bool   // a message about the alert was sent
 }
 
@@ -236,7 +237,13 @@ func (b *builder) unseenBetween(from, to time.Time) bool {
 
 func (b *builder) quorum() {
 	for _, s := range b.readNodes(`max by (cluster) (up{job="proxmox"}) == 0`) {
-		b.add("quorum", s, "no node answered")
+		// A Prometheus that has just started has not scraped each node yet.
+		isStart := func(gap span) bool {
+			return gap.to.Sub(gap.from) > together && s.to.Sub(gap.to).Abs() < together && s.around(gap.to, together)
+		}
+		if s.lasts || !slices.ContainsFunc(b.unseen, isStart) {
+			b.add("quorum", s, "no node answered")
+		}
 	}
 	b.withoutQuorum = b.readNodes("quorate:cluster_quorate == 0")
 	if len(b.withoutQuorum) == 0 {
@@ -365,7 +372,7 @@ func (b *builder) tasks() {
 				}
 			}
 		}
-		b.events = append(b.events, Event{Start: r.at, Kind: "task", Cluster: string(r.labels["cluster"]), Text: text})
+		b.events = append(b.events, Event{Start: r.at, Kind: "task", Cluster: string(r.labels["cluster"]), Text: text, late: r.late})
 	}
 }
 

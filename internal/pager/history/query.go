@@ -157,17 +157,18 @@ func (r reader) join(parts []span) []span {
 type rise struct {
 	labels model.Metric
 	at     time.Time
+	late   bool // the counter was not read for some time before
 }
 
 // rises returns the increases in the runs of counters, without those of a restart.
 func rises(runs []span) (all []rise) {
-	last := map[model.Fingerprint]float64{}
+	last := map[model.Fingerprint]span{}
 	for _, run := range runs {
 		key := run.labels.Fingerprint()
-		if before, known := last[key]; known && run.value > before {
-			all = append(all, rise{run.labels, run.from})
+		if before, known := last[key]; known && run.value > before.value {
+			all = append(all, rise{labels: run.labels, at: run.from, late: run.from.Sub(before.to) > time.Minute})
 		}
-		last[key] = run.value
+		last[key] = run
 	}
 	return all
 }
@@ -176,7 +177,7 @@ func rises(runs []span) (all []rise) {
 func (r reader) times(runs []span) (all []rise) {
 	for _, run := range runs {
 		if at := time.Unix(int64(run.value), 0); !at.Before(r.from) {
-			all = append(all, rise{run.labels, at})
+			all = append(all, rise{labels: run.labels, at: at})
 		}
 	}
 	return all

@@ -78,7 +78,8 @@ func (b *builder) markLate() {
 	blind := slices.Concat(b.unseen, b.withoutQuorum)
 	for i, e := range b.events {
 		isAfter := func(s span) bool { return s.to.Sub(s.from) > together && e.Start.Sub(s.to).Abs() <= skewSteps*b.step }
-		if (e.Kind == "migration" || e.Kind == "task") && slices.ContainsFunc(blind, isAfter) {
+		followsGap := (e.Kind == "migration" || e.Kind == "task") && slices.ContainsFunc(blind, isAfter)
+		if e.late || followsGap {
 			b.events[i].Text += " (it may have happened earlier)"
 		}
 	}
