@@ -23,8 +23,7 @@ func guestForms() []form {
 		says(`HA tries to restart (it|them) when the node is fenced, which may fail: the HA agent of {N} does not report`,
 			nodesHave(agentDead, nodeLost)),
 		says(`nothing restarts (it|them) before a node has become HA master`, lacks(managerWorks)),
-		says(`HA tries to restart (it|them) when the node is fenced, which fails unless Ceph works by then`,
-			thereIs(badTarget, dataBlocked, monsLost, monsAtRisk, copyMissing)),
+		says(`HA tries to restart (it|them) when the node is fenced, which fails unless Ceph works by then`, cephMayStop),
 		says(`(risk: )?{G} has crashed, or was shut down from inside`, guestsAreOff, guestsShouldRun),
 		says(`{N} is not reached, and {X} guests? there may be off`+list, nodesAreNotReached, guestsMayBeOff, countsGuests),
 		says(`{N} does not answer, neither its API nor SSH, and {X} guests? there may be off`+list, nodesAreSilent, guestsMayBeOff, countsGuests),
@@ -131,6 +130,14 @@ func guestForms() []form {
 			`The VM does not answer during this pause`,
 			`Usually the storage is full`,
 		),
+	}
+}
+
+// cephMayStop asserts that Ceph has a trouble, or has not had the time to notice that several nodes are lost.
+func cephMayStop(s *sentence) {
+	justLost := where(s.truth.open, func(t *trouble) bool { return t.kind == nodeLost && t.since >= s.in.from })
+	if len(justLost) < 2 {
+		thereIs(badTarget, dataBlocked, monsLost, monsAtRisk, copyMissing)(s)
 	}
 }
 
