@@ -65,7 +65,7 @@ const mayRestart = guestsOff + ` and on (cluster, id) (
 )`
 
 func guestsOffTable() Panel {
-	const about = "Guests that are off or do not answer, although no task has stopped them. A lost node can still run its guests. " +
+	const about = "Guests that are off or do not answer, although no task has stopped them. lost: the cluster has lost its node, which can still run it. " +
 		"The time until HA restarts one is an estimate."
 	keys := []Key{
 		{Label: "name", Title: "Guest"},
@@ -77,9 +77,9 @@ func guestsOffTable() Panel {
 			Title: "State",
 			Expr: `0 * (` + guestsOff + ` and quorate:guest_node_lost unless on (cluster, node) quorate:node_alive == 0)
 or ` + guestsOff + ` > bool 0`,
-			Words: []Word{{0, "node lost", red, "NodeDown"}, {1, "off", red, "GuestDown"}},
+			Words: []Word{{0, "lost", red, "NodeDown"}, {1, "off", red, "GuestDown"}},
 		},
-		Column{Title: "Seen since", Expr: guestsOff + ` * 1000`, Unit: "dateTimeFromNow"},
+		Column{Title: "Seen for", Expr: `time() - ` + guestsOff, Unit: "s"},
 		Column{
 			Title: "Restart in",
 			Expr:  `round(quorate:guest_restart:seconds{CLUSTER}, 10) or 0 * (` + mayRestart + `) - 2 or 0 * ` + guestsOff + ` - 1`,
@@ -127,7 +127,7 @@ func clusterTiles() []Panel {
 		canLoseNode().detail(uidQuorum),
 		tile("Nodes down", "Nodes that failed or lost contact with the cluster, not those that were shut down normally. Without quorum: nodes that do not answer.", nodesDown).
 			steps(first(red, "NodeDown")).detail(uidQuorum),
-		tile("Guests down or lost", "Guests that are off or do not answer, although no task has stopped them, and those of lost nodes. Without quorum there can be more.", guestsDown).
+		tile("Guests off/lost", "Guests that are off or do not answer, although no task has stopped them, and those of lost nodes. Without quorum there can be more.", guestsDown).
 			steps(first(red, "GuestDown")).detail(uidGuests),
 		tile("HA guests", "The worst state of all HA guests.", haNow).
 			words(haWords()...).none("no HA, or no quorum").detail(uidHA),

@@ -16,7 +16,7 @@ type tile struct {
 	bad         func(*trouble) bool
 }
 
-const guestsTile = "Guests down or lost"
+const guestsTile = "Guests off/lost"
 
 // couldBe returns a test for the troubles that a tile may count now.
 func (t tile) couldBe(s viewer) func(*trouble) bool {
@@ -91,7 +91,7 @@ func (s viewer) checkGuests(ctx context.Context) (inDoubt []*guest, err error) {
 		state := words.word(row.F)
 		about := s.about(row, row.Metric.String()+" has the state "+state)
 		guestsShouldRun(&about)
-		if state != "node lost" {
+		if state != "lost" {
 			guestsAreOff(&about)
 			continue
 		}
