@@ -52,7 +52,7 @@ type Metrics struct {
 	all      []metric
 	failover *pve.Failover        // of the collector forecast
 	ring     *ring                // of the collector corosync
-	ha       *pve.HA              // of the collector ha, with quorum
+	ha       *pve.HA              // of the collector ha
 	tasks    *watch.TaskCounts    // of the collector tasks
 	onBoot   map[pve.GuestID]bool // of the collector pve-node
 

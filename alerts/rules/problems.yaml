@@ -54,7 +54,7 @@ groups:
               quorate:alert:since{subject=~".+", subject!="hardware", subject!="boot", quorum!="lost", alertname!~"ClusterUnreachable|ClusterQuorumLost|ClusterSplitView|VMStoppedByError|StorageFull", alertname!~"CephMonitorsUnreachable|CephPGsInactive"}
               and on (cluster) quorate:alert:since{alertname="ClusterQuorumLost"}
               or
-              quorate:alert:since{subject=~"quorum|links|exporter", alertname!~"ClusterSplitView|NodeDown|NodeCorosyncDown"}
+              quorate:alert:since{subject=~"quorum|links|exporter", alertname!~"ClusterSplitView|ClusterQuorumLost|ClusterUnreachable|NodeDown|NodeCorosyncDown"}
               and on (cluster) quorate:alert:since{alertname="ClusterSplitView"}
               or
               quorate:alert:since{subject="ceph", alertname!="CephMonitorsUnreachable"}

@@ -355,7 +355,7 @@ groups:
       - record: quorate:node_lost_with_guests
         expr: |
           quorate:node_absent == 0
-          or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_excused == 0
+          or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_absent == 1 and quorate:node_excused == 0
           unless on (cluster, node) (
             (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
             unless on (cluster, node) quorate:node_reset
@@ -652,7 +652,8 @@ groups:
           last_over_time(quorate:node_excused[1d]) == 1 and on (cluster) up{job="proxmox"}
           or max_over_time(quorate:node_boots[3m]) and quorate:node_up == 0
           or quorate:node_absent == 0 and (min_over_time(quorate:node_up[2m]) == 0 or quorate:node_up and last_over_time(quorate:node_up[1d] offset 2m) == 0)
-          or quorate:node_absent == 0 and on (cluster) max_over_time(quorate:outage[2m])
+          unless quorate:node_up == 0
+          or quorate:node_up == 1 and on (cluster) max_over_time(quorate:outage[2m])
           and on (cluster, node) (quorate:instance_node and on (cluster, instance) min_over_time(up{job="proxmox"}[2m]) == 0)
         # At once, because the alerts that it suppresses must not fire earlier.
         for: 0s

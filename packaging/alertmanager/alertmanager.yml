@@ -62,7 +62,7 @@ inhibit_rules:
       - 'alertname !~ "CephMonitorsUnreachable|CephPGsInactive"'
     equal: [cluster]
   - source_matchers: [alertname = ClusterSplitView]
-    target_matchers: ['subject =~ "quorum|links|exporter"', 'alertname !~ "ClusterSplitView|NodeDown|NodeCorosyncDown"']
+    target_matchers: ['subject =~ "quorum|links|exporter"', 'alertname !~ "ClusterSplitView|ClusterQuorumLost|ClusterUnreachable|NodeDown|NodeCorosyncDown"']
     equal: [cluster]
 
   # Ceph as a whole.

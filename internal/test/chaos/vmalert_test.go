@@ -16,17 +16,9 @@ const (
 // vmalertDifferences returns what a user of vmalert suffers with the shipped rules.
 func vmalertDifferences() []toleratedDifference {
 	late := []firingDeviation{firesLate}
-	unsteady := []firingDeviation{firesLate, firesEarly, firesAgain}
 	return []toleratedDifference{
-		{incident: "reboot", alert: "NodeAway", sometimes: unsteady, harm: "alerts about the node are suppressed late, and with a break"},
-		{incident: "power-loss", alert: "NodeDown", always: late, harm: "a dead node is reported 2 minutes late"},
-		{incident: "power-loss", alert: "NodeAway", sometimes: unsteady, harm: "alerts about the booting node are suppressed late"},
-		{incident: "power-loss", alert: "NodeRebootedUnexpectedly", always: late, harm: "the reset is reported a minute late"},
-		{incident: "quorum-loss", alert: "ClusterQuorumLost", always: late, harm: "the alert comes after the watchdog has reset the node"},
-		{incident: "quorum-loss", alert: "NodeAway", always: late, harm: "alerts about the booting nodes are suppressed late"},
-		{incident: "quorum-loss", alert: "NodeRebootedUnexpectedly", always: late, harm: "the resets are reported a minute late"},
-		{incident: "ha-error", alert: "HAServiceError", always: late, harm: "the guest is off for a further minute without an alert"},
-		{incident: "osd-down", alert: "CephOSDDown", sometimes: late, harm: "the warning comes about 40 s late"},
+		{incident: "reboot", alert: "NodeAway", sometimes: late, harm: "alerts about the node are suppressed late"},
+		{incident: "power-loss", alert: "NodeDown", sometimes: late, harm: "a dead node is reported up to a minute later"},
 	}
 }
 
