@@ -290,7 +290,9 @@ func (t *truth) observeNode(n *node) {
 	for _, task := range n.tasks {
 		t.addIf(task.end == w.now && task.status != "OK", subject{kind: taskFailed, node: n})
 	}
-	t.addIf(n.haState == "fence" && w.hasOn(n, lockStuck), subject{kind: fenceStuck, node: n})
+	fence := subject{kind: fenceStuck, node: n} // it lasts until the manager has the lock, which needs quorum
+	wasStuck := slices.ContainsFunc(t.open, func(o *trouble) bool { return o.subject == fence })
+	t.addIf(n.haState == "fence" && (w.hasOn(n, lockStuck) || wasStuck), fence)
 	if n.planned || n.maintenance {
 		t.workAt = w.now
 	}
