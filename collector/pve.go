@@ -261,13 +261,13 @@ func (f *PVEFacts) read(ctx context.Context) {
 	f.last = facts
 }
 
-// current returns the last facts, or none if they are too old.
+// current returns the last facts, or only their time if they are too old.
 func (f *PVEFacts) current() pveFacts {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.scraped = time.Now()
 	if time.Since(f.last.at) > 2*pveFactInterval+pveFactTimeout {
-		return pveFacts{}
+		return pveFacts{at: f.last.at}
 	}
 	return f.last
 }

@@ -174,40 +174,6 @@ groups:
           description: '{{ with $value }}{{ . | humanizePercentage }} of its runs failed in 10 minutes, although all sources answer.{{ else }}Most of its runs failed.{{ end }} Most of its metrics are missing, so alerts about them cannot fire.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateCollectorFailing.md
 
-      # The exporter reads these values once a minute from the API. If the API is down, only QuorateSourceDown fires. A time that
-      # changes is new, even if the clock of the node is wrong.
-      - record: quorate:facts_old:seen
-        expr: |
-          (
-            time() - quorate_pve_facts_read_timestamp_seconds > 600
-            and quorate_pve_facts_read_timestamp_seconds == quorate_pve_facts_read_timestamp_seconds offset 5m
-          )
-          * on (cluster, instance) group_left (node) quorate:instance_node
-          unless on (cluster, instance) quorate_source_up == 0
-
-      - record: quorate:facts_old:lasting
-        expr: |
-          quorate:facts_old:seen and quorate:facts_old:seen offset 5m
-          or 0 * last_over_time(quorate:facts_old:seen[7d]) unless quorate:facts_old:seen
-          and on (cluster, job, instance)
-          (time() - quorate_pve_facts_read_timestamp_seconds <= 600 or changes(quorate_pve_facts_read_timestamp_seconds[5m]) > 0)
-
-      - alert: QuorateFactsOld
-        expr: |
-          max by (cluster, node) (
-            quorate:facts_old:seen
-            or 0 * (last_over_time(quorate:facts_old:lasting[7d]) > 0) and on (cluster, instance) up
-          )
-        # The expression waits for ten missed readings. After the API was down, the exporter has 5 minutes for a new one.
-        for: 5m
-        labels:
-          severity: warning
-          subject: exporter
-        annotations:
-          summary: 'Some values of Proxmox VE on node {{ $labels.node }} are out of date{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'The exporter read the backup jobs, the version, the quorum device and the subscription {{ with $value }}{{ . | humanizeDuration }}{{ else }}long{{ end }} ago. A guest without a backup may not be reported.'
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFactsOld.md
-
       # The node is online, but Proxmox VE has had no numbers from its pvestatd for five minutes. If that is true of all nodes, the
       # guests and storages without a status show that the list of resources was read.
       - record: quorate:node_status_unknown:seen
@@ -318,3 +284,23 @@ groups:
           summary: 'The API token of the exporters {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}expires soon or has expired{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: 'After that, the exporters cannot read the API of Proxmox VE, so alerts about guests, storages and HA cannot fire. `quorate setup` renews the token.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateTokenExpires.md
+
+      # The exporter reads these values once a minute from the API. If the API is down, only QuorateSourceDown fires. A time that
+      # changes is new, even if the clock of the node is wrong.
+      - record: quorate:facts_old
+        expr: |
+          (quorate_pve_facts_read_timestamp_seconds == bool quorate_pve_facts_read_timestamp_seconds offset 10m)
+          * on (cluster, job, instance) group_left (node) quorate_node_info
+          unless on (cluster, instance) quorate_source_up{source="pve"} == 0
+
+      - alert: QuorateFactsOld
+        expr: max by (cluster, node) (last_over_time(quorate:facts_old[7d]) == 1 and on (cluster, instance) up)
+        # The expression waits for ten missed readings. After the API was down, the exporter has 5 minutes for a new one.
+        for: 5m
+        labels:
+          severity: warning
+          subject: exporter
+        annotations:
+          summary: 'Some values of Proxmox VE on node {{ $labels.node }} are out of date{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: 'The exporter read the backup jobs, the version, the quorum device and the subscription more than 10 minutes ago. A guest without a backup may not be reported.'
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFactsOld.md

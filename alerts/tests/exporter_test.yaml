@@ -387,12 +387,15 @@ tests:
       - {series: 'quorate_source_up{cluster="a", instance="pve1:9921", job="proxmox", source="pve"}', values: '1x120'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve1:9921", job="proxmox", source="pve"}', values: '0x120'}
       - {series: 'quorate_pve_facts_read_timestamp_seconds{cluster="a", instance="pve1:9921", job="proxmox"}', values: '0+15x120'}
+      - {series: 'quorate_node_info{cluster="a", instance="pve1:9921", job="proxmox", node="pve1"}', values: '1x120'}
       - {series: 'quorate_source_up{cluster="a", instance="pve2:9921", job="proxmox", source="pve"}', values: '1x120'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve2:9921", job="proxmox", source="pve"}', values: '0x120'}
       - {series: 'quorate_pve_facts_read_timestamp_seconds{cluster="a", instance="pve2:9921", job="proxmox"}', values: '0+15x120'}
+      - {series: 'quorate_node_info{cluster="a", instance="pve2:9921", job="proxmox", node="pve2"}', values: '1x120'}
       - {series: 'quorate_source_up{cluster="a", instance="pve3:9921", job="proxmox", source="pve"}', values: '1x120'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve3:9921", job="proxmox", source="pve"}', values: '0x120'}
       - {series: 'quorate_pve_facts_read_timestamp_seconds{cluster="a", instance="pve3:9921", job="proxmox"}', values: '0+15x8 120x110'}
+      - {series: 'quorate_node_info{cluster="a", instance="pve3:9921", job="proxmox", node="pve3"}', values: '1x120'}
     alert_rule_test:
       - {eval_time: 16m, alertname: QuorateFactsOld}
       - eval_time: 18m
@@ -401,7 +404,7 @@ tests:
           - exp_labels: {cluster: a, node: pve3, severity: warning, subject: exporter}
             exp_annotations:
               summary: 'Some values of Proxmox VE on node pve3 are out of date (a)'
-              description: 'The exporter read the backup jobs, the version, the quorum device and the subscription 16m 0s ago. A guest without a backup may not be reported.'
+              description: 'The exporter read the backup jobs, the version, the quorum device and the subscription more than 10 minutes ago. A guest without a backup may not be reported.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFactsOld.md'
       - {eval_time: 18m, alertname: QuorateCollectorFailing}
 
@@ -411,6 +414,7 @@ tests:
       - {series: 'up{instance="pve1:9921", job="proxmox"}', values: '1x120'}
       - {series: 'quorate_source_up{instance="pve1:9921", job="proxmox", source="pve"}', values: '1x120'}
       - {series: 'quorate_pve_facts_read_timestamp_seconds{instance="pve1:9921", job="proxmox"}', values: '-3600+15x120'}
+      - {series: 'quorate_node_info{instance="pve1:9921", job="proxmox", node="pve1"}', values: '1x120'}
     alert_rule_test:
       - {eval_time: 18m, alertname: QuorateFactsOld}
 
@@ -423,6 +427,7 @@ tests:
       - {series: 'quorate_source_up{cluster="a", instance="pve3:9921", job="proxmox", source="pve"}', values: '1x8 0x110'}
       - {series: 'quorate_source_stuck_seconds{cluster="a", instance="pve3:9921", job="proxmox", source="pve"}', values: '0x120'}
       - {series: 'quorate_pve_facts_read_timestamp_seconds{cluster="a", instance="pve3:9921", job="proxmox"}', values: '0+15x8 120x110'}
+      - {series: 'quorate_node_info{cluster="a", instance="pve3:9921", job="proxmox", node="pve3"}', values: '1x120'}
     alert_rule_test:
       - {eval_time: 18m, alertname: QuorateFactsOld}
       - eval_time: 18m
