@@ -237,7 +237,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskHot.md
 
   # A damaged pool is often not imported or activated at the next boot. So its last state counts for 7 days, unless a later, complete
-  # list of its node lacks it.
+  # list of its node lacks it. Only a fault that has lasted counts without data, or a pager that is cut off would report an old one.
   - name: quorate-local-pools
     interval: 1m
     rules:
@@ -253,12 +253,16 @@ groups:
           max by (cluster, instance, node, pool) (last_over_time(quorate:zfs_pool_state:seen_at[7d]))
           < on (cluster, instance) group_left () last_over_time(quorate:pools_complete:seen_at[7d])
 
+      - record: quorate:zfs_pool_degraded:lasting
+        expr: quorate_zfs_pool_state{state!="online"} and on (cluster, instance, pool) quorate_zfs_pool_state{state!="online"} offset 15m
+
       # The newest state is not online. It also fires in the worse states, so that it does not end when the next disk fails.
       - alert: ZFSPoolDegraded
         expr: |
           group by (cluster, node, pool) (
             topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
-            and last_over_time(quorate:zfs_pool_state:seen_at{state!="online"}[7d])
+            and on (cluster, instance, pool, state)
+            (quorate_zfs_pool_state{state!="online"} or last_over_time(quorate:zfs_pool_degraded:lasting[7d]))
             and on (cluster, instance) up
             unless on (cluster, instance, pool) quorate:zfs_pool_removed
           )
@@ -271,11 +275,17 @@ groups:
             A disk of {{ $labels.pool }} has failed or is offline. If another one fails, the data of the pool can be lost.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolDegraded.md
 
+      - record: quorate:zfs_pool_unavailable:lasting
+        expr: |
+          quorate_zfs_pool_state{state=~"suspended|faulted|unavail"}
+          and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} offset 2m
+
       - alert: ZFSPoolUnavailable
         expr: |
           group by (cluster, node, pool) (
             topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
-            and last_over_time(quorate:zfs_pool_state:seen_at{state=~"suspended|faulted|unavail"}[7d])
+            and on (cluster, instance, pool, state)
+            (quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} or last_over_time(quorate:zfs_pool_unavailable:lasting[7d]))
             and on (cluster, instance) up
             unless on (cluster, instance, pool) quorate:zfs_pool_removed
           )
@@ -300,10 +310,14 @@ groups:
       - record: quorate:thin_pool_metadata:ratio
         expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio)
 
+      - record: quorate:thin_pool_metadata:min30m
+        expr: min_over_time(quorate:thin_pool_metadata:ratio[30m]) and quorate:thin_pool_metadata:ratio
+
       - alert: ThinPoolMetadataNearFull
         expr: |
           max by (cluster, node, pool) (
-            last_over_time(quorate:thin_pool_metadata:ratio[7d]) > 0.8 and on (cluster, instance) up unless quorate:thin_pool_removed
+            (quorate:thin_pool_metadata:ratio or last_over_time(quorate:thin_pool_metadata:min30m[7d])) > 0.8
+            and on (cluster, instance) up unless quorate:thin_pool_removed
           )
         for: 30m # the snapshot of a backup needs metadata for a while
         labels: {severity: warning, subject: hardware}
@@ -311,17 +325,21 @@ groups:
           summary: >-
             The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
-            {{ with $value }}{{ . | humanizePercentage }} of the metadata is used. {{ end }}If the rest is used up, the pool becomes read-only
+            At least {{ $value | humanizePercentage }} of the metadata is used. If the rest is used up, the pool becomes read-only
             and needs a repair.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
 
       - record: quorate:thin_pool_full
         expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio > 0.95 or quorate_thin_pool_failed)
 
+      - record: quorate:thin_pool_full:lasting
+        expr: quorate:thin_pool_full == 0 or quorate:thin_pool_full and quorate:thin_pool_full offset 2m > 0
+
       - alert: ThinPoolMetadataFull
         expr: |
           max by (cluster, node, pool) (
-            last_over_time(quorate:thin_pool_full[7d]) > 0 and on (cluster, instance) up unless quorate:thin_pool_removed
+            (quorate:thin_pool_full or last_over_time(quorate:thin_pool_full:lasting[7d])) > 0
+            and on (cluster, instance) up unless quorate:thin_pool_removed
           )
         for: 2m # two readings of the pool
         labels: {severity: critical, subject: hardware}

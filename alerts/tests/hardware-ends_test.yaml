@@ -33,3 +33,13 @@ tests:
       - expr: 'group by (alertname) (ALERTS{alertname=~"Temperature.*", alertstate="firing"})'
         eval_time: 15m
         exp_samples: []
+  - name: Prometheus reads damaged pools once, and is then cut off
+    interval: 1m
+    input_series:
+      - {series: 'up{job="proxmox", instance="pve1:9921"}', values: '1 0x20'}
+      - {series: 'quorate_zfs_pool_state{job="proxmox", instance="pve1:9921", node="pve1", pool="tank", state="suspended"}', values: '1 stale'}
+      - {series: 'quorate_thin_pool_failed{job="proxmox", instance="pve1:9921", node="pve1", pool="pve/data"}', values: '1 stale'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: ZFSPoolUnavailable}
+      - {eval_time: 5m, alertname: ThinPoolMetadataFull}
+      - {eval_time: 20m, alertname: ZFSPoolDegraded}

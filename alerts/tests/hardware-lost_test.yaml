@@ -238,7 +238,7 @@ tests:
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', pool: 'pve/data'}
             exp_annotations:
               summary: 'The metadata of thin pool pve/data on pve1 is nearly full'
-              description: '85% of the metadata is used. If the rest is used up, the pool becomes read-only and needs a repair.'
+              description: 'At least 85% of the metadata is used. If the rest is used up, the pool becomes read-only and needs a repair.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
       - {eval_time: 40m, alertname: ThinPoolMetadataFull, exp_alerts: []}
       - eval_time: 50m
@@ -263,7 +263,7 @@ tests:
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', pool: 'pve/data'}
             exp_annotations:
               summary: 'The metadata of thin pool pve/data on pve1 is nearly full'
-              description: '97% of the metadata is used. If the rest is used up, the pool becomes read-only and needs a repair.'
+              description: 'At least 85% of the metadata is used. If the rest is used up, the pool becomes read-only and needs a repair.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
       - {eval_time: 67m, alertname: ThinPoolMetadataNearFull, exp_alerts: []}
       - {eval_time: 67m, alertname: ThinPoolMetadataFull, exp_alerts: []}

@@ -55,7 +55,7 @@ func Thresholds() []Threshold {
 		{"StorageGrowth", "time until the storage is full, in days", 4, 1, 365, plain("quorate:storage_full:seconds < %s * 86400")},
 		{"StorageNearFull", "used space, in percent", 90, 10, 99.9, percent("quorate:storage_used:ratio > %s")},
 		{"TemperatureUnusual", "difference from the week before, in °C", 10, 1, 100, plain("node_hwmon_temp_celsius > %s + ", "it was at least %s °C cooler")},
-		{"ThinPoolMetadataNearFull", "used metadata, in percent", 80, 10, 95, percent("(quorate:thin_pool_metadata:ratio[7d]) > %s")},
+		{"ThinPoolMetadataNearFull", "used metadata, in percent", 80, 10, 95, percent("(quorate:thin_pool_metadata:min30m[7d])) > %s")},
 	}
 }
 
