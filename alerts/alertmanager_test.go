@@ -241,6 +241,11 @@ var faults = []fault{
 		told:  []string{"CephOSDFull"},
 	},
 	{
+		name:  "recovery waits for objects that are not found",
+		fires: []string{`CephObjectsUnfound`, `CephPGsDegraded`, `CephPGsStuck`},
+		told:  []string{"CephObjectsUnfound"},
+	},
+	{
 		name:  "an OSD has been dead for weeks, and others are slow",
 		fires: []string{`CephOSDDown{node="pve2",ceph_daemon="osd.4"}`, `CephSlowOps`, `CephPGsStuck`},
 		told:  []string{"CephOSDDown", "CephSlowOps", "CephPGsStuck"},

@@ -127,8 +127,6 @@ groups:
             {{ . }}){{ end }}, but Ceph has moved no data for 30 minutes.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsStuck.md
 
-      - record: quorate:ceph_unfound
-        expr: max by (cluster) (ceph_num_objects_unfound)
       - record: quorate:ceph_unfound:lasting
         expr: min_over_time(quorate:ceph_unfound[5m]) and quorate:ceph_unfound
       - alert: CephObjectsUnfound

@@ -150,6 +150,8 @@ groups:
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_inconsistent))
       - record: cluster:ceph_pg_failed_repair:sum
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_failed_repair))
+      - record: quorate:ceph_unfound
+        expr: max by (cluster) (ceph_num_objects_unfound)
       - record: cluster:ceph_pg_remapped:sum
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_remapped))
       - record: cluster:ceph_pg_unclean:sum

@@ -21,7 +21,7 @@ groups:
           unless
           (
             (
-              ALERTS_FOR_STATE{alertname=~"CephMgrStandbyLost|CephMonitorsUnreachable|CephNetworkDown|CephPGsInactive|CorosyncLinkDown|GuestDown|NetworkPortDown"}
+              ALERTS_FOR_STATE{alertname=~"CephMgrStandbyLost|CephMonDown|CephOSDHostDown|CephMonitorsUnreachable|CephNetworkDown|CephPGsInactive|CorosyncLinkDown|GuestDown|NetworkPortDown"}
               and (ALERTS_FOR_STATE > time() - 30 or ALERTS_FOR_STATE > on (cluster) group_left () quorate:scraped_at offset 15s)
               or ALERTS_FOR_STATE{alertname="CephMgrStandbyLost"} unless on (cluster) (quorate:ceph_mgr_missing and quorate:ceph_reached == 1)
               or ALERTS_FOR_STATE{alertname="GuestDown"} unless on (cluster, id) quorate_guest_off_timestamp_seconds > 0
@@ -167,6 +167,9 @@ groups:
               or
               quorate:alert:since{alertname="CephHealthWarning", name=~"PG_NOT_SCRUBBED|PG_NOT_DEEP_SCRUBBED|MDS_SLOW_.+|MDS_TRIM|FS_DEGRADED"}
               and on (cluster) quorate:alert:since{alertname="CephPGsInactive"}
+              or
+              quorate:alert:since{alertname=~"CephPGsDegraded|CephPGsStuck"}
+              and on (cluster) quorate:alert:since{alertname="CephObjectsUnfound"}
               or
               quorate:alert:since{alertname="CephSlowOps"}
               and on (cluster) quorate:alert:since{alertname="CephClientsBlocked"}
