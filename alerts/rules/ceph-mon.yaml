@@ -111,7 +111,7 @@ groups:
         expr: |
           group by (cluster, ceph_daemon, node) (ceph_daemon:ceph_mon_quorum_status:max == 0)
           unless on (cluster) quorate:outage
-          unless on (cluster, node) quorate:ceph_network_unsettled
+          unless on (cluster, node) quorate:ceph_network_mtu_new
       - record: quorate:ceph_mon_down:lasting
         expr: |
           0 * last_over_time(quorate:ceph_mon_down:seen[7d]) and on (cluster) ceph_daemon:ceph_mon_quorum_status:max

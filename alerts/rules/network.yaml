@@ -354,10 +354,11 @@ groups:
       # Connections that were open before an MTU changed hang until they time out, which takes Ceph 15 minutes. So in this time
       # CephSlowOps does not begin, nor CephMonDown for that node. The critical alerts about these effects do. After an outage,
       # the monitors have slow requests for some minutes too.
-      - record: quorate:ceph_network_unsettled
+      - record: quorate:ceph_network_mtu_new
         expr: |
           group by (cluster, node) (quorate:ceph_network_mtu_wrong == 1 unless last_over_time(quorate:ceph_network_mtu_wrong[1h] offset 15m) == 1)
-          or group by (cluster) (max_over_time(quorate:ceph_network_outage:state[12m]) == 1)
+      - record: quorate:ceph_network_unsettled
+        expr: quorate:ceph_network_mtu_new or group by (cluster) (max_over_time(quorate:ceph_network_outage:state[12m]) == 1)
 
       # 1 if the port works, else 0.
       - record: quorate:port_up
