@@ -247,8 +247,11 @@ groups:
           )
 
       # The first sight of a problem, only in its first seconds. An alert that is pending again after a restart of Prometheus is no new problem.
+      # Without a restart, this group runs 60 times in 5 minutes.
       - record: quorate:problem:began
-        expr: quorate:problem:cause unless (quorate:problem:cause offset 20s or present_over_time(quorate:problem:cause[100s] offset 20s))
+        expr: |
+          quorate:problem:cause unless quorate:problem:cause offset 20s
+          unless (present_over_time(quorate:problem:cause[100s] offset 20s) unless on (cluster) count_over_time(quorate:scraped_at[5m]) >= 60)
 
       # The start of the fault of a problem, if an exporter has witnessed it.
       - record: quorate:problem:start
