@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/text/human"
 )
@@ -122,6 +123,7 @@ func (s State) nodeProblems() (all []Problem) {
 		}
 		if !n.Online && s.lacksMajority() {
 			p.Text = n.Name + " is not reached"
+			p.Since = time.Time{} // it can be in the cluster of the others
 			p.Next = s.reader() + " has quorum without a majority, so the other nodes can have quorum too"
 			p = s.withUnknownGuests(p)
 		}
