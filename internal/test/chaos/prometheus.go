@@ -267,6 +267,7 @@ func (p *prometheus) restore(g *ruleGroup, t time.Time) {
 			default:
 				a.activeAt = a.activeAt.Add(t.Sub(downAt))
 			}
+			p.sightings = append(p.sightings, sighting{a.labels.Map(), a.activeAt.Sub(epoch())})
 		}
 	}
 }
