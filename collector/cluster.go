@@ -192,7 +192,8 @@ func (r *stateReader) readGuests() {
 	var all []pve.Guest
 	forgotten := map[string]bool{} // nodes whose last values Proxmox VE has dropped; pve_up is 0 for all of their guests
 	for id, up := range r.up {
-		if _, reports := r.uptime[id]; up == 0 && !reports && strings.HasPrefix(id, "node/") {
+		mayBeOffline := up == 0 || !r.HasQuorum() // without its corosync, the API shows each node as online
+		if _, reports := r.uptime[id]; mayBeOffline && !reports && strings.HasPrefix(id, "node/") {
 			forgotten[strings.TrimPrefix(id, "node/")] = true
 		}
 	}

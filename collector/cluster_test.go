@@ -70,3 +70,19 @@ func TestANodeIsSilentAlsoIfNoOtherNodeReports(t *testing.T) {
 		}
 	}
 }
+
+func TestWithoutQuorumAGuestWithoutValuesIsNotStopped(t *testing.T) {
+	const text = `pve_cluster_quorum 0
+pve_up{id="node/pve3"} 1
+pve_up{id="qemu/100"} 0
+pve_guest_info{id="qemu/100",node="pve3"} 1
+`
+	parser := expfmt.NewTextParser(model.LegacyValidation)
+	families, err := parser.TextToMetricFamilies(strings.NewReader(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s := Facts(families).ClusterState(time.Unix(0, 0)); s.Guests[0].Status != "unknown" {
+		t.Errorf("got %+v", s.Guests)
+	}
+}
