@@ -21,6 +21,7 @@ func TestTheVerdictUsesWhatTheExportersRemember(t *testing.T) {
 		"1 HA guest is on pve1, which resets itself if it still runs": func(s *State) {
 			s.Absences = []Absence{{Node: "pve1", Life: Alive}}
 		},
+		"HA may not be able to restart it":      func(s *State) { s.Pager = &Pager{MayStayOff: []string{"vm:100"}} },
 		"HA restarts it in about 190 s":         func(s *State) { s.RingChanged = s.At.Add(-10 * time.Second) },
 		"which fails unless Ceph works by then": func(s *State) { s.Ceph = &Ceph{Silent: true} },
 	} {

@@ -22,6 +22,8 @@ type Pager struct {
 	Ended       []GuestEnd `json:"endedGuests,omitempty"`
 	Ran         []LastSeen `json:"ranGuests,omitempty"` // on the nodes that are absent
 	Sight       Sight      `json:"sight,omitzero"`
+	// MayStayOff has the IDs of the HA guests among Ran for which the exporters expect no restart, or doubt it.
+	MayStayOff []string `json:"mayStayOff,omitempty"`
 	// Broken says why Alertmanager cannot be read. Then silences are unknown, and this pager may send nothing.
 	Broken string `json:"broken,omitempty"`
 }

@@ -75,6 +75,9 @@ func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA tries to restart %s when the node is fenced, which fails unless Ceph works by then"}
 	case forecast.Outcome == MayNotStart:
 		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA tries to restart %s when the node is fenced, which may fail: " + reason}
+	case forecast.Outcome != Starts && f.Pager != nil && slices.Contains(f.Pager.MayStayOff, v.SID):
+		// A command cannot read the configuration of a guest from a lost node. The exporters have its file.
+		return Outlook{Outcome: MayNotStart, code: NodeDown, next: "HA may not be able to restart %s: the status page shows why"}
 	}
 	if began.IsZero() {
 		return Outlook{Outcome: Starts, code: NodeDown, next: "HA restarts %s when the node is fenced, usually 2 to 3 minutes after its loss"}

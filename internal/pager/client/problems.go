@@ -51,6 +51,9 @@ func (p Pager) Problems(ctx context.Context, clusterName string) (*cluster.Pager
 			}
 		case "ran":
 			if id, ok := pve.ParseGuestID(string(row.Metric["id"])); ok {
+				if o := cluster.Outcome(row.Metric["outcome"]); o == cluster.StaysOff || o == cluster.MayNotStart {
+					out.MayStayOff = append(out.MayStayOff, id.String())
+				}
 				out.Ran = append(out.Ran, cluster.LastSeen{VMID: id.VMID, Name: string(row.Metric["name"]), Ran: true})
 			}
 		case "ended":

@@ -22,6 +22,7 @@ func guestForms() []form {
 		says(`{X} HA guests? (is|are) probably off`+list, maybeLost(true)...),
 		says(`HA tries to restart (it|them) when the node is fenced, which may fail: the HA agent of {N} does not report`,
 			nodesHave(agentDead, nodeLost)),
+		says(`HA may not be able to restart (it|them): the status page shows why`, guestsAreOfLostNodes, underHA(true)),
 		says(`nothing restarts (it|them) before a node has become HA master`, lacks(managerWorks)),
 		says(`HA tries to restart (it|them) when the node is fenced, which fails unless Ceph works by then`, cephMayStop),
 		says(`(risk: )?{G} has crashed, or was shut down from inside`, guestsAreOff, guestsShouldRun),
