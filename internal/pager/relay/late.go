@@ -103,7 +103,8 @@ func (r *Relay) position(ctx context.Context) (before int) {
 func (e *evidence) wasReported(ctx context.Context, t receiver, entry outboxEntry) bool {
 	if state, err := e.stateOf(ctx, t, entry.Alert); err == nil {
 		isRepetition := state.isOpen() && !entry.Alert.isUrgent()
-		if isRepetition || state.start.After(entry.Since.Add(-pagersDiffer)) {
+		wasOpenThroughout := state.isEnded() && !state.start.IsZero() && state.end.After(entry.goneAt.Add(-pagersDiffer))
+		if isRepetition || wasOpenThroughout || state.start.After(entry.Since.Add(-pagersDiffer)) {
 			return true
 		}
 	}

@@ -14,9 +14,11 @@ import (
 const (
 	// checkTimeout limits all requests to Prometheus for one message.
 	checkTimeout = 3 * time.Second
-	// reminderAfter is the time after which an alert may be sent again. It is less than each repeat_interval.
+	// reminderAfter is the time after which a critical alert may be sent again. It is less than its repeat_interval.
 	reminderAfter = 3 * time.Hour
-	// blindReminderAfter takes its place while another pager may have sent an end unseen.
+	// warningReminderAfter is the same for a warning, which is repeated once a day.
+	warningReminderAfter = 12 * time.Hour
+	// blindReminderAfter takes their place while another pager may have sent an end unseen.
 	blindReminderAfter = 15 * time.Minute
 	// endSpreads is the time in which an alert that has ended on one pager ends on the others.
 	endSpreads = time.Minute
@@ -172,7 +174,7 @@ func (e *evidence) isOvertaken(ctx context.Context, a Alert, state receiverState
 
 func (e *evidence) classifyRepetition(ctx context.Context, a Alert, sentAgo time.Duration) relevance {
 	switch {
-	case sentAgo >= reminderAfter:
+	case sentAgo >= warningReminderAfter, sentAgo >= reminderAfter && a.Labels["severity"] != "warning":
 		return isNews
 	case a.isUrgent(), e.hasJustStarted(), !e.mayMissAPager(ctx): // a new Alertmanager posts each alert again
 		return isKnown

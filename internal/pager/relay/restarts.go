@@ -29,10 +29,10 @@ func (e *evidence) isSameFault(ctx context.Context, a Alert, sentAt time.Time) b
 	// alert or any message.
 	const sameNodes = `group(present_over_time(up{job="proxmox"}[1m]))
 		unless on () (
-			(up{job="proxmox"} == 0 unless last_over_time(up{job="proxmox"}[3h] offset %[1]ds) == 0)
+			(up{job="proxmox"} == 0 unless last_over_time(up{job="proxmox"}[12h] offset %[1]ds) == 0)
 			and on (instance) (
-				present_over_time(quorate_pager_alert_start_timestamp_seconds{alertname=%[2]q}[3h])
-				or present_over_time(quorate_pager_sent_timestamp_seconds[3h])
+				present_over_time(quorate_pager_alert_start_timestamp_seconds{alertname=%[2]q}[12h])
+				or present_over_time(quorate_pager_sent_timestamp_seconds[12h])
 			)
 		)`
 	sinceStart := e.now.Sub(e.relay.startedAt) + unitsStartIn

@@ -49,6 +49,13 @@ func TestALateMessageAboutQuorum(t *testing.T) {
 			func(l *resetLab, _ Alert) { l.results[forcedVotes] = samples("", 1) },
 			toBoth("CRITICAL Quorum was lost on pve3 (home)"),
 		},
+		"another pager had it open all the time": {
+			func(l *resetLab, a Alert) {
+				l.results[startSent] = timeFor(a, a.StartsAt.Add(-time.Hour))
+				l.results[endSent] = timeFor(a, l.now)
+			},
+			nil,
+		},
 		"another pager sent the alert before its own reset": {
 			func(l *resetLab, a Alert) { l.results[startSent] = timeFor(a, a.StartsAt) },
 			nil,
@@ -114,6 +121,15 @@ func TestAnAlertThatWasEndedWhileThePagerWasOffNeedsNewData(t *testing.T) {
 		l.pass(c.after)
 		l.webhook(a, "firing")
 		l.want(name, c.want...)
+	}
+}
+
+func TestAWarningIsNotRepeatedAsOftenAsACriticalAlert(t *testing.T) {
+	for after, want := range map[time.Duration]relevance{5 * time.Hour: isKnown, 24 * time.Hour: isNews} {
+		a := Alert{Labels: map[string]string{"severity": "warning"}}
+		if got := newEvidence(newResetLab(t).relay).classifyRepetition(t.Context(), a, after); got != want {
+			t.Errorf("after %s: relevance %d, want %d", after, got, want)
+		}
 	}
 }
 
