@@ -34,9 +34,10 @@ type Alert struct {
 	StartsAt    time.Time         `json:"startsAt"`
 	EndsAt      time.Time         `json:"endsAt"`
 
-	known   bool   // it fires, and the receiver has got its start
-	end     end    // why it is resolved
-	missing string // what is not back at its end
+	suppressed bool   // in the list of Alertmanager
+	known      bool   // it fires, and the receiver has got its start
+	end        end    // why it is resolved
+	missing    string // what is not back at its end
 	// firstStart is the start in an earlier message that had no end. It can be zero.
 	firstStart time.Time
 	since      collector.FaultTime // can be zero

@@ -150,6 +150,8 @@ func (e *evidence) classifyStart(ctx context.Context, a Alert, state receiverSta
 		return a, isOutdated
 	case a.known:
 		return a, e.classifyRepetition(ctx, a, e.now.Sub(state.start))
+	case a.Labels["severity"] == "warning" && e.hasJustStarted() && e.relay.firing.isSuppressed(a, e.now):
+		return a, mustWait // its cause has fired again while Alertmanager waited for its peers
 	case hasJustEnded && !a.isUrgent(), e.isFromBeforeRestart(ctx, a), e.waitsForPeers(a, state), e.isFromOldData(ctx, a, state):
 		return a, mustWait
 	}

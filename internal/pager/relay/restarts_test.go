@@ -148,3 +148,14 @@ func TestANearMissIsSentAfterAResetOnlyIfItIsNew(t *testing.T) {
 		l.want(isOld, want...)
 	}
 }
+
+func TestAWarningThatWasSuppressedOnItsWayWaits(t *testing.T) {
+	for state, want := range map[string][]string{"suppressed": nil, "active": toBoth("home: CephSlowOps")} {
+		l := newResetLab(t)
+		a := l.fire("CephSlowOps", state)
+		a.Labels["severity"] = "warning"
+		l.pass(time.Minute)
+		l.webhook(a, "firing")
+		l.want(state, want...)
+	}
+}

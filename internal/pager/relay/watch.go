@@ -154,6 +154,7 @@ func (w *watch) readOthers(ctx context.Context) error {
 	firing := map[string]Alert{}
 	for _, one := range slices.Concat(critical, warnings) {
 		a := Alert{Status: "firing", Labels: one.Labels, Annotations: map[string]string{"summary": one.Annotations["summary"]}, StartsAt: one.StartsAt}
+		a.suppressed = one.IsSuppressed()
 		firing[a.key()] = a
 	}
 	w.relay.firing.set(firing, w.relay.Now())
