@@ -61,7 +61,7 @@ or 0 * quorate:problem{CLUSTER}`
 // mayRestart has the guests that are off, and that HA has not given up.
 const mayRestart = guestsOff + ` and on (cluster, id) (
   quorate:guest_of_absent_node{outcome=~"starts|may-not-start|unknown"}
-  or quorate:guest_not_running and on (cluster, id) cluster_id_state:pve_ha_state:max{state!="error"} == 1
+  or cluster_id_state:pve_ha_state:max{state!="error"} == 1 unless on (cluster, id) (quorate:guest_node_lost unless quorate:guest_not_running)
 )`
 
 func guestsOffTable() Panel {
