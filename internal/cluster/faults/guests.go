@@ -220,6 +220,7 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 	now := r.State.At
 	cause := t.causeOf(g, r)
 	isMissing := cause != "" && s == stopped && !r.mayBeStopped(g, service)
+	wasInterrupted := cause != "" && g.Own.EndedBy == Interrupted // also before Proxmox VE has a status
 	hasEnded := before.Ran || g.Own.EndedBy != ""
 
 	o := g.Off
@@ -233,7 +234,7 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 		if silent := t.memory.Silent[g.Node]; cause == NodeLost && g.Ran && silent.Sub(o.Since) > cephNotices {
 			o.Since = silent // until then, its node was only cut off
 		}
-	case cause == Interrupted, cause == NodeLost, isMissing && (hasEnded || now.Sub(due) >= startTakes):
+	case wasInterrupted, cause == NodeLost, isMissing && (hasEnded || now.Sub(due) >= startTakes):
 		o = outage{Since: cmp.Or(t.lostWithNode(before), g.Own.EndedAt, due), Cause: cause}
 	case isMissing:
 		o.Due = due

@@ -183,3 +183,16 @@ func TestAGuestIsNotOffWhileItsNodeIsOnlyCutOff(t *testing.T) {
 		t.Errorf("got %v, want vm:300 since %v", off, died)
 	}
 }
+
+func TestAnHAGuestIsOffFromTheBootAfterAReset(t *testing.T) {
+	n := newNode(t)
+	n.ha = &pve.HA{Services: []pve.HAService{{SID: "vm:100", Node: "pve1", State: "started", Requested: "started"}}}
+	n.run(time.Second)
+	n.boot()
+	n.guests[0].Status = "unknown"
+	n.run(time.Second)
+	want := OffGuest{ID: pve.IDOfVM(100), Name: "mail", Node: "pve1", Cause: UnderHA, Since: n.own.Boot}
+	if len(n.facts.Off) != 1 || n.facts.Off[0] != want {
+		t.Errorf("got %v, want %v", n.facts.Off, want)
+	}
+}

@@ -150,15 +150,18 @@ func (i intent) trustsRunning(now time.Time) bool {
 // afterBoot returns the intent in a new boot of the node. restarts is true if the boot or HA should start the guest, and ran is its last
 // known state before the boot.
 func (i intent) afterBoot(g OwnGuest, boot time.Time, restarts, ran, wasShutDown bool) intent {
+	if i.Since.After(boot) {
+		return i
+	}
 	switch {
-	case i.Since.After(boot):
-	case restarts && g.Stopped.IsZero(): // the stops of the shutdown are not in Stopped
-		i.Wish = wishRun
 	case ran && (wasShutDown || g.StoppedBeforeBoot):
 		i.Wish = wishStop
 	case ran && i.Wish == wishRun && i.EndedBy == "":
 		i.EndedBy = Interrupted
 		i.EndedAt = boot
+	}
+	if restarts && g.Stopped.IsZero() { // the stops of the shutdown are not in Stopped
+		i.Wish = wishRun
 	}
 	return i
 }
