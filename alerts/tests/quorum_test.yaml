@@ -1613,8 +1613,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve4, severity: critical, subject: quorum}
             exp_annotations:
-              summary: 'Node pve4 is down (a)'
-              description: 'The cluster lost contact with pve4 more than 2 minutes ago. Guests that HA has not moved are off, unless pve4 still runs.'
+              summary: 'Node pve4 is cut off from the cluster (a)'
+              description: 'pve4 still answers, but corosync on the other nodes does not reach it. Its guests may still run, so do not reset it. Check its corosync network.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md'
 
   - name: what a node without quorum remembers of a maintenance is old
