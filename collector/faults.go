@@ -44,7 +44,7 @@ var (
 			"shutdown from inside. With node_lost, it is a guest of another node that has not run since the failure of that node.", "node", "id", "name", "cause")
 	guestShouldRun = NewGauge("quorate_guest_should_run",
 		"1 if no task has stopped a guest of this node, and it starts at boot, was killed for lack of memory, or ran when the node "+
-			"failed. Else 0. It does not include the requests of HA. Absent without quorum.", "node", "id")
+			"failed. Else 0. It does not include the requests of HA. Absent for an HA guest without quorum.", "node", "id")
 	guestsRunning = NewGauge("quorate_guests_running",
 		"Guests that run on this node, also without quorum.", "node")
 )

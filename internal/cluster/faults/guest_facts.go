@@ -31,7 +31,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 		if g.Name != "" { // else its status was never known
 			f.Guests = append(f.Guests, cluster.LastSeen{VMID: id.VMID, Name: g.Name, Ran: g.Ran})
 		}
-		if !s.HasQuorum() { // its files can be old
+		if !s.HasQuorum() && !g.staysOn(s.Reader) { // its files can be old
 			continue
 		}
 		if cause := g.Own.cause(); r.Own != nil && g.Own.Wish != "" {

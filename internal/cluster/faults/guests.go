@@ -20,6 +20,9 @@ type guest struct {
 	Own  intent `json:"own,omitzero"` // only of a guest of this node
 }
 
+// staysOn reports whether a guest is on a node, and HA does not move it. That node knows its state also without quorum.
+func (g guest) staysOn(node string) bool { return g.Node == node && g.HA == "" }
+
 // An outage is a time in which a guest does not run, although nobody has stopped it.
 type outage struct {
 	Since time.Time `json:"since"`
@@ -73,7 +76,7 @@ func (t *Tracker) observeGuests(r Reading) {
 				g.Node = cmp.Or(service.Node, g.Node)
 			}
 		}
-		status := t.statusOf(g, listed[id], r.State.At)
+		status := t.statusOf(g, listed[id], r.State)
 		if g.Node != r.State.Reader {
 			g.Own = intent{}
 		} else if r.Own != nil {
@@ -143,16 +146,16 @@ const (
 	locked // it does not run, or only for its backup
 )
 
-func (t *Tracker) statusOf(g guest, shown pve.Guest, now time.Time) status {
+func (t *Tracker) statusOf(g guest, shown pve.Guest, s cluster.State) status {
 	since, online := t.onlineSince[g.Node]
 	switch {
-	case !online:
+	case !online && !g.staysOn(s.Reader):
 		return unknown
 	case shown.Status == "stopped" && shown.Lock == "":
 		return stopped
 	case shown.Status == "stopped", t.runsForBackup(g, shown):
 		return locked
-	case shown.Status == "running" && (!g.Ran || now.Sub(since) >= statusSettles): // a status that has changed is not old
+	case shown.Status == "running" && (!g.Ran || online && s.At.Sub(since) >= statusSettles): // a status that has changed is not old
 		return running
 	}
 	return unknown

@@ -29,6 +29,7 @@ func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 		take      = func(n *node) { arrive(n); crash(n) }
 		lock      = func(n *node) { n.guests[0].Lock = "snapshot" }
 		idle      = func(n *node) { n.own.Idle = true }
+		cutOff    = func(n *node) { n.setMembers("pve1") }
 		failStart = func(n *node) { n.mail.Started = n.now }
 		backup    = func(n *node) {
 			n.guests[0].Lock = "backup"
@@ -45,6 +46,7 @@ func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 	}{
 		"it crashes": {steps{onBoot, crash}, StartsAtBoot},
 		"it has the lock of a task that has died":  {steps{onBoot, lock, crash, idle}, StartsAtBoot},
+		"it crashes while its node is cut off":     {steps{onBoot, cutOff, crash}, StartsAtBoot},
 		"it crashes, and is started":               {steps{onBoot, crash, start}, ""},
 		"it is stopped, and the lists rotate":      {steps{onBoot, stop, rotate}, ""},
 		"it runs again without a task, and ends":   {steps{onBoot, stop, runs, crash}, StartsAtBoot},
