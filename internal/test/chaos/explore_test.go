@@ -40,7 +40,8 @@ func (f *findings) next() (plan, bool) {
 	return p, true
 }
 
-func (f *findings) add(s *sequence, counts func(violation) bool) {
+func (f *findings) add(s *sequence, isWanted func(violation) bool) {
+	counts := func(v violation) bool { return isWanted(v) && !slices.Contains(s.plan.fails, v.sort()) }
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.played++

@@ -17,6 +17,8 @@ type plan struct {
 	events []event // in the order of their time
 	// aftermath is the time after the last event.
 	aftermath time.Duration
+	// fails has the sorts of violations that a stored sequence still has.
+	fails []string
 }
 
 type shape struct {
