@@ -91,6 +91,9 @@ func (t *Tracker) observeGuests(r Reading) {
 		all[id] = g
 	}
 	if r.Own != nil && t.bootDiffers(r.Own) {
+		if !t.ownReadAt.IsZero() && t.memory.JoinedBoot.Equal(t.memory.Boot) { // only the clock has changed
+			t.memory.JoinedBoot = r.Own.Boot
+		}
 		t.memory.Boot = r.Own.Boot
 		t.changes++
 	}
@@ -223,7 +226,6 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 	now := r.State.At
 	cause := t.causeOf(g, r)
 	isMissing := cause != "" && s == stopped && !r.mayBeStopped(g, service)
-	wasInterrupted := cause != "" && g.Own.EndedBy == Interrupted // also before Proxmox VE has a status
 	hasEnded := before.Ran || g.Own.EndedBy != ""
 
 	o := g.Off
@@ -234,10 +236,10 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 		o.Until = now
 	case o.lasts():
 		o.Cause = cause
-		if silent := t.memory.Silent[g.Node]; cause == NodeLost && g.Ran && silent.Sub(o.Since) > cephNotices {
-			o.Since = silent // until then, its node was only cut off
+		if d := t.memory.Absent[g.Node]; cause == NodeLost && d.Fate == cluster.Alive && o.Since.Equal(d.At) {
+			o.Since = cmp.Or(t.memory.Silent[g.Node], d.At) // until then, its node was only cut off
 		}
-	case wasInterrupted, cause == NodeLost, isMissing && (hasEnded || now.Sub(due) >= startTakes):
+	case cause == Interrupted, cause == NodeLost, isMissing && (hasEnded || now.Sub(due) >= startTakes):
 		o = outage{Since: cmp.Or(t.lostWithNode(before), g.Own.EndedAt, due), Cause: cause}
 	case isMissing:
 		o.Due = due

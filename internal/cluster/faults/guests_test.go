@@ -192,6 +192,11 @@ func TestAnHAGuestIsOffFromTheBootAfterAReset(t *testing.T) {
 	n.run(time.Second)
 	n.boot()
 	n.guests[0].Status = "unknown"
+	n.run(time.Minute)
+	if n.facts.Off != nil {
+		t.Errorf("without a status: %v", n.facts.Off)
+	}
+	n.guests[0].Status = "stopped"
 	n.run(time.Second)
 	want := OffGuest{ID: pve.IDOfVM(100), Name: "mail", Node: "pve1", Cause: UnderHA, Since: n.own.Boot}
 	if len(n.facts.Off) != 1 || n.facts.Off[0] != want {

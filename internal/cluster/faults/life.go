@@ -21,12 +21,9 @@ func (t *Tracker) noteSilence(r Reading) {
 	since := map[string]time.Time{}
 	for _, n := range r.State.Nodes {
 		before := t.memory.Silent[n.Name]
-		d, isAbsent := t.memory.Absent[n.Name]
-		switch life := r.lifeOnCephNetwork(n.Name); {
-		case life == cluster.Alive && isAbsent && !d.Survived && r.State.At.Sub(d.At) > cephNotices:
-			d.Survived = true
-			t.memory.Absent[n.Name] = d
-			t.changes++
+		life := r.lifeOnCephNetwork(n.Name)
+		t.noteFate(n.Name, life, r)
+		switch {
 		case life == cluster.Dead:
 			since[n.Name] = cmp.Or(before, r.State.At)
 		case life == "" && !before.IsZero():
@@ -35,6 +32,23 @@ func (t *Tracker) noteSilence(r Reading) {
 	}
 	if r.State.Nodes != nil && !maps.Equal(since, t.memory.Silent) {
 		t.memory.Silent = since
+		t.changes++
+	}
+}
+
+// noteFate notes what is first known about a node after its departure.
+func (t *Tracker) noteFate(node string, life cluster.Life, r Reading) {
+	d, isAbsent := t.memory.Absent[node]
+	if !isAbsent || d.Fate != "" || life == "" {
+		return
+	}
+	wait := cephNotices + cephIsRead
+	if r.Probes[node] {
+		wait = cephNotices
+	}
+	if life == cluster.Dead || r.State.At.Sub(d.At) > wait {
+		d.Fate = life
+		t.memory.Absent[node] = d
 		t.changes++
 	}
 }
@@ -66,7 +80,7 @@ func (t *Tracker) lifeOf(a cluster.Absence, r Reading) cluster.Life {
 		return cluster.Alive
 	case r.State.Ceph.LifeOf(a.Node) == cluster.Alive && r.State.At.Sub(left) > cephNotices:
 		return cluster.Alive
-	case t.memory.Absent[a.Node].Survived:
+	case t.memory.Absent[a.Node].Fate == cluster.Alive:
 		return ""
 	case life == cluster.Dead && -ringForms <= silentAfter && silentAfter <= cephNotices+cephIsRead:
 		return cluster.Dead

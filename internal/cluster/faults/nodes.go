@@ -12,10 +12,10 @@ import (
 
 // A departure is when and how a node has left the ring of this one. What was not seen is zero.
 type departure struct {
-	At       time.Time         `json:"at,omitzero"`
-	How      cluster.Departure `json:"how,omitempty"`
-	Guests   int               `json:"guests,omitempty"`   // that ran there
-	Survived bool              `json:"survived,omitempty"` // it still answered in Ceph later
+	At     time.Time         `json:"at,omitzero"`
+	How    cluster.Departure `json:"how,omitempty"`
+	Guests int               `json:"guests,omitempty"` // that ran there
+	Fate   cluster.Life      `json:"fate,omitempty"`   // whether it still answered in Ceph afterwards
 }
 
 const (
@@ -130,7 +130,8 @@ func (t *Tracker) correctDepartures(agents []pve.HALRM) {
 			t.changes++
 			continue
 		}
-		if d.How == cluster.ShutDown && lrm.Mode == "active" && d.At.Sub(lrm.Updated) < pve.HADeadAfter {
+		couldWrite := t.memory.QuorumLost.IsZero() || !d.At.After(t.memory.QuorumLost)
+		if d.How == cluster.ShutDown && couldWrite && lrm.Mode == "active" && d.At.Sub(lrm.Updated) < pve.HADeadAfter {
 			d.How = cluster.Failed
 			t.memory.Absent[lrm.Node] = d
 			t.changes++

@@ -106,7 +106,9 @@ func TestProbesAndCephShowWhetherANodeRuns(t *testing.T) {
 		"the exporter restarts later":       {steps{osd(false), leave, wait, (*node).restart}, cluster.Dead},
 		"no node answers the probes":        {steps{probes(false, false), leave}, ""},
 		"Ceph has lost it long before":      {steps{osd(false), wait, leave}, ""},
-		"Ceph loses it much later":          {steps{osd(true), leave, wait, osd(false)}, ""},
+		"Ceph loses it much later":          {steps{osd(true), leave, wait, wait, wait, osd(false)}, ""},
+		"Ceph is read late":                 {steps{osd(true), leave, wait, osd(false)}, cluster.Dead},
+		"it answered probes in between":     {steps{probes(true, true), leave, wait, osd(false)}, ""},
 		"the cluster has no Ceph":           {steps{leave, wait}, ""},
 	} {
 		n := newNode(t)
@@ -184,7 +186,8 @@ func TestANodeKnowsThatItHasNotJoinedSinceItsBoot(t *testing.T) {
 	var got []bool
 	for _, step := range []func(){
 		func() { n.setMembers("pve1") },
-		n.boot,
+		func() { n.guests = nil; n.mail = OwnGuest{}; n.own.Boot = n.own.Boot.Add(time.Minute) }, // the clock steps
+		func() { n.own.Boot = n.now; n.restart() },
 		n.restart,
 		func() { n.setMembers("pve1", "pve2") },
 		func() { n.setMembers("pve1") },
@@ -193,7 +196,7 @@ func TestANodeKnowsThatItHasNotJoinedSinceItsBoot(t *testing.T) {
 		n.run(time.Minute)
 		got = append(got, n.facts.NotJoined)
 	}
-	if want := []bool{false, true, true, false, false}; !slices.Equal(got, want) {
+	if want := []bool{false, false, true, true, false, false}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
