@@ -108,3 +108,15 @@ func TestANodeWithoutQuorumDoesNotCallItselfDown(t *testing.T) {
 	s.Pager = &Pager{Alerts: []Alert{{Code: NodeDown, Node: "pve1", Summary: "Node pve1 went down"}}, Sight: Sight{MissedQuorum: true}}
 	expectLines(t, s, "pve1 runs, but the alert NodeDown has not ended yet", "went down")
 }
+
+func TestOneNodeWithMostVotesIsAMajority(t *testing.T) {
+	s := named()
+	powerOff(&s, "pve2", time.Minute)
+	powerOff(&s, "pve3", time.Minute)
+	for votes, want := range map[int]bool{2: true, 3: false} {
+		s.Votes.Of = map[string]int{"pve1": votes}
+		if got := s.lacksMajority(); got != want {
+			t.Errorf("with %d votes: got %v", votes, got)
+		}
+	}
+}

@@ -141,19 +141,25 @@ func (s State) nodeProblems() (all []Problem) {
 	return all
 }
 
-// lacksMajority reports whether at most half of the nodes and the quorum device are with the reader. If it has quorum, as after
+// lacksMajority reports whether at most half of the votes are with the reader. If it has quorum, as after
 // `pvecm expected 1`, that says nothing about the other nodes.
 func (s State) lacksMajority() bool {
 	if s.Votes == nil {
 		return false
 	}
-	offline := 0
+	present, missing := s.Votes.Device, 0
 	for _, n := range s.Nodes {
-		if !n.Online {
-			offline++
+		votes, known := s.Votes.Of[n.Name]
+		if !known {
+			votes = 1
+		}
+		if n.Online {
+			present += votes
+		} else {
+			missing += votes
 		}
 	}
-	return offline >= len(s.Nodes)-offline+s.Votes.Device
+	return present <= missing
 }
 
 // silence says what is unknown about a node that is Silent.
