@@ -60,6 +60,9 @@ func (b *builder) powerDuring(outage span) power {
 		}
 		switch boot := time.Unix(int64(s.value), 0); {
 		case boot.After(outage.from.Add(-b.step)) && boot.Before(outage.to):
+			if s.label("reason") == string(bootreason.Watchdog) || b.ranAfterLoss(outage) {
+				return powerUnknown // it was off only for a part of the time
+			}
 			return wasOff
 		case boot.Before(outage.from) && !s.to.Before(outage.to):
 			result = keptRunning
@@ -68,6 +71,13 @@ func (b *builder) powerDuring(outage span) power {
 		}
 	}
 	return result
+}
+
+// ranAfterLoss reports whether a node still answered, without a new boot, after the cluster had lost it.
+func (b *builder) ranAfterLoss(outage span) bool {
+	return slices.ContainsFunc(b.bootTimes, func(s span) bool {
+		return sameNode(s, outage) && s.from.Before(outage.from) && s.to.Sub(outage.from) > skewSteps*b.step
+	})
 }
 
 // incidents reports near resets by the watchdog, and guests that the kernel has killed.

@@ -69,7 +69,7 @@ func TestOnlyWhatRanAgainUnderHAWasRestarted(t *testing.T) {
 	}
 	// Another node has a dead OSD. Its alert is pending again after a restart of Prometheus.
 	const alert = `ALERTS{alertname="CephOSDDown",severity="warning",subject="ceph",node="pve1",alertstate=%q}`
-	n.add(fmt.Sprintf(alert, "firing"), at(11, 1), at(12, nan), at(20, 1), at(21, nan))
+	n.add(fmt.Sprintf(alert, "firing"), at(11, 1), at(14, nan), at(20, 1), at(26, nan))
 	n.add(fmt.Sprintf(alert, "pending"), at(15, 1), at(20, nan))
 	n.add(`quorate_source_up{source="ceph"}`, at(0, 1), at(10, 0), at(10.25, 1))
 	n.expect(t, `
@@ -142,5 +142,39 @@ func TestTheLostGuestsAreThoseThatTheExportersReport(t *testing.T) {
 02:10  20m 0s         guests off: vm:100 (web) (not under HA)
 02:11  1m 0s          HA waited to fence pve3 until quorum was lost
 02:12  18m 0s       no node had quorum
+`)
+}
+
+// Each loss of quorum resets the pager, so the series of its alert has no end mark.
+func TestAlertsThatEndDuringARestartAreNotJoined(t *testing.T) {
+	n := newNight(t)
+	n.add(`ALERTS{alertname="ClusterQuorumLost",severity="critical",subject="quorum",alertstate="firing"}`, at(10, 1), at(11, nan), at(14, 1), at(15, nan))
+	n.expect(t, `
+02:10  1m 0s        alert ClusterQuorumLost
+02:14  1m 0s        alert ClusterQuorumLost
+`)
+}
+
+func TestGuestsOfANodeThatRanUntilItsResetWereNotOffAtOnce(t *testing.T) {
+	n := newNight(t)
+	n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(10, 0), at(15, 1))
+	n.add(`quorate_boot_timestamp_seconds{node="pve2"}`, at(0, 1000), at(11.25, float64(n.begin.Unix()+11*60)))
+	n.guest(104, "db", "pve2", "", 0, at(0, 1))
+	n.expect(t, `
+02:10  5m 0s        pve2 lost contact with the cluster
+02:10  5m 0s          guests off or unreachable: vm:104 (db) (not under HA)
+`)
+}
+
+func TestAGuestStaysOffAfterItsNodeIsBack(t *testing.T) {
+	n := newNight(t)
+	n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(10, 0), at(12, 1))
+	// At first no request to the API works, and then only that for the guests.
+	n.add(`quorate_source_up{source="pve"}`, at(0, 1), at(11, 0))
+	n.add(`quorate_scrape_collector_success{collector="pve"}`, at(0, 1), at(11, 0), at(14, 1))
+	n.guest(104, "db", "pve2", "", 0, at(0, 1), at(12, 0), at(20, 1))
+	n.expect(t, `
+02:10  2m 0s        pve2 lost contact with the cluster
+02:10  10m 0s         guests off: vm:104 (db) (not under HA)
 `)
 }

@@ -34,11 +34,13 @@ func (s stay) at(t time.Time) string {
 	return node
 }
 
-// movedAway reports whether the guest was on another node before HA could have moved it in an outage.
-func (s stay) movedAway(outage span) bool {
+// movedAway reports whether the guest was on another node before HA could have moved it in an outage, or already when
+// Prometheus first saw the outage.
+func (s stay) movedAway(outage span, seen time.Time) bool {
 	var last place
 	for _, p := range s {
-		if p.from.After(last.from) && p.from.Before(outage.from.Add(fastestFailover)) {
+		early := p.from.Before(outage.from.Add(fastestFailover)) || p.from.Before(seen)
+		if early && p.from.After(last.from) {
 			last = p
 		}
 	}
@@ -92,7 +94,7 @@ func (b *builder) guestsOfCluster() error {
 		var lost []absence
 		for _, g := range facts.lost[i] {
 			id := g.id
-			if b.unseenBetween(node.from.Add(-b.step), node.from) && stays[id].movedAway(node) {
+			if b.unseenBetween(node.from.Add(-b.step), node.from) && stays[id].movedAway(node, b.seenFrom(node.from)) {
 				continue // Prometheus has not seen how it moved
 			}
 			a := absence{span: node, id: id, name: names[id], before: node.label("node"), after: node.label("node"), ha: g.ha}
@@ -104,7 +106,7 @@ func (b *builder) guestsOfCluster() error {
 			}
 			// For some minutes, Proxmox VE reports the guests of a lost node as running.
 			off = slices.DeleteFunc(off, func(s span) bool {
-				if s.label("id") != id || s.from.Before(a.from) || s.from.After(a.to.Add(together)) {
+				if !facts.continues(a, s) {
 					return false
 				}
 				if s.to.After(a.to) {
@@ -148,7 +150,7 @@ func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported
 	moved := facts.stays[a.id].at(a.to) != a.before
 	locked := during(facts.locks[a.id], a.span, b.step) // by a backup, or a migration with a restart
 	// Prometheus repeats the last status while it does not run, so a task of that time seems to be too early.
-	byTask = byTask || slices.ContainsFunc(facts.stops[a.id], func(at time.Time) bool { return b.unseenBetween(at, a.from) })
+	byTask = byTask || slices.ContainsFunc(facts.stops[a.id], func(at time.Time) bool { return b.unseenBetween(at, a.from) || b.unseenBetween(at, ran) })
 	if ran.IsZero() || byTask || a.before == "" || short && (locked || moved) || during(b.switchedOff, a.span, together) {
 		return false
 	}
@@ -162,6 +164,7 @@ func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported
 	}
 	b.add("guest", a.span, text, a.name, a.before)
 	b.events[len(b.events)-1].node = a.before
+	b.events[len(b.events)-1].late = a.from.Sub(ran) > together
 	return true
 }
 

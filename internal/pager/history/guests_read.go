@@ -15,10 +15,12 @@ func (r reader) allGuests() string {
 }
 
 // fromQuorum leaves out the old values of a selector: those of a node without quorum, and those that were not in the last scrape. Prometheus
-// repeats a series for 5 minutes if it has ended during a restart of Prometheus.
+// repeats a series for 5 minutes if it has ended during a restart of Prometheus. The source pve is also down if only the
+// requests of another collector fail.
 func fromQuorum(selector string) string {
 	return selector + `
-	unless on (cluster, instance) (up{job="proxmox"} == 0 or pve_up{id=~"cluster/.+"} == 0 or quorate_source_up{source="pve"} == 0)
+	unless on (cluster, instance) (up{job="proxmox"} == 0 or pve_up{id=~"cluster/.+"} == 0)
+	unless on (cluster, instance) (quorate_source_up{source="pve"} == 0 unless on (cluster, instance) quorate_scrape_collector_success{collector="pve"} == 1)
 	unless (timestamp(` + selector + `) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up)))`
 }
 
@@ -120,6 +122,19 @@ func (f *guestFacts) lastRun(id string, t time.Time) (end time.Time) {
 		}
 	}
 	return end
+}
+
+// continues reports whether a time in which a guest was off belongs to an absence before it. The status can be old or missing for
+// some minutes after a node is back.
+func (f *guestFacts) continues(a absence, off span) bool {
+	const longestUnknown = 5 * time.Minute
+	if off.label("id") != a.id || off.from.Before(a.from) {
+		return false
+	}
+	if f.lastRun(a.id, off.from).After(a.to) {
+		return off.from.Sub(a.to) <= together
+	}
+	return off.from.Sub(a.to) <= longestUnknown
 }
 
 // ranAfter reports whether a guest was seen running soon after a time.

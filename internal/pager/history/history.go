@@ -53,14 +53,31 @@ func Read(ctx context.Context, p client.Pager, from, to time.Time) ([]Event, err
 }
 
 // ReadAll returns the events of a period from all pagers that answer. The order of the sources does not matter.
+// If a pager fails during the read, the others are read again without it.
 func ReadAll(ctx context.Context, sources []Source, from, to time.Time) (Report, error) {
 	apis, unread, err := connect(ctx, sources)
 	if err != nil {
 		return Report{}, err
 	}
+	for {
+		events, err := readEvents(ctx, apis, from, to)
+		if err == nil {
+			slices.Sort(unread)
+			return Report{Events: events, Unread: unread}, nil
+		}
+		failed := slices.IndexFunc(apis, func(m *member) bool { return m.failed })
+		if failed < 0 || len(apis) == 1 || ctx.Err() != nil {
+			return Report{Events: events, Unread: unread}, err
+		}
+		unread = append(unread, apis[failed].node)
+		apis = slices.Delete(apis, failed, failed+1)
+	}
+}
+
+func readEvents(ctx context.Context, apis []*member, from, to time.Time) ([]Event, error) {
 	b, err := newBuilder(ctx, apis, from, to)
 	if err != nil {
-		return Report{}, err
+		return nil, err
 	}
 	b.gaps()
 	b.quorum()
@@ -77,7 +94,7 @@ func ReadAll(ctx context.Context, sources []Source, from, to time.Time) (Report,
 	b.tasks()
 	b.markLate()
 	b.alerts()
-	return Report{Events: ordered(b.withoutShutdownEffects()), Unread: unread}, b.err
+	return ordered(b.withoutShutdownEffects()), b.err
 }
 
 // ordered returns the events in the order of their start. The effects of a lost node follow it, also if Prometheus saw them first.
@@ -235,6 +252,16 @@ func (b *builder) unseenBetween(from, to time.Time) bool {
 	})
 }
 
+// seenFrom returns t or, if Prometheus did not run then, the time at which it had scraped each node again.
+func (b *builder) seenFrom(t time.Time) time.Time {
+	for _, gap := range b.unseen {
+		if t.After(gap.from.Add(-2*b.step)) && t.Before(gap.to) {
+			return gap.to.Add(2 * b.step)
+		}
+	}
+	return t
+}
+
 func (b *builder) quorum() {
 	for _, s := range b.readNodes(`max by (cluster) (up{job="proxmox"}) == 0`) {
 		// A Prometheus that has just started has not scraped each node yet.
@@ -376,16 +403,15 @@ func (b *builder) tasks() {
 	}
 }
 
-// notStarted returns the guests whose start was tried on a node right before a start failed there, and that did not run afterwards.
+// notStarted returns the guests whose start has failed on a node right before its counter rose.
 func (b *builder) notStarted(failure rise) []string {
 	if b.err != nil {
 		return nil
 	}
-	in := fmt.Sprintf("cluster=%q", failure.labels["cluster"])
-	const started = "quorate_guest_start_timestamp_seconds"
-	expr := fmt.Sprintf(`group by (cluster, id) (
-		(%[1]s{%[2]s} unless %[1]s == %[1]s offset %[4]ds) and on (cluster, instance) quorate:instance_node{node=%[3]q}
-	) and on (cluster, id) (max by (cluster, id) (pve_up{%[2]s}) == 0)`, started, in, failure.labels["node"], 2*b.step/time.Second)
+	failed := fmt.Sprintf("quorate_guest_start_failed_timestamp_seconds{cluster=%q, node=%q}", failure.labels["cluster"], failure.labels["node"])
+	// After a boot, the series of an old failure is new too.
+	expr := fmt.Sprintf(`group by (cluster, id) (%[1]s > time() - %[2]d unless %[1]s == %[1]s offset %[3]ds)`,
+		failed, (together+b.step)/time.Second, 2*b.step/time.Second)
 	found, err := b.vector(b.ctx, expr, failure.at)
 	b.err = err
 	var guests []span
@@ -438,10 +464,14 @@ func severityOf(alerts []span) string {
 
 // firing returns the times in which alerts fired. After a restart of Prometheus an alert is pending again, which is no end.
 func (b *builder) firing() (all []span) {
-	const alerts = `max without (alertstate) (ALERTS{severity=~"critical|warning", alertname!="PagerTest"%s})`
-	active := bridged(b.read(fmt.Sprintf(alerts, "")), together)
+	const alerts = `ALERTS{severity=~"critical|warning", alertname!="PagerTest"}`
+	// Prometheus repeats an alert for 5 minutes if it has ended during a restart. Quorate's alerts, which have a subject, are
+	// stored at least once a minute.
+	old := b.whileRunning(fmt.Sprintf("%s unless present_over_time(%[1]s[%ds])", `ALERTS{subject!=""}`, (together-time.Second)/time.Second))
+	read := func(expr string) []span { return b.read("max without (alertstate) (" + expr + ")") }
+	active := bridged(read(alerts+" unless ("+old+")"), together)
 	last := map[int]int{} // index in all, by index in active
-	for _, s := range b.read(fmt.Sprintf(alerts, `, alertstate="firing"`)) {
+	for _, s := range read(alerts + ` and ALERTS{alertstate="firing"} unless (` + old + ")") {
 		within := slices.IndexFunc(active, func(a span) bool { return a.overlaps(s) && a.labels.Equal(s.labels) })
 		if i, again := last[within]; again && within >= 0 {
 			all[i] = whole([]span{all[i], s})
@@ -449,6 +479,15 @@ func (b *builder) firing() (all []span) {
 		}
 		last[within] = len(all)
 		all = append(all, s)
+	}
+	// Such an alert ends one step after its last sample.
+	for _, repeated := range read(old) {
+		end := repeated.from.Add(min(b.step-together, 0))
+		for i, s := range all {
+			if s.to.Equal(repeated.from) && s.labels.Equal(repeated.labels) && end.After(s.from) {
+				all[i].to = end
+			}
+		}
 	}
 	return all
 }

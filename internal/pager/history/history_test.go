@@ -125,8 +125,7 @@ func TestEventsOfANight(t *testing.T) {
 	n.add(`pve_up{cluster="home",instance="pve3:9921",id="cluster/home"}`, [2]float64{22, 0}, end(24))
 	// A backup fails, and an alert is sent.
 	n.add(`pve_task_failed_total{cluster="home",instance="pve1:9921",type="vzdump"}`, [2]float64{0, 2}, [2]float64{40, 3})
-	// Without the marks that Prometheus writes at the end of a series, it ends 5 minutes later.
-	n.add(`ALERTS{cluster="home",alertname="NodeDown",alertstate="firing",severity="critical",node="pve3"}`, [2]float64{15, 1}, end(19))
+	n.add(`ALERTS{cluster="home",alertname="NodeDown",alertstate="firing",severity="critical",subject="quorum",node="pve3"}`, [2]float64{15, 1}, end(24))
 	n.add(`quorate_pager_sent_timestamp_seconds{cluster="home",alertname="NodeDown",kind="ntfy"}`, [2]float64{15.25, float64(from.Add(15 * time.Minute).Unix())})
 	// Two links fail. The first one works again before pve3 is lost.
 	n.add(`quorate:link_down:share{cluster="home",node="pve1",link="1"}`, [2]float64{0, 0}, [2]float64{12, 1}, [2]float64{12.5, 0})

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
-
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/parallel"
@@ -19,7 +17,7 @@ import (
 // A Source is a node that may have a pager.
 type Source struct {
 	Node  string
-	Pager client.Pager // its Timeout limits only the first request, which shows whether it answers
+	Pager client.Pager // its Timeout limits only the requests that show whether it answers
 	Err   error        // why it cannot be read, if that is already known
 }
 
@@ -38,13 +36,13 @@ func (r Report) Note() string {
 }
 
 // connect returns the pagers that answer in the order of their nodes, and the other nodes. It fails if none answers.
-func connect(ctx context.Context, sources []Source) (apis []v1.API, unread []string, err error) {
+func connect(ctx context.Context, sources []Source) (apis []*member, unread []string, err error) {
 	if len(sources) == 1 && sources[0].Err == nil {
 		api, err := sources[0].Pager.Unlimited()
-		return []v1.API{api}, nil, err
+		return []*member{{API: api}}, nil, err
 	}
 	sources = slices.SortedFunc(slices.Values(sources), func(a, b Source) int { return strings.Compare(a.Node, b.Node) })
-	found, err := parallel.Map(sources, func(s Source) (v1.API, error) {
+	found, err := parallel.Map(sources, func(s Source) (*member, error) {
 		api, err := s.probe(ctx)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", s.Node, err)
@@ -67,7 +65,7 @@ func connect(ctx context.Context, sources []Source) (apis []v1.API, unread []str
 	return apis, unread, nil
 }
 
-func (s Source) probe(ctx context.Context) (v1.API, error) {
+func (s Source) probe(ctx context.Context) (*member, error) {
 	if s.Err != nil {
 		return nil, s.Err
 	}
@@ -75,21 +73,19 @@ func (s Source) probe(ctx context.Context) (v1.API, error) {
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.Pager.Timeout, 5*time.Second))
-	defer cancel()
-	_, _, _, err = api.Query(ctx, "vector(1)", time.Now())
-	return api, err
+	m := &member{API: api, node: s.Node, timeout: cmp.Or(s.Pager.Timeout, 5*time.Second)}
+	return m, m.probe(ctx)
 }
 
 // newBuilder returns a builder that reads each step from the pager with the best view.
-func newBuilder(ctx context.Context, apis []v1.API, from, to time.Time) (*builder, error) {
+func newBuilder(ctx context.Context, apis []*member, from, to time.Time) (*builder, error) {
 	oldest := to
 	for _, api := range apis {
 		if first := skipEmpty(ctx, api, from, to); first.Before(oldest) {
 			oldest = first
 		}
 	}
-	pagers, err := parallel.Map(apis, func(api v1.API) (r reader, err error) {
+	pagers, err := parallel.Map(apis, func(api *member) (r reader, err error) {
 		r = newReader(api, oldest, to)
 		r.steady, err = r.readSteady(ctx, "nodes", leastOfNodes)
 		return r, err

@@ -11,8 +11,9 @@ type loss struct {
 	seen span // the first part that Prometheus has seen
 }
 
-// seenLoss is the start of the loss of a node, if an exporter has seen it. Else the rule has only the last sign of life.
-const seenLoss = `quorate:node_offline:since and on (cluster, node) quorate_node_absent_timestamp_seconds`
+// seenLoss is the start of the loss of a node, if an exporter has seen it.
+// The rule lags behind the exporters, so a short loss can be over for them.
+const seenLoss = `max by (cluster, node) (last_over_time(quorate_node_absent_timestamp_seconds[45s])) and quorate:node_offline:since`
 
 // withExactStarts gives spans the start from the values of a rule with the same labels. Parts of one loss on both sides of a time
 // without data become one. healthy are the times in which the subject was known to work.
@@ -68,9 +69,14 @@ func (b *builder) follows(s span, healthy []span) bool {
 	})
 }
 
-// readHealthy returns the times in which a rule has recorded a 1.
+// readHealthy returns the times in which a rule has recorded a 1. Right after a restart of Prometheus, rules read the values
+// from before it, so a 1 that ends at once does not count.
 func (b *builder) readHealthy(rule string) []span {
-	return b.readNodes(rule + " == 1 and present_over_time(" + rule + "[30s])")
+	return slices.DeleteFunc(b.readNodes(rule+" == 1 and present_over_time("+rule+"[30s])"), func(h span) bool {
+		return slices.ContainsFunc(b.unseen, func(gap span) bool {
+			return gap.from.After(b.from) && !h.from.Before(gap.from) && h.to.Sub(gap.to) <= skewSteps*scrapeInterval
+		})
+	})
 }
 
 // markLate marks the moves and failed tasks that were first seen after a time without data or quorum. They can be from any moment of it.
