@@ -98,3 +98,13 @@ func TestFaultsAloneAreNeverAReason(t *testing.T) {
 		}
 	}
 }
+
+func TestTheStartOfCorosyncIsNoSign(t *testing.T) {
+	const noLink = " corosync [KNET  ] host: host: 2 has no active links"
+	for second, want := range map[string]int{"11": 0, "40": 1} {
+		end := entries("10 corosync   [MAIN  ] Corosync Cluster Engine 3.1.7 starting up", second+noLink, "191 CRON session closed")
+		if got := Explain(end, nil).Before; len(got) != want || !Matters(end[0]) {
+			t.Errorf("no link at second %s: signs %v, want %d", second, got, want)
+		}
+	}
+}

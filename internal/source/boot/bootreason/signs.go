@@ -40,7 +40,7 @@ var knownSigns = []knownSign{
 	{"corosync_stalled", "corosync got no CPU time", "corosync", regexp.MustCompile(`not scheduled`), nil},
 	{"port_down", "a network port lost its link", "kernel", regexp.MustCompile(`(?i)link is down|link down|link status definitely down`), regexp.MustCompile(`^ata\d`)},
 	{"ha_daemon_died", "an HA daemon ended without closing its watchdog", "watchdog-mux", regexp.MustCompile(`did not stop watchdog`), nil},
-	{"corosync_no_link", "corosync had no link to a node", "corosync", regexp.MustCompile(`has no active links`), nil},
+	{"corosync_no_link", "corosync had no link to a node", "corosync", noLink, nil},
 	{"corosync_link_down", "a corosync link went down", "corosync", regexp.MustCompile(`link: \d+ is down`), nil},
 	{"corosync_token_lost", "corosync lost its token", "corosync", regexp.MustCompile(`Token has not been received|A processor failed`), nil},
 	{"quorum_lost", "the node lost quorum", "pmxcfs", regexp.MustCompile(`node lost quorum`), nil},
@@ -73,13 +73,32 @@ func signs(end []journal.Entry) []Sign {
 	var found []Sign
 	for _, e := range within(end, signsWithin) {
 		for _, s := range knownSigns {
-			if s.isIn(e) {
+			if s.isIn(e) && !isLinkSetup(e, end) {
 				found = slices.DeleteFunc(found, func(old Sign) bool { return old.Fault == s.fault })
 				found = append(found, Sign{Fault: s.fault, What: s.what, Entry: e})
 			}
 		}
 	}
 	return found
+}
+
+// linkSetupTime is the time after its start in which corosync has configured its links.
+const linkSetupTime = 5 * time.Second
+
+var (
+	corosyncStart = regexp.MustCompile(`Corosync Cluster Engine .*starting up`)
+	noLink        = regexp.MustCompile(`has no active links`)
+)
+
+func startsCorosync(e journal.Entry) bool {
+	return sender(e) == "corosync" && corosyncStart.MatchString(e.Message)
+}
+
+// isLinkSetup reports whether an entry is part of a normal start: corosync logs for each node that it has no link yet.
+func isLinkSetup(e journal.Entry, all []journal.Entry) bool {
+	return noLink.MatchString(e.Message) && slices.ContainsFunc(all, func(start journal.Entry) bool {
+		return start.Uptime <= e.Uptime && e.Uptime-start.Uptime <= linkSetupTime && startsCorosync(start)
+	})
 }
 
 // sender returns the name of the program, or "" if any user could have written the entry.
