@@ -46,7 +46,11 @@ func (e *evidence) shownTime(ctx context.Context, a Alert) collector.FaultTime {
 	if !start.IsZero() {
 		return collector.FaultTime{At: start, Kind: collector.FaultStart}
 	}
-	seen := e.timeOfSubject(ctx, a, fmt.Sprintf("quorate:problem:since{alertname=%q}", a.Labels["alertname"]))
+	series := fmt.Sprintf("quorate:problem:since{alertname=%q}", a.Labels["alertname"])
+	if boot := a.Labels["boot"]; boot != "" { // all boots of a node are one problem
+		series = fmt.Sprintf("quorate:boot_unexpected:timestamp_seconds{boot=%q}", boot)
+	}
+	seen := e.timeOfSubject(ctx, a, series)
 	return collector.FaultTime{At: cmp.Or(seen, a.began()), Kind: collector.FaultSeen}
 }
 

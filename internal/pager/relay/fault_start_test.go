@@ -46,3 +46,14 @@ func TestAnEndHasTheTimeOfTheFirstMessage(t *testing.T) {
 		}
 	}
 }
+
+func TestEachBootHasItsOwnTime(t *testing.T) {
+	l := newEndLab(t)
+	l.results["quorate:problem:since"] = samples(`"node":"pve1"`, endNow().Add(-8*time.Minute).Unix())
+	l.results[`{boot="2"}`] = samples(`"node":"pve1"`, endNow().Add(-2*time.Minute).Unix())
+	a := Alert{Status: "firing", Labels: map[string]string{"alertname": "NodeRebootedUnexpectedly", "node": "pve1", "boot": "2"}, StartsAt: endNow()}
+	_, body := l.relay.withFaultTimes(t.Context(), receiver{}, Message{Alerts: []Alert{a}}).Text(endNow())
+	if want := "Seen since 03:14 (2 min)."; !strings.HasPrefix(body, want) {
+		t.Errorf("got %q, want %q", body, want)
+	}
+}
