@@ -160,6 +160,11 @@ func (m *monitor) receive(text string) (err error) {
 	hook := m.hook
 	switch {
 	case hook.Alerts != nil, isLate(text):
+	case strings.HasPrefix(text, "CRITICAL Node "):
+		hook, err = m.firing(`alertname="NodeDown"`)
+		hook.Alerts = where(hook.Alerts, func(a relay.Alert) bool {
+			return a.Labels["guests"] != "" && strings.HasPrefix(text, "CRITICAL Node "+a.Labels["node"]+" ")
+		})
 	case strings.HasPrefix(text, "CRITICAL"):
 		hook, err = m.firing(`alertname="ClusterQuorumLost"`)
 	default:
