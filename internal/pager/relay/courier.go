@@ -88,9 +88,9 @@ func isCutOff(err error) bool {
 	return errors.Is(err, syscall.ENETUNREACH) || errors.Is(err, syscall.EHOSTUNREACH)
 }
 
-// sendBeforeWebhook sends the urgent alert, unless its webhook has come first.
+// sendBeforeWebhook sends an alert, unless its webhook has come first.
 func (r *Relay) sendBeforeWebhook(ctx context.Context, t receiver, a Alert) error {
-	turn := r.urgent.turn(t.path)
+	turn := r.turns.of(t, a)
 	turn.Lock()
 	defer turn.Unlock()
 	if r.sentLog.has(t, a) {
@@ -101,10 +101,12 @@ func (r *Relay) sendBeforeWebhook(ctx context.Context, t receiver, a Alert) erro
 
 // sendWebhook sends a message of Alertmanager, unless the courier has sent it or a later start.
 func (r *Relay) sendWebhook(ctx context.Context, t receiver, m Message) error {
-	if m.only(pager.QuorumAlert) {
-		turn := r.urgent.turn(t.path)
+	if m.only(pager.QuorumAlert) || m.only("NodeDown") {
+		turn := r.turns.of(t, m.Alerts[0])
 		turn.Lock()
 		defer turn.Unlock()
+	}
+	if m.only(pager.QuorumAlert) {
 		// Alertmanager waits for its peers with the alerts that it had before, and the courier does not.
 		if m.Status != "firing" && slices.ContainsFunc(m.Alerts, r.outbox.firesAgain) {
 			return errUndecided
@@ -113,21 +115,22 @@ func (r *Relay) sendWebhook(ctx context.Context, t receiver, m Message) error {
 	return r.sendOnce(ctx, t, m)
 }
 
-// urgentTurns let the courier and the webhook send the urgent alert once between them. They are safe for concurrent use.
-type urgentTurns struct {
+// sendTurns let the watch and the webhook send an alert once between them. They are safe for concurrent use.
+type sendTurns struct {
 	mu    sync.Mutex
-	turns map[string]*sync.Mutex // by receiver
+	turns map[recordKey]*sync.Mutex
 }
 
-// turn returns the lock that is held while the urgent alert is sent to a receiver.
-func (u *urgentTurns) turn(receiver string) *sync.Mutex {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if u.turns == nil {
-		u.turns = map[string]*sync.Mutex{}
+// of returns the lock that is held while an alert is sent to a receiver.
+func (s *sendTurns) of(t receiver, a Alert) *sync.Mutex {
+	key := recordKey{t.path, a.Labels["alertname"] + " " + a.Labels["node"]}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.turns == nil {
+		s.turns = map[recordKey]*sync.Mutex{}
 	}
-	if u.turns[receiver] == nil {
-		u.turns[receiver] = &sync.Mutex{}
+	if s.turns[key] == nil {
+		s.turns[key] = &sync.Mutex{}
 	}
-	return u.turns[receiver]
+	return s.turns[key]
 }

@@ -217,10 +217,15 @@ func (e *evidence) endOfExpired(ctx context.Context, a Alert) end {
 	return endSolved
 }
 
-// endOfNode looks again at a node that was removed: its new installation may have joined since.
+// endOfNode also looks at the present: a node can be lost again, and the new installation of a removed one can have joined.
 func (e *evidence) endOfNode(ctx context.Context, a Alert, at time.Time) end {
-	if then := e.stateOfNode(ctx, a, at); then != endNodeRemoved {
+	if then := e.stateOfNode(ctx, a, at); then == endNodeUnknown {
 		return then
+	}
+	// This series shows a loss of quorum before those of the nodes do.
+	quorum, err := e.query(ctx, fmt.Sprintf("quorate:cluster_quorate{cluster=%q}", a.Labels["cluster"]), e.now)
+	if err == nil && len(quorum) > 0 && quorum[0].Value == 0 {
+		return endNodeUnknown
 	}
 	return e.stateOfNode(ctx, a, e.now)
 }

@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -122,7 +123,10 @@ func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
 			goneAt = e.now
 		}
 		k.goneAt[a.key()] = goneAt
-		if gone := e.now.Sub(goneAt); gone >= record.endWait() && gone >= record.endWait()+turn() {
+		gone := e.now.Sub(goneAt)
+		isOverdue := gone >= record.endWait() && gone >= record.endWait()+turn()
+		needsNoTurn := gone >= settleTime && e.isOnlySurvivor(ctx, record)
+		if isOverdue || needsNoTurn {
 			ends = append(ends, e.missingEnd(ctx, record))
 		}
 	}
@@ -155,6 +159,18 @@ func (r sentRecord) endWait() time.Duration {
 		wait += 3 * endTurn
 	}
 	return wait
+}
+
+// isOnlySurvivor returns whether only this pager has sent a loss of quorum, and has restarted since. No webhook and no other pager
+// will then bring the end.
+func (e *evidence) isOnlySurvivor(ctx context.Context, record sentRecord) bool {
+	if !record.Alert.isUrgent() || !record.At.Before(e.relay.startedAt) {
+		return false
+	}
+	// A pager exports this series only for the open alerts that it has sent itself.
+	const count = `count by (fingerprint) (quorate_pager_alert_since_timestamp_seconds{alertname=%q, to=%q})`
+	senders, err := e.byFingerprint(ctx, fmt.Sprintf(count, record.Alert.Labels["alertname"], record.To), e.now)
+	return err == nil && senders[record.Alert.fingerprint()] == 1
 }
 
 // isGone returns whether no pager has an alert, although this one reads a cluster with quorum. That about a node waits for the node.

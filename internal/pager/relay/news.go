@@ -78,6 +78,9 @@ func (r *Relay) withOnlyNews(ctx context.Context, t receiver, m Message) (Messag
 // needsSecondLook returns true for the first of two webhooks that only repeat an alert. The cause can be that another pager has just
 // sent its end too early, which the next scrape shows. The webhook of the urgent alert always repeats the courier's message.
 func (r *Relay) needsSecondLook(t receiver, a Alert) bool {
+	if a.isLossWithGuests() && r.sentLog.has(t, a) && r.Now().Sub(a.StartsAt) < turnOfAllPagers {
+		return false // it was sent before its webhook
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	maps.DeleteFunc(r.firstLooks, func(_ recordKey, at time.Time) bool { return r.Now().Sub(at) > otherEndWait })
@@ -103,7 +106,11 @@ func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, re
 		if state.isOpen() {
 			a.known = e.relay.sentLog.has(t, a) || (err == nil && e.startWasSent(ctx, t, a, state))
 		}
-		return e.classifyStart(ctx, a, state)
+		a, is := e.classifyStart(ctx, a, state)
+		if is == isNews && e.wasSentWithGuests(ctx, t, a) {
+			return a, mustWait // it is news if the other alert ends before the node is back
+		}
+		return a, is
 	}
 	return e.classifyEnd(ctx, t, a, state, err == nil)
 }

@@ -67,7 +67,7 @@ type Relay struct {
 	sharedLog  sharedLog
 	firing     firingAlerts
 	outbox     outbox
-	urgent     urgentTurns
+	turns      sendTurns
 }
 
 // New returns a relay that has sent nothing.

@@ -159,3 +159,14 @@ func TestAWarningThatWasSuppressedOnItsWayWaits(t *testing.T) {
 		l.want(state, want...)
 	}
 }
+
+func TestTheOnlySurvivorEndsAnOutageSoonAfterItsReset(t *testing.T) {
+	for senders, want := range map[int64][]string{1: toBoth("Solved: the cluster has quorum again (home)"), 2: nil} {
+		l, a := newLabWithOpenAlert(t, pager.QuorumAlert)
+		l.results["count by (fingerprint)"] = samples(fmt.Sprintf(`"fingerprint":%q`, a.fingerprint()), senders)
+		l.peers = `[{"name":"a"}]`
+		l.reset()
+		l.pass(time.Minute)
+		l.want(fmt.Sprint(senders, " senders"), want...)
+	}
+}

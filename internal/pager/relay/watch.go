@@ -21,8 +21,8 @@ const (
 	othersEvery = 10 * time.Second
 )
 
-// A watch reads the critical alerts of the pager's own Alertmanager into the outbox, and has a courier and an endKeeper for
-// each receiver.
+// A watch reads the critical alerts of the pager's own Alertmanager into the outbox, and has a courier, a secondLossSender and an
+// endKeeper for each receiver.
 //
 // Before a webhook, Alertmanager waits PeerTimeout for each peer before it, also for one that has just lost power. It has no setting
 // for one route. A node without quorum is reset before that time is over, and Alertmanager keeps alerts only in memory. Its API has
@@ -30,7 +30,7 @@ const (
 type watch struct {
 	relay        *Relay
 	couriers     []*courier
-	senders      []func(context.Context) // of the couriers and the endKeepers
+	senders      []func(context.Context) // each has its own goroutine
 	readProblems *source.ChangeLog
 	saveProblems *source.ChangeLog
 	nextOthers   time.Time
@@ -52,7 +52,7 @@ func newWatch(r *Relay) *watch {
 		if slices.Contains(t.to.receivers(), pager.PageReceiver) {
 			c := &courier{relay: r, to: t}
 			w.couriers = append(w.couriers, c)
-			w.senders = append(w.senders, c.sendNext)
+			w.senders = append(w.senders, c.sendNext, (&secondLossSender{relay: r, to: t}).sendNext)
 			paths = append(paths, t.path)
 		}
 		w.senders = append(w.senders, (&endKeeper{relay: r, to: t}).sendNext)
