@@ -40,6 +40,7 @@ type Alert struct {
 	missing    string // what is not back at its end
 	// firstStart is the start in an earlier message that had no end. It can be zero.
 	firstStart time.Time
+	earlierEnd time.Time           // see sentRecord
 	since      collector.FaultTime // can be zero
 }
 

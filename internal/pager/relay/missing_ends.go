@@ -109,10 +109,9 @@ func (k *endKeeper) missingEnds(ctx context.Context) (ends []Alert) {
 	for _, record := range k.openButNotFiring() {
 		a := record.Alert
 		switch state, err := e.stateOf(ctx, k.to, a); {
-		case errors.Is(err, errClock):
-		case err != nil:
+		case err != nil && !errors.Is(err, errClock):
 			return nil
-		case state.isEnded():
+		case err == nil && state.isEnded():
 			k.relay.sentLog.addEnd(k.to, a, state.end)
 			continue
 		case !e.isGone(ctx, a):

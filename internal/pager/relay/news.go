@@ -103,6 +103,7 @@ func (e *evidence) classify(ctx context.Context, t receiver, a Alert) (Alert, re
 		a.firstStart = own.Since
 	}
 	if a.Status == "firing" {
+		a.earlierEnd = state.earlierEnd
 		if state.isOpen() {
 			a.known = e.relay.sentLog.has(t, a) || (err == nil && e.startWasSent(ctx, t, a, state))
 		}

@@ -53,19 +53,27 @@ func (r *Relay) singleAlerts(records []sentRecord) []collector.PagerMessage {
 }
 
 // A receiverState has the times of the last messages of all pagers about one alert to one receiver. A time is zero if there was none.
-type receiverState struct{ start, end time.Time }
+type receiverState struct {
+	start, end time.Time
+	earlierEnd time.Time // of a wrong clock; it closes no start that this relay has sent since it was known
+}
 
 func (s receiverState) isOpen() bool  { return s.start.After(s.end) }
 func (s receiverState) isEnded() bool { return !s.end.IsZero() && !s.isOpen() }
 
 func (s receiverState) with(other receiverState) receiverState {
-	return receiverState{start: later(s.start, other.start), end: later(s.end, other.end)}
+	s.start = later(s.start, other.start)
+	s.end = later(s.end, other.end)
+	return s
 }
 
 // stateOf combines the logs of this relay with what the pagers have exported since. With an error, it has only its own messages.
 func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (s receiverState, err error) {
-	switch own := e.relay.sentLog.last(t, a); {
+	own := e.relay.sentLog.last(t, a)
+	s.earlierEnd = own.EarlierEnd
+	switch {
 	case e.isInFuture(own.At):
+		s.earlierEnd = later(s.earlierEnd, own.At)
 		return s, errClock
 	case own.Alert.Status == "firing":
 		s.start = own.At
@@ -88,11 +96,16 @@ func (e *evidence) stateOf(ctx context.Context, t receiver, a Alert) (s receiver
 	if err != nil {
 		return s, err
 	}
-	all := e.relay.sharedLog.state(t, a).with(receiverState{start, end})
+	all := e.relay.sharedLog.state(t, a).with(receiverState{start: start, end: end})
+	if e.isInFuture(all.end) {
+		s.earlierEnd = all.end
+	} else if all.end.Sub(s.earlierEnd) < time.Millisecond { // Prometheus has rounded times
+		all.end = time.Time{}
+	}
 	if e.isInFuture(later(all.start, all.end)) {
 		return s, errClock
 	}
-	return all.with(s), nil
+	return s.with(all), nil
 }
 
 var errClock = errors.New("a message has a time in the future, so the order of the messages is unknown")

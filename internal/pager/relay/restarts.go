@@ -76,6 +76,9 @@ func (e *evidence) isFromOldData(ctx context.Context, a Alert, state receiverSta
 	if _, fires := firing[a.key()]; known && !fires && e.now.Sub(a.StartsAt) > 2*othersEvery {
 		return true
 	}
+	if a.Labels["severity"] == "critical" && e.now.Sub(a.StartsAt) >= RetryInterval {
+		return false // another pager also lacks the alert if its Prometheus is off
+	}
 	const onlySomePagers = `quorate_pager_alert_sent_timestamp_seconds{status="resolved", alertname=%[1]q}
 		and on (fingerprint) quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}
 		unless on (instance, fingerprint) quorate_pager_alert_start_timestamp_seconds{alertname=%[1]q}`

@@ -112,7 +112,7 @@ func TestAnAlertThatWasEndedWhileThePagerWasOffNeedsNewData(t *testing.T) {
 		"new data has ended the alert": {time.Minute, func(l *resetLab, _ Alert) { l.alerts = nil }, nil},
 		"the alert goes on":            {time.Minute, nothing, start},
 		"another pager lacks it":       {time.Minute, dispute, nil},
-		"it lacks it for a long time":  {refiresIn, dispute, start},
+		"it lacks it for a long time":  {RetryInterval, dispute, start},
 	} {
 		l := newResetLab(t)
 		a := l.fire("CephOSDFull", "active")

@@ -43,6 +43,8 @@ type sentRecord struct {
 	Adopted bool `json:"adopted,omitempty"`
 	// Named is the time of the fault in the message. It is zero if this relay has not sent that.
 	Named collector.FaultTime `json:"named,omitzero"`
+	// EarlierEnd is the time of an end that was sent before this message. After a step of a clock, it can be later than At.
+	EarlierEnd time.Time `json:"earlier_end,omitzero"`
 }
 
 // isOpen returns whether the end of the alert is still to be sent.
@@ -106,7 +108,15 @@ func (l *sentLog) adopt(t receiver, a Alert, at time.Time) {
 
 func newSentRecord(t receiver, a Alert, at time.Time) sentRecord {
 	short := Alert{Status: a.Status, Labels: a.Labels, Annotations: map[string]string{"summary": a.Annotations["summary"]}, StartsAt: a.StartsAt}
-	return sentRecord{To: t.path, Address: t.checksum(), Alert: short, Since: cmp.Or(a.firstStart, a.StartsAt), At: at, Named: a.since}
+	return sentRecord{
+		To:         t.path,
+		Address:    t.checksum(),
+		Alert:      short,
+		Since:      cmp.Or(a.firstStart, a.StartsAt),
+		At:         at,
+		Named:      a.since,
+		EarlierEnd: a.earlierEnd,
+	}
 }
 
 // addEnd notes that a receiver needs no further end of an alert.
@@ -153,6 +163,9 @@ func (l *sentLog) load(from Storage, receivers []receiver, now time.Time) error 
 		addresses[t.path] = address
 	}
 	for _, r := range file.Records {
+		if r.Adopted && now.Sub(r.At) > longestRepeat {
+			continue // the record of its end can have expired; it is adopted again if it still fires
+		}
 		if address, exists := addresses[r.To]; exists && address.Checksum == r.Address {
 			l.put(r)
 		}

@@ -47,7 +47,9 @@ func (l *sharedLog) merge(times map[sharedKey]time.Time, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for key, at := range l.times {
-		times[key] = later(times[key], at)
+		if at.Sub(now) <= checkTimeout { // otherwise the clock has gone back
+			times[key] = later(times[key], at)
+		}
 	}
 	maps.DeleteFunc(times, func(_ sharedKey, at time.Time) bool { return now.Sub(at) > longestRepeat })
 	l.times = times

@@ -73,3 +73,13 @@ func TestTheRecordsOfAnOldAddressStopNoMessageToTheNewOne(t *testing.T) {
 		l.want(status, want)
 	}
 }
+
+func TestAPagerThatWasOffForDaysDoesNotEndTheStartOfAnother(t *testing.T) {
+	l := newResetLab(t)
+	l.results[quorumNow] = samples("", 1)
+	l.hearStart(l.fire("CephOSDFull", "active"), l.now)
+	l.now = l.now.Add(72 * time.Hour)
+	l.reset()
+	l.pass(10 * time.Minute)
+	l.want("after its return")
+}
