@@ -226,6 +226,7 @@ func (m *monitor) stepPrometheus(ctx context.Context) error {
 		// Each Prometheus scrapes at other times.
 		phase := time.Duration(newRandom(m.plan.seed, m.String()+h.self.name).IntN(int(m.scrape/tick))) * tick
 		t := &target{host: h, own: h.self == m.ownNode(), jobs: m.settings.jobs, interval: m.scrape, phase: phase, series: map[string]*series{}}
+		t.outside = m.node == nil
 		m.targets = append(m.targets, t)
 	}
 	for _, t := range m.targets {

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	dto "github.com/prometheus/client_model/go"
@@ -18,6 +19,7 @@ import (
 type target struct {
 	*host
 	own      bool // Prometheus runs on this host
+	outside  bool // it runs on no node
 	jobs     []scrapeJob
 	phase    time.Duration
 	interval time.Duration
@@ -127,6 +129,15 @@ func (t *target) writeBuckets(s *store, at int64, job scrapeJob, name string, m 
 	write(math.Inf(1), h.GetSampleCount())
 }
 
+// instanceOf returns the label instance of a metric. The exporters of the model carry the records of a pager outside, but a real
+// exporter has such series only if its own node has a pager.
+func (t *target) instanceOf(metric string) string {
+	if t.outside && strings.HasPrefix(metric, "quorate_pager_") {
+		return "outside-through-" + t.self.name
+	}
+	return t.self.name + ":9921"
+}
+
 func (t *target) write(s *store, at int64, job scrapeJob, name string, pairs []*dto.LabelPair, v float64) {
 	t.key = append(append(t.key[:0], job.Name...), name...)
 	for _, p := range pairs {
@@ -134,7 +145,7 @@ func (t *target) write(s *store, at int64, job scrapeJob, name string, pairs []*
 	}
 	one, known := t.series[string(t.key)]
 	if !known {
-		all := []string{prommodel.MetricNameLabel, name, "cluster", clusterName, "instance", t.self.name + ":9921", "job", job.Name}
+		all := []string{prommodel.MetricNameLabel, name, "cluster", clusterName, "instance", t.instanceOf(name), "job", job.Name}
 		for _, p := range pairs {
 			if p.GetValue() != "" {
 				all = append(all, p.GetName(), p.GetValue())
