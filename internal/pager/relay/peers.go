@@ -113,9 +113,11 @@ var errClock = errors.New("a message has a time in the future, so the order of t
 // isInFuture returns whether a time is that of a wrong clock. A message can have been sent while the evidence was read.
 func (e *evidence) isInFuture(t time.Time) bool { return t.Sub(e.now) > checkTimeout }
 
-// mayMissAPager returns whether the exporter of a node in the cluster does not answer.
+// mayMissAPager returns whether the exporter of a node in the cluster has not answered for a minute. A node that has just lost
+// power still counts as a member.
 func (e *evidence) mayMissAPager(ctx context.Context) bool {
-	const unread = `quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0) and on (cluster, node) (quorate:node_up == 1)`
+	const unread = `quorate:instance_node and on (cluster, instance) (max_over_time(up{job="proxmox"}[1m]) == 0)
+		and on (cluster, node) (quorate:node_up == 1)`
 	nodes, _ := e.query(ctx, unread, e.now) // without Prometheus, the alert ends in 4 minutes
 	return len(nodes) > 0
 }
