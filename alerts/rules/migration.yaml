@@ -50,7 +50,7 @@ groups:
           group by (cluster, vmid) (label_replace(
             pve_guest_info{id=~"qemu/.+"}
               and on (cluster) up{job="proxmox"} == 0
-              and on (cluster, node) (quorate_node_info and on (cluster, instance) up{job="proxmox"} == 1),
+              and on (cluster, node) ((quorate_node_info or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1),
             "vmid", "$1", "id", "qemu/(.+)"
           ))
 
@@ -59,7 +59,7 @@ groups:
         expr: |
           group by (cluster, vmid) (
             qemu_migration_destination_running_timestamp_seconds
-            unless (qemu_migration_source_stopped_timestamp_seconds or qemu_paused_after_migration_seconds)
+            unless (qemu_migration_source_stopped_timestamp_seconds or qemu_migration_source_paused_timestamp_seconds or qemu_paused_after_migration_seconds)
           )
 
       # For how long a VM has been paused since its migration. If it runs on another node, this is only its old process. An exporter
@@ -76,11 +76,20 @@ groups:
               unless on (cluster, vmid) quorate:vm_accounted_for
             )
 
-      # 1 if the old node reports that the VM was paused before it left. 0 if the VM has run on another node, or its pause is over.
+      # The exporter of the node that a VM has left last. Its report has the fewest samples, whatever its clock says.
+      - record: quorate:vm_left
+        expr: |
+          bottomk by (cluster, vmid) (1,
+            count_over_time(qemu_migration_source_paused_timestamp_seconds[15m]) and qemu_migration_source_paused_timestamp_seconds
+            or count_over_time(qemu_migration_source_stopped_timestamp_seconds[15m]) and qemu_migration_source_stopped_timestamp_seconds
+          )
+
+      # 1 if that node reports that the VM was paused before it left. 0 if it was not, if it runs on another node, or if its pause is over.
       - record: quorate:vm_paused_on_purpose
         expr: |
-          0 * group by (cluster, vmid) (qemu_migration_destination_running_timestamp_seconds unless qemu_migration_source_paused_timestamp_seconds)
-          or group by (cluster, vmid) (qemu_migration_source_paused_timestamp_seconds)
+          0 * quorate:vm_arrived
+          or group by (cluster, vmid) (quorate:vm_left and qemu_migration_source_paused_timestamp_seconds)
+          or 0 * group by (cluster, vmid) (quorate:vm_left)
           or max by (cluster, vmid) (last_over_time(quorate:vm_paused:seconds[1d])) == 0
             and on (cluster, vmid) present_over_time(qemu_migration_source_paused_timestamp_seconds[30d])
 
