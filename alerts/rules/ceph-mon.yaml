@@ -189,7 +189,7 @@ groups:
       - record: quorate:ceph_no_mgr
         expr: max by (cluster) (quorate_source_up{source="ceph"} == 1) - max by (cluster) (quorate_source_up{source="ceph_mgr"})
       - record: quorate:ceph_no_mgr:lasting
-        expr: min_over_time(quorate:ceph_no_mgr[5m]) and quorate:ceph_no_mgr
+        expr: min_over_time(quorate:ceph_no_mgr[5m]) == 0 or quorate:ceph_no_mgr and quorate:ceph_no_mgr offset 5m > 0
       - alert: CephNoActiveMgr
         expr: (quorate:ceph_no_mgr or last_over_time(quorate:ceph_no_mgr:lasting[1d]) and on (cluster) up) > 0
         for: 5m # the monitors notice a dead manager after 30 s, then the standby loads its modules

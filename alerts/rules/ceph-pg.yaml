@@ -128,7 +128,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsStuck.md
 
       - record: quorate:ceph_unfound:lasting
-        expr: min_over_time(quorate:ceph_unfound[5m]) and quorate:ceph_unfound
+        expr: min_over_time(quorate:ceph_unfound[5m]) == 0 or quorate:ceph_unfound and quorate:ceph_unfound offset 5m > 0
       - alert: CephObjectsUnfound
         expr: quorate:ceph_unfound > 0 or 0 * (last_over_time(quorate:ceph_unfound:lasting[1d]) > 0) and on (cluster) up
         for: 5m # Ceph finds the objects again when a restarted OSD is back
@@ -179,7 +179,7 @@ groups:
           )
           or 0 * cluster:quorate_ceph_recovery_bytes_per_second:max
       - record: quorate:ceph_starving_recovery:lasting
-        expr: min_over_time(quorate:ceph_starving_recovery[10m]) and quorate:ceph_starving_recovery
+        expr: min_over_time(quorate:ceph_starving_recovery[10m]) == 0 or quorate:ceph_starving_recovery and quorate:ceph_starving_recovery offset 10m > 0
       - alert: CephRecoveryStarvesClients
         expr: quorate:ceph_starving_recovery > 0 or 0 * (last_over_time(quorate:ceph_starving_recovery:lasting[1d]) > 0) and on (cluster) up
         for: 10m # PGs that start to recover are slow for a minute or two
@@ -222,7 +222,7 @@ groups:
           sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*"}))
           or 0 * max by (cluster) (ceph_healthcheck_slow_ops)
       - record: quorate:ceph_clients_blocked:lasting
-        expr: min_over_time(quorate:ceph_clients_blocked[10m]) and quorate:ceph_clients_blocked
+        expr: min_over_time(quorate:ceph_clients_blocked[10m]) == 0 or quorate:ceph_clients_blocked and quorate:ceph_clients_blocked offset 10m > 0
       - alert: CephClientsBlocked
         expr: (quorate:ceph_clients_blocked or last_over_time(quorate:ceph_clients_blocked:lasting[1d]) and on (cluster) up) > 0
         for: 10m # scrubs and recovery on slow disks cause slow requests that come and go

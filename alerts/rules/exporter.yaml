@@ -291,7 +291,7 @@ groups:
         expr: |
           (quorate_pve_facts_read_timestamp_seconds == bool quorate_pve_facts_read_timestamp_seconds offset 10m)
           * on (cluster, job, instance) group_left (node) quorate_node_info
-          unless on (cluster, instance) quorate_source_up{source="pve"} == 0
+          unless on (cluster, instance) min_over_time(quorate_source_up{source="pve"}[2m]) == 0
 
       - alert: QuorateFactsOld
         expr: max by (cluster, node) (last_over_time(quorate:facts_old[7d]) == 1 and on (cluster, instance) up)

@@ -186,11 +186,11 @@ groups:
 
       # The lock of the old master expires after 120 s, also after an outage; then the next master needs a round of 10 s.
       - record: quorate:ha_manager_dead
-        expr: quorate:ha_condition:seconds{condition="manager"} >= 150 or quorate:ha_condition:seconds{condition="manager"} == 0
+        expr: quorate:ha_condition:seconds{condition="manager"} >= 165 or quorate:ha_condition:seconds{condition="manager"} == 0
 
       - alert: HAManagerDead
         expr: max by (cluster) (last_over_time(quorate:ha_manager_dead[1d])) > 0 and on (cluster) up{job="proxmox"}
-        for: 30s # 3 minutes with the limit above
+        for: 15s # 3 minutes with the limit above
         labels:
           severity: critical
           subject: ha

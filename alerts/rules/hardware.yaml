@@ -92,8 +92,8 @@ groups:
       - alert: DiskFailing
         expr: |
           max without (instance, job, disk) (
-            (quorate:disk_alert{alertname="DiskFailing"} or on (cluster, node, disk) quorate:disk_failing)
-            unless on (cluster, node, disk) quorate:disk_failing == 0
+            quorate:disk_alert{alertname="DiskFailing"} unless on (cluster, node, disk) quorate:disk_failing == 0
+            or on (cluster, node, disk) quorate:disk_failing == 1
           )
         for: 10m # two readings of the disk
         labels: {severity: warning, subject: hardware}
@@ -163,8 +163,8 @@ groups:
       - alert: DiskSpareLow
         expr: |
           max without (instance, job, disk) (
-            (quorate:disk_alert{alertname="DiskSpareLow"} or on (cluster, node, disk) quorate:disk_spare_low)
-            unless on (cluster, node, disk) quorate:disk_spare_low == 0
+            quorate:disk_alert{alertname="DiskSpareLow"} unless on (cluster, node, disk) quorate:disk_spare_low == 0
+            or on (cluster, node, disk) quorate:disk_spare_low == 1
           )
         for: 10m # two readings of the disk
         labels: {severity: warning, subject: hardware}
@@ -254,7 +254,9 @@ groups:
           < on (cluster, instance) group_left () last_over_time(quorate:pools_complete:seen_at[7d])
 
       - record: quorate:zfs_pool_degraded:lasting
-        expr: quorate_zfs_pool_state{state!="online"} and on (cluster, instance, pool) quorate_zfs_pool_state{state!="online"} offset 15m
+        expr: |
+          quorate_zfs_pool_state{state!="online"} and on (cluster, instance, pool) quorate_zfs_pool_state{state!="online"} offset 15m
+          or 0 * last_over_time(quorate_zfs_pool_state{state!="online"}[7d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state="online"}
 
       # The newest state is not online. It also fires in the worse states, so that it does not end when the next disk fails.
       - alert: ZFSPoolDegraded
@@ -262,7 +264,7 @@ groups:
           group by (cluster, node, pool) (
             topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
             and on (cluster, instance, pool, state)
-            (quorate_zfs_pool_state{state!="online"} or last_over_time(quorate:zfs_pool_degraded:lasting[7d]))
+            (quorate_zfs_pool_state{state!="online"} or last_over_time(quorate:zfs_pool_degraded:lasting[7d]) == 1)
             and on (cluster, instance) up
             unless on (cluster, instance, pool) quorate:zfs_pool_removed
           )
@@ -279,13 +281,14 @@ groups:
         expr: |
           quorate_zfs_pool_state{state=~"suspended|faulted|unavail"}
           and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} offset 2m
+          or 0 * last_over_time(quorate_zfs_pool_state{state!="online"}[7d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"online|degraded"}
 
       - alert: ZFSPoolUnavailable
         expr: |
           group by (cluster, node, pool) (
             topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
             and on (cluster, instance, pool, state)
-            (quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} or last_over_time(quorate:zfs_pool_unavailable:lasting[7d]))
+            (quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} or last_over_time(quorate:zfs_pool_unavailable:lasting[7d]) == 1)
             and on (cluster, instance) up
             unless on (cluster, instance, pool) quorate:zfs_pool_removed
           )

@@ -326,7 +326,7 @@ groups:
               and time() - last_over_time(corosync_schedule_miss_last_timestamp_seconds[10m]) < 600
             )
             * on (cluster, instance) group_left (node)
-            group by (cluster, instance, node) (last_over_time(quorate_node_info[10m]))
+            quorate:instance_node
           )
         # At once: corosync reports a wait only if it took most of the token timeout.
         for: 0s

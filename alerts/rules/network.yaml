@@ -203,7 +203,7 @@ groups:
 
       - alert: CephNetworkDown
         expr: (quorate:ceph_network_cut == 1 or quorate:ceph_network_lost == 1) and on (cluster) up{job="proxmox"}
-        # In this time all nodes are scraped, which shows an outage, and a port negotiates again. CephNodeCutOff, an effect, needs 2 minutes.
+        # In this time all nodes are scraped, which shows an outage, and a port negotiates again. CephNodeCutOff, an effect, needs 90 s.
         for: 1m
         labels: {severity: critical, subject: network}
         annotations:
