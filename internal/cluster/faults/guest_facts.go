@@ -48,7 +48,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 	slices.SortFunc(f.Guests, func(a, b cluster.LastSeen) int { return a.VMID - b.VMID })
 	if f.Absences != nil {
 		f.AddTo(&s)
-		f.Lost = t.lostGuests(s)
+		f.Lost = t.lostGuests(s, r.Agents)
 	}
 	f.RanOn = map[string]int{}
 	for _, a := range f.Absences {
@@ -58,16 +58,19 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 	}
 }
 
-func (t *Tracker) lostGuests(s cluster.State) (all []LostGuest) {
+func (t *Tracker) lostGuests(s cluster.State, agents []pve.HALRM) (all []LostGuest) {
+	reboots := map[string]bool{}
+	for _, l := range agents {
+		reboots[l.Node] = l.Mode == "restart"
+	}
 	outlooks := s.Outlooks()
 	for id, g := range t.memory.Guests {
 		outlook, waitsForHA := outlooks[id.String()]
 		isAbsent := slices.ContainsFunc(s.Absences, func(a cluster.Absence) bool { return a.Node == g.Node })
-		hasFailed := t.memory.Absent[g.Node].How == cluster.Failed
 		switch {
 		case !isAbsent:
 			continue
-		case waitsForHA && (g.Ran || hasFailed || outlook.Outcome != cluster.StaysOff): // else HA has stopped and frozen it for a reboot
+		case waitsForHA && (g.Ran || !reboots[g.Node] || outlook.Outcome != cluster.StaysOff): // else HA has stopped and frozen it for a reboot
 		case !g.Ran, g.HA != "" && g.HA != pve.HAServiceStarted:
 			continue
 		case g.HA == "":

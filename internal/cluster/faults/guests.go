@@ -241,7 +241,7 @@ func (t *Tracker) outageOf(g, before guest, s status, service pve.HAService, r R
 		}
 	case cause == Interrupted, cause == NodeLost, isMissing && (hasEnded || now.Sub(due) >= startTakes):
 		o = outage{Since: cmp.Or(t.lostWithNode(before), g.Own.EndedAt, due), Cause: cause}
-	case isMissing:
+	case isMissing && r.State.HasQuorum(): // nothing starts before that
 		o.Due = due
 	case now.Sub(o.Until) > endShown:
 		o = outage{}
