@@ -13,8 +13,8 @@ import (
 const (
 	maxSelfReaders     = 0  // recording rules that read themselves, also through other recording rules
 	maxAlertsReaders   = 2  // of ALERTS or ALERTS_FOR_STATE: the list of problems, and the name that a disk had at the start of its alert
-	maxMedianOperators = 25 // binary operators of an alert with its recording rules
-	maxOperators       = 305
+	maxMedianOperators = 23 // binary operators of an alert with its recording rules
+	maxOperators       = 295
 )
 
 // With -v, it prints the figures of each alert.
