@@ -10,6 +10,7 @@ import (
 type Sight struct {
 	Answering []string `json:"answering,omitempty"` // nodes whose exporter has answered the last scrape
 	Reset     []string `json:"reset,omitempty"`     // those of them that have booted, and have not joined
+	Starting  bool     `json:"starting,omitempty"`  // it did not run 90 s ago
 	// The pager could not read these at some time in the last minute or two. The rules need that long to end an alert.
 	MissedNodes  []string `json:"missedNodes,omitempty"`
 	MissedCeph   bool     `json:"missedCeph,omitempty"`
@@ -62,6 +63,8 @@ func (s State) isUnconfirmed(a Alert) bool {
 		return sight.MissedQuorum
 	case "hardware", "migration", "network":
 		return sight.misses(node)
+	case "backups": // also storages; each node reports those of all that are online
+		return s.isOffline(node)
 	}
 	return false
 }

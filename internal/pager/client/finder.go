@@ -138,16 +138,22 @@ func (f *Finder) Read(ctx context.Context) (*cluster.Pager, error) {
 	})
 }
 
-// Best returns the first pager that works, else the first that answers, else nil.
+// Best returns the first pager that works, else the first that answers, else nil. One that has just started can lack alerts, so it
+// comes after the others that work.
 func Best(all []*cluster.Pager) *cluster.Pager {
-	var best *cluster.Pager
+	var starting, broken *cluster.Pager
 	for _, p := range all {
-		if p != nil && p.Broken == "" {
+		switch {
+		case p == nil:
+		case p.Broken != "":
+			broken = cmp.Or(broken, p)
+		case p.Sight.Starting:
+			starting = cmp.Or(starting, p)
+		default:
 			return p
 		}
-		best = cmp.Or(best, p)
 	}
-	return best
+	return cmp.Or(starting, broken)
 }
 
 // OneLine returns joined errors as one line, or nil.

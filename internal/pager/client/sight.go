@@ -13,6 +13,7 @@ const sightQuery = `
 	or label_replace(quorate:instance_node unless on (cluster, instance) min_over_time(up{job="proxmox"}[2m]) == 1, "part", "missed node", "", "")
 	or label_replace(max by (cluster) (min_over_time(quorate_source_up{source="ceph_mgr"}[75s])) == 0, "part", "missed ceph", "", "")
 	or label_replace(min_over_time(quorate:cluster_quorate[1m]) == 0, "part", "missed quorum", "", "")
+	or label_replace(group by (cluster) (up{job="proxmox"}) unless on (cluster) present_over_time(up{job="proxmox"}[1m] offset 90s), "part", "starting", "", "")
 	or label_replace(quorate:node_reset, "part", "reset", "", "")
 	or label_replace(time() - timestamp(ALERTS_FOR_STATE{subject!=""}) > 90, "part", "stale", "", "")`
 
@@ -32,6 +33,8 @@ func addSight(p *cluster.Pager, rows model.Vector) {
 		switch node := string(row.Metric["node"]); row.Metric["part"] {
 		case "answering":
 			p.Sight.Answering = append(p.Sight.Answering, node)
+		case "starting":
+			p.Sight.Starting = true
 		case "reset":
 			p.Sight.Reset = append(p.Sight.Reset, node)
 		case "missed node":

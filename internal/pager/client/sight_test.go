@@ -24,3 +24,15 @@ func TestOnlyTheAlertThatPrometheusNoLongerEvaluatesIsStale(t *testing.T) {
 		t.Error(d)
 	}
 }
+
+func TestAPagerThatHasJustStartedIsTheSecondChoice(t *testing.T) {
+	starting := &cluster.Pager{}
+	addSight(starting, model.Vector{{Metric: model.Metric{"part": "starting"}}})
+	running, broken := &cluster.Pager{}, &cluster.Pager{Broken: "no Alertmanager"}
+	if Best([]*cluster.Pager{starting, running}) != running {
+		t.Error("it comes before a pager that has run for long")
+	}
+	if Best([]*cluster.Pager{nil, broken, starting}) != starting {
+		t.Error("it comes after a broken pager")
+	}
+}
