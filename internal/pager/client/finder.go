@@ -181,7 +181,7 @@ func (f *Finder) readPeers(ctx context.Context) ([]*cluster.Pager, error) {
 		switch {
 		case err == nil:
 			f.setPager(n.IP, p != nil)
-			if p != nil && p.Broken == "" {
+			if p != nil && p.Broken == "" && !p.Sight.Starting {
 				cancel() // one is enough
 			}
 			return p, nil
