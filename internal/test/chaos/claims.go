@@ -154,7 +154,7 @@ func isCause(labels map[string]string, t *trouble) bool {
 	case guestOff:
 		stuck := slices.Contains([]string{"HAServiceError", "HARecoveryStuck", "HAServiceFrozenOnDeadNode", "HAFailoverDisarmed"}, name)
 		return (stuck && labels["id"] == t.guest.id()) || (!t.guest.node.reachable() && isAboutNode(t.guest.node))
-	case allOff:
+	case allOff, noExporter:
 		return name == "StandaloneNodeDown"
 	case unplugged:
 		return t.node.cutOff && isAboutNode(t.node)
