@@ -19,6 +19,9 @@ func vmalertDifferences() []toleratedDifference {
 	return []toleratedDifference{
 		{incident: "reboot", alert: "NodeAway", sometimes: late, harm: "alerts about the node are suppressed late"},
 		{incident: "power-loss", alert: "NodeDown", sometimes: late, harm: "a dead node is reported up to a minute later"},
+		{incident: "power-loss", alert: "NodeAway", sometimes: late, harm: "alerts about the booting node are suppressed late"},
+		{incident: "quorum-loss", alert: "NodeAway", sometimes: late, harm: "alerts about the booting nodes are suppressed late"},
+		{incident: "quorum-loss", alert: "NodeRebootedUnexpectedly", sometimes: late, harm: "a reset is reported about 40 s later"},
 	}
 }
 
