@@ -24,6 +24,7 @@ var (
 	scrape    = flag.Duration("scrape", usualInterval, "interval of the scrapes, a multiple of 5s")
 	first     = flag.Bool("first", false, "end after the first sequence with a violation")
 	dumpDir   = flag.String("dump", "", "write the story and all series of each sequence with a violation into this directory")
+	without   = flag.String("without", "", "seeds to leave out, separated by spaces")
 	stored    = flag.Bool("stored", false, "play the sequence of testdata/plans.txt that has this seed")
 	until     = flag.Duration("until", 0, "end each sequence at this time")
 	show      = flag.String("show", "", "print the changes of the series that match this selector, and the whole messages")
@@ -131,7 +132,7 @@ func TestChaos(t *testing.T) {
 		t.Fatalf("-scrape: %s is no multiple of %s", *scrape, tick)
 	}
 	counts := func(v violation) bool { return wanted.MatchString(v.sort()) }
-	plans := plansFrom(*firstSeed, *runs)
+	plans := where(plansFrom(*firstSeed, *runs), func(p plan) bool { return !slices.Contains(strings.Fields(*without), fmt.Sprint(p.seed)) })
 	if *stored {
 		plans = where(earlierPlans(t), func(p plan) bool { return p.seed == *firstSeed })
 	}

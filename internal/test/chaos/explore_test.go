@@ -16,7 +16,7 @@ type findings struct {
 	mu       sync.Mutex
 	left     []plan
 	played   int
-	failed   int
+	failed   []uint64
 	seeds    map[string][]uint64 // by the sort of a violation that counts
 	examples map[string]example
 	coverage coverage
@@ -46,7 +46,7 @@ func (f *findings) add(s *sequence, isWanted func(violation) bool) {
 	defer f.mu.Unlock()
 	f.played++
 	if slices.ContainsFunc(s.violations, counts) {
-		f.failed++
+		f.failed = append(f.failed, s.plan.seed)
 	}
 	f.coverage.add(s.coverage)
 	for _, v := range s.violations {
@@ -124,7 +124,7 @@ func shortStory(t *testing.T, b *bundle, e example, o options) string {
 // summarise prints how many sequences have failed, and the alerts that did not fire and end.
 func (f *findings) summarise(t *testing.T) {
 	var b strings.Builder
-	fmt.Fprintf(&b, "\n%d of %d sequences have a violation.\n", f.failed, f.played)
+	fmt.Fprintf(&b, "\n%d of %d sequences have a violation: %v\n", len(f.failed), f.played, slices.Sorted(slices.Values(f.failed)))
 	required, others := f.coverage.missing(testBundle(t))
 	fmt.Fprintf(&b, "Critical alerts, and alerts about quorum, HA, PGs, OSDs and migrations, that did not fire and end: %d %v\n", len(required), required)
 	fmt.Fprintf(&b, "Other alerts that did not: %d %v", len(others), others)

@@ -28,10 +28,12 @@ type Runner struct {
 	Seed    int    // of the first sequence
 	Runs    int    // most sequences for each fault
 	Jobs    int    // faults that are tested at the same time
+
+	without []string // seeds that fail without a planted fault
 }
 
 // Run writes one line for each fault as soon as its result is known, and then the number of faults that were found. It returns an
-// error if the test fails without a fault, if a fault has no result, or if fewer than nine tenths are found.
+// error if all seeds fail without a fault, if a fault has no result, or if fewer than nine tenths are found.
 func (r Runner) Run(ctx context.Context, out io.Writer, faults []Fault) error {
 	if len(faults) == 0 {
 		return errors.New("no fault is selected: ONLY must match the name of a fault")
@@ -42,10 +44,14 @@ func (r Runner) Run(ctx context.Context, out io.Writer, faults []Fault) error {
 	switch v, err := r.test(ctx, nil); {
 	case err != nil:
 		return fmt.Errorf("the test fails without a planted fault: %w", err)
-	case v != nil:
+	case v == nil:
+		fmt.Fprintf(out, "seeds %d to %d pass without a planted fault\n", r.Seed, r.Seed+r.Runs-1)
+	case len(v.failed) == 0, len(v.failed) == r.Runs:
 		return fmt.Errorf("the test fails without a planted fault (%s): repair that, or choose another SEED", v)
+	default:
+		r.without = v.failed
+		fmt.Fprintf(out, "seeds %v fail without a planted fault, and are left out\n", r.without)
 	}
-	fmt.Fprintf(out, "seeds %d to %d pass without a planted fault\n", r.Seed, r.Seed+r.Runs-1)
 
 	found := 0
 	var errs []error
@@ -71,8 +77,9 @@ func (r Runner) Run(ctx context.Context, out io.Writer, faults []Fault) error {
 
 // A violation is what the test has found.
 type violation struct {
-	seed string
-	kind string // the check and its code
+	seed   string
+	kind   string   // the check and its code
+	failed []string // all seeds with a violation
 }
 
 func (v *violation) String() string { return "seed " + v.seed + ": " + v.kind }
@@ -128,13 +135,14 @@ func (r Runner) test(ctx context.Context, f *Fault) (*violation, error) {
 	if output, err := runCommand(ctx, buildTimeout, r.Root, "go", append(args, "./"+r.Package)...); err != nil {
 		return nil, fmt.Errorf("cannot build the test: %w\n%s", err, excerpt(output))
 	}
-	return r.runProgram(ctx, program)
+	return r.runProgram(ctx, program, f != nil)
 }
 
-func (r Runner) runProgram(ctx context.Context, program string) (*violation, error) {
+func (r Runner) runProgram(ctx context.Context, program string, onlyFirst bool) (*violation, error) {
 	timeout := startTimeout + time.Duration(r.Runs)*seedTimeout
 	output, err := runCommand(ctx, timeout, filepath.Join(r.Root, r.Package), program, "-test.run", "^TestChaos$", "-test.timeout", "0",
-		"-seed", strconv.Itoa(r.Seed), "-runs", strconv.Itoa(r.Runs), "-shrink", "0", "-first")
+		"-seed", strconv.Itoa(r.Seed), "-runs", strconv.Itoa(r.Runs), "-shrink", "0",
+		"-first="+strconv.FormatBool(onlyFirst), "-without", strings.Join(r.without, " "))
 	if err == nil {
 		return nil, nil
 	}
@@ -148,7 +156,11 @@ func (r Runner) runProgram(ctx context.Context, program string) (*violation, err
 	if regexp.MustCompile(`VIOLATION seed \d+: error: `).MatchString(output) {
 		return nil, fmt.Errorf("a sequence ended with an error\n%s", excerpt(output))
 	}
-	return &violation{seed: line[1], kind: line[2]}, nil
+	v := &violation{seed: line[1], kind: line[2]}
+	if all := regexp.MustCompile(`sequences have a violation: \[(.+)\]`).FindStringSubmatch(output); all != nil {
+		v.failed = strings.Fields(all[1])
+	}
+	return v, nil
 }
 
 // runCommand runs a program in dir, and returns its standard output and error.

@@ -91,3 +91,11 @@ func TestACommandEndsAtItsDeadline(t *testing.T) {
 		t.Errorf("error: %v", err)
 	}
 }
+
+func TestASeedThatFailsWithoutAFaultFindsNone(t *testing.T) {
+	got, err := runStandIn(t, 200, 1, behave("pass again"))
+	const want = "seeds [201 203] fail without a planted fault, and are left out\nMISSED  pass again\nfound 0 of 1\n"
+	if got != want || err == nil {
+		t.Errorf("error: %v\n%s", err, got)
+	}
+}

@@ -13,15 +13,19 @@ import (
 var behavior string
 
 var (
-	seed   = flag.Int("seed", 0, "")
-	runs   = flag.Int("runs", 0, "")
-	shrink = flag.Int("shrink", 3, "")
-	first  = flag.Bool("first", false, "")
+	seed    = flag.Int("seed", 0, "")
+	runs    = flag.Int("runs", 0, "")
+	shrink  = flag.Int("shrink", 3, "")
+	without = flag.String("without", "", "")
+	first   = flag.Bool("first", false, "")
 )
 
 func TestChaos(t *testing.T) {
-	if _, err := os.Stat("behavior.txt"); err != nil || *shrink != 0 || !*first {
+	if _, err := os.Stat("behavior.txt"); err != nil || *shrink != 0 || (behavior != "pass\n" && !*first) {
 		t.Fatal("wrong directory or flags")
+	}
+	if *seed == 200 && *without != "201 203" {
+		t.Fatal("VIOLATION seed 201: views: late\n2 of 5 sequences have a violation: [201 203]")
 	}
 	if *seed == 100 {
 		t.Fatal("VIOLATION seed 100: views: late")
