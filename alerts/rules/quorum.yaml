@@ -423,10 +423,13 @@ groups:
           description: 'Votes are missing. If one more node or the quorum device fails, all nodes lose quorum. Then you cannot start or change guests, and nodes with HA guests reset themselves.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumAtRisk.md
 
-      # The number of partitions that have quorum.
+      # The number of partitions that have quorum. Two of them cannot both have a majority: then their values are from different times.
       - record: quorate:quorate_partitions
         expr: |
-          count by (cluster) (
+          group by (cluster) (
+            2 * min by (cluster) (corosync_total_votes and corosync_quorate == 1 unless up == 0) > max by (cluster) (corosync_configured_votes)
+          )
+          or count by (cluster) (
             count_values by (cluster) ("leader",
               corosync_ring_leader_node_id and (corosync_quorate == 1)
               unless on (cluster, job, instance) (up == 0 or quorate_source_up{source="corosync"} == 0)
@@ -436,13 +439,13 @@ groups:
 
       # The same, unless it has just changed, or no node with quorum answers.
       - record: quorate:quorate_partitions:lasting
-        expr: min_over_time(quorate:quorate_partitions[1m]) and quorate:quorate_partitions > 0
+        expr: min_over_time(quorate:quorate_partitions[90s]) and quorate:quorate_partitions > 0
 
       - alert: ClusterSplitView
         expr: (quorate:quorate_partitions > 0 or last_over_time(quorate:quorate_partitions:lasting[1d])) > 1 and on (cluster) up{job="proxmox"}
-        # After a change of membership, Prometheus has old values of some nodes and new values of others for one scrape of
-        # 15 s, or for two if a scrape failed. A third one confirms the alert.
-        for: 45s
+        # After a change of membership, Prometheus has old values of some nodes and new values of others for one scrape, which can
+        # take a minute.
+        for: 75s
         labels:
           severity: critical
           subject: quorum

@@ -106,7 +106,7 @@ tests:
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve3:9921",node="pve1"}', values: '_x5 1x60'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
     alert_rule_test:
-      - eval_time: 2m15s
+      - eval_time: 2m45s
         alertname: ClusterSplitView
         exp_alerts:
           - exp_labels: {cluster: a, severity: critical, subject: quorum}
@@ -147,3 +147,27 @@ tests:
       - {series: 'corosync_config_version{job="proxmox", instance="pve2:9921"}', values: '5 stale'}
     promql_expr_test:
       - {expr: 'sum(quorate:config_outdated)', eval_time: 3m, exp_samples: [{labels: '{}', value: 1}]}
+
+  - name: a node that is scraped a minute after the others still has the old leader
+    interval: 15s
+    input_series:
+      - {series: 'up{job="proxmox", instance="pve2:9921"}', values: '1x16'}
+      - {series: 'corosync_quorate{job="proxmox", instance="pve2:9921"}', values: '1x16'}
+      - {series: 'corosync_quorate{job="proxmox", instance="pve3:9921"}', values: '1x16'}
+      - {series: 'corosync_ring_leader_node_id{job="proxmox", instance="pve2:9921"}', values: '1x3 2x12'}
+      - {series: 'corosync_ring_leader_node_id{job="proxmox", instance="pve3:9921"}', values: '1x7 2x8'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertname="ClusterSplitView", alertstate="firing"}[5m])', eval_time: 4m, exp_samples: []}
+
+  - name: two majorities with different leaders are one partition
+    interval: 15s
+    input_series:
+      - {series: 'corosync_configured_votes{instance="pve2:9921"}', values: '3'}
+      - {series: 'corosync_total_votes{instance="pve2:9921"}', values: '2'}
+      - {series: 'corosync_total_votes{instance="pve3:9921"}', values: '3'}
+      - {series: 'corosync_quorate{instance="pve2:9921"}', values: '1'}
+      - {series: 'corosync_quorate{instance="pve3:9921"}', values: '1'}
+      - {series: 'corosync_ring_leader_node_id{instance="pve2:9921"}', values: '2'}
+      - {series: 'corosync_ring_leader_node_id{instance="pve3:9921"}', values: '1'}
+    promql_expr_test:
+      - {expr: 'sum(quorate:quorate_partitions)', eval_time: 15s, exp_samples: [{labels: '{}', value: 1}]}
