@@ -15,7 +15,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x60'}
-      - {series: 'quorate_disk_failing{job="proxmox",instance="pve1:9921",node="pve1",device="sda",serial="0000",model="M"}', values: '1x20'}
-      - {series: 'quorate_disk_failing{job="proxmox",instance="pve1:9921",node="pve1",device="sdb",serial="0000",model="M"}', values: '0x20'}
+      - {series: 'quorate_disk_failing{job="proxmox",instance="pve1:9921",node="pve1",device="sda",path="/dev/sda",use="",serial="0000",model="M"}', values: '1x20'}
+      - {series: 'quorate_disk_failing{job="proxmox",instance="pve1:9921",node="pve1",device="sdb",path="/dev/sdb",use="",serial="0000",model="M"}', values: '0x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="DiskFailing", alertstate="firing"})', eval_time: 15m, exp_samples: [{labels: '{}', value: 1}]}
