@@ -256,7 +256,7 @@ groups:
       - record: quorate:zfs_pool_degraded:lasting
         expr: |
           quorate_zfs_pool_state{state!="online"} and on (cluster, instance, pool) quorate_zfs_pool_state{state!="online"} offset 15m
-          or 0 * last_over_time(quorate_zfs_pool_state{state!="online"}[7d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state="online"}
+          or 0 * last_over_time(quorate_zfs_pool_state{state!="online"}[1d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state="online"}
 
       # The newest state is not online. It also fires in the worse states, so that it does not end when the next disk fails.
       - alert: ZFSPoolDegraded
@@ -281,7 +281,7 @@ groups:
         expr: |
           quorate_zfs_pool_state{state=~"suspended|faulted|unavail"}
           and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} offset 2m
-          or 0 * last_over_time(quorate_zfs_pool_state{state!="online"}[7d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"online|degraded"}
+          or 0 * last_over_time(quorate_zfs_pool_state{state!="online"}[1d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"online|degraded"}
 
       - alert: ZFSPoolUnavailable
         expr: |
