@@ -104,9 +104,6 @@ func EndQEMU(vmid int) Command { return Change("pkill", "--full", qemuProcess(vm
 
 func qemuProcess(vmid int) string { return fmt.Sprintf("^/usr/bin/kvm -id %d ", vmid) }
 
-// UnlockVM removes the lock of a VM of the node.
-func UnlockVM(vmid int) Command { return Change("qm", "unlock", strconv.Itoa(vmid)) }
-
 func osdUnit(id int) string { return "ceph-osd@" + strconv.Itoa(id) + ".service" }
 
 // StopOSD stops an OSD on its node.

@@ -161,7 +161,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 	log.Change(g.Node, "remove the test VM "+g.String())
 	if _, ha := s.HA.Service(sid); ha {
 		// The request "disabled" stops the VM, and also ends its HA state "error".
-		if err := api.Do(ctx, "PUT", "/cluster/ha/resources/"+sid, pve.Params{"state": "disabled"}, nil); err != nil {
+		if err := operation.RequestHAState(ctx, api, sid, "disabled"); err != nil {
 			return nil, err
 		}
 		stopped := func(_ context.Context, v pve.HAService) (bool, string, error) {
@@ -195,7 +195,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 		return same, err
 	}
 	if now.Lock == migrationLock { // the VM is off, so no migration runs
-		if err := c.Run(ctx, now.Node, nodes.UnlockVM(g.VMID)); err != nil {
+		if err := c.Run(ctx, now.Node, operation.UnlockGuest(g)); err != nil {
 			return same, err
 		}
 	}

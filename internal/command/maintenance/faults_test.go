@@ -1,6 +1,7 @@
 package maintenance
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -220,5 +221,39 @@ func TestMaintenanceRemovesNoOtherLock(t *testing.T) {
 	l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/pve2/qemu/200/status/current", Status: 200, Body: newerThanTheList})
 	if _, err := Disable(t.Context(), l.Cluster, Request{Node: "pve2"}); err != nil || l.Reported("unlock") {
 		t.Errorf("%v; unlocked: %v", err, l.Reported("unlock"))
+	}
+}
+
+func TestRebootWaitsForAnHAGuestWhoseStatusIsUnknown(t *testing.T) {
+	for _, row := range []string{"", `{"id":"qemu/101","type":"qemu","vmid":101,"node":"pve2","status":"unknown"}`} {
+		l := newLab(t, pvesim.V92)
+		if err := l.Fake.SetHAState("vm:101", "stopped"); err != nil {
+			t.Fatal(err)
+		}
+		l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/cluster/resources", Times: 1, Status: 200, Body: `{"data":[` + row + `]}`})
+		list := &GuestList{c: l.Cluster, node: "pve2"}
+		list.HAStopped = []int{101, 999} // the second was removed
+		if err := list.waitHAStopped(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		l.WantRunning(101, false)
+	}
+}
+
+func TestAnUnlockedGuestIsStartedOrNamedAfterAFailedRead(t *testing.T) {
+	for _, failures := range []int{1, 100} {
+		l := newLab(t, pvesim.V92)
+		l.leaveMigrationLock("unexpected status")
+		list, err := ReadGuestList(t.Context(), l.Cluster, "pve2")
+		if err != nil {
+			t.Fatal(err)
+		}
+		l.Fake.Inject(pvesim.Rule{Command: "boot_id", Times: failures, Status: 1, Reason: "Input/output error"})
+		err = list.afterFailedMove(t.Context(), errors.New("migration aborted"), l.Cluster.Log("test"))
+		operatelab.WantWords(t, err.Error(), "the lock of vm:200 (build) was removed")
+		l.WantRunning(200, failures == 1)
+		if warned := l.Reported("Input/output error"); warned != (failures > 1) {
+			t.Errorf("%d failures: warned: %t", failures, warned)
+		}
 	}
 }

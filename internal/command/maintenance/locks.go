@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
-	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/wait"
@@ -89,7 +88,7 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 		}
 		if volumes != before {
 			log.Warning(g.Node, "", fmt.Sprintf("%s stays locked: its disks are %q, and were %q before its migration; "+
-				"check its configuration, then run `%s unlock %d` on %s", g, volumes, before, guestProgram(g), g.VMID, g.Node), nil)
+				"check its configuration, then run `%s` on %s", g, volumes, before, operation.UnlockGuest(g), g.Node), nil)
 			continue
 		}
 		now, err := l.c.GuestStatus(ctx, g)
@@ -129,15 +128,19 @@ func (l *GuestList) removeStaleLocks(ctx context.Context, s cluster.State, log *
 	if err := l.save(ctx); err != nil { // without its lock, nothing else shows that the guest has to start
 		return nil, err
 	}
-	for _, g := range stale {
+	for i, g := range stale {
 		if err := l.unlock(ctx, g, log); err != nil {
-			return nil, err
+			return stale[:i], err
 		}
 	}
+	return stale, l.startUnlocked(ctx, s, log)
+}
+
+func (l *GuestList) startUnlocked(ctx context.Context, s cluster.State, log *operation.EventLog) error {
 	if err := l.startStopped(ctx, log); err != nil {
-		return stale, err
+		return err
 	}
-	return stale, l.noticeStarts(ctx, s)
+	return l.noticeStarts(ctx, s)
 }
 
 // unlockAfterReturn unlocks the HA guests whose migration back to the node has failed.
@@ -161,7 +164,7 @@ func (l *GuestList) unlockAfterReturn(ctx context.Context) error {
 
 func (l *GuestList) unlock(ctx context.Context, g pve.Guest, log *operation.EventLog) error {
 	log.Change(g.Node, fmt.Sprintf("unlock %s, whose migration has failed", g))
-	return l.c.Run(ctx, g.Node, nodes.Change(guestProgram(g), "unlock", strconv.Itoa(g.VMID)))
+	return l.c.Run(ctx, g.Node, operation.UnlockGuest(g))
 }
 
 // afterFailedMove removes the locks that failed migrations have left. If there was one, the result no longer has the state and the
@@ -172,6 +175,7 @@ func (l *GuestList) afterFailedMove(ctx context.Context, failure error, log *ope
 	}
 	// What has broken the migration, such as a restart of pmxcfs, can still last.
 	var unlocked []pve.Guest
+	offBefore := len(l.Off)
 	retries := wait.Policy{Clock: l.c.Clock, Tries: 4, Pauses: []time.Duration{5 * time.Second}}
 	err := wait.Retry(ctx, retries, func(ctx context.Context) error {
 		s, err := l.c.ReadState(ctx)
@@ -180,7 +184,13 @@ func (l *GuestList) afterFailedMove(ctx context.Context, failure error, log *ope
 		}
 		more, err := l.removeStaleLocks(ctx, s, log)
 		unlocked = append(unlocked, more...)
-		return err
+		if err != nil || len(more) > 0 {
+			return err
+		}
+		if len(unlocked) > 0 || len(l.Off) > offBefore { // an earlier try has failed during or after the unlock
+			return l.startUnlocked(ctx, s, log)
+		}
+		return nil
 	})
 	if err != nil { // the next run tries it again
 		log.Warning(l.node, "", err.Error(), nil)
@@ -196,12 +206,4 @@ func (l *GuestList) afterFailedMove(ctx context.Context, failure error, log *ope
 		names = append(names, g.String())
 	}
 	return fmt.Errorf("%w; the lock of %s was removed", failure, strings.Join(names, ", "))
-}
-
-// guestProgram is the program of Proxmox VE for a guest.
-func guestProgram(g pve.Guest) string {
-	if g.Kind == "lxc" {
-		return "pct"
-	}
-	return "qm"
 }

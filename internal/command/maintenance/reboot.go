@@ -104,13 +104,26 @@ func (l *GuestList) waitHAStopped(ctx context.Context) error {
 	stopped := func(_ context.Context, s cluster.State) (bool, string, error) {
 		var running []int
 		for _, vmid := range l.HAStopped {
-			if g, _ := s.Guest(vmid); g.Node == l.node && g.Status == "running" {
+			if mayRunOn(s, vmid, l.node) {
 				running = append(running, vmid)
 			}
 		}
-		return running == nil, "still running: " + namedList(s, running), nil
+		return running == nil, "not stopped yet: " + namedList(s, running), nil
 	}
 	return l.c.WaitState(ctx, "HA to stop the guests that stay on "+l.node, operation.PollEvery, stallLimit, stopped)
+}
+
+// mayRunOn reports whether an HA guest may still run on a node. If the list of guests has no status for it, its HA state decides.
+func mayRunOn(s cluster.State, vmid int, node string) bool {
+	g, _ := s.Guest(vmid)
+	if g.Status == "running" || g.Status == "stopped" {
+		return g.Node == node && g.Status == "running"
+	}
+	v := operation.HAServiceOf(s.HA, vmid)
+	if v.Known {
+		return v.Node == node && v.State != "stopped"
+	}
+	return g.Node == node || v.Requested != ""
 }
 
 // setOnBoot only warns if Proxmox VE refuses the change, as it does for a locked guest.
@@ -119,7 +132,7 @@ func (l *GuestList) setOnBoot(ctx context.Context, g pve.Guest, on bool, log *op
 	if on {
 		value = "1"
 	}
-	err := l.c.Run(ctx, g.Node, nodes.Change(guestProgram(g), "set", strconv.Itoa(g.VMID), "--onboot", value))
+	err := l.c.Run(ctx, g.Node, nodes.Change(operation.GuestProgram(g), "set", strconv.Itoa(g.VMID), "--onboot", value))
 	if _, refused := errors.AsType[*nodes.CommandError](err); refused && !on {
 		log.Warning(l.node, "", fmt.Sprintf("the reboot may start %s: %v", g, err), nil)
 		l.NoBoot = withoutID(l.NoBoot, g.VMID)
@@ -129,7 +142,7 @@ func (l *GuestList) setOnBoot(ctx context.Context, g pve.Guest, on bool, log *op
 }
 
 func (l *GuestList) requestHAState(ctx context.Context, s cluster.State, g pve.Guest, state string) error {
-	return l.c.Nodes.API(s.Reader).Do(ctx, "PUT", "/cluster/ha/resources/"+g.SID(), pve.Params{"state": state}, nil)
+	return operation.RequestHAState(ctx, l.c.Nodes.API(s.Reader), g.SID(), state)
 }
 
 // restoreHAStates lets HA start the guests that PrepareReboot has stopped. The node can be offline.

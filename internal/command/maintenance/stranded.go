@@ -133,7 +133,7 @@ func (l *GuestList) restart(ctx context.Context, s cluster.State, vmid int) erro
 		return err
 	}
 	log.Change(g.Node, fmt.Sprintf("let HA start %s again, which has the HA state error", g))
-	if err := l.requestHAState(ctx, s, g, "disabled"); err != nil { // Proxmox VE accepts no other request in that state
+	if err := operation.BeginHAReset(ctx, l.c.Nodes.API(s.Reader), g.SID()); err != nil {
 		return l.afterFailedHAReset(ctx, err)
 	}
 	if err := l.endHAReset(ctx); err != nil {
@@ -181,22 +181,22 @@ func (l *GuestList) endHAReset(ctx context.Context) error {
 	if l.HADisabled == 0 {
 		return nil
 	}
+	var reset operation.HAReset
 	requested := func(ctx context.Context, s cluster.State) (bool, string, error) {
-		g, _ := s.Guest(l.HADisabled)
-		switch v, _ := s.HA.Service(g.SID()); {
-		case v.Requested != "disabled":
-			return true, "", nil
-		case v.State == pve.HAServiceError:
-			return false, g.String() + " is disabled in HA, and still has that state", nil
-		}
-		if n, _ := s.Node(g.Node); n.Online {
-			if ran, err := l.canHaveRun(ctx, s, g, l.HADisabledAt); ran || err != nil { // then a person has disabled it
-				return err == nil, "", err
+		v := operation.HAServiceOf(s.HA, l.HADisabled)
+		if v.Requested == "disabled" && v.State != pve.HAServiceError {
+			g, listed := s.Guest(l.HADisabled)
+			if !listed {
+				g = pve.Guest{VMID: l.HADisabled, Node: v.Node}
 			}
+			if n, _ := s.Node(g.Node); n.Online {
+				if ran, err := l.canHaveRun(ctx, s, g, l.HADisabledAt); ran || err != nil { // then a person has disabled it
+					return err == nil, "", err
+				}
+			}
+			l.repaired = true
 		}
-		l.repaired = true
-		err := l.requestHAState(ctx, s, g, "started")
-		return err == nil, "", err
+		return reset.Finish(ctx, l.c.Nodes.API(s.Reader), v, namedList(s, []int{l.HADisabled}))
 	}
 	what := fmt.Sprintf("guest %d to leave the HA state error", l.HADisabled)
 	if err := l.c.WaitState(ctx, what, operation.PollEvery, haStateLimit, requested); err != nil {

@@ -102,3 +102,23 @@ func TestOnlyItsOwnRecentMigrationStrandsAContainer(t *testing.T) {
 		}
 	}
 }
+
+func TestAGuestThatIsMissingInOneReplyDoesNotStayDisabled(t *testing.T) {
+	for _, path := range []string{"/cluster/resources", "/cluster/ha/status/current"} {
+		l, list := withHAError(t)
+		l.OnEvent("let HA start", func() {
+			l.Fake.Inject(pvesim.Rule{Method: "GET", Path: path, Times: 1, Status: 200, Body: `{"data":[]}`})
+		})
+		if off, err := list.checkMoved(t.Context()); err != nil || off != nil {
+			t.Errorf("%s: got %q, %v", path, off, err)
+		}
+	}
+}
+
+func TestTheHAResetOfARemovedGuestEnds(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	list := &GuestList{c: l.Cluster, node: "pve1", maintenanceGuests: maintenanceGuests{HADisabled: 999}}
+	if err := list.endHAReset(t.Context()); err != nil || list.HADisabled != 0 {
+		t.Errorf("got %d, %v", list.HADisabled, err)
+	}
+}

@@ -50,7 +50,7 @@ func (v *migration) runningTask(ctx context.Context) (string, error) {
 // nextStep says what to do after a failed migration.
 func (v *migration) nextStep(ctx context.Context, now operation.GuestStatus) string {
 	command := func(verb string) string {
-		return fmt.Sprintf("`%s %s %d` on %s", guestProgram(now.Guest), verb, now.VMID, now.Node)
+		return fmt.Sprintf("`%s %s %d` on %s", operation.GuestProgram(now.Guest), verb, now.VMID, now.Node)
 	}
 	task, err := v.runningTask(ctx)
 	unlock := ""
@@ -76,13 +76,5 @@ func (v *migration) nextStep(ctx context.Context, now operation.GuestStatus) str
 		return unlock + "see `ha-manager status`"
 	}
 	return unlock + fmt.Sprintf("check with `%s list` on %s and %s that the guest runs on no other node, then run %s",
-		guestProgram(now.Guest), v.guest.Node, v.report.Target, start)
-}
-
-// guestProgram is the program of Proxmox VE for a guest.
-func guestProgram(g pve.Guest) string {
-	if g.Kind == "lxc" {
-		return "pct"
-	}
-	return "qm"
+		operation.GuestProgram(now.Guest), v.guest.Node, v.report.Target, start)
 }

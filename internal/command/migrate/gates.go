@@ -39,7 +39,7 @@ func moveReasons(ctx context.Context, c *operation.Cluster, s cluster.State, g p
 	default:
 		reasons.Add(operation.GuestLocked,
 			"%s is locked (%s); wait until its task ends, or, if no task runs, remove the lock with `%s unlock %d` on %s",
-			g, g.Lock, guestProgram(g), g.VMID, g.Node)
+			g, g.Lock, operation.GuestProgram(g), g.VMID, g.Node)
 	}
 	if unknown := cluster.UnknownMemory([]pve.Guest{g}, target); unknown != "" && target.Online && g.Status == "running" {
 		reasons = append(reasons, operation.UnlessAccepted(m.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory, "%s; try again in a minute", unknown)...)

@@ -217,53 +217,66 @@ func (v *startRun) unfreeze(ctx context.Context, h pve.HA) error {
 func (s *session) setHAStates(ctx context.Context, want map[string]string) (err error) {
 	for _, sid := range slices.Sorted(maps.Keys(want)) {
 		err = errors.Join(err, operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
-			return s.api(s.reader()).Do(ctx, "PUT", "/cluster/ha/resources/"+sid, pve.Params{"state": want[sid]}, nil)
+			return operation.RequestHAState(ctx, s.api(s.reader()), sid, want[sid])
 		}))
 	}
 	return err
 }
 
-// clearHAErrors ends the state error of the guests that HA has failed to stop for the shutdown. Proxmox VE accepts only the request
-// disabled in that state. askToArm then restores the request.
+// clearHAErrors lets HA start the guests that have the state error because it has failed to stop them for the shutdown. HA must be
+// armed. After an error, such a guest can be disabled, and the next call continues its reset.
 func (v *startRun) clearHAErrors(ctx context.Context) error {
-	if len(v.state.HA) == 0 {
+	if len(v.state.HA) == 0 || v.state.Disarm != "" {
 		return nil
 	}
+	resets := map[string]*operation.HAReset{}
 	w := progress.Wait{For: "HA to end the state error", Until: v.Clock.Now().Add(haTimeout)}
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
 		v.findReader(ctx)
 		if !v.quorate() {
-			return true, "", nil // armHA reports it
+			return false, "", errQuorumLost
 		}
 		h, err := v.readHA(ctx)
 		if err != nil {
 			return false, "", err
 		}
-		var failed []string
-		disable := map[string]string{}
 		for _, s := range h.Services {
-			if s.State != pve.HAServiceError || v.state.HA[s.SID] != "started" {
-				continue
-			}
-			switch s.Requested {
-			case "stopped":
-				v.log.Change(s.Node, "end the HA state error of "+s.SID+", whose shutdown has failed")
-				disable[s.SID] = "disabled"
-				failed = append(failed, s.SID)
-			case "disabled":
-				failed = append(failed, s.SID)
+			needsReset := failedToStop(s) || s.Requested == "disabled"
+			if needsReset && v.state.HA[s.SID] == "started" && resets[s.SID] == nil {
+				resets[s.SID] = &operation.HAReset{}
 			}
 		}
-		return failed == nil, strings.Join(failed, ", "), v.setHAStates(ctx, disable)
+		var waiting []string
+		for _, sid := range slices.Sorted(maps.Keys(resets)) {
+			done, state, failure := v.continueHAReset(ctx, h, sid, resets[sid])
+			err = errors.Join(err, failure)
+			if !done {
+				waiting = append(waiting, state)
+			}
+		}
+		return waiting == nil, strings.Join(waiting, "; "), err
 	})
+}
+
+func failedToStop(s pve.HAService) bool {
+	return s.State == pve.HAServiceError && s.Requested == "stopped"
+}
+
+// continueHAReset makes the next request of the reset of one resource.
+func (v *startRun) continueHAReset(ctx context.Context, h pve.HA, sid string, reset *operation.HAReset) (done bool, state string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	defer cancel()
+	s, _ := h.Service(sid)
+	if failedToStop(s) {
+		v.log.Change(s.Node, "end the HA state error of "+sid+", whose shutdown has failed")
+		return false, sid, operation.BeginHAReset(ctx, v.api(v.reader()), sid)
+	}
+	return reset.Finish(ctx, v.api(v.reader()), s, sid)
 }
 
 // armHA makes the HA manager manage its guests again. They run already, so it does not start them. It waits for the result:
 // a shutdown that follows would take HA for disarmed on purpose.
 func (v *startRun) armHA(ctx context.Context) error {
-	if err := v.clearHAErrors(ctx); err != nil { // the other guests still need HA
-		v.log.Warning("", "", err.Error(), nil)
-	}
 	asked := false
 	w := progress.Wait{For: "HA to be armed", Until: v.Clock.Now().Add(haTimeout), End: "`systemctl status pve-ha-crm` on the nodes shows why it takes long"}
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {

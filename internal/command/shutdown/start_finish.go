@@ -32,11 +32,16 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 			return v.reportPending(ctx, fmt.Errorf("HA stays disarmed until the backup of %s has ended", g))
 		}
 	}
+	problem := "HA is not armed"
 	err := v.armHA(ctx)
+	if err == nil {
+		problem = "HA may not start all of its guests"
+		err = v.clearHAErrors(ctx)
+	}
 	if err == nil || mustEnd(ctx, err) || errors.Is(err, errQuorumLost) {
 		return err
 	}
-	return v.reportPending(ctx, fmt.Errorf("HA is not armed: %w", err))
+	return v.reportPending(ctx, fmt.Errorf("%s: %w", problem, err))
 }
 
 // reportPending reports what is missing, and returns an error that says so.

@@ -4,10 +4,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/quorate/quorate/internal/nodes"
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/operation"
 )
 
 // removeBackupLocks unlocks the guests whose backup has ended and has left its lock, as one does that is cancelled while /etc/pve
@@ -23,7 +22,7 @@ func (v *startRun) removeBackupLocks(ctx context.Context, now clusterNow) {
 			if g.Lock != "backup" {
 				continue
 			}
-			unlock := unlockCommand(g)
+			unlock := operation.UnlockGuest(g)
 			problem := fmt.Sprintf("%s still has the lock of a backup that has ended: run `%s` on %s", g, unlock, node)
 			if !slices.Contains(failed, problem) {
 				v.log.Change(node, fmt.Sprintf("unlock %s, whose backup has ended", g))
@@ -33,13 +32,6 @@ func (v *startRun) removeBackupLocks(ctx context.Context, now clusterNow) {
 			}
 		}
 	}
-}
-
-func unlockCommand(g pve.Guest) nodes.Command {
-	if g.Kind == "lxc" {
-		return nodes.Change("pct", "unlock", strconv.Itoa(g.VMID))
-	}
-	return nodes.Change("qm", "unlock", strconv.Itoa(g.VMID))
 }
 
 // unlessBackupRuns makes a command fail if a backup has begun since the tasks were read. vzdump holds this file while it runs.

@@ -1,0 +1,34 @@
+package shutdown
+
+import (
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/test/pvesim"
+)
+
+func TestAGuestThatLeavesTheHAStateErrorLateDoesNotStayDisabled(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V84)
+	l.switchOff()
+	if err := l.Fake.SetHAState("vm:100", "stopped"); err != nil {
+		t.Fatal(err)
+	}
+	const stuck = `{"data":{"quorum":{"node":"pve1","quorate":"1"},"lrm_status":{},"manager_status":{"master_node":"pve1","timestamp":1,
+		"node_status":{"pve1":"online"},"service_status":{"vm:100":{"state":"error","node":"pve1"}}}}}`
+	repair := l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/cluster/ha/status/manager_status", Status: 200, Body: stuck})
+	for i := range l.Fake.Size() {
+		if err := l.Fake.SetNodeDown(i+1, false); err != nil {
+			t.Fatal(err)
+		}
+	}
+	l.Restart()
+	l.after(haTimeout+5*time.Minute, repair)
+	if _, err := Resume(t.Context(), l.Cluster, "pve1"); err != nil {
+		t.Fatal(err)
+	}
+	repair()
+	l.asBefore()
+	if !l.Reported("vm:100 is disabled in HA") {
+		t.Error("the disabled guest was not named")
+	}
+}

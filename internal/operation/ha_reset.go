@@ -1,0 +1,55 @@
+package operation
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// RequestHAState changes the requested state of an HA resource.
+func RequestHAState(ctx context.Context, api pve.API, sid, state string) error {
+	return api.Do(ctx, "PUT", "/cluster/ha/resources/"+sid, pve.Params{"state": state}, nil)
+}
+
+// HAServiceOf returns the HA service of a guest, or the zero value. It does not need the list of guests, which can be incomplete.
+func HAServiceOf(h *pve.HA, vmid int) pve.HAService {
+	for _, kind := range []string{pve.KindVM, pve.KindContainer} {
+		if v, ok := h.Service(pve.Guest{Kind: kind, VMID: vmid}.SID()); ok {
+			return v
+		}
+	}
+	return pve.HAService{}
+}
+
+// missesUntilRemoved is the number of replies in a row that must lack an HA resource before it counts as removed.
+const missesUntilRemoved = 3
+
+// An HAReset ends the HA state error of a guest, and lets HA start it. In that state, Proxmox VE accepts only the request
+// "disabled". The start can be requested after the HA manager has processed it.
+type HAReset struct {
+	misses int
+}
+
+// BeginHAReset disables a resource. HAReset.Finish must follow, in this run or a later one.
+func BeginHAReset(ctx context.Context, api pve.API, sid string) error {
+	return RequestHAState(ctx, api, sid, "disabled")
+}
+
+// Finish requests the start if that is possible now. Call it with each new reading of the service until done is true. v is the
+// zero value if the reply lacks the service. state describes what the reset waits for; name is the guest in that text.
+func (r *HAReset) Finish(ctx context.Context, api pve.API, v pve.HAService, name string) (done bool, state string, err error) {
+	if v.Requested == "" {
+		r.misses++
+		return r.misses >= missesUntilRemoved, "HA does not list " + name, nil
+	}
+	r.misses = 0
+	switch {
+	case v.Requested != "disabled":
+		return true, "", nil
+	case v.State == pve.HAServiceError:
+		return false, fmt.Sprintf("%s is disabled in HA, and still has the state error", name), nil
+	}
+	err = RequestHAState(ctx, api, v.SID, "started")
+	return err == nil, name + " is disabled in HA", err
+}
