@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
@@ -47,15 +46,7 @@ func TestStatusSaysWhatItCouldNotReadFromAnExporter(t *testing.T) {
 // serveExporter gives pve2 an exporter whose collectors all have the same answer.
 func serveExporter(t *testing.T, l *lab, answer string) {
 	t.Helper()
-	install := []nodes.Command{
-		nodes.WriteFile("/usr/local/bin/quorate", "0755", []byte("program")),
-		nodes.WriteFile("/etc/systemd/system/quorate.service", "0644", []byte("ExecStart=/usr/local/bin/quorate serve\n")),
-	}
-	for _, c := range append(install, nodes.StartService("quorate")...) {
-		if _, err := l.Cluster.Nodes.Shell("pve2").Run(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
-	}
+	l.StartExporter(2)
 	l.Fake.ServeLocal(2, func(string) (string, error) { return answer, nil })
 }
 

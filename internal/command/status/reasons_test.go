@@ -6,24 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
 // serveJournal starts an exporter on pve2 whose collector boot has these metrics.
 func serveJournal(t *testing.T, l *lab, metrics string) {
 	t.Helper()
-	install := []nodes.Command{
-		nodes.WriteFile("/usr/local/bin/quorate", "0755", []byte("program")),
-		nodes.WriteFile("/etc/systemd/system/quorate.service", "0644", []byte("ExecStart=/usr/local/bin/quorate serve\n")),
-	}
-	for _, c := range append(install, nodes.StartService("quorate")...) {
-		if _, err := l.Cluster.Nodes.Shell("pve2").Run(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
-	}
 	name, _, _ := strings.Cut(metrics, "{")
-	l.Fake.ServeLocal(2, func(string) (string, error) { return "# TYPE " + name + " gauge\n" + metrics, nil })
+	serveExporter(t, l, "# TYPE "+name+" gauge\n"+metrics)
 }
 
 func TestStatusShowsTheReasonForABoot(t *testing.T) {

@@ -359,3 +359,11 @@ func FuzzParseQuorate(f *testing.F) {
 		}
 	})
 }
+
+func TestStatusWithoutAPagerHasAFailedBackupInItsFirstLine(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	l.Fake.AddTask(2, "vzdump", "", "root@pam", "job errors", time.Hour, time.Minute)
+	if r, text := statusOf(t, l); !r.OK() || !strings.Contains(text, ": healthy, but a backup failed in the last 24 hours (") {
+		t.Errorf("OK is %t:\n%s", r.OK(), text)
+	}
+}

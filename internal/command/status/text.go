@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -27,6 +28,9 @@ func (r *Report) Text() string {
 		health = "NOT HEALTHY"
 	case !r.OK():
 		health = "healthy, but the loss of a node is a risk"
+	case r.Pager == nil && slices.ContainsFunc(r.Failed, func(t Task) bool { return t.Type == "vzdump" }):
+		// It is not counted as a problem, because a later backup may have saved the guests. The alert BackupFailed checks that.
+		health = "healthy, but a backup failed in the last 24 hours"
 	}
 	fmt.Fprintf(&b, "Cluster %s: %s (%s)\n", plaintext.Line(r.Cluster), health, r.At.Format("2006-01-02 15:04:05 MST"))
 	r.writeOperations(&b)
