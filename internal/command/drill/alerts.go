@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/remote"
 )
@@ -108,7 +109,7 @@ func (a *alertWatch) observe(ctx context.Context, d *drill, now time.Time) {
 	}
 	for _, t := range active {
 		id := alertID(t)
-		if slices.Contains(a.before, id) {
+		if slices.Contains(a.before, id) || t.Name() == pager.HeartbeatAlert { // the heartbeat always fires
 			continue
 		}
 		i := slices.IndexFunc(a.alerts, func(known *DrillAlert) bool { return known.id == id })

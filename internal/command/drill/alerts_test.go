@@ -191,3 +191,15 @@ func TestDrillIsRefusedIfTheAlertCannotBeSent(t *testing.T) {
 		}
 	}
 }
+
+func TestDrillLeavesOutTheHeartbeat(t *testing.T) {
+	w, _ := newDrillLab(t, pvesim.V92, time.Minute)
+	p := &fakePager{w: w, alsoFires: "Heartbeat"}
+	r, err := RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Way: WayPowerOff, Pager: p.start(t)}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(r.Alerts) != 1 || w.Reported("Heartbeat") {
+		t.Errorf("alerts: %+v", r.Alerts)
+	}
+}
