@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -45,7 +44,7 @@ type following struct {
 	offset  int       // in the file of events
 	checked time.Time // the unit
 	dead    int       // checks in a row
-	ifLost  string    // the last advice of the operation for the loss of its node
+	ifLost  string    // the advice of the last event for the loss of the node
 }
 
 // Follow passes on all events of the operation, and returns its result. If ctx ends, the operation continues.
@@ -156,7 +155,7 @@ func (v *following) readEvents(ctx context.Context) error {
 	for line := range strings.Lines(text) {
 		var e ui.Event
 		if json.Unmarshal([]byte(line), &e) == nil {
-			v.ifLost = cmp.Or(e.IfLost, v.ifLost)
+			v.ifLost = e.IfLost
 			v.OnEvent(e)
 		}
 	}

@@ -457,3 +457,29 @@ func TestAFailedReadIsNotAMissingFile(t *testing.T) {
 		t.Errorf("got %t, %v; want an error", found, err)
 	}
 }
+
+func TestTheAdviceForALostNodeEndsWithItsBoot(t *testing.T) {
+	const advice = "if pve1 does not come back"
+	work := func(ctx context.Context, job operation.Job, onEvent func(ui.Event)) (Report, error) {
+		if !job.Resumed {
+			onEvent(ui.Event{Event: ui.EventChange, IfLost: advice})
+		}
+		return tenMinutes(ctx, job, onEvent)
+	}
+	inBubble(t, work, func(t *testing.T, m *machine) {
+		r := request("a")
+		wantAdvice := func(want bool) {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			if _, err := m.follower(r).Follow(ctx); err == nil || strings.Contains(err.Error(), advice) != want {
+				t.Errorf("want the advice: %t; got %v", want, err)
+			}
+		}
+		m.start(r)
+		wantAdvice(true)
+		m.shutDown()
+		m.boot()
+		wantAdvice(false)
+		wantResult(t, m.follow(t.Context(), m.follower(r)), 0, "a < b")
+	})
+}

@@ -54,6 +54,9 @@ type unitRun struct {
 	starts    starts
 	publisher *publisher
 	paused    atomic.Bool // the node shuts down
+
+	// ifLost is the last advice for the loss of the node. Each later event in the file repeats it, until this process ends.
+	ifLost atomic.Pointer[string]
 }
 
 // Serve runs the operation, or continues it. ctx ends when systemd stops the unit. After an error, systemd starts the unit again.
@@ -153,6 +156,11 @@ func (v *unitRun) send(e ui.Event) {
 	}
 	e = v.Redact.CleanEvent(e)
 	v.OnEvent(e)
+	if e.IfLost != "" {
+		v.ifLost.Store(&e.IfLost)
+	} else if advice := v.ifLost.Load(); advice != nil {
+		e.IfLost = *advice
+	}
 	if line, err := json.Marshal(e); err == nil { // a power cut can leave half a line before it
 		_, _ = run(context.Background(), v.Shell, nodes.AppendFile(v.dir.path(eventsFile), fmt.Appendf(nil, "\n%s\n", line)))
 	}
