@@ -26,6 +26,10 @@ type Step struct {
 
 	Spread  int  // maximum number of nodes that are changed at the same time; 0 means one, -1 means Options.Parallel
 	CarryOn bool // make the other changes if one fails
+
+	// PartialPlan is true if Plan can stop listing a change before that change is complete. For example, Plan reads a new file,
+	// but not whether a service has loaded it.
+	PartialPlan bool
 }
 
 // A Reporter makes events from the progress of a change. Its methods can be called at the same time.

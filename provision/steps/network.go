@@ -21,6 +21,8 @@ func network(e *Env) engine.Step {
 		Unused: len(e.withNICs()) == 0,
 		Resume: e.do((*Op).resumeNetwork),
 		Plan:   e.planEach(e.withNICs(), (*Op).planNetwork),
+
+		PartialPlan: true,
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 func judgedByState(e *Env, all []engine.Step) []engine.Step {
 	e.Nodes = &limitedAnswers{Set: e.Nodes}
 	for i, step := range all {
-		if seesOnlyPart(step) {
+		if step.PartialPlan {
 			continue
 		}
 		all[i].Plan = func(ctx context.Context) ([]engine.Change, error) {
@@ -36,12 +36,6 @@ func judgedByState(e *Env, all []engine.Step) []engine.Step {
 		}
 	}
 	return all
-}
-
-// seesOnlyPart returns whether a change can leave the plan of a step before it is complete. For example, the plan sees a new file, but
-// not whether a service has loaded it.
-func seesOnlyPart(step engine.Step) bool {
-	return slices.Contains([]string{"repositories", "network", "power-off", "monitoring", "exporter", "pager"}, step.Name)
 }
 
 // makeChange ignores the error of a command or a request if the step no longer needs the change. An error with advice always counts,

@@ -43,8 +43,8 @@ func (a *NodeAddition) planQDevicePause(o *Op, v nodeView) ([]engine.Change, err
 
 func (a *NodeAddition) evenAfterwards(o *Op) bool { return len(o.names())%2 == 0 }
 
-// nodeForQDevice returns the first of some nodes on which `pvecm qdevice setup` works without a terminal, or why there is none.
-// That command logs in to the device, which usually has only the key of the node that made the first setup (PVE::CLI::pvecm).
+// nodeForQDevice returns the first candidate that can log in to the quorum device without a password, or the reasons why none can.
+// `pvecm qdevice setup` needs this login. Usually the device has only the key of the node that first set it up (PVE::CLI::pvecm).
 func (o *Op) nodeForQDevice(candidates []string, host string) (string, operation.Reasons, error) {
 	if _, err := netip.ParseAddr(host); err != nil {
 		return "", operation.Because(qdeviceHasName, "Proxmox VE needs an IP address, but corosync.conf has the name %s", host), nil

@@ -77,7 +77,7 @@ func (r *NodeRemoval) Steps(e *Env) []engine.Step {
 		successors("ceph-after", false),
 		view.step(e, engine.Step{Name: "ceph-drain", Title: "new copies of the data", Wait: drained}, r.planOSDDrain),
 		step("ceph-osds", "OSDs of "+r.Node, r.planOSDRemoval),
-		step("power-off", "end of "+r.Node, r.planPowerOff),
+		view.step(e, engine.Step{Name: "power-off", Title: "end of " + r.Node, PartialPlan: true}, r.planPowerOff),
 		step("member", "membership", r.planLastMembership),
 		step("qdevice", "quorum device (QDevice)", r.planQDevice),
 		step("keys", "SSH keys", r.planKeys),

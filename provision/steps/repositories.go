@@ -21,6 +21,8 @@ func repositories(e *Env) engine.Step {
 		Unused: repo == "" || repo == "leave",
 		Resume: e.resume("aptupdate"),
 		Plan:   e.planEach(e.names(), (*Op).planRepositories),
+
+		PartialPlan: true,
 	}
 }
 

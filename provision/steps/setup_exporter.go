@@ -20,6 +20,8 @@ func exporter(e *Env) engine.Step {
 		Needs:  []string{"monitoring", "ceph-mgrs"},
 		Unused: !m.Exporter.Install && m.Cephx.Name == "" && m.Targets == "",
 		Plan:   e.plan((*Op).planExporters),
+
+		PartialPlan: true,
 	}
 	if m.Exporter.Install {
 		hint := "check `journalctl -u " + exporterUnit + "` on "

@@ -25,6 +25,8 @@ func access(e *Env) engine.Step {
 		Needs:  []string{"join"},
 		Unused: !e.want().Monitoring.Declared(),
 		Plan:   e.plan((*Op).planAccess),
+
+		PartialPlan: true,
 	}
 }
 

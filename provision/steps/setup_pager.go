@@ -24,6 +24,8 @@ func installPager(e *Env) engine.Step {
 		Unused: len(names) == 0,
 		Plan:   e.plan((*Op).planPager),
 		Wait:   e.waitUntilNone("the services of the pager on "+strings.Join(names, ", "), answerLimit, "", (*Op).pagerServicesDown),
+
+		PartialPlan: true,
 	}
 }
 
