@@ -122,7 +122,8 @@ func (o longOperation[O]) run(f *connectionFlags, stdout, stderr io.Writer, call
 	})
 }
 
-// chooseHost returns the node for the unit. If there is none, it says why, and returns a host without a name.
+// chooseHost selects the node that runs the operation as a systemd unit. If it finds none, Node is empty in the result. It then
+// prints a warning, except after an interrupt or runner.ErrNoNode.
 func (d *display) chooseHost(avoid string) runner.Host {
 	host, err := findHost(d.interruptible, d.cluster, avoid)
 	if err != nil && d.interruptible.Err() == nil && !errors.Is(err, runner.ErrNoNode) {

@@ -75,7 +75,7 @@ func (c *Cluster) ShownIn(log *EventLog, node string) *Cluster {
 	return &shown
 }
 
-// showWait returns the function that shows a wait of the cluster. Without ShownIn, the wait has a log of its own.
+// showWait returns a function that reports the progress of a wait. It uses the log given to ShownIn, or else a new log.
 func (c *Cluster) showWait() func(line string) {
 	if c.show != nil {
 		return c.show

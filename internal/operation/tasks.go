@@ -39,8 +39,8 @@ func (c *Cluster) ClusterTasks(ctx context.Context, reader string) ([]pve.Task, 
 // causeLimit is the time to read why a start has failed.
 const causeLimit = 15 * time.Second
 
-// WhyNotStarted describes the last start of a guest on a node, whoever has requested it, as the end of a sentence. It returns "" if that
-// start has not failed, or is unknown.
+// WhyNotStarted returns the error of the last start task of a guest on a node. The text begins with "; ", so that it can be appended
+// to a message. It is empty if the task did not fail or cannot be read.
 func (c *Cluster) WhyNotStarted(ctx context.Context, vmid int, node string) string {
 	ctx, cancel := context.WithTimeout(ctx, causeLimit)
 	defer cancel()

@@ -57,7 +57,7 @@ const ShowAgain = 5 * time.Second
 // Line describes a wait. state can be empty.
 func Line(what, state string) string { return "waiting for " + what + after(": ", state) }
 
-// after returns text after a prefix, or "" if there is no text.
+// after returns prefix + text, or "" if text is empty.
 func after(prefix, text string) string {
 	if text == "" {
 		return ""
