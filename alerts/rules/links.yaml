@@ -71,12 +71,12 @@ groups:
             )
           )
 
-      # How often the link went down in 10 minutes. increase() extrapolates, so the result is rounded. An observer that has
-      # left the cluster in this time lost all its links with that, and does not count. After a restart of its corosync, the counter begins at 1.
+      # How often the link went down in 10 minutes, or since a restart of corosync on the observer. increase() would extrapolate: in a new
+      # series, it counts one drop as up to 3. An observer that has left the cluster in this time lost all its links with that, and does not count.
       - record: quorate:link_down:increase10m
         expr: |
           max by (cluster, instance, node, link) (
-            label_replace(round(increase(corosync_link_down_total[10m])) - resets(corosync_link_down_total[10m]), "node", "$1", "peer", "(.+)")
+            label_replace(last_over_time(corosync_link_down_total[10m]) - min_over_time(corosync_link_down_total[10m]), "node", "$1", "peer", "(.+)")
           )
           and on (cluster, instance) (max_over_time(corosync_quorate[10m]) == 1)
           unless on (cluster, instance) (quorate:instance_node and on (cluster, node) (min_over_time(quorate:node_up[10m]) == 0))
