@@ -52,7 +52,7 @@ func (s *Scrape) observeParts(f Facts, state cluster.State) {
 		if d.OfCeph {
 			part.Kind = faults.CephDaemon
 		}
-		logs = append(logs, faults.PartLog{Part: part, Crashed: d.Crashed, Stopped: d.Stopped})
+		logs = append(logs, faults.PartLog{Part: part, Crashed: d.Crashed, Stopped: d.Stopped, Dead: d.Dead})
 	}
 	states := slices.Concat(f.portStates(), f.corosyncStates(), f.cephStates(node, s.metrics.osdUpFrom))
 	s.exporter.sources.Faults.ObserveParts(state.At, states, logs)

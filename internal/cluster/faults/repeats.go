@@ -3,6 +3,8 @@ package faults
 import (
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 const (
@@ -37,11 +39,16 @@ type Part struct {
 	Link string   `json:"link,omitempty"` // the first corosync link that uses the port
 }
 
+func (p Part) isOSD() bool {
+	_, err := pve.ParseOSDID(p.Name)
+	return p.Kind == CephDaemon && err == nil
+}
+
 // A PartState is a part in one scrape.
 type PartState struct {
 	Part
 	Up        bool
-	Changes   float64 // grows if the part fails and returns between two scrapes; 0 if there is no such number
+	Changes   float64 // a port's carrier changes, or the epoch in which an OSD came up, else 0; an increase shows a failure between two scrapes
 	CephNeeds bool    // a network of Ceph has no other port
 	Direct    bool    // the cable of the port ends at another node
 }
@@ -50,6 +57,7 @@ type PartState struct {
 type PartLog struct {
 	Part
 	Crashed, Stopped time.Time
+	Dead             bool // it has not started since the crash
 }
 
 // A FailureSeries is the failures of a part with less than 90 minutes between them.
@@ -57,18 +65,19 @@ type FailureSeries struct {
 	Part
 	First   time.Time `json:"first"`
 	Last    time.Time `json:"last"`
-	Periods int       `json:"periods"` // of 15 minutes from First on that had a failure; 0 after the end
+	Periods int       `json:"periods"`        // of 15 minutes from First on that had a failure; 0 after the end
+	Dead    bool      `json:"dead,omitempty"` // see PartLog
 }
 
 // partWatch finds failures. It is not saved, so a restart of the exporter or of its node never looks like one.
 type partWatch struct {
-	at         time.Time // of the last scrape
-	last       map[Part]seenPart
-	stopped    map[Part]time.Time
-	pending    []partFailure // their cause can still appear
-	rebootAt   time.Time     // the last sign that another node reboots
-	repairAt   time.Time     // the same for longer work, in which its firmware can reset its ports many times
-	cephPortAt time.Time     // the last failure of a port that Ceph needs
+	at       time.Time // of the last scrape
+	last     map[Part]seenPart
+	stopped  map[Part]time.Time
+	pending  []partFailure // their cause can still appear
+	rebootAt time.Time     // the last sign that another node reboots
+	repairAt time.Time     // the same for longer work, in which its firmware can reset its ports many times
+	cutOffAt time.Time     // the last sign that Ceph may not reach this node
 }
 
 func newPartWatch() partWatch {
@@ -97,19 +106,20 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 		if !l.Crashed.After(now) && now.Sub(l.Crashed) < quietTime {
 			t.countFailure(l.Part, l.Crashed)
 		}
+		t.noteDead(l)
 	}
 	for _, s := range states {
 		s.Direct = s.Direct || s.Kind == Port && len(t.ring.Members) == 2 // nothing shows where the cables of two nodes end
 		if last, seen := w.last[s.Part]; seen && s.hasFailedSince(last.PartState) {
 			w.pending = append(w.pending, partFailure{PartState: s, after: last.at, before: now})
 			if s.CephNeeds {
-				w.cephPortAt = now
+				w.cutOffAt = now
 			}
 		}
 		w.last[s.Part] = seenPart{s, now}
 	}
 	for w.hasDue(now) {
-		if f := w.pending[0]; !w.explains(f) {
+		if f := w.pending[0]; !t.explains(f) {
 			t.countFailure(f.Part, f.before)
 		}
 		w.pending = w.pending[1:]
@@ -139,15 +149,24 @@ func (s PartState) hasFailedSince(last PartState) bool {
 }
 
 // explains reports whether a failure is normal work, or the effect of another one.
-func (w *partWatch) explains(f partFailure) bool {
+func (t *Tracker) explains(f partFailure) bool {
+	w := &t.parts
 	from := f.after.Add(-causeNear)
-	if f.Kind == CephDaemon && w.cephPortAt.After(from) || f.Direct && w.repairAt.After(from) {
+	switch {
+	case w.stopped[f.Part].After(from), f.Kind == CephDaemon && w.cutOffAt.After(from):
 		return true
+	case f.Kind == Port:
+		return f.Direct && w.repairAt.After(from)
+	case f.isOSD():
+		return false
+	case f.Name == "corosync": // it does not answer while it waits for the quorum device
+		return t.ring.QDevice.Configured && w.rebootAt.After(from)
 	}
-	return w.stopped[f.Part].After(from) || w.rebootAt.After(from)
+	return w.rebootAt.After(from)
 }
 
 // noteReboot notes that another node may reboot. That affects direct cables, the elections of Ceph and the quorum device.
+// Without quorum, this node can be the one that is away.
 func (t *Tracker) noteReboot(now time.Time) {
 	for _, d := range t.memory.Absent {
 		away := now.Sub(d.At)
@@ -156,6 +175,9 @@ func (t *Tracker) noteReboot(now time.Time) {
 		}
 		if shortestReboot <= away && away <= longestReboot {
 			t.parts.rebootAt = now
+			if !t.ring.Quorate {
+				t.parts.cutOffAt = now
+			}
 		}
 	}
 }
@@ -179,6 +201,16 @@ func (t *Tracker) countFailure(p Part, at time.Time) {
 	}
 	s.Last = at
 	t.changes++
+}
+
+// noteDead saves whether a daemon is dead, because a new exporter can be scraped before it has read the journal.
+func (t *Tracker) noteDead(l PartLog) {
+	for i, s := range t.memory.Failures {
+		if s.Part == l.Part && s.Dead != l.Dead {
+			t.memory.Failures[i].Dead = l.Dead
+			t.changes++
+		}
+	}
 }
 
 // endFailures ends each series whose part has been quiet.
@@ -213,8 +245,12 @@ func (w *partWatch) hasDue(now time.Time) bool {
 
 // ends reports whether a series is over. A part that stays down is quiet, but not repaired.
 func (w *partWatch) ends(s FailureSeries, now time.Time) bool {
+	down := s.Dead
+	if last, scraped := w.last[s.Part]; scraped {
+		down = !last.Up && now.Sub(last.at) < period
+	}
 	wait := quietTime
-	if last := w.last[s.Part]; !last.Up && now.Sub(last.at) < period {
+	if down {
 		wait = longestRepair
 	}
 	return s.Periods > 0 && now.Sub(s.Last) >= wait

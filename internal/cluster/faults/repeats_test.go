@@ -47,12 +47,12 @@ func TestFailuresCountByPeriodsAndNormalWorkDoesNot(t *testing.T) {
 			n.tracker.ObserveParts(n.now, nil, []PartLog{{Part: osd, Stopped: n.now.Add(-2 * time.Minute)}})
 		}, 4, 0, 20},
 		{"reboots of this node", func(n *node) { fail(n); n.boot(); fail(n) }, 4, 0, 20},
-		{"reboots of another node", func(n *node) {
-			n.setMembers("pve1", "pve2")
+		{"this node is cut off", func(n *node) {
+			n.setMembers("pve1")
 			fail(n)
 			n.setMembers("pve1", "pve2", "pve3")
 		}, 4, 0, 20},
-		{"another node stays off", func(n *node) { n.setMembers("pve1", "pve2"); fail(n) }, 5, 4, 30},
+		{"another node stays off", func(n *node) { n.setMembers("pve1", "pve2"); fail(n) }, 5, 5, 30},
 		{"its only port fails", func(n *node) {
 			n.scrapeParts(1, PartState{Part: port, Up: true, CephNeeds: true})
 			n.scrapeParts(1, PartState{Part: port, CephNeeds: true}, down)
@@ -106,6 +106,77 @@ func TestFailuresDoNotEndWhileThePartIsDown(t *testing.T) {
 	n.wantPeriods(up.Part, 5)
 	n.scrapeParts(1, up)
 	n.wantPeriods(up.Part, 0)
+}
+
+func TestFailuresDoNotEndWhileAServiceIsDead(t *testing.T) {
+	n := newNode(t)
+	log := PartLog{Part: Part{Kind: Service, Name: "pvedaemon"}, Dead: true}
+	for range 4 {
+		log.Crashed = n.now
+		n.tracker.ObserveParts(n.now, nil, []PartLog{log})
+		n.scrapeParts(20)
+	}
+	n.scrapeParts(100)
+	n.restart()
+	n.scrapeParts(1) // before the journal is read
+	n.wantPeriods(log.Part, 4)
+	log.Dead = false
+	n.tracker.ObserveParts(n.now, nil, []PartLog{log})
+	n.scrapeParts(1)
+	n.wantPeriods(log.Part, 0)
+}
+
+func TestRebootsOfAnotherNodeExplainOnlyWhatDependsOnIt(t *testing.T) {
+	for down, want := range map[PartState]int{
+		{Part: Part{Kind: Port, Name: "eno1"}}:                4,
+		{Part: Part{Kind: Port, Name: "eno2"}, Direct: true}:  0,
+		{Part: Part{Kind: CephDaemon, Name: "osd.3"}}:         4,
+		{Part: Part{Kind: CephDaemon, Name: "mon.pve1"}}:      0,
+		{Part: Part{Kind: CephDaemon, Name: "mgr.pve1"}}:      0,
+		{Part: Part{Kind: Service, Name: "corosync"}}:         4,
+		{Part: Part{Kind: Service, Name: "corosync-qdevice"}}: 0,
+	} {
+		n := newNode(t)
+		n.failDuringAbsences(down, "pve1", "pve2")
+		n.wantPeriods(down.Part, want)
+	}
+}
+
+func TestCorosyncMayWaitForTheQuorumDeviceWhenANodeLeaves(t *testing.T) {
+	n := newNode(t)
+	n.ring.QDevice.Configured = true
+	down := PartState{Part: Part{Kind: Service, Name: "corosync"}}
+	n.failDuringAbsences(down, "pve1", "pve2")
+	n.wantPeriods(down.Part, 0)
+}
+
+func TestFailuresOfAPortThatCutsOffItsNodeCount(t *testing.T) {
+	n := newNode(t)
+	down := PartState{Part: Part{Kind: Port, Name: "eno1"}}
+	n.failDuringAbsences(down, "pve1")
+	n.wantPeriods(down.Part, 4)
+}
+
+func TestANodeThatStaysOffExplainsOnlyTheFirstFailureOfAMonitor(t *testing.T) {
+	n := newNode(t)
+	n.setMembers("pve1", "pve2")
+	mon := Part{Kind: CephDaemon, Name: "mon.pve1"}
+	n.scrapeParts(10)
+	n.failEvery20Minutes(5, PartState{Part: mon, Up: true})
+	n.wantPeriods(mon, 4)
+}
+
+// failDuringAbsences lets a part fail four times, each time while the ring has only these members.
+func (n *node) failDuringAbsences(down PartState, members ...string) {
+	up := down
+	up.Up = true
+	n.scrapeParts(1, up)
+	for range 4 {
+		n.setMembers(members...)
+		n.scrapeParts(1, down)
+		n.setMembers("pve1", "pve2", "pve3")
+		n.scrapeParts(20, up)
+	}
 }
 
 func TestFailuresOfARemovedManagerEndAfterADay(t *testing.T) {

@@ -20,6 +20,7 @@ func (w *world) serviceFlaps(e event) {
 	if n := w.pickNode(e, isConnected); n != nil {
 		w.repeat(e, subject{kind: serviceFlaps, node: n}, func() {
 			n.journal.Fail(w.clock(w.now), "pvedaemon.service")
+			n.journal.Started(w.clock(w.now), "pvedaemon.service")
 			n.journal.changes++
 		})
 	}

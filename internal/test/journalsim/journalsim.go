@@ -80,6 +80,12 @@ func (j *Journal) Fail(at time.Time, unit string) {
 		"MESSAGE_ID": "d9b373ed55a64feb8242e02dbe79a49c", "MESSAGE": unit + ": Failed with result 'signal'."})
 }
 
+// Started adds the message of systemd about a unit that has started.
+func (j *Journal) Started(at time.Time, unit string) {
+	j.add(at, entry{"SYSLOG_IDENTIFIER": "systemd", "_UID": "0", "_PID": "1", "UNIT": unit,
+		"MESSAGE_ID": "39f53479d3a045ac8e11786248231fbf", "MESSAGE": "Started " + unit + "."})
+}
+
 // Stop adds the first message of `systemctl stop` or `systemctl restart`.
 func (j *Journal) Stop(at time.Time, unit string) {
 	j.add(at, entry{"SYSLOG_IDENTIFIER": "systemd", "_UID": "0", "_PID": "1", "UNIT": unit,

@@ -8,12 +8,13 @@ import (
 	"github.com/quorate/quorate/internal/source/boot/journal"
 )
 
-// A Daemon is a service of the cluster that has failed or was stopped in this boot.
+// A Daemon is a service of the cluster that has started, failed or was stopped in this boot.
 type Daemon struct {
 	Name    string // such as osd.3 or corosync
 	OfCeph  bool
 	Crashed time.Time // the last failure; zero if there was none
 	Stopped time.Time // the last stop or restart that was requested from systemd; zero if there was none
+	Dead    bool      // it has not started since the last failure
 }
 
 var (
@@ -42,7 +43,7 @@ func daemonOf(e journal.Entry) (daemonName, bool) {
 
 // daemonEvents has times since the boot.
 type daemonEvents struct {
-	failed, stopped time.Duration
+	started, failed, stopped time.Duration
 }
 
 // with adds a message, which may have been read before. systemd logs "Stopping" only for a unit that runs, so not before it
@@ -51,6 +52,8 @@ func (d daemonEvents) with(e journal.Entry) daemonEvents {
 	const stopTakes = 2 * time.Minute // a unit also fails if systemd has to kill it, by default after 90 s
 	stops := d.stopped > 0 && e.Uptime < d.stopped+stopTakes
 	switch {
+	case strings.HasPrefix(e.Message, "Started "):
+		d.started = max(d.started, e.Uptime)
 	case strings.HasPrefix(e.Message, "Stopping "):
 		d.stopped = max(d.stopped, e.Uptime)
 	case strings.Contains(e.Message, "Failed with result") && !stops:
@@ -61,7 +64,7 @@ func (d daemonEvents) with(e journal.Entry) daemonEvents {
 
 func (w *Watch) viewDaemons(b boot) (all []Daemon) {
 	for name, events := range w.daemons {
-		d := Daemon{Name: name.name, OfCeph: name.ofCeph}
+		d := Daemon{Name: name.name, OfCeph: name.ofCeph, Dead: events.failed > events.started}
 		if events.failed > 0 {
 			d.Crashed = b.at.Add(events.failed)
 		}

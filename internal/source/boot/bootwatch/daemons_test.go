@@ -14,9 +14,16 @@ func TestARequestedStopOfADaemonIsNoCrash(t *testing.T) {
 	n.Stop(n.now, "corosync.service")
 	n.Fail(n.now, "corosync.service")
 	n.Fail(n.now, "ceph-osd@3.service")
+	n.Started(n.now, "ceph-osd@3.service")
 	n.Fail(n.now, "postfix.service")
 	n.Fail(n.now.Add(time.Minute), "ceph-osd@3.service")
-	want := []Daemon{{Name: "corosync", Stopped: n.now}, {Name: "osd.3", OfCeph: true, Crashed: n.now.Add(time.Minute)}}
+	n.Fail(n.now.Add(time.Minute), "pvedaemon.service")
+	n.Started(n.now.Add(2*time.Minute), "pvedaemon.service")
+	want := []Daemon{
+		{Name: "corosync", Stopped: n.now},
+		{Name: "osd.3", OfCeph: true, Crashed: n.now.Add(time.Minute), Dead: true},
+		{Name: "pvedaemon", Crashed: n.now.Add(time.Minute)},
+	}
 	w := New(n.config)
 	for range 2 {
 		v, err := update(t, w)

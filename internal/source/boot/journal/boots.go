@@ -16,7 +16,7 @@ func WatchdogOfBoot(id string) []string {
 func InfoOfBoot(id string) []string { return command("--lines=1", "_BOOT_ID="+id, "PRIORITY=6") }
 
 // Incidents returns the command for the entries of a boot that can show a near reset or a kill for lack of memory, oldest first:
-// those of the kernel, of watchdog-mux, and the message of systemd about such a kill. It also reads which units have failed or were
+// those of the kernel, of watchdog-mux, and the message of systemd about such a kill. It also reads which units have started, failed or were
 // stopped. It continues after a cursor. Without one, it reads the last entries.
 func Incidents(id, cursor string, entries int) []string {
 	from := "--after-cursor=" + cursor
@@ -29,6 +29,7 @@ func Incidents(id, cursor string, entries int) []string {
 		boot, "_UID=0", "SYSLOG_IDENTIFIER=watchdog-mux", "+",
 		boot, "_PID=1", "MESSAGE_ID="+unitOutOfMemory, "+",
 		boot, "_PID=1", "MESSAGE_ID="+unitFailureResult, "+",
+		boot, "_PID=1", "MESSAGE_ID="+unitStarted, "+",
 		boot, "_PID=1", "MESSAGE_ID="+unitStopping)
 }
 
@@ -36,5 +37,6 @@ func Incidents(id, cursor string, entries int) []string {
 const (
 	unitOutOfMemory   = "fe6faa94e7774663a0da52717891d8ef"
 	unitFailureResult = "d9b373ed55a64feb8242e02dbe79a49c"
+	unitStarted       = "39f53479d3a045ac8e11786248231fbf"
 	unitStopping      = "de5b426a63be47a7b6ac3eaac82e2f6f"
 )
