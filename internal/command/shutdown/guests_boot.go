@@ -188,7 +188,7 @@ func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, n
 		if config["onboot"] != "1" {
 			continue
 		}
-		if !slices.Contains(state.Nodes, node) { // it has missed the shutdown, so somebody else has asked for a stop since then
+		if !slices.Contains(state.Nodes, node) { // the node has missed the shutdown, so a later stop was not part of it
 			last, _, err := pve.ReadFailedStart(ctx, s.api(node), g)
 			if err != nil {
 				return nil, err

@@ -90,9 +90,14 @@ func (v *shutdownRun) disarm(ctx context.Context) error {
 		return err
 	}
 	v.warn(parallel.Each(v.answering(), func(n string) error { // else their watchdogs stay active for 10 minutes
-		return v.run(ctx, n, nodes.Change("systemctl", "stop", "--no-block", "pve-ha-lrm", "pve-ha-crm"))
+		return v.run(ctx, n, stopHAServices())
 	}))
+	v.haRunsHere = v.here != "" && !v.peer(v.here).answers
 	return nil
+}
+
+func stopHAServices() nodes.Command {
+	return nodes.Change("systemctl", "stop", "--no-block", "pve-ha-lrm", "pve-ha-crm")
 }
 
 // rememberHA saves the states of the HA resources if the plan could not read them. Without them, a shutdown of an HA guest would
@@ -223,8 +228,8 @@ func (s *session) setHAStates(ctx context.Context, want map[string]string) (err 
 	return err
 }
 
-// clearHAErrors lets HA start the guests that have the state error because it has failed to stop them for the shutdown. HA must be
-// armed. After an error, such a guest can be disabled, and the next call continues its reset.
+// clearHAErrors lets HA start the guests that have the state error because it has failed to stop or start them since the shutdown
+// began. HA must be armed. After an error, such a guest can be disabled, and the next call continues its reset.
 func (v *startRun) clearHAErrors(ctx context.Context) error {
 	if len(v.state.HA) == 0 || v.state.Disarm != "" {
 		return nil
@@ -241,7 +246,7 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 			return false, "", err
 		}
 		for _, s := range h.Services {
-			needsReset := failedToStop(s) || s.Requested == "disabled"
+			needsReset := v.hasNewHAError(s) || s.Requested == "disabled"
 			if needsReset && v.state.HA[s.SID] == "started" && resets[s.SID] == nil {
 				resets[s.SID] = &operation.HAReset{}
 			}
@@ -258,8 +263,9 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 	})
 }
 
-func failedToStop(s pve.HAService) bool {
-	return s.State == pve.HAServiceError && s.Requested == "stopped"
+func (v *startRun) hasNewHAError(s pve.HAService) bool {
+	failedToStart := s.Requested == "started" && v.waitsForHA(s.SID)
+	return s.State == pve.HAServiceError && (s.Requested == "stopped" || failedToStart)
 }
 
 // continueHAReset makes the next request of the reset of one resource.
@@ -267,8 +273,8 @@ func (v *startRun) continueHAReset(ctx context.Context, h pve.HA, sid string, re
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()
 	s, _ := h.Service(sid)
-	if failedToStop(s) {
-		v.log.Change(s.Node, "end the HA state error of "+sid+", whose shutdown has failed")
+	if v.hasNewHAError(s) {
+		v.log.Change(s.Node, "end the HA state error of "+sid+", so that HA starts it")
 		return false, sid, operation.BeginHAReset(ctx, v.api(v.reader()), sid)
 	}
 	return reset.Finish(ctx, v.api(v.reader()), s, sid)

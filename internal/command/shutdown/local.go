@@ -44,3 +44,12 @@ func (v *shutdownRun) prepareHere(ctx context.Context) {
 	}
 	v.warn(err)
 }
+
+// stopHAHere stops the services of HA on the node of this process, if disarm could not reach it over SSH. Their watchdog would reset
+// the node when the others go off, before it has told the UPS to cut the power.
+func (v *shutdownRun) stopHAHere(ctx context.Context) {
+	if v.local != nil && v.haRunsHere {
+		_, err := nodes.Run(ctx, nodes.WithTimeout(v.local, answerTimeout), stopHAServices())
+		v.warn(err)
+	}
+}

@@ -74,6 +74,7 @@ func (v *shutdownRun) powerOff(ctx context.Context) error {
 	})
 	v.releaseLock() // as long as there is quorum
 	v.markDone(ctx)
+	v.stopHAHere(ctx)
 	others := slices.DeleteFunc(slices.Clone(v.report.Nodes), func(n string) bool { return n == v.last() || slices.Contains(stay, n) })
 	for _, n := range others {
 		v.log.Change(n, "power off")

@@ -15,7 +15,8 @@ import (
 // save writes the state to the cluster, and prepares each node for its next start. It writes only what has changed.
 // Without quorum, each node keeps its part of the state.
 func (v *shutdownRun) save(ctx context.Context) error {
-	if v.mayBeOld && v.quorate() {
+	unmounted := errors.Is(v.stateErr, nodes.ErrNotMounted)
+	if v.mayBeOld && (v.quorate() || unmounted) {
 		v.addClusterState(ctx)
 	}
 	names := v.addNodeStates(ctx)
@@ -68,7 +69,7 @@ func (v *shutdownRun) addClusterState(ctx context.Context) {
 	if v.stateErr != nil {
 		return
 	}
-	v.mayBeOld = false
+	v.mayBeOld = !v.quorate()
 	if saved.Began.IsZero() {
 		return
 	}

@@ -62,6 +62,7 @@ type shutdownRun struct {
 
 	cancelled  []string // UPIDs
 	triedBoots []string // nodes whose guests with "Start at boot" this worker has tried to read
+	haRunsHere bool     // the services of HA still have to be stopped on the node of this process
 }
 
 func (s *session) newShutdownRun(asked request) *shutdownRun {

@@ -146,6 +146,8 @@ type startRun struct {
 	ownBoots    []string // nodes that noticeOwnBoots has noted
 	markedDown  []string // IDs of OSDs
 	stillLocked []string // a sentence for each guest that could not be unlocked
+
+	haLackedStorage bool // a storage did not work while HA had to start one of its guests
 }
 
 // start starts the cluster as the worker, if a shutdown has left something to start.
@@ -173,7 +175,7 @@ func (s *session) start(ctx context.Context) (*StartReport, error) {
 		if !v.state.OnlyLateNodesLeft {
 			s.takeLock(ctx, "shutdown --undo")
 		}
-		for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitRemaining, v.finish} {
+		for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitRemaining, v.retryHAGuests, v.finish} {
 			if err := step(ctx); err != nil {
 				return err
 			}

@@ -25,7 +25,7 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 	cephIsSilent := v.state.hasCeph() && v.ceph.ceph == nil
 	for _, g := range v.state.Guests {
 		switch s := v.guests[g.VMID]; {
-		case v.state.HA[g.sid()] == "" || v.skipsMissing():
+		case v.state.HA[g.sid()] == "" || s.byHA || v.skipsMissing():
 		case s.needsCeph(), s.state == guestAway && cephIsSilent: // the storages of a guest on a missing node are not read
 			return v.reportPending(ctx, errors.New("HA stays disarmed until Ceph works"))
 		case s.state == guestBlocked && s.locked:

@@ -53,6 +53,7 @@ type guestStart struct {
 	refusal  error     // of the last of them
 	forced   bool      // it was tried although Ceph is not complete
 	locked   bool      // it is off, and a backup has its lock
+	byHA     bool      // it is off, and HA has to start it
 	pressed  time.Time // its power button, in the state guestStopping
 }
 
@@ -119,7 +120,9 @@ func (v *startRun) startReadyGuests(ctx context.Context) error {
 		return err
 	}
 	v.readBootGuests(ctx, now.nodes)
+	v.addHAGuests(now)
 	v.updateGuests(ctx, now)
+	v.removeMigrationLocks(ctx, now)
 	if err := v.requestStarts(ctx); err != nil { // before Ceph is read: that takes long while its monitors are silent
 		return err
 	}
@@ -224,11 +227,17 @@ func (v *startRun) updateGuests(ctx context.Context, now clusterNow) {
 			v.state.Started[g.VMID] = v.bootOf(g.Node)
 		}
 		v.updateGuest(ctx, *g, s, now)
-		if s.state == guestReady {
+		s.byHA = s.state == guestOfHA && v.state.shouldRunInHA(g.sid()) && v.ready[g.Node] != ""
+		if s.state == guestReady || s.byHA {
 			waiting = append(waiting, *g)
 		}
 	}
 	v.checkStorages(ctx, waiting, now.storages)
+	for _, g := range waiting {
+		if s := v.guests[g.VMID]; s.byHA && s.state == guestBlocked {
+			v.haLackedStorage = true
+		}
+	}
 }
 
 // checkStorages holds back the guests whose storages do not work yet. Local storages are not checked.
@@ -278,7 +287,7 @@ func (v *startRun) checkStorages(ctx context.Context, guests []Guest, storages m
 	for _, g := range guests {
 		s := v.guests[g.VMID]
 		for _, storage := range s.storages {
-			if i := slices.Index(places, place{g.Node, storage.ID}); i >= 0 && !active[i] && s.state == guestReady {
+			if i := slices.Index(places, place{g.Node, storage.ID}); i >= 0 && !active[i] && s.state != guestBlocked {
 				s.state = guestBlocked
 				s.why = "the storage " + storage.ID + " on " + g.Node
 			}

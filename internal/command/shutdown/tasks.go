@@ -44,7 +44,7 @@ func (v *shutdownRun) endTasks(ctx context.Context) error {
 		return v.run(ctx, n, nodes.Change("systemctl", "stop", "--no-block", "pvescheduler"))
 	}))
 	v.cancelAll(ctx, v.busyTasks())
-	// They unlock their guests when they end. A migration that HA begins meanwhile must not delay its disarming.
+	// A task unlocks its guest when it ends. Wait only for the cancelled tasks: HA can start new migrations until it is disarmed.
 	ended := func() bool {
 		return !slices.ContainsFunc(v.busyTasks(), func(t pve.Task) bool { return slices.Contains(v.cancelled, t.UPID) })
 	}

@@ -141,6 +141,7 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 		10328, 10671, 10702, 10817, 10941, 11118, 11138, 11205, 11436, 11765, 11888, 11934, 12209, 12395,
 		13504, 13642, 13750, 13768, 40180, 50068, 50240, 60249, 60271, 700478,
 		800031, 800243, 800340, 800513, 860188, 900058, 900106, 900639, 900982, 901135, 920659, 930687,
+		930900, 940149, 941852,
 	}
 	all := func(violation) bool { return true }
 	if testing.Short() {
@@ -186,4 +187,9 @@ func TestShrinkKeepsOnlyWhatIsNeeded(t *testing.T) {
 // The node with the guest crashes as the shutdown begins, and boots before Ceph works.
 func TestTheStartTriesTheGuestsOfANodeThatHasMissedTheShutdown(t *testing.T) {
 	explore(t, []uint64{931447}, newPlan, func(v violation) bool { return v.check == "does not run" || v.check == "late" })
+}
+
+// HA stays armed in a shutdown without quorum, and uses up its tries while Ceph has no monitors.
+func TestTheStartEndsAnHAErrorWhenTheStorageWorks(t *testing.T) {
+	explore(t, []uint64{941467}, newPlan, func(v violation) bool { return v.check != "idle" })
 }
