@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/ui"
+	"github.com/quorate/quorate/internal/wait"
 )
 
 // Begin takes the cluster lock, so that what an operation has checked stays true while it changes the cluster, and reads the
@@ -31,7 +33,7 @@ func (c *Cluster) Lock(ctx context.Context, what string, r nodes.LockRequest) (l
 	log := c.Log("lock")
 	r.Who = cmp.Or(r.Who, c.Job.Who)
 	r.Report = ui.WaitEvents(log.send)
-	lock, err := nodes.TakeLock(ctx, c.Nodes, c.Names, r)
+	lock, err := c.takeLock(ctx, r)
 	var held *nodes.HeldError
 	switch {
 	case err == nil:
@@ -55,4 +57,15 @@ func (c *Cluster) Lock(ctx context.Context, what string, r nodes.LockRequest) (l
 	}
 	log.Warning("", "", "cannot lock the cluster without SSH; make sure that no other run changes it: "+err.Error(), nil)
 	return c, func() {}, nil
+}
+
+// takeLock tries again while pmxcfs restarts, which takes some seconds. A request that takes the lock over is urgent, and gets one try.
+func (c *Cluster) takeLock(ctx context.Context, r nodes.LockRequest) (lock *nodes.Lock, err error) {
+	restarts := func(err error) bool { return errors.Is(err, nodes.ErrNotMounted) && !r.TakeOver }
+	policy := wait.Policy{Clock: c.Clock, Tries: 6, Pauses: []time.Duration{2 * time.Second}, Again: restarts}
+	err = wait.Retry(ctx, policy, func(ctx context.Context) (err error) {
+		lock, err = nodes.TakeLock(ctx, c.Nodes, c.Names, r)
+		return err
+	})
+	return lock, err
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/ui/progress"
-	"github.com/quorate/quorate/internal/wait"
 )
 
 // A Shutdown switches the whole cluster off. Undo starts it again.
@@ -144,7 +143,7 @@ func Run(ctx context.Context, c *operation.Cluster, d Shutdown) (*ShutdownReport
 }
 
 // recentReport returns the report of a shutdown that has just switched off all nodes but those that stay on, as asked. NUT runs a
-// second shutdown after the first one, and that should not use up the battery.
+// second shutdown after the first one, and that should not use up the battery. If the nodes are still going off, it waits for them.
 func (s *session) recentReport(ctx context.Context, asked request) *ShutdownReport {
 	if s.here == "" || len(asked.Stay) == 0 {
 		return nil
@@ -152,8 +151,17 @@ func (s *session) recentReport(ctx context.Context, asked request) *ShutdownRepo
 	s.exchange(ctx, []string{s.here}, false)
 	r := s.wanted()
 	w, _ := s.worker()
-	if r.Phase != done || !slices.Contains(r.Stay, s.here) || !w.Ended || w.Stop == nil || s.Clock.Now().Sub(w.Alive) > time.Minute {
+	if r.Phase != done || !slices.Contains(r.Stay, s.here) || w.Stop == nil || s.Clock.Now().Sub(w.Alive) > time.Minute {
 		return nil
+	}
+	if !w.Ended { // a new request could be undone, and the UPS would then not restart the nodes that are off
+		v := s.newShutdownRun(asked)
+		report := *w.Stop
+		v.report = &report
+		if v.followPowerOff(ctx) != nil {
+			return nil
+		}
+		return v.report
 	}
 	return w.Stop
 }
@@ -170,12 +178,9 @@ func (s *session) waitForOthers(ctx context.Context) error {
 	}
 	c := *s.Cluster
 	c.Job = operation.Job{}
-	restarts := func(err error) bool { return errors.Is(err, nodes.ErrNotMounted) } // pmxcfs needs some seconds for that
-	policy := wait.Policy{Clock: s.Clock, Tries: 6, Pauses: []time.Duration{pollInterval}, Again: restarts}
-	return wait.Retry(ctx, policy, func(ctx context.Context) (err error) {
-		_, s.unlock, err = c.Lock(ctx, "switch the cluster off", nodes.LockRequest{For: "shutdown", Wait: s.Wait})
-		return err
-	})
+	var err error
+	_, s.unlock, err = c.Lock(ctx, "switch the cluster off", nodes.LockRequest{For: "shutdown", Wait: s.Wait})
+	return err
 }
 
 // serveShutdown does the work, or waits while another process does it.

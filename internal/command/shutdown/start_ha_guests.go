@@ -20,7 +20,7 @@ func (v *startRun) addHAGuests(now clusterNow) {
 	}
 }
 
-// waitsForHA reports whether a guest is off although its storages work, and HA has to start it.
+// waitsForHA reports whether HA has to start a guest, and no storage is known to prevent that.
 func (v *startRun) waitsForHA(sid string) bool {
 	return v.state.shouldRunInHA(sid) && slices.ContainsFunc(v.state.Guests, func(g Guest) bool {
 		s := v.guests[g.VMID]
