@@ -245,6 +245,7 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 		if err != nil {
 			return false, "", err
 		}
+		v.state.adoptHARequests(h)
 		for _, s := range h.Services {
 			needsReset := v.hasNewHAError(s) || s.Requested == "disabled"
 			if needsReset && v.state.HA[s.SID] == "started" && resets[s.SID] == nil {
@@ -274,6 +275,10 @@ func (v *startRun) continueHAReset(ctx context.Context, h pve.HA, sid string, re
 	defer cancel()
 	s, _ := h.Service(sid)
 	if v.hasNewHAError(s) {
+		v.state.HARestored = false // else the next run would leave the guest disabled
+		if err := v.save(ctx); err != nil {
+			return false, sid, err
+		}
 		v.log.Change(s.Node, "end the HA state error of "+sid+", so that HA starts it")
 		return false, sid, operation.BeginHAReset(ctx, v.api(v.reader()), sid)
 	}
@@ -283,6 +288,9 @@ func (v *startRun) continueHAReset(ctx context.Context, h pve.HA, sid string, re
 // armHA makes the HA manager manage its guests again. They run already, so it does not start them. It waits for the result:
 // a shutdown that follows would take HA for disarmed on purpose.
 func (v *startRun) armHA(ctx context.Context) error {
+	if v.state.HARestored {
+		return nil
+	}
 	asked := false
 	w := progress.Wait{For: "HA to be armed", Until: v.Clock.Now().Add(haTimeout), End: "`systemctl status pve-ha-crm` on the nodes shows why it takes long"}
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {

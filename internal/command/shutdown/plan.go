@@ -111,6 +111,10 @@ func (v *shutdownRun) findNodes() {
 
 // renewState makes the saved state that of this shutdown. It keeps what an earlier one has not started yet.
 func (v *shutdownRun) renewState(ctx context.Context) {
+	if v.seen.HA != nil && v.quorate() {
+		v.state.adoptHARequests(*v.seen.HA)
+	}
+	v.state.HARestored = false
 	old := v.state
 	if old.Began.IsZero() || old.OnlyLateNodesLeft {
 		v.state = savedState{Began: v.Clock.Now(), Flags: old.Flags}

@@ -25,7 +25,7 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 	cephIsSilent := v.state.hasCeph() && v.ceph.ceph == nil
 	for _, g := range v.state.Guests {
 		switch s := v.guests[g.VMID]; {
-		case v.state.HA[g.sid()] == "" || s.byHA || v.skipsMissing():
+		case v.state.HA[g.sid()] == "" || s.byHA || v.state.HARestored || v.skipsMissing():
 		case s.needsCeph(), s.state == guestAway && cephIsSilent: // the storages of a guest on a missing node are not read
 			return v.reportPending(ctx, errors.New("HA stays disarmed until Ceph works"))
 		case s.state == guestBlocked && s.locked:
@@ -37,6 +37,9 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 	if err == nil {
 		problem = "HA may not start all of its guests"
 		err = v.clearHAErrors(ctx)
+	}
+	if _, blocked := v.firstGuestIn(guestBlocked); err == nil && blocked != nil && !v.skipsMissing() {
+		v.state.HARestored = true
 	}
 	if err == nil || mustEnd(ctx, err) || errors.Is(err, errQuorumLost) {
 		return err

@@ -192,12 +192,13 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) 
 	return now, nil
 }
 
-// managed returns the requested states of the guests that HA manages now.
+// managed returns the requested states of the guests that HA manages now. It notes those that a person has changed.
 func (v *startRun) managed(ctx context.Context) (map[string]string, error) {
 	if mode, err := v.disarmMode(ctx); err != nil || mode == "ignore" {
 		return nil, err
 	}
 	ha, err := v.readHA(ctx)
+	v.state.adoptHARequests(ha)
 	all := map[string]string{}
 	for _, s := range ha.Services {
 		if s.Requested != "" && s.Requested != "ignored" {

@@ -29,6 +29,8 @@ type savedState struct {
 	Flags             []string          `json:"flags,omitempty"`  // OSD flags that were not set before; the start removes them
 	OnlyLateNodesLeft bool              `json:"late,omitempty"`   // the cluster runs again, and Nodes are those that still have to start guests
 
+	// HARestored is true while the start waits for a storage, and has no change of HA left to undo. A new request is then a person's.
+	HARestored bool `json:"haRestored,omitempty"`
 	// Boots has the nodes whose guests with "Start at boot" are not in Guests yet.
 	Boots map[string]bootState `json:"boots,omitempty"`
 	// Started has the guests that have run again, with the boot ID of their node. A person can stop them after that.
@@ -119,6 +121,23 @@ func (s *savedState) addHA(h pve.HA) {
 	}
 }
 
+// adoptHARequests takes over the requests that a person has changed since HA was restored.
+func (s *savedState) adoptHARequests(h pve.HA) {
+	if !s.HARestored {
+		return
+	}
+	for _, v := range h.Services {
+		switch saved := s.HA[v.SID]; {
+		case saved == "" || v.Requested == "" || v.Requested == saved:
+		case v.Requested == "ignored":
+			delete(s.HA, v.SID)
+		default:
+			s.HA[v.SID] = v.Requested
+			s.Guests = slices.DeleteFunc(slices.Clone(s.Guests), func(g Guest) bool { return g.sid() == v.SID && v.Requested != "started" })
+		}
+	}
+}
+
 // hasCeph reports whether Ceph must answer after the start. An earlier release saved only the flags.
 func (s savedState) hasCeph() bool { return s.Ceph || len(s.Flags) > 0 }
 
@@ -167,6 +186,7 @@ func (s *savedState) merge(node string, o savedState) {
 		maps.Copy(states, o.HA)
 		maps.Copy(states, s.HA)
 		s.HA = states
+		s.HARestored = false // the shutdown of that node may have changed HA again
 	}
 	s.Nodes = union(s.Nodes, []string{node})
 	s.keepBoots(o, node)

@@ -1,0 +1,84 @@
+package shutdown
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/test/pvesim"
+)
+
+// pendingWithArmedHA leaves a start that waits for Ceph, after HA has given up on vm:100.
+func (l *lab) pendingWithArmedHA() (repair func()) {
+	l.T.Helper()
+	l.switchOff()
+	repairCeph := l.Fake.Inject(pvesim.Rule{Path: "/nodes/*/ceph/status", Status: 500, Reason: "got timeout"})
+	l.Fake.FailStart("vm:100", true)
+	l.powerOn(1, 2, 3)
+	for _, sid := range []string{"vm:100", "vm:101", "ct:110"} {
+		l.requestHA(sid, "started")
+	}
+	if _, err := Undo(l.T.Context(), l.Cluster); err == nil || !strings.Contains(err.Error(), "HA cannot start vm:100") {
+		l.T.Fatalf("the start is not pending: %v", err)
+	}
+	return func() {
+		repairCeph()
+		l.Fake.FailStart("vm:100", false)
+	}
+}
+
+func (l *lab) requestHA(sid, state string) {
+	l.T.Helper()
+	if err := l.Fake.SetHAState(sid, state); err != nil {
+		l.T.Fatal(err)
+	}
+}
+
+func TestAPendingStartKeepsNewHARequests(t *testing.T) {
+	for _, c := range []struct {
+		sid, request string
+		shutdown     bool
+	}{
+		{"vm:101", "stopped", false},
+		{"vm:101", "ignored", false},
+		{"vm:100", "disabled", false},
+		{"vm:100", "disabled", true},
+	} {
+		l := newShutdownLab(t, pvesim.V84)
+		repair := l.pendingWithArmedHA()
+		l.requestHA(c.sid, c.request)
+		l.Fake.Advance(time.Minute)
+		repair()
+		if c.shutdown {
+			l.switchOff()
+			l.powerOn(1, 2, 3)
+		}
+		r, _ := l.timedStart(nil)
+		if s, _ := l.State().HA.Service(c.sid); s.Requested != c.request || !r.OK() {
+			t.Errorf("%+v: the request is %q; missing: %q", c, s.Requested, r.Missing)
+		}
+		l.WantRunning(100, c.sid != "vm:100")
+		l.WantRunning(110, true)
+	}
+}
+
+func TestAPendingStartContinuesItsOwnHAReset(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V84)
+	repair := l.pendingWithArmedHA()
+	repair()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	l.Cluster.Clock = steppingClock{l.Cluster.Clock, func() {
+		if l.Reported("end the HA state error") {
+			cancel()
+		}
+	}}
+	_, err := Undo(ctx, l.Cluster)
+	if s, _ := l.State().HA.Service("vm:100"); err == nil || s.Requested != "disabled" {
+		t.Fatalf("the reset was not interrupted: the request is %q; %v", s.Requested, err)
+	}
+	l.Restart()
+	l.timedStart(nil)
+	l.WantRunning(100, true)
+}
