@@ -122,7 +122,6 @@ func (v *startRun) startReadyGuests(ctx context.Context) error {
 	v.readBootGuests(ctx, now.nodes)
 	v.addHAGuests(now)
 	v.updateGuests(ctx, now)
-	v.removeMigrationLocks(ctx, now)
 	if err := v.requestStarts(ctx); err != nil { // before Ceph is read: that takes long while its monitors are silent
 		return err
 	}

@@ -4,12 +4,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
-	"github.com/quorate/quorate/internal/pve"
 )
 
 // removeBackupLocks unlocks the guests whose backup has ended and has left its lock, as one does that is cancelled while /etc/pve
@@ -40,38 +37,4 @@ func (v *startRun) removeBackupLocks(ctx context.Context, now clusterNow) {
 // unlessBackupRuns makes a command fail if a backup has begun since the tasks were read. vzdump holds this file while it runs.
 func unlessBackupRuns(c nodes.Command) nodes.Command {
 	return nodes.Change(append([]string{"flock", "--nonblock", "/var/run/vzdump.lock"}, c.Argv...)...)
-}
-
-// removeMigrationLocks unlocks the guests that have to start, and that still have the lock of a migration that has failed.
-func (v *startRun) removeMigrationLocks(ctx context.Context, now clusterNow) {
-	for _, saved := range v.state.Guests {
-		node := now.nodes[saved.Node]
-		g := node.guest(saved.VMID)
-		_, migrates := node.task(saved.VMID, "qmigrate", "vzmigrate")
-		if g.Lock != "migrate" || migrates || v.guests[saved.VMID].state != guestReady {
-			continue
-		}
-		tasks, err := pve.Read[[]pve.Task](ctx, v.api(g.Node), pve.NodePath(g.Node, fmt.Sprintf("tasks?vmid=%d", g.VMID)))
-		if err == nil && ranAfterMigration(tasks, v.state.Began) {
-			v.log.Change(g.Node, fmt.Sprintf("unlock %s, whose migration has ended", g))
-			err = v.run(ctx, g.Node, operation.UnlockGuest(g))
-		}
-		if err != nil && ctx.Err() == nil {
-			v.log.Warning(g.Node, "", err.Error(), nil)
-		}
-	}
-}
-
-// ranAfterMigration reports whether the tasks of a guest have a shutdown since a time, and after its last migration. Otherwise the
-// guest may run elsewhere: a migration to another cluster leaves the lock on purpose.
-func ranAfterMigration(tasks []pve.Task, since time.Time) bool {
-	since = since.Truncate(time.Second)
-	for _, t := range tasks {
-		if strings.HasSuffix(t.Type, "migrate") && !t.End().Before(since) {
-			since = t.End().Add(time.Second)
-		}
-	}
-	return slices.ContainsFunc(tasks, func(t pve.Task) bool {
-		return strings.HasSuffix(t.Type, "shutdown") && !t.Failed() && !pve.UnixTime(t.StartTime).Before(since)
-	})
 }
