@@ -1,0 +1,13 @@
+// Package docs has the pages of the manual in the program.
+package docs
+
+import (
+	"embed"
+	"io/fs"
+)
+
+//go:embed *.md pictures/*.png
+var files embed.FS
+
+// Files are the pages for users and their pictures, without the runbooks.
+func Files() fs.FS { return files }

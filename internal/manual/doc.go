@@ -1,0 +1,10 @@
+// Package manual gives users the runbooks and the pages of the manual, without the internet.
+//
+// A directory and an exporter have the same layout, so the links between the pages are relative:
+//
+//	in the source              in a directory         at an exporter
+//	docs/runbooks/NodeDown.md  runbooks/NodeDown.md   /runbooks/NodeDown
+//	docs/pager.md              docs/pager.md          /docs/pager
+//
+// Rules and dashboards in the source link to SourceURL. Each text that leaves the program goes through Rebase.
+package manual

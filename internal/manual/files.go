@@ -1,0 +1,70 @@
+package manual
+
+import (
+	"fmt"
+	"io/fs"
+	"path"
+	"regexp"
+	"strings"
+
+	"github.com/quorate/quorate/docs"
+	"github.com/quorate/quorate/docs/runbooks"
+)
+
+// Files returns all files for a directory, by their paths: runbooks/NodeDown.md, docs/pager.md, docs/pictures/healthy.png.
+func Files() map[string][]byte {
+	all := map[string][]byte{}
+	for _, name := range names() {
+		all[name], _ = Read(name) // it is in the program
+	}
+	return all
+}
+
+// names returns the paths of all files.
+func names() (all []string) {
+	add := func(dir string, files fs.FS, pattern string) {
+		found, _ := fs.Glob(files, pattern) // the pattern is valid
+		for _, name := range found {
+			all = append(all, dir+name)
+		}
+	}
+	add("runbooks/", runbooks.Pages(), "*.md")
+	add("docs/", docs.Files(), "*.md")
+	add("docs/", docs.Files(), "pictures/*")
+	return all
+}
+
+// locate returns where the program has a file.
+func locate(name string) (fs.FS, string) {
+	if page, ok := strings.CutPrefix(name, "runbooks/"); ok {
+		return runbooks.Pages(), page
+	}
+	return docs.Files(), strings.TrimPrefix(name, "docs/")
+}
+
+var (
+	// localLink matches a Markdown link to another file. Its groups are the text, the file and the anchor.
+	localLink = regexp.MustCompile(`\[([^\[\]]*)\]\(([\w./-]+)(#[^)\s]*)?\)`)
+	comment   = regexp.MustCompile(`(?m)^<!--.*-->$`)
+)
+
+// Read returns one of Files. A link to a file that is only in the source becomes text.
+func Read(name string) ([]byte, error) {
+	data, err := fs.ReadFile(locate(name))
+	if err != nil || path.Ext(name) != ".md" {
+		return data, err
+	}
+	sourceDir := path.Dir(strings.TrimPrefix(name, "docs/"))
+	return localLink.ReplaceAllFunc(comment.ReplaceAll(data, nil), func(link []byte) []byte {
+		m := localLink.FindSubmatch(link)
+		source := path.Join(sourceDir, string(m[2]))
+		if _, err := fs.Stat(locate(place(source))); err != nil {
+			return fmt.Appendf(nil, "%s (`%s` in the source)", m[1], path.Join("docs", source))
+		}
+		target, sameDir := strings.CutPrefix(place(source), path.Dir(name)+"/")
+		if !sameDir {
+			target = "../" + target
+		}
+		return fmt.Appendf(nil, "[%s](%s%s)", m[1], target, m[3])
+	}), nil
+}
