@@ -1,0 +1,253 @@
+// Package yamledit adds marked blocks to the lists of a YAML file, and keeps the user's text around them. It parses each result, and
+// refuses an edit that changes anything else. Its errors never quote the file.
+package yamledit
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+const (
+	beginMarker = "# BEGIN quorate"
+	endMarker   = "# END quorate"
+)
+
+// A Block is our entries of one list.
+type Block struct {
+	Path  []string // the keys that lead to the list; missing ones are added
+	Items string   // a YAML list in block style, not indented
+	First bool     // before the user's entries; always so in a list in flow style
+	Note  string   // a comment of one line
+}
+
+// Theirs is Parse without our blocks. The nodes have the line numbers of text.
+func Theirs(text []byte) (*yaml.Node, error) {
+	blanked, err := replaceBlocks(text, "#\n")
+	if err != nil {
+		return nil, err
+	}
+	return Parse(blanked)
+}
+
+// Strip removes our blocks. A key that Merge has added stays, because the user can have entries below it.
+func Strip(text []byte) ([]byte, error) { return replaceBlocks(text, "") }
+
+// replaceBlocks replaces each line of our blocks.
+func replaceBlocks(text []byte, with string) ([]byte, error) {
+	s := newSource(text)
+	begun := 0
+	for i, line := range s.lines {
+		marker, _, _ := strings.Cut(strings.TrimSpace(line), ":")
+		if marker == beginMarker {
+			if begun > 0 {
+				break
+			}
+			begun = i + 1
+		}
+		if begun > 0 {
+			s.lines[i] = with
+		}
+		if marker == endMarker {
+			if begun == 0 {
+				return nil, fmt.Errorf("line %d: %q has no %q: add it above the entries of Quorate", i+1, endMarker, beginMarker)
+			}
+			begun = 0
+		}
+	}
+	if begun > 0 {
+		return nil, fmt.Errorf("line %d: %q has no %q: add it below the entries of Quorate", begun, beginMarker, endMarker)
+	}
+	return s.bytes(), nil
+}
+
+// Merge replaces all our blocks in text with these. Each list takes one block.
+func Merge(text []byte, blocks ...Block) ([]byte, error) {
+	want, err := Theirs(text)
+	if err != nil {
+		return nil, err
+	}
+	if text, err = Strip(text); err != nil {
+		return nil, err
+	}
+	s := newSource(text)
+	// All keys come first, so that the blocks go into the same text as in the next run.
+	for _, b := range blocks {
+		if !s.addKeys(b.Path, want) || !s.means(want) {
+			return nil, refusal(b.Path)
+		}
+	}
+	for _, b := range blocks {
+		if err := s.addBlock(b, want); err != nil {
+			return nil, err
+		}
+		if !s.means(want) {
+			return nil, refusal(b.Path)
+		}
+	}
+	return s.bytes(), nil
+}
+
+func refusal(path []string) error {
+	return fmt.Errorf("cannot edit `%s` without changing your settings: write it as a list with dashes, without an anchor or alias, "+
+		"and end the file with a line break", strings.Join(path, "."))
+}
+
+// means reports whether the text has exactly this content.
+func (s *source) means(want *yaml.Node) bool {
+	got, err := Parse(s.bytes())
+	return err == nil && Canonical(got) == Canonical(want)
+}
+
+// addKeys adds the missing keys of a path to the text and to want. It reports whether the text can be edited there.
+func (s *source) addKeys(path []string, want *yaml.Node) bool {
+	for i, name := range path {
+		root, err := parseAsWritten(s.bytes())
+		parent := Get(root, path[:i]...)
+		if err != nil || parent == nil {
+			return false
+		}
+		empty := "{}"
+		if i == len(path)-1 {
+			empty = "[]"
+		}
+		switch value := Get(parent, name); {
+		case value != nil && value.Tag != nullTag:
+		case value != nil:
+			if value.Line > len(s.lines) {
+				return false
+			}
+			before, from := s.cut(value)
+			if isFlow(parent) {
+				before += " " + empty
+			}
+			s.lines[value.Line-1] = before + strings.TrimPrefix(from, value.Value) // removes null or ~
+		case parent.Tag == nullTag:
+			key, _ := entry(Get(root, path[:i-1]...), path[i-1])
+			s.insertAfter(key.Line, key.Column+1, name+":")
+			*want = yaml.Node{Kind: yaml.MappingNode}
+		case parent.Kind != yaml.MappingNode:
+			return false
+		case isFlow(parent):
+			before, from := s.cut(parent)
+			s.lines[parent.Line-1] = before + strings.Replace(from, "{", "{"+name+": "+empty+", ", 1)
+		default:
+			indent := parent.Content[0].Column - 1
+			s.insertAfter(s.lastLine(parent, indent), indent, name+":")
+		}
+		if Get(want, name) == nil {
+			if want.Kind != yaml.MappingNode {
+				*want = yaml.Node{Kind: yaml.MappingNode}
+			}
+			Set(want, name, Sequence())
+		}
+		want = Get(want, name)
+	}
+	return true
+}
+
+// addBlock adds the entries of a block to the text and to want.
+func (s *source) addBlock(b Block, want *yaml.Node) error {
+	parsed, err := Parse([]byte("items:\n" + b.Items))
+	if err != nil {
+		return fmt.Errorf("entries for %s: %w", strings.Join(b.Path, "."), err)
+	}
+	items := Items(parsed, "items")
+	root, err := parseAsWritten(s.bytes())
+	if err != nil {
+		return err
+	}
+	last := len(b.Path) - 1
+	key, list := entry(Get(root, b.Path[:last]...), b.Path[last])
+	if key == nil {
+		return refusal(b.Path)
+	}
+	line := key.Line
+	indent := indentation(s.lines[line-1]) + 2
+	switch {
+	case list.Tag == nullTag:
+	case list.Kind != yaml.SequenceNode:
+		return refusal(b.Path)
+	case isFlow(list):
+		s.breakAfterBracket(list, indent)
+		line = list.Line
+		b.First = true
+		if b.Items, err = flowEntries(items); err != nil {
+			return err
+		}
+	default:
+		indent = indentation(s.lines[s.dashLine(list.Content[0])-1])
+		if !b.First {
+			line = s.lastLine(list, indent)
+		}
+	}
+	head := beginMarker + ": `quorate bundle` replaces this block. Put your own entries outside of it.\n"
+	if b.Note != "" {
+		head += "# " + b.Note + "\n"
+	}
+	s.insertAfter(line, indent, head+strings.TrimSuffix(b.Items, "\n")+"\n"+endMarker)
+
+	wanted := Get(want, b.Path...)
+	at := len(wanted.Content)
+	if b.First {
+		at = 0
+	}
+	*wanted = *Sequence(slices.Insert(wanted.Content, at, items...)...)
+	return nil
+}
+
+// breakAfterBracket moves what follows the opening bracket of a list to the next line.
+func (s *source) breakAfterBracket(list *yaml.Node, indent int) {
+	before, from := s.cut(list)
+	if anchor, rest, _ := strings.Cut(from, "["); !isBlankOrComment(rest) {
+		s.lines[list.Line-1] = before + anchor + "[" + s.newline
+		s.lines = slices.Insert(s.lines, list.Line, strings.Repeat(" ", indent)+rest)
+	}
+}
+
+// flowEntries returns one line for each entry of a list in flow style.
+func flowEntries(items []*yaml.Node) (string, error) {
+	var out strings.Builder
+	for _, item := range items {
+		list := Sequence(item)
+		list.Style = yaml.FlowStyle
+		text, err := Encode(list)
+		if err != nil {
+			return "", err
+		}
+		out.WriteString(strings.TrimSuffix(strings.TrimPrefix(text, "["), "]\n") + ",\n")
+	}
+	return out.String(), nil
+}
+
+// CommentOut turns the user's entries of a list into comments if they are obsolete, and returns their number. Line numbers stay.
+func CommentOut(text []byte, path []string, isObsolete func(*yaml.Node) bool) ([]byte, int, error) {
+	want, err := Theirs(text)
+	if err != nil {
+		return nil, 0, err
+	}
+	items := Items(want, path...)
+	if !slices.ContainsFunc(items, isObsolete) {
+		return text, 0, nil
+	}
+	original, edited := newSource(text), newSource(text)
+	var kept []*yaml.Node
+	for _, item := range items {
+		if !isObsolete(item) {
+			kept = append(kept, item)
+			continue
+		}
+		first := original.dashLine(item)
+		indent := indentation(original.lines[first-1])
+		for i := first - 1; i < original.lastLine(&yaml.Node{Line: first}, indent); i++ {
+			edited.lines[i] = "# replaced by quorate: " + original.lines[i]
+		}
+	}
+	Get(want, path...).Content = kept
+	if got, err := Theirs(edited.bytes()); err != nil || Canonical(got) != Canonical(want) {
+		return nil, 0, refusal(path)
+	}
+	return edited.bytes(), len(items) - len(kept), nil
+}

@@ -1,0 +1,175 @@
+package yamledit
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// Parse returns the top mapping of a file, with aliases and merge keys resolved, and without comments.
+func Parse(text []byte) (*yaml.Node, error) {
+	root, err := parseAsWritten(text)
+	if err != nil {
+		return nil, err
+	}
+	return Clone(root), nil
+}
+
+func parseAsWritten(text []byte) (*yaml.Node, error) {
+	// The parser counts these characters as line ends, too.
+	if !utf8.Valid(text) || strings.ContainsAny(strings.ReplaceAll(string(text), "\r\n", ""), "\x00\r\u0085\u2028\u2029") {
+		return nil, errors.New("unsupported encoding or line ends: save the file as UTF-8, with LF or CRLF")
+	}
+	var document, second yaml.Node
+	decoder := yaml.NewDecoder(bytes.NewReader(bytes.TrimPrefix(text, []byte(byteOrderMark))))
+	err := decoder.Decode(&document)
+	if errors.Is(err, io.EOF) {
+		return nil, errors.New("the file is empty: if you redirected the output to it, the shell has emptied it; restore it and use --write")
+	}
+	if err == nil {
+		err = document.Decode(new(map[string]any)) // finds repeated keys, and aliases that contain themselves
+	}
+	if err != nil {
+		return nil, Redact(err)
+	}
+	if err := decoder.Decode(&second); err == nil && second.Content[0].Tag != nullTag {
+		return nil, fmt.Errorf("line %d: a second YAML document begins: remove it", second.Line)
+	} else if err != nil && !errors.Is(err, io.EOF) {
+		return nil, Redact(err)
+	}
+	if document.Content[0].Kind != yaml.MappingNode {
+		return nil, errors.New("the file has no settings: give the configuration file that is in use")
+	}
+	return document.Content[0], nil
+}
+
+var lineNumber = regexp.MustCompile(`line \d+: `)
+
+// Redact keeps only the line and the kind of an error of the YAML library, which quotes values. A value can be a password.
+func Redact(err error) error {
+	problem := "invalid YAML: check the indentation, quotes and aliases"
+	switch {
+	case strings.Contains(err.Error(), "already defined"):
+		problem = "a key is repeated: put its entries below the first one"
+	case strings.Contains(err.Error(), "cannot unmarshal"):
+		problem = "a value has the wrong type: correct it"
+	}
+	return errors.New(lineNumber.FindString(err.Error()) + problem)
+}
+
+// Clone returns a deep copy with aliases and merge keys resolved, and without anchors and comments.
+func Clone(n *yaml.Node) *yaml.Node {
+	if n.Kind == yaml.AliasNode {
+		return Clone(n.Alias)
+	}
+	c := &yaml.Node{Kind: n.Kind, Style: n.Style, Tag: n.Tag, Value: n.Value, Line: n.Line, Column: n.Column}
+	if n.Tag == nullTag {
+		c.Value = "null" // in flow style, the library writes an empty value as a string
+	}
+	if strings.Contains(n.Value, "\n") {
+		c.Style = yaml.DoubleQuotedStyle // valid at any indentation
+	}
+	var merged []*yaml.Node
+	for i := 0; i < len(n.Content); i++ {
+		if n.Kind != yaml.MappingNode || i%2 == 1 || n.Content[i].Tag != "!!merge" {
+			c.Content = append(c.Content, Clone(n.Content[i]))
+			continue
+		}
+		i++
+		merged = []*yaml.Node{Clone(n.Content[i])}
+		if merged[0].Kind == yaml.SequenceNode {
+			merged = merged[0].Content
+		}
+	}
+	for _, m := range merged {
+		for pair := range slices.Chunk(m.Content, 2) {
+			if Get(c, pair[0].Value) == nil {
+				c.Content = append(c.Content, pair...)
+			}
+		}
+	}
+	return c
+}
+
+// entry returns a key of a mapping and its value, or nil.
+func entry(mapping *yaml.Node, name string) (key, value *yaml.Node) {
+	if mapping != nil && mapping.Kind == yaml.MappingNode {
+		for pair := range slices.Chunk(mapping.Content, 2) {
+			if pair[0].Value == name {
+				return pair[0], pair[1]
+			}
+		}
+	}
+	return nil, nil
+}
+
+// Get returns the value at a path of keys, or nil.
+func Get(n *yaml.Node, path ...string) *yaml.Node {
+	for _, name := range path {
+		_, n = entry(n, name)
+	}
+	return n
+}
+
+// Items returns the entries of the list at a path of keys, if there is one.
+func Items(n *yaml.Node, path ...string) []*yaml.Node {
+	if n = Get(n, path...); n != nil && n.Kind == yaml.SequenceNode {
+		return n.Content
+	}
+	return nil
+}
+
+// Set adds or replaces a key of a mapping.
+func Set(mapping *yaml.Node, name string, value *yaml.Node) {
+	if old := Get(mapping, name); old != nil {
+		*old = *value
+		return
+	}
+	mapping.Content = append(mapping.Content, String(name), value)
+}
+
+// String returns the node of a string.
+func String(s string) *yaml.Node { return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: s} }
+
+// Sequence returns the node of a list.
+func Sequence(items ...*yaml.Node) *yaml.Node {
+	return &yaml.Node{Kind: yaml.SequenceNode, Content: items}
+}
+
+// Canonical returns the same text for resolved nodes with the same content. An empty list equals an empty value.
+func Canonical(n *yaml.Node) string {
+	var parts []string
+	switch {
+	case n.Kind == yaml.MappingNode:
+		for pair := range slices.Chunk(n.Content, 2) {
+			parts = append(parts, Canonical(pair[0])+":"+Canonical(pair[1]))
+		}
+		slices.Sort(parts)
+		return "{" + strings.Join(parts, ",") + "}"
+	case n.Kind == yaml.SequenceNode, n.Tag == nullTag:
+		for _, item := range n.Content {
+			parts = append(parts, Canonical(item))
+		}
+		return "[" + strings.Join(parts, ",") + "]"
+	}
+	return strconv.Quote(n.Value)
+}
+
+// Encode returns the text of a node.
+func Encode(n *yaml.Node) (string, error) {
+	var out strings.Builder
+	encoder := yaml.NewEncoder(&out)
+	encoder.SetIndent(2)
+	if err := errors.Join(encoder.Encode(n), encoder.Close()); err != nil {
+		return "", Redact(err)
+	}
+	return out.String(), nil
+}
