@@ -27,8 +27,8 @@ type Part struct {
 	Pattern string // as of fs.Glob; only the last element of a name is kept
 }
 
-// files returns the files of parts by their slash-separated paths.
-func files(parts []Part) (map[string][]byte, error) {
+// ReadParts returns the files of parts by their slash-separated paths.
+func ReadParts(parts ...Part) (map[string][]byte, error) {
 	all := map[string][]byte{}
 	for _, p := range parts {
 		names, err := glob.Files(p.Files, p.Pattern)
@@ -67,10 +67,15 @@ func (e *ChangedError) Error() string {
 // WriteBundle writes the files of parts to dir, and removes those of an older bundle. If the user has changed a file that it would
 // overwrite, it changes nothing and returns a *ChangedError, unless force is set.
 func WriteBundle(dir string, parts []Part, force bool) (Report, error) {
-	want, err := files(parts)
+	want, err := ReadParts(parts...)
 	if err != nil {
 		return Report{}, err
 	}
+	return WriteBundleFiles(dir, want, force)
+}
+
+// WriteBundleFiles is WriteBundle for files by their slash-separated paths.
+func WriteBundleFiles(dir string, want map[string][]byte, force bool) (Report, error) {
 	before, err := readSums(filepath.Join(dir, Sums))
 	if err != nil {
 		return Report{}, err
@@ -103,7 +108,7 @@ func WriteBundle(dir string, parts []Part, force bool) (Report, error) {
 
 // BeginBundle writes files for the user to edit, and returns the names of the new ones. It does not change files that exist.
 func BeginBundle(dir string, parts []Part) (out []string, err error) {
-	begun, err := files(parts)
+	begun, err := ReadParts(parts...)
 	for _, name := range slices.Sorted(maps.Keys(begun)) {
 		if _, missing := os.Stat(filepath.Join(dir, name)); err == nil && missing != nil {
 			err = replace(dir, name, begun[name])

@@ -10,6 +10,9 @@ import (
 //go:embed rules.yaml
 var ownRules []byte
 
+// PagerRules returns the rule file that only a pager has.
+func PagerRules() []byte { return ownRules }
+
 // ruleFiles returns the rules of a pager by the name of their file, with the changes of the user.
 func (c Config) ruleFiles(limits Limits) (map[string][]byte, error) {
 	files, err := readFiles(alerts.Rules())

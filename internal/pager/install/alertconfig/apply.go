@@ -16,6 +16,9 @@ import (
 // OwnFile is the name of the rule file with the user's rules.
 const OwnFile = "own.yaml"
 
+// Header is the first line of each rule file that Apply has changed.
+const Header = "# Written by `quorate pager install`. Make your changes in " + Path + ".\n"
+
 type ruleFile struct {
 	Groups []alerts.Group `yaml:"groups"`
 }
@@ -132,7 +135,7 @@ func (c Config) ownFile() ([]byte, error) {
 }
 
 func marshal[T any](file T) ([]byte, error) {
-	b := bytes.NewBufferString("# Written by `quorate pager install`. Make your changes in " + Path + ".\n")
+	b := bytes.NewBufferString(Header)
 	e := yaml.NewEncoder(b)
 	e.SetIndent(2)
 	err := e.Encode(file)

@@ -1,0 +1,72 @@
+// Package bundle makes the rules, scrape jobs and dashboards for the user's own Prometheus and Grafana, from the Settings that a
+// bundle keeps in its directory.
+package bundle
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/quorate/quorate/alerts"
+	dashboardjson "github.com/quorate/quorate/dashboards/json"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/packaging"
+)
+
+// Content is the part of a bundle that depends on the settings.
+type Content struct {
+	Rules      map[string][]byte // by file name, such as quorum.yaml
+	Dashboards map[string][]byte // by file name
+	Jobs       []Job
+	Changes    string // what Settings.AlertsFile changes, or ""
+}
+
+// Render returns the content for s. It reads s.AlertsFile.
+func Render(s Settings) (c Content, err error) {
+	if err := s.Validate(); err != nil {
+		return c, err
+	}
+	c.Jobs = s.Jobs()
+	if c.Rules, err = packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"}); err != nil {
+		return c, err
+	}
+	if c.Dashboards, err = packaging.ReadParts(packaging.Part{Files: dashboardjson.Files(), Pattern: "*.json"}); err != nil {
+		return c, err
+	}
+	if s.AlertsFile != "" {
+		text, err := os.ReadFile(s.AlertsFile)
+		if err != nil {
+			return c, fmt.Errorf("cannot read your changes to the alerts: %w: name the file with --alerts, or use --alerts='' for the shipped rules", err)
+		}
+		if err := c.changeAlerts(text, s.AlertsFile); err != nil {
+			return c, errors.New(strings.Replace(err.Error(), alertconfig.Path, s.AlertsFile, 1))
+		}
+	}
+	return c, nil
+}
+
+// changeAlerts applies the text of the user's file. That file can also name the alerts that only a pager has.
+func (c *Content) changeAlerts(text []byte, file string) error {
+	config, err := alertconfig.Parse(text)
+	if err != nil {
+		return err
+	}
+	const pagerFile = "pager.yaml"
+	c.Rules[pagerFile] = install.PagerRules()
+	if c.Rules, err = config.Apply(c.Rules); err != nil {
+		return err
+	}
+	delete(c.Rules, pagerFile)
+	if !config.HasOwnRules() {
+		delete(c.Rules, alertconfig.OwnFile)
+	}
+	header := fmt.Appendf(nil, "# Written by `quorate bundle write`. Make your changes in %q.\n", file)
+	for name, rules := range c.Rules {
+		c.Rules[name] = bytes.Replace(rules, []byte(alertconfig.Header), header, 1)
+	}
+	c.Changes = config.Summary()
+	return nil
+}

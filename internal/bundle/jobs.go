@@ -1,0 +1,82 @@
+package bundle
+
+import (
+	"cmp"
+
+	"github.com/quorate/quorate/internal/secure"
+)
+
+const (
+	// JobPrefix begins each job_name of a bundle, so that it differs from those of the user.
+	JobPrefix = "quorate/"
+	// NodeJob is the label job that the rules need.
+	NodeJob = "proxmox"
+	// CephJob is the label job of the metrics of Ceph. The rules accept any, and "ceph" is often the user's job for Ceph's own module.
+	CephJob = "quorate-ceph"
+
+	// maxFullCopies is the largest cluster in which each node exports the metrics of the whole cluster.
+	maxFullCopies = 5
+)
+
+// A Job is an entry of scrape_configs. It sets its own times, so the global ones do not matter.
+type Job struct {
+	Name     string              `yaml:"job_name"`
+	Interval string              `yaml:"scrape_interval"`
+	Timeout  string              `yaml:"scrape_timeout"`
+	Scheme   string              `yaml:"scheme"`
+	Path     string              `yaml:"metrics_path"`
+	Params   map[string][]string `yaml:"params,omitempty"`
+	TLS      *TLS                `yaml:"tls_config,omitempty"`
+	Login    *Login              `yaml:"basic_auth,omitempty"`
+	Static   []TargetGroup       `yaml:"static_configs"`
+}
+
+// TLS is the tls_config of a Job.
+type TLS struct {
+	CAFile     string `yaml:"ca_file"`
+	ServerName string `yaml:"server_name"`
+}
+
+// Login is the basic_auth of a Job.
+type Login struct {
+	User         string `yaml:"username"`
+	PasswordFile string `yaml:"password_file"`
+}
+
+// A TargetGroup is an entry of static_configs.
+type TargetGroup struct {
+	Targets []string          `yaml:"targets,flow"`
+	Labels  map[string]string `yaml:"labels,flow"`
+}
+
+// Jobs returns two jobs for each cluster.
+func (s Settings) Jobs() (all []Job) {
+	for _, c := range s.Clusters {
+		nodes := c.job(c.Name, NodeJob, "/metrics")
+		nodes.Params["exclude[]"] = []string{"ceph"}
+		all = append(all, nodes, c.job(c.Name+"/ceph", CephJob, "/ceph"))
+	}
+	return all
+}
+
+func (c Cluster) job(name, label, path string) Job {
+	job := Job{
+		Name:     JobPrefix + name,
+		Interval: "15s",
+		Timeout:  "10s",
+		Scheme:   c.scheme(),
+		Path:     path,
+		Params:   map[string][]string{},
+		Static:   []TargetGroup{{Targets: c.Targets(), Labels: map[string]string{"job": label, "cluster": c.Name}}},
+	}
+	if len(c.Nodes) > maxFullCopies {
+		job.Params["copies"] = []string{"3"}
+	}
+	if c.CAFile != "" {
+		job.TLS = &TLS{CAFile: c.CAFile, ServerName: cmp.Or(c.ServerName, secure.ServerName)}
+	}
+	if c.PasswordFile != "" {
+		job.Login = &Login{User: cmp.Or(c.User, secure.User), PasswordFile: c.PasswordFile}
+	}
+	return job
+}

@@ -1,0 +1,178 @@
+package bundle
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/netip"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// SettingsFile is the file of a bundle that keeps its Settings for the next run.
+const SettingsFile = "settings.yaml"
+
+const (
+	settingsVersion = 1
+	exporterPort    = "9921"
+)
+
+var (
+	clusterName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`)
+	hostName    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,252}$`)
+	// plainURL has no character with a meaning in YAML, JSON or a template, and no login, query or fragment.
+	plainURL = regexp.MustCompile(`^https?://[A-Za-z0-9_.:/~%+\[\]-]+$`)
+)
+
+// Settings are the choices of the user. The zero value gives the shipped rules and no scrape job.
+type Settings struct {
+	Clusters   []Cluster `yaml:"clusters,omitempty"`
+	RunbookURL string    `yaml:"runbook_url,omitempty"` // "": a node that runs
+	AlertsFile string    `yaml:"alerts_file,omitempty"` // in the format of package alertconfig
+}
+
+// A Cluster is a set of exporters with one label cluster and one login.
+type Cluster struct {
+	Name         string   `yaml:"name"`
+	Nodes        []string `yaml:"nodes"`             // HOST or HOST:PORT
+	CAFile       string   `yaml:"ca_file,omitempty"` // "": no TLS
+	ServerName   string   `yaml:"server_name,omitempty"`
+	User         string   `yaml:"user,omitempty"`
+	PasswordFile string   `yaml:"password_file,omitempty"` // "": no login
+}
+
+// Targets returns HOST:PORT of each node.
+func (c Cluster) Targets() (all []string) {
+	for _, node := range c.Nodes {
+		if _, _, err := net.SplitHostPort(node); err != nil {
+			node = net.JoinHostPort(strings.Trim(node, "[]"), exporterPort)
+		}
+		all = append(all, node)
+	}
+	return all
+}
+
+func (c Cluster) scheme() string {
+	if c.CAFile != "" {
+		return "https"
+	}
+	return "http"
+}
+
+// Validate returns the first mistake.
+func (s Settings) Validate() error {
+	if s.RunbookURL != "" {
+		if u, err := url.Parse(s.RunbookURL); err != nil || u.Hostname() == "" || !plainURL.MatchString(s.RunbookURL) {
+			return errors.New("the runbook URL is not valid: write it as http://pve1:9921/runbooks, without a login or a query")
+		}
+	}
+	names := map[string]bool{}
+	clusterOf := map[string]string{}
+	for _, c := range s.Clusters {
+		if err := c.validate(); err != nil {
+			return err
+		}
+		if names[c.Name] {
+			return fmt.Errorf("cluster %s is listed twice: remove one entry", c.Name)
+		}
+		names[c.Name] = true
+		for _, target := range c.Targets() {
+			target = strings.ToLower(target)
+			switch other := clusterOf[target]; other {
+			case "":
+				clusterOf[target] = c.Name
+			case c.Name:
+				return fmt.Errorf("node %s is listed twice in cluster %s: remove one entry", target, c.Name)
+			default:
+				return fmt.Errorf("node %s is in the clusters %s and %s: use full host names, or rename the cluster in %s", target, other, c.Name, SettingsFile)
+			}
+		}
+	}
+	return nil
+}
+
+func (c Cluster) validate() error {
+	switch {
+	case !clusterName.MatchString(c.Name):
+		return fmt.Errorf("%.70q is not the name of a cluster: use the name that `pvecm status` shows", c.Name)
+	case len(c.Nodes) == 0:
+		return fmt.Errorf("cluster %s has no nodes: name them with --nodes", c.Name)
+	case c.ServerName != "" && c.CAFile == "":
+		return fmt.Errorf("cluster %s has a server name but no CA: add --ca-file", c.Name)
+	case c.User != "" && c.PasswordFile == "":
+		return fmt.Errorf("cluster %s has a user but no password: add --password-file", c.Name)
+	}
+	for i, target := range c.Targets() {
+		if !validTarget(target) {
+			// The text can be a URL with a password.
+			return fmt.Errorf("node %d of cluster %s is not valid: write it as HOST or HOST:PORT", i+1, c.Name)
+		}
+	}
+	return nil
+}
+
+func validTarget(target string) bool {
+	host, port, err := net.SplitHostPort(target)
+	if err != nil {
+		return false
+	}
+	if number, err := strconv.ParseUint(port, 10, 16); err != nil || number == 0 {
+		return false
+	}
+	if address, err := netip.ParseAddr(host); err == nil {
+		return address.Zone() == ""
+	}
+	return hostName.MatchString(host)
+}
+
+type storedSettings struct {
+	Version  int `yaml:"version"`
+	Settings `yaml:",inline"`
+}
+
+// ReadSettings returns the settings of the bundle in dir, or the zero value if it has none.
+func ReadSettings(dir string) (Settings, error) {
+	file := filepath.Join(dir, SettingsFile)
+	text, err := os.ReadFile(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return Settings{}, nil
+	}
+	if err != nil {
+		return Settings{}, err
+	}
+	var stored storedSettings
+	d := yaml.NewDecoder(bytes.NewReader(text))
+	d.KnownFields(true)
+	err = d.Decode(&stored)
+	if stored.Version > settingsVersion {
+		return Settings{}, fmt.Errorf("%s is from a newer version of Quorate: use that version", file)
+	}
+	if err == nil {
+		err = stored.Validate()
+	}
+	if err != nil {
+		return Settings{}, fmt.Errorf("%s: %w (correct the file, or remove it and give all flags again)", file, err)
+	}
+	return stored.Settings, nil
+}
+
+// Text returns the content of SettingsFile.
+func (s Settings) Text() ([]byte, error) {
+	return marshal("# The settings of `quorate bundle write`. Run it again after you change this file.\n", storedSettings{settingsVersion, s})
+}
+
+func marshal[T any](header string, content T) ([]byte, error) {
+	b := bytes.NewBufferString(header)
+	e := yaml.NewEncoder(b)
+	e.SetIndent(2)
+	err := e.Encode(content)
+	return b.Bytes(), err
+}
