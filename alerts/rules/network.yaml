@@ -497,11 +497,15 @@ groups:
             last 7 days it had {{ .Value | humanize }}bit/s. {{ end }}A damaged cable is the usual cause.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortSlow.md
 
+      # The errors in 15 minutes, or since a reset of the counter. increase() would extrapolate, and count too many in a new series.
       # Plugging a cable in causes some errors at one time.
       - record: quorate:port_errors
         expr: |
           max by (cluster, node, device) (
-            (round(increase(node_network_receive_crc_errors_total[15m])) >= 10 and changes(node_network_receive_crc_errors_total[15m]) >= 3)
+            (
+              last_over_time(node_network_receive_crc_errors_total[15m]) - min_over_time(node_network_receive_crc_errors_total[15m]) >= 10
+              and changes(node_network_receive_crc_errors_total[15m]) >= 3
+            )
             * on (cluster, job, instance, device) group_left (node) group by (cluster, job, instance, device, node) (quorate_network_port_up)
           )
 

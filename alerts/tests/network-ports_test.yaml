@@ -109,3 +109,19 @@ tests:
               summary: "Port eno2 of pve2 receives damaged packets (a)"
               description: "It had 40 CRC errors in 15 minutes. Each damaged packet must be sent again, so one bad cable or transceiver can slow down the whole cluster."
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortErrors.md
+
+  - name: a new series counts only the errors that were seen
+    interval: 1m
+    input_series:
+      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",device="eno2",bond="bond0"}', values: '1x5'}
+      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",device="eno3",bond="bond0"}', values: '1x5'}
+      - {series: 'quorate_network_port_up{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",device="eno4",bond="bond0"}', values: '1x5'}
+      - {series: 'node_network_receive_crc_errors_total{cluster="a",job="proxmox",instance="pve2:9921",device="eno2"}', values: '1000+10x3'}
+      - {series: 'node_network_receive_crc_errors_total{cluster="a",job="proxmox",instance="pve2:9921",device="eno3"}', values: '1000+3x3'}
+      # A reset of the counter is no error.
+      - {series: 'node_network_receive_crc_errors_total{cluster="a",job="proxmox",instance="pve2:9921",device="eno4"}', values: '1000 0 1 2'}
+    promql_expr_test:
+      - expr: quorate:port_errors
+        eval_time: 3m
+        exp_samples:
+          - {labels: 'quorate:port_errors{cluster="a",node="pve2",device="eno2"}', value: 30}
