@@ -157,7 +157,7 @@ chaos: $(addprefix chaos-,$(or $(PART),alerts operations)) ## test with random f
 
 chaos-alerts:
 	$(call CHAOS,-v ./internal/test/chaos) -scrape '$(or $(SCRAPE),15s)' -dump '$(abspath $(DUMP))' -until '$(or $(UNTIL),0)' \
-	  $(if $(filter no,$(VIEWS)),-skip-views)
+	  $(if $(filter no,$(VIEWS)),-skip-views) $(if $(filter yes,$(MIMIR)),-mimir)
 
 chaos-operations:
 	$(call CHAOS,-v ./internal/test/opchaos)

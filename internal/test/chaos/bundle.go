@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing/fstest"
 	"time"
@@ -30,6 +31,7 @@ const firstPager = "pve1"
 
 // A bundle has the files of the product that configure other programs. It is not safe for concurrent use.
 type bundle struct {
+	rules  []alerts.Group // from which groups is made
 	groups []shippedGroup
 	panels []panel // of the dashboard Cluster
 	notify []relay.Address
@@ -53,6 +55,7 @@ type shippedGroup struct {
 	file     string
 	interval time.Duration
 	rules    []*shippedRule
+	isPart   bool // was split from another group for Mimir
 }
 
 type shippedRule struct {
@@ -141,8 +144,15 @@ func (b *bundle) readRules(files map[string][]byte) error {
 	if err != nil {
 		return err
 	}
+	b.rules = groups
+	return b.setGroups(groups)
+}
+
+func (b *bundle) setGroups(groups []alerts.Group) (err error) {
+	b.groups = nil
 	for _, g := range groups {
 		group := shippedGroup{file: path.Base(g.File)}
+		group.isPart = !slices.ContainsFunc(b.rules, func(whole alerts.Group) bool { return whole.Name == g.Name })
 		if group.interval, err = parseDuration(cmp.Or(g.Interval, usualInterval.String())); err != nil {
 			return err
 		}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/prometheus/promql"
+
+	"github.com/quorate/quorate/internal/bundle/mimir"
 )
 
 var (
@@ -22,6 +24,7 @@ var (
 	shrinks   = flag.Int("shrink", 3, "number of sorts of violations whose sequence is shortened")
 	skipViews = flag.Bool("skip-views", false, "check only the messages")
 	scrape    = flag.Duration("scrape", usualInterval, "interval of the scrapes, a multiple of 5s")
+	forMimir  = flag.Bool("mimir", false, "evaluate the rules in the smaller groups for Mimir")
 	first     = flag.Bool("first", false, "end after the first sequence with a violation")
 	dumpDir   = flag.String("dump", "", "write the story and all series of each sequence with a violation into this directory")
 	without   = flag.String("without", "", "seeds to leave out, separated by spaces")
@@ -30,9 +33,18 @@ var (
 	show      = flag.String("show", "", "print the changes of the series that match this selector, and the whole messages")
 )
 
+// loadChosenBundle returns the bundle with the groups that -mimir selects.
+func loadChosenBundle() (*bundle, error) {
+	b, err := loadBundle()
+	if err != nil || !*forMimir {
+		return b, err
+	}
+	return b, b.setGroups(mimir.Split(b.rules))
+}
+
 func testBundle(t *testing.T) *bundle {
 	t.Helper()
-	b, err := loadBundle()
+	b, err := loadChosenBundle()
 	if err != nil {
 		t.Fatal(err)
 	}

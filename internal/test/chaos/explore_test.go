@@ -68,7 +68,7 @@ func explore(t *testing.T, plans []plan, o options, counts func(violation) bool)
 		for range min(runtime.GOMAXPROCS(0), len(plans)) {
 			t.Run("core", func(t *testing.T) {
 				t.Parallel()
-				own, err := loadBundle()
+				own, err := loadChosenBundle()
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -70,14 +70,25 @@ type sentAlert struct {
 func newPrometheus(shipped []shippedGroup, config *settings, e *engine, seed uint64, send func(sentAlert, time.Time)) *prometheus {
 	p := &prometheus{engine: e, settings: config, send: send}
 	random := newRandom(seed, "groups")
-	for _, g := range shipped {
+	add := func(g shippedGroup) {
 		group := &ruleGroup{interval: g.interval, phase: time.Duration(random.IntN(int(g.interval/tick))) * tick}
 		for _, r := range g.rules {
 			group.rules = append(group.rules, &rule{shippedRule: r, query: p.newQuery(r.Expr, r.tree, g.interval), active: map[string]*activeAlert{}})
 		}
 		p.groups = append(p.groups, group)
 	}
+	for _, g := range shipped {
+		if !g.isPart {
+			add(g)
+		}
+	}
 	random.Shuffle(len(p.groups), func(i, j int) { p.groups[i], p.groups[j] = p.groups[j], p.groups[i] })
+	// The parts come last, so that the other groups have the same times with and without them.
+	for _, g := range shipped {
+		if g.isPart {
+			add(g)
+		}
+	}
 	return p
 }
 
