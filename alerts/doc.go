@@ -10,7 +10,8 @@
 //     its file's name begins with. The thing at fault is in node (of a link: the peer), id (HA services and
 //     guests as qemu/100), vmid (a migration). Labels of targets, such as instance, stay out.
 //   - Annotations summary, description with values, and runbook_url, which ends in docs/runbooks/NAME.md.
-//     They name a guest as vm:100 (mail), or as vm:100.
+//     They name a guest as vm:100 (mail), or as vm:100. The annotation first_step is added from the runbook
+//     when the rules are written for a pager or a bundle.
 //   - for, even if 0s, with a comment above it or beside it that says what it is derived from.
 //   - A promtool test in which it fires and one in which it stays silent, with the full labels and
 //     annotations; the input series have the labels that the exporter gives them.

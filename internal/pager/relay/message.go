@@ -3,7 +3,6 @@ package relay
 import (
 	"cmp"
 	"fmt"
-	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -112,7 +111,8 @@ func (m Message) Text(now time.Time) (title, body string) {
 		if d := strings.TrimSpace(a.Annotations["description"]); d != "" {
 			line("%s", d)
 		}
-		if do := firstStep(a.Labels["alertname"]); do != "" {
+		// Rules of an earlier version do not have the annotation.
+		if do := cmp.Or(a.Annotations["first_step"], runbooks.FirstStep(a.Labels["alertname"])); do != "" {
 			line("First step: %s", do)
 		}
 		if u := a.Annotations["runbook_url"]; u != "" {
@@ -264,20 +264,3 @@ var timings = sync.OnceValue(func() map[ruleID]timing {
 	}
 	return all
 })
-
-// firstStep returns the first step of an alert's runbook, or "".
-func firstStep(alert string) string {
-	page, err := fs.ReadFile(runbooks.Pages(), alert+".md")
-	if err != nil {
-		return "" // an alert of the user
-	}
-	_, todo, _ := strings.Cut(string(page), "\n## What to do\n1. ")
-	var words []string
-	for line := range strings.Lines(todo) {
-		if len(words) > 0 && !strings.HasPrefix(line, " ") { // the further lines of a step are indented
-			break
-		}
-		words = append(words, strings.Fields(line)...)
-	}
-	return strings.Join(words, " ")
-}

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/collector"
 )
 
@@ -109,17 +108,10 @@ func TestRelayExportsTheLastShutdown(t *testing.T) {
 	}
 }
 
-func TestEveryMessageHasTheWholeFirstStep(t *testing.T) {
-	groups, err := alerts.Load(alerts.Rules())
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, g := range groups {
-		for _, r := range g.Rules {
-			if step := firstStep(r.Alert); r.Alert != "" && r.Labels["severity"] != "info" && !strings.ContainsAny(step[max(0, len(step)-1):], ".:?") {
-				t.Errorf("%s: %q", r.Alert, step)
-			}
-		}
+func TestAnAlertOfTheUserCanHaveAFirstStep(t *testing.T) {
+	m := Message{Alerts: []Alert{{Status: "firing", Annotations: map[string]string{"first_step": "Open the window."}}}}
+	if _, body := m.Text(time.Now()); !strings.HasSuffix(body, "\nFirst step: Open the window.") {
+		t.Error(body)
 	}
 }
 

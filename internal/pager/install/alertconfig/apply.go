@@ -23,13 +23,17 @@ type ruleFile struct {
 	Groups []alerts.Group `yaml:"groups"`
 }
 
-// Apply returns the rule files by name, with the changes and with OwnFile. Files without a change keep their comments.
+// Apply returns the rule files by name, with the changes, the first steps and OwnFile. Files without a change keep their comments.
 //
 // An alert that is switched off is removed, so Alertmanager no longer suppresses other alerts for it.
 func (c Config) Apply(shipped map[string][]byte) (map[string][]byte, error) {
 	own, err := c.ownFile()
 	if err != nil {
 		return nil, err
+	}
+	shipped = maps.Clone(shipped)
+	for name, text := range shipped {
+		shipped[name] = withFirstSteps(text)
 	}
 	out := maps.Clone(shipped)
 	out[OwnFile] = own
