@@ -6,6 +6,9 @@
 #   warning  -> day     needs action in working hours
 #   info     -> nobody  sends no message; these alerts only suppress others
 
+templates:
+  - /etc/prometheus/quorate/templates/*.tmpl
+
 route:
   receiver: day
   # One message for each subject. Without this, a lost node causes one message for each of its daemons.
@@ -291,6 +294,7 @@ inhibit_rules:
     target_matchers: ['alertname =~ "CorosyncLinkLossy|CorosyncLinkSlow|QuorateLinksNotMeasured"']
     equal: [cluster, node]
 
+# A receiver needs the fields with templates for a readable message. docs/messages.md lists them for each service.
 receivers:
   # Critical alerts. Replace the webhook with a service that wakes you: pagerduty_configs, opsgenie_configs, pushover_configs, …
   - name: page
@@ -300,5 +304,21 @@ receivers:
   - name: day
     webhook_configs:
       - url: http://127.0.0.1:9095/day
+    # email_configs:
+    #   - to: admin@example.com
+    #     from: alertmanager@example.com
+    #     smarthost: mail.example.com:587
+    #     send_resolved: true
+    #     headers: {Subject: '{{ template "quorate.title" . }}'}
+    #     text: '{{ template "quorate.long.text" . }}'
+    #     html: '{{ template "quorate.html.text" . }}'
+    # slack_configs:
+    #   - api_url: https://hooks.slack.com/services/YOUR/WEBHOOK
+    #     send_resolved: true
+    #     title: '{{ template "quorate.slack.title" . }}'
+    #     fallback: '{{ template "quorate.slack.title" . }}'
+    #     text: '{{ template "quorate.slack.text" . }}'
+    #     color: '{{ template "quorate.color" . }}'
+    #     mrkdwn_in: [pretext]
   # No address: alerts with severity info are not sent.
   - name: nobody

@@ -1,0 +1,206 @@
+package amtemplate
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"mime"
+	"mime/multipart"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/mail"
+	"net/textproto"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+// receiver returns the settings of one kind in a receiver: those of the user, and the fields.
+func receiver(kind, own string) string {
+	for _, f := range Fields()[kind+"_configs"] {
+		setting := f.Key + ": " + f.Value
+		if f.Parent != "" {
+			setting = f.Parent + ": {" + setting + "}"
+		}
+		own += ", " + setting
+	}
+	return fmt.Sprintf("    %s_configs: [{send_resolved: true, %s}]\n", kind, own)
+}
+
+type alert struct {
+	Labels      map[string]string `json:"labels"`
+	Annotations map[string]string `json:"annotations"`
+	StartsAt    time.Time         `json:"startsAt"`
+	EndsAt      time.Time         `json:"endsAt,omitzero"`
+}
+
+// An alertmanager is the real program, with mocks of the services.
+type alertmanager struct {
+	url string
+	mu  sync.Mutex
+	// last has the texts of the last messages, by names such as "slack.attachments.title".
+	last map[string]string
+}
+
+func startAlertmanager(t *testing.T) *alertmanager {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("needs Alertmanager")
+	}
+	address := testkit.Address(t)
+	a := &alertmanager{url: "http://" + address, last: map[string]string{}}
+	services := httptest.NewServer(a)
+	t.Cleanup(services.Close)
+	config := "templates: [quorate.tmpl]\nroute: {receiver: all, group_wait: 0s, group_interval: 100ms}\nreceivers:\n  - name: all\n" +
+		receiver("discord", "webhook_url: MOCK/discord") +
+		receiver("email", "to: a@example.com, from: b@example.com, require_tls: false, smarthost: "+a.serveMail(t)) +
+		receiver("opsgenie", "api_key: k, api_url: MOCK/opsgenie/") +
+		receiver("pagerduty", "routing_key: k, url: MOCK/pagerduty") +
+		receiver("slack", "api_url: MOCK/slack, footer: "+call("short.text")) + // the address of Pushover cannot be changed
+		receiver("telegram", "bot_token: k, chat_id: 1, api_url: MOCK/telegram") +
+		receiver("victorops", "api_key: k, routing_key: k, api_url: MOCK/victorops/") +
+		receiver("webex", "room_id: r, http_config: {authorization: {credentials: k}}, api_url: MOCK/webex")
+	dir := t.TempDir()
+	for name, text := range map[string]string{"quorate.tmpl": string(File()), "am.yml": strings.ReplaceAll(config, "MOCK", services.URL)} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cmd := exec.CommandContext(t.Context(), "prometheus-alertmanager", "--config.file="+filepath.Join(dir, "am.yml"),
+		"--storage.path="+dir, "--web.listen-address="+address, "--cluster.listen-address=", "--log.level=warn")
+	cmd.Env = []string{"TZ=UTC"}
+	cmd.Stderr = t.Output()
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = cmd.Wait() }) // the end of the context has killed it
+	return a
+}
+
+func (a *alertmanager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var body any
+	_ = json.NewDecoder(r.Body).Decode(&body) // a test then misses its text
+	a.store(strings.Split(r.URL.Path, "/")[1], body)
+	w.Header().Set("Content-Type", "application/json")
+	fmt.Fprint(w, `{"ok": true, "result": {"message_id": 1, "chat": {"id": 1}}}`)
+}
+
+func (a *alertmanager) store(name string, value any) {
+	switch v := value.(type) {
+	case map[string]any:
+		for key, one := range v {
+			a.store(name+"."+key, one)
+		}
+	case []any:
+		for _, one := range v {
+			a.store(name, one)
+		}
+	case string:
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.last[name] = v
+	}
+}
+
+// serveMail returns the address of a mail server.
+func (a *alertmanager) serveMail(t *testing.T) string {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var server sync.WaitGroup
+	t.Cleanup(func() { l.Close(); server.Wait() })
+	server.Go(func() {
+		for c, err := l.Accept(); err == nil; c, err = l.Accept() {
+			fmt.Fprint(c, "220 ready\r\n")
+			in := textproto.NewConn(c)
+			for line, err := in.ReadLine(); err == nil && line != "QUIT"; line, err = in.ReadLine() {
+				if line == "DATA" {
+					fmt.Fprint(c, "354 continue\r\n")
+					data, _ := in.ReadDotBytes()
+					a.storeMail(data)
+				}
+				fmt.Fprint(c, "250 ok\r\n")
+			}
+			fmt.Fprint(c, "221 bye\r\n")
+			c.Close()
+		}
+	})
+	return l.Addr().String()
+}
+
+// storeMail ignores what it cannot read: the end of a test can interrupt a mail.
+func (a *alertmanager) storeMail(data []byte) {
+	m, err := mail.ReadMessage(bytes.NewReader(data))
+	if err != nil {
+		return
+	}
+	subject, _ := new(mime.WordDecoder).DecodeHeader(m.Header.Get("Subject"))
+	a.store("mail.subject", subject)
+	_, params, _ := mime.ParseMediaType(m.Header.Get("Content-Type"))
+	parts := multipart.NewReader(m.Body, params["boundary"])
+	for p, err := parts.NextPart(); err == nil; p, err = parts.NextPart() {
+		kind, _, _ := mime.ParseMediaType(p.Header.Get("Content-Type"))
+		text, _ := io.ReadAll(p)
+		a.store("mail."+kind, string(text))
+	}
+}
+
+func eventually(t *testing.T, check func() error) {
+	t.Helper()
+	for end := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+		err := check()
+		if err == nil {
+			return
+		}
+		if time.Now().After(end) {
+			t.Fatal(err)
+		}
+	}
+}
+
+func (a *alertmanager) post(t *testing.T, alerts ...alert) {
+	t.Helper()
+	body, err := json.Marshal(alerts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, func() error {
+		resp, err := http.Post(a.url+"/api/v2/alerts", "application/json", bytes.NewReader(body))
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		if resp.StatusCode != http.StatusOK {
+			return fmt.Errorf("the alerts were refused: %s", resp.Status)
+		}
+		return nil
+	})
+}
+
+func (a *alertmanager) text(name string) string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.last[name]
+}
+
+// want waits until some fields have a text.
+func (a *alertmanager) want(t *testing.T, text string, names ...string) {
+	t.Helper()
+	eventually(t, func() error {
+		for _, name := range names {
+			if got := a.text(name); got != text {
+				return fmt.Errorf("%s is\n%q, want\n%q", name, got, text)
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,154 @@
+package amtemplate
+
+import (
+	"fmt"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf16"
+)
+
+const (
+	since   = "Reported since Mar 1 03:12 UTC.\n"
+	runbook = "http://pve_1:9921/runbooks/NodeDown"
+	advice  = "\nFirst step: Try ping.\nRunbook: " + runbook
+)
+
+func firing(severity, summary, description string) alert {
+	return alert{
+		Labels:      map[string]string{"alertname": "A", "cluster": "pve", "subject": "quorum", "severity": severity, "id": summary},
+		Annotations: map[string]string{"summary": summary, "description": description, "first_step": "Try ping.", "runbook_url": runbook},
+		StartsAt:    time.Date(2024, 3, 1, 3, 12, 0, 0, time.UTC),
+	}
+}
+
+func (a alert) ended() alert {
+	a.EndsAt = a.StartsAt.Add(time.Hour)
+	return a
+}
+
+func TestEachServiceGetsTheFaultAndItsEnd(t *testing.T) {
+	a := startAlertmanager(t)
+	down := firing("critical", "Node pve3 is down (pve)", " HA restarts\nvm:103 (db1).\n")
+	a.post(t, down)
+	title, text := "CRITICAL Node pve3 is down (pve)", since+"HA restarts vm:103 (db1)."+advice
+	a.want(t, title, "mail.subject", "slack.attachments.title", "slack.attachments.fallback", "discord.embeds.title",
+		"opsgenie.message", "pagerduty.payload.summary", "victorops.entity_display_name")
+	a.want(t, text, "mail.text/plain", "slack.attachments.text", "slack.attachments.footer", "opsgenie.description",
+		"pagerduty.payload.custom_details.description", "victorops.state_message")
+	a.want(t, title+"\n"+text, "telegram.text")
+	a.want(t, strings.ReplaceAll(title+"\n"+text, "\n", "\n\n"), "webex.markdown")
+	a.want(t, "danger", "slack.attachments.color")
+
+	a.post(t, down.ended())
+	a.want(t, `No longer reported: "Node pve3 is down (pve)"
+Reported from Mar 1 03:12 UTC to Mar 1 04:12 UTC.
+An alert also ends if Prometheus has no data for it. To confirm the repair, run "quorate status" on a node.`, "telegram.text")
+	a.want(t, "#808080", "slack.attachments.color")
+}
+
+func TestTheEndOfAnEventIsNoRepair(t *testing.T) {
+	a := startAlertmanager(t)
+	reset := firing("warning", "Node pve3 was reset", "")
+	reset.Labels["subject"] = "boot"
+	a.post(t, reset)
+	a.want(t, "pve: Node pve3 was reset", "mail.subject")
+	a.post(t, reset.ended())
+	a.want(t, `Notice expired: "pve: Node pve3 was reset"`, "mail.subject")
+	a.want(t, "This event was reported at Mar 1 03:12 UTC. Its alert ends after a fixed time, also if the cause is not repaired.", "mail.text/plain")
+}
+
+func TestAGroupIsAboutItsNewestSevereAlert(t *testing.T) {
+	a := startAlertmanager(t)
+	old, severe, warning := firing("critical", "a", "A."), firing("critical", "b", "B."), firing("warning", "c", "C.")
+	old.StartsAt = old.StartsAt.Add(-time.Minute)
+	warning.StartsAt = warning.StartsAt.Add(time.Minute)
+	a.post(t, old, severe, warning)
+	a.want(t, "CRITICAL pve: b (and 2 more)\n"+since+"B."+advice+"\n\nOther alerts:\n- a\n- c", "telegram.text")
+	a.post(t, old.ended())
+	a.want(t, "CRITICAL pve: b (and 1 more)\n"+since+"B."+advice+"\n\nOther alerts:\n- c\n\nNo longer reported:\n- a", "telegram.text")
+}
+
+func TestAChangedLabelIsNoEnd(t *testing.T) {
+	a := startAlertmanager(t)
+	before, after := firing("warning", "a", "A."), firing("critical", "a", "A.")
+	a.post(t, before, after)
+	a.want(t, "CRITICAL pve: a (and 1 more)", "mail.subject")
+	a.post(t, before.ended())
+	a.want(t, since+"A."+advice, "mail.text/plain")
+}
+
+func TestAnAlertWithoutAnnotationsIsSent(t *testing.T) {
+	a := startAlertmanager(t)
+	a.post(t, alert{Labels: map[string]string{"alertname": "Test", "cluster": `a(\E`}, StartsAt: firing("", "", "").StartsAt})
+	a.want(t, "a(\\E: Test\n"+strings.TrimSpace(since), "telegram.text")
+}
+
+func TestMarkupStaysText(t *testing.T) {
+	const (
+		plain    = "<!here> & *a_b* [x](y) `c` \\ @all ü"
+		html     = "&lt;!here&gt; &amp; *a_b* [x](y) `c` \\ @all ü"
+		markdown = "\\<!here\\> & \\*a\\_b\\* \\[x\\](y) \\`c\\` \\\\ @\u2060all ü"
+	)
+	a := startAlertmanager(t)
+	a.post(t, firing("warning", plain+"\r\n", plain))
+	a.want(t, "pve: "+plain, "mail.subject")
+	a.want(t, "pve: "+plain+"\n"+since+plain+advice, "telegram.text")
+	a.want(t, "", "telegram.parse_mode")
+	a.want(t, "pve: "+html, "slack.attachments.title")
+	a.want(t, since+html+advice, "slack.attachments.text")
+	a.want(t, "pretext", "slack.attachments.mrkdwn_in")
+	a.want(t, "pve: "+markdown, "discord.embeds.title")
+	a.want(t, strings.ReplaceAll(since+markdown+advice, "\n", "\n\n"), "discord.embeds.description")
+	link := `<a href="` + runbook + `">` + runbook + "</a>"
+	a.want(t, strings.NewReplacer("\n", "<br>\n", runbook, link).Replace(since+html+advice), "mail.text/html")
+}
+
+func TestALongMessageKeepsItsFirstStepAndCountsAllAlerts(t *testing.T) {
+	a := startAlertmanager(t)
+	all := []alert{firing("critical", strings.Repeat("ü", 500), strings.Repeat("😀<", 3000))}
+	for i := range 60 {
+		all = append(all, firing("warning", fmt.Sprint(strings.Repeat("_", 70), i), ""))
+	}
+	a.post(t, all...)
+	a.want(t, "CRITICAL pve: "+strings.Repeat("ü", 195)+"… (and 60 more)", "discord.embeds.title")
+	limits := map[string]int{"telegram.text": 4096, "discord.embeds.description": 4096, "slack.attachments.text": 4000, "slack.attachments.footer": 1024}
+	for name, limit := range limits {
+		eventually(t, func() error {
+			if text := a.text(name); !strings.HasSuffix(text, fmt.Sprintf("… and %d more", 60-strings.Count(text, "\n- "))) {
+				return fmt.Errorf("%s does not count all alerts: %s", name, text)
+			}
+			return nil
+		})
+		text := a.text(name)
+		if n := len(utf16.Encode([]rune(text))); n > limit || !strings.Contains(text, "First step: Try ping.") || strings.Contains(text, "\uFFFD") {
+			t.Errorf("%s has %d characters: %s", name, n, text)
+		}
+	}
+}
+
+func TestAlertmanagerAcceptsTheFieldsOfServicesWithoutAMock(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs amtool")
+	}
+	cmd := exec.CommandContext(t.Context(), "amtool", "check-config")
+	cmd.Stdin = strings.NewReader("route: {receiver: all}\nreceivers:\n  - name: all\n" +
+		receiver("pushover", "user_key: k, token: k") + receiver("sns", "topic_arn: a") + receiver("wechat", "api_secret: k, corp_id: c"))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+}
+
+func TestTheFileDefinesOnlyOwnNamesAndAllThatFieldsUse(t *testing.T) {
+	file := string(File())
+	if strings.Count(file, `define "`) != strings.Count(file, `define "quorate.`) {
+		t.Error("a template could replace one of the user")
+	}
+	for _, name := range regexp.MustCompile(`"quorate\.[^"]*"`).FindAllString(fmt.Sprint(Fields()), -1) {
+		if !strings.Contains(file, "define "+name) {
+			t.Errorf("%s is not defined", name)
+		}
+	}
+}
