@@ -156,6 +156,8 @@ type StartReport struct {
 	Guests   int                `json:"guests"`  // that run again
 	Missing  []string           `json:"missing,omitempty"`
 	Duration *operation.Seconds `json:"durationSeconds,omitempty"`
+
+	unfinished bool // the command has failed, or the cluster goes off
 }
 
 // OK reports whether there is no problem.
@@ -163,6 +165,9 @@ func (r *StartReport) OK() bool { return len(r.Missing) == 0 }
 
 // Text returns the report for people.
 func (r *StartReport) Text() string {
+	if !r.Started && r.unfinished {
+		return ""
+	}
 	if !r.Started {
 		return fmt.Sprintf("%s is not switched off; nothing was changed\n", r.Cluster)
 	}

@@ -47,6 +47,7 @@ func Resume(ctx context.Context, c *operation.Cluster, node string) (*StartRepor
 			err = s.follow(ctx)
 		}
 		if over || err != nil {
+			u.report.unfinished = err != nil || s.wanted().Off
 			return u.report, err
 		}
 	}

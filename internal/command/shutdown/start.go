@@ -43,11 +43,12 @@ func Undo(ctx context.Context, c *operation.Cluster) (*StartReport, error) {
 }
 
 // Start ends a shutdown that is running, and starts everything that it has stopped. It waits for quorum.
-func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (*StartReport, error) {
+func Start(ctx context.Context, c *operation.Cluster, o StartOptions) (report *StartReport, err error) {
 	began := c.Clock.Now()
 	s := newSession(c, "start", o.Here)
 	defer s.close()
-	report := &StartReport{Cluster: c.Name}
+	report = &StartReport{Cluster: c.Name}
+	defer func() { report.unfinished = err != nil }()
 	for {
 		err := s.publishRequest(ctx, request{At: began, SkipMissing: o.SkipMissing})
 		if err == nil {
