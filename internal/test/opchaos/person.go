@@ -66,6 +66,13 @@ func (p *person) awaitCalm(a *activity) {
 	}
 }
 
+// awaitOtherRuns also waits for the start after a shutdown, which has the cluster lock.
+func (p *person) awaitOtherRuns(a *activity) {
+	a.within(patience, func() bool {
+		return !slices.ContainsFunc(p.w.processes, func(other *process) bool { return !other.ended })
+	})
+}
+
 func (p *person) shutDown(a *activity) {
 	w := p.w
 	args := []string{opShutdown, "--yes"}
@@ -159,6 +166,9 @@ func (p *person) insist(a *activity, args ...string) (succeeded bool) {
 		command := p.run(a, slices.Concat(args, p.riskFlags())...)
 		if command.exit == 0 {
 			return true
+		}
+		if strings.Contains(command.output, "use --wait to wait for it") {
+			p.awaitOtherRuns(a)
 		}
 		p.awaitCalm(a)
 		output := command.output + p.w.lastResult
