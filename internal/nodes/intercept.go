@@ -19,6 +19,7 @@ type call struct {
 	way     string // API or SSH
 	what    string // "GET /version" or "`uname -r`"
 	reads   bool
+	reboots bool
 	forLock bool // a command of a Lock
 	out     any  // for the reply of the API
 }
@@ -49,7 +50,14 @@ func (n interceptedNode) Do(ctx context.Context, method, path string, params pve
 }
 
 func (n interceptedNode) Run(ctx context.Context, command Command) (out Output, err error) {
-	c := call{n.node, "SSH", "`" + command.String() + "`", command.Reads(), command.OfLock(), nil}
+	c := call{
+		node:    n.node,
+		way:     "SSH",
+		what:    "`" + command.String() + "`",
+		reads:   command.Reads(),
+		reboots: command.reboots,
+		forLock: command.OfLock(),
+	}
 	err = n.i.do(ctx, c, func(ctx context.Context, _ any) error {
 		out, err = n.i.Set.Shell(n.node).Run(ctx, command)
 		return err
@@ -77,10 +85,15 @@ func ReadOnly(s Set) Set {
 // Guard allows changes only while the lock is held.
 func (l *Lock) Guard(s Set) Set {
 	return interceptor{s, func(ctx context.Context, c call, send sender) error {
-		if !c.reads {
-			if err := l.Check(ctx); err != nil {
-				return err
-			}
+		var err error
+		switch {
+		case c.reboots:
+			err = l.checkNow(ctx)
+		case !c.reads:
+			err = l.Check(ctx)
+		}
+		if err != nil {
+			return err
 		}
 		return send(ctx, c.out)
 	}}

@@ -85,8 +85,8 @@ type LockRequest struct {
 	Who  string // default: the user of this process
 	For  string // a command: "rolling-update"
 	Wait bool   // until no other run holds the lock
-	// TakeOver takes the lock from a run of another command, which then stops before its next change. It does not take it from
-	// a running one of the same command.
+	// TakeOver takes the lock from a run of another command, which stops at its next renewal, or before a reboot. It does not
+	// take it from a running one of the same command.
 	TakeOver bool
 	// WithoutQuorum continues without the lock as long as there is no quorum, because pmxcfs is read-only then. It is for
 	// commands that can restore the quorum.
@@ -358,6 +358,11 @@ func (l *Lock) Check(ctx context.Context) error {
 	if l.isCertain() {
 		return nil
 	}
+	return l.checkNow(ctx)
+}
+
+// checkNow is Check, but always reads the lock.
+func (l *Lock) checkNow(ctx context.Context) error {
 	err := l.confirm(ctx)
 	if err == nil || errors.Is(err, ErrLockLost) {
 		return err

@@ -173,7 +173,7 @@ func TestTakeOver(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := update.confirm(t.Context()); !errors.Is(err, ErrLockLost) {
+	if _, err := update.Guard(machine()).Shell(lockNames[0]).Run(t.Context(), Reboot()); !errors.Is(err, ErrLockLost) {
 		t.Errorf("the rolling update continues: %v", err)
 	}
 	var held *HeldError

@@ -17,15 +17,20 @@ type Shell interface {
 
 // A Command is a program with its arguments. Secrets must be in Stdin, because all users of the node can see arguments.
 type Command struct {
-	Argv  []string
-	Stdin []byte
-	reads bool // made by Query
+	Argv    []string
+	Stdin   []byte
+	reads   bool // made by Query
+	reboots bool // made by Reboot
 }
 
 // query returns a command that changes nothing. All others count as changes.
 func Query(argv ...string) Command { return Command{Argv: argv, reads: true} }
 
 func Change(argv ...string) Command { return Command{Argv: argv} }
+
+// Reboot returns the command that reboots a node. A Lock is read again before it, because a shutdown can have taken it over
+// since its last renewal, and the reboot would end that shutdown on this node.
+func Reboot() Command { return Command{Argv: []string{"systemctl", "reboot"}, reboots: true} }
 
 func (c Command) Reads() bool { return c.reads }
 

@@ -305,7 +305,7 @@ func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
 	}
 	v.log.Change(v.Node, "reboot")
 	var lost *nodes.LostError
-	if err := v.c.Run(ctx, v.Node, nodes.Change("systemctl", "reboot")); err != nil && !errors.As(err, &lost) {
+	if err := v.c.Run(ctx, v.Node, nodes.Reboot()); err != nil && !errors.As(err, &lost) {
 		return err
 	}
 	if err := v.waitOnline(ctx, v.Node+" to reboot", h.bootID); err != nil {
