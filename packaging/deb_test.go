@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // need skips in short tests, and where the machine is not one that builds packages.
@@ -122,7 +124,7 @@ func TestThePackageIsInstalledEnabledAndPurged(t *testing.T) {
 		}
 	}
 	dpkg := func(args ...string) {
-		command(t, "dpkg", append([]string{"--root=" + root, "--force-script-chrootless", "--force-depends", "--force-not-root", "--log=/dev/null"}, args...)...)
+		command(t, "dpkg", append([]string{"--root=" + root, "--force-script-chrootless", "--force-depends", "--force-not-root", "--log=/dev/null", "--path-include=*"}, args...)...)
 	}
 	dpkg("--install", deb)
 	const link = "/etc/systemd/system/multi-user.target.wants/quorate.service"
@@ -130,6 +132,13 @@ func TestThePackageIsInstalledEnabledAndPurged(t *testing.T) {
 		"/etc/default/quorate", link, "/usr/bin/quorate", "/usr/lib/systemd/system/quorate.service",
 		"/usr/share/doc/quorate/copyright",
 	}
+	for name, text := range manual.Files() {
+		want = append(want, "/usr/share/doc/quorate/"+name)
+		if have, err := os.ReadFile(root + "/usr/share/doc/quorate/" + name); err != nil || !slices.Equal(have, text) {
+			t.Errorf("%s is not as in the program (%v)", name, err)
+		}
+	}
+	slices.Sort(want)
 	if have := found(t, root, "/var"); !slices.Equal(have, want) {
 		t.Errorf("installed %q", have)
 	}

@@ -12,10 +12,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/manual"
 )
 
 //go:embed */*.yml compose/compose.yaml
@@ -92,6 +95,10 @@ func (d Deb) Build() (name string, archive []byte, err error) {
 		{"usr/lib/systemd/system/quorate.service", 0o644, []byte(unit)},
 		{PackagedCopyright[1:], 0o644, d.Copyright},
 	}
+	pages := manual.Files()
+	for _, name := range manual.Names() {
+		data = append(data, debFile{"usr/share/doc/quorate/" + name, 0o644, pages[name]})
+	}
 	var sums strings.Builder
 	size := 0
 	for _, f := range data {
@@ -109,13 +116,24 @@ func (d Deb) Build() (name string, archive []byte, err error) {
 		{"postrm", 0o755, read("deb/postrm")},
 		{"prerm", 0o755, read("deb/prerm")},
 	})
-	var dirs []debFile // dpkg needs each directory before its first file
-	for _, name := range strings.Fields("etc etc/default usr usr/bin usr/lib usr/lib/systemd usr/lib/systemd/system usr/share usr/share/doc usr/share/doc/quorate") {
-		dirs = append(dirs, debFile{name: name + "/"})
-	}
-	dataTar, derr := tarGz(append(dirs, data...))
+	dataTar, derr := tarGz(append(directories(data), data...))
 	name = debFileName(d.Version, arch)
 	return name, arArchive(debFile{name: "debian-binary", data: []byte("2.0\n")}, debFile{name: "control.tar.gz", data: controlTar}, debFile{name: "data.tar.gz", data: dataTar}), errors.Join(err, derr)
+}
+
+// directories returns those above some files, parents first. dpkg needs each directory before its first file.
+func directories(files []debFile) (dirs []debFile) {
+	var names []string
+	for _, f := range files {
+		for dir := path.Dir(f.name); dir != "."; dir = path.Dir(dir) {
+			names = append(names, dir+"/")
+		}
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		dirs = append(dirs, debFile{name: name})
+	}
+	return dirs
 }
 
 // debFileName has no ~. GitHub changes that to a dot in a release, and SHA256SUMS would then name a file that does not exist.

@@ -95,7 +95,7 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 		}
 		found := strings.TrimSpace(v.Health + " " + strings.Join(v.Codes(), ", "))
 		if slices.ContainsFunc(v.Checks, func(k cluster.Check) bool { return !k.Muted && pve.IsKeyTypeCheck(k.Code) }) {
-			found += " (the checks about key types do not count here; see " + cluster.CephKeysInsecure.Runbook() + ")"
+			found += " (the checks about key types do not count here; see `quorate runbook CephKeysInsecure`)"
 		}
 		return len(s.Accept(accept).Ceph.Codes()) == 0, found
 	})

@@ -12,8 +12,8 @@ import (
 	"github.com/alecthomas/kingpin/v2"
 )
 
-// manual returns the text of the README and of each page below docs, by its path in the checkout.
-func manual(t *testing.T) map[string]string {
+// manualPages returns the text of the README and of each page below docs, by its path in the checkout.
+func manualPages(t *testing.T) map[string]string {
 	t.Helper()
 	root := os.DirFS("../..")
 	pages := map[string]string{}
@@ -40,7 +40,7 @@ func TestTheManualNamesOnlyCommandsAndFlagsThatExist(t *testing.T) {
 	flag := regexp.MustCompile(` --([a-z][a-z.-]*)`)
 	hidden := []string{"pager relay", "pager targets", "operation run", "operation check", "shutdown --resume"}
 	checked := 0
-	for name, text := range manual(t) {
+	for name, text := range manualPages(t) {
 		for _, match := range commandLine.FindAllStringSubmatch(text, -1) {
 			line := strings.TrimSpace(match[1])
 			if slices.ContainsFunc(hidden, func(h string) bool { return strings.HasPrefix(line, h) }) {
@@ -68,7 +68,7 @@ func TestTheManualNamesOnlyCommandsAndFlagsThatExist(t *testing.T) {
 }
 
 func TestLinksOfTheManualLeadToAFileAndAHeading(t *testing.T) {
-	pages := manual(t)
+	pages := manualPages(t)
 	link := regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]*))?\)`)
 	for name, text := range pages {
 		for _, match := range link.FindAllStringSubmatch(text, -1) {

@@ -88,7 +88,7 @@ type helpGroup struct {
 func overview(commands []*kingpin.CmdModel) []helpGroup {
 	groups := []helpGroup{
 		{Title: "Set up monitoring", commands: []string{"setup", "pager", "check", "silence", "bundle", "serve"}},
-		{Title: "Find problems and risks", commands: []string{"status", "history", "report", "what-if", "audit", "accept"}},
+		{Title: "Find problems and risks", commands: []string{"status", "runbook", "history", "report", "what-if", "audit", "accept"}},
 		{Title: "Operate a cluster", commands: []string{"migrate", "maintenance", "rolling-update", "shutdown", "operation", "osd", "node", "backup", "drill"}},
 		{Title: "Build a cluster from one file", commands: []string{"provision"}},
 	}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/quorate/quorate/docs/runbooks"
+	"github.com/quorate/quorate/internal/manual"
 )
 
 // A Verdict is what is wrong with a cluster.
@@ -152,18 +152,16 @@ func firstCause(all []Problem, c Cause) Cause {
 	return Cause{}
 }
 
-const runbookURL = "https://github.com/quorate/quorate/blob/main/docs/runbooks/"
-
 func addRunbooks(all []Problem) {
 	for i, p := range all {
 		all[i].Runbook = p.Code.Runbook()
 	}
 }
 
-// Runbook returns the URL of the runbook, or "" if the code has none.
+// Runbook returns the path of the runbook at an exporter, or "" if the code has none.
 func (c Code) Runbook() string {
-	if runbooks.Meaning(string(c)) == "" {
+	if !manual.HasRunbook(string(c)) {
 		return ""
 	}
-	return runbookURL + string(c) + ".md"
+	return manual.Link("", string(c))
 }

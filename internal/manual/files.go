@@ -14,14 +14,14 @@ import (
 // Files returns all files for a directory, by their paths: runbooks/NodeDown.md, docs/pager.md, docs/pictures/healthy.png.
 func Files() map[string][]byte {
 	all := map[string][]byte{}
-	for _, name := range names() {
+	for _, name := range Names() {
 		all[name], _ = Read(name) // it is in the program
 	}
 	return all
 }
 
-// names returns the paths of all files.
-func names() (all []string) {
+// Names returns the paths of all files.
+func Names() (all []string) {
 	add := func(dir string, files fs.FS, pattern string) {
 		found, _ := fs.Glob(files, pattern) // the pattern is valid
 		for _, name := range found {

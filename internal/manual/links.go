@@ -17,6 +17,11 @@ var sourceLink = regexp.MustCompile(regexp.QuoteMeta(SourceURL) + `[\w/${}.-]*`)
 // http://192.0.2.1:9921. If it is "", the result is a path.
 func Link(base, alert string) string { return base + "/runbooks/" + alert }
 
+// IsPath reports whether a path of an exporter belongs to the runbooks or the manual.
+func IsPath(path string) bool {
+	return strings.HasPrefix(path, "/runbooks/") || strings.HasPrefix(path, "/docs/")
+}
+
 // Rebase makes the links to SourceURL in a text point to the exporter at base. It inserts base as it is, so that can be a template.
 func Rebase(text, base string) string {
 	return sourceLink.ReplaceAllStringFunc(text, func(link string) string {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
 	"regexp"
 	"strings"
 
@@ -22,15 +23,17 @@ type Exporter struct {
 
 	shell     Shell
 	address   string
+	listen    string // as in its flag
 	ownConfig bool   // it has a web configuration of the user
 	password  string // for that one
 }
 
 // FindExporter returns the exporter that runs with a command line.
 func FindExporter(ctx context.Context, shell Shell, process string) Exporter {
-	e := Exporter{shell: shell, address: "localhost:9921", Secure: strings.Contains(process, secure.Flag)}
+	e := Exporter{shell: shell, address: "localhost:9921", listen: ":9921", Secure: strings.Contains(process, secure.Flag)}
 	if found := listenFlag.FindStringSubmatch(process); found != nil {
 		e.address = cmp.Or(found[1], "localhost") + ":" + found[2]
+		e.listen = found[1] + ":" + found[2]
 	}
 	e.ownConfig = !e.Secure && strings.Contains(process, "--web.config.file")
 	if e.ownConfig {
@@ -41,6 +44,22 @@ func FindExporter(ctx context.Context, shell Shell, process string) Exporter {
 		}
 	}
 	return e
+}
+
+// URL returns the address at which a browser reaches the exporter of the node with an IP address, or "" if that is unknown.
+func (e Exporter) URL(nodeIP string) string {
+	host, port, err := net.SplitHostPort(e.listen)
+	ip := net.ParseIP(host)
+	if host == "" || ip.IsUnspecified() {
+		host = nodeIP
+	}
+	switch {
+	case err != nil, host == "", host == "localhost", ip.IsLoopback(), e.ownConfig:
+		return ""
+	case e.Secure:
+		return "https://" + net.JoinHostPort(host, port)
+	}
+	return "http://" + net.JoinHostPort(host, port)
 }
 
 // curlNoTLS is the exit code of curl if the server does not use TLS.

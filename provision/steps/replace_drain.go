@@ -58,7 +58,7 @@ func (r retirement) drain(o *Op, newOSDFollows bool) (unplaced int, err error) {
 			}
 			if lacking := data.Without(r.ids, data.Up()).Lacking; lacking != "" {
 				err := fmt.Errorf("%s, and %s", unplacedText(stranded), lacking)
-				return false, advise(err, "", "add an OSD first, or give CRUSH more tries; see docs/runbooks/CephPGsUndersized.md")
+				return false, advise(err, "", "add an OSD first, or give CRUSH more tries; see `quorate runbook CephPGsUndersized`")
 			}
 		}
 		unplaced = data.Undersized(r.ids)
@@ -75,7 +75,7 @@ func (r retirement) drain(o *Op, newOSDFollows bool) (unplaced int, err error) {
 	return unplaced, nil
 }
 
-const undersizedAdvice = "if `ceph pg ls undersized` lists any when no data moves, see docs/runbooks/CephPGsUndersized.md"
+const undersizedAdvice = "if `ceph pg ls undersized` lists any when no data moves, see `quorate runbook CephPGsUndersized`"
 
 func unplacedText(groups int) string {
 	return "Ceph found no OSD for a copy of " + human.Count(groups, "placement group")

@@ -72,7 +72,7 @@ func (o *Op) planPager() ([]engine.Change, error) {
 				return nil, err
 			}
 		}
-		changes, err := o.planPagerOn(node, files, check)
+		changes, err := o.planPagerOn(node, c, files, check)
 		if err != nil || len(changes) == 0 {
 			return nil, err
 		}
@@ -131,7 +131,7 @@ func (o *Op) pagerNotes(c install.Config) []engine.Change {
 }
 
 // planPagerOn plans the packages, files and services of one node. check runs right before the files are written.
-func (o *Op) planPagerOn(node string, files []install.File, check func(*Op) error) ([]engine.Change, error) {
+func (o *Op) planPagerOn(node string, c install.Config, files []install.File, check func(*Op) error) ([]engine.Change, error) {
 	changes, err := o.planPagerPackages(node)
 	if err != nil {
 		return nil, err
@@ -142,7 +142,7 @@ func (o *Op) planPagerOn(node string, files []install.File, check func(*Op) erro
 		return nil, err
 	}
 	if len(grafana) > 0 {
-		more, err := install.Grafana()
+		more, err := c.Grafana(node)
 		if err != nil {
 			return nil, err
 		}

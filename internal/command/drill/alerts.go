@@ -163,7 +163,7 @@ func (a *alertWatch) finish(ctx context.Context, d *drill) {
 		r.Alerts = append(r.Alerts, *alert)
 		if alert.Severity == "critical" && alert.SuppressedBy == "" && !alert.Expected {
 			r.Failed = append(r.Failed,
-				fmt.Sprintf("the critical alert %s fired too, although only one node failed; see docs/runbooks/%s.md",
+				fmt.Sprintf("the critical alert %s fired too, although only one node failed; see `quorate runbook %s`",
 					alert.Name, alert.Name))
 		}
 	}

@@ -59,7 +59,11 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 	var pagers []*cluster.Pager
 	var errs []error
 	var withoutExporter []string
+	r.exporters = map[string]*nodes.Exporter{}
 	for i, report := range reports {
+		if report.blind == nil {
+			r.exporters[names[i]] = report.exporter
+		}
 		if report.noExporter {
 			withoutExporter = append(withoutExporter, names[i])
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 )
@@ -42,7 +43,8 @@ type Report struct {
 	Risks   []cluster.Problem `json:"risks,omitempty"`
 	Pager   *cluster.Pager    `json:"pager,omitempty"` // its alerts; missing if no pager was read
 
-	state cluster.State
+	state     cluster.State
+	exporters map[string]*nodes.Exporter // those that work, by node
 }
 
 // An HA is the state of the HA manager.

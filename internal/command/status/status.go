@@ -63,6 +63,7 @@ func Read(ctx context.Context, c *operation.Cluster, accept ...string) (*Report,
 		unread = readRisks(ctx, c, &r.state)
 	}
 	r.fill(accept)
+	r.linkRunbooks(members)
 	r.Next = append(r.Next, unread...)
 	return r, ctx.Err()
 }

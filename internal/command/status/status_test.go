@@ -146,7 +146,7 @@ func TestStatusProblems(t *testing.T) {
 			})
 		}, []string{
 			"! Link 1 of pve2 flaps (seen for 30s since 00:00:10, alert CorosyncLinkFlapping is silenced)\n",
-			"/docs/runbooks/CorosyncLinkFlapping.md\n", "Alerts     1 firing, 1 of them silenced, read from pve3",
+			" see `quorate runbook CorosyncLinkFlapping`\n", "Alerts     1 firing, 1 of them silenced, read from pve3",
 		}, []string{"unknown"}},
 		{"the only pager does not answer", func(t *testing.T, l *lab) {
 			writeOn(t, l, 2, pager.AlertmanagerUnitFile, "")

@@ -44,7 +44,7 @@ func (r *Report) Text() string {
 		}
 		fmt.Fprintf(&b, "  %s %s\n", mark, plaintext.Line(p.Sentence()+operation.Brackets(p.Note(r.At))))
 		if len(p.Alerts) > 0 && p.Runbook != "" {
-			fmt.Fprintf(&b, "  %*s %s\n", len(mark), "", plaintext.Line(p.Runbook))
+			fmt.Fprintf(&b, "  %*s %s\n", len(mark), "", plaintext.Line(runbookText(p)))
 		}
 	}
 	b.WriteString("\n")

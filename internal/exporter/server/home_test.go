@@ -204,9 +204,7 @@ func TestThePageEscapesWhatItShows(t *testing.T) {
 		t.Error("a name is in the page as it came")
 	}
 	for _, m := range regexp.MustCompile(`(?:src|href|url|import)\s*[=(]?\s*["']?(https?:)?//[^"' )]+`).FindAllString(page, -1) {
-		if !strings.HasPrefix(m, `href="https://github.com/quorate/quorate/`) { // a link for people
-			t.Errorf("the page loads %s", m)
-		}
+		t.Errorf("the page needs another server: %s", m)
 	}
 }
 
@@ -224,7 +222,7 @@ func TestThePageIsBehindTheAuthenticationOfTheMetrics(t *testing.T) {
 		ended <- newTestServer(t, make(chan time.Duration, 9)).Serve(ctx, toolkitFlags(address, config))
 	}()
 	defer func() { cancel(); <-ended }()
-	for _, path := range []string{"/", "/metrics"} {
+	for _, path := range []string{"/", "/metrics", "/runbooks/NodeDown"} {
 		for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
 			resp, err := http.Get("http://" + address + path)
 			if err != nil && time.Now().Before(deadline) {
@@ -254,7 +252,7 @@ func TestTheHeadHasStartSilenceAndRunbookOfAnAlert(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"lab: NOT HEALTHY", "&lt;b&gt;", "for 1h 0m since 11:00:00, alert CorosyncLinkFlapping is silenced", `/runbooks/CorosyncLinkFlapping.md">runbook`,
+		"lab: NOT HEALTHY", "&lt;b&gt;", "for 1h 0m since 11:00:00, alert CorosyncLinkFlapping is silenced", `"/runbooks/CorosyncLinkFlapping">runbook`,
 	} {
 		if !strings.Contains(b.String(), want) {
 			t.Errorf("%q is missing", want)

@@ -107,6 +107,7 @@ func (c Config) Files(self Node) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.linkRunbooks(rules, self.Name)
 	prometheus, err := c.prometheus(self, limits, rules)
 	if err != nil {
 		return nil, err

@@ -22,7 +22,7 @@ func GrafanaProvisioning() []string {
 }
 
 // Grafana returns the files for a Grafana on the node: the dashboards, and the pager as data source.
-func Grafana() ([]File, error) {
+func (c Config) Grafana(node string) ([]File, error) {
 	here := strings.NewReplacer(
 		"localhost:9090", pager.Local(pager.PrometheusPort), "localhost:9093", pager.Local(pager.AlertmanagerPort), "/etc/prometheus/quorate", pager.Dir,
 		// Grafana replaces a data source of the same name, and does not start with two default ones.
@@ -38,5 +38,6 @@ func Grafana() ([]File, error) {
 		out = append(out, File{path, "0644", []byte(here.Replace(string(text))), GrafanaUnit})
 	}
 	pages, err := readFiles(dashboardjson.Files())
+	c.linkRunbooks(pages, node)
 	return append(out, inDir(pages, "/dashboards/", "")...), err // Grafana looks for changes itself
 }

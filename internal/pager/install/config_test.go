@@ -70,7 +70,7 @@ func TestDebiansToolsAcceptTheFiles(t *testing.T) {
 }
 
 func TestGrafanaKeepsItsOwnDataSources(t *testing.T) {
-	files, err := Grafana()
+	files, err := config(t, "").Grafana("pve1")
 	if err != nil {
 		t.Fatal(err)
 	}

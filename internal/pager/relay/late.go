@@ -81,7 +81,7 @@ func (r *Relay) lateMessage(ctx context.Context, t receiver, gone []outboxEntry)
 	if others == nil || e.now.Sub(others[0].goneAt) < otherWait+time.Duration(r.position(ctx))*PeerTimeout {
 		return nil, note{}
 	}
-	return others, e.lateNote(others)
+	return others, e.lateNote(ctx, others)
 }
 
 // position returns the number of Alertmanagers before this one, or 0 if it is unknown.
@@ -176,17 +176,17 @@ func (e *evidence) lateQuorumNote(ctx context.Context, entry outboxEntry, back b
 		fmt.Sprintf("At %s, the cluster had no quorum, or %s was cut off from it. This message could not be sent then.", human.Clock(entry.Since, e.now), node),
 		state,
 	}
-	return note{title, strings.Join(append(lines, entry.Alert.earlierText()...), "\n"), true}
+	return note{title, strings.Join(append(lines, e.earlierText(ctx, entry.Alert)...), "\n"), true}
 }
 
-func (e *evidence) lateNote(entries []outboxEntry) note {
+func (e *evidence) lateNote(ctx context.Context, entries []outboxEntry) note {
 	first := entries[0]
 	title := "CRITICAL Earlier alert: " + first.Alert.summary()
 	lines := []string{
 		fmt.Sprintf("The pager on %s had this alert at %s, and restarted before it was sent.", e.relay.nodeName(), human.Clock(first.Since, e.now)),
 		"The alert has not fired again. `quorate status` shows the current state.",
 	}
-	lines = append(lines, first.Alert.earlierText()...)
+	lines = append(lines, e.earlierText(ctx, first.Alert)...)
 	if others := entries[1:]; len(others) > 0 {
 		title += fmt.Sprintf(" (and %d more)", len(others))
 		lines = append(lines, "", "Other earlier alerts:")
@@ -201,11 +201,11 @@ func (e *evidence) lateNote(entries []outboxEntry) note {
 }
 
 // earlierText returns the lines of a late message that come from the rule.
-func (a Alert) earlierText() (lines []string) {
+func (e *evidence) earlierText(ctx context.Context, a Alert) (lines []string) {
 	if d := strings.TrimSpace(a.Annotations["description"]); d != "" {
 		lines = append(lines, "The alert at that time: "+d)
 	}
-	if u := a.Annotations["runbook_url"]; u != "" {
+	if u := e.relay.withLiveLinks(ctx, a)[0].Annotations[runbookAnnotation]; u != "" {
 		lines = append(lines, "Runbook: "+u)
 	}
 	return lines

@@ -263,6 +263,7 @@ func (r *Relay) sendOnce(ctx context.Context, t receiver, m Message) error {
 // sendAlerts sends a message, and records its alerts.
 func (r *Relay) sendAlerts(ctx context.Context, t receiver, m Message) error {
 	m = r.withFaultTimes(ctx, t, m)
+	m.Alerts = r.withLiveLinks(ctx, m.Alerts...)
 	title, body := m.Text(r.Now())
 	if err := r.deliver(ctx, t, note{title, body, m.rings()}); err != nil {
 		return err

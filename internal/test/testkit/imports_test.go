@@ -18,7 +18,7 @@ var layers = [][]string{
 	{"internal/cluster", "internal/ui", "dashboards"},
 	{"internal/pve", "internal/source"},
 	{"alerts", "packaging", "internal/secure"},
-	{"internal/text", "internal/wait", "internal/parallel", "docs/runbooks"},
+	{"internal/text", "internal/wait", "internal/parallel", "internal/manual", "docs"},
 }
 
 // isIn reports whether dir is one of the folders, or below one.

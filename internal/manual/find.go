@@ -1,0 +1,103 @@
+package manual
+
+import (
+	"cmp"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/agnivade/levenshtein"
+
+	"github.com/quorate/quorate/docs/runbooks"
+)
+
+// Index is the page that lists the runbooks.
+const Index = "runbooks/README.md"
+
+// A Topic is a page, or a section of a page.
+type Topic struct {
+	Name    string // of the alert or the page
+	File    string // one of Names
+	Heading string // "" for the whole page
+}
+
+// pagerAlerts returns the alerts that only the pager has. Their runbooks are sections of the manual.
+func pagerAlerts() []Topic {
+	return []Topic{
+		{"Heartbeat", "docs/pager.md", ""},
+		{"PagerTest", "docs/pager.md", ""},
+		{"AlertsNotDelivered", "docs/pager.md", "If no message arrives"},
+		{"PagersMissing", "docs/pager.md", "If the pager reports itself"},
+		{"PagerRulesFail", "docs/pager.md", "If the pager reports itself"},
+		{"PagerMemoryLow", "docs/pager.md", "If the pager reports itself"},
+		{"RemoteWriteFails", "docs/pager.md", "If the pager reports itself"},
+		{"ClusterShutdown", "docs/shutdown.md", "Switch off"},
+		{"ClusterOff", "docs/shutdown.md", "Switch off"},
+		{"ShutdownNotOver", "docs/shutdown.md", "If the start waits"},
+		{"ClusterStarted", "docs/shutdown.md", "When the power is back"},
+	}
+}
+
+// HasRunbook reports whether Link leads to a runbook for an alert. The alerts of users have none.
+func HasRunbook(alert string) bool {
+	return runbooks.Meaning(alert) != "" || slices.ContainsFunc(pagerAlerts(), func(t Topic) bool { return t.Name == alert })
+}
+
+// Topics returns all alerts and pages, sorted by name.
+func Topics() []Topic {
+	all := pagerAlerts()
+	for _, file := range Names() {
+		if name, isPage := strings.CutSuffix(path.Base(file), ".md"); isPage {
+			all = append(all, Topic{Name: name, File: file})
+		}
+	}
+	slices.SortFunc(all, func(a, b Topic) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}
+
+// key is the same for NodeDown, node-down, docs/runbooks/NodeDown.md and a link to that runbook.
+func key(name string) string {
+	name, _, _ = strings.Cut(strings.ToLower(name), "#")
+	words := strings.FieldsFunc(strings.TrimSuffix(path.Base(name), ".md"), func(r rune) bool { return strings.ContainsRune("-_ ", r) })
+	return strings.Join(words, "")
+}
+
+// Find returns the topic for a name as people write it: in any case, or as a path or a link.
+func Find(name string) (Topic, bool) {
+	want := key(name)
+	for _, t := range Topics() {
+		if key(t.Name) == want {
+			return t, true
+		}
+	}
+	return Topic{}, false
+}
+
+// Similar returns some topics whose names contain a name or differ little from it. The nearest is first.
+func Similar(name string) (all []Topic) {
+	const most, longest, typos = 8, 60, 3
+	want := key(name)
+	if want == "" || len(want) > longest {
+		return nil
+	}
+	distance := func(t Topic) int { return levenshtein.ComputeDistance(want, key(t.Name)) }
+	for _, t := range Topics() {
+		if strings.Contains(key(t.Name), want) || distance(t) <= min(typos, len(want)/3) {
+			all = append(all, t)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Topic) int { return distance(a) - distance(b) })
+	return all[:min(len(all), most)]
+}
+
+// Path returns the path of the topic at an exporter, with its anchor.
+func (t Topic) Path() string {
+	if t.File == Index {
+		return Link("", "")
+	}
+	page := "/" + strings.TrimSuffix(t.File, ".md")
+	if t.Heading == "" {
+		return page
+	}
+	return page + "#" + strings.ReplaceAll(strings.ToLower(t.Heading), " ", "-")
+}

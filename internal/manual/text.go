@@ -1,0 +1,42 @@
+package manual
+
+import (
+	"fmt"
+	"path"
+	"strings"
+)
+
+// Text returns the topic for a terminal. A link to another page becomes the command that prints that page.
+func (t Topic) Text() (string, error) {
+	data, err := Read(t.File)
+	if err != nil {
+		return "", err
+	}
+	text := string(data)
+	if t.Heading != "" {
+		heading := "## " + t.Heading + "\n"
+		_, rest, found := strings.Cut(text, heading) // also a subsection
+		if !found {
+			return "", fmt.Errorf("%s has no section %q", t.File, t.Heading)
+		}
+		section, _, _ := strings.Cut(rest, "\n## ")
+		text = heading + strings.ReplaceAll(section, "](#", "]("+path.Base(t.File)+"#")
+	}
+	return localLink.ReplaceAllStringFunc(text, linkAsCommand), nil
+}
+
+func linkAsCommand(link string) string {
+	m := localLink.FindStringSubmatch(link)
+	name, isPage := strings.CutSuffix(path.Base(m[2]), ".md")
+	if !isPage {
+		return link
+	}
+	command := "`quorate runbook " + name + "`"
+	if anchor := strings.TrimPrefix(m[3], "#"); anchor != "" {
+		command += fmt.Sprintf(", section %q", strings.ReplaceAll(anchor, "-", " "))
+	}
+	if m[1] == name+".md" {
+		return command
+	}
+	return m[1] + " (" + command + ")"
+}
