@@ -28,6 +28,8 @@ type Cluster struct {
 	Here string
 	// Job is set by the program quorate, which runs long operations as units of systemd. Other programs leave it empty.
 	Job operation.Job
+	// Prometheus is the URL from which Status reads the alerts. If it is "", Status reads those of the pagers.
+	Prometheus string
 
 	// Deprecated: Use OnEvent.
 	Tell func(ui.Event)
@@ -41,6 +43,7 @@ func (c *Cluster) core() *operation.Cluster {
 	core.Limit = c.Limit
 	core.OwnNode = c.Here
 	core.Job = c.Job
+	core.Prometheus = c.Prometheus
 	return core
 }
 

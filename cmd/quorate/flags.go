@@ -36,3 +36,9 @@ func (v durationValue) Set(text string) error {
 }
 
 func (v durationValue) String() string { return v.target.String() }
+
+// The environment variables with the defaults of --prometheus and --alertmanager.
+const (
+	prometheusVariable   = "QUORATE_PROMETHEUS_URL"
+	alertmanagerVariable = "QUORATE_ALERTMANAGER_URL"
+)

@@ -185,8 +185,10 @@ func newStatusCommand(app *kingpin.Application) subcommand {
 	c := app.Command("status", "Show the state of the cluster. Also shows whether the cluster tolerates the loss of a node. Changes nothing. The exit code is 6 if there is a problem, or if such a loss is not tolerated and that risk is not accepted.")
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
 	accept := acceptFlag(c)
+	prometheus := c.Flag("prometheus", "Read the alerts from this Prometheus (default: those of the pagers).").Envar(prometheusVariable).PlaceHolder("URL").String()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.Status, error) {
+			cluster.Prometheus = *prometheus
 			cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
 			return cluster.Status(ctx, list(*accept)...)
 		})

@@ -37,8 +37,8 @@ func nodeDown(c *kingpin.CmdClause, d operate.NodeDown) subcommand {
 	accept := acceptFlag(c)
 	c.Flag("lose-guests", "Continue even if guests without HA run on the node. They stay off until the node is back.").BoolVar(&d.LoseGuests)
 	probe := probeFlag(c)
-	alertmanager := c.Flag("alertmanager", "Alertmanager to check for the alert. Default: the pager on the nodes of the cluster.").PlaceHolder("URL").String()
-	prometheus := c.Flag("prometheus", "Prometheus that sends alerts to this Alertmanager.").PlaceHolder("URL").String()
+	alertmanager := c.Flag("alertmanager", "Alertmanager to check for the alert. Default: the pager on the nodes of the cluster.").Envar(alertmanagerVariable).PlaceHolder("URL").String()
+	prometheus := c.Flag("prometheus", "Prometheus that sends alerts to this Alertmanager.").Envar(prometheusVariable).PlaceHolder("URL").String()
 	budget := c.Flag("budget", "Maximum times; the exit code is 6 if one is exceeded. Names: recovery (until all HA guests run again), back (until the node is online again), gap (measured by --probe), pause (the longest wait of a write to Ceph).").PlaceHolder("recovery=240s,…").String()
 	f := newWritingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJUnit, provision.FormatHTML)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {

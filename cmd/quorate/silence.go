@@ -36,7 +36,7 @@ type silenceFlags struct {
 func newSilenceFlags(c *kingpin.CmdClause, formats ...string) silenceFlags {
 	return silenceFlags{
 		newLivingFlags(c, formats...),
-		c.Flag("alertmanager", "Use this Alertmanager (default: that of a pager).").PlaceHolder("URL").String(),
+		c.Flag("alertmanager", "Use this Alertmanager (default: that of a pager).").Envar(alertmanagerVariable).PlaceHolder("URL").String(),
 	}
 }
 

@@ -44,6 +44,11 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 			names = append(names, a.Node)
 		}
 	}
+	var own *cluster.Pager
+	var ownErr error
+	if c.Prometheus != "" {
+		own, ownErr = readOwnPrometheus(ctx, c.Prometheus, c.Name)
+	}
 	ctx, cancel := context.WithTimeout(ctx, partLimit)
 	defer cancel()
 	reports, _ := parallel.Map(names, func(node string) (report nodeReport, _ error) {
@@ -90,6 +95,10 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		text := exporterFacts + " of " + strings.Join(withoutExporter, ", ") + ": `quorate setup` installs the exporter that reads them"
 		r.NotRead = append(r.NotRead, text)
 		s.Unchecked = append(s.Unchecked, text)
+	}
+	if c.Prometheus != "" {
+		pagers = []*cluster.Pager{own}
+		errs = []error{ownErr}
 	}
 	s.SetPager(client.Best(pagers))
 	if s.Pager == nil {

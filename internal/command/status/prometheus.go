@@ -1,0 +1,21 @@
+package status
+
+import (
+	"context"
+	"errors"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/client"
+)
+
+// readOwnPrometheus reads the alerts of a cluster from the user's Prometheus. If that does not monitor the cluster, they are unknown.
+func readOwnPrometheus(ctx context.Context, address, clusterName string) (*cluster.Pager, error) {
+	p, err := client.Proxied(address, "").Problems(ctx, clusterName)
+	if err != nil {
+		return nil, err
+	}
+	if len(p.Sight.Answering) == 0 && len(p.Alerts) == 0 {
+		return nil, errors.New("your Prometheus has no current data of this cluster: run `quorate check --prometheus URL`")
+	}
+	return p, nil
+}
