@@ -48,3 +48,53 @@ func TestBundleWriteExitsWithWhatHappened(t *testing.T) {
 		t.Errorf("exit %d, %q without a directory", code, errs)
 	}
 }
+
+func TestBundleWriteKeepsItsSettings(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write := func(args string, wantCode int, want string) {
+		t.Helper()
+		var out strings.Builder
+		code := run(strings.Fields("bundle write quorate "+args), &out, &out)
+		if code != wantCode || !strings.Contains(out.String(), want) || strings.Contains(out.String(), "s3cret") {
+			t.Fatalf("%s: exit %d, %s", args, code, &out)
+		}
+	}
+	save := func(file, text string) {
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	has := func(file, want string) {
+		t.Helper()
+		if text, err := os.ReadFile("quorate/" + file); err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("%s lacks %q: %v", file, want, err)
+		}
+	}
+	save("mine.yaml", "alerts:\n  StorageNearFull: {threshold: 77}\n  PagersMissing: {enabled: false}\n")
+	write("--cluster a --nodes a1,a2 --alerts mine.yaml --ca-file ca.pem --password-file pw --compose", 0, "changes StorageNearFull")
+	has("prometheus.yml", "scrape_config_files: [scrape.yaml]")
+	write("--cluster b --nodes b1,b2,b3,b4,b5,b6 --runbook-url https://q.example/runbooks/", 0, "Cluster a: a1, a2")
+	write("--nodes c1", exitSyntax, "add --cluster")
+	write("--cluster c", exitSyntax, "has no nodes")
+	write("--cluster c --nodes a1", exitSyntax, "in the clusters a and c")
+	write("--cluster c --nodes http://u:s3cret@c1", exitSyntax, "HOST:PORT")
+	write("", 0, "0 new files, 0 updated")
+	has("rules/backups.yaml", "quorate:storage_used:ratio > 0.77")
+	has("rules/quorum.yaml", "https://q.example/runbooks/NodeDown")
+	has("rules/quorum.yaml", "first_step:")
+	for _, want := range []string{"scheme: https", "/ca.pem", "username: admin", "b6:9921", "copies"} {
+		has("scrape.yaml", want)
+	}
+	save("mine.yaml", "alerts:\n  Nothing: {enabled: false}\n")
+	write("", exitFailed, "mine.yaml, line 2")
+	if err := os.Remove("mine.yaml"); err != nil {
+		t.Fatal(err)
+	}
+	write("", exitFailed, "cannot read your changes")
+	write("--alerts=", 0, "Cluster b")
+	has("rules/backups.yaml", "quorate:storage_used:ratio > 0.9")
+	save("quorate/settings.yaml", "")
+	write("", exitFailed, "settings.yaml")
+	save("quorate/settings.yaml", "version: 2\nmore: 1\n")
+	write("", exitFailed, "newer version")
+}

@@ -6,13 +6,13 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 
 	"github.com/quorate/quorate/alerts"
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/packaging"
 )
 
@@ -36,15 +36,21 @@ func Render(s Settings) (c Content, err error) {
 	if c.Dashboards, err = packaging.ReadParts(packaging.Part{Files: dashboardjson.Files(), Pattern: "*.json"}); err != nil {
 		return c, err
 	}
+	var changes []byte
 	if s.AlertsFile != "" {
-		text, err := os.ReadFile(s.AlertsFile)
-		if err != nil {
+		if changes, err = textfile.Read(s.AlertsFile, alertconfig.MaxSize); err != nil {
 			return c, fmt.Errorf("cannot read your changes to the alerts: %w: name the file with --alerts, or use --alerts='' for the shipped rules", err)
 		}
-		if err := c.changeAlerts(text, s.AlertsFile); err != nil {
-			return c, errors.New(strings.Replace(err.Error(), alertconfig.Path, s.AlertsFile, 1))
-		}
 	}
+	if err := c.changeAlerts(changes, s.AlertsFile); err != nil {
+		return c, errors.New(strings.Replace(err.Error(), alertconfig.Path, s.AlertsFile, 1))
+	}
+	forRules, forDashboards, err := s.linkBases()
+	if err != nil {
+		return c, err
+	}
+	rebase(c.Rules, forRules)
+	rebase(c.Dashboards, forDashboards)
 	return c, nil
 }
 

@@ -7,14 +7,17 @@ import (
 	"io/fs"
 	"net"
 	"net/netip"
-	"net/url"
-	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/text/textfile"
+	"github.com/quorate/quorate/packaging"
 )
 
 // SettingsFile is the file of a bundle that keeps its Settings for the next run.
@@ -28,8 +31,6 @@ const (
 var (
 	clusterName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`)
 	hostName    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,252}$`)
-	// plainURL has no character with a meaning in YAML, JSON or a template, and no login, query or fragment.
-	plainURL = regexp.MustCompile(`^https?://[A-Za-z0-9_.:/~%+\[\]-]+$`)
 )
 
 // Settings are the choices of the user. The zero value gives the shipped rules and no scrape job.
@@ -37,6 +38,8 @@ type Settings struct {
 	Clusters   []Cluster `yaml:"clusters,omitempty"`
 	RunbookURL string    `yaml:"runbook_url,omitempty"` // "": a node that runs
 	AlertsFile string    `yaml:"alerts_file,omitempty"` // in the format of package alertconfig
+
+	Stored bool `yaml:"-"` // they are from a SettingsFile
 }
 
 // A Cluster is a set of exporters with one label cluster and one login.
@@ -70,8 +73,8 @@ func (c Cluster) scheme() string {
 // Validate returns the first mistake.
 func (s Settings) Validate() error {
 	if s.RunbookURL != "" {
-		if u, err := url.Parse(s.RunbookURL); err != nil || u.Hostname() == "" || !plainURL.MatchString(s.RunbookURL) {
-			return errors.New("the runbook URL is not valid: write it as http://pve1:9921/runbooks, without a login or a query")
+		if _, err := manual.ParseBase(s.RunbookURL); err != nil {
+			return err
 		}
 	}
 	names := map[string]bool{}
@@ -141,7 +144,7 @@ type storedSettings struct {
 // ReadSettings returns the settings of the bundle in dir, or the zero value if it has none.
 func ReadSettings(dir string) (Settings, error) {
 	file := filepath.Join(dir, SettingsFile)
-	text, err := os.ReadFile(file)
+	text, err := textfile.ReadText(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return Settings{}, nil
 	}
@@ -161,12 +164,20 @@ func ReadSettings(dir string) (Settings, error) {
 	if err != nil {
 		return Settings{}, fmt.Errorf("%s: %w (correct the file, or remove it and give all flags again)", file, err)
 	}
+	stored.Stored = true
 	return stored.Settings, nil
 }
 
-// Text returns the content of SettingsFile.
-func (s Settings) Text() ([]byte, error) {
-	return marshal("# The settings of `quorate bundle write`. Run it again after you change this file.\n", storedSettings{settingsVersion, s})
+// Write stores the settings in dir. A file that has them already stays as it is, with the user's comments.
+func (s Settings) Write(dir string) error {
+	if old, err := ReadSettings(dir); err == nil && old.Stored && reflect.DeepEqual(old, s) {
+		return nil
+	}
+	text, err := marshal("# The settings of `quorate bundle write`. Run it again after you change this file.\n", storedSettings{settingsVersion, s})
+	if err != nil {
+		return err
+	}
+	return packaging.ReplaceFile(filepath.Join(dir, SettingsFile), text, 0o644)
 }
 
 func marshal[T any](header string, content T) ([]byte, error) {

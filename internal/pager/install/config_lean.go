@@ -42,7 +42,7 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 		}
 	}
 	keep := readByCommands()
-	for _, name := range exportedNames() {
+	for _, name := range ExportedNames() {
 		if named[name] {
 			keep = append(keep, name)
 		}
@@ -64,8 +64,8 @@ func dropUnread(rules map[string][]byte) ([]relabelConfig, error) {
 	return all, nil
 }
 
-// exportedNames returns the names of all series of the collectors.
-func exportedNames() (names []string) {
+// ExportedNames returns the names of all series of the collectors.
+func ExportedNames() (names []string) {
 	families := collector.SelfFamilies()
 	for _, s := range collector.Specs() {
 		families = append(families, s.Families...)

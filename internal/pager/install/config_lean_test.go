@@ -49,7 +49,7 @@ func TestALargeClusterKeepsWhatIsRead(t *testing.T) {
 			}
 		}
 	}
-	for _, name := range exportedNames() {
+	for _, name := range ExportedNames() {
 		if !kept.MatchString(name) && regexp.MustCompile(`\b`+name+`\b`).MatchString(source.String()) {
 			t.Errorf("a command reads %s: add it to readByCommands", name)
 		}

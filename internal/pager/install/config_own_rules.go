@@ -25,9 +25,9 @@ var (
 	unlisted = regexp.MustCompile(`^(?:go_|process_|scrape_|prometheus_|quorate_build_info$|ALERTS$|ALERTS_FOR_STATE$)`)
 )
 
-// metricsIn returns the metrics that an expression names. It does not use the parser of Prometheus, which would add much of
+// MetricsIn returns the metrics that an expression names. It does not use the parser of Prometheus, which would add much of
 // Prometheus to the program.
-func metricsIn(expr string) (names []string) {
+func MetricsIn(expr string) (names []string) {
 	for _, part := range noMetrics {
 		expr = part.ReplaceAllString(expr, " ")
 	}
@@ -50,7 +50,7 @@ func (c Config) UnknownMetrics() (warnings []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	known := exportedNames()
+	known := ExportedNames()
 	for name, text := range shipped {
 		var file struct{ Groups []alerts.Group }
 		if err := yaml.Unmarshal(text, &file); err != nil {
@@ -59,7 +59,7 @@ func (c Config) UnknownMetrics() (warnings []string, err error) {
 		for _, g := range file.Groups {
 			for _, r := range g.Rules {
 				known = append(known, r.Record)
-				known = append(known, metricsIn(r.Expr)...)
+				known = append(known, MetricsIn(r.Expr)...)
 			}
 		}
 	}
@@ -69,7 +69,7 @@ func (c Config) UnknownMetrics() (warnings []string, err error) {
 	slices.Sort(known)
 	known = slices.Compact(known)
 	for _, r := range own {
-		for _, name := range metricsIn(r.Expr) {
+		for _, name := range MetricsIn(r.Expr) {
 			if !slices.Contains(known, name) && !unlisted.MatchString(name) {
 				warnings = append(warnings, fmt.Sprintf("%s, line %d: the pagers have no metric %.100s%s", alertconfig.Path, r.Line, name, similarMetric(name, known)))
 			}

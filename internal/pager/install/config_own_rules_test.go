@@ -50,7 +50,7 @@ func TestTheMetricsOfAnExpressionAreThoseThatPrometheusFinds(t *testing.T) {
 				}
 				return nil
 			})
-			if got := metricsIn(r.Expr); !slices.Equal(got, want) {
+			if got := MetricsIn(r.Expr); !slices.Equal(got, want) {
 				t.Errorf("%s%s: got %q, want %q", r.Alert, r.Record, got, want)
 			}
 		}

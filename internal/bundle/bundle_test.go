@@ -1,0 +1,167 @@
+package bundle
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/packaging"
+)
+
+func twoClusters() Settings {
+	return Settings{Clusters: []Cluster{
+		{Name: "pve", Nodes: []string{"pve1", "pve2", "pve3"}},
+		{Name: "b", Nodes: []string{"b1", "2001:db8::2"}, CAFile: "ca.pem"},
+	}}
+}
+
+func writeFile(t *testing.T, dir, name, text string) string {
+	t.Helper()
+	file := filepath.Join(dir, name)
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+func promtool(t *testing.T, args ...string) {
+	t.Helper()
+	if _, err := exec.LookPath("promtool"); err != nil {
+		t.Skip("needs promtool: install the package prometheus")
+	}
+	if out, err := exec.CommandContext(t.Context(), "promtool", args...).CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+func TestLinksLeadToANodeThatRuns(t *testing.T) {
+	content, err := Render(twoClusters())
+	if err != nil {
+		t.Fatal(err)
+	}
+	link := ""
+	for name, text := range content.Rules {
+		var file struct{ Groups []alerts.Group }
+		if err := yaml.Unmarshal(text, &file); err != nil || strings.Contains(string(text), manual.SourceURL) {
+			t.Fatalf("%s is not valid, or links to the source: %v", name, err)
+		}
+		for _, g := range file.Groups {
+			for _, r := range g.Rules {
+				if r.Alert == "NodeDown" {
+					link = r.Annotations["runbook_url"]
+				}
+			}
+		}
+	}
+	tests := "rule_files: [rules.yaml]\ntests:\n"
+	for _, c := range []struct{ name, cluster, up, member, want string }{
+		{"the first is lost", "pve", "01", "01", "http://n2:9921"},
+		{"the second is lost", "pve", "10", "10", "http://n1:9921"},
+		{"the scrape of the first has not failed yet", "pve", "11", "01", "http://n2:9921"},
+		{"the scrape of the second has not failed yet", "pve", "11", "10", "http://n1:9921"},
+		{"no quorum", "pve", "01", "__", "http://n2:9921"},
+		{"the exporter of the member is down", "pve", "01", "10", "http://n2:9921"},
+		{"all are lost", "pve", "00", "__", "http://pve1:9921"},
+		{"the other cluster", "b", "01", "01", "https://n2:9921"},
+	} {
+		tests += "- name: " + c.name + "\n  interval: 1m\n  input_series:\n"
+		for i := range 2 {
+			tests += fmt.Sprintf(`  - {series: 'up{job="proxmox",cluster=%[1]q,instance="n%[2]d:9921"}', values: '_ %[3]c'}
+  - {series: 'quorate:instance_node{cluster=%[1]q,instance="n%[2]d:9921",node="n%[2]d"}', values: '_ 1'}
+  - {series: 'quorate:node_up{cluster=%[1]q,node="n%[2]d"}', values: '_ %[4]c'}
+`, c.cluster, i+1, c.up[i], c.member[i])
+		}
+		tests += fmt.Sprintf("  alert_rule_test: [{eval_time: 1m, alertname: A, exp_alerts: [{exp_labels: {cluster: %s}, exp_annotations: {link: %q}}]}]\n",
+			c.cluster, c.want+"/runbooks/NodeDown")
+	}
+	dir := t.TempDir()
+	writeFile(t, dir, "rules.yaml", fmt.Sprintf("groups: [{name: g, rules: [{alert: A, expr: group by (cluster) (up), annotations: {link: %q}}]}]", link))
+	promtool(t, "test", "rules", writeFile(t, dir, "test.yaml", tests))
+}
+
+func TestPrometheusAcceptsTheMergedFile(t *testing.T) {
+	dir := t.TempDir()
+	content, err := Render(twoClusters())
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, err := content.Files(false)
+	if err == nil {
+		_, err = packaging.WriteBundleFiles(dir+"/quorate", files, false)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	writeFile(t, dir, "own.yml", `groups:
+- name: own
+  rules:
+  - {alert: Down, expr: up == 0}
+  - {record: osds, expr: sum(ceph_osd_up)}
+  - {alert: NodeExporterDown, expr: 'up{job="node"} == 0 or node_load1 > 9'}
+  - {alert: Repaired, expr: 'up{job!~"proxmox|quorate-ceph"} == 0'}
+`)
+	const global = "global: # ours\n  scrape_interval: 60s\n  scrape_timeout: 45s\n  external_labels: {cluster: office}\n"
+	f := PrometheusFile{Dir: dir, BundleDir: dir + "/quorate", Text: []byte(global + `rule_files: [own.yml]
+scrape_configs:
+- job_name: ceph
+  static_configs: [{targets: ['pve1:9283']}]
+`)}
+	merged, notes, err := f.Merge(content.Jobs)
+	if err != nil || !strings.HasPrefix(string(merged), global) || !strings.Contains(string(merged), `"quorate/rules/*.yaml"`) {
+		t.Fatalf("%v\n%s", err, merged)
+	}
+	want := `The rules of Quorate also read the metrics of your job "ceph". Give its targets the label cluster, with the name of their cluster. Otherwise you get false alerts.
+/own.yml: your rule Down can also match the series of Quorate. To keep its result, write up{job!~"proxmox|quorate-ceph"}.
+/own.yml: your rule osds can also match the series of Quorate. To keep its result, write ceph_osd_up{job!~"proxmox|quorate-ceph"}.`
+	if got := strings.ReplaceAll(strings.Join(notes, "\n"), dir, ""); got != want {
+		t.Errorf("notes:\n%s", got)
+	}
+	f.Text = merged
+	if again, _, err := f.Merge(content.Jobs); err != nil || string(again) != string(merged) {
+		t.Errorf("second run: %v\n%s", err, again)
+	}
+	promtool(t, "check", "config", "--lint=none", writeFile(t, dir, "prometheus.yml", string(merged)))
+}
+
+func TestMergeNeverScrapesOrEvaluatesTwice(t *testing.T) {
+	examples, err := packaging.ReadParts(packaging.Part{Files: packaging.Examples(), Pattern: packaging.Prometheus})
+	if err != nil {
+		t.Fatal(err)
+	}
+	example := string(examples["prometheus.yml"])
+	for _, c := range []struct {
+		text, refusal string
+		jobs          int
+	}{
+		{text: example, jobs: 4},
+		{text: "rule_files: [quorate/rules/*]\nscrape_config_files: [./quorate/scrape.yaml]\n"},
+		{text: strings.ReplaceAll(example, "cluster: pve", "cluster: old"), refusal: "already scrapes pve1:9921"},
+		{text: strings.ReplaceAll(example, "    params:", "    scheme: https\n    params:"), refusal: "already scrapes pve1:9921"},
+		{text: example + "    sample_limit: 9\n", refusal: `"ceph" already scrapes`},
+		{text: "scrape_configs:\n- {job_name: proxmox, metrics_path: /pve}\n", refusal: `line 2: your job "proxmox"`},
+		{text: "route: {receiver: a}\n", refusal: "give your prometheus.yml"},
+	} {
+		f := PrometheusFile{Text: []byte(c.text), Dir: "/etc/prometheus", BundleDir: "/etc/prometheus/quorate"}
+		merged, _, err := f.Merge(twoClusters().Jobs())
+		if c.refusal != "" {
+			if err == nil || !strings.Contains(err.Error(), c.refusal) {
+				t.Errorf("got %v, want %s", err, c.refusal)
+			}
+			continue
+		}
+		var got struct {
+			Rules []string `yaml:"rule_files"`
+			Jobs  []Job    `yaml:"scrape_configs"`
+		}
+		if err != nil || yaml.Unmarshal(merged, &got) != nil || len(got.Rules) != 1 || len(got.Jobs) != c.jobs {
+			t.Errorf("%v\n%s", err, merged)
+		}
+	}
+}

@@ -1,0 +1,47 @@
+package bundle
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/quorate/quorate/internal/manual"
+)
+
+// runningExporter finds one exporter of a cluster that answers. The scrape of a lost node can fail after the alert has begun, so it
+// prefers the members of the quorate partition, and then the newest answer.
+const runningExporter = `topk(1, 2 * timestamp(up{job="proxmox",cluster=%[1]q}) * up` +
+	` and on (cluster, instance) (quorate:instance_node and on (cluster, node) quorate:node_up == 1)` +
+	` or timestamp(up{job="proxmox",cluster=%[1]q}) * up) > 0`
+
+// linkBases returns the start of the links to runbooks, or "" if the settings have no address. That for rules can be a template,
+// which is valid in a YAML scalar without quotes.
+func (s Settings) linkBases() (rules, dashboards string, err error) {
+	if s.RunbookURL != "" {
+		base, err := manual.ParseBase(s.RunbookURL)
+		return base, base, err
+	}
+	if len(s.Clusters) == 0 {
+		return "", "", nil
+	}
+	first := s.Clusters[0]
+	rules = first.runningNode() // also for alerts without a cluster
+	for _, c := range s.Clusters[1:] {
+		rules = fmt.Sprintf(`{{ if eq $labels.cluster %q }}%s{{ else }}%s{{ end }}`, c.Name, c.runningNode(), rules)
+	}
+	return "http" + rules, first.scheme() + "://" + first.Targets()[0], nil
+}
+
+// runningNode returns a template for what follows "http" in the address of a node that runs, or else of the first node.
+func (c Cluster) runningNode() string {
+	return fmt.Sprintf("%s://{{ with query `%s` }}{{ . | first | label `instance` }}{{ else }}%s{{ end }}",
+		strings.TrimPrefix(c.scheme(), "http"), fmt.Sprintf(runningExporter, c.Name), c.Targets()[0])
+}
+
+func rebase(files map[string][]byte, base string) {
+	if base == "" {
+		return
+	}
+	for name, text := range files {
+		files[name] = []byte(manual.Rebase(string(text), base))
+	}
+}
