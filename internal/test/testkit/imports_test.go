@@ -13,6 +13,7 @@ var layers = [][]string{
 	{"operate", "provision"},
 	{"internal/command"},
 	{"internal/exporter", "internal/operation"},
+	{"internal/bundle"},
 	{"internal/pager"},
 	{"internal/nodes", "collector"},
 	{"internal/cluster", "internal/ui", "dashboards"},
