@@ -73,9 +73,9 @@ func Merge(text []byte, blocks ...Block) ([]byte, error) {
 		return nil, err
 	}
 	s := newSource(text)
-	// All keys come first, so that the blocks go into the same text as in the next run.
+	// All keys and line breaks come first, so that the blocks go into the same text as in the next run.
 	for _, b := range blocks {
-		if !s.addKeys(b.Path, want) || !s.means(want) {
+		if !s.addKeys(b.Path, want) || !s.breakAfterBracket(b.Path) || !s.means(want) {
 			return nil, refusal(b.Path)
 		}
 	}
@@ -171,7 +171,6 @@ func (s *source) addBlock(b Block, want *yaml.Node) error {
 	case list.Kind != yaml.SequenceNode:
 		return refusal(b.Path)
 	case isFlow(list):
-		s.breakAfterBracket(list, indent)
 		line = list.Line
 		b.First = true
 		if b.Items, err = flowEntries(items); err != nil {
@@ -198,13 +197,22 @@ func (s *source) addBlock(b Block, want *yaml.Node) error {
 	return nil
 }
 
-// breakAfterBracket moves what follows the opening bracket of a list to the next line.
-func (s *source) breakAfterBracket(list *yaml.Node, indent int) {
+// breakAfterBracket moves what follows the opening bracket of a list to the next line. It reports whether the list exists.
+func (s *source) breakAfterBracket(path []string) bool {
+	root, err := parseAsWritten(s.bytes())
+	list := Get(root, path...)
+	if err != nil || list == nil {
+		return false
+	}
+	if !isFlow(list) {
+		return true
+	}
 	before, from := s.cut(list)
 	if anchor, rest, _ := strings.Cut(from, "["); !isBlankOrComment(rest) {
 		s.lines[list.Line-1] = before + anchor + "[" + s.newline
-		s.lines = slices.Insert(s.lines, list.Line, strings.Repeat(" ", indent)+rest)
+		s.lines = slices.Insert(s.lines, list.Line, strings.Repeat(" ", indentation(before)+2)+rest)
 	}
+	return true
 }
 
 // flowEntries returns one line for each entry of a list in flow style.

@@ -4,11 +4,32 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"github.com/quorate/quorate/internal/text/textfile"
 )
+
+// ReadFile reads a file to merge into. It fails if the output of the command is redirected to that file.
+func ReadFile(path string, output io.Writer) ([]byte, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if f, ok := output.(*os.File); ok {
+		if target, err := f.Stat(); err == nil && os.SameFile(info, target) {
+			if info.Size() == 0 {
+				return nil, fmt.Errorf("the shell has emptied %s, because the output is redirected to it: restore it from a backup, "+
+					"and use --write; until then, do not restart its service", path)
+			}
+			return nil, fmt.Errorf("the output is redirected to %s itself: use --write instead", path)
+		}
+	}
+	return textfile.Read(path, 16<<20)
+}
 
 // WriteFile replaces a file atomically, with the same mode and owner, and returns the name of a new backup. It follows symbolic links.
 // If the file has this text already, it writes nothing and returns no name.

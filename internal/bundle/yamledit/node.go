@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/text/yamlfile"
 )
 
 // Parse returns the top mapping of a file, with aliases and merge keys resolved, and without comments.
@@ -20,7 +22,11 @@ func Parse(text []byte) (*yaml.Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Clone(root), nil
+	flat, mistake := yamlfile.Flatten(root)
+	if mistake != nil {
+		return nil, fmt.Errorf("line %d: %s", mistake.Line, mistake.WithoutValues())
+	}
+	return Clone(flat), nil
 }
 
 func parseAsWritten(text []byte) (*yaml.Node, error) {
@@ -65,11 +71,8 @@ func Redact(err error) error {
 	return errors.New(lineNumber.FindString(err.Error()) + problem)
 }
 
-// Clone returns a deep copy with aliases and merge keys resolved, and without anchors and comments.
+// Clone returns a deep copy of a resolved node, without comments.
 func Clone(n *yaml.Node) *yaml.Node {
-	if n.Kind == yaml.AliasNode {
-		return Clone(n.Alias)
-	}
 	c := &yaml.Node{Kind: n.Kind, Style: n.Style, Tag: n.Tag, Value: n.Value, Line: n.Line, Column: n.Column}
 	if n.Tag == nullTag {
 		c.Value = "null" // in flow style, the library writes an empty value as a string
@@ -77,24 +80,8 @@ func Clone(n *yaml.Node) *yaml.Node {
 	if strings.Contains(n.Value, "\n") {
 		c.Style = yaml.DoubleQuotedStyle // valid at any indentation
 	}
-	var merged []*yaml.Node
-	for i := 0; i < len(n.Content); i++ {
-		if n.Kind != yaml.MappingNode || i%2 == 1 || n.Content[i].Tag != "!!merge" {
-			c.Content = append(c.Content, Clone(n.Content[i]))
-			continue
-		}
-		i++
-		merged = []*yaml.Node{Clone(n.Content[i])}
-		if merged[0].Kind == yaml.SequenceNode {
-			merged = merged[0].Content
-		}
-	}
-	for _, m := range merged {
-		for pair := range slices.Chunk(m.Content, 2) {
-			if Get(c, pair[0].Value) == nil {
-				c.Content = append(c.Content, pair...)
-			}
-		}
+	for _, child := range n.Content {
+		c.Content = append(c.Content, Clone(child))
 	}
 	return c
 }

@@ -1,0 +1,88 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/quorate/quorate/internal/bundle/ammerge"
+	"github.com/quorate/quorate/internal/bundle/yamledit"
+)
+
+func newBundleAlertmanagerCommand(app *kingpin.Application) subcommand {
+	c := app.GetCommand("bundle").Command("alertmanager", "Add the routes of Quorate to your alertmanager.yml. Also adds inhibition rules and templates, and prints the result. Your settings and comments stay. Run it again after you update Quorate or change a receiver.")
+	file := c.Arg("file", "Read this file, for example /etc/prometheus/alertmanager.yml.").Required().String()
+	write := c.Flag("write", "Replace the file and keep a backup, instead of printing the result.").Bool()
+	var choice ammerge.Choice
+	c.Flag("critical-receiver", "Send critical alerts to this receiver, instead of the one that your routes select. Can be repeated. Later runs keep the choice.").PlaceHolder("NAME").StringsVar(&choice.Critical)
+	c.Flag("warning-receiver", "Send warnings to this receiver, instead of the one that your routes select. Can be repeated. Later runs keep the choice.").PlaceHolder("NAME").StringsVar(&choice.Warning)
+	c.Flag("bundle", "Use the bundle in this directory, instead of the directory quorate beside the file. Later runs keep the choice.").PlaceHolder("DIR").StringVar(&choice.Bundle)
+	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
+		return 0, mergeAlertmanager(stdout, stderr, *file, choice, *write)
+	}}
+}
+
+func mergeAlertmanager(stdout, stderr io.Writer, file string, choice ammerge.Choice, write bool) error {
+	text, err := yamledit.ReadFile(file, stdout)
+	if err != nil {
+		return err
+	}
+	if choice.Bundle != "" {
+		if choice.Bundle, err = filepath.Abs(choice.Bundle); err != nil {
+			return err
+		}
+	}
+	merged, err := ammerge.Merge(text, choice)
+	if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	if err := checkTemplateFile(file, merged.Template); err != nil {
+		if write {
+			return err
+		}
+		merged.Warnings = append(merged.Warnings, err.Error())
+	}
+	if write {
+		err = replaceConfig(stdout, "Alertmanager", file, merged.Text)
+	} else {
+		_, err = stdout.Write(merged.Text)
+	}
+	if err != nil {
+		return err
+	}
+	for _, note := range merged.Notes {
+		say(stderr, "%s\n", note)
+	}
+	for _, warning := range merged.Warnings {
+		say(stderr, "warning: %s\n", warning)
+	}
+	return nil
+}
+
+// checkTemplateFile is needed because Alertmanager accepts a missing template file, and then fails to send each message.
+func checkTemplateFile(config, template string) error {
+	if !filepath.IsAbs(template) {
+		template = filepath.Join(filepath.Dir(config), template)
+	}
+	if _, err := os.Stat(template); err != nil {
+		return fmt.Errorf("the messages need the templates of the bundle (%w): run `quorate bundle write`, and give its directory with --bundle", err)
+	}
+	return nil
+}
+
+// replaceConfig writes the configuration file of a service, and says what to do next.
+func replaceConfig(stdout io.Writer, service, file string, text []byte) error {
+	backup, err := yamledit.WriteFile(file, text)
+	switch {
+	case err != nil:
+		return err
+	case backup == "":
+		say(stdout, "%s: unchanged\n", file)
+	default:
+		say(stdout, "%s: updated; the old file is %s. Reload %s.\n", file, backup, service)
+	}
+	return nil
+}

@@ -1,0 +1,43 @@
+package ammerge
+
+import (
+	"crypto/sha256"
+	_ "embed"
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/bundle/yamledit"
+)
+
+// released has the fingerprint of each inhibition rule of the releases whose manual told users to copy them.
+//
+//go:embed released.txt
+var released string
+
+func fingerprint(rule *yaml.Node) string {
+	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(yamledit.Canonical(rule))))
+}
+
+// commentOutPasted disables unchanged copies of our inhibition rules. Old ones suppress alerts that must now be sent.
+func commentOutPasted(text []byte, example *yaml.Node) ([]byte, int, error) {
+	known := strings.Fields(released)
+	for _, rule := range yamledit.Items(example, "inhibit_rules") {
+		known = append(known, fingerprint(rule))
+	}
+	return yamledit.CommentOut(text, []string{"inhibit_rules"}, func(rule *yaml.Node) bool {
+		return slices.Contains(known, fingerprint(rule))
+	})
+}
+
+// hasPastedRoute reports whether a tree has the first route of the example. The copy stays, because the user's alerts may depend on it.
+func hasPastedRoute(r *route) bool {
+	for _, m := range yamledit.Items(r.node, "matchers") {
+		if strings.Contains(m.Value, `"ClusterQuorumLost|ClusterUnreachable"`) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(r.children, hasPastedRoute)
+}
