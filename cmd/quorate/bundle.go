@@ -15,7 +15,7 @@ import (
 )
 
 func newBundleCommand(app *kingpin.Application) subcommand {
-	parent := app.Command("bundle", "Alert rules, runbooks and dashboards for your own Prometheus, Alertmanager and Grafana.")
+	parent := app.Command("bundle", "Use your own Prometheus, Alertmanager and Grafana.")
 	c := parent.Command("write", "Write alert rules and dashboards into a directory. Also writes runbooks and example configurations. Run it again to update the files: it keeps the settings of earlier runs. Use this if you have your own Prometheus, Alertmanager or Grafana.")
 	dir := c.Arg("dir", "Write into this directory, for example /etc/prometheus/quorate. It is created if it does not exist.").Required().String()
 	force := c.Flag("force", "Also overwrite files that you have changed.").Bool()

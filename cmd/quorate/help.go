@@ -117,7 +117,7 @@ func overview(commands []*kingpin.CmdModel) []helpGroup {
 
 // overviewRows returns a row for each subcommand. Those of some commands share one row, so that the help fits on a screen.
 func overviewRows(c *kingpin.CmdModel) [][2]string {
-	if len(c.Commands) == 0 || slices.Contains([]string{"silence", "node", "maintenance", "operation", "backup", "drill"}, c.Name) {
+	if len(c.Commands) == 0 || slices.Contains([]string{"silence", "bundle", "node", "maintenance", "operation", "backup", "drill"}, c.Name) {
 		return summaries([]*kingpin.CmdModel{c})
 	}
 	return summaries(c.FlattenedCommands())
