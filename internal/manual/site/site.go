@@ -102,6 +102,9 @@ func title(markdown string) string {
 // fileLink matches the start of a relative link to a Markdown file.
 var fileLink = regexp.MustCompile(`(<a href="[\w./-]+)\.md\b`)
 
+// lineComment matches the comment beside a command. A phone shows it below the command.
+var lineComment = regexp.MustCompile(` {2,}# [^<\n]*\n`)
+
 // render returns a whole page. root is the relative path from it to the status page.
 func render(markdown, root string) ([]byte, error) {
 	var body bytes.Buffer
@@ -109,6 +112,8 @@ func render(markdown, root string) ([]byte, error) {
 	if err := converter.Convert([]byte(markdown), &body); err != nil {
 		return nil, err
 	}
-	fill := strings.NewReplacer("@TITLE@", html.EscapeString(title(markdown)), "@ROOT@", root, "@BODY@", fileLink.ReplaceAllString(body.String(), "$1"))
+	text := fileLink.ReplaceAllString(body.String(), "$1")
+	text = lineComment.ReplaceAllString(text, `<span class="comment">$0</span>`)
+	fill := strings.NewReplacer("@TITLE@", html.EscapeString(title(markdown)), "@ROOT@", root, "@BODY@", text)
 	return []byte(fill.Replace(frame)), nil
 }
