@@ -79,7 +79,7 @@ func (l *Lab) startDemo(ctx context.Context, o DemoOptions, step func(string)) (
 	if pages, err = l.DemoPages(); err != nil {
 		return pages, err
 	}
-	if err := writeGrafana(filepath.Join(l.o.Dir, "grafana"), o, pages.Prometheus, pages.Alertmanager); err != nil {
+	if err := writeGrafana(filepath.Join(l.o.Dir, "grafana"), o, pages.Prometheus, pages.Alertmanager, pages.Status[0]); err != nil {
 		return pages, fmt.Errorf("dashboards: %w", err)
 	}
 	vms := demoVMs()

@@ -49,8 +49,18 @@ func (l *Lab) messagePath(name string) string {
 	return filepath.Join(l.NodeDir(0), "messages", name+".json")
 }
 
-// Messages returns the messages of the demo, the oldest first.
-func (l *Lab) Messages() ([]Message, error) { return readAll[Message](l.messagePath("*")) }
+// Messages returns the messages of the demo, the oldest first. Their links have the addresses that open outside of the lab.
+func (l *Lab) Messages() ([]Message, error) {
+	all, err := readAll[Message](l.messagePath("*"))
+	pages, _ := l.DemoPages() // without them, the links stay
+	for n, outside := range pages.Status {
+		inside := fmt.Sprintf("http://%s:9921/", l.Addr(n+1, Link0))
+		for i := range all {
+			all[i].Body = strings.ReplaceAll(all[i].Body, inside, "http://"+outside+"/")
+		}
+	}
+	return all, err
+}
 
 // FollowMessages calls next for each message, also for future ones, until next returns false, ctx ends or the lab is removed.
 func (l *Lab) FollowMessages(ctx context.Context, next func(Message) bool) error {

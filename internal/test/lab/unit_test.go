@@ -433,7 +433,7 @@ func TestNamesOfLabsDiffer(t *testing.T) {
 func TestDemoWritesAFolderForGrafana(t *testing.T) {
 	dir := t.TempDir()
 	o := DemoOptions{Dashboards: dashboards.Files(), Provisioning: dashboards.Provisioning(), Options: Options{Pace: 15}}
-	if err := writeGrafana(dir, o, "127.0.0.1:19920", "127.0.0.1:19921"); err != nil {
+	if err := writeGrafana(dir, o, "127.0.0.1:19920", "127.0.0.1:19921", "127.0.0.1:19922"); err != nil {
 		t.Fatal(err)
 	}
 	read := func(name string, into any) {
