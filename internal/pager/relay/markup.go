@@ -86,7 +86,7 @@ func backslashes(text, special string) string {
 }
 
 // link matches a URL that services show as it is. A backslash in it would become a part of the link.
-var link = regexp.MustCompile(`\bhttps?://[A-Za-z0-9][A-Za-z0-9._~/%#?=&:+@-]*`)
+var link = regexp.MustCompile(`\bhttps?://(?:[A-Za-z0-9]|\[[0-9a-f:]+\]:)[A-Za-z0-9._~/%#?=&:+@-]*`)
 
 // escapeMarkdown returns Markdown that shows a text as it is.
 func escapeMarkdown(text string) string {

@@ -58,3 +58,10 @@ func TestTheLinkOfAMessageLeadsToANodeThatRuns(t *testing.T) {
 		})
 	}
 }
+
+func TestALinkToAnIPv6AddressIsNotEscaped(t *testing.T) {
+	const text = "Runbook: http://[2001:db8::2]:9921/docs/pager#if-no-message-arrives"
+	if got := escapeMarkdown(text); got != text {
+		t.Error(got)
+	}
+}
