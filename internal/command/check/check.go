@@ -29,7 +29,7 @@ const (
 	OK      State = "ok"
 	Failed  State = "failed"
 	Absent  State = "absent"  // this machine does not have it
-	Unknown State = "unknown" // only root can read it
+	Unknown State = "unknown" // it cannot be read, for example without root
 )
 
 type Item struct {
@@ -266,7 +266,10 @@ func (r Report) WriteText(w io.Writer) error {
 	n := r.count()
 	fmt.Fprintf(&b, "%s: %d ok, %d failed", plaintext.Line(r.Machine), n[OK], n[Failed])
 	if n[Unknown] > 0 {
-		fmt.Fprintf(&b, ", %d unknown without root", n[Unknown])
+		fmt.Fprintf(&b, ", %d unknown", n[Unknown])
+	}
+	if slices.ContainsFunc(r.Items, func(i Item) bool { return i.State == Unknown && strings.HasPrefix(i.Repair, "sudo ") }) {
+		b.WriteString(" without root")
 	}
 	b.WriteByte('\n')
 	if n[OK]+n[Failed]+n[Unknown] == 0 {

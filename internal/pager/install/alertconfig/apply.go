@@ -66,8 +66,8 @@ func (c Config) Apply(shipped map[string][]byte) (map[string][]byte, error) {
 	return out, nil
 }
 
-// causes are the alerts whose faults the other rules leave out, whether or not the alert exists.
-func causes() []string { return []string{"ClusterQuorumLost", "ClusterUnreachable", "NodeDown"} }
+// Causes are the alerts whose faults the other rules leave out, whether or not the alert exists.
+func Causes() []string { return []string{"ClusterQuorumLost", "ClusterUnreachable", "NodeDown"} }
 
 // checkNames refuses alerts that do not exist. Those without the label subject make the pager work, and cannot be changed.
 func (c Config) checkNames(files map[string]ruleFile) error {
@@ -86,7 +86,7 @@ func (c Config) checkNames(files map[string]ruleFile) error {
 		if exists && !can {
 			return errorAt(one.line, "the pager needs the alert %s as it is: remove it from the file", one.alert)
 		}
-		if one.off && slices.Contains(causes(), one.alert) {
+		if one.off && slices.Contains(Causes(), one.alert) {
 			return errorAt(one.line, "%s cannot be switched off, because other alerts do not fire for the fault that it reports: "+
 				"use `quorate silence add`", one.alert)
 		}

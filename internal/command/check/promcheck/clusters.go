@@ -1,0 +1,175 @@
+package promcheck
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/command/check"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// A cluster is the main targets with one value of the label cluster.
+type cluster []target
+
+// nodeName returns the node of a target. Without data it is the host in its name, as in the rules.
+func (t target) nodeName() string {
+	host, _, _ := strings.Cut((&url.URL{Host: t.instance}).Hostname(), ".")
+	return cmp.Or(t.node, t.recorded, host)
+}
+
+func (c cluster) members() (nodes []string) {
+	for _, t := range c {
+		nodes = append(nodes, t.members...)
+	}
+	return distinct(nodes)
+}
+
+func (c cluster) scrapes(node string) bool {
+	return slices.ContainsFunc(c, func(t target) bool { return t.nodeName() == node })
+}
+
+// names returns the names of clusters that the targets report.
+func (c cluster) names() (names []string) {
+	for _, t := range c {
+		if t.clusterName != "" {
+			names = append(names, t.clusterName)
+		}
+	}
+	return distinct(names)
+}
+
+// completes reports whether both are parts of one cluster. Two clusters can have the same names of nodes, but then a name has two targets.
+func (c cluster) completes(other cluster) bool {
+	overlap := slices.ContainsFunc(other, func(t target) bool { return c.scrapes(t.nodeName()) })
+	return !overlap && len(c.members()) > 0 && slices.Equal(c.members(), other.members()) && len(slices.Concat(c, other).names()) < 2
+}
+
+// isSeveral reports whether the targets belong to more than one cluster.
+func (c cluster) isSeveral() bool {
+	for _, a := range c {
+		for _, b := range c {
+			shareNode := slices.ContainsFunc(a.members, func(node string) bool { return slices.Contains(b.members, node) })
+			if a.members != nil && b.members != nil && !shareNode {
+				return true
+			}
+		}
+	}
+	return len(c.names()) > 1
+}
+
+func (s snapshot) checkClusters() []check.Item {
+	clusters := map[string]cluster{}
+	for _, t := range s.targets {
+		if t.isMain() || s.isMisnamed(t) {
+			clusters[t.cluster] = append(clusters[t.cluster], t)
+		}
+	}
+	items := s.checkLabels(clusters)
+	for _, label := range sortedKeys(clusters) {
+		whole := clusters[label]
+		for _, other := range sortedKeys(clusters) {
+			if clusters[label].completes(clusters[other]) { // a node with a wrong label is not missing
+				whole = slices.Concat(whole, clusters[other])
+			}
+		}
+		of := ""
+		if len(clusters) > 1 && label != "" {
+			of = " of " + label
+		}
+		items = append(items, whole.checkNodes("nodes"+of)...)
+		items = append(items, s.checkCephJob("Ceph job"+of, clusters[label]))
+	}
+	return items
+}
+
+func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) {
+	const (
+		name   = "labels"
+		repair = "set `labels: {cluster: NAME}` on the targets of both jobs, with one name for each cluster"
+	)
+	if without := s.named(func(t target) bool { return t.cluster == "" }); without != nil {
+		items = append(items, failed(name, "no label cluster on "+list(without), repair))
+	}
+	labels := slices.DeleteFunc(sortedKeys(clusters), func(label string) bool { return label == "" })
+	for i, label := range labels {
+		if clusters[label].isSeveral() {
+			items = append(items, failed(name, fmt.Sprintf("nodes of different clusters have the label cluster=%q", label), repair))
+		}
+		for _, other := range labels[i+1:] {
+			if clusters[label].completes(clusters[other]) {
+				items = append(items, failed(name, fmt.Sprintf("nodes of one cluster have the labels cluster=%q and cluster=%q", label, other), repair))
+			}
+		}
+	}
+	differing := s.named(func(t target) bool {
+		return slices.ContainsFunc(s.targets, func(main target) bool {
+			return main.isMain() && main.sameExporter(t) && main.cluster != t.cluster && main.cluster != "" && t.cluster != ""
+		})
+	})
+	if differing != nil {
+		items = append(items, failed(name, "the label cluster differs from that in the job proxmox on "+list(differing), repair))
+	}
+	if with := s.named(func(t target) bool { return t.Labels["node"] != "" }); with != nil {
+		items = append(items, failed(name, "a target label node makes alerts name the wrong node: "+list(with),
+			"remove the label node from the targets and from relabel_configs"))
+	}
+	return orGood(items, name, "cluster: "+list(labels))
+}
+
+func (c cluster) checkNodes(name string) (items []check.Item) {
+	members := c.members()
+	if len(members) == 0 {
+		return []check.Item{unknown(name, "no target reports the nodes of the cluster", "repair the targets; if they are up, run `quorate check` on a node")}
+	}
+	var unidentified, seen, twice []string
+	for _, t := range c {
+		switch {
+		case t.node == "" && !slices.Contains(members, t.nodeName()):
+			unidentified = append(unidentified, t.instance)
+		case t.node != "" && slices.Contains(seen, t.node):
+			twice = append(twice, t.node)
+		}
+		seen = append(seen, t.node)
+	}
+	if twice != nil && !c.isSeveral() {
+		items = append(items, failed(name, "more than one target for "+list(twice), "keep one target for each node, and give each cluster its own label"))
+	}
+	missing := slices.DeleteFunc(slices.Clone(members), c.scrapes)
+	switch {
+	case len(missing) == 0:
+	case unidentified == nil:
+		items = append(items, failed(name, "no target for "+list(missing), "add each node to both jobs (`quorate bundle write --nodes`, then `quorate bundle prometheus`), and reload Prometheus"))
+	default:
+		items = append(items, unknown(name, "no data from "+list(missing)+"; the node of "+list(unidentified)+" is unknown",
+			"repair the targets, and check that each node has one"))
+	}
+	return orGood(items, name, human.Count(len(members), "node")+" with a target")
+}
+
+func (s snapshot) checkCephJob(name string, c cluster) check.Item {
+	var without []string
+	for _, main := range c {
+		if !slices.ContainsFunc(s.targets, func(t target) bool { return t.sameExporter(main) && t.includesCeph() }) {
+			without = append(without, main.instance)
+		}
+	}
+	switch {
+	case without == nil:
+		return good(name, "each exporter is scraped for Ceph")
+	case len(without) < len(c):
+		return failed(name, "no job scrapes /ceph of "+list(without), "give the job for Ceph the same targets as the job proxmox")
+	case s.cephIn[c[0].cluster]:
+		return good(name, "another target has the metrics of Ceph")
+	}
+	return failed(name, "no job scrapes the metrics of Ceph, so no alert about Ceph can fire",
+		"add a job with the same targets and `metrics_path: /ceph`; it does no harm in a cluster without Ceph")
+}
+
+func (t target) includesCeph() bool {
+	params := t.url.Query()
+	collected := !params.Has("collect[]") || slices.Contains(params["collect[]"], "ceph")
+	return t.isForCeph() || (collected && !slices.Contains(params["exclude[]"], "ceph"))
+}

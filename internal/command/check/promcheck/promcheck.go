@@ -1,0 +1,173 @@
+// Package promcheck finds the mistakes in a Prometheus and an Alertmanager that monitor a cluster. It only reads their APIs, so it runs on
+// any machine. It takes a snapshot of Prometheus, and compares it with the rules and routes in this program.
+package promcheck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/command/check"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/wait"
+)
+
+const (
+	// maxInterval is the longest scrape interval with which the rules work.
+	maxInterval = time.Minute
+	// discoveryTime is how long Prometheus can have the old targets after a reload: they pass two timers of 5 s, and the time of the
+	// reload is rounded down.
+	discoveryTime = 11 * time.Second
+
+	runAgain = "run this check again in a minute"
+)
+
+// Run checks the Prometheus of p, and its Alertmanagers. If p has an Alertmanager, that address is read in place of theirs. show gets
+// what Run waits for.
+func Run(ctx context.Context, p client.Pager, show func(line string)) (check.Report, error) {
+	report := check.Report{Machine: cmp.Or(client.WithoutLogin(p.Prometheus), "Prometheus")}
+	shipped, err := shippedRules()
+	if err != nil {
+		return report, err
+	}
+	example, err := shippedRouting()
+	if err != nil {
+		return report, err
+	}
+	s, err := settledSnapshot(ctx, p, shipped, show)
+	if err != nil {
+		report.Items = []check.Item{unreadable("Prometheus", err)}
+		return report, nil
+	}
+	report.Items = slices.Concat(s.checkReload(), s.checkTargets(), s.checkRules(ctx, p, shipped), s.checkAlertmanagers(ctx, p, example, alertLabels(shipped)))
+	return report, nil
+}
+
+// A snapshot is the state of Prometheus. Each part has its own error, because a proxy can refuse single paths.
+type snapshot struct {
+	now time.Time // on the clock of Prometheus
+
+	loadedAt  time.Time
+	reloaded  bool
+	reloadErr error
+
+	targets    []target
+	cephIn     map[string]bool // by the label cluster: some job has the metrics of Ceph
+	targetsErr error
+
+	rules    []rule
+	rulesErr error
+}
+
+func readSnapshot(ctx context.Context, p client.Pager, shipped []rule) (s snapshot, err error) {
+	clock, err := p.Query(ctx, "vector(1)", time.Time{})
+	if err != nil {
+		return s, err
+	}
+	if len(clock) == 0 {
+		return s, errors.New("the answer is not from Prometheus: it is empty")
+	}
+	s.now = clock[0].Timestamp.Time()
+	s.loadedAt, s.reloaded, s.reloadErr = p.LastReload(ctx)
+	s.targets, s.cephIn, s.targetsErr = readTargets(ctx, p)
+	s.rules, s.rulesErr = readRules(ctx, p, shipped)
+	return s, nil
+}
+
+// settledSnapshot waits until the last reload has taken effect. What is still pending at the limit is unknown in the report.
+func settledSnapshot(ctx context.Context, p client.Pager, shipped []rule, show func(string)) (s snapshot, err error) {
+	poll := wait.Poll{
+		What:  "Prometheus",
+		Limit: discoveryTime + maxInterval + 15*time.Second,
+		Again: func(err error) bool { return client.HasStatus(err, http.StatusServiceUnavailable) }, // it is starting
+		Show:  show,
+	}
+	var readErr error
+	wasSettled := false
+	err = poll.Until(ctx, func(ctx context.Context) (bool, string, error) {
+		s, readErr = readSnapshot(ctx, p, shipped)
+		// A target is shown as up before its samples are stored, so a recent reload needs a second reading.
+		done := s.pending() == "" && (wasSettled || s.now.Sub(s.loadedAt) > poll.Limit)
+		wasSettled = s.pending() == ""
+		return done, cmp.Or(s.pending(), "the samples of the first scrapes"), readErr
+	})
+	if readErr != nil || errors.Is(err, wait.ErrTimeout) {
+		return s, readErr
+	}
+	return s, err
+}
+
+// pending names what will have its first result soon, or is "".
+func (s snapshot) pending() string {
+	if s.now.Sub(s.loadedAt) < discoveryTime {
+		return "the targets of the new configuration"
+	}
+	var unscraped []string
+	for _, t := range s.targets {
+		if t.ScrapeInterval <= model.Duration(maxInterval) && t.LastScrape.Before(cmp.Or(s.loadedAt, time.Unix(1, 0))) {
+			unscraped = append(unscraped, t.instance)
+		}
+	}
+	if unscraped != nil {
+		return "the first scrape of " + list(unscraped)
+	}
+	if slices.ContainsFunc(s.rules, func(r rule) bool { return r.frequent && r.Health == v1.RuleHealthUnknown }) {
+		return "the first evaluation of the rules"
+	}
+	return ""
+}
+
+func (s snapshot) checkReload() []check.Item {
+	const name = "configuration"
+	switch {
+	case s.reloadErr != nil:
+		return []check.Item{unreadable(name, s.reloadErr)}
+	case !s.reloaded:
+		return []check.Item{failed(name, "the last reload failed, so Prometheus uses an older configuration",
+			"correct what `promtool check config /etc/prometheus/prometheus.yml` shows, and reload Prometheus")}
+	}
+	return []check.Item{good(name, "loaded")}
+}
+
+func good(name, found string) check.Item {
+	return check.Item{Name: name, State: check.OK, Found: found}
+}
+
+func failed(name, found, repair string) check.Item {
+	return check.Item{Name: name, State: check.Failed, Found: found, Repair: repair}
+}
+
+func unknown(name, found, repair string) check.Item {
+	return check.Item{Name: name, State: check.Unknown, Found: found, Repair: repair}
+}
+
+// unreadable is the item for a failed request to Prometheus.
+func unreadable(name string, err error) check.Item {
+	repair := "check that Prometheus runs, and that --prometheus is its own URL, such as http://localhost:9090"
+	if client.NeedsLogin(err) {
+		repair = "give a login that may read the whole API: --prometheus https://USER:PASSWORD@HOST:PORT"
+	}
+	return unknown(name, "cannot be read: "+err.Error(), repair)
+}
+
+// orGood returns the problems, or a good item if there are none.
+func orGood(problems []check.Item, name, found string) []check.Item {
+	if len(problems) > 0 {
+		return problems
+	}
+	return []check.Item{good(name, found)}
+}
+
+func distinct(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+func list(names []string) string { return human.ShortList(distinct(names)) }
+
+func sortedKeys[T any](m map[string]T) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,221 @@
+package promcheck
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"os/exec"
+	"path"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/prometheus/prometheus/promql/parser"
+
+	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/bundle/ammerge"
+	"github.com/quorate/quorate/internal/bundle/mimir"
+	"github.com/quorate/quorate/internal/command/check"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/pager/relay"
+	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+// expect requires that the items that are not ok match the patterns, one each.
+func expect(t *testing.T, items []check.Item, patterns ...string) {
+	t.Helper()
+	var lines []string
+	for _, i := range items {
+		if i.State != check.OK {
+			lines = append(lines, fmt.Sprintf("%s %s: %s => %s", i.State, i.Name, i.Found, i.Repair))
+		}
+	}
+	got := strings.Join(lines, "\n")
+	if len(lines) != len(patterns) || !regexp.MustCompile("^"+strings.Join(patterns, ".*\n")).MatchString(got) {
+		t.Errorf("got:\n%s\nwant:\n%s", got, strings.Join(patterns, "\n"))
+	}
+}
+
+func needsLogin(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }
+
+func TestMistakesInARealPrometheus(t *testing.T) {
+	lab.Soak(t)
+	var all sync.WaitGroup // the cases mostly wait, so the limit of t.Parallel is too low
+	defer all.Wait()
+	run := func(name string, change func(*site), want ...string) {
+		all.Go(func() {
+			t.Run(name, func(t *testing.T) {
+				s := newSite(t)
+				change(s)
+				expect(t, must(Run(t.Context(), s.start(), nil)).Items, want...)
+			})
+		})
+	}
+
+	run("none with two clusters and the changes of a user", func(s *site) {
+		s.render(bundle.Settings{
+			Clusters:   []bundle.Cluster{s.cluster("home"), s.cluster("work")},
+			RunbookURL: "https://wiki.example/quorate",
+			AlertsFile: s.write("changes", "alerts: {GuestNotBackedUp: {enabled: false}, StorageNearFull: {threshold: 95}, DiskLost: {for: 1m}}"),
+		})
+		for name, text := range s.rules {
+			s.rules[name] = bytes.ReplaceAll(must(mimir.SplitFile(text)), []byte("- name: "), []byte("- name: my-"))
+		}
+		own := fmt.Appendf(nil, "route:\n  receiver: me\nreceivers:\n  - {name: me, webhook_configs: [{url: 'http://%s'}]}\n", testkit.Address(s))
+		s.routing = string(must(ammerge.Merge(own, ammerge.Choice{})).Text)
+		s.rules["user.yaml"] = []byte("groups: [{name: user, rules: [{alert: NodeDown, expr: up == 0}]}]")
+	})
+
+	run("none with the rules and routes of a pager", func(s *site) {
+		nodes := []install.Node{{Name: "pve1", Addr: netip.MustParseAddr("127.0.0.1")}}
+		c := install.Config{Cluster: "home", Exporter: 9921, Nodes: nodes, Pagers: nodes, Notify: must(relay.ParseNotify("me@example.com"))}
+		for _, f := range must(c.Files(nodes[0])) {
+			if strings.Contains(f.Path, "/rules/") {
+				s.rules[path.Base(f.Path)] = f.Data
+			}
+			if path.Base(f.Path) == "alertmanager.yml" {
+				s.routing = string(f.Data)
+			}
+		}
+	})
+
+	run("missing node, no Ceph job, no rules, placeholder", func(s *site) {
+		s.jobs = s.jobs[:1]
+		s.jobs[0].Static[0].Targets = s.jobs[0].Static[0].Targets[:2]
+		s.rules = nil
+		s.routing = exampleRouting()
+	},
+		"failed nodes: no target for pve3 => add each node",
+		"failed Ceph job: no job scrapes the metrics of Ceph.*metrics_path: /ceph",
+		"failed rules: Prometheus has no rules.*quorate bundle write",
+		"failed receivers: the placeholder .* day, page =>")
+
+	run("job name, no cluster label, label node, partly loaded, no Alertmanager", func(s *site) {
+		s.jobs[0].Static[0].Labels = map[string]string{"job": "pve", "node": "x"}
+		s.rules = map[string][]byte{"boot.yaml": s.rules["boot.yaml"]}
+		s.alertmanager = ""
+	},
+		"failed job name: .*job_name: proxmox",
+		"failed labels: no label cluster",
+		"failed labels: a target label node",
+		"failed rules: partly loaded: rules of backups.yaml",
+		"failed Alertmanager: Prometheus has no Alertmanager")
+
+	run("TLS, login, old rules, dead Alertmanager", func(s *site) {
+		secured := s.serve(true, needsLogin)
+		s.jobs[0].Static[0].Targets = []string{secured, s.serve(false, needsLogin)}
+		s.jobs[1].Static[0].Targets = s.jobs[0].Static[0].Targets
+		s.jobs[1].Scheme = "https"
+		const old = "8a97bdc:alerts/rules/"
+		names, err := exec.Command("git", "ls-tree", "--full-tree", "--name-only", old).Output()
+		if err != nil {
+			s.Skip("needs the history of the repository")
+		}
+		clear(s.rules)
+		for _, name := range strings.Fields(string(names)) {
+			s.rules[name] = must(exec.Command("git", "show", old+name).Output())
+		}
+		s.routing = ""
+	},
+		"failed targets: down: .*set `scheme: https`",
+		"failed targets: down: .*remove `scheme: https`",
+		"failed targets: down: .*401.*set basic_auth",
+		"failed targets: down: .*x509.*set tls_config",
+		"unknown nodes: no target reports",
+		"failed rules: from an older or newer version",
+		"failed Alertmanager: .* refuses the connection")
+
+	run("mixed labels, loaded twice, failing, no routes", func(s *site) {
+		nodes := s.jobs[0].Static[0].Targets
+		s.jobs[0].Static[0].Targets = nodes[:2]
+		s.jobs[0].Static = append(s.jobs[0].Static, bundle.TargetGroup{Targets: nodes[2:], Labels: map[string]string{"job": "proxmox", "cluster": "hone"}})
+		s.rules["copy.yaml"] = s.rules["boot.yaml"]
+		s.rules["quorum.yaml"] = bytes.ReplaceAll(s.rules["quorum.yaml"], []byte("interval: 15s"), []byte("limit: 1\n    interval: 1s"))
+		s.routing = fmt.Sprintf("route: {receiver: me}\nreceivers: [{name: me, webhook_configs: [{url: 'http://%s'}]}]", testkit.Address(s))
+	},
+		`failed labels: nodes of one cluster have the labels cluster="home" and cluster="hone"`,
+		"failed labels: the label cluster differs",
+		"failed rules: .* loaded twice.*boot.yaml.*copy.yaml",
+		"failed evaluation: .*exceeded limit",
+		"failed routes: .* for CephPGsInactive, ClusterQuorumLost, CorosyncLinkDown, NodeAway.*quorate bundle alertmanager",
+		"failed inhibitions: missing")
+
+	run("interval, one label for two clusters, a route in front", func(s *site) {
+		s.render(bundle.Settings{Clusters: []bundle.Cluster{{Name: "home", Nodes: append(s.cluster("home").Nodes, s.cluster("work").Nodes...)}}})
+		s.jobs[1].Interval = "1y" // so that no scrape falls into the test
+		s.rules = nil
+		s.routing = strings.Replace(s.routing, "  routes:\n", "  routes:\n    - {match_re: {alertname: Node.own}, receiver: nobody}\n", 1)
+	},
+		"unknown targets: not scraped yet",
+		"failed scrape interval: 1y in job quorate/home/ceph.*scrape_interval: 15s",
+		"failed labels: nodes of different clusters",
+		"failed rules: Prometheus has no rules",
+		"failed routes: .* for NodeDown =>",
+		"failed receivers: no address in nobody")
+}
+
+func TestWhatCannotBeReadIsUnknown(t *testing.T) {
+	s := site{T: t}
+	report := must(Run(t.Context(), client.Direct("http://me:secret@"+s.serve(false, needsLogin), ""), nil))
+	expect(t, report.Items, "unknown Prometheus: cannot be read: the answer is 401.*USER:PASSWORD")
+	var text strings.Builder
+	if err := report.WriteText(&text); err != nil || strings.Contains(text.String(), "secret") || !strings.HasSuffix(text.String(), "1 unknown\n") {
+		t.Errorf("%v: %s", err, &text)
+	}
+
+	onlyQueries := s.serve(false, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/api/v1/query" {
+			fmt.Fprint(w, "{}")
+			return
+		}
+		fmt.Fprint(w, `{"status":"success","data":{"resultType":"vector","result":[{"metric":{},"value":[1800000000,"1"]}]}}`)
+	})
+	expect(t, must(Run(t.Context(), client.Direct(onlyQueries, ""), nil)).Items,
+		"unknown configuration", "unknown targets", "unknown rules", "unknown Alertmanager")
+
+	hidden := must(parseRouting([]byte(strings.ReplaceAll(exampleRouting(), "http://127.0.0.1:9095/page", "<secret>"))))
+	expect(t, hidden.checkReceivers(must(shippedRouting()), []labelSet{{"severity": "critical"}}), "unknown receivers: Alertmanager hides the URL of page")
+}
+
+func TestDebiansDefaultAddressIsAPlaceholder(t *testing.T) {
+	c := must(parseRouting([]byte("route: {receiver: x}\nreceivers: [{name: x, email_configs: [{to: team-X+alerts@example.org}]}]")))
+	expect(t, c.checkReceivers(must(shippedRouting()), []labelSet{{"severity": "critical"}}), "failed receivers: the placeholder address")
+}
+
+func TestLoopbackMeansTheMachineOfPrometheus(t *testing.T) {
+	got, same := addressFromHere(url.URL{Scheme: "http", Host: "localhost:9093"}, "https://me:secret@mon.example/prometheus")
+	if got != "http://mon.example:9093" || same {
+		t.Errorf("got %s, %v", got, same)
+	}
+}
+
+func TestSignatureSurvivesTheNewestPrometheus(t *testing.T) {
+	for _, r := range must(shippedRules()) {
+		printed := must(parser.NewParser(parser.Options{}).ParseExpr(r.Query)).String()
+		if signature(printed) != signature(r.Query) {
+			t.Errorf("%s:\n%s\n%s", r.Name, signature(printed), signature(r.Query))
+		}
+	}
+}
+
+func TestAPrintedMatcherMatchesOnlyItsValue(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	letters := []rune("a =~!\"\\,.|(ä\n")
+	for range 500 {
+		value := ""
+		for range random.IntN(6) {
+			value += string(letters[random.IntN(len(letters))])
+		}
+		var m matcher
+		err := m.UnmarshalText(fmt.Appendf(nil, "x=%q", value))
+		if err != nil || !m.matches(labelSet{"x": value}) || m.matches(labelSet{"x": value + "a"}) {
+			t.Fatalf("%q: %v, %v", value, m, err)
+		}
+	}
+}

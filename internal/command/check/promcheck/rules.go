@@ -1,0 +1,183 @@
+package promcheck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/command/check"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// A rule is a rule of Quorate, in this program or in Prometheus.
+type rule struct {
+	client.LoadedRule
+	file, group string
+	frequent    bool // its first evaluation is worth a wait
+}
+
+func (r rule) isRecord() bool { return strings.Contains(r.Name, ":") }
+
+func shippedRules() (all []rule, err error) {
+	groups, err := alerts.Load(alerts.Rules())
+	for _, g := range groups {
+		for _, r := range g.Rules {
+			definition := client.LoadedRule{Name: cmp.Or(r.Alert, r.Record), Query: r.Expr, Labels: r.Labels}
+			all = append(all, rule{LoadedRule: definition, file: g.File, group: g.Name})
+		}
+	}
+	return all, err
+}
+
+func byName(rules []rule) map[string][]rule {
+	named := map[string][]rule{}
+	for _, r := range rules {
+		named[r.Name] = append(named[r.Name], r)
+	}
+	return named
+}
+
+// readRules returns the rules of Quorate in any group and file. Other alerts can have the same names, but have no subject or no runbook.
+func readRules(ctx context.Context, p client.Pager, shipped []rule) (ours []rule, err error) {
+	groups, err := p.RuleGroups(ctx)
+	known := byName(shipped)
+	for _, g := range groups {
+		for _, loaded := range g.Rules {
+			r := rule{LoadedRule: loaded, file: g.File, group: g.Name, frequent: g.Interval <= 15}
+			isOurAlert := r.Labels["subject"] != "" && r.Annotations["runbook_url"] != "" && path.Base(g.File) != alertconfig.OwnFile
+			if known[r.Name] != nil && (r.isRecord() || isOurAlert) {
+				ours = append(ours, r)
+			}
+		}
+	}
+	return ours, err
+}
+
+var promQLToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'[^']*'|` + "`[^`]*`" + `|#.*|\b[a-zA-Z_][\w:]*|[<>=!~]+|[*/]`)
+
+// signature returns the sorted names, strings and comparisons of an expression. They stay when Prometheus prints it in its own form, and
+// when a user changes a threshold. The parser of Prometheus would add much to the memory of the exporter.
+func signature(expr string) string {
+	var tokens []string
+	for _, token := range promQLToken.FindAllString(expr, -1) {
+		switch {
+		case token[0] == '#':
+		case token == "by", token == "ignoring": // not printed with an empty list
+		case token == "offset": // goes with a changed time of DiskLost
+		default:
+			if text, err := strconv.Unquote(token); err == nil {
+				token = text
+			}
+			token, _, _ = strings.Cut(token, ":for_") // the copy of a record in the groups for Mimir
+			tokens = append(tokens, strings.ToLower(strings.Trim(token, "'")))
+		}
+	}
+	slices.Sort(tokens)
+	return strings.Join(tokens, " ")
+}
+
+func (s snapshot) checkRules(ctx context.Context, p client.Pager, shipped []rule) []check.Item {
+	switch {
+	case s.rulesErr != nil:
+		return []check.Item{unreadable("rules", s.rulesErr)}
+	case len(s.rules) == 0:
+		return []check.Item{failed("rules", "Prometheus has no rules of Quorate",
+			"run `quorate bundle write DIR` and `quorate bundle prometheus --write FILE`, and reload Prometheus")}
+	}
+	return append(compareRules(s.rules, shipped), checkEvaluation(ctx, p, s.rules)...)
+}
+
+func compareRules(loaded, shipped []rule) (items []check.Item) {
+	const name = "rules"
+	have := byName(loaded)
+	var off, missing, missingFiles, different, twice []string
+	for ruleName, want := range byName(shipped) {
+		got := have[ruleName]
+		switch {
+		case len(got) == 0 && !want[0].isRecord() && !slices.Contains(alertconfig.Causes(), ruleName):
+			off = append(off, ruleName)
+		case len(got) < len(want):
+			missing = append(missing, ruleName)
+			missingFiles = append(missingFiles, want[0].file)
+		case len(got) > len(want) && groupCount(got) > groupCount(want):
+			twice = append(twice, ruleName)
+		}
+		for _, r := range got {
+			loadedAs := signature(r.Query)
+			if !slices.ContainsFunc(want, func(w rule) bool { return signature(w.Query) == loadedAs }) {
+				different = append(different, ruleName)
+			}
+		}
+	}
+	if twice != nil {
+		var files []string
+		for _, r := range have[slices.Min(twice)] {
+			files = append(files, r.file)
+		}
+		items = append(items, failed(name, fmt.Sprintf("%s loaded twice, such as %s from %s", human.Count(len(twice), "rule"), slices.Min(twice), list(files)),
+			"remove one copy from rule_files, and reload Prometheus"))
+	}
+	switch {
+	case different != nil: // another version also explains missing rules
+		items = append(items, failed(name, "from an older or newer version of Quorate, or edited: "+list(different),
+			"run `quorate bundle write` again with the newest version, and reload Prometheus; for a pager, run `quorate pager install`"))
+	case missing != nil:
+		items = append(items, failed(name, "partly loaded: rules of "+list(missingFiles)+" are missing, such as "+slices.Min(missing),
+			"run `quorate bundle write DIR` again, check that rule_files has DIR/rules/*.yaml, and reload Prometheus"))
+	}
+	found := human.Count(len(loaded), "rule") + " loaded"
+	if off != nil {
+		found += "; switched off or removed: " + list(off)
+	}
+	return orGood(items, name, found)
+}
+
+func groupCount(rules []rule) int {
+	groups := map[[2]string]bool{}
+	for _, r := range rules {
+		groups[[2]string{r.file, r.group}] = true
+	}
+	return len(groups)
+}
+
+// evaluated returns a rule with its health. The first evaluation of a group can be an hour away, so it tries such a rule as a query.
+func evaluated(ctx context.Context, p client.Pager, r rule) (rule, error) {
+	if r.Health == v1.RuleHealthGood || r.Health == v1.RuleHealthBad {
+		return r, nil
+	}
+	_, err := p.Query(ctx, r.Query, time.Time{})
+	if refused, ok := errors.AsType[*v1.Error](err); ok && refused.Type == v1.ErrExec {
+		r.Health = v1.RuleHealthBad
+		r.LastError = refused.Msg
+		return r, nil
+	}
+	return r, err
+}
+
+func checkEvaluation(ctx context.Context, p client.Pager, rules []rule) (items []check.Item) {
+	const name = "evaluation"
+	rules, err := parallel.MapLimit(rules, 4, func(r rule) (rule, error) { return evaluated(ctx, p, r) })
+	if err != nil {
+		first, _, _ := strings.Cut(err.Error(), "\n")
+		items = append(items, unknown(name, "some rules are not evaluated yet, and their query fails: "+first, runAgain))
+	}
+	failing := slices.DeleteFunc(rules, func(r rule) bool { return r.Health != v1.RuleHealthBad })
+	if len(failing) > 0 {
+		items = append(items, failed(name, fmt.Sprintf("%s failing, such as %s: %s", human.Count(len(failing), "rule"), failing[0].Name, failing[0].LastError),
+			"remove targets and rules that exist twice, or raise the limit that the error names; "+client.WithoutLogin(p.Prometheus)+"/rules shows all errors"))
+	}
+	return orGood(items, name, "no rule fails")
+}

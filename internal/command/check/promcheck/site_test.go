@@ -1,0 +1,140 @@
+package promcheck
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"io/fs"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/bundle"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/wait"
+	"github.com/quorate/quorate/packaging"
+)
+
+// A site is the files of a real Prometheus and Alertmanager. It is right until a test changes it.
+type site struct {
+	*testing.T
+	dir          string
+	jobs         []bundle.Job
+	rules        map[string][]byte
+	alertmanager string // its address; "": Prometheus has none
+	routing      string // "": Alertmanager does not run
+}
+
+func must[T any](value T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return value
+}
+
+func exampleRouting() string {
+	return string(must(fs.ReadFile(packaging.Examples(), packaging.Alertmanager)))
+}
+
+func newSite(t *testing.T) *site {
+	s := &site{T: t, dir: t.TempDir(), alertmanager: testkit.Address(t)}
+	s.routing = strings.ReplaceAll(exampleRouting(), "127.0.0.1:9095", testkit.Address(t))
+	s.render(bundle.Settings{Clusters: []bundle.Cluster{s.cluster("home")}})
+	return s
+}
+
+func (s *site) render(settings bundle.Settings) {
+	content := must(bundle.Render(settings))
+	s.jobs = content.Jobs
+	s.rules = content.Rules
+}
+
+func (s *site) cluster(name string) bundle.Cluster {
+	c := bundle.Cluster{Name: name}
+	nodes := []string{"pve1", "pve2", "pve3"}
+	for _, node := range nodes {
+		c.Nodes = append(c.Nodes, s.serve(false, func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/ceph" {
+				fmt.Fprintln(w, "ceph_health_status 0")
+				return
+			}
+			fmt.Fprintf(w, "quorate_build_info 1\ncorosync_quorate 1\nquorate_node_info{node=%q} 1\npve_cluster_info{id=%q} 1\n", node, "cluster/"+name)
+			for _, member := range nodes {
+				fmt.Fprintf(w, "corosync_member_up{node=%q} 1\n", member)
+			}
+		}))
+	}
+	return c
+}
+
+func (s *site) serve(withTLS bool, handler http.HandlerFunc) string {
+	server := httptest.NewUnstartedServer(handler)
+	server.Config.ErrorLog = log.New(io.Discard, "", 0)
+	if withTLS {
+		server.StartTLS()
+	} else {
+		server.Start()
+	}
+	s.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+func (s *site) write(name, text string) string {
+	file := filepath.Join(s.dir, name)
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		s.Fatal(err)
+	}
+	return file
+}
+
+func (s *site) daemon(address, program string, args ...string) {
+	cmd := exec.CommandContext(s.Context(), program, append(args, "--web.listen-address="+address)...)
+	if err := cmd.Start(); err != nil {
+		s.Fatal(err)
+	}
+	s.Cleanup(func() { _ = cmd.Wait() }) // the end of the context has killed it
+	poll := wait.Poll{What: program, Every: 100 * time.Millisecond, Limit: time.Minute, Again: func(error) bool { return true }}
+	err := poll.Until(s.Context(), func(context.Context) (bool, string, error) {
+		answer, err := http.Get("http://" + address + "/-/healthy")
+		if err != nil {
+			return false, "", err
+		}
+		return true, "", answer.Body.Close()
+	})
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+// start returns before the first scrape. It shortens the usual intervals.
+func (s *site) start() client.Pager {
+	faster := strings.NewReplacer("interval: 15s", "interval: 3s", "timeout: 10s", "timeout: 3s")
+	for name, text := range s.rules {
+		s.write(name, faster.Replace(string(text)))
+	}
+	config := "rule_files: ['*.yaml']\nscrape_configs:\n" + faster.Replace(string(must(yaml.Marshal(s.jobs))))
+	if s.alertmanager != "" {
+		config += fmt.Sprintf("alerting: {alertmanagers: [{static_configs: [{targets: [%q]}]}]}\n", s.alertmanager)
+	}
+	if s.alertmanager != "" && s.routing != "" {
+		// No message may leave, because the webhooks of the example and of the pager are not servers of this test.
+		held := regexp.MustCompile(`group_wait: \w+`).ReplaceAllString(s.routing, "group_wait: 1h")
+		s.daemon(s.alertmanager, "prometheus-alertmanager", "--config.file="+s.write("alertmanager.yml", held),
+			"--storage.path="+s.dir, "--cluster.listen-address=")
+	}
+	address := testkit.Address(s)
+	s.daemon(address, "prometheus", "--config.file="+s.write("prometheus.yml", config), "--storage.tsdb.path="+filepath.Join(s.dir, "data"))
+	p := client.Direct(address, "")
+	p.Timeout = time.Minute
+	return p
+}

@@ -1,0 +1,219 @@
+package promcheck
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/command/check"
+	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+const (
+	mainJob      = "proxmox" // the rules have this name
+	exporterPort = "9921"
+)
+
+// A target is an exporter of Quorate in one job, or has the job name or the port of one.
+type target struct {
+	client.Target
+	job, instance, cluster string
+	url                    *url.URL
+
+	isExporter  bool     // it has metrics of Quorate
+	node        string   // on which it runs, or "" if it does not report that
+	recorded    string   // the node that the rules assume
+	members     []string // the nodes of its cluster
+	clusterName string   // in Proxmox VE
+}
+
+func (t target) String() string { return t.instance + " in job " + cmp.Or(t.ScrapePool, t.job) }
+
+func (t target) isForCeph() bool {
+	return strings.HasSuffix(t.url.Path, "/ceph") || slices.Equal(t.url.Query()["collect[]"], []string{"ceph"})
+}
+
+func (t target) isMain() bool { return t.job == mainJob && !t.isForCeph() }
+
+// sameExporter reports whether two targets scrape one program.
+func (t target) sameExporter(other target) bool {
+	return (t.instance == other.instance && t.cluster == other.cluster) || (t.url.Host == other.url.Host && path.Dir(t.url.Path) == path.Dir(other.url.Path))
+}
+
+func readTargets(ctx context.Context, p client.Pager) (targets []target, cephIn map[string]bool, err error) {
+	active, err := p.TargetsWithIntervals(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	series, err := p.Query(ctx, `{__name__=~"quorate_build_info|quorate_source_up|quorate_node_info|quorate:instance_node|`+
+		`corosync_member_up|pve_node_info|pve_cluster_info|ceph_health_status"}`, time.Time{})
+	if err != nil {
+		return nil, nil, err
+	}
+	cephIn = map[string]bool{}
+	for _, a := range active {
+		t := target{Target: a, job: string(a.Labels["job"]), instance: string(a.Labels["instance"]), cluster: string(a.Labels["cluster"])}
+		if t.url, err = url.Parse(a.ScrapeURL); err != nil {
+			t.url = &url.URL{} // its scrapes fail, and LastError has the cause
+		}
+		// The series of a removed target stay for some minutes, so only those of active targets count.
+		for _, s := range series {
+			if t.has(s.Metric) {
+				t.add(s.Metric)
+				cephIn[t.cluster] = cephIn[t.cluster] || s.Metric[model.MetricNameLabel] == "ceph_health_status"
+			}
+		}
+		looksLikeOurs := t.isExporter || t.url.Port() == exporterPort || strings.HasSuffix(t.url.Path, "/ceph")
+		if t.job == mainJob || (looksLikeOurs && !strings.HasSuffix(t.url.Path, "/pve")) {
+			targets = append(targets, t)
+		}
+	}
+	slices.SortFunc(targets, func(a, b target) int { return strings.Compare(a.String(), b.String()) })
+	return targets, cephIn, nil
+}
+
+// has reports whether a series is from or about the target.
+func (t target) has(m model.Metric) bool {
+	if m[model.MetricNameLabel] == "quorate:instance_node" {
+		return string(m["instance"]) == t.instance && string(m["cluster"]) == t.cluster
+	}
+	hadNodeLabel := m["exported_node"] != "" && t.Labels["node"] == ""
+	return string(m["instance"]) == t.instance && string(m["job"]) == t.job && string(m["cluster"]) == t.cluster && !hadNodeLabel
+}
+
+func (t *target) add(m model.Metric) {
+	node := string(cmp.Or(m["exported_node"], m["node"])) // a target label renames that of the exporter
+	switch m[model.MetricNameLabel] {
+	case "quorate_build_info", "quorate_source_up":
+		t.isExporter = true
+	case "quorate_node_info":
+		t.node = node
+	case "quorate:instance_node":
+		t.recorded = node
+	case "corosync_member_up":
+		t.members = distinct(append(t.members, node))
+	case "pve_node_info":
+		t.members = distinct(append(t.members, string(cmp.Or(m["exported_name"], m["name"]))))
+	case "pve_cluster_info":
+		t.clusterName = string(m["id"])
+	}
+}
+
+func (s snapshot) checkTargets() []check.Item {
+	if s.targetsErr != nil {
+		return []check.Item{unreadable("targets", s.targetsErr)}
+	}
+	if !slices.ContainsFunc(s.targets, func(t target) bool { return !t.isForCeph() }) {
+		return []check.Item{failed("job name", "Prometheus has no job proxmox that scrapes the exporters",
+			"run `quorate bundle write DIR --cluster NAME --nodes NODES` and `quorate bundle prometheus --write FILE`, and reload Prometheus")}
+	}
+	return slices.Concat(s.checkJobName(), s.checkHealth(), s.checkInterval(), s.checkClusters())
+}
+
+// named returns the names of the targets that meet a condition.
+func (s snapshot) named(condition func(target) bool) (names []string) {
+	for _, t := range s.targets {
+		if condition(t) {
+			names = append(names, t.String())
+		}
+	}
+	return names
+}
+
+// isMisnamed reports whether a target would be the main one of its exporter, with the right job name.
+func (s snapshot) isMisnamed(t target) bool {
+	return !t.isForCeph() && !slices.ContainsFunc(s.targets, func(main target) bool { return main.isMain() && main.sameExporter(t) })
+}
+
+func (s snapshot) checkJobName() (items []check.Item) {
+	const name = "job name"
+	if wrong := s.named(s.isMisnamed); wrong != nil {
+		items = append(items, failed(name, "the rules need the label job=\"proxmox\", which is missing on "+list(wrong),
+			"set `job_name: proxmox` in prometheus.yml, or `job: proxmox` in the labels of the targets"))
+	}
+	foreign := s.named(func(t target) bool {
+		return t.isMain() && t.Health == v1.HealthGood && !t.isExporter && t.ScrapeInterval <= model.Duration(maxInterval)
+	})
+	if foreign != nil {
+		items = append(items, failed(name, "no metrics of Quorate from "+list(foreign),
+			"scrape port 9921 and /metrics, without metric_relabel_configs; move other exporters to a job with another name"))
+	}
+	return orGood(items, name, mainJob)
+}
+
+func (s snapshot) checkHealth() (items []check.Item) {
+	const name = "targets"
+	down := map[string][]target{} // by repair, so that one mistake is one item
+	for _, t := range s.targets {
+		if t.Health == v1.HealthBad {
+			repair := scrapeRepair(t.LastError)
+			down[repair] = append(down[repair], t)
+		}
+	}
+	for _, repair := range sortedKeys(down) {
+		var names []string
+		for _, t := range down[repair] {
+			names = append(names, t.String())
+		}
+		items = append(items, failed(name, "down: "+list(names)+": "+down[repair][0].LastError, repair))
+	}
+	if unscraped := s.named(func(t target) bool { return t.Health != v1.HealthGood && t.Health != v1.HealthBad }); unscraped != nil {
+		items = append(items, unknown(name, "not scraped yet: "+list(unscraped), "run this check again after one scrape interval"))
+	}
+	return orGood(items, name, human.Count(len(s.targets), "target")+" up")
+}
+
+// scrapeRepair returns the repair for the error of a scrape. Prometheus gives only its text.
+func scrapeRepair(lastError string) string {
+	has := func(text string) bool { return strings.Contains(lastError, text) }
+	switch {
+	case has("unable to read"):
+		return "create that file, and let the user of Prometheus read it"
+	case has("status 401"), has("status 403"):
+		return "set basic_auth in the job: the user admin, and the password in /etc/pve/priv/quorate-password of a node"
+	case has("HTTP response to HTTPS"):
+		return "remove `scheme: https` from the job, or turn on TLS with `quorate setup --secure`"
+	case has("x509:"), has("tls:"):
+		return "set tls_config in the job: a new copy of /etc/quorate/secure/ca.pem as ca_file, and `server_name: quorate-exporter`"
+	case has("status 400"):
+		return "if the exporter has TLS, set `scheme: https` and tls_config in the job; otherwise correct its params"
+	case has("status 404"):
+		return "set metrics_path to /metrics in the job proxmox, and to /ceph in the job for Ceph"
+	case has("limit exceeded"):
+		return "raise or remove that limit in the job"
+	case has("lookup "):
+		return "correct the name of the target, or add it to DNS or to /etc/hosts of Prometheus"
+	}
+	return "run `quorate check` on the node; check the address of the target, and that the firewall lets Prometheus reach it"
+}
+
+func (s snapshot) checkInterval() []check.Item {
+	const (
+		name   = "scrape interval"
+		repair = "set `scrape_interval: 15s` in the job"
+	)
+	var longest model.Duration
+	var slow []string
+	for _, t := range s.targets {
+		if t.ScrapeInterval == 0 {
+			return []check.Item{unknown(name, "the server does not report it", repair)}
+		}
+		longest = max(longest, t.ScrapeInterval)
+		if t.ScrapeInterval > model.Duration(maxInterval) {
+			slow = append(slow, fmt.Sprintf("%s in job %s", t.ScrapeInterval, cmp.Or(t.ScrapePool, t.job)))
+		}
+	}
+	if slow != nil {
+		return []check.Item{failed(name, list(slow)+"; the rules need at most 1m", repair)}
+	}
+	return []check.Item{good(name, longest.String())}
+}

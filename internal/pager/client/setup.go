@@ -1,0 +1,101 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/model"
+)
+
+// A Target is an active target of Prometheus. The type of client_golang has no interval.
+type Target struct {
+	v1.ActiveTarget
+	ScrapeInterval model.Duration // 0 if the server does not report it
+}
+
+// A RuleGroup is a group of rules that Prometheus has loaded.
+type RuleGroup struct {
+	Name, File string
+	Interval   float64 // in seconds
+	Rules      []LoadedRule
+}
+
+// A LoadedRule is an alert or a recording rule.
+type LoadedRule struct {
+	Name, Query         string
+	Labels, Annotations map[string]string
+	Health              v1.RuleHealth
+	LastError           string
+}
+
+// prometheusData returns the data of an answer of Prometheus.
+func prometheusData[T any](ctx context.Context, p Pager, r request) (data T, err error) {
+	l := p.limits()
+	l.bytes = 256 << 20 // in Kubernetes, each of thousands of targets has all labels of its pod
+	prometheus, err := p.program("Prometheus", p.Prometheus, l)
+	if err != nil {
+		return data, err
+	}
+	answer, err := receive[struct{ Data *T }](ctx, prometheus, r)
+	if err != nil {
+		return data, err
+	}
+	if answer.Data == nil {
+		return data, errors.New("the answer is not from Prometheus: it has no data")
+	}
+	return *answer.Data, nil
+}
+
+// TargetsWithIntervals returns what Prometheus scrapes, and how often.
+func (p Pager) TargetsWithIntervals(ctx context.Context) ([]Target, error) {
+	data, err := prometheusData[struct{ ActiveTargets []Target }](ctx, p, request{path: "/api/v1/targets", query: url.Values{"state": {"active"}}})
+	return data.ActiveTargets, err
+}
+
+// RuleGroups returns all rules of Prometheus.
+func (p Pager) RuleGroups(ctx context.Context) ([]RuleGroup, error) {
+	data, err := prometheusData[struct{ Groups []RuleGroup }](ctx, p, request{path: "/api/v1/rules"})
+	return data.Groups, err
+}
+
+// LastReload returns when Prometheus last loaded its configuration, and whether its last attempt succeeded.
+func (p Pager) LastReload(ctx context.Context) (at time.Time, succeeded bool, err error) {
+	data, err := prometheusData[v1.RuntimeinfoResult](ctx, p, request{path: "/api/v1/status/runtimeinfo"})
+	return data.LastConfigTime, data.ReloadConfigSuccess, err
+}
+
+// Alertmanagers returns the base URLs to which Prometheus sends alerts.
+func (p Pager) Alertmanagers(ctx context.Context) ([]*url.URL, error) {
+	data, err := prometheusData[v1.AlertManagersResult](ctx, p, request{path: "/api/v1/alertmanagers"})
+	if err != nil {
+		return nil, err
+	}
+	var all []*url.URL
+	for _, a := range data.Active {
+		address, err := url.Parse(a.URL)
+		if err != nil {
+			return nil, fmt.Errorf("the address of an Alertmanager: %w", withoutURL(err))
+		}
+		all = append(all, address.JoinPath("../../..")) // it ends with api/v2/alerts
+	}
+	return all, nil
+}
+
+// WithoutLogin returns the URL of an address for people, or "" if it is no URL.
+func WithoutLogin(address string) string { return page(address, "") }
+
+// HasStatus reports whether an error is an answer with an HTTP status.
+func HasStatus(err error, code int) bool {
+	status, ok := errors.AsType[*statusError](err)
+	return ok && status.code == code
+}
+
+// NeedsLogin reports whether an error is a refused login.
+func NeedsLogin(err error) bool {
+	return HasStatus(err, http.StatusUnauthorized) || HasStatus(err, http.StatusForbidden)
+}
