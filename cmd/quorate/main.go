@@ -78,7 +78,7 @@ func addCommands(app *kingpin.Application, log *promslog.Config) (all, clusters 
 	clusters = slices.Concat([]subcommand{newSetupCommand(app), newCheckCommand(app)}, newPagerCommands(app), newSilenceCommands(app),
 		newOperateCommands(app), newOSDCommands(app), newNodeCommands(app), newProvisionCommand(app))
 	serve, _ := newServeCommand(app, log)
-	return append(clusters, serve, newRunbookCommand(app), newBundleCommand(app), newBundlePrometheusCommand(app), newBundleAlertmanagerCommand(app)), clusters
+	return append(clusters, serve, newRunbookCommand(app), newBundleCommand(app), newBundlePrometheusCommand(app), newBundleKubernetesCommand(app), newBundleAlertmanagerCommand(app)), clusters
 }
 
 // versionText is the output of --version. A program that was built by `go install` has only the version of its module.

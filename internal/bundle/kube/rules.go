@@ -1,0 +1,43 @@
+package kube
+
+import (
+	"bytes"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/alerts"
+)
+
+// ruleSpec has all fields of a rule file, since the user's own rules can use them.
+type ruleSpec struct {
+	Groups []ruleGroup `yaml:"groups"`
+}
+
+type ruleGroup struct {
+	Name        string            `yaml:"name"`
+	Interval    string            `yaml:"interval,omitempty"`
+	QueryOffset string            `yaml:"query_offset,omitempty"`
+	Limit       int               `yaml:"limit,omitempty"`
+	Labels      map[string]string `yaml:"labels,omitempty"`
+	Rules       []rule            `yaml:"rules"`
+}
+
+type rule struct {
+	alerts.Rule   `yaml:",inline"`
+	KeepFiringFor string `yaml:"keep_firing_for,omitempty"`
+}
+
+// prometheusRule decodes the file instead of copying its text: Prometheus reads the label values off and 1 as strings, but Kubernetes
+// needs them in quotes.
+func prometheusRule(file string, text []byte, labels map[string]string) (object[ruleSpec], error) {
+	o := object[ruleSpec]{
+		APIVersion: "monitoring.coreos.com/v1",
+		Kind:       "PrometheusRule",
+		Metadata:   newMetadata(strings.TrimSuffix(file, ".yaml"), labels),
+	}
+	d := yaml.NewDecoder(bytes.NewReader(text))
+	d.KnownFields(true)
+	err := d.Decode(&o.Spec)
+	return o, err
+}
