@@ -40,6 +40,8 @@ func (f *settingFlag) update(setting *string) {
 // bundleFlags change bundle.Settings.
 type bundleFlags struct {
 	cluster, nodes, caFile, passwordFile, runbookURL, alertsFile settingFlag
+
+	mimir, mimirGiven bool
 }
 
 func newBundleFlags(c *kingpin.CmdClause) *bundleFlags {
@@ -51,6 +53,7 @@ func newBundleFlags(c *kingpin.CmdClause) *bundleFlags {
 	c.Flag("password-file", "Log in to the exporters of this cluster with the password in this file.").PlaceHolder("FILE").SetValue(&f.passwordFile)
 	c.Flag("runbook-url", "Link to the runbooks of the exporter at this address (default: a node that runs).").PlaceHolder("URL").SetValue(&f.runbookURL)
 	c.Flag("alerts", "Read thresholds and switched-off alerts from this file (default for a new bundle: "+alertconfig.Path+", if it can be read).").PlaceHolder("FILE").SetValue(&f.alertsFile)
+	c.Flag("mimir", "Split the rule groups that are too large for Mimir's default limit. Some alerts then come later.").IsSetByUser(&f.mimirGiven).BoolVar(&f.mimir)
 	return f
 }
 
@@ -64,6 +67,9 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 	}
 	f.alertsFile.update(&s.AlertsFile)
 	f.runbookURL.update(&s.RunbookURL)
+	if f.mimirGiven {
+		s.Mimir = f.mimir
+	}
 	if !f.cluster.given && !f.nodes.given && !f.caFile.given && !f.passwordFile.given {
 		return s, s.Validate()
 	}

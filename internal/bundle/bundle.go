@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
+	"github.com/quorate/quorate/internal/bundle/mimir"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/text/textfile"
@@ -51,7 +52,23 @@ func Render(s Settings) (c Content, err error) {
 	}
 	rebase(c.Rules, forRules)
 	rebase(c.Dashboards, forDashboards)
-	return c, nil
+	if s.Mimir {
+		err = c.splitGroups()
+	}
+	return c, err
+}
+
+// splitGroups splits the shipped groups for Mimir. The user's own rules stay as they are.
+func (c *Content) splitGroups() (err error) {
+	for name, rules := range c.Rules {
+		if name == alertconfig.OwnFile {
+			continue
+		}
+		if c.Rules[name], err = mimir.SplitFile(rules); err != nil {
+			return fmt.Errorf("rule file %s: %w", name, err)
+		}
+	}
+	return nil
 }
 
 // changeAlerts applies the text of the user's file. That file can also name the alerts that only a pager has.

@@ -38,6 +38,7 @@ type Settings struct {
 	Clusters   []Cluster `yaml:"clusters,omitempty"`
 	RunbookURL string    `yaml:"runbook_url,omitempty"` // "": a node that runs
 	AlertsFile string    `yaml:"alerts_file,omitempty"` // in the format of package alertconfig
+	Mimir      bool      `yaml:"mimir,omitempty"`       // large rule groups are split
 
 	Stored bool `yaml:"-"` // they are from a SettingsFile
 }

@@ -25,7 +25,8 @@ func Split(groups []alerts.Group) []alerts.Group {
 	for _, g := range groups {
 		all = append(all, splitGroup(g, byGroup[g.Name])...)
 	}
-	return all
+	// Mimir refuses a group without rules, which is left if the user switches off all its alerts.
+	return slices.DeleteFunc(all, func(g alerts.Group) bool { return len(g.Rules) == 0 })
 }
 
 // SplitFile is Split for the text of a rule file. The result has no comments.

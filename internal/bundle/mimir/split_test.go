@@ -31,7 +31,6 @@ func load(t *testing.T, dir fs.FS) []alerts.Group {
 
 func TestGroupsFitTheDefaultLimits(t *testing.T) {
 	groups := Split(load(t, alerts.Rules()))
-	t.Logf("%d groups", len(groups))
 	if len(groups) > maxGroups {
 		t.Errorf("%d groups, want at most %d", len(groups), maxGroups)
 	}
@@ -44,6 +43,12 @@ func TestGroupsFitTheDefaultLimits(t *testing.T) {
 			t.Errorf("two groups have the name %s", g.Name)
 		}
 		seen[g.Name] = true
+	}
+}
+
+func TestEmptyGroupsAreLeftOut(t *testing.T) {
+	if got := Split([]alerts.Group{{Name: "quorate-ha"}}); len(got) > 0 {
+		t.Errorf("got %v, want no group", got)
 	}
 }
 
