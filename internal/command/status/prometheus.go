@@ -1,8 +1,10 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/client"
@@ -12,7 +14,7 @@ import (
 func readOwnPrometheus(ctx context.Context, address, clusterName string) (*cluster.Pager, error) {
 	p, err := client.Proxied(address, "").Problems(ctx, clusterName)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("your Prometheus does not answer: %w", cmp.Or(errors.Unwrap(err), err))
 	}
 	if len(p.Sight.Answering) == 0 && len(p.Alerts) == 0 {
 		return nil, errors.New("your Prometheus has no current data of this cluster: run `quorate check --prometheus URL`")
