@@ -10,11 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
-	"github.com/quorate/quorate/internal/text/textfile"
 )
-
-// maxPrometheusFile is the size limit of a prometheus.yml, in bytes.
-const maxPrometheusFile = 16 << 20
 
 func newBundlePrometheusCommand(app *kingpin.Application) subcommand {
 	c := app.GetCommand("bundle").Command("prometheus", "Add the rules and scrape jobs to your prometheus.yml. Prints the result. Keeps your settings and comments, and replaces the entries of an earlier run.")
@@ -22,7 +18,7 @@ func newBundlePrometheusCommand(app *kingpin.Application) subcommand {
 	dir := c.Flag("bundle", "Directory of `quorate bundle write` (default: quorate, beside the file).").PlaceHolder("DIR").String()
 	write := c.Flag("write", "Replace the file, and keep a backup beside it.").Bool()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		merged, notes, err := mergePrometheus(*file, *dir)
+		merged, notes, err := mergePrometheus(stdout, *file, *dir)
 		if err != nil {
 			return exitFailed, err
 		}
@@ -33,22 +29,13 @@ func newBundlePrometheusCommand(app *kingpin.Application) subcommand {
 			_, err := stdout.Write(merged)
 			return 0, err
 		}
-		backup, err := yamledit.WriteFile(*file, merged)
-		switch {
-		case err != nil:
-			return exitFailed, err
-		case backup == "":
-			say(stdout, "%s: unchanged\n", *file)
-		default:
-			say(stdout, "%s: updated; the old file is %s. Reload Prometheus.\n", *file, backup)
-		}
-		return 0, nil
+		return 0, replaceConfig(stdout, "Prometheus", *file, merged)
 	}}
 }
 
-func mergePrometheus(file, dir string) (merged []byte, notes []string, err error) {
+func mergePrometheus(stdout io.Writer, file, dir string) (merged []byte, notes []string, err error) {
 	var f bundle.PrometheusFile
-	if f.Text, err = textfile.Read(file, maxPrometheusFile); err != nil {
+	if f.Text, err = yamledit.ReadFile(file, stdout); err != nil {
 		return nil, nil, err
 	}
 	if f.Dir, err = filepath.Abs(filepath.Dir(file)); err != nil {
