@@ -89,6 +89,9 @@ func (l *Lock) Guard(s Set) Set {
 		switch {
 		case c.reboots:
 			err = l.checkNow(ctx)
+		case !c.reads && c.way == "API": // a shutdown has saved the states of guests and HA, and its start would undo the change
+			l.noticeTakeOver(ctx)
+			err = l.Check(ctx)
 		case !c.reads:
 			err = l.Check(ctx)
 		}

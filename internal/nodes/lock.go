@@ -37,6 +37,7 @@ const (
 	lockExpiry  = 2 * time.Minute
 	lockCommand = 15 * time.Second // the limit of one command
 	lockRetry   = 3 * time.Second  // between two attempts with LockRequest.Wait
+	lockGlance  = 3 * time.Second  // the limit of noticeTakeOver
 	lockRelease = 20 * time.Second
 	lockSilent  = 30 * time.Second // a running program has renewed the lock within this time
 	gateTries   = 20
@@ -85,8 +86,8 @@ type LockRequest struct {
 	Who  string // default: the user of this process
 	For  string // a command: "rolling-update"
 	Wait bool   // until no other run holds the lock
-	// TakeOver takes the lock from a run of another command, which stops at its next renewal, or before a reboot. It does not
-	// take it from a running one of the same command.
+	// TakeOver takes the lock from a run of another command, which stops at its next renewal, or before a reboot or a change
+	// through the API. It does not take it from a running one of the same command.
 	TakeOver bool
 	// WithoutQuorum continues without the lock as long as there is no quorum, because pmxcfs is read-only then. It is for
 	// commands that can restore the quorum.
@@ -359,6 +360,24 @@ func (l *Lock) Check(ctx context.Context) error {
 		return nil
 	}
 	return l.checkNow(ctx)
+}
+
+// noticeTakeOver makes Check fail if another run has taken the lock since its renewal. Without an answer, the lease counts.
+func (l *Lock) noticeTakeOver(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, lockGlance)
+	defer cancel()
+	select {
+	case l.busy <- struct{}{}:
+		defer func() { <-l.busy }()
+	case <-ctx.Done():
+		return
+	}
+	if len(l.places) != 1 { // no cluster, or no quorum yet
+		return
+	}
+	if _, holder, err := l.read(ctx, l.places[0].node); err == nil && holder.Token != l.holder.Token {
+		l.certain.Store(0)
+	}
 }
 
 // checkNow is Check, but always reads the lock.
