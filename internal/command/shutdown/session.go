@@ -278,11 +278,11 @@ func (s *session) follow(ctx context.Context) error {
 	return s.whileWaiting(ctx, ctx.Err())
 }
 
-// takeLock takes the cluster lock from another operation, which then ends before its next change. The worker does not depend on
+// takeLock takes the cluster lock from another operation, see nodes.LockRequest.TakeOver. The worker does not depend on
 // the lock: it needs quorum, and after a power failure it would belong to a process that is gone.
 func (s *session) takeLock(ctx context.Context, command string) {
 	if s.unlock == nil && s.quorate() {
-		limited, cancel := context.WithTimeout(ctx, answerTimeout)
+		limited, cancel := context.WithTimeout(ctx, readLimit(s.wanted()))
 		defer cancel()
 		c := *s.Cluster
 		c.Names = union([]string{s.fileNode()}, s.answering())

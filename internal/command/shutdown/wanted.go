@@ -182,6 +182,7 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 	defer s.mu.Unlock()
 	now := s.Clock.Now()
 	s.exchanged = now
+	first := s.known.Worker.ID == ""
 	for i, c := range copies {
 		if c == nil {
 			last := s.peers[names[i]]
@@ -194,9 +195,11 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 			s.known.Request = c.Request
 		}
 		if c.Worker.newer(s.known.Worker) {
+			at := slices.Index(names, c.Worker.Node)
+			goneAtFirstLook := first && at >= 0 && copies[at] == nil && c.Worker.Alive.Before(now)
 			s.known.Worker = c.Worker
 			s.workerSeen = now
-			if now.Sub(c.Worker.Alive) > 3*workerSilence { // more than clocks differ
+			if goneAtFirstLook || now.Sub(c.Worker.Alive) > 3*workerSilence { // more than clocks differ
 				s.workerSeen = c.Worker.Alive
 			}
 		}
