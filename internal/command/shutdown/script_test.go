@@ -16,10 +16,10 @@ func TestScriptStartsTheClusterWithoutQuorate(t *testing.T) {
 		HA:     map[string]string{"vm:100": "started"},
 		Flags:  []string{noout},
 	}
-	const start = "systemctl start --no-block pve-ha-crm pve-ha-lrm pvestatd pvescheduler\n" +
-		"pvesh --nooutput create /nodes/localhost/startall --force 1 --vms 100,110\n"
+	const guests = "pvesh --nooutput create /nodes/localhost/startall --force 1 --vms 100,110\n"
 	const restore = "ha-manager set vm:100 --state started\npvesh create /cluster/ha/status/arm-ha\nceph osd unset noout\n"
 	const resume, ceph, reload = "quorate shutdown --resume --timeout=8760h\n", "ceph pg stat\n", "systemctl daemon-reload\n"
+	const start = "systemctl start --no-block pve-ha-crm pve-ha-lrm pvestatd pvescheduler\n" + guests + ceph + guests
 	for _, tt := range []struct {
 		name, exit, state, request, want string
 	}{

@@ -47,7 +47,7 @@ const (
 )
 
 // scriptCommand matches the lines of the script that depend on the cluster. Those with an indent restore its settings.
-var scriptCommand = regexp.MustCompile(`(?m)^( *)((?:systemctl start|pvesh|unfreeze|ha-manager|timeout \d+ ceph|rm -f) .*)$`)
+var scriptCommand = regexp.MustCompile(`(?m)^( *)((?:systemctl start|pvesh|unfreeze|ha-manager|timeout \d+ ceph|rm -f) .*|await_ceph)$`)
 
 // scriptMark matches the text and the file by which the script tells late nodes that the settings are restored.
 var scriptMark = regexp.MustCompile(`echo (\S+) > (\S+)`)
@@ -70,10 +70,6 @@ func (s *shell) shutdownScript(text string) {
 	}
 	if strings.Contains(text, "ceph pg stat") {
 		s.a.sleep(45 * time.Second)
-		s.a.within(250*time.Second, s.ceph.serves)
-		if !s.awaitTurn() {
-			return
-		}
 	}
 	mark := scriptMark.FindStringSubmatch(text)
 	restores := func() bool {
@@ -91,7 +87,12 @@ func (s *shell) shutdownScript(text string) {
 		if restore && lines[i][2] == "rm -f "+shutdownState && slices.ContainsFunc(s.nodes, func(n *node) bool { return !s.n.sees(n) }) {
 			_ = s.writeFile(s.n, mark[2], mark[1]) // the script continues
 		}
-		if lines[i][1] == "" || restore {
+		if lines[i][2] == "await_ceph" {
+			s.a.within(250*time.Second, s.ceph.serves)
+			if !s.awaitTurn() {
+				return
+			}
+		} else if lines[i][1] == "" || restore {
 			s.execute(strings.Fields(lines[i][2]))
 		}
 	}
