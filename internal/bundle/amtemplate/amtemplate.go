@@ -53,7 +53,7 @@ type format struct {
 	name      string
 	escape    string // for each text from an alert
 	escapeURL string
-	finish    string // for the whole text
+	finish    string // for the summary in the title, and for the whole text
 	// limit is the number of bytes at which the lists end. It leaves space for their last lines, and for a title.
 	limit int
 }
@@ -62,10 +62,12 @@ type format struct {
 func File() []byte {
 	text := header
 	for _, f := range []format{
-		{name: "quorate", limit: 3500},      // Telegram allows 4,096 characters
+		{name: "quorate", limit: 3500},
 		{name: "quorate.short", limit: 930}, // Pushover allows 1,024
 		{name: "quorate.long", limit: 60_000},
 		{name: "quorate.html", limit: 60_000, escape: entities, escapeURL: entities, finish: htmlLines},
+		// Telegram allows 4,096 characters, and Alertmanager counts the entities too.
+		{name: "quorate.telegram", limit: 3500, escape: entities, escapeURL: entities, finish: " | safeHtml"},
 		{name: "quorate.slack", limit: 3500, escape: entities, escapeURL: entities},
 		{name: "quorate.markdown", limit: 3500, escape: markdown, finish: paragraphs}, // Discord allows 4,096
 	} {

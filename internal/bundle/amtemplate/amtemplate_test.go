@@ -95,8 +95,8 @@ func TestMarkupStaysText(t *testing.T) {
 	a := startAlertmanager(t)
 	a.post(t, firing("warning", plain+"\r\n", plain))
 	a.want(t, "pve: "+plain, "mail.subject")
-	a.want(t, "pve: "+plain+"\n"+since+plain+advice, "telegram.text")
-	a.want(t, "", "telegram.parse_mode")
+	a.want(t, "pve: "+html+"\n"+since+html+advice, "telegram.text")
+	a.want(t, "HTML", "telegram.parse_mode")
 	a.want(t, "pve: "+html, "slack.attachments.title")
 	a.want(t, since+html+advice, "slack.attachments.text")
 	a.want(t, "pretext", "slack.attachments.mrkdwn_in")
@@ -110,7 +110,7 @@ func TestALongMessageKeepsItsFirstStepAndCountsAllAlerts(t *testing.T) {
 	a := startAlertmanager(t)
 	all := []alert{firing("critical", strings.Repeat("ü", 500), strings.Repeat("😀<", 3000))}
 	for i := range 60 {
-		all = append(all, firing("warning", fmt.Sprint(strings.Repeat("_", 70), i), ""))
+		all = append(all, firing("warning", fmt.Sprint(strings.Repeat(`_"`, 35), i), ""))
 	}
 	a.post(t, all...)
 	a.want(t, "CRITICAL pve: "+strings.Repeat("ü", 195)+"… (and 60 more)", "discord.embeds.title")

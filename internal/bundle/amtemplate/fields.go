@@ -34,7 +34,7 @@ func Fields() map[string][]Field {
 			{Key: "mrkdwn_in", Value: "[pretext]"}, // Slack has no escape for * and _, and an empty list means all fields
 		},
 		"sns_configs":       {{Key: "message", Value: call("short.message")}},
-		"telegram_configs":  {{Key: "message", Value: call("message")}, {Key: "parse_mode", Value: "''"}},
+		"telegram_configs":  {{Key: "message", Value: call("telegram.message")}, {Key: "parse_mode", Value: "HTML"}}, // the Prometheus Operator drops an empty mode
 		"victorops_configs": {{Key: "entity_display_name", Value: title}, {Key: "state_message", Value: text}},
 		"webex_configs":     {{Key: "message", Value: call("markdown.message")}},
 		"wechat_configs":    {{Key: "message", Value: call("short.message")}},
