@@ -8,12 +8,13 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
 // An alert has the labels of one of our alerts that are known in advance. Only together do they distinguish it from the user's alerts.
-type alert map[string]string
+type alert = amroute.Labels
 
 func ourAlerts() ([]alert, error) {
 	groups, err := alerts.Load(alerts.Rules())

@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
@@ -32,14 +33,14 @@ func ourInhibitions(example *yaml.Node, all []alert) (rules []*yaml.Node, err er
 
 // limitSide returns a list of matchers for each subject on one side of a rule.
 func limitSide(rule *yaml.Node, side string, all []alert) (lists []*yaml.Node, err error) {
-	conditions, err := readMatchers(rule, side)
+	conditions, err := amroute.ReadMatchers(rule, side)
 	if err != nil {
 		return nil, err
 	}
-	for _, group := range groupBy(filter(all, conditions.mayMatch), func(a alert) string { return a["subject"] }) {
+	for _, group := range groupBy(filter(all, conditions.MayMatch), func(a alert) string { return a["subject"] }) {
 		list := selector(group)
 		for i, item := range yamledit.Items(rule, side+"matchers") { // the example has one matcher in each entry
-			if _, known := group[0][conditions[i].label]; !known {
+			if _, known := group[0][conditions[i].Label]; !known {
 				list.Content = append(list.Content, item)
 			}
 		}
@@ -51,19 +52,19 @@ func limitSide(rule *yaml.Node, side string, all []alert) (lists []*yaml.Node, e
 // inhibitionWarnings names the user's rules that can suppress our alerts. It counts them, because the merge changes line numbers.
 func inhibitionWarnings(theirs *yaml.Node, all []alert) (warnings []string, err error) {
 	for i, rule := range yamledit.Items(theirs, "inhibit_rules") {
-		target, err := readMatchers(rule, "target_")
+		target, err := amroute.ReadMatchers(rule, "target_")
 		if err != nil {
 			return nil, err
 		}
 		if slices.ContainsFunc(yamledit.Items(rule, "equal"), func(n *yaml.Node) bool { return n.Value == "alertname" }) {
 			continue // the usual rule between two severities of one alert
 		}
-		muted := filter(all, func(a alert) bool { return a["severity"] != "info" && target.mayMatch(a) })
+		muted := filter(all, func(a alert) bool { return a["severity"] != "info" && target.MayMatch(a) })
 		if len(muted) == 0 {
 			continue
 		}
 		condition := ""
-		if !slices.ContainsFunc(muted, target.match) {
+		if !slices.ContainsFunc(muted, target.Match) {
 			condition = ", if their other labels match"
 		}
 		warnings = append(warnings, fmt.Sprintf("your inhibition rule number %d can suppress alerts of Quorate (%s)%s: "+

@@ -12,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/text/human"
@@ -29,7 +30,7 @@ type Result struct {
 // A config is a parsed alertmanager.yml, without our blocks.
 type config struct {
 	root  *yaml.Node
-	route *route
+	route *amroute.Route
 }
 
 func readConfig(text []byte) (config, error) {
@@ -37,10 +38,10 @@ func readConfig(text []byte) (config, error) {
 	if err != nil {
 		return config{}, err
 	}
-	if textAt(root, "route", "receiver") == "" {
+	if yamledit.Text(root, "route", "receiver") == "" {
 		return config{}, errors.New("there is no `route` with a `receiver`: give the configuration file of your Alertmanager")
 	}
-	tree, err := readRoute(yamledit.Get(root, "route"), nil)
+	tree, err := amroute.Read(yamledit.Get(root, "route"))
 	return config{root, tree}, err
 }
 
@@ -75,6 +76,7 @@ func Merge(text []byte, choice Choice) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.Notes = append(r.Notes, "Run this command again after you change the address or password of a receiver.")
 	if pasted > 0 {
 		r.Notes = append(r.Notes, "Commented out and replaced: "+human.Count(pasted, "inhibition rule")+" from the example of Quorate.")
 	}
@@ -95,7 +97,7 @@ func Merge(text []byte, choice Choice) (*Result, error) {
 		{yamledit.Block{Path: []string{"templates"}}, []*yaml.Node{yamledit.String(r.Template)}},
 		{yamledit.Block{Path: []string{"route", "routes"}, First: true}, ourRoutes(example.route, all)},
 		{yamledit.Block{Path: []string{"inhibit_rules"}}, inhibitions},
-		{yamledit.Block{Path: []string{"receivers"}, Note: note}, receivers},
+		{yamledit.Block{Path: []string{"receivers"}, Note: copiesNote + "\n" + note}, receivers},
 	} {
 		if part.block.Items, err = yamledit.Encode(yamledit.Sequence(part.items...)); err != nil {
 			return nil, err
@@ -118,7 +120,7 @@ func (r *Result) ourReceivers(theirs config, all []alert, choice *Choice) (recei
 		isChosen := len(from) > 0
 		if !isChosen {
 			var warnings []string
-			from, warnings = theirs.route.usualReceivers(filter(all, func(a alert) bool { return a["severity"] == level.severity }))
+			from, warnings = usualReceivers(theirs.route, filter(all, func(a alert) bool { return a["severity"] == level.severity }))
 			r.Warnings = append(r.Warnings, warnings...)
 		}
 		if hasPastedRoute(theirs.route) {

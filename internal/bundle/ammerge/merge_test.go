@@ -12,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
@@ -67,15 +68,15 @@ func TestAmtoolAcceptsAndRoutesTheResult(t *testing.T) {
 func inhibitions(root *yaml.Node, all []alert) map[string]bool {
 	pairs := map[string]bool{}
 	for _, rule := range yamledit.Items(root, "inhibit_rules") {
-		source, target := must(readMatchers(rule, "source_")), must(readMatchers(rule, "target_"))
+		source, target := must(amroute.ReadMatchers(rule, "source_")), must(amroute.ReadMatchers(rule, "target_"))
 		conditions := yamledit.Canonical(yamledit.Get(rule, "equal"))
 		for _, m := range slices.Concat(source, target) {
-			if all[0][m.label] == "" {
-				conditions += m.label + m.value.String()
+			if all[0][m.Label] == "" {
+				conditions += m.String()
 			}
 		}
-		for _, s := range filter(all, source.mayMatch) {
-			for _, t := range filter(all, target.mayMatch) {
+		for _, s := range filter(all, source.MayMatch) {
+			for _, t := range filter(all, target.MayMatch) {
 				pairs[s["alertname"]+s["subject"]+t["alertname"]+t["subject"]+conditions] = true
 			}
 		}
@@ -86,21 +87,21 @@ func inhibitions(root *yaml.Node, all []alert) map[string]bool {
 func TestOurAlertsBehaveAsInTheExampleAndOthersAsBefore(t *testing.T) {
 	example, all := must(readExample()), must(ourAlerts())
 	root := must(yamledit.Parse(mergeTwice(t, minimal, Choice{}).Text))
-	tree := must(readRoute(yamledit.Get(root, "route"), nil))
+	tree := must(amroute.Read(yamledit.Get(root, "route")))
 	var foreign []alert
 	for _, a := range all {
-		got, want := tree.find(a)[0], example.route.find(a)[0]
-		if got.receiver() != "quorate-"+want.receiver() {
-			t.Errorf("%v goes to %s", a, got.receiver())
+		got, want := tree.Find(a)[0], example.route.Find(a)[0]
+		if got.Receiver() != "quorate-"+want.Receiver() {
+			t.Errorf("%v goes to %s", a, got.Receiver())
 		}
-		for _, r := range append(example.route.children, example.route) {
-			if r.matchers.match(a) != r.matchers.mayMatch(a) {
-				t.Fatalf("the route in line %d of the example cannot be flattened", r.node.Line)
+		for _, r := range append(example.route.Children, example.route) {
+			if r.Matchers.Match(a) != r.Matchers.MayMatch(a) {
+				t.Fatalf("the route in line %d of the example cannot be flattened", r.Node.Line)
 			}
 		}
-		for pair := range slices.Chunk(slices.Concat(want.node.Content, example.route.node.Content), 2) {
+		for pair := range slices.Chunk(slices.Concat(want.Node.Content, example.route.Node.Content), 2) {
 			key := pair[0].Value
-			if !slices.Contains([]string{"matchers", "receiver", "routes"}, key) && yamledit.Canonical(got.setting(key)) != yamledit.Canonical(want.setting(key)) {
+			if !slices.Contains([]string{"matchers", "receiver", "routes"}, key) && yamledit.Canonical(got.Setting(key)) != yamledit.Canonical(want.Setting(key)) {
 				t.Errorf("%v has another %s", a, key)
 			}
 		}
@@ -112,7 +113,7 @@ func TestOurAlertsBehaveAsInTheExampleAndOthersAsBefore(t *testing.T) {
 			}
 		}
 	}
-	if caught := filter(foreign, func(a alert) bool { return tree.find(a)[0] != tree }); caught != nil {
+	if caught := filter(foreign, func(a alert) bool { return tree.Find(a)[0] != tree }); caught != nil {
 		t.Errorf("our routes catch %v", caught)
 	}
 	if got, want := inhibitions(root, slices.Concat(all, foreign)), inhibitions(example.root, all); !maps.Equal(got, want) {
@@ -123,7 +124,7 @@ func TestOurAlertsBehaveAsInTheExampleAndOthersAsBefore(t *testing.T) {
 func TestReceiversAreCopiesWithOurTemplates(t *testing.T) {
 	page := yamledit.Items(must(yamledit.Parse(mergeTwice(t, sample("typical"), Choice{}).Text)), "receivers")[3]
 	mail, chat := yamledit.Items(page, "email_configs")[1], yamledit.Items(page, "slack_configs")[0]
-	got := []string{textAt(mail, "to"), textAt(mail, "auth_password"), textAt(mail, "headers", "subject"), textAt(chat, "footer")}
+	got := []string{yamledit.Text(mail, "to"), yamledit.Text(mail, "auth_password"), yamledit.Text(mail, "headers", "subject"), yamledit.Text(chat, "footer")}
 	if want := []string{"second@localhost", "0123", `{{ template "quorate.title" . }}`, "one\n# two\n"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
@@ -33,11 +34,11 @@ func commentOutPasted(text []byte, example *yaml.Node) ([]byte, int, error) {
 }
 
 // hasPastedRoute reports whether a tree has the first route of the example. The copy stays, because the user's alerts may depend on it.
-func hasPastedRoute(r *route) bool {
-	for _, m := range yamledit.Items(r.node, "matchers") {
+func hasPastedRoute(r *amroute.Route) bool {
+	for _, m := range yamledit.Items(r.Node, "matchers") {
 		if strings.Contains(m.Value, `"ClusterQuorumLost|ClusterUnreachable"`) {
 			return true
 		}
 	}
-	return slices.ContainsFunc(r.children, hasPastedRoute)
+	return slices.ContainsFunc(r.Children, hasPastedRoute)
 }

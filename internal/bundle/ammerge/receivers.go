@@ -16,6 +16,9 @@ import (
 // receiverPrefix and a name from the example make the name of one of our receivers.
 const receiverPrefix = "quorate-"
 
+const copiesNote = "These are copies of your receivers. After you change an address or a password in yours,\n" +
+	"run `quorate bundle alertmanager FILE --write`. Until then, the alerts of Quorate use the old one."
+
 // placeholder matches the addresses in Debian's default file and in our example.
 var placeholder = regexp.MustCompile(`"to":"[^"]*@example\.org"|"http://127\.0\.0\.1:9095/(page|day)"`)
 
@@ -32,10 +35,10 @@ func deriveReceiver(theirs *yaml.Node, name string, from []string) (*yaml.Node, 
 	receivers := yamledit.Items(theirs, "receivers")
 	var names []string
 	for _, r := range receivers {
-		if textAt(r, "name") == name {
+		if yamledit.Text(r, "name") == name {
 			return nil, fmt.Errorf("line %d: the receiver name %q is reserved for Quorate: rename or remove this receiver", r.Line, name)
 		}
-		names = append(names, textAt(r, "name"))
+		names = append(names, yamledit.Text(r, "name"))
 	}
 	derived := &yaml.Node{Kind: yaml.MappingNode}
 	yamledit.Set(derived, "name", yamledit.String(name))

@@ -20,7 +20,7 @@ type Block struct {
 	Path  []string // the keys that lead to the list; missing ones are added
 	Items string   // a YAML list in block style, not indented
 	First bool     // before the user's entries; always so in a list in flow style
-	Note  string   // a comment of one line
+	Note  string   // a comment
 }
 
 // Theirs is Parse without our blocks. The nodes have the line numbers of text.
@@ -184,7 +184,7 @@ func (s *source) addBlock(b Block, want *yaml.Node) error {
 	}
 	head := beginMarker + ": `quorate bundle` replaces this block. Put your own entries outside of it.\n"
 	if b.Note != "" {
-		head += "# " + b.Note + "\n"
+		head += "# " + strings.ReplaceAll(b.Note, "\n", "\n# ") + "\n"
 	}
 	s.insertAfter(line, indent, head+strings.TrimSuffix(b.Items, "\n")+"\n"+endMarker)
 

@@ -106,6 +106,14 @@ func Get(n *yaml.Node, path ...string) *yaml.Node {
 	return n
 }
 
+// Text returns the string at a path of keys, or "".
+func Text(n *yaml.Node, path ...string) string {
+	if n = Get(n, path...); n == nil || n.Tag == nullTag {
+		return ""
+	}
+	return n.Value
+}
+
 // Items returns the entries of the list at a path of keys, if there is one.
 func Items(n *yaml.Node, path ...string) []*yaml.Node {
 	if n = Get(n, path...); n != nil && n.Kind == yaml.SequenceNode {

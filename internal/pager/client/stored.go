@@ -1,17 +1,14 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
-	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pager"
 )
 
@@ -28,16 +25,10 @@ func (p Pager) ReadStored(ctx context.Context, now time.Time) (Stored, error) {
 	if err != nil {
 		return Stored{}, err
 	}
-	metrics, err := prometheus.send(ctx, request{path: "/metrics"})
+	facts, err := prometheus.metrics(ctx)
 	if err != nil {
 		return Stored{}, err
 	}
-	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(bytes.NewReader(metrics))
-	if err != nil {
-		return Stored{}, fmt.Errorf("its metrics: %w", err)
-	}
-	facts := collector.Facts(families)
 	oldest, known := facts.One("prometheus_tsdb_lowest_timestamp_seconds")
 	if !known {
 		return Stored{}, errors.New("it is still reading its data")

@@ -9,13 +9,14 @@ import (
 	"slices"
 	"syscall"
 
+	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 )
 
 const alertmanagerItem = "Alertmanager"
 
-func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, example routing, alerts []labelSet) (items []check.Item) {
+func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, example routing, alerts []amroute.Labels) (items []check.Item) {
 	all, err := p.Alertmanagers(ctx)
 	switch {
 	case err != nil:
@@ -34,13 +35,14 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, exampl
 	return items
 }
 
+func isLoopback(u *url.URL) bool {
+	ip := net.ParseIP(u.Hostname())
+	return u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
+}
+
 // addressFromHere returns the address of an Alertmanager for this machine, and whether Prometheus uses the same one. A loopback address
 // means the machine of Prometheus.
 func addressFromHere(alertmanager url.URL, prometheus string) (address string, same bool) {
-	isLoopback := func(u *url.URL) bool {
-		ip := net.ParseIP(u.Hostname())
-		return u.Hostname() == "localhost" || ip.IsLoopback() || ip.IsUnspecified()
-	}
 	machine, err := url.Parse(client.WithoutLogin(prometheus))
 	if err != nil || isLoopback(machine) || !isLoopback(&alertmanager) {
 		return alertmanager.String(), true
@@ -50,7 +52,7 @@ func addressFromHere(alertmanager url.URL, prometheus string) (address string, s
 }
 
 // checkAlertmanager checks the Alertmanager of p. mustListen is false for a guessed address.
-func (s snapshot) checkAlertmanager(ctx context.Context, p client.Pager, example routing, alerts []labelSet, mustListen bool) []check.Item {
+func (s snapshot) checkAlertmanager(ctx context.Context, p client.Pager, example routing, alerts []amroute.Labels, mustListen bool) []check.Item {
 	address := cmp.Or(client.WithoutLogin(p.Alertmanager), "--alertmanager")
 	status, err := p.Status(ctx)
 	var config routing
@@ -72,9 +74,13 @@ func (s snapshot) checkAlertmanager(ctx context.Context, p client.Pager, example
 		clusters = append(clusters, t.cluster)
 	}
 	samples := sampleAlerts(alerts, distinct(clusters))
-	return slices.Concat([]check.Item{
+	items := slices.Concat([]check.Item{
 		good(alertmanagerItem, address+" answers"),
 		config.checkRoutes(example, samples),
 		config.checkInhibitions(example, alerts),
-	}, config.checkReceivers(example, samples))
+	}, config.checkReceivers(example, samples), config.checkNotifications(ctx, p, samples))
+	if u, err := url.Parse(address); err == nil && isLoopback(u) {
+		items = append(items, config.checkLocalFile(example, samples)...)
+	}
+	return items
 }

@@ -150,8 +150,9 @@ func (c cluster) checkNodes(name string) (items []check.Item) {
 }
 
 func (s snapshot) checkCephJob(name string, c cluster) check.Item {
-	var without []string
+	var without, storageTypes []string
 	for _, main := range c {
+		storageTypes = append(storageTypes, main.storageTypes...)
 		if !slices.ContainsFunc(s.targets, func(t target) bool { return t.sameExporter(main) && t.includesCeph() }) {
 			without = append(without, main.instance)
 		}
@@ -163,6 +164,8 @@ func (s snapshot) checkCephJob(name string, c cluster) check.Item {
 		return failed(name, "no job scrapes /ceph of "+list(without), "give the job for Ceph the same targets as the job proxmox")
 	case s.cephIn[c[0].cluster]:
 		return good(name, "another target has the metrics of Ceph")
+	case storageTypes != nil && !slices.Contains(storageTypes, "rbd") && !slices.Contains(storageTypes, "cephfs"):
+		return good(name, "none, and the cluster has no Ceph storage")
 	}
 	return failed(name, "no job scrapes the metrics of Ceph, so no alert about Ceph can fire",
 		"add a job with the same targets and `metrics_path: /ceph`; it does no harm in a cluster without Ceph")

@@ -1,41 +1,50 @@
 package promcheck
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/bundle/amroute"
+	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/command/check"
 )
 
 type inhibition struct {
-	Source []matcher `yaml:"source_matchers"`
-	Target []matcher `yaml:"target_matchers"`
-	Equal  []string
+	Source, Target amroute.Matchers
+	Equal          []string
+}
+
+// UnmarshalYAML reads an entry of inhibit_rules.
+func (i *inhibition) UnmarshalYAML(n *yaml.Node) error {
+	source, sourceErr := amroute.ReadMatchers(n, "source_")
+	target, targetErr := amroute.ReadMatchers(n, "target_")
+	*i = inhibition{source, target, texts(yamledit.Get(n, "equal"))}
+	return errors.Join(sourceErr, targetErr)
 }
 
 // A suppression is the effect of an inhibition on two alerts.
 type suppression struct{ source, target, equal string }
 
 // selected describes each alert that the matchers select, with the conditions on labels that are not known in advance.
-func selected(matchers []matcher, alerts []labelSet) (all []string) {
+func selected(matchers amroute.Matchers, alerts []amroute.Labels) (all []string) {
 	for _, alert := range alerts {
 		var conditions []string
-		excluded := false
 		for _, m := range matchers {
-			if _, known := alert[m.name]; known {
-				excluded = excluded || !m.matches(alert)
-			} else {
-				conditions = append(conditions, m.name+m.operator+m.value)
+			if _, known := alert[m.Label]; !known {
+				conditions = append(conditions, m.String())
 			}
 		}
-		if !excluded {
+		if matchers.MayMatch(alert) {
 			all = append(all, fmt.Sprint(alert, distinct(conditions)))
 		}
 	}
 	return all
 }
 
-func (i inhibition) effects(alerts []labelSet) (all []suppression) {
+func (i inhibition) effects(alerts []amroute.Labels) (all []suppression) {
 	targets := selected(i.Target, alerts)
 	for _, source := range selected(i.Source, alerts) {
 		for _, target := range targets {
@@ -46,7 +55,7 @@ func (i inhibition) effects(alerts []labelSet) (all []suppression) {
 }
 
 // checkInhibitions compares effects, because a merge splits and rewrites the rules of the example.
-func (c routing) checkInhibitions(example routing, alerts []labelSet) check.Item {
+func (c routing) checkInhibitions(example routing, alerts []amroute.Labels) check.Item {
 	const name = "inhibitions"
 	loaded := map[suppression]bool{}
 	for _, i := range c.Inhibitions {

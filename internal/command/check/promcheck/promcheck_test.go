@@ -2,29 +2,33 @@ package promcheck
 
 import (
 	"bytes"
+	"context"
 	"fmt"
-	"math/rand/v2"
 	"net/http"
 	"net/netip"
 	"net/url"
+	"os"
 	"os/exec"
 	"path"
 	"regexp"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/prometheus/prometheus/promql/parser"
 
 	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/ammerge"
+	"github.com/quorate/quorate/internal/bundle/amroute"
+	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/mimir"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/relay"
-	"github.com/quorate/quorate/internal/test/lab"
 	"github.com/quorate/quorate/internal/test/testkit"
+	"github.com/quorate/quorate/internal/wait"
 )
 
 // expect requires that the items that are not ok match the patterns, one each.
@@ -45,7 +49,9 @@ func expect(t *testing.T, items []check.Item, patterns ...string) {
 func needsLogin(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }
 
 func TestMistakesInARealPrometheus(t *testing.T) {
-	lab.Soak(t)
+	if testing.Short() {
+		t.Skip("needs Prometheus and Alertmanager")
+	}
 	var all sync.WaitGroup // the cases mostly wait, so the limit of t.Parallel is too low
 	defer all.Wait()
 	run := func(name string, change func(*site), want ...string) {
@@ -69,6 +75,7 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		}
 		own := fmt.Appendf(nil, "route:\n  receiver: me\nreceivers:\n  - {name: me, webhook_configs: [{url: 'http://%s'}]}\n", testkit.Address(s))
 		s.routing = string(must(ammerge.Merge(own, ammerge.Choice{})).Text)
+		s.write("quorate/"+amtemplate.Path, string(amtemplate.File()))
 		s.rules["user.yaml"] = []byte("groups: [{name: user, rules: [{alert: NodeDown, expr: up == 0}]}]")
 	})
 
@@ -146,6 +153,18 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		"failed routes: .* for CephPGsInactive, ClusterQuorumLost, CorosyncLinkDown, NodeAway.*quorate bundle alertmanager",
 		"failed inhibitions: missing")
 
+	run("failed reload, node scraped twice, foreign exporter, no Ceph", func(s *site) {
+		foreign := s.serve(false, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, `pve_storage_info{plugintype="dir"} 1`) })
+		s.jobs = s.jobs[:1]
+		s.jobs[0].Static[0].Targets = append(s.jobs[0].Static[0].Targets, s.cluster("home").Nodes[0], foreign)
+		s.rules = nil
+		s.failReload = true
+	},
+		"failed configuration: the last reload failed",
+		"failed job name: no metrics of Quorate from",
+		"failed nodes: more than one target for pve1",
+		"failed rules: Prometheus has no rules")
+
 	run("interval, one label for two clusters, a route in front", func(s *site) {
 		s.render(bundle.Settings{Clusters: []bundle.Cluster{{Name: "home", Nodes: append(s.cluster("home").Nodes, s.cluster("work").Nodes...)}}})
 		s.jobs[1].Interval = "1y" // so that no scrape falls into the test
@@ -178,14 +197,62 @@ func TestWhatCannotBeReadIsUnknown(t *testing.T) {
 	})
 	expect(t, must(Run(t.Context(), client.Direct(onlyQueries, ""), nil)).Items,
 		"unknown configuration", "unknown targets", "unknown rules", "unknown Alertmanager")
+}
 
+func TestAHiddenURLIsNoMistake(t *testing.T) {
 	hidden := must(parseRouting([]byte(strings.ReplaceAll(exampleRouting(), "http://127.0.0.1:9095/page", "<secret>"))))
-	expect(t, hidden.checkReceivers(must(shippedRouting()), []labelSet{{"severity": "critical"}}), "unknown receivers: Alertmanager hides the URL of page")
+	expect(t, hidden.checkReceivers(must(shippedRouting()), []amroute.Labels{{"severity": "critical"}}))
+}
+
+func TestFaultsAfterAMergeInARealAlertmanager(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs Alertmanager")
+	}
+	s := &site{T: t, dir: t.TempDir(), alertmanager: testkit.Address(t)}
+	own := fmt.Appendf(nil, `route: {receiver: none}
+receivers:
+  - name: none
+  - name: me
+    email_configs: [{to: old@localhost, from: am@localhost, smarthost: '%s', auth_password: hunter2}]
+    slack_configs: [{api_url: 'http://%[1]s'}]
+`, testkit.Address(t))
+	merged := string(must(ammerge.Merge(own, ammerge.Choice{Critical: []string{"me"}, Warning: []string{"me"}})).Text)
+	template := s.write("quorate/"+amtemplate.Path, string(amtemplate.File()))
+	s.daemon(s.alertmanager, "prometheus-alertmanager", "--config.file="+s.write("alertmanager.yml", merged),
+		"--storage.path="+s.dir, "--cluster.listen-address=")
+	example, alerts := must(shippedRouting()), alertLabels(must(shippedRules()))
+	p := client.Direct("", s.alertmanager)
+	p.Timeout = time.Minute
+	reload := func(text string) []check.Item {
+		s.write("alertmanager.yml", text)
+		s.post(s.alertmanager+"/-/reload", "")
+		return snapshot{}.checkAlertmanager(t.Context(), p, example, alerts, true)
+	}
+	expect(t, reload(merged))
+	expect(t, reload(strings.Replace(merged, "old@", "new@", 1)), "failed receivers: your receivers have changed.* quorate-day, quorate-page")
+	expect(t, reload(strings.Replace(merged, "hunter2", "hunter3", 1)), "failed alertmanager.yml: .* your receivers have changed")
+	expect(t, reload(merged+"mistake: 1\n"), "failed Alertmanager: the last reload failed")
+	if err := os.Remove(template); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, reload(merged), "failed alertmanager.yml: the template file .* is missing")
+
+	s.post(s.alertmanager+"/api/v2/alerts", `[{"labels": {"alertname": "ClusterQuorumLost", "subject": "quorum", "severity": "critical"}}]`)
+	config := must(parseRouting([]byte(merged)))
+	var items []check.Item
+	poll := wait.Poll{What: "two failures", Every: 100 * time.Millisecond, Limit: time.Minute}
+	if err := poll.Until(t.Context(), func(ctx context.Context) (bool, string, error) {
+		items = config.checkNotifications(ctx, p, alerts)
+		return len(items) == 2, "", nil
+	}); err != nil {
+		t.Error(err)
+	}
+	expect(t, items, "failed notifications: each attempt to send by email", "failed notifications: each attempt to send by slack")
 }
 
 func TestDebiansDefaultAddressIsAPlaceholder(t *testing.T) {
 	c := must(parseRouting([]byte("route: {receiver: x}\nreceivers: [{name: x, email_configs: [{to: team-X+alerts@example.org}]}]")))
-	expect(t, c.checkReceivers(must(shippedRouting()), []labelSet{{"severity": "critical"}}), "failed receivers: the placeholder address")
+	expect(t, c.checkReceivers(must(shippedRouting()), []amroute.Labels{{"severity": "critical"}}), "failed receivers: the placeholder address")
 }
 
 func TestLoopbackMeansTheMachineOfPrometheus(t *testing.T) {
@@ -200,22 +267,6 @@ func TestSignatureSurvivesTheNewestPrometheus(t *testing.T) {
 		printed := must(parser.NewParser(parser.Options{}).ParseExpr(r.Query)).String()
 		if signature(printed) != signature(r.Query) {
 			t.Errorf("%s:\n%s\n%s", r.Name, signature(printed), signature(r.Query))
-		}
-	}
-}
-
-func TestAPrintedMatcherMatchesOnlyItsValue(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2))
-	letters := []rune("a =~!\"\\,.|(ä\n")
-	for range 500 {
-		value := ""
-		for range random.IntN(6) {
-			value += string(letters[random.IntN(len(letters))])
-		}
-		var m matcher
-		err := m.UnmarshalText(fmt.Appendf(nil, "x=%q", value))
-		if err != nil || !m.matches(labelSet{"x": value}) || m.matches(labelSet{"x": value + "a"}) {
-			t.Fatalf("%q: %v, %v", value, m, err)
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package promcheck
 
 import (
-	"cmp"
 	"errors"
 	"io/fs"
 	"maps"
@@ -10,6 +9,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/internal/bundle/ammerge"
+	"github.com/quorate/quorate/internal/bundle/amroute"
+	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/packaging"
 )
@@ -18,19 +20,10 @@ const mergeRepair = "run `quorate bundle alertmanager --write /etc/prometheus/al
 
 // routing is a configuration of Alertmanager.
 type routing struct {
-	Route       route
+	root        *yaml.Node
+	route       *amroute.Route
 	Inhibitions []inhibition `yaml:"inhibit_rules"`
 	Receivers   []receiver
-}
-
-type route struct {
-	Receiver string
-	GroupBy  []string `yaml:"group_by"`
-	Matchers []matcher
-	Match    map[string]string
-	MatchRE  map[string]string `yaml:"match_re"`
-	Continue bool
-	Routes   []route
 }
 
 type receiver struct {
@@ -52,14 +45,26 @@ type webhook struct {
 	MaxAlerts int `yaml:"max_alerts"`
 }
 
+// isHidden is true since Alertmanager 0.26.
+func (w webhook) isHidden() bool { return w.URL == "<secret>" }
+
 func parseRouting(text []byte) (r routing, err error) {
-	if err := yaml.Unmarshal(text, &r); err != nil {
-		return r, err
+	r.root, err = yamledit.Parse(text)
+	if err != nil || yamledit.Text(r.root, "route", "receiver") == "" {
+		return r, errors.New("the answer has no valid configuration")
 	}
-	if r.Route.Receiver == "" {
-		return r, errors.New("the answer has no configuration")
+	if err := r.root.Decode(&r); err != nil {
+		return r, yamledit.Redact(err)
 	}
-	return r, nil
+	r.route, err = amroute.Read(yamledit.Get(r.root, "route"))
+	return r, err
+}
+
+func texts(list *yaml.Node) (all []string) {
+	for _, item := range yamledit.Items(list) {
+		all = append(all, item.Value)
+	}
+	return all
 }
 
 func shippedRouting() (routing, error) {
@@ -71,17 +76,17 @@ func shippedRouting() (routing, error) {
 }
 
 // alertLabels returns the labels of each alert that are known before it fires.
-func alertLabels(rules []rule) (all []labelSet) {
+func alertLabels(rules []rule) (all []amroute.Labels) {
 	for _, r := range rules {
 		if !r.isRecord() {
-			all = append(all, labelSet{"alertname": r.Name, "subject": r.Labels["subject"], "severity": r.Labels["severity"]})
+			all = append(all, amroute.Labels{"alertname": r.Name, "subject": r.Labels["subject"], "severity": r.Labels["severity"]})
 		}
 	}
 	return all
 }
 
 // sampleAlerts returns an alert for each main route and cluster. A user may route single other alerts elsewhere.
-func sampleAlerts(alerts []labelSet, clusters []string) (all []labelSet) {
+func sampleAlerts(alerts []amroute.Labels, clusters []string) (all []amroute.Labels) {
 	if len(clusters) == 0 {
 		clusters = []string{""}
 	}
@@ -99,51 +104,16 @@ func sampleAlerts(alerts []labelSet, clusters []string) (all []labelSet) {
 	return all
 }
 
-func (r route) matches(alert labelSet) bool {
-	for name, value := range r.Match {
-		if alert[name] != value {
-			return false
-		}
-	}
-	for name, value := range r.MatchRE {
-		if m, err := newMatcher(name, "=~", value); err != nil || !m.matches(alert) {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(r.Matchers, func(m matcher) bool { return !m.matches(alert) })
-}
-
-// destinations returns the routes at which an alert ends, with what they inherit.
-func (r route) destinations(alert labelSet) (all []route) {
-	for _, child := range r.Routes {
-		if !child.matches(alert) {
-			continue
-		}
-		child.Receiver = cmp.Or(child.Receiver, r.Receiver)
-		if child.GroupBy == nil {
-			child.GroupBy = r.GroupBy
-		}
-		all = append(all, child.destinations(alert)...)
-		if !child.Continue {
-			break
-		}
-	}
-	if all == nil {
-		return []route{r}
-	}
-	return all
-}
-
-func (c routing) receiverOf(r route) receiver {
+func (c routing) receiverOf(r *amroute.Route) receiver {
 	for _, one := range c.Receivers {
-		if one.Name == r.Receiver {
+		if one.Name == r.Receiver() {
 			return one
 		}
 	}
-	return receiver{Name: r.Receiver}
+	return receiver{Name: r.Receiver()}
 }
 
-func (c routing) hasAddress(r route) bool {
+func (c routing) hasAddress(r *amroute.Route) bool {
 	to := c.receiverOf(r)
 	return len(to.Webhooks)+len(to.Mails) > 0 || slices.ContainsFunc(sortedKeys(to.Others), func(key string) bool { return strings.HasSuffix(key, "_configs") })
 }
@@ -153,49 +123,49 @@ func includes[T comparable](all, part []T) bool {
 }
 
 // checkRoutes recognises a route by its effect, because the user chooses the receivers and can change the times.
-func (c routing) checkRoutes(example routing, samples []labelSet) check.Item {
+func (c routing) checkRoutes(example routing, samples []amroute.Labels) check.Item {
 	var wrong []string
 	for _, alert := range samples {
-		want := example.Route.destinations(alert)[0]
-		isOurs := func(r route) bool {
+		want := example.route.Find(alert)[0]
+		isOurs := func(r *amroute.Route) bool {
 			if alert["severity"] == "info" {
 				return !c.hasAddress(r)
 			}
-			return includes(r.GroupBy, want.GroupBy)
+			return includes(texts(r.Setting("group_by")), texts(want.Setting("group_by")))
 		}
-		if !slices.ContainsFunc(c.Route.destinations(alert), isOurs) {
+		if !slices.ContainsFunc(c.route.Find(alert), isOurs) {
 			wrong = append(wrong, alert["alertname"])
 		}
 	}
 	if wrong != nil {
-		return failed("routes", "the routes of Quorate are missing, old, or behind another route for "+list(wrong), mergeRepair)
+		return failed("routes", "the routes of Quorate are missing, old, or behind another *amroute.Route for "+list(wrong), mergeRepair)
 	}
 	return good("routes", "alerts take the routes of Quorate")
 }
 
-func (c routing) checkReceivers(example routing, samples []labelSet) (items []check.Item) {
+func (c routing) checkReceivers(example routing, samples []amroute.Labels) (items []check.Item) {
 	const (
 		name   = "receivers"
 		repair = "enter your own service in alertmanager.yml, run `quorate bundle alertmanager --write FILE`, and reload Alertmanager; " +
 			"for a pager, run `quorate pager install --notify ADDRESS`"
 	)
-	var used, empty, placeholders, hidden []string
+	var used, empty, placeholders []string
+	hidden := ""
 	for _, alert := range samples {
 		if alert["severity"] == "info" {
 			continue
 		}
-		routes := c.Route.destinations(alert)
+		routes := c.route.Find(alert)
 		for _, r := range routes {
 			to := c.receiverOf(r)
-			original := c.receiverOf(route{Receiver: strings.TrimPrefix(to.Name, "quorate-")}) // a merge copies receivers
 			used = append(used, to.Name)
 			switch {
 			case !slices.ContainsFunc(routes, c.hasAddress):
 				empty = append(empty, to.Name)
 			case slices.ContainsFunc(example.Receivers, to.sharesWebhook), slices.ContainsFunc(to.Mails, mail.isPlaceholder):
 				placeholders = append(placeholders, to.Name)
-			case slices.ContainsFunc(example.Receivers, original.mayBe) && slices.Equal(to.Webhooks, original.Webhooks):
-				hidden = append(hidden, original.Name)
+			case slices.ContainsFunc(to.Webhooks, webhook.isHidden):
+				hidden = "; Alertmanager hides the URLs of webhooks"
 			}
 		}
 	}
@@ -205,18 +175,12 @@ func (c routing) checkReceivers(example routing, samples []labelSet) (items []ch
 	if placeholders != nil {
 		items = append(items, failed(name, "the placeholder address of an example is still in "+list(placeholders), repair))
 	}
-	if hidden != nil {
-		items = append(items, unknown(name, "Alertmanager hides the URL of "+list(hidden)+", which can be the placeholder of the example",
-			"check the URL in alertmanager.yml; if it is yours, rename the receiver or use url_file"))
+	if old := ammerge.OutdatedCopies(c.root); old != nil {
+		items = append(items, failed(name, "your receivers have changed, but not their copies in "+list(old), mergeRepair))
 	}
-	return orGood(items, name, list(used))
+	return orGood(items, name, list(used)+hidden)
 }
 
 func (r receiver) sharesWebhook(example receiver) bool {
 	return slices.ContainsFunc(r.Webhooks, func(w webhook) bool { return slices.Contains(example.Webhooks, w) })
-}
-
-// mayBe reports whether a receiver looks like one of the example in an Alertmanager that hides URLs, as it does since 0.26.
-func (r receiver) mayBe(example receiver) bool {
-	return r.Name == example.Name && len(r.Others)+len(r.Mails) == 0 && slices.Equal(r.Webhooks, []webhook{{URL: "<secret>"}})
 }

@@ -2,6 +2,7 @@ package promcheck
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -33,6 +34,7 @@ type site struct {
 	rules        map[string][]byte
 	alertmanager string // its address; "": Prometheus has none
 	routing      string // "": Alertmanager does not run
+	failReload   bool   // of Prometheus
 }
 
 func must[T any](value T, err error) T {
@@ -91,7 +93,7 @@ func (s *site) serve(withTLS bool, handler http.HandlerFunc) string {
 
 func (s *site) write(name, text string) string {
 	file := filepath.Join(s.dir, name)
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)); err != nil {
 		s.Fatal(err)
 	}
 	return file
@@ -105,15 +107,19 @@ func (s *site) daemon(address, program string, args ...string) {
 	s.Cleanup(func() { _ = cmd.Wait() }) // the end of the context has killed it
 	poll := wait.Poll{What: program, Every: 100 * time.Millisecond, Limit: time.Minute, Again: func(error) bool { return true }}
 	err := poll.Until(s.Context(), func(context.Context) (bool, string, error) {
-		answer, err := http.Get("http://" + address + "/-/healthy")
+		answer, err := http.Get("http://" + address + "/-/ready")
 		if err != nil {
 			return false, "", err
 		}
-		return true, "", answer.Body.Close()
+		return answer.StatusCode == http.StatusOK, "", answer.Body.Close()
 	})
 	if err != nil {
 		s.Fatal(err)
 	}
+}
+
+func (s *site) post(address, body string) {
+	must(http.Post("http://"+address, "application/json", strings.NewReader(body))).Body.Close()
 }
 
 // start returns before the first scrape. It shortens the usual intervals.
@@ -133,7 +139,12 @@ func (s *site) start() client.Pager {
 			"--storage.path="+s.dir, "--cluster.listen-address=")
 	}
 	address := testkit.Address(s)
-	s.daemon(address, "prometheus", "--config.file="+s.write("prometheus.yml", config), "--storage.tsdb.path="+filepath.Join(s.dir, "data"))
+	s.daemon(address, "prometheus", "--config.file="+s.write("prometheus.yml", config), "--storage.tsdb.path="+filepath.Join(s.dir, "data"),
+		"--web.enable-lifecycle")
+	if s.failReload {
+		s.write("prometheus.yml", "mistake: 1")
+		s.post(address+"/-/reload", "")
+	}
 	p := client.Direct(address, "")
 	p.Timeout = time.Minute
 	return p

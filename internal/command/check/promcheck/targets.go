@@ -29,11 +29,12 @@ type target struct {
 	job, instance, cluster string
 	url                    *url.URL
 
-	isExporter  bool     // it has metrics of Quorate
-	node        string   // on which it runs, or "" if it does not report that
-	recorded    string   // the node that the rules assume
-	members     []string // the nodes of its cluster
-	clusterName string   // in Proxmox VE
+	isExporter   bool     // it has metrics of Quorate
+	node         string   // on which it runs, or "" if it does not report that
+	recorded     string   // the node that the rules assume
+	members      []string // the nodes of its cluster
+	clusterName  string   // in Proxmox VE
+	storageTypes []string
 }
 
 func (t target) String() string { return t.instance + " in job " + cmp.Or(t.ScrapePool, t.job) }
@@ -55,7 +56,7 @@ func readTargets(ctx context.Context, p client.Pager) (targets []target, cephIn 
 		return nil, nil, err
 	}
 	series, err := p.Query(ctx, `{__name__=~"quorate_build_info|quorate_source_up|quorate_node_info|quorate:instance_node|`+
-		`corosync_member_up|pve_node_info|pve_cluster_info|ceph_health_status"}`, time.Time{})
+		`corosync_member_up|pve_node_info|pve_cluster_info|pve_storage_info|ceph_health_status"}`, time.Time{})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -103,6 +104,8 @@ func (t *target) add(m model.Metric) {
 		t.members = distinct(append(t.members, node))
 	case "pve_node_info":
 		t.members = distinct(append(t.members, string(cmp.Or(m["exported_name"], m["name"]))))
+	case "pve_storage_info":
+		t.storageTypes = distinct(append(t.storageTypes, string(m["plugintype"])))
 	case "pve_cluster_info":
 		t.clusterName = string(m["id"])
 	}

@@ -1,0 +1,85 @@
+package amroute
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/bundle/yamledit"
+)
+
+// Labels are the labels of an alert.
+type Labels map[string]string
+
+// A Matcher is a condition on one label.
+type Matcher struct {
+	Label   string
+	value   *regexp.Regexp
+	negated bool
+}
+
+func (m Matcher) matches(value string) bool { return m.value.MatchString(value) != m.negated }
+
+// String is the same for each way to write the condition.
+func (m Matcher) String() string {
+	if m.negated {
+		return m.Label + "!~" + m.value.String()
+	}
+	return m.Label + "=~" + m.value.String()
+}
+
+// Matchers must all hold.
+type Matchers []Matcher
+
+// Match treats the labels that are not known in advance as missing.
+func (all Matchers) Match(a Labels) bool {
+	return !slices.ContainsFunc(all, func(m Matcher) bool { return !m.matches(a[m.Label]) })
+}
+
+// MayMatch assumes that the labels that are not known in advance match.
+func (all Matchers) MayMatch(a Labels) bool {
+	return !slices.ContainsFunc(all, func(m Matcher) bool { return a[m.Label] != "" && !m.matches(a[m.Label]) })
+}
+
+var firstMatcher = regexp.MustCompile(`^\s*("[^"]+"|[^\s"=!~,]+)\s*(=~|!~|!=|=)\s*(?:"((?s:\\.|[^"\\])*)"|([^,]*?))\s*(?:,\s*|$)`)
+
+// ReadMatchers reads the keys match, match_re and matchers, each after a prefix.
+func ReadMatchers(n *yaml.Node, prefix string) (Matchers, error) {
+	invalid := fmt.Errorf("line %d: cannot read a matcher: check the file with `amtool check-config`", n.Line)
+	type condition struct{ label, operator, value string }
+	var conditions []condition
+	for key, operator := range map[string]string{"match": "=", "match_re": "=~"} {
+		if labels := yamledit.Get(n, prefix+key); labels != nil && labels.Kind == yaml.MappingNode {
+			for pair := range slices.Chunk(labels.Content, 2) {
+				conditions = append(conditions, condition{pair[0].Value, operator, yamledit.Text(pair[1])})
+			}
+		}
+	}
+	unescape := strings.NewReplacer(`\\`, `\`, `\"`, `"`, `\n`, "\n")
+	for _, item := range yamledit.Items(n, prefix+"matchers") {
+		rest := strings.TrimSpace(strings.TrimSuffix(strings.TrimPrefix(strings.TrimSpace(item.Value), "{"), "}"))
+		for rest != "" {
+			found := firstMatcher.FindStringSubmatch(rest)
+			if found == nil {
+				return nil, invalid
+			}
+			conditions = append(conditions, condition{strings.Trim(found[1], `"`), found[2], unescape.Replace(found[3] + found[4])})
+			rest = rest[len(found[0]):]
+		}
+	}
+	var all Matchers
+	for _, c := range conditions {
+		if !strings.HasSuffix(c.operator, "~") {
+			c.value = regexp.QuoteMeta(c.value)
+		}
+		value, err := regexp.Compile("^(?:" + c.value + ")$")
+		if err != nil {
+			return nil, invalid
+		}
+		all = append(all, Matcher{c.label, value, c.operator[0] == '!'})
+	}
+	return all, nil
+}

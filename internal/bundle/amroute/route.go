@@ -1,0 +1,82 @@
+// Package amroute reads the routes and matchers of Alertmanager, and finds the routes that an alert takes.
+package amroute
+
+import (
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/internal/bundle/yamledit"
+)
+
+// A Route is a node of Alertmanager's routing tree.
+type Route struct {
+	Node      *yaml.Node
+	parent    *Route
+	Matchers  Matchers
+	continues bool
+	Children  []*Route
+}
+
+// Read reads the tree below the key `route`.
+func Read(n *yaml.Node) (*Route, error) { return readRoute(n, nil) }
+
+func readRoute(n *yaml.Node, parent *Route) (*Route, error) {
+	conditions, err := ReadMatchers(n, "")
+	if err != nil {
+		return nil, err
+	}
+	r := &Route{Node: n, parent: parent, Matchers: conditions}
+	if value := yamledit.Get(n, "continue"); value != nil {
+		if err := value.Decode(&r.continues); err != nil {
+			return nil, yamledit.Redact(err)
+		}
+	}
+	for _, item := range yamledit.Items(n, "routes") {
+		child, err := readRoute(item, r)
+		if err != nil {
+			return nil, err
+		}
+		r.Children = append(r.Children, child)
+	}
+	return r, nil
+}
+
+// Setting returns the route's own value, or the inherited one.
+func (r *Route) Setting(key string) *yaml.Node {
+	if r == nil {
+		return nil
+	}
+	if value := yamledit.Get(r.Node, key); value != nil && (yamledit.Text(value) != "" || value.Kind == yaml.SequenceNode) {
+		return value
+	}
+	return r.parent.Setting(key)
+}
+
+// Receiver returns the name of the route's receiver.
+func (r *Route) Receiver() string { return yamledit.Text(r.Setting("receiver")) }
+
+// Find returns the routes that send an alert which has reached r.
+func (r *Route) Find(a Labels) (found []*Route) {
+	for _, child := range r.Children {
+		if child.Matchers.Match(a) {
+			found = append(found, child.Find(a)...)
+			if !child.continues {
+				break
+			}
+		}
+	}
+	if found == nil {
+		return []*Route{r}
+	}
+	return found
+}
+
+// Receivers returns the sorted names of the receivers of an alert.
+func (r *Route) Receivers(a Labels) (names []string) {
+	for _, found := range r.Find(a) {
+		names = append(names, found.Receiver())
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

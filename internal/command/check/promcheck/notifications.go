@@ -1,0 +1,69 @@
+package promcheck
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/bundle/amroute"
+	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/command/check"
+	"github.com/quorate/quorate/internal/pager/client"
+)
+
+// checkNotifications reads the counters of Alertmanager. They have no time and include the user's messages, so only a service that has
+// never worked is a certain fault.
+func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples []amroute.Labels) (items []check.Item) {
+	const name = "notifications"
+	metrics, err := p.AlertmanagerMetrics(ctx)
+	if err != nil {
+		return []check.Item{unknown(name, "cannot be read: "+err.Error(), "allow access to /metrics of Alertmanager")}
+	}
+	if reloaded, known := metrics.One("alertmanager_config_last_reload_successful"); known && reloaded == 0 {
+		items = append(items, failed(alertmanagerItem, "the last reload failed, so Alertmanager uses an older configuration",
+			"correct the error in the log of Alertmanager, and reload it"))
+	}
+	attempts := byIntegration(metrics, "alertmanager_notification_requests_total")
+	failures := byIntegration(metrics, "alertmanager_notification_requests_failed_total")
+	var counts []string
+	for _, kind := range sortedKeys(attempts) {
+		switch {
+		case attempts[kind] == 0, !c.sendsBy(kind, samples):
+		case failures[kind] >= attempts[kind]:
+			items = append(items, failed(name, "each attempt to send by "+kind+" has failed since Alertmanager started",
+				"correct the address, password or template that the log of Alertmanager names; then reload it, and send a test alert"))
+		default:
+			counts = append(counts, fmt.Sprintf("%s %.0f sent, %.0f failed", kind, attempts[kind]-failures[kind], failures[kind]))
+		}
+	}
+	if counts == nil {
+		return orGood(items, name, "none since Alertmanager started, so delivery is not tested")
+	}
+	return orGood(items, name, "attempts since Alertmanager started: "+strings.Join(counts, "; "))
+}
+
+func byIntegration(metrics collector.Facts, name string) map[string]float64 {
+	sums := map[string]float64{}
+	for _, m := range metrics[name].GetMetric() {
+		for _, label := range m.GetLabel() {
+			if label.GetName() == "integration" {
+				sums[label.GetValue()] += m.GetCounter().GetValue()
+			}
+		}
+	}
+	return sums
+}
+
+// sendsBy reports whether one of the alerts goes to an integration, such as "email".
+func (c routing) sendsBy(kind string, alerts []amroute.Labels) bool {
+	for _, r := range yamledit.Items(c.root, "receivers") {
+		for _, alert := range alerts {
+			if yamledit.Get(r, kind+"_configs") != nil && slices.Contains(c.route.Receivers(alert), yamledit.Text(r, "name")) {
+				return true
+			}
+		}
+	}
+	return false
+}
