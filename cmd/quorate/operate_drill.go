@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -50,7 +49,7 @@ func nodeDown(c *kingpin.CmdClause, d operate.NodeDown) subcommand {
 			return exitSyntax, fmt.Errorf("this command really takes %[1]s down; add --i-understand %[1]s to confirm", d.Node)
 		}
 		if (*alertmanager == "") != (*prometheus == "") {
-			return exitSyntax, errors.New("give both --alertmanager and --prometheus, or none of them")
+			return exitSyntax, fmt.Errorf("give both --alertmanager and --prometheus, or none of them; %s and %s count as these flags", alertmanagerVariable, prometheusVariable)
 		}
 		if *alertmanager != "" {
 			own := client.Direct(strings.TrimSuffix(*prometheus, "/"), strings.TrimSuffix(*alertmanager, "/"))

@@ -117,8 +117,10 @@ func (p *Problem) add(a Alert) {
 
 // withAlerts adds the alerts to the problems that they report. The others become problems, unless they are only effects.
 func (s State) withAlerts(v Verdict) Verdict {
-	if s.Unread[PartPager] != nil {
-		v.Problems = append(v.Problems, s.unread(PartPager)...)
+	for _, part := range []Part{PartPager, PartAlerts} {
+		if s.Unread[part] != nil {
+			v.Problems = append(v.Problems, s.unread(part)...)
+		}
 	}
 	if s.Pager == nil {
 		return v
@@ -217,7 +219,7 @@ func (s State) alertProblem(a Alert) Problem {
 func (s State) alertSection() Section {
 	c := Section{Title: "Alerts", Severity: OK}
 	switch {
-	case s.Unread[PartPager] != nil:
+	case s.Unread[PartPager] != nil, s.Unread[PartAlerts] != nil:
 		return Section{Title: c.Title, Severity: Unknown, Text: "unknown"}
 	case s.Pager == nil:
 		return Section{}

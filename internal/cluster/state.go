@@ -80,6 +80,7 @@ const (
 	PartStopped  Part = "why guests are off"
 	PartFailover Part = "the configuration of the HA guests"
 	PartPager    Part = "the alerts of the pager"
+	PartAlerts   Part = "the alerts" // of the user's own Prometheus
 )
 
 type Node struct {

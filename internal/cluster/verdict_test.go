@@ -277,6 +277,9 @@ warning DiskFailing: /dev/sda on pve1 is failing according to SMART; replace it 
 		{"the pager cannot be read", func(s *State) { s.Unread = map[Part]error{PartPager: errors.New("pve2: no answer")} }, `
 unknown NotRead: the alerts of the pager: pve2: no answer
 `},
+		{"own Prometheus cannot be read", func(s *State) { s.Unread = map[Part]error{PartAlerts: errors.New("no answer")} }, `
+unknown NotRead: the alerts: no answer
+`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := named()

@@ -96,13 +96,15 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		r.NotRead = append(r.NotRead, text)
 		s.Unchecked = append(s.Unchecked, text)
 	}
+	part := cluster.PartPager
 	if c.Prometheus != "" {
+		part = cluster.PartAlerts
 		pagers = []*cluster.Pager{own}
 		errs = []error{ownErr}
 	}
 	s.SetPager(client.Best(pagers))
 	if s.Pager == nil {
-		s.Unread[cluster.PartPager] = client.OneLine(errors.Join(errs...))
+		s.Unread[part] = client.OneLine(errors.Join(errs...))
 	}
 }
 
