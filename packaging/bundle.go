@@ -171,10 +171,26 @@ func readSums(file string) (map[string]string, error) {
 
 func replace(dir, name string, text []byte) error {
 	file := filepath.Join(dir, name)
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+	if err := makeReadableDir(filepath.Dir(file)); err != nil {
 		return err
 	}
 	return ReplaceFile(file, text, 0o644)
+}
+
+// makeReadableDir creates missing directories and ignores the umask. Prometheus and Alertmanager skip a directory that they cannot
+// read, without an error.
+func makeReadableDir(dir string) error {
+	parent := filepath.Dir(dir)
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || parent == dir {
+		return err
+	}
+	if err := makeReadableDir(parent); err != nil {
+		return err
+	}
+	if err := os.Mkdir(dir, 0o755); err != nil {
+		return err
+	}
+	return os.Chmod(dir, 0o755)
 }
 
 // ReplaceFile writes a file. Other programs see either the old or the complete new file.

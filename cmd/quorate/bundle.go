@@ -19,7 +19,7 @@ func newBundleCommand(app *kingpin.Application) subcommand {
 	c := parent.Command("write", "Write alert rules and dashboards into a directory. Also writes runbooks and example configurations. Run it again to update the files: it keeps the settings of earlier runs. Use this if you have your own Prometheus, Alertmanager or Grafana.")
 	dir := c.Arg("dir", "Write into this directory, for example /etc/prometheus/quorate. It is created if it does not exist.").Required().String()
 	force := c.Flag("force", "Also overwrite files that you have changed.").Bool()
-	compose := c.Flag("compose", "Also write a compose.yaml, which runs Prometheus, Alertmanager and Grafana in containers. Then enter your nodes and receivers in the two configuration files beside it.").Bool()
+	compose := c.Flag("compose", "Also write a compose.yaml, which runs Prometheus, Alertmanager and Grafana in containers. Use it with --cluster and --nodes. Then enter your receivers in alertmanager.yml beside it.").Bool()
 	flags := newBundleFlags(c)
 	return subcommand{c, func(stdout, _ io.Writer) (int, error) {
 		settings, err := bundle.ReadSettings(*dir)
@@ -40,6 +40,15 @@ func writeBundle(stdout io.Writer, dir string, settings bundle.Settings, force, 
 	content, err := bundle.Render(settings)
 	if err != nil {
 		return err
+	}
+	if compose {
+		outside, err := content.UseContainerPaths(dir)
+		if err != nil {
+			return err
+		}
+		for _, file := range outside {
+			say(stdout, "%s: compose.yaml does not mount this file; move it into %s, and run this command with the new path\n", file, dir)
+		}
 	}
 	files, err := content.Files(compose)
 	if err != nil {
@@ -67,9 +76,10 @@ func writeBundle(stdout io.Writer, dir string, settings bundle.Settings, force, 
 	case compose:
 		return beginCompose(stdout, dir, hasNodes)
 	case !hasNodes && settings.RunbookURL == "":
-		say(stdout, "To get scrape jobs, and links to the runbooks on your nodes, add --cluster NAME --nodes HOSTS.\n")
+		say(stdout, "To get scrape jobs, and working links in the dashboards, add --cluster NAME --nodes HOSTS.\n")
 	case hasNodes && len(r.New)+len(r.Updated)+len(r.Removed) > 0:
 		say(stdout, "Next, run `quorate bundle prometheus --write FILE` and `quorate bundle alertmanager --write FILE`, and reload both services.\n")
+		say(stdout, "For the Prometheus Operator, use `quorate bundle kubernetes` instead.\n")
 	}
 	return nil
 }
@@ -98,6 +108,8 @@ func beginCompose(stdout io.Writer, dir string, hasNodes bool) error {
 	}
 	if len(yours) > 0 {
 		say(stdout, "Then run `docker compose up -d` in %s.\n", dir)
+	} else {
+		say(stdout, "To load changes, run `docker compose up -d --force-recreate` in %s.\n", dir)
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -73,6 +74,8 @@ func TestBundleWriteKeepsItsSettings(t *testing.T) {
 	save("mine.yaml", "alerts:\n  StorageNearFull: {threshold: 77}\n  PagersMissing: {enabled: false}\n")
 	write("--cluster a --nodes a1,a2 --alerts mine.yaml --ca-file ca.pem --password-file pw --compose", 0, "changes StorageNearFull")
 	has("prometheus.yml", "scrape_config_files: [scrape.yaml]")
+	write("--cluster a --ca-file quorate/ca.pem", 0, "/pw: compose.yaml")
+	has("scrape.yaml", "ca_file: /etc/prometheus/quorate/ca.pem")
 	write("--cluster b --nodes b1,b2,b3,b4,b5,b6 --runbook-url https://q.example/runbooks/", 0, "Cluster a: a1, a2")
 	write("--nodes c1", exitSyntax, "add --cluster")
 	write("--cluster c", exitSyntax, "has no nodes")
@@ -97,4 +100,18 @@ func TestBundleWriteKeepsItsSettings(t *testing.T) {
 	write("", exitFailed, "settings.yaml")
 	save("quorate/settings.yaml", "version: 2\nmore: 1\n")
 	write("", exitFailed, "newer version")
+}
+
+func TestBundleIsReadableWithAStrictUmask(t *testing.T) {
+	t.Chdir(t.TempDir())
+	defer syscall.Umask(syscall.Umask(0o077))
+	var out strings.Builder
+	if code := run([]string{"bundle", "write", "quorate"}, &out, &out); code != 0 {
+		t.Fatal(&out)
+	}
+	for _, dir := range []string{"quorate", "quorate/rules", "quorate/templates"} {
+		if info, err := os.Stat(dir); err != nil || info.Mode().Perm() != 0o755 {
+			t.Errorf("%s: %v, %v", dir, info, err)
+		}
+	}
 }

@@ -42,7 +42,13 @@ func promtool(t *testing.T, args ...string) {
 }
 
 func TestLinksLeadToANodeThatRuns(t *testing.T) {
-	content, err := Render(twoClusters())
+	checkLinks(t, twoClusters(), "http://pve1:9921", "https://n2:9921")
+	checkLinks(t, Settings{}, "http://NODE:9921", "http://n2:9921")
+}
+
+func checkLinks(t *testing.T, s Settings, allLost, otherCluster string) {
+	t.Helper()
+	content, err := Render(s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,8 +74,8 @@ func TestLinksLeadToANodeThatRuns(t *testing.T) {
 		{"the scrape of the second has not failed yet", "pve", "11", "10", "http://n1:9921"},
 		{"no quorum", "pve", "01", "__", "http://n2:9921"},
 		{"the exporter of the member is down", "pve", "01", "10", "http://n2:9921"},
-		{"all are lost", "pve", "00", "__", "http://pve1:9921"},
-		{"the other cluster", "b", "01", "01", "https://n2:9921"},
+		{"all are lost", "pve", "00", "__", allLost},
+		{"the other cluster", "b", "01", "01", otherCluster},
 	} {
 		tests += "- name: " + c.name + "\n  interval: 1m\n  input_series:\n"
 		for i := range 2 {
@@ -163,5 +169,24 @@ func TestMergeNeverScrapesOrEvaluatesTwice(t *testing.T) {
 		if err != nil || yaml.Unmarshal(merged, &got) != nil || len(got.Rules) != 1 || len(got.Jobs) != c.jobs {
 			t.Errorf("%v\n%s", err, merged)
 		}
+	}
+}
+
+func TestAReplacedJobForCephKeepsItsLabel(t *testing.T) {
+	f := PrometheusFile{Dir: "/etc/prometheus", BundleDir: "/etc/prometheus/quorate", Text: []byte(`scrape_configs:
+- job_name: ceph
+  metrics_path: /ceph
+  static_configs: [{targets: ['pve1:9921', 'pve2:9921', 'pve3:9921'], labels: {cluster: pve}}]
+`)}
+	s := twoClusters()
+	for run := range 2 {
+		merged, _, err := f.Merge(s.Jobs())
+		for _, want := range []string{"{cluster: pve, job: ceph}", "{cluster: pve, job: proxmox}", "{cluster: b, job: quorate-ceph}"} {
+			if err != nil || !strings.Contains(string(merged), want) {
+				t.Fatalf("run %d lacks %s: %v\n%s", run, want, err, merged)
+			}
+		}
+		f.Text = merged
+		s.Clusters[0].Nodes = append(s.Clusters[0].Nodes, "pve4")
 	}
 }

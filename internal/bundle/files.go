@@ -2,6 +2,9 @@ package bundle
 
 import (
 	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/dashboards/provisioning"
 	"github.com/quorate/quorate/internal/bundle/amtemplate"
@@ -20,6 +23,33 @@ alerting:
     - static_configs:
         - targets: ['localhost:9093']
 `
+
+// composeDir is where compose.yaml mounts the bundle.
+const composeDir = "/etc/prometheus/quorate/"
+
+// UseContainerPaths gives the CA and password files in dir the paths that they have in the containers of compose.yaml. It returns
+// the files that the containers do not have.
+func (c *Content) UseContainerPaths(dir string) (outside []string, err error) {
+	if dir, err = filepath.Abs(dir); err != nil {
+		return nil, err
+	}
+	move := func(file *string) {
+		if name, inside := strings.CutPrefix(*file, dir+"/"); inside {
+			*file = composeDir + name
+		} else if filepath.IsAbs(*file) && !strings.HasPrefix(*file, composeDir) && !slices.Contains(outside, *file) {
+			outside = append(outside, *file)
+		}
+	}
+	for _, job := range c.Jobs {
+		if job.TLS != nil {
+			move(&job.TLS.CAFile)
+		}
+		if job.Login != nil {
+			move(&job.Login.PasswordFile)
+		}
+	}
+	return outside, nil
+}
 
 // Files returns the files of the directory by their slash-separated paths, except those that the user may edit.
 func (c Content) Files(compose bool) (map[string][]byte, error) {

@@ -14,6 +14,8 @@ const (
 	// CephJob is the label job of the metrics of Ceph. The rules accept any, and "ceph" is often the user's job for Ceph's own module.
 	CephJob = "quorate-ceph"
 
+	cephPath = "/ceph"
+
 	// maxFullCopies is the largest cluster in which each node exports the metrics of the whole cluster.
 	maxFullCopies = 5
 )
@@ -54,7 +56,7 @@ func (s Settings) Jobs() (all []Job) {
 	for _, c := range s.Clusters {
 		nodes := c.job(c.Name, NodeJob, "/metrics")
 		nodes.Params["exclude[]"] = []string{"ceph"}
-		all = append(all, nodes, c.job(c.Name+"/ceph", CephJob, "/ceph"))
+		all = append(all, nodes, c.job(c.Name+"/ceph", CephJob, cephPath))
 	}
 	return all
 }

@@ -9,19 +9,19 @@ import (
 
 // runningExporter finds one exporter of a cluster that answers. The scrape of a lost node can fail after the alert has begun, so it
 // prefers the members of the quorate partition, and then the newest answer.
-const runningExporter = `topk(1, 2 * timestamp(up{job="proxmox",cluster=%[1]q}) * up` +
+const runningExporter = `topk(1, 2 * timestamp(up{job="proxmox",cluster=%[1]q}) * up{job="proxmox"}` +
 	` and on (cluster, instance) (quorate:instance_node and on (cluster, node) quorate:node_up == 1)` +
-	` or timestamp(up{job="proxmox",cluster=%[1]q}) * up) > 0`
+	` or timestamp(up{job="proxmox",cluster=%[1]q}) * up{job="proxmox"}) > 0`
 
-// linkBases returns the start of the links to runbooks, or "" if the settings have no address. That for rules can be a template,
-// which is valid in a YAML scalar without quotes.
+// linkBases returns the start of the links to runbooks. That for rules can be a template, which is valid in a YAML scalar without
+// quotes. That for dashboards is "" if the settings have no address.
 func (s Settings) linkBases() (rules, dashboards string, err error) {
 	if s.RunbookURL != "" {
 		base, err := manual.ParseBase(s.RunbookURL)
 		return base, base, err
 	}
 	if len(s.Clusters) == 0 {
-		return "", "", nil
+		return "http://" + instanceOf("(printf `"+runningExporter+"` $labels.cluster)", "NODE:"+exporterPort), "", nil
 	}
 	first := s.Clusters[0]
 	rules = first.runningNode() // also for alerts without a cluster
@@ -33,8 +33,13 @@ func (s Settings) linkBases() (rules, dashboards string, err error) {
 
 // runningNode returns a template for what follows "http" in the address of a node that runs, or else of the first node.
 func (c Cluster) runningNode() string {
-	return fmt.Sprintf("%s://{{ with query `%s` }}{{ . | first | label `instance` }}{{ else }}%s{{ end }}",
-		strings.TrimPrefix(c.scheme(), "http"), fmt.Sprintf(runningExporter, c.Name), c.Targets()[0])
+	query := "`" + fmt.Sprintf(runningExporter, c.Name) + "`"
+	return strings.TrimPrefix(c.scheme(), "http") + "://" + instanceOf(query, c.Targets()[0])
+}
+
+// instanceOf returns a template for the instance that a query finds. The query is an expression of the template.
+func instanceOf(query, fallback string) string {
+	return fmt.Sprintf("{{ with query %s }}{{ . | first | label `instance` }}{{ else }}%s{{ end }}", query, fallback)
 }
 
 func rebase(files map[string][]byte, base string) {

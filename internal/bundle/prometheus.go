@@ -3,6 +3,7 @@ package bundle
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -27,12 +28,18 @@ func (f PrometheusFile) Merge(jobs []Job) (merged []byte, notes []string, err er
 	if err != nil {
 		return nil, nil, err
 	}
-	if replaced > 0 {
-		notes = append(notes, "The jobs of the bundle replace yours for the same exporters. The metrics of Ceph get the label job=\""+CephJob+"\".")
-	}
 	root, err := yamledit.Theirs(text)
 	if err != nil {
 		return nil, nil, err
+	}
+	switch {
+	case !f.includes(root, "scrape_config_files", ScrapeFile):
+		jobs = f.keepCephLabels(jobs)
+	case replaced > 0:
+		notes = append(notes, "With "+ScrapeFile+", the metrics of Ceph get the label job=\""+CephJob+"\".")
+	}
+	if replaced > 0 {
+		notes = append(notes, "The jobs of the bundle replace yours for the same exporters.")
 	}
 	for _, key := range []string{"route", "groups", "clusters"} {
 		if yamledit.Get(root, key) != nil {
@@ -54,7 +61,38 @@ func (f PrometheusFile) Merge(jobs []Job) (merged []byte, notes []string, err er
 		return nil, nil, err
 	}
 	merged, err = yamledit.Merge(text, blocks...)
-	return merged, append(notes, f.affectedRules(root)...), err
+	// Jobs that replace those of the user add no series.
+	if slices.ContainsFunc(jobs, func(j Job) bool { return j.Static[0].Labels["job"] == CephJob }) {
+		notes = append(notes, f.affectedRules(root)...)
+	}
+	return merged, notes, err
+}
+
+// keepCephLabels returns jobs in which those for Ceph have the label job of the entry that they replace. The user's rules can select
+// that label, and would never fire again with another one.
+func (f PrometheusFile) keepCephLabels(jobs []Job) []Job {
+	var file struct {
+		Jobs []yaml.Node `yaml:"scrape_configs"`
+	}
+	if yaml.Unmarshal(f.Text, &file) != nil {
+		return jobs
+	}
+	jobs = slices.Clone(jobs)
+	for _, n := range file.Jobs {
+		var old Job
+		if n.Decode(&old) != nil || old.Path != cephPath || len(old.Static) != 1 {
+			continue
+		}
+		for i, ours := range jobs {
+			if old.Name == ours.Name || isCopy(&n, []Job{ours}) {
+				group := ours.Static[0]
+				group.Labels = maps.Clone(group.Labels)
+				group.Labels["job"] = cmp.Or(old.Static[0].Labels["job"], old.Name)
+				jobs[i].Static = []TargetGroup{group}
+			}
+		}
+	}
+	return jobs
 }
 
 // blocks returns the entries that the user's file does not include already.

@@ -1,6 +1,6 @@
 # Prometheus, Alertmanager and Grafana in containers, with the alert rules and dashboards of Quorate.
 # Run them on a machine outside the cluster:
-# 1. Write the host names of your nodes into prometheus.yml.
+# 1. Unless you gave --nodes to `quorate bundle write`, write the host names of your nodes into prometheus.yml.
 # 2. Add your receivers at the end of alertmanager.yml.
 # 3. Start the containers: docker compose up -d
 # Then open Grafana at http://HOST:3000 (user admin, password admin). Prometheus and Alertmanager listen on 127.0.0.1 only.
