@@ -12,7 +12,7 @@ func bootRow() Row {
 				{Label: "node", Title: "Node", Width: 90},
 				{Label: "reason", Title: "Reason", Texts: reasonTexts},
 				{Label: "before", Title: "Fault before", Texts: faultTexts},
-				{Label: "journal", Title: "Journal", Width: 100},
+				{Label: "journal", Title: "Journal", Width: 95},
 			},
 			Column{Title: "Booted", Unit: "dateTimeFromNow", Expr: lastBoots + ` * 1000`},
 			Column{

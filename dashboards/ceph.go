@@ -55,18 +55,18 @@ func ceph() Dashboard {
 
 func cephTiles() []Panel {
 	return append([]Panel{
-		tile("Ceph", "Health of Ceph. NO QUORUM means that the monitors do not answer or have no quorum.", cephNow).words(cephWords()...).none("no Ceph").detail(uidCeph),
+		tile("Ceph", "Health of Ceph. NO QUORUM means that the monitors do not answer or have no quorum.", cephNow).words(cephWords()...).none("no Ceph data").detail(uidCeph),
 		tile("Monitors down", "Monitors that are not in quorum.", `sum(ceph_daemon:ceph_mon_quorum_status:max{CLUSTER} == bool 0)`).
-			steps(first(orange, "CephMonDown")).runbooks("CephMonQuorumAtRisk"),
+			steps(first(orange, "CephMonDown")).runbooks("CephMonQuorumAtRisk").unknownWhile(cephIsSilent),
 		tile("Manager", "Shows whether a manager answers. Without one, the numbers of PGs and used space are old.", `min(max by (cluster) (quorate_source_up{CLUSTER, source="ceph_mgr"}))`).
-			words(upWords("OK", "NONE", red, "CephNoActiveMgr")...).none("no Ceph"),
+			words(upWords("OK", "NONE", red, "CephNoActiveMgr")...).none("no Ceph data"),
 		tile("Can lose hosts", "How many more hosts can fail before guests hang. If a pool uses another failure domain, such as OSDs, these are counted instead.",
 			`min(min by (cluster, failure_domain) (quorate_ceph_osd_down_survivable{CLUSTER}))`).runbooks("CephNextHostLossInactive"),
-	}, sized(4, 3,
+	}, sized(4, 4,
 		tile("Space used", "Used share of the total disk space.",
 			`sum(max by (cluster) (ceph_cluster_total_used_raw_bytes{CLUSTER})) / sum(max by (cluster) (ceph_cluster_total_bytes{CLUSTER}))`).unit("percentunit"),
 		tile("Fullest pool", "How full the fullest pool is.", `max(pool:ceph_pool_percent_used:max{CLUSTER})`).
-			unit("percentunit").steps(from(0.85, orange, "CephPoolNearFull")),
+			unit("percentunit").steps(from(0.85, orange, "CephPoolNearFull")).unknownWhile(cephIsSilent),
 	)...)
 }
 
@@ -80,13 +80,13 @@ func osdTable() Panel {
 	return table("OSDs", "All OSDs that have ever started. For an OSD that is down, some values are missing.",
 		[]Key{{Label: "node", Title: "Host"}, {Label: "ceph_daemon", Title: "OSD", Width: 80}, {Label: "device_class", Title: "Class", Width: 70}},
 		Column{Title: "Up", Expr: osd("ceph_osd_up") + onHosts, Words: upWords("up", "down", orange, "CephOSDDown")},
-		Column{Title: "In", Expr: osd("ceph_osd_in") + onHosts, Words: []Word{{0, "out", blue, ""}, {1, "in", green, ""}}},
+		Column{Title: "In", Expr: osd("ceph_osd_in") + onHosts, Words: []Word{{0, "out", blue, ""}, {1, "in", grey, ""}}, Plain: true},
 		Column{Title: "Used", Expr: osd("ceph_osd_stat_bytes_used") + ` / (` + osd("ceph_osd_stat_bytes") + ` > 0)` + onHosts, Unit: "percentunit", Bar: true},
 		Column{Title: "Size", Expr: osd("ceph_osd_stat_bytes") + onHosts, Unit: "bytes"},
 		Column{Title: "PGs", Expr: osd("ceph_osd_numpg") + onHosts},
 		Column{Title: "Write time", Expr: osd("ceph_osd_commit_latency_ms") + onHosts, Unit: "ms"},
 		Column{Title: "Weight", Expr: osd("ceph_osd_weight") + onHosts},
-	)
+	).sorted("Up", false)
 }
 
 func poolTable() Panel {

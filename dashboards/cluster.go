@@ -1,12 +1,6 @@
 package dashboards
 
-import (
-	"io/fs"
-	"slices"
-	"strings"
-
-	"github.com/quorate/quorate/docs/runbooks"
-)
+import "slices"
 
 // cluster is the overview. It fits on one screen, and each tile links to the dashboard with the details.
 func cluster() Dashboard {
@@ -18,16 +12,16 @@ func cluster() Dashboard {
 			{Title: "Now", Panels: slices.Concat(
 				[]Panel{problemTable()},
 				clusterTiles(),
-				[]Panel{guestsOffTable().size(12, 8), nodeTable(".+", false).size(12, 8)},
+				[]Panel{guestsOffTable().size(12, 7), nodeTable(".+", false).size(12, 7)},
 			)},
 			{Title: "Selected time range", Panels: []Panel{
 				timeline("Nodes", "Nodes that were not online all the time. maintenance/off: the node is in HA maintenance mode, or was shut down normally.",
-					changedNodes, "{{node}}", nodeWords()...).size(12, 4).detail(uidQuorum),
+					changedNodes, "{{node}}", nodeWords()...).size(6, 5).detail(uidQuorum),
 				timeline("HA guests", "The worst state of all HA guests. A gap means that the cluster had no quorum.",
-					haWorst, "worst", haWords()...).size(12, 4).detail(uidHA),
+					haWorst, "worst", haWords()...).size(6, 5).detail(uidHA),
 				pgGraph("PGs with problems").size(6, 5).detail(uidCeph),
 				recoveryGraph().size(6, 5).detail(uidCeph),
-				pastTable().size(12, 5),
+				pastTable().size(24, 5),
 			}},
 		},
 	}
@@ -37,6 +31,7 @@ func cluster() Dashboard {
 const changedNodes = `(` + nodeStates + `) and on (cluster, node) (
   min_over_time(quorate:node_up{CLUSTER}[$__range] @ end()) != 1 or on (cluster, node) quorate:node_maintenance{CLUSTER}
   or on (cluster, node) max_over_time(quorate:node_off{CLUSTER}[$__range] @ end())
+  or on (cluster, node) quorate:instance_node{CLUSTER} and on (cluster) min_over_time(quorate:cluster_quorate[$__range] @ end()) == 0
 )
 or on (cluster)
 label_replace(min by (cluster) (quorate:node_up{CLUSTER}), "node", "all nodes", "", "")`
@@ -45,14 +40,16 @@ label_replace(min by (cluster) (quorate:node_up{CLUSTER}), "node", "all nodes", 
 func problemTable() Panel {
 	return table("What is wrong", "All alerts that fire, and what is down now. Problems that are only effects of another one are left out.",
 		problemKeys(), Column{Title: "Seen since", Expr: namingGuests(`quorate:problem{CLUSTER} * 1000`), Unit: "dateTimeFromNow"},
-		Column{Title: "Guests hit", Expr: namingGuests(guestsOffByProblem)},
+		Column{Title: "Guests hit", Expr: namingGuests(guestsOffByProblem), Words: []Word{{0, "-", grey, ""}}, Plain: true},
 		Column{Title: "What happens next", Expr: namingGuests(outlookExpr()), Words: outlookWords(), Plain: true}).
 		none("no problem is reported, or the rules give no data").size(24, 6).sorted("Severity", false).shows(WhileAlerting)
 }
 
-// guestsOffByProblem counts the guests that are off because of each problem.
+// guestsOffByProblem counts the guests that are off because of each problem. 0 is not shown: guests that run can be hit too.
 const guestsOffByProblem = `(quorate:problem{CLUSTER, alertname=~"Node.+"} > bool 0) * on (cluster, node) group_left ()
   count by (cluster, node) (quorate:guest_node_lost{CLUSTER})
+or (quorate:problem{CLUSTER, alertname="HAFenceNotConfirmed"} > bool 0) * on (cluster, node) group_left ()
+  count by (cluster, node) (quorate:guest_node_lost{CLUSTER} and on (cluster, id) cluster_id_state:pve_ha_state:max)
 or (quorate:problem{CLUSTER, alertname=~"ClusterQuorumLost|ClusterUnreachable"} > bool 0) * on (cluster) group_left ()
   count by (cluster) (` + guestsOff + `)
 or (quorate:problem{CLUSTER} > bool 0) and on (cluster, id) ` + guestsOff + `
@@ -68,8 +65,8 @@ func guestsOffTable() Panel {
 	const about = "Guests that are off or do not answer, although no task has stopped them. lost: the cluster has lost its node, which can still run it. " +
 		"The time until HA restarts one is an estimate."
 	keys := []Key{
-		{Label: "name", Title: "Guest"},
-		{Label: "id", Title: "ID", Width: 80, guest: true},
+		{Label: "id", Title: "Guest", Width: 80, guest: true},
+		{Label: "name", Title: "Name"},
 		{Label: "node", Title: "Node", Link: uidGuests, Width: 70},
 	}
 	return table("Guests that are off or lost", about, keys,
@@ -79,19 +76,21 @@ func guestsOffTable() Panel {
 or ` + guestsOff + ` > bool 0`,
 			Words: []Word{{0, "lost", red, "NodeDown"}, {1, "off", red, "GuestDown"}},
 		},
-		Column{Title: "Seen for", Expr: `time() - ` + guestsOff, Unit: "s"},
+		Column{Title: "Seen for", Expr: `time() - ` + guestsOff, Unit: "s", whole: true},
 		Column{
 			Title: "Restart in",
 			Expr:  `round(quorate:guest_restart:seconds{CLUSTER}, 10) or 0 * (` + mayRestart + `) - 2 or 0 * ` + guestsOff + ` - 1`,
 			Unit:  "suffix: s",
 			Words: []Word{{-2, "unknown", grey, ""}, {-1, "no restart", orange, ""}, {0, "any moment", blue, ""}},
 			Plain: true,
-		}).none("no guest is reported, or the rules give no data").sorted("ID", false).shows(WhileAlerting)
+		}).none("no guest is reported, or the rules give no data").sorted("Guest", false).shows(WhileAlerting)
 }
 
 func pastTable() Panel {
+	// Both series have the same interval, also in a store that keeps fewer samples.
 	const long = `
-  and count_over_time(quorate:problem{CLUSTER}[$__range]) > 9`
+  unless count_over_time(quorate:problem{CLUSTER}[$__range]) <= on (cluster) group_left ()
+    max by (cluster) (count_over_time(quorate:cluster_quorate{CLUSTER}[45s]))`
 	return table("Problems in this time range", "All problems that existed for more than 45 seconds in the selected time range, the newest first.",
 		problemKeys(),
 		Column{Title: "Seen since", Expr: namingGuests(`max_over_time(quorate:problem{CLUSTER}[$__range]) * 1000` + long), Unit: "time:MM-DD HH:mm"},
@@ -101,23 +100,10 @@ func pastTable() Panel {
 
 func problemKeys() []Key {
 	return []Key{
-		{Label: "severity", Title: "Severity", Width: 75, Colours: map[string]string{"critical": red, "warning": orange}}, {Label: "what", Title: "Where", Width: 145},
-		{Label: "alertname", Title: "Problem", Runbook: true, Texts: meanings},
+		{Label: "severity", Title: "Severity", Width: 75, Colours: map[string]string{"critical": red, "warning": orange}}, {Label: "what", Title: "Where"},
+		{Label: "alertname", Title: "Problem", Runbook: true, Texts: problemTexts},
 		{Label: "node"}, {Label: "link"}, {Label: "ceph_daemon"}, {Label: "id"}, {Label: "name"},
 	}
-}
-
-// meanings returns the first sentence of each runbook, by alert.
-func meanings() map[string]string {
-	pages, _ := fs.Glob(runbooks.Pages(), "*.md") // the pattern is valid
-	all := map[string]string{}
-	for _, page := range pages {
-		alert := strings.TrimSuffix(page, ".md")
-		if text := runbooks.Meaning(alert); text != "" {
-			all[alert] = runbooks.PlainText(text)
-		}
-	}
-	return all
 }
 
 func clusterTiles() []Panel {
@@ -126,13 +112,13 @@ func clusterTiles() []Panel {
 			words(quorumWords()...).detail(uidQuorum),
 		canLoseNode().detail(uidQuorum),
 		tile("Nodes down", "Nodes that failed or lost contact with the cluster, not those that were shut down normally. Without quorum: nodes that do not answer.", nodesDown).
-			steps(first(red, "NodeDown")).detail(uidQuorum),
+			steps(first(red, "NodeDown")).unknownWhile(quorumIsLost).detail(uidQuorum),
 		tile("Guests off/lost", "Guests that are off or do not answer, although no task has stopped them, and those of lost nodes. Without quorum there can be more.", guestsDown).
-			steps(first(red, "GuestDown")).detail(uidGuests),
+			steps(first(red, "GuestDown")).unknownWhile(quorumIsLost).detail(uidGuests),
 		tile("HA guests", "The worst state of all HA guests.", haNow).
-			words(haWords()...).none("no HA, or no quorum").detail(uidHA),
+			words(haWords()...).none("no HA data").unknownWhile(quorumIsLost).detail(uidHA),
 		tile("Ceph", "Health of Ceph. NO QUORUM means that the monitors do not answer or have no quorum.", cephNow).
-			words(cephWords()...).none("no Ceph").detail(uidCeph),
+			words(cephWords()...).none("no Ceph data").detail(uidCeph),
 	)
 }
 
@@ -153,16 +139,18 @@ func nodeTable(nodes string, full bool) Panel {
 	columns := []Column{
 		{Title: "State", Expr: `max by (cluster, node) (` + nodeStates + `)
 and on (cluster, node) (quorate:node_up{node=~"` + nodes + `"} or quorate:instance_node{node=~"` + nodes + `"})`, Words: nodeWords()},
-		{Title: "Guests", Expr: guestsOn(nodes)},
-		{Title: "CPU", Expr: nodeFact("pve_cpu_usage_ratio", nodes), Unit: "percentunit", Bar: true},
+		{Title: "Guests up", Expr: guestsOn(nodes)},
+		{Title: "Off/lost", Expr: `count by (cluster, node) (` + guestsOff + ` and quorate:guest_off{node=~"` + nodes + `"})
+or 0 * (` + guestsOn(nodes) + `)`, Steps: []Step{first(red, "GuestDown")}},
 		{Title: "Memory", Expr: nodeShare("pve_memory_usage_bytes", "pve_memory_size_bytes", nodes), Unit: "percentunit", Bar: true},
 	}
 	if full {
 		columns = append(columns,
+			Column{Title: "CPU", Expr: nodeFact("pve_cpu_usage_ratio", nodes), Unit: "percentunit", Bar: true},
 			Column{Title: "Root disk", Expr: nodeShare("pve_disk_usage_bytes", "pve_disk_size_bytes", nodes), Unit: "percentunit", Bar: true},
 			Column{Title: "Uptime", Expr: nodeFact("pve_uptime_seconds", nodes), Unit: "dtdurations"},
 			Column{Title: "OSDs up", Expr: `sum by (cluster, node) (ceph_daemon:ceph_osd_up:max{CLUSTER, node=~"` + nodes + `"})`})
 	}
-	return table("Nodes", "Each node with its running guests and its load, as Proxmox VE reports them.",
+	return table("Nodes", "Each node with its load, the number of its running guests, and of those that are off or lost.",
 		[]Key{{Label: "node", Title: "Node", Link: uidGuests}}, columns...).sorted("State", false) // nodes that are down first
 }

@@ -158,7 +158,7 @@ func TestQueriesUseWhatExists(t *testing.T) {
 
 // plain replaces the variables of Grafana by text that the parser of PromQL accepts.
 var plain = strings.NewReplacer("{CLUSTER, ", "{", "{CLUSTER}", "{}", "[$__rate_interval]", "[1111111ms]", "[$__range]", "[2222222ms]",
-	"$__rate_interval", "1111111", "$__range", "2222222")
+	"$__interval", "1m", "$__rate_interval", "1111111", "$__range", "2222222")
 
 // labelValues is a function of Grafana around a selector.
 var labelValues = regexp.MustCompile(`^label_values\((.*), \w+\)$`)
@@ -352,13 +352,17 @@ func stands(n float64, a alerts.Rule, recorded map[string]alerts.Rule) bool {
 	return false
 }
 
-// The table "What is wrong" lists each alert with a sentence from its runbook.
+// The table "What is wrong" lists each alert with a short sentence.
 func TestEachAlertHasASentence(t *testing.T) {
 	alert, _ := rules(t)
-	texts := meanings()
+	texts := problemTexts()
 	for _, name := range slices.Sorted(maps.Keys(alert)) {
-		if text := texts[name]; len(text) < 20 || alert[name].Labels["subject"] == "" {
-			t.Errorf("%s has no subject, or its runbook does not begin with a sentence: %q", name, text)
+		if text := texts[name]; text == "" || alert[name].Labels["subject"] == "" {
+			t.Errorf("%s has no subject, or no text in problemTexts", name)
 		}
+		delete(texts, name)
+	}
+	if len(texts) > 0 {
+		t.Errorf("problemTexts has alerts that do not exist: %v", texts)
 	}
 }

@@ -4,6 +4,8 @@
 //	cluster.go quorum.go …   the pages: rows, panels, queries, thresholds; All lists them
 //	model.go panel.go        what a page is made of
 //	queries.go words.go      expressions and value texts that several pages share
+//	problem_texts.go         a short text for each alert
+//	missing_data.go          what keeps a summary from being green while data is missing
 //	render.go render_*.go    from the model to Grafana's JSON, with Grafana's Foundation SDK
 //	json/UID.json            what is shipped; `make dashboards` writes it, a test compares it
 //	provisioning/            the files that make Grafana load the dashboards from a folder

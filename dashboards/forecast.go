@@ -9,9 +9,12 @@ func forecastTable() Panel {
 )
 or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="unknown"})`
 	return table("If its node fails", "Whether each HA guest starts on another node, and one reason if not. `quorate what-if` shows all reasons.",
-		[]Key{{Label: "id", Title: "Guest", Width: 110, guest: true}, {Label: "target", Title: "HA chooses", Width: 110}, {Label: "text", Title: "Reason"}},
+		[]Key{
+			{Label: "id", Title: "Guest", Width: 100, guest: true}, {Label: "name", Title: "Name", Width: 150},
+			{Label: "target", Title: "HA chooses", Width: 110}, {Label: "text", Title: "Reason"},
+		},
 		Column{Title: "Forecast", Expr: outcome, Words: forecastWords()},
-		Column{Expr: `topk by (cluster, id) (1, group by (cluster, id, target) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}))`},
+		Column{Expr: withGuestName(`topk by (cluster, id) (1, group by (cluster, id, target) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}))`)},
 		Column{Expr: `topk by (cluster, id) (1, max by (cluster, id, text) (quorate_guest_failover_issue{CLUSTER, id=~"$guest"}
   unless on (cluster, instance, id, reason) quorate_guest_failover_targets_needed{CLUSTER, reason="FailoverUnknown"}))
 or on (cluster, id) group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"})`},

@@ -10,8 +10,8 @@ func TestNoPanelShowsTheLabelOfAGuest(t *testing.T) {
 	check := func(title, expr string, showsWhat bool, texts ...string) {
 		t.Helper()
 		text := strings.Join(texts, " ")
-		if strings.Contains(text, "{{id}}") {
-			t.Errorf("%s shows qemu/100: use namingGuests and {{what}}", title)
+		if strings.Contains(text, "{{id}}") || strings.Contains(text, "{{vmid}}") {
+			t.Errorf("%s shows only the ID of a guest: use byGuest and {{what}}", title)
 		}
 		showsWhat = showsWhat || strings.Contains(text, "{{what}}")
 		if showsWhat && !strings.Contains(expr, `"vm:$1"`) {

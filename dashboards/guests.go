@@ -40,7 +40,7 @@ func guestsAndNodes() Dashboard {
 				storageTable(),
 				table("Guests without a backup", "Guests that are in no enabled backup job. Templates are not listed.",
 					[]Key{{Label: "id", Title: "Guest", Width: 100, guest: true}, {Label: "name", Title: "Name"}},
-					Column{Expr: `max by (cluster, id, name) (pve_guest_info{CLUSTER, template="0"} and on (cluster, id) (pve_not_backed_up_info == 1 or quorate_guest_backup_jobs == 0))`}).
+					Column{Expr: withGuestName(`max by (cluster, id) (pve_guest_info{CLUSTER, template="0"} and on (cluster, id) (pve_not_backed_up_info == 1 or quorate_guest_backup_jobs == 0))`)}).
 					size(10, 8).runbooks("GuestNotBackedUp", "GuestBackupOld", "StorageUnavailable", "StorageFull", "StorageNearFull", "StorageGrowth"),
 			}},
 			{Title: "Replication and failed tasks", Collapsed: true, Panels: []Panel{
@@ -54,7 +54,7 @@ func guestsAndNodes() Dashboard {
 }
 
 // topGuests has a line for each of the five guests with the largest values.
-func topGuests(expr string) Query { return line(namingGuests(`topk(5, `+expr+`)`), "{{what}}") }
+func topGuests(expr string) Query { return line(`topk(5, `+byGuest(expr)+`)`, "{{what}}") }
 
 func guestTiles() []Panel {
 	return []Panel{
@@ -94,7 +94,7 @@ func guestTable() Panel {
 		Column{Title: "Memory", Expr: guestLoad("pve_memory_usage_bytes") + ` / ` + guestFact("pve_memory_size_bytes"), Unit: "percentunit", Bar: true},
 		Column{Title: "Size", Expr: guestFact("pve_memory_size_bytes"), Unit: "bytes"},
 		Column{Title: "Uptime", Expr: guestLoad("pve_uptime_seconds"), Unit: "dtdurations"},
-		Column{Expr: guests("$node") + ` and on (cluster, id) pve_guest_info{id=~"$guest"}`},
+		Column{Expr: withGuestName(guests("$node") + ` and on (cluster, id) pve_guest_info{id=~"$guest"}`)},
 	)
 }
 
@@ -148,12 +148,14 @@ func thinPoolTable() Panel {
 }
 
 func storageTable() Panel {
+	// Proxmox VE repeats the last state for 5 minutes.
+	const onOfflineNode = `-1 * group by (cluster, id) (pve_storage_info{CLUSTER, node=~"$node"} and on (cluster, node) ` + offlineNodes + `)`
 	storage := func(metric string) string {
 		return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"storage/$node/.+"})`
 	}
 	return table("Storages", "All storages of each node.",
 		[]Key{{Label: "storage", Title: "Storage"}, {Label: "node", Title: "Node", Width: 90}, {Label: "id"}, {Label: "plugintype", Title: "Type", Width: 80}},
-		Column{Title: "State", Expr: storage("pve_up"), Words: upWords("available", "offline", orange, "")},
+		Column{Title: "State", Expr: onOfflineNode + ` or ` + storage("pve_up"), Words: append(upWords("available", "offline", orange, ""), unknownWord())},
 		Column{Title: "Used", Expr: storage("pve_disk_usage_bytes") + ` / (` + storage("pve_disk_size_bytes") + ` > 0)`, Unit: "percentunit", Bar: true},
 		Column{Title: "Size", Expr: storage("pve_disk_size_bytes"), Unit: "bytes"},
 		Column{Expr: `max by (cluster, id, storage, node, plugintype) (pve_storage_info{CLUSTER, node=~"$node"})`},

@@ -14,11 +14,10 @@ func ha() Dashboard {
 			{Title: "Selected time range", Panels: haRangeTiles()},
 			{Title: "History", Panels: []Panel{
 				timeline("Guests", "HA state of each guest. A gap means that the cluster had no quorum.",
-					namingGuests(`(`+haGuests+`) and on (cluster, id) pve_ha_service_node_info{id=~"$guest"}`), "{{what}}", haWords()...).
+					byGuest(`(`+haGuests+`) and on (cluster, id) pve_ha_service_node_info{id=~"$guest"}`), "{{what}}", haWords()...).
 					size(24, 8).runbooks("HARecoveryStuck", "HAServiceFrozenOnDeadNode"),
 				timeline("Nodes", "HA state of each node. The HA manager starts to fence a lost node after 60 s.",
-					coded("cluster_node_state:pve_ha_state:max", "node", "", `state="online"`, `state="maintenance"`, `state="unknown"`, `state="fence"`, `state="gone"`),
-					"{{node}}", haNodeWords()...).runbooks("HAMaintenanceLeftOn"),
+					haNodes(), "{{node}}", haNodeWords()...).size(24, 5).runbooks("HAMaintenanceLeftOn"),
 			}},
 			{Title: "HA guests", Panels: []Panel{haTable()}},
 			{Title: "Forecast", Panels: []Panel{forecastTable()}},
@@ -36,21 +35,29 @@ func ha() Dashboard {
 	}
 }
 
+// haNodes has a value of haNodeWords for each node. A lost master stays online in its own last status, until there is a new one.
+func haNodes() string {
+	return `2 * ` + offlineNodes + ` and on (cluster, node) cluster_node_state:pve_ha_state:max{state="online"}
+or ` + coded("cluster_node_state:pve_ha_state:max", "node", "", `state="online"`, `state="maintenance"`, `state="unknown"`, `state="fence"`, `state="gone"`)
+}
+
 func haTiles() []Panel {
 	return []Panel{
-		tile("HA guests", "The worst state of all HA guests.", haNow).words(haWords()...).none("no HA, or no quorum"),
-		tile("Failover ready", "Shows whether HA restarts the guests of a node that fails now. NO means that HA is disarmed or has no active master.",
+		tile("HA guests", "The worst state of all HA guests.", haNow).words(haWords()...).none("no HA data").unknownWhile(quorumIsLost),
+		tile("HA armed", "HA restarts guests only while it is armed. The forecast below shows whether it can. NO means that HA is disarmed or has no active master.",
 			`min(max by (cluster) (pve_ha_armed{CLUSTER} and on (cluster, job, instance) (pve_ha_quorate == 1)))`).
-			words(upWords("yes", "NO", orange, "HADisarmed")...).runbooks("HAFailoverDisarmed").none("no HA, or no quorum"),
+			words(upWords("yes", "NO", orange, "HADisarmed")...).runbooks("HAFailoverDisarmed").none("no HA data").unknownWhile(quorumIsLost),
 		tile("HA master", "The node that is HA master, or was the last one.",
 			`topk by (cluster) (1, max by (cluster, node) (pve_ha_manager_info{CLUSTER} and on (cluster, job, instance) (pve_ha_quorate == 1)))`).
-			name("{{node}}").runbooks("HANoMaster").none("none"),
+			name("{{node}}").runbooks("HANoMaster").none("no HA data"),
 		tile("Guests in error", "Guests that the HA manager could not start, stop or move. It ignores them until you act.", haCount(`state="error"`)).
-			steps(first(red, "HAServiceError")).none("no HA, or no quorum"),
-		tile("Failovers now", "Guests of lost nodes that do not run on another node yet.", haCount(`state=~"fence|recovery"`)).none("no HA, or no quorum"),
+			steps(first(red, "HAServiceError")).none("no HA data").unknownWhile(quorumIsLost),
+		tile("Failovers now", "Guests of lost nodes that do not run on another node yet.",
+			`count(group by (cluster, id) (cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state=~"fence|recovery"} or `+haGuests+` == 4))
+or 0 * count(cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+"})`).none("no HA data"),
 		tile("Maintenance", "Nodes in HA maintenance mode.",
 			`count(cluster_node_state:pve_ha_state:max{CLUSTER, state="maintenance"}) or 0 * count(cluster_node_state:pve_ha_state:max{CLUSTER})`).
-			runbooks("HAMaintenanceLeftOn").none("no HA, or no quorum"),
+			runbooks("HAMaintenanceLeftOn").none("no HA data"),
 	}
 }
 
@@ -83,12 +90,15 @@ func haTable() Panel {
 		return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"$guest"} and on (cluster, job, instance) (pve_ha_quorate == 1))`
 	}
 	return table("HA guests", "State and settings of each HA guest.",
-		[]Key{{Label: "id", Title: "Guest", guest: true}, {Label: "node", Title: "Node", Link: uidGuests, Width: 90}, {Label: "state", Title: "Requested", Width: 90}},
+		[]Key{
+			{Label: "id", Title: "Guest", Width: 100, guest: true}, {Label: "name", Title: "Name"},
+			{Label: "node", Title: "Node", Link: uidGuests, Width: 90}, {Label: "state", Title: "Requested", Width: 90},
+		},
 		Column{Title: "State", Expr: `(` + haGuests + `) and on (cluster, id) pve_ha_service_node_info{id=~"$guest"}`, Words: haWords()},
-		Column{Expr: `max by (cluster, id, node) (cluster_id_node:pve_ha_service_node_info:topk{CLUSTER, id=~"$guest"})`},
+		Column{Expr: withGuestName(`max by (cluster, id, node) (cluster_id_node:pve_ha_service_node_info:topk{CLUSTER, id=~"$guest"})`)},
 		Column{Expr: `max by (cluster, id, state) ((pve_ha_requested_state{CLUSTER, id=~"$guest"} == 1) and on (cluster, job, instance) (pve_ha_quorate == 1))`},
 		Column{Title: "Failed starts", Expr: guest("pve_ha_service_failed_starts")},
 		Column{Title: "Max. restarts", Expr: guest("pve_ha_service_max_restart")},
 		Column{Title: "Max. relocations", Expr: guest("pve_ha_service_max_relocate")},
-	)
+	).sorted("State", true)
 }

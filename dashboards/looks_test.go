@@ -190,7 +190,7 @@ func TestTablesShowAllTheirColumns(t *testing.T) {
 					if width, ok := drawn.property(title, "custom.width").(float64); ok {
 						sum += int(width)
 					} else {
-						sum += 100
+						sum += int(drawn.property(title, "custom.minWidth").(float64))
 					}
 				}
 				if sum > drawn.pixels()-16 {

@@ -26,9 +26,9 @@ func migration() Dashboard {
 					coloured(grey, meanOf("pve_vm_migrate_downtime_seconds"), "downtime in the task log {{cluster}}")).
 					steps(from(2.5, orange, "MigrationLongPause")).points().shows(AfterMigration),
 				graph("Memory left to send", "Falls to zero when the migration succeeds. If it rises and falls again and again, the guest changes its memory as fast as the network can copy it.", "bytes",
-					line(vm("qemu_migration_ram_remaining_bytes"), "vm:{{vmid}}")).shows(WhileMigrating),
+					vmLines(vm("qemu_migration_ram_remaining_bytes"))).shows(WhileMigrating),
 				graph("Memory changed minus memory sent", "Above zero, the guest changes its memory faster than the network can copy it. The migration then makes no progress.", "Bps",
-					line(vm("qemu_migration_dirty_bytes_per_second")+` - `+vm("qemu_migration_throughput_bytes_per_second"), "vm:{{vmid}}")).
+					vmLines(vm("qemu_migration_dirty_bytes_per_second")+` - `+vm("qemu_migration_throughput_bytes_per_second"))).
 					runbooks("MigrationNotConverging").shows(WhileMigrating),
 			}},
 		},
@@ -45,6 +45,11 @@ func vm(metric string) string {
 	return `max by (cluster, vmid) (` + metric + `{CLUSTER, vmid=~"$vmid"})`
 }
 
+// vmLines has a line for each VM, of series with the label vmid.
+func vmLines(expr string) Query {
+	return line(byGuest(`label_replace(`+expr+`, "id", "qemu/$1", "vmid", "(.+)")`), "{{what}}")
+}
+
 // meanOf is the mean of what a histogram observed since the point before.
 func meanOf(histogram string) string {
 	return `sum by (cluster) (increase(` + histogram + `_sum{CLUSTER}[$__rate_interval]))
@@ -56,10 +61,10 @@ func migrationTiles() []Panel {
 		tile("Migrations", "Live migrations that are running.", running),
 		tile("Without progress", "Migrations that send nothing, or whose guest changes its memory faster than the network can copy it.",
 			`sum(max by (cluster, vmid) (qemu_migration_converging{CLUSTER}) == bool 0)`).
-			steps(first(orange, "MigrationNotConverging")).none("none running").shows(WhileMigrating),
+			steps(first(orange, "MigrationNotConverging")).none("none reported").shows(WhileMigrating),
 		tile("Paused after migration", "How long a guest has been paused on its new node. 0 means that no guest is paused.",
 			`max(qemu_paused_after_migration_seconds{CLUSTER}) or 0 * sum(qemu_migrations_total{CLUSTER})`).
-			unit("s").steps(from(30, red, "VMPausedAfterMigration")),
+			unit("s").steps(from(30, red, "VMPausedAfterMigration")).unknownWhile(exporterIsDown),
 	)
 }
 

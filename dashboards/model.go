@@ -59,13 +59,15 @@ type Panel struct {
 	Name    bool     // of a tile: shows the legend instead of the value
 	Sort    string   // of a table: title of the column by which it is sorted
 	Newest  bool     // of a table: the highest value comes first
+
+	missing string // of a tile: see unknownWhile
 }
 
 // A Query is a PromQL expression, in which CLUSTER stands for the matcher of the chosen clusters.
 type Query struct {
 	Expr   string
 	Legend string // {{label}}; the cluster's name is added if several are shown
-	Colour string // of a series that means the same on every page; without one its name decides
+	Colour string // of a series that means the same on every page; without one its position decides
 }
 
 // A Word is the text and colour of a value.
@@ -95,6 +97,17 @@ type Key struct {
 	guest bool // the label is the ID of a guest, which is shown as vm:100
 }
 
+// minWidth is what the longest of the texts takes, in pixels.
+func (k Key) minWidth() int {
+	longest := 12
+	if k.Texts != nil {
+		for _, text := range k.Texts() {
+			longest = max(longest, len(text))
+		}
+	}
+	return 7*longest + 16
+}
+
 // A Column is a query's value in a table.
 type Column struct {
 	Title string
@@ -104,6 +117,8 @@ type Column struct {
 	Steps []Step
 	Bar   bool // a ratio from 0 to 1, drawn as a bar
 	Plain bool // the colours of Words are those of the text, not of the cell
+
+	whole bool // shown without decimals
 }
 
 // width is that of the column in pixels: what its longest value takes.
@@ -114,7 +129,7 @@ func (c Column) width() int {
 	}
 	switch {
 	case c.Bar:
-		return 95
+		return 90
 	case c.Unit == "dtdurations":
 		longest = max(longest, 10)
 	case strings.HasPrefix(c.Unit, "time:"):
@@ -134,6 +149,7 @@ const (
 	WhilePaging      When = "while an alert of severity critical fires"
 	WhileWarned      When = "once Ceph raised a health check"
 	WhileLinkDown    When = "while a corosync link is down"
+	WhileNodeOffline When = "while a node is offline"
 	WhileRecovering  When = "while Ceph moves data"
 	WhileFailingOver When = "while HA moves guests of a lost node"
 	AfterFailover    When = "after HA moved guests of a lost node"
@@ -150,7 +166,15 @@ const (
 
 // All are the pages, in the order of docs/dashboards.md.
 func All() []Dashboard {
-	return []Dashboard{cluster(), quorum(), ceph(), ha(), migration(), guestsAndNodes(), self()}
+	all := []Dashboard{cluster(), quorum(), ceph(), ha(), migration(), guestsAndNodes(), self()}
+	for _, d := range all {
+		for _, r := range d.Rows {
+			for i, p := range r.Panels {
+				r.Panels[i] = p.withoutFalseGreen()
+			}
+		}
+	}
+	return all
 }
 
 func (d Dashboard) Panels() []Panel {
@@ -170,17 +194,20 @@ type Annotation struct {
 	On           bool // without being asked for
 }
 
-// Annotations are the same on every page, and few: marks bury the data. The steps of their queries are of a minute, so events are
-// looked for in two.
+// Annotations are the same on every page, and few: marks bury the data.
 func Annotations() []Annotation {
 	const failovers = `max by (cluster, id) (pve_ha_failover_in_progress_seconds{CLUSTER} and on (cluster, job, instance) (pve_ha_quorate == 1))`
+	const fences = `max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m])) > 0
+unless max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m] offset $__interval)) > 0`
 	problems := func(severity string) string {
-		return `max by (cluster, alertname, what) (` + namingGuests(`quorate:problem{CLUSTER, severity="`+severity+`"}`) + `)`
+		// Only the start: a span would tint all that is healthy during the problem.
+		problem := `quorate:problem{CLUSTER, severity="` + severity + `"}`
+		return `max by (cluster, alertname, what) (` + namingGuests(problem+` unless `+problem+` offset $__interval`) + `)`
 	}
 	return []Annotation{
-		{"Fenced nodes", yellow, `max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[2m])) > 0`, "{{node}} was fenced", "", AfterFailover, false},
+		{"Fenced nodes", yellow, fences, "{{node}} was fenced", "", AfterFailover, true},
 		{"Critical problems", red, problems("critical"), "{{alertname}}", "{{what}}", WhilePaging, true},
-		{"Failovers", blue, namingGuests(failovers), "failover of {{what}}", "", WhileFailingOver, false},
+		{"Failovers", blue, byGuest(failovers), "failover of {{what}}", "", WhileFailingOver, false},
 		{"Warnings", orange, problems("warning"), "{{alertname}}", "{{what}}", WhileAlerting, false},
 	}
 }

@@ -6,17 +6,13 @@ func networkRow() Row {
 group by (cluster, job, instance, device, node) (quorate_network_port_up{CLUSTER, node=~"$node"})`
 	return Row{Title: "Ports and the networks of Ceph", Panels: []Panel{
 		timeline("Networks of Ceph", "Nodes that had no working port in a network of Ceph, or reached no other node there.",
-			`(0 * max by (cluster, node, network) (quorate:ceph_network_down{CLUSTER, node=~"$node"}) or min by (cluster, node, network) (quorate:ceph_network_member{CLUSTER, node=~"$node"}))
-and on (cluster, node, network) max_over_time(quorate:ceph_network_down[$__range] @ end())
-or on (cluster)
-label_replace(min by (cluster) (quorate:ceph_network_member{CLUSTER}), "node", "all nodes", "", "")`, "{{node}} {{network}}",
-			upWords("up", "DOWN", red, "CephNetworkDown")...).none("no Ceph").runbooks("CephNetworkOutage", "CephNetworkPartial", "CorosyncLinkSharesFault"),
+			orAllNodes(`(0 * max by (cluster, node, network) (quorate:ceph_network_down{CLUSTER, node=~"$node"}) or min by (cluster, node, network) (quorate:ceph_network_member{CLUSTER, node=~"$node"}))
+and on (cluster, node, network) max_over_time(quorate:ceph_network_down[$__range] @ end())`, `quorate:ceph_network_member{CLUSTER}`), "{{node}} {{network}}",
+			append(upWords("up", "DOWN", red, "CephNetworkDown"), unknownWord())...).none("no Ceph data").runbooks("CephNetworkOutage", "CephNetworkPartial", "CorosyncLinkSharesFault"),
 		timeline("Ports that were down", "Physical ports below the addresses of corosync, Ceph and migrations that had no carrier, or that their bond could not use.",
-			`min by (cluster, node, device) (quorate:port_up{CLUSTER, node=~"$node"})
-and on (cluster, node, device) (min_over_time(quorate:port_up[$__range] @ end()) == 0)
-or on (cluster)
-label_replace(min by (cluster) (quorate:port_up{CLUSTER}), "node", "all nodes", "", "")`, "{{node}} {{device}}",
-			upWords("up", "down", orange, "NetworkPortDown")...).runbooks("NetworkPortMissing"),
+			orAllNodes(`min by (cluster, node, device) (quorate:port_up{CLUSTER, node=~"$node"})
+and on (cluster, node, device) (min_over_time(quorate:port_up[$__range] @ end()) == 0)`, `quorate:port_up{CLUSTER}`), "{{node}} {{device}}",
+			append(upWords("up", "down", orange, "NetworkPortDown"), unknownWord())...).runbooks("NetworkPortMissing"),
 		graph("Loss on the networks of Ceph", "Share of the full-size test packets of a node that were lost in 10 minutes. An alert fires above the line.", "percentunit",
 			line(`max by (cluster, node, network) (quorate:ceph_network_loss:ratio{CLUSTER, node=~"$node"})`, "{{node}} {{network}}")).
 			steps(from(0.01, orange, "CephNetworkLossy")),

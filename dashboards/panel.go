@@ -8,7 +8,7 @@ import "slices"
 func tile(title, about, expr string) Panel {
 	return Panel{
 		Kind: Tile, Title: title, About: about, Queries: []Query{{Expr: expr}},
-		Unit: "none", None: "unknown", Width: 4, Height: 4,
+		Unit: "none", None: "unknown", Width: 4, Height: 4, missing: clusterIsSilent,
 	}
 }
 
@@ -53,7 +53,7 @@ func recoveryGraph() Panel {
 // table has a row for each set of keys. The queries of its columns have these labels and cluster.
 func table(title, about string, keys []Key, columns ...Column) Panel {
 	p := Panel{
-		Kind: Table, Title: title, About: about, Unit: "none", None: "none", Width: 24, Height: 8,
+		Kind: Table, Title: title, About: about, Unit: "none", None: "none reported", Width: 24, Height: 8,
 		Keys: keys, Columns: columns,
 	}
 	for _, c := range columns {

@@ -45,7 +45,10 @@ const (
 or on (cluster, node)
 ` + nodeUp + `
 or on (cluster, node) ` + silentNodes + ` * 0 + 3
-or on (cluster, node) (group by (cluster, node) (quorate:instance_node{CLUSTER}) and on (cluster) (quorate:cluster_quorate == 0)) * 0 + 4`
+or on (cluster, node) (group by (cluster, node) (quorate:instance_node{CLUSTER}) and on (cluster) (quorate:cluster_quorate == 0)) * 0 + 4
+or on (cluster, node) 3 * group by (cluster, node) (
+  quorate:instance_node{CLUSTER} and on (cluster, instance) ` + exporterIsDown + ` unless on (cluster) quorate:node_up
+)`
 
 	// cephNow is a value of cephWords for the worst cluster. Ceph itself is HEALTH_OK again when a dead OSD is out, and only
 	// HEALTH_WARN with inactive placement groups. Its errors about key types count as a warning.
@@ -125,7 +128,7 @@ func nodeShare(used, size, nodes string) string {
 // guests are those on the nodes that match, each on one node also while three exporters see it move
 // one by one.
 func guests(nodes string) string {
-	return fmt.Sprintf(`topk by (cluster, id) (1, max by (cluster, id, node, name) (pve_guest_info{CLUSTER, template="0", node=~"%s"}))`, nodes)
+	return fmt.Sprintf(`topk by (cluster, id) (1, max by (cluster, id, node) (pve_guest_info{CLUSTER, template="0", node=~"%s"}))`, nodes)
 }
 
 // guestUp is 1 of a guest that runs. Proxmox VE says so of a lost node's guests for 5 more minutes.
@@ -137,8 +140,10 @@ const withoutQuorum = `(pve_guest_info{CLUSTER, template="0"} and on (cluster) (
 
 const onLostNode = `(pve_guest_info{CLUSTER, template="0"} and on (cluster, node) (quorate:node_up == 0 or quorate:node_off))`
 
+// guestsOn counts running guests. Only an offline node itself can report whether its guests run.
 func guestsOn(nodes string) string {
-	return fmt.Sprintf(`sum by (cluster, node) (%s * on (cluster, id) group_left () (%s))`, guests(nodes), guestUp)
+	return fmt.Sprintf(`max by (cluster, node) (quorate_guests_running{CLUSTER, node=~"%s"} unless on (cluster, job, instance) up == 0)
+or (sum by (cluster, node) (%s * on (cluster, id) group_left () (%s)) unless %s)`, nodes, guests(nodes), guestUp, offlineNodes)
 }
 
 // onNode adds the label node to series of an exporter that have none.
@@ -162,6 +167,21 @@ func coded(metric, label, and string, states ...string) string {
 		all = append(all, fmt.Sprintf("  ((%s{CLUSTER, %s} == 1)%s) * 0 + %d", metric, state, and, i))
 	}
 	return "max by (cluster, " + label + ") (\n" + strings.Join(all, "\n  or\n") + "\n)"
+}
+
+// guestNames has one series for each guest, with the label name. Proxmox VE forgets the names on a lost node after 5 minutes.
+const guestNames = `topk by (cluster, id) (1, group by (cluster, id, name) (
+  pve_guest_info{CLUSTER, name!=""} or on (cluster, id) quorate_guest_lost_info{CLUSTER, name!=""}
+))`
+
+// withGuestName adds the label name to series with the label id, if the name is known.
+func withGuestName(expr string) string {
+	return `(` + expr + `) * on (cluster, id) group_left (name) ` + guestNames + "\nor on (cluster, id) (" + expr + `)`
+}
+
+// byGuest replaces the label id by the label what, such as vm:100 (mail).
+func byGuest(expr string) string {
+	return `max by (cluster, what) (` + namingGuests(withGuestName(expr)) + `)`
 }
 
 // namingGuests sets the label what of a guest's series to the form that all other output has: vm:100 (mail), or vm:100 if the

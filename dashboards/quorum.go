@@ -12,24 +12,20 @@ func quorum() Dashboard {
 		Rows: []Row{
 			{Title: "Current state", Panels: voteTiles()},
 			{Title: "Membership", Panels: []Panel{
-				timeline("Quorum on each node", "Nodes that did not have quorum all the time. A gap means that the exporter did not answer, for example because the node was off.",
-					`max by (cluster, node) (`+onNodes(`(pve_cluster_quorum{CLUSTER} and min_over_time(pve_cluster_quorum[$__range] @ end()) == 0)`)+`)
-or on (cluster)
-label_replace(min by (cluster) (pve_cluster_quorum{CLUSTER}), "node", "all nodes", "", "")`, "{{node}}", quorumWords()...),
+				timeline("Quorum on each node", "Nodes that did not have quorum all the time. unknown: the node gave no data, for example because it was off.",
+					quorumOfNodes(), "{{node}}", append(quorumWords(), unknownWord())...),
 				timeline("Node states", "Nodes that were not online all the time, as reported by the nodes with quorum. maintenance/off: the node is in HA maintenance mode, or was shut down normally.",
 					changedNodes, "{{node}}", nodeWords()...).runbooks("NodeCorosyncDown", "NodeNotBack", "NodeServiceFlapping"),
 				seesTable(),
 				graph("Lost tokens", "How often the token was lost in the last 15 minutes, on the node with the most losses. A lost token can mean a slow network or an overloaded node.", "none",
 					coloured(orange, `quorate:token_lost:increase15m{CLUSTER}`, "tokens lost {{cluster}}")).runbooks("CorosyncTokenLosses"),
 			}},
+			{Title: "Offline nodes", Panels: []Panel{offlineTable()}},
 			bootRow(),
 			{Title: "Links", Panels: []Panel{
-				timeline("Links that were down", "Nodes that most of the other nodes did not reach on a link, with the number of the link.",
-					`1 - (max by (cluster, node, link) (quorate:link_down:share{CLUSTER, node=~"$node"}) > bool 0.5)
-and on (cluster, node, link) (max_over_time(quorate:link_down:share[$__range] @ end()) > 0.5)
-or on (cluster)
-label_replace(1 - (max by (cluster) (quorate:link_down:share{CLUSTER}) > bool 0.5), "node", "all nodes", "", "")`, "{{node}} {{link}}",
-					upWords("up", "down", orange, "CorosyncLinkDown")...).size(24, 6).runbooks("CorosyncLinkFlapping"),
+				timeline("Links that were down", "Nodes that most of the other nodes did not reach on a link.",
+					changedLinks, "{{node}} {{link}}",
+					append(upWords("up", "down", orange, "CorosyncLinkDown"), Word{-1, "node offline", purple, ""})...).size(24, 6).runbooks("CorosyncLinkFlapping"),
 				graph("Round-trip time", "95% of the test packets to the node were faster than this, measured from the node with the worst connection. An alert fires above the line.", "s",
 					line(`max by (cluster, node, link) (quorate:link_rtt:p95{CLUSTER, node=~"$node"})`, "{{node}} link {{link}}")).
 					steps(from(0.005, orange, "CorosyncLinkSlow")),
@@ -45,6 +41,51 @@ label_replace(1 - (max by (cluster) (quorate:link_down:share{CLUSTER}) > bool 0.
 	}
 }
 
+// quorumOfNodes has the nodes that did not report quorum all the time. Without such nodes, one series stands for all.
+func quorumOfNodes() string {
+	states := `max by (cluster, node) (` + onNodes(`pve_cluster_quorum{CLUSTER} unless on (cluster, job, instance) up == 0`) + `
+or -1 * quorate:instance_node{CLUSTER, node=~"$node"})`
+	changed := onNodes(`min_over_time(pve_cluster_quorum{CLUSTER}[$__range] @ end()) == 0 or min_over_time(up{CLUSTER, job="proxmox"}[$__range] @ end()) == 0`)
+	return states + ` and on (cluster, node) (` + changed + `)
+or on (cluster) label_replace(min by (cluster) (` + states + `), "node", "all nodes", "", "")`
+}
+
+const (
+	// offlineLinks has 1 for each link of a node that is not a member. The rules leave these out, so that no second alert fires.
+	offlineLinks = `(group by (cluster, node, link) (label_replace(corosync_link_enabled{CLUSTER} == 1, "node", "$1", "peer", "(.+)"))
+  and on (cluster, node) ` + offlineNodes + `)`
+
+	linkStates = `(-1 * ` + offlineLinks + ` or 1 - (max by (cluster, node, link) (quorate:link_down:share{CLUSTER}) > bool 0.5))`
+
+	// changedLinks has the links that were not up all the time. Without such links, one series stands for all.
+	changedLinks = `label_replace(
+  ` + linkStates + ` and on (cluster, node, link) max_over_time(quorate:link_down:share{node=~"$node"}[$__range] @ end()) > 0.5
+  or ` + linkStates + ` and on (cluster, node) (
+    min_over_time(quorate:node_up{node=~"$node"}[$__range] @ end()) == 0 or max_over_time(quorate:node_off{node=~"$node"}[$__range] @ end())
+  ),
+  "link", "link $1", "link", "(.+)"
+)
+or on (cluster) label_replace(min by (cluster) (` + linkStates + `), "node", "all nodes", "", "")`
+)
+
+// offlineTable shows what the exporters remember of the nodes that have left.
+func offlineTable() Panel {
+	fact := func(title, expr, unit string, words ...Word) Column {
+		return Column{
+			Title: title, Unit: unit, Words: append(words, unknownWord()), Plain: true,
+			Expr: `max by (cluster, node) (` + expr + `) and ` + offlineNodes + ` or -1 * ` + offlineNodes,
+		}
+	}
+	const about = "Nodes that have left the cluster. A node that still answers Prometheus, another node or Ceph can still run its guests. " +
+		"Guests that ran there: also those that HA has moved since the failure."
+	return table("Offline nodes", about, []Key{{Label: "node", Title: "Node", Link: uidGuests}},
+		fact("How it left", `0 * quorate:node_left{CLUSTER} or quorate:node_failed{CLUSTER}`, "none", Word{0, "shut down", blue, "NodeAway"}, Word{1, "failed", red, "NodeDown"}),
+		fact("Last contact", `quorate_node_absent_timestamp_seconds{CLUSTER} * 1000`, "dateTimeFromNow"),
+		fact("Still answers", `quorate:node_alive{CLUSTER}`, "none", Word{0, "no", grey, ""}, Word{1, "yes", orange, ""}),
+		fact("Guests that ran there", `quorate_node_lost_guests{CLUSTER}`, "none"),
+	).size(24, 5).shows(WhileNodeOffline)
+}
+
 func voteTiles() []Panel {
 	return []Panel{
 		tile("Quorum", "LOST means that no node of the cluster has quorum.", quorumNow).words(quorumWords()...),
@@ -53,13 +94,14 @@ func voteTiles() []Panel {
 			`min(max by (cluster) (corosync_total_votes{CLUSTER} and (corosync_quorate == 1)))`).runbooks("ClusterQuorumAtRisk"),
 		tile("Split brain", "YES means that two or more groups of nodes have quorum at the same time and do not see each other.",
 			`max(count by (cluster) (count_values by (cluster) ("leader", corosync_ring_leader_node_id{CLUSTER} and (corosync_quorate == 1))))`).
-			words(Word{1, "no", green, ""}, Word{2, "YES", red, "ClusterSplitView"}).steps(from(2, red, "ClusterSplitView")).none("no quorum"),
-		tile("Links down", "Corosync links on which a node cannot be reached.",
-			`count((quorate:link_down:share{CLUSTER} > 0) == on (cluster, link) group_left () max by (cluster, link) (quorate:link_down:share)) or 0 * count(quorate:link_down:share{CLUSTER})`).
-			steps(first(orange, "CorosyncLinkDown")),
+			words(Word{1, "no", green, ""}, Word{2, "YES", red, "ClusterSplitView"}).steps(from(2, red, "ClusterSplitView")).unknownWhile(quorumIsLost),
+		tile("Links down", "Corosync links on which a node cannot be reached, including those of offline nodes.",
+			`count((quorate:link_down:share{CLUSTER} > 0) == on (cluster, link) group_left () max by (cluster, link) (quorate:link_down:share)
+or on (cluster, node, link) `+offlineLinks+`) or 0 * count(quorate:link_down:share{CLUSTER})`).
+			steps(first(orange, "CorosyncLinkDown")).unknownWhile(quorumIsLost),
 		tile("Quorum device", "NO VOTE means that at least one node does not get the vote of the quorum device (QDevice).",
 			`min((corosync_qdevice_configured{CLUSTER} == 1) * corosync_qdevice_cast_vote and (corosync_quorate == 1))`).
-			words(upWords("votes", "NO VOTE", orange, "CorosyncQdeviceLost")...).none("no device").shows(WithQDevice).runbooks("CorosyncQdeviceFlapping"),
+			words(upWords("votes", "NO VOTE", orange, "CorosyncQdeviceLost")...).none("none reported").unknownWhile(quorumIsLost).shows(WithQDevice).runbooks("CorosyncQdeviceFlapping"),
 	}
 }
 

@@ -146,7 +146,7 @@ func (a Annotation) render() cog.Builder[dashboard.AnnotationQuery] {
 		Enable(a.On).
 		IconColor(a.Colour).
 		Expr(Resolve(a.Expr)).
-		Step("60s").
+		Step("15s").
 		TitleFormat(a.Title).
 		TextFormat(a.Text).
 		TagKeys("cluster")
@@ -158,7 +158,11 @@ func (d Dashboard) variables() []cog.Builder[dashboard.VariableModel] {
 	// Targets without the label cluster give no names; All matches them nevertheless.
 	cluster := Variable{Name: "cluster", Label: "Cluster", Query: `label_values({__name__=~"quorate_build_info|pve_cluster_info"}, cluster)`}
 	all := []cog.Builder[dashboard.VariableModel]{
-		dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus"),
+		dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus").Current(dashboard.VariableOption{
+			// Without a value, Grafana takes the first data source by name.
+			Text:  dashboard.StringOrArrayOfString{String: new("default")},
+			Value: dashboard.StringOrArrayOfString{String: new("default")},
+		}),
 		cluster.render(),
 	}
 	for _, v := range d.Variables {

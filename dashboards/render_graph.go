@@ -13,11 +13,11 @@ func (p Panel) renderGraph() cog.Builder[dashboard.Panel] {
 	b := newPanel(timeseries.NewPanelBuilder(), p).
 		Links(p.links()).
 		Thresholds(p.thresholds()).
-		ColorScheme(dashboard.NewFieldColorBuilder().Mode(dashboard.FieldColorModeIdPaletteClassicByName)). // the same on all pages
+		ColorScheme(dashboard.NewFieldColorBuilder().Mode(dashboard.FieldColorModeIdPaletteClassic)). // by name, all lines have one colour before Grafana 11.2
 		Min(0).
 		AxisSoftMax(softMax(p.Unit)).
-		LineWidth(1).
-		FillOpacity(10).
+		LineWidth(2).
+		FillOpacity(0). // areas on top of each other mix their colours
 		ShowPoints(common.VisibilityModeNever).
 		Legend(p.legend()).
 		Tooltip(common.NewVizTooltipOptionsBuilder().Mode(common.TooltipDisplayModeMulti).Sort(common.SortOrderDescending))

@@ -50,8 +50,8 @@ func (p Panel) renderTable() cog.Builder[dashboard.Panel] {
 	b.WithTransformation(dashboard.DataTransformerConfig{Id: "merge", Options: struct{}{}})
 	b.WithTransformation(dashboard.DataTransformerConfig{Id: "organize", Options: p.organizeColumns()})
 	for _, k := range append(slices.Clone(p.Keys), Key{Title: clusterColumn, Width: 70}) {
-		if properties := k.properties(); k.Title != "" && properties != nil {
-			b.OverrideByName(k.Title, properties)
+		if k.Title != "" {
+			b.OverrideByName(k.Title, k.properties())
 		}
 	}
 	for _, c := range p.Columns {
@@ -75,7 +75,7 @@ func (p Panel) organizeColumns() organizeOptions {
 	o := organizeOptions{
 		Order:  map[string]int{},
 		Titles: map[string]string{},
-		Hidden: map[string]bool{"Time": true},
+		Hidden: map[string]bool{"Time": true, "__name__": true}, // VictoriaMetrics keeps the name in more results
 	}
 	for _, k := range p.Keys {
 		o.add(k.Label, k.Title)
@@ -101,9 +101,12 @@ func (o organizeOptions) add(field, title string) {
 }
 
 func (k Key) properties() []property {
-	var all []property
+	all := []property{emptyCell()}
 	if k.Width > 0 {
 		all = append(all, width(k.Width))
+	} else {
+		// The length of a label has no limit. With inspect, a click shows all of it.
+		all = append(all, property{Id: "custom.minWidth", Value: k.minWidth()}, property{Id: "custom.inspect", Value: k.Texts == nil})
 	}
 	if k.Runbook {
 		all = append(all, onClick("Runbook of ${__value.raw}", runbookURL+"${__value.raw}.md"))
@@ -146,7 +149,7 @@ func regexMap(pattern, text string) dashboard.ValueMapping {
 }
 
 func (c Column) properties() []property {
-	all := []property{{Id: "unit", Value: cmp.Or(c.Unit, "none")}}
+	all := []property{{Id: "unit", Value: cmp.Or(c.Unit, "none")}, emptyCell()}
 	if len(c.Words) > 0 {
 		cell := colouredCell()
 		if c.Plain {
@@ -161,11 +164,17 @@ func (c Column) properties() []property {
 			all = append(all, property{Id: "custom.cellOptions", Value: common.NewTableColorTextCellOptions()})
 		}
 	}
+	if c.whole {
+		all = append(all, property{Id: "decimals", Value: 0})
+	}
 	if c.Bar {
 		all = append(all, property{Id: "min", Value: 0}, property{Id: "max", Value: 1}, barCell())
 	}
 	return append(all, width(c.width()))
 }
+
+// emptyCell replaces the text of an empty table, which Grafana also shows in each cell without a value.
+func emptyCell() property { return property{Id: "noValue", Value: "-"} }
 
 func onClick(title, url string) property {
 	return property{Id: "links", Value: []cellLink{{Title: title, URL: url}}}

@@ -16,10 +16,10 @@ func self() Dashboard {
 					`max by (cluster, node) (`+onNodes(`up{CLUSTER, job="proxmox"}`)+`)`, "{{node}}", upWords("up", "down", orange, "QuorateDown")...).
 					runbooks("ClusterUnreachable", "QuorateNoTargets", "QuorateClustersMixed", "QuorateScrapeIntervalTooLong", "QuorateCephScrapeFails"),
 				timeline("Data sources", "Shows whether the source answers on all nodes. If not, its metrics are missing.",
-					`min by (cluster, source) (`+onNodes(`quorate_source_up{CLUSTER}`)+`)`, "{{source}}", upWords("up", "down", orange, "QuorateSourceDown")...),
+					onAllNodes("quorate_source_up", "source"), "{{source}}", onAllNodesWords("up", "down", "QuorateSourceDown")...),
 				timeline("Collectors", "A collector reads one group of metrics. failed means that it had an error or took too long on at least one node.",
-					`min by (cluster, collector) (`+onNodes(`quorate_scrape_collector_success{CLUSTER}`)+`)`, "{{collector}}",
-					upWords("OK", "failed", orange, "QuorateCollectorFailing")...).size(24, 10),
+					onAllNodes("quorate_scrape_collector_success", "collector"), "{{collector}}",
+					onAllNodesWords("OK", "failed", "QuorateCollectorFailing")...).size(24, 10),
 				table("Versions", "Version of Quorate on each node.",
 					[]Key{{Label: "node", Title: "Node"}, {Label: "version", Title: "Version"}, {Label: "goversion", Title: "Go", Width: 100}},
 					Column{Expr: `max by (cluster, node, version, goversion) (` + onNodes(`quorate_build_info{CLUSTER}`) + `)`}).size(12, 8),
@@ -53,11 +53,11 @@ func selfTiles() []Panel {
 		tile("Exporters down", "Exporters that do not answer Prometheus. Data that only they have is missing.", `sum(up{CLUSTER, job="proxmox"} == bool 0)`).
 			steps(first(orange, "QuorateDown")).detail(uidSelf),
 		tile("Sources down", "Data sources that do not answer, such as corosync or Ceph. Each node counts separately.", `sum(min by (cluster, instance, source) (quorate_source_up{CLUSTER}) == bool 0)`).
-			steps(first(orange, "QuorateSourceDown")),
+			steps(first(orange, "QuorateSourceDown")).unknownWhile(exporterIsDown),
 		tile("Collectors failed", "Collectors that had an error or did not finish in time. Each node counts separately.", `sum(min by (cluster, instance, collector) (quorate_scrape_collector_success{CLUSTER}) == bool 0)`).
-			steps(first(orange, "QuorateCollectorFailing")),
+			steps(first(orange, "QuorateCollectorFailing")).unknownWhile(exporterIsDown),
 		tile("Hanging request", "How long the longest hanging request to a data source has waited. 0 means that none hangs.", `max(quorate_source_stuck_seconds{CLUSTER})`).
-			unit("s").steps(from(30, orange, "QuorateSourceStuck")),
+			unit("s").steps(from(30, orange, "QuorateSourceStuck")).unknownWhile(exporterIsDown),
 		tile("Slowest scrape", "How long Prometheus waits for the slowest exporter.", `max(scrape_duration_seconds{CLUSTER, job="proxmox"})`).unit("s"),
 	}
 }

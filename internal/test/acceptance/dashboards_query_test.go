@@ -74,8 +74,9 @@ func recordingRules(t *testing.T) map[string]string {
 }
 
 var (
-	nameInPromQL   = regexp.MustCompile(`[a-zA-Z_:][a-zA-Z0-9_:]*`)
-	quotedInPromQL = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+	nameInPromQL     = regexp.MustCompile(`[a-zA-Z_:][a-zA-Z0-9_:]*`)
+	variableInPromQL = regexp.MustCompile(`\$\D`) // $1 belongs to label_replace
+	quotedInPromQL   = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 )
 
 // readsOf are all names in an expression, and in the rules that it uses. Functions and labels are
@@ -105,12 +106,12 @@ var everything = view{"cluster": ".*", "node": ".*", "guest": ".*", "pool": ".*"
 // graph of three hours. The pace makes them shorter, like those of the rules.
 func (p *paging) fill(t *testing.T, expr string, v view) string {
 	t.Helper()
-	expr = strings.NewReplacer("$__rate_interval", "1m", "$__range", "3h").Replace(expr)
+	expr = strings.NewReplacer("$__rate_interval", "1m", "$__interval", "1m", "$__range", "3h").Replace(expr)
 	expr = p.pace.Expr(expr)
 	for name, value := range v {
 		expr = strings.ReplaceAll(expr, "$"+name, value)
 	}
-	if strings.Contains(strings.ReplaceAll(expr, `$1"`, ""), "$") {
+	if variableInPromQL.MatchString(expr) {
 		t.Fatalf("a variable is left in %s", expr)
 	}
 	return expr
