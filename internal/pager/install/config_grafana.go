@@ -39,5 +39,10 @@ func (c Config) Grafana(node string) ([]File, error) {
 	}
 	pages, err := readFiles(dashboardjson.Files())
 	c.linkRunbooks(pages, node)
+	// Provisioned dashboards cannot be saved, so they must open with the right data source.
+	source := strings.NewReplacer(`"text": "default"`, `"text": "Quorate Prometheus"`, `"value": "default"`, `"value": "quorate-pager-prometheus"`)
+	for name, text := range pages {
+		pages[name] = []byte(source.Replace(string(text)))
+	}
 	return append(out, inDir(pages, "/dashboards/", "")...), err // Grafana looks for changes itself
 }
