@@ -31,6 +31,7 @@ type Client struct {
 	monCalls *source.Flight[MonPart]
 	mgrCalls *source.Flight[MgrPart]
 	monitors monReader
+	manager  mgrReader
 	mgrHangs atomic.Bool
 
 	tried   chan struct{} // closed after the first attempt to connect
@@ -168,7 +169,7 @@ func (c *Client) Ceph(ctx context.Context) (Snapshot, error) {
 		defer cancel()
 	}
 	mgr, err := c.mgrCalls.Do(mgrCtx, func() (MgrPart, error) {
-		p, err := readManager(conn, mon)
+		p, err := c.manager.read(conn, mon)
 		c.mgrHangs.Store(errors.Is(err, ErrTimeout))
 		return p, err
 	})

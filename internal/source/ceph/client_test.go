@@ -124,6 +124,7 @@ func TestUnchangedMapsAreReadOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		f.forget()
+		time.Sleep(idleTime)
 		if _, err := read(t, c); err != nil {
 			t.Fatal(err)
 		}
@@ -139,6 +140,9 @@ func TestUnchangedMapsAreReadOnce(t *testing.T) {
 			f.set(tt.cmd, nil)
 			_, _ = read(t, c)
 			f.edit(t, tt.cmd, tt.old, tt.new)
+			if tt.cmd == "mgr stat" {
+				time.Sleep(shareTime)
+			}
 			f.forget()
 			if _, err := read(t, c); err != nil {
 				t.Fatal(err)

@@ -1,6 +1,8 @@
 package ceph
 
 import (
+	"reflect"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/internal/text/measured"
@@ -73,8 +75,48 @@ type PoolRepairs struct {
 	} `json:"stat_sum"`
 }
 
-// readManager returns the part of the manager. If the manager does not answer, it returns only an error.
-func readManager(c Commander, mon MonPart) (p MgrPart, err error) {
+// isRecovering returns whether a number is not 0.
+func (p PoolRates) isRecovering() bool { return p != PoolRates{ID: p.ID} }
+
+// osdPerf is the answer to `osd perf`.
+type osdPerf struct {
+	pgReady
+	Stats struct {
+		OSDs []OSDLatency `json:"osd_perf_infos"`
+	} `json:"osdstats"`
+}
+
+// poolDump is the answer to `pg dump pools`.
+type poolDump struct {
+	pgReady
+	Pools []PoolRepairs `json:"pool_stats"`
+}
+
+// A mgrReader reads the part of the manager. It uses recent statistics again while the manager answers and the clusterState
+// is the same.
+type mgrReader struct {
+	state     clusterState
+	usage     recent[Usage]
+	latencies recent[osdPerf]
+	osdUsage  recent[struct{ Nodes []OSDUsage }]
+	rates     recent[[]PoolRates]
+	repairs   recent[poolDump]
+}
+
+// clusterState is read in each scrape. Statistics from before a change of it could contradict it.
+type clusterState struct {
+	health Health
+	maps   mapState
+	pgs    PGSummary
+}
+
+// read returns the part of the manager. If the manager does not answer, it returns only an error.
+func (m *mgrReader) read(c Commander, mon MonPart) (p MgrPart, err error) {
+	defer func() {
+		if err != nil {
+			*m = mgrReader{}
+		}
+	}()
 	if !mon.Status.MgrMap.Available {
 		return p, newError(ErrNoManager, nil, "no active manager, so the metrics of PGs, pools and latencies are missing: start a ceph-mgr")
 	}
@@ -86,28 +128,12 @@ func readManager(c Commander, mon MonPart) (p MgrPart, err error) {
 	if totals == nil {
 		return p, r.errs
 	}
+	state := clusterState{health: mon.Status.Health, maps: mon.Status.mapState(), pgs: totals.Summary}
+	if !reflect.DeepEqual(state, m.state) {
+		*m = mgrReader{state: state}
+	}
+	p = m.statistics(r)
 	p.PGs = totals.Summary
-	p.Usage = get[Usage](r, Command{Prefix: "df", Detail: "detail"})
-	if perf := get[struct {
-		pgReady
-		Stats struct {
-			OSDs []OSDLatency `json:"osd_perf_infos"`
-		} `json:"osdstats"`
-	}](r, Command{Prefix: "osd perf"}); perf != nil {
-		p.Latencies = perf.Stats.OSDs
-	}
-	if df := get[struct{ Nodes []OSDUsage }](r, Command{Prefix: "osd df"}); df != nil {
-		p.OSDUsage = df.Nodes
-	}
-	if rates := get[[]PoolRates](r, Command{Prefix: "osd pool stats"}); rates != nil {
-		p.PoolRates = *rates
-	}
-	if dump := get[struct {
-		pgReady
-		Pools []PoolRepairs `json:"pool_stats"`
-	}](r, Command{Prefix: "pg dump", Dump: []string{"pools"}}); dump != nil {
-		p.PoolRepairs = dump.Pools
-	}
 	pgs := readPGs(r, p.PGs, mon.OSDMap)
 	p.PoolPGs = pgs.states
 	p.Survivable, p.HostsNeeded = pgs.redundancy(mon.OSDMap)
@@ -117,4 +143,26 @@ func readManager(c Commander, mon MonPart) (p MgrPart, err error) {
 	}
 	p.incomplete = r.errs
 	return p, nil
+}
+
+// statistics returns the numbers of the pools and the OSDs.
+func (m *mgrReader) statistics(r *reading) (p MgrPart) {
+	p.Usage = m.usage.get(r, Command{Prefix: "df", Detail: "detail"}, shareTime)
+	if perf := m.latencies.get(r, Command{Prefix: "osd perf"}, shareTime); perf != nil {
+		p.Latencies = perf.Stats.OSDs
+	}
+	if df := m.osdUsage.get(r, Command{Prefix: "osd df"}, shareTime); df != nil {
+		p.OSDUsage = df.Nodes
+	}
+	maxAge := idleTime
+	if last := m.rates.answer; last != nil && slices.ContainsFunc(*last, PoolRates.isRecovering) {
+		maxAge = 0
+	}
+	if rates := m.rates.get(r, Command{Prefix: "osd pool stats"}, maxAge); rates != nil {
+		p.PoolRates = *rates
+	}
+	if dump := m.repairs.get(r, Command{Prefix: "pg dump", Dump: []string{"pools"}}, maxAge); dump != nil {
+		p.PoolRepairs = dump.Pools
+	}
+	return p
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/text/measured"
 )
@@ -20,10 +21,27 @@ type Status struct {
 	MonMap        struct{ Epoch measured.Number }
 	OSDMap        struct{ Epoch measured.Number }
 	FSMap         struct{ Epoch measured.Number }
-	MgrMap        struct{ Available bool }
+	MgrMap        MgrSummary
 	ServiceMap    struct {
 		Services map[string]struct{ Daemons map[string]json.RawMessage }
 	}
+}
+
+// MgrSummary is what `status` has of the MgrMap. It has no epoch.
+type MgrSummary struct {
+	Available bool
+	Standbys  measured.Number `json:"num_standbys"`
+}
+
+// A mapState changes if a daemon starts or fails. A failover of the manager changes the OSD map, whose blocklist gets the
+// old manager.
+type mapState struct {
+	election, osdMap measured.Number // epochs
+	managers         MgrSummary
+}
+
+func (s Status) mapState() mapState {
+	return mapState{election: s.ElectionEpoch, osdMap: s.OSDMap.Epoch, managers: s.MgrMap}
 }
 
 type Health struct {
@@ -133,31 +151,37 @@ type MDS struct {
 	Rank       int64 // -1 for a standby
 }
 
-// A monReader reads the part of the monitors. It reads maps again only if their epoch has changed.
+// A monReader reads the part of the monitors. It reads maps again if their epoch has changed, and after mapTime.
 type monReader struct {
 	severities map[string]string // of all health checks since the start, by name
+	state      mapState
+	mgrStat    recent[mgrStat]
 	monMap     cached[MonMap]
 	mgrMap     cached[MgrMap]
 	osdMap     cached[OSDMap]
 	fsMap      cached[FSMap]
 }
 
-// cached is a value that stays valid while its epochs do not change. An unknown epoch is equal to none.
+// mgrStat is the answer to `mgr stat`.
+type mgrStat struct{ Epoch measured.Number }
+
+// cached is a value that is valid for mapTime while its epochs do not change. An unknown epoch is equal to none.
 type cached[T any] struct {
 	epochs [2]measured.Number
 	value  *T
+	readAt time.Time
 }
 
 // get returns the value of these epochs. It keeps a new value only if all of it could be read.
 func (c *cached[T]) get(r *reading, epochs [2]measured.Number, read func() *T) *T {
-	if c.value != nil && c.epochs == epochs {
+	if c.value != nil && c.epochs == epochs && time.Since(c.readAt) < mapTime {
 		return c.value
 	}
 	before := r.failed
 	value := read()
 	*c = cached[T]{}
 	if r.failed == before {
-		*c = cached[T]{epochs, value}
+		*c = cached[T]{epochs, value, time.Now()}
 	}
 	return value
 }
@@ -181,8 +205,12 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 		}
 		return v
 	})
+	if state := status.mapState(); state != m.state {
+		m.state = state
+		m.mgrStat = recent[mgrStat]{}
+	}
 	// `mgr dump` is large, because it has the options of all modules.
-	if current := get[struct{ Epoch measured.Number }](r, Command{Prefix: "mgr stat"}); current != nil {
+	if current := m.mgrStat.get(r, Command{Prefix: "mgr stat"}, shareTime); current != nil {
 		p.MgrMap = m.mgrMap.get(r, [2]measured.Number{current.Epoch}, func() *MgrMap {
 			v := get[MgrMap](r, Command{Prefix: "mgr dump"})
 			if v != nil {

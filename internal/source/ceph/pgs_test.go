@@ -237,7 +237,7 @@ func BenchmarkReadHealthy(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		if _, err := readManager(f, mon); err != nil {
+		if _, err := new(mgrReader).read(f, mon); err != nil {
 			b.Fatal(err)
 		}
 	}

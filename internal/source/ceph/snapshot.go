@@ -63,7 +63,7 @@ func Read(c Commander) (Snapshot, error) {
 	if err != nil {
 		return Snapshot{}, err
 	}
-	mgr, err := readManager(c, mon)
+	mgr, err := new(mgrReader).read(c, mon)
 	return newSnapshot(mon, mgr, err)
 }
 

@@ -1,0 +1,136 @@
+package ceph
+
+import (
+	"maps"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func mustRead(t *testing.T, c *Client) Snapshot {
+	t.Helper()
+	s, err := read(t, c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestThreePagersShareStatisticsAtAnyPhase(t *testing.T) {
+	want := map[string]int{
+		"status": 12, "pg stat": 12,
+		"mgr stat": 4, "df": 4, "osd perf": 4, "osd df": 4,
+		"osd pool stats": 1, "pg dump pools": 1,
+	}
+	for first := range 15 {
+		for second := range 15 - first {
+			synctest.Test(t, func(t *testing.T) {
+				f := healthy()
+				c := connected(t, f)
+				for range 4 { // minutes, of which the last one counts
+					f.forget()
+					for range 4 {
+						for _, pause := range []int{first, second, 15 - first - second} {
+							mustRead(t, c)
+							time.Sleep(time.Duration(pause) * time.Second)
+						}
+					}
+				}
+				if !maps.Equal(f.sent, want) {
+					t.Errorf("pauses of %d s and %d s: sent %v in a minute", first, second, f.sent)
+				}
+			})
+		}
+	}
+}
+
+func TestAChangeOfTheClusterEndsTheSharing(t *testing.T) {
+	for _, tt := range []struct{ cmd, old, new, again string }{
+		{"status", `"osdmap":{"epoch":27`, `"osdmap":{"epoch":28`, "mgr stat"},
+		{"status", `"election_epoch":8`, `"election_epoch":10`, "mgr stat"},
+		{"status", `"num_standbys":1`, `"num_standbys":0`, "mgr stat"},
+		{"status", `"checks":{}`, `"checks":{"POOL_FULL":{"severity":"HEALTH_WARN"}}`, "status"},
+		{"pg stat", `active+clean`, `active+clean+repair`, "pg stat"},
+		{"pg stat", `"io_sec"`, `"recovering_bytes_per_sec"`, "pg stat"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := healthy()
+			c := connected(t, f)
+			mustRead(t, c)
+			f.edit(t, tt.cmd, tt.old, tt.new)
+			mustRead(t, c)
+			for _, cmd := range []string{tt.again, "df", "osd perf", "osd df", "osd pool stats", "pg dump pools"} {
+				if f.count(cmd) != 2 {
+					t.Errorf("%s was not sent again after %s", cmd, tt.new)
+				}
+			}
+		})
+	}
+}
+
+func TestNothingIsSharedAfterItsSourceHasFailed(t *testing.T) {
+	for name, fault := range map[string]func(*fakeCluster){
+		"no quorum":         func(f *fakeCluster) { f.edit(t, "status", `"quorum":[0,1,2]`, `"quorum":[]`) },
+		"monitors hang":     func(f *fakeCluster) { f.hang("status", commandTimeout) },
+		"no manager":        func(f *fakeCluster) { f.edit(t, "status", `"available":true`, `"available":false`) },
+		"manager hangs":     func(f *fakeCluster) { f.hang("pg stat", commandTimeout) },
+		"manager restarted": func(f *fakeCluster) { f.edit(t, "pg stat", `"pg_ready":true`, `"pg_ready":false`) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			f := healthy()
+			c := connected(t, f)
+			mustRead(t, c)
+			fault(f)
+			if s, err := read(t, c); err == nil || s.HasMgr || s.Mgr.Usage != nil {
+				t.Errorf("%s: got %+v, %v", name, s.Mgr, err)
+			}
+			time.Sleep(commandTimeout)
+		})
+	}
+}
+
+func TestAFailedCommandIsAbsentAndSentAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := healthy()
+		c := connected(t, f)
+		mustRead(t, c)
+		time.Sleep(shareTime)
+		f.fail("df", syscall.EACCES)
+		for range 2 {
+			if s, err := read(t, c); err == nil || s.Mgr.Usage != nil {
+				t.Errorf("got %+v, %v", s.Mgr.Usage, err)
+			}
+		}
+		f.set("df", nil)
+		if mustRead(t, c).Mgr.Usage == nil {
+			t.Error("the usage is still absent")
+		}
+	})
+}
+
+func TestTheEndOfARecoveryIsSeenAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := healthy()
+		f.edit(t, "osd pool stats", `"recovery_rate":{}`, `"recovery_rate":{"recovering_keys_per_sec":7}`)
+		c := connected(t, f)
+		mustRead(t, c)
+		f.set("osd pool stats", nil)
+		if rate := mustRead(t, c).Mgr.PoolRates[0].Recovery.KeysPerSec; rate != 0 {
+			t.Errorf("%v keys per second", rate)
+		}
+	})
+}
+
+func TestMetadataThatChangesWithoutAnEpochIsReadAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := healthy()
+		c := connected(t, f)
+		mustRead(t, c)
+		f.text("mon metadata", `[{"name":"a","ceph_version":"new"}]`)
+		time.Sleep(mapTime)
+		if version := mustRead(t, c).Mon.MonMap.Daemons["a"].Version; version != "new" {
+			t.Errorf("version %q", version)
+		}
+	})
+}
