@@ -291,8 +291,11 @@ func (v *startRun) armHA(ctx context.Context) error {
 	if v.state.HARestored {
 		return nil
 	}
+	if err := v.awaitHAStops(ctx); err != nil {
+		return err
+	}
 	asked := false
-	w := progress.Wait{For: "HA to be armed", Until: v.Clock.Now().Add(haTimeout), End: "`systemctl status pve-ha-crm` on the nodes shows why it takes long"}
+	w := progress.Wait{For: "HA to be armed", Until: v.Clock.Now().Add(haTimeout), End: endByCRM}
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
 		v.findReader(ctx)
 		if !v.quorate() {

@@ -81,7 +81,7 @@ func script(state savedState, node string) ([]byte, error) {
 	var b bytes.Buffer
 	err = t.Execute(&b, struct {
 		Guests, DropIn, Files, Request, Worker, State, NodeState, Metrics string
-		Began, Restored                                                   string
+		Began, Restored, HAQueue                                          string
 		Ceph                                                              bool
 		Restore                                                           []string
 	}{
@@ -94,6 +94,7 @@ func script(state savedState, node string) ([]byte, error) {
 		NodeState: nodeStateFile,
 		Began:     state.Began.UTC().Format(time.RFC3339),
 		Restored:  restoredFile,
+		HAQueue:   haQueueFile,
 		Metrics:   MetricsFile,
 		Ceph:      state.hasCeph(),
 		Restore:   restore,

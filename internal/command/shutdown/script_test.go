@@ -20,11 +20,13 @@ func TestScriptStartsTheClusterWithoutQuorate(t *testing.T) {
 	const restore = "ha-manager set vm:100 --state started\npvesh create /cluster/ha/status/arm-ha\nceph osd unset noout\n"
 	const resume, ceph, reload = "quorate shutdown --resume --timeout=8760h\n", "ceph pg stat\n", "systemctl daemon-reload\n"
 	const start = "systemctl start --no-block pve-ha-crm pve-ha-lrm pvestatd pvescheduler\n" + guests + ceph + guests
+	const queued = "stop vm:100 0\n"
 	for _, tt := range []struct {
 		name, exit, state, request, want string
 	}{
 		{"quorate works", "0", "{}", "", resume + reload},
 		{"quorate is gone", "127", "{}", "", resume + ceph + start + restore + reload},
+		{"HA has a queued stop", "127", "{}", "", resume + ceph + start + queued + restore + reload},
 		{"quorate fails", "2", "{}", "", strings.Repeat(resume, 3) + ceph + start + restore + reload},
 		{"only the nodes have the state", "127", "", "", resume + ceph + start + restore + reload},
 		{"the cluster runs already", "127", `{"late":true}`, "", resume + ceph + start + reload},
@@ -49,6 +51,10 @@ func TestScriptStartsTheClusterWithoutQuorate(t *testing.T) {
 				"/etc/pve/nodes/pve2/lrm_status": `{"mode":"restart"}`,
 				"/etc/pve/nodes/pve3/lrm_status": `{"mode":"restart"}`,
 				"/bin/sleep":                     "#!/bin/sh\ntest $1 != 5 || kill $PPID\n", // it would wait for ever
+			}
+			if strings.Contains(tt.want, queued) { // a master reads the queue while the script waits
+				files[haQueueFile] = queued
+				files["/bin/sleep"] += "test $1 = 10 || exit 0\ncd " + root + "\ncat ." + haQueueFile + " >>calls\nrm ." + haQueueFile + "\n"
 			}
 			if tt.state == "" {
 				delete(files, stateFile)

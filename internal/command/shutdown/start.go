@@ -27,7 +27,10 @@ const (
 const wakeEvery = time.Minute
 
 // How a person ends a wait of the start.
-const endBySkip = "`quorate shutdown --undo --skip-missing`"
+const (
+	endBySkip = "`quorate shutdown --undo --skip-missing`"
+	endByCRM  = "`systemctl status pve-ha-crm` on the nodes shows why it takes long"
+)
 
 var errQuorumLost = errors.New("the cluster has lost its quorum")
 
@@ -175,6 +178,7 @@ func (s *session) start(ctx context.Context) (*StartReport, error) {
 		}
 		if !v.state.OnlyLateNodesLeft {
 			s.takeLock(ctx, "shutdown --undo")
+			_, _ = v.cancelHAStops(ctx) // before a master comes; armHA repeats it, and reports the error
 		}
 		for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitRemaining, v.retryHAGuests, v.finish} {
 			if err := step(ctx); err != nil {

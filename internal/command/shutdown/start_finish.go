@@ -85,7 +85,7 @@ func (v *startRun) remaining(ready []string) (missing []string) {
 	for _, g := range v.state.Guests {
 		state := v.guests[g.VMID].state
 		ofHA := state == guestOfHA && v.ready[g.Node] != ""
-		if ofHA || slices.Contains([]guestState{guestReady, guestStarting, guestRetry}, state) {
+		if ofHA || slices.Contains([]guestState{guestStopping, guestReady, guestStarting, guestRetry}, state) {
 			missing = append(missing, g.String()+" has not started")
 		}
 	}

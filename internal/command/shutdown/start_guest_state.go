@@ -64,6 +64,8 @@ func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterNow) (sta
 		return guestDone, true
 	case stopping && !v.ranAtUnknownBoot(v.state, g):
 		return guestStopping, true
+	case v.stoppedByHA(g, now):
+		return guestOfHA, true
 	}
 	return s.state, false
 }

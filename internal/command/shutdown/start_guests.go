@@ -149,6 +149,7 @@ type clusterNow struct {
 	guests   map[int]pve.Guest // up to 10 s old, except for their nodes
 	nodes    map[string]nodeState
 	managed  map[string]string // requested states of the guests that HA manages now
+	ha       pve.HA            // zero while HA ignores all guests
 	storages map[string]pve.Storage
 }
 
@@ -178,7 +179,7 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) 
 	if err != nil {
 		return now, err
 	}
-	now.managed, err = v.managed(ctx)
+	now.managed, now.ha, err = v.managed(ctx)
 	if err != nil {
 		return now, err
 	}
@@ -191,10 +192,11 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) 
 	return now, nil
 }
 
-// managed returns the requested states of the guests that HA manages now. It notes those that a person has changed.
-func (v *startRun) managed(ctx context.Context) (map[string]string, error) {
+// managed returns the requested states of the guests that HA manages now, and the state of HA. It notes the requests that a
+// person has changed.
+func (v *startRun) managed(ctx context.Context) (map[string]string, pve.HA, error) {
 	if mode, err := v.disarmMode(ctx); err != nil || mode == "ignore" {
-		return nil, err
+		return nil, pve.HA{}, err
 	}
 	ha, err := v.readHA(ctx)
 	v.state.adoptHARequests(ha)
@@ -204,7 +206,7 @@ func (v *startRun) managed(ctx context.Context) (map[string]string, error) {
 			all[s.SID] = s.Requested
 		}
 	}
-	return all, err
+	return all, ha, err
 }
 
 // updateGuests sets the state of each guest.
@@ -225,6 +227,9 @@ func (v *startRun) updateGuests(ctx context.Context, now clusterNow) {
 		}
 		if _, ran := v.state.Started[g.VMID]; ran && from != g.Node {
 			v.state.Started[g.VMID] = v.bootOf(g.Node)
+		}
+		if v.stoppedByHA(*g, now) {
+			delete(v.state.Started, g.VMID)
 		}
 		v.updateGuest(ctx, *g, s, now)
 		s.byHA = s.state == guestOfHA && v.state.shouldRunInHA(g.sid()) && v.ready[g.Node] != ""

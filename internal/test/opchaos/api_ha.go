@@ -147,6 +147,9 @@ func (w *world) managerFile() object {
 		if s.target != nil {
 			row["target"] = s.target.name
 		}
+		if c := s.command; c != nil && c.verb == "stop" {
+			row["cmd"] = []string{c.verb, fmt.Sprint(c.timeout.Seconds())}
+		}
 		if s.home != nil {
 			row["maintenance_node"] = s.home.name
 		}
@@ -159,4 +162,14 @@ func (w *world) managerFile() object {
 		status["disarm"] = object{"state": h.disarm, "mode": h.disarmMode}
 	}
 	return status
+}
+
+// queuedStops returns the lines of the file crm_commands that stop a guest.
+func (w *world) queuedStops() (text string) {
+	for _, c := range w.ha.commands {
+		if c.verb == "stop" {
+			text += fmt.Sprintf("stop %s %.0f\n", c.guest.sid(), c.timeout.Seconds())
+		}
+	}
+	return text
 }

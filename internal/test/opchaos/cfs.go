@@ -56,6 +56,8 @@ func (w *world) readFile(n *node, name string) (string, error) {
 		return "", errNoFile
 	case name == etcPVE+"/.members":
 		return w.membersFile(n), nil
+	case name == etcPVE+"/ha/crm_commands":
+		return w.queuedStops(), nil
 	case w.lrmStatusOf(name) != nil:
 		text, err := json.Marshal(w.lrmFile(w.lrmStatusOf(name)))
 		return string(text), err

@@ -82,6 +82,12 @@ func (s *shell) shutdownScript(text string) {
 	first := slices.IndexFunc(lines, func(line []string) bool { return line[1] != "" })
 	for i, restore := 0, false; i < len(lines); i++ {
 		if i == first {
+			for try := 0; try < 30 && s.queuedStops() != ""; try++ {
+				s.a.sleep(10 * time.Second)
+				if !s.awaitTurn() {
+					return
+				}
+			}
 			restore = restores()
 		}
 		if restore && lines[i][2] == "rm -f "+shutdownState && slices.ContainsFunc(s.nodes, func(n *node) bool { return !s.n.sees(n) }) {
