@@ -34,7 +34,7 @@ release: ## write a release into dist/: a Debian package for Proxmox VE 8 and 9,
 	@.ci/release '$(VERSION)' '$(REVISION)'
 
 # Tests, and the programs that they build, use the packages that `make demo` and `make build` have compiled.
-stages lint vet staticcheck api short static long main-labs other-labs race mutants: export GOFLAGS = $(TESTFLAGS)
+stages lint vet staticcheck api short static long main-labs other-labs race mutants bench: export GOFLAGS = $(TESTFLAGS)
 TESTFLAGS   := $(filter-out $(COMPILE),$(shell $(GO) env GOFLAGS 2>/dev/null)) $(COMPILE)
 
 # Runs targets one after the other, so that no lab shares the cores with other tests. Beside a lab, only the next one links its programs.
@@ -197,11 +197,18 @@ soak-repeat:
 	@.ci/deps build lab
 	QUORATE_LAB=required $(TIED) $(GO) test -count=10 -timeout 4h ./internal/test/acceptance/...
 
-bench: ## run the benchmarks: costs of the exporter and the pager, 100 live migrations, 10,000 connections to QEMU
+.PHONY: bench-more
+
+bench: ## compare the costs with the last release: make bench [ONLY='scrape|vms'] [QUICK=1] [PVE_EXPORTER=program] (docs/measurements.md)
+	@.ci/deps build lab
+	@QUORATE_LAB=required QUORATE_BENCH=1 QUORATE_QUICK='$(QUICK)' QUORATE_PVE_EXPORTER='$(PVE_EXPORTER)' \
+	  $(TIED) $(GO) test -C internal/test/acceptance -vet=off -timeout 60m -run '^TestLabCost$$/^($(or $(value ONLY),.*))$$'
+
+bench-more: ## run the Go benchmarks, measure the pauses of 150 live migrations, and make 10,000 connections to QEMU
 	@.ci/deps build lab
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -run '^TestLab(Contention|AbortedQueries)' -v ./internal/source/qemu/
-	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -timeout 90m -run '^TestLab(Cost|Migrations)' -v ./internal/test/acceptance/
+	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -timeout 90m -run '^TestLabMigrations' -v ./internal/test/acceptance/
 
 PREPARE_DEMO = GO='$(GO)' .ci/demo $(BUILD) ./cmd/quorate ./cmd/quorate-lab
 

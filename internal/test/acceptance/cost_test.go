@@ -3,139 +3,123 @@ package acceptance
 import (
 	"fmt"
 	"os"
-	"strings"
+	"sync"
 	"testing"
 	"time"
+
+	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/test/lab"
 )
 
-// What a scrape may cost the client, and the whole program may hold.
-const (
-	corosyncBudget = 3 * time.Millisecond
-	cephBudget     = 12 * time.Millisecond
-	memoryBudget   = 60.0 // MiB, of both processes, with their part of what processes share
-	privateBudget  = 40.0 // MiB
-)
-
-// TestLabCost prints what the exporter costs on a real cluster. It runs under QUORATE_BENCH=1
-// only: figures taken beside other tests mean nothing.
+// TestLabCost prints what the last release and this checkout cost (docs/measurements.md). A missed goal is no failure; a wrong
+// result is. The names of the subtests are the values of ONLY in `make bench`.
 func TestLabCost(t *testing.T) {
-	if os.Getenv("QUORATE_BENCH") == "" {
+	if !benching() {
 		t.Skip("a measurement: run make bench")
 	}
-	l := newLab(t, lab.Options{Nodes: 3, Ceph: true})
-	x := startExporters(t, l, l.ExporterArgs()...)[0]
-	settle(t, []*exporter{x}, claims(t, []string{`pve1: quorate_source_up == 1`}), nil)
-
-	table := newCostTable(t)
-	row := table.row
-
-	ipc := corosyncConnections(t, x)
-	row("corosync, CPU a scrape, 3 nodes", ms(x.cpuPerScrape(t, "corosync")), ms(corosyncBudget), "ms")
-	if now := corosyncConnections(t, x); now != ipc {
-		t.Errorf("corosync's IPC connections changed:\n%s\n%s", ipc, now)
+	lab.Need(t, false)
+	b := &bench{releases: pair[release]{lastRelease(t), thisRelease(t)}, quick: os.Getenv("QUORATE_QUICK") != ""}
+	if b.quick {
+		fmt.Println("This is a quick run: its figures are rough.")
 	}
-	few := x.cpuPerScrape(t, "ceph")
-	row("Ceph, CPU a scrape, 40 PGs", ms(few), ms(cephBudget), "ms")
+	fmt.Printf(rowFormat, "", b.releases.last.name, b.releases.now.name, "goal", "")
 
-	for _, args := range []string{
-		"osd pool create many 1960 1960 replicated --autoscale-mode=off", "osd pool application enable many rbd",
-	} {
-		if _, err := l.CephCLI(t.Context(), strings.Fields(args)...); err != nil {
-			t.Fatal(err)
-		}
-	}
-	settle(t, []*exporter{x}, claims(t, []string{`pve1: sum ceph_pg_clean == 2000`}), nil)
-	many := x.cpuPerScrape(t, "ceph")
-	row("Ceph, CPU a scrape, 2,000 PGs", ms(many), ms(cephBudget), "ms")
-	held := x.footprint(t)
-	row("whole exporter, memory", held.memoryMiB, memoryBudget, "MiB")
-	row("of it private (heaps, buffers)", held.privateMiB, privateBudget, "MiB")
-	t.Log(table.String())
+	// These need a small part of the machine, and their goals are ratios.
+	together(t, subtests{"vms": b.idleVMs, "scrape": b.scrapes})
+	t.Run("pve", b.dropIn)
+	t.Run("pager-500", b.pager500)
+	t.Run("pager-5000", b.pager5000)
+	// These count events and bytes, not time.
+	together(t, subtests{"migrations": b.migrations, "ceph": b.ceph})
+	t.Run("history", b.history)
 }
 
-// costTable is what make bench prints: what was measured beside its budget.
-type costTable struct {
-	strings.Builder
-	t *testing.T
+// A bench measures two releases.
+type bench struct {
+	releases pair[release]
+	quick    bool
+	samples  pair[model.Vector] // that pager500 leaves for history
 }
 
-func newCostTable(t *testing.T) *costTable {
-	c := &costTable{t: t}
-	fmt.Fprintf(c, "\n%-38s %10s %10s\n", "what", "measured", "budget")
-	return c
-}
-
-func (c *costTable) row(what string, measured, budget float64, unit string) {
-	verdict := ""
-	if measured > budget {
-		verdict = "over"
-		c.t.Errorf("%s: %.2f %s, budget %.0f", what, measured, unit, budget)
+// span is how long a measurement takes. A quick run takes a quarter, in whole scrape intervals.
+func (b *bench) span(full time.Duration) time.Duration {
+	if b.quick {
+		return max(scrapeInterval, (full / 4).Round(scrapeInterval))
 	}
-	fmt.Fprintf(c, "%-38s %7.2f %-3s %6.0f %-3s %s\n", what, measured, unit, budget, unit, verdict)
+	return full
+}
+
+// A pair has a value for the last release, and one for this checkout.
+type pair[T any] struct{ last, now T }
+
+type subtests map[string]func(*testing.T)
+
+// together runs subtests at the same time, and returns when all have ended.
+func together(t *testing.T, tests subtests) {
+	var all sync.WaitGroup
+	for name, test := range tests {
+		all.Go(func() { t.Run(name, test) })
+	}
+	all.Wait()
+}
+
+// sideBySide measures both releases at the same time, so that other load affects both alike.
+func sideBySide[T any](t *testing.T, r pair[release], measure func(*testing.T, release) T) (result pair[T]) {
+	together(t, subtests{
+		r.last.name: func(t *testing.T) { result.last = measure(t, r.last) },
+		r.now.name:  func(t *testing.T) { result.now = measure(t, r.now) },
+	})
+	stopIfFailed(t)
+	return result
+}
+
+// inTurn measures one release after the other.
+func inTurn[T any](t *testing.T, r pair[release], measure func(*testing.T, release) T) (result pair[T]) {
+	t.Run(r.last.name, func(t *testing.T) { result.last = measure(t, r.last) })
+	t.Run(r.now.name, func(t *testing.T) { result.now = measure(t, r.now) })
+	stopIfFailed(t)
+	return result
+}
+
+// stopIfFailed keeps the figures of a failed measurement out of the table.
+func stopIfFailed(t *testing.T) {
+	if t.Failed() {
+		fmt.Printf("%s has failed: the reason follows the table\n", t.Name())
+		t.FailNow()
+	}
+}
+
+const rowFormat = "%-52s %14s %14s %22s  %s\n"
+
+// A costRow is a line of the table.
+type costRow struct {
+	what      string
+	format    string // of a figure
+	last, now float64
+}
+
+func (r costRow) print() { r.printWith("", "") }
+
+func (r costRow) printAtMost(goal float64) { r.printGoal("at most ", goal, r.now <= goal) }
+
+func (r costRow) printAtLeast(goal float64) { r.printGoal("at least ", goal, r.now >= goal) }
+
+// printFraction has the goal of an nth of the last release's figure.
+func (r costRow) printFraction(n float64) {
+	r.printGoal(fmt.Sprintf("1/%g: ", n), r.last/n, r.now <= r.last/n)
+}
+
+func (r costRow) printGoal(prefix string, goal float64, met bool) {
+	verdict := "missed"
+	if met {
+		verdict = "met"
+	}
+	r.printWith(prefix+fmt.Sprintf(r.format, goal), verdict)
+}
+
+func (r costRow) printWith(goal, verdict string) {
+	fmt.Printf(rowFormat, r.what, fmt.Sprintf(r.format, r.last), fmt.Sprintf(r.format, r.now), goal, verdict)
 }
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
-
-// cpuPerScrape measures scrapes of one collector: the process's CPU time for them less what it
-// uses by itself in the same time (the link probe, librados' keepalives).
-func (x *exporter) cpuPerScrape(t *testing.T, collectors ...string) time.Duration {
-	t.Helper()
-	const n = 100
-	query := "/metrics?collect[]=" + strings.Join(collectors, "&collect[]=")
-	used := func() time.Duration {
-		a, err := x.scrape(t.Context(), "/metrics?exclude[]="+strings.Join(x.collectors(t), "&exclude[]="))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return time.Duration(a.series["process_cpu_seconds_total{}"] * float64(time.Second))
-	}
-	from, begun := used(), time.Now()
-	for range n {
-		time.Sleep(150 * time.Millisecond) // the exporter reuses results for 100 ms
-		if _, err := x.scrape(t.Context(), query); err != nil {
-			t.Fatal(err)
-		}
-	}
-	busy, took := used()-from, time.Since(begun)
-	from = used()
-	time.Sleep(took) // the same span of time without scrapes
-	return (busy - (used() - from)) / n
-}
-
-// collectors are those that are on.
-func (x *exporter) collectors(t *testing.T) (names []string) {
-	t.Helper()
-	a, err := x.scrape(t.Context(), "/metrics")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for k := range a.series {
-		if rest, is := strings.CutPrefix(k, `quorate_scrape_collector_success{collector="`); is {
-			names = append(names, strings.TrimSuffix(rest, `"}`))
-		}
-	}
-	return names
-}
-
-// corosyncConnections lists the exporter's connections as corosync counts them.
-func corosyncConnections(t *testing.T, x *exporter) string {
-	t.Helper()
-	out, err := x.lab.Run(t.Context(), x.node, "corosync-cmapctl", "-m", "stats", "stats.ipcs")
-	if err != nil {
-		t.Fatal(err)
-	}
-	pids := x.pids(t)
-	pid := fmt.Sprintf(".%d.", pids[len(pids)-1]) // that with root's rights
-	var mine []string
-	for line := range strings.Lines(out) {
-		if key, _, _ := strings.Cut(line, " "); strings.Contains(key, pid) && strings.HasSuffix(key, ".procname") {
-			mine = append(mine, key)
-		}
-	}
-	if len(mine) == 0 {
-		t.Fatalf("corosync knows no connection of pid%s in\n%s", pid, out)
-	}
-	return strings.Join(mine, "\n")
-}

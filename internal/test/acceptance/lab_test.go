@@ -27,28 +27,18 @@ func TestMain(m *testing.M) {
 
 var buildDir string
 
-// The program as it runs on a node, and as it runs where no libraries of corosync and Ceph are.
-var (
-	build       = builds("node")
-	buildStatic = builds("static", "CGO_ENABLED=0")
-)
+// build builds the programs once, and returns the path of quorate.
+var build = sync.OnceValues(func() (string, error) {
+	// Not with -race: its memory and speed are no user's.
+	out, err := exec.Command("go", "build", "-o", buildDir+"/node/", "github.com/quorate/quorate/cmd/...").CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("%w: %s", err, out)
+	}
+	return buildDir + "/node/quorate", nil
+})
 
-func builds(name string, env ...string) func() (string, error) {
-	return sync.OnceValues(func() (string, error) {
-		dir := filepath.Join(buildDir, name)
-		// Not with -race: its memory and speed are no user's.
-		cmd := exec.Command("go", "build", "-o", dir+"/", "github.com/quorate/quorate/cmd/...")
-		cmd.Env = append(os.Environ(), env...)
-		out, err := cmd.CombinedOutput()
-		if err != nil {
-			return "", fmt.Errorf("%w: %s", err, out)
-		}
-		return filepath.Join(dir, "quorate"), nil
-	})
-}
-
-// built returns the path of the quorate that was built.
-func built(t testing.TB, build func() (string, error)) string {
+// program returns the path of the quorate that was built.
+func program(t testing.TB) string {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("builds the program: not under -short")
@@ -60,15 +50,16 @@ func built(t testing.TB, build func() (string, error)) string {
 	return path
 }
 
-func program(t testing.TB) string {
+// labProgram returns the path of the quorate-lab that was built.
+func labProgram(t testing.TB) string {
 	t.Helper()
-	return built(t, build)
+	return filepath.Join(filepath.Dir(program(t)), "quorate-lab")
 }
 
 // newLab starts a lab that is removed with the test.
 func newLab(t testing.TB, o lab.Options) *lab.Lab {
 	t.Helper()
 	lab.Need(t, o.Ceph)
-	o.Self = filepath.Join(filepath.Dir(program(t)), "quorate-lab")
+	o.Self = labProgram(t)
 	return lab.New(t, o)
 }

@@ -65,7 +65,7 @@ exec $in sh -c "$command"
 `
 	first := l.Command(t.Context(), 1, "true").Args
 	script = strings.NewReplacer("'+enter+'", enter.String(), "'+note+'", note, "'+first+'", "'"+strings.Join(first[:len(first)-1], " ")+"'",
-		"'+lab+'", filepath.Join(filepath.Dir(built(t, build)), "quorate-lab")+" --dir "+l.Dir()).Replace(script)
+		"'+lab+'", labProgram(t)+" --dir "+l.Dir()).Replace(script)
 	if err := os.WriteFile(program, []byte(script), 0o755); err != nil {
 		t.Fatal(err)
 	}

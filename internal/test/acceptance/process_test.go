@@ -7,6 +7,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // footprint is what the exporter holds of the machine.
@@ -77,4 +80,28 @@ func statusField(t *testing.T, proc, name string) int {
 	}
 	t.Fatalf("%s/status has no %s", proc, name)
 	return 0
+}
+
+// processTime is the CPU time of all threads of a process. /proc/PID/stat has it only in steps of 10 ms.
+func processTime(pid int) (time.Duration, error) {
+	clock := int32(^pid<<3 | 2) // as clock_getcpuclockid(3) returns it
+	var used unix.Timespec
+	err := unix.ClockGettime(clock, &used)
+	return time.Duration(used.Nano()), err
+}
+
+// meterCPU returns a function that returns the CPU time that the processes have used since this call.
+func meterCPU(t *testing.T, pids []int) func() time.Duration {
+	total := func() (sum time.Duration) {
+		for _, pid := range pids {
+			used, err := processTime(pid)
+			if err != nil {
+				t.Fatalf("the CPU time of process %d: %v", pid, err)
+			}
+			sum += used
+		}
+		return sum
+	}
+	before := total()
+	return func() time.Duration { return total() - before }
 }

@@ -3,28 +3,22 @@ package acceptance
 import (
 	"context"
 	"fmt"
-	"os"
 	"testing"
 	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
-// newProxmox starts a fake cluster and an exporter that asks its API from outside.
-func newProxmox(t *testing.T, binary string, nodes, guests int) (*pvesim.Cluster, *exporter) {
+// simulateProxmox starts a simulated cluster, and returns it with a token for an exporter. Each fourth guest is a container.
+func simulateProxmox(t *testing.T, o pvesim.Options, guests int, underHA func(guest int) bool) (*pvesim.Cluster, string) {
 	t.Helper()
-	return newProxmoxWithHA(t, binary, nodes, guests, func(guest int) bool { return guest < 10 })
-}
-
-func newProxmoxWithHA(t *testing.T, binary string, nodes, guests int, underHA func(guest int) bool) (*pvesim.Cluster, *exporter) {
-	t.Helper()
-	c, err := pvesim.New(pvesim.Options{Nodes: nodes, Start: time.Now()})
+	c, err := pvesim.New(o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
 	for i := range guests {
-		g := pvesim.Guest{VMID: 100 + i, Node: 1 + i%nodes, Name: fmt.Sprintf("guest%d", i), Container: i%4 == 3}
+		g := pvesim.Guest{VMID: 100 + i, Node: 1 + i%o.Nodes, Name: fmt.Sprintf("guest%d", i), Container: i%4 == 3}
 		if err := c.AddVM(g); err != nil {
 			t.Fatal(err)
 		}
@@ -45,6 +39,13 @@ func newProxmoxWithHA(t *testing.T, binary string, nodes, guests int, underHA fu
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
 	c.Start(ctx)
+	return c, token
+}
+
+// newProxmox starts a fake cluster and an exporter that asks its API from outside.
+func newProxmox(t *testing.T, binary string, nodes, guests int) (*pvesim.Cluster, *exporter) {
+	t.Helper()
+	c, token := simulateProxmox(t, pvesim.Options{Nodes: nodes, Start: time.Now()}, guests, func(guest int) bool { return guest < 10 })
 	args := []string{
 		"--pve.token-file=" + write(t, "token", token), "--pve.ca-file=" + write(t, "ca.pem", string(c.CAPEM())), "--pve.etc=/nonexistent",
 		"--corosync.config=/nonexistent",
@@ -125,26 +126,4 @@ func TestProxmoxFaultsCostTheirOwnSeriesOnly(t *testing.T) {
 			settle(t, only, claims(t, healthyProxmox(3, 20)), nil)
 		})
 	}
-}
-
-// TestLabCostOfProxmox measures scrapes of a large cluster; under QUORATE_BENCH=1 only.
-func TestLabCostOfProxmox(t *testing.T) {
-	if os.Getenv("QUORATE_BENCH") == "" {
-		t.Skip("a measurement: run make bench")
-	}
-	table := newCostTable(t)
-	// A cluster is asked from outside by the static build. On a node the pages of the C libraries
-	// come on top, which Ceph's daemons map as well.
-	measure := func(binary, build string, nodes, guests int, cpu float64) {
-		_, x := newProxmox(t, binary, nodes, guests)
-		what := fmt.Sprintf("%s, %d nodes, %d guests, ", build, nodes, guests)
-		table.row(what+"CPU", ms(x.cpuPerScrape(t, "pve", "ha")), cpu, "ms")
-		table.row(what+"memory", x.memoryMiB(t), memoryBudget, "MiB")
-	}
-	static := built(t, buildStatic)
-	measure(static, "Proxmox", 5, 500, 50)
-	measure(static, "Proxmox", 10, 1000, 90)
-	measure(static, "Proxmox", 20, 2000, 180)
-	measure(program(t), "node's build", 5, 500, 50)
-	t.Log(table.String())
 }

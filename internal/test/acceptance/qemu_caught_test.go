@@ -70,12 +70,17 @@ func schedule(kinds []migrationKind) (mixed []migrationKind) {
 // the guest's pause as told is from the one that the guest itself felt.
 func TestLabMigrationsCaughtAll(t *testing.T) {
 	l := vmLab(t, quietVM, busyVM)
-	all := startWatchers(t, l)
+	book, counted := makeMigrations(t, l, startWatchers(t, l), schedule(migrationKinds()))
+	book.report(t, counted)
+}
+
+// makeMigrations fails unless the exporters count the migrations with their results.
+func makeMigrations(t *testing.T, l *lab.Lab, all []*exporter, kinds []migrationKind) (migrationBook, counters) {
 	first := readCounters(t, all)
 
 	var b migrationBook
 	b.made = map[string]int{}
-	for i, k := range schedule(migrationKinds()) {
+	for i, k := range kinds {
 		before := readCounters(t, all)
 		at := whereabouts(t, l, k.vm.ID)
 		r, err := l.Migrate(t.Context(), k.vm.ID, 1+at%3, k.o)
@@ -91,8 +96,7 @@ func TestLabMigrationsCaughtAll(t *testing.T) {
 		}
 		b.add(t, i, k, r, told)
 	}
-	last := awaitCounters(t, all, first, b.made)
-	b.report(t, last)
+	return b, awaitCounters(t, all, first, b.made)
 }
 
 // awaitGrowth waits until a migration is counted on both nodes, and returns what was added.
@@ -112,6 +116,8 @@ func awaitGrowth(t *testing.T, all []*exporter, before counters) counters {
 type migrationBook struct {
 	made          map[string]int
 	n, long, seen int
+	short         int             // completed in less than 1 s
+	shortSeen     int             // of these, with final statistics
 	truth         []time.Duration // how long guests stood
 	// How far from the truth is what is told: by the destination alone, with QEMU's downtime from the
 	// source, by both nodes' moments, and by QEMU's downtime alone.
@@ -136,6 +142,11 @@ func (b *migrationBook) add(t *testing.T, i int, k migrationKind, r lab.Migratio
 		b.long++
 		if finals > 0 {
 			b.seen++
+		}
+	} else {
+		b.short++
+		if finals > 0 {
+			b.shortSeen++
 		}
 	}
 	downtime := time.Duration(r.Stats.DowntimeMs) * time.Millisecond

@@ -27,7 +27,7 @@ const pveSampling = 200 * time.Millisecond // between two samples of a migration
 func vmLab(t *testing.T, vms ...lab.VMOptions) *lab.Lab {
 	t.Helper()
 	needVMs(t)
-	l := newLab(t, lab.Options{Nodes: 3, PVE: true, Token: time.Second})
+	l := newLab(t, lab.Options{Nodes: 3, PVE: true, Token: time.Second, NoQueue: benching()})
 	for _, o := range vms {
 		if err := l.StartVM(t.Context(), 1, o); err != nil {
 			t.Fatal(err)
@@ -60,11 +60,16 @@ func benching() bool { return os.Getenv("QUORATE_BENCH") != "" }
 // had done before is history.
 func startWatchers(t *testing.T, l *lab.Lab, args ...string) []*exporter {
 	t.Helper()
+	return startWatchersOf(t, l, program(t), args...)
+}
+
+func startWatchersOf(t *testing.T, l *lab.Lab, binary string, args ...string) []*exporter {
+	t.Helper()
 	vms, err := l.VMs()
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := startExporters(t, l, append(l.ExporterArgs(), args...)...)
+	all := startExportersOf(t, l, binary, append(l.ExporterArgs(), args...)...)
 	looks := func() (sum float64) {
 		for _, x := range all {
 			a, err := x.scrape(t.Context(), "/metrics?collect[]=migration")

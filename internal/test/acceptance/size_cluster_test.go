@@ -37,7 +37,6 @@ import (
 type madeUpCluster struct {
 	name          string
 	nodes, guests int
-	without       []string // collectors
 	begun         time.Time
 	smart         string // report of a disk
 	noQuorum      atomic.Bool
@@ -108,7 +107,7 @@ func (m madeUpNode) handler(t *testing.T) http.Handler {
 		Migrations: func(context.Context) (collector.Migrations, error) { return collector.Migrations{}, nil },
 	}
 	specs := slices.DeleteFunc(collector.Specs(), func(s collector.Spec) bool {
-		return s.Has == nil || !s.Has(sources) || slices.Contains(m.without, s.Name)
+		return s.Has == nil || !s.Has(sources)
 	})
 	statuses := map[string][]func() source.Status{}
 	for name, of := range map[string]string{"corosync": "corosync", "pve": "pve", "ha": "ha", "ceph": "ceph", "ceph_mgr": "ceph", "qmp": "migration"} {

@@ -1,8 +1,6 @@
 package acceptance
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -128,22 +126,15 @@ func (r *unitRun) runs() bool {
 
 // usage returns the highest resident memory and the CPU time so far. ok is false if the program has ended.
 func (r *unitRun) usage() (peakMiB float64, cpu time.Duration, ok bool) {
-	return usageOf(r.cmd.Process.Pid)
-}
-
-func usageOf(pid int) (peakMiB float64, cpu time.Duration, ok bool) {
-	proc := fmt.Sprint("/proc/", pid)
-	status, statusErr := os.ReadFile(proc + "/status")
-	stat, statErr := os.ReadFile(proc + "/stat")
+	pid := r.cmd.Process.Pid
+	status, statusErr := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	cpu, cpuErr := processTime(pid)
 	peak := regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status)
-	if statusErr != nil || statErr != nil || peak == nil {
+	if statusErr != nil || cpuErr != nil || peak == nil {
 		return 0, 0, false
 	}
 	kib, _ := strconv.ParseFloat(string(peak[1]), 64)
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	user, _ := strconv.Atoi(fields[11])
-	system, _ := strconv.Atoi(fields[12])
-	return kib / 1024, time.Duration(user+system) * 10 * time.Millisecond, true
+	return kib / 1024, cpu, true
 }
 
 // memoryCgroup makes a cgroup with a memory limit below that of this process, and returns the file with which a process enters it.
@@ -198,78 +189,4 @@ func awaitResult(t *testing.T, url, expr string) model.Vector {
 			t.Fatalf("%s has no result: %v", expr, err)
 		}
 	}
-}
-
-// A release is a version of Quorate that can be measured.
-type release struct {
-	name    string
-	program string
-	lacks   []string // collectors
-	files   func(install.Config) []install.File
-}
-
-func thisRelease(t *testing.T) release {
-	return release{name: "now", program: program(t), files: func(c install.Config) []install.File {
-		files, err := c.Files(c.Pagers[0])
-		if err != nil {
-			t.Fatal(err)
-		}
-		return files
-	}}
-}
-
-// printPager is a program for the source of e4aa08b. It converts a configuration to the files of the first pager.
-const printPager = `package main
-
-import (
-	"encoding/json"
-	"os"
-
-	"github.com/quorate/quorate/internal/pager"
-)
-
-func main() {
-	var c pager.Config
-	if err := json.NewDecoder(os.Stdin).Decode(&c); err != nil {
-		panic(err)
-	}
-	files, err := c.Files(c.Pagers[0])
-	if err != nil {
-		panic(err)
-	}
-	json.NewEncoder(os.Stdout).Encode(files)
-}
-`
-
-// lastRelease builds e4aa08b from the history of the repository.
-func lastRelease(t *testing.T) release {
-	t.Helper()
-	const commit = "e4aa08b"
-	source := checkOut(t, commit)
-	if err := errors.Join(os.Mkdir(source+"/cmd/print-pager", 0o755), os.WriteFile(source+"/cmd/print-pager/main.go", []byte(printPager), 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	runIn(t, source, `go build -trimpath -o bin/ ./cmd/quorate ./cmd/print-pager; touch "$0"`)
-	return release{name: commit, program: source + "/bin/quorate", lacks: []string{"forecast", "schedules", "faults"}, files: func(c install.Config) (files []install.File) {
-		config, err := json.Marshal(c)
-		if err != nil {
-			t.Fatal(err)
-		}
-		cmd := exec.CommandContext(t.Context(), source+"/bin/print-pager")
-		cmd.Stdin = bytes.NewReader(config)
-		out, err := cmd.Output()
-		if err := errors.Join(err, json.Unmarshal(out, &files)); err != nil {
-			t.Fatal(err)
-		}
-		return files
-	}}
-}
-
-// watch starts a cluster, and installs the pager of its first node.
-func (r release) watch(t *testing.T, c *madeUpCluster, settings install.Settings) installedPager {
-	t.Helper()
-	c.without = r.lacks
-	nodes := c.start(t)
-	config := install.Config{Cluster: c.name, Nodes: nodes, Pagers: nodes[:3], Exporter: 9921, Program: r.program, Guests: c.guests, Settings: settings}
-	return installPager(t, r.files(config))
 }

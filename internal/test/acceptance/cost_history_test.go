@@ -22,7 +22,6 @@ import (
 	"github.com/prometheus/prometheus/tsdb/index"
 
 	"github.com/quorate/quorate/internal/pager"
-	"github.com/quorate/quorate/internal/pager/install"
 )
 
 // historyMetrics selects the series that `quorate history` of both releases reads in a healthy cluster.
@@ -139,13 +138,22 @@ func writeDay(t *testing.T, data string, all []storedSeries, day int, week time.
 	return errors.Join(samples.Close(), list.Close(), os.WriteFile(filepath.Join(dir, "meta.json"), []byte(meta), 0o644))
 }
 
-// measureHistory returns what `quorate history --since 7d` costs in a Prometheus that has only this week, and scrapes nothing.
-func measureHistory(t *testing.T, r release, samples model.Vector) string {
-	if len(samples) == 0 {
-		t.Skip("needs the series of the measurement with 500 guests")
+// A historyCost is what `quorate history --since 7d` needs.
+type historyCost struct{ seconds, moreMiB float64 }
+
+func (b *bench) history(t *testing.T) {
+	if len(b.samples.now) == 0 {
+		t.Fatal("history needs the series of pager-500: run both")
 	}
-	self := []install.Node{{Name: "pve1"}}
-	p := installPager(t, r.files(install.Config{Cluster: "large", Nodes: self, Pagers: self}))
+	last := measureHistory(t, b.releases.last, b.samples.last)
+	now := measureHistory(t, b.releases.now, b.samples.now)
+	costRow{"history of 7 days, 500 guests", "%.1f s", last.seconds, now.seconds}.printAtMost(3)
+	costRow{"  more memory of the pager", "%.0f MiB", last.moreMiB, now.moreMiB}.printAtMost(100)
+}
+
+// measureHistory uses a Prometheus that has only this week, and scrapes nothing.
+func measureHistory(t *testing.T, r release, samples model.Vector) historyCost {
+	p := installPager(t, r.serveCluster(t, 500))
 	if err := os.WriteFile(p.root+pager.Dir+"/prometheus.yml", nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -157,20 +165,19 @@ func measureHistory(t *testing.T, r release, samples model.Vector) string {
 	}
 	prometheus := p.start(t, "quorate-prometheus", true, "--storage.tsdb.max-block-duration=2h") // no compaction
 	awaitResult(t, p.prometheus(), "count(up)")
-	memoryBefore, cpuBefore, _ := prometheus.usage()
+	memoryBefore, _, _ := prometheus.usage()
 	begun := time.Now()
 	cmd := exec.CommandContext(t.Context(), r.program, "history", "--since=7d", "--output=json", "--prometheus="+p.prometheus())
 	out, err := cmd.CombinedOutput()
 	took := time.Since(begun)
-	memory, cpu, runs := prometheus.usage()
+	memory, _, runs := prometheus.usage()
 	switch {
 	case !runs:
-		return fmt.Sprintf("over the limit after %s", took.Round(time.Second))
+		t.Fatalf("%s: Prometheus has ended after %s", r.name, took.Round(time.Second))
 	case err != nil:
-		return fmt.Sprintf("fails after %s, %.0f MiB more: %.100s", took.Round(time.Second), memory-memoryBefore, out)
+		t.Fatalf("%s: %v: %.2000s", r.name, err, out)
 	case !json.Valid(out) || !strings.Contains(string(out), "guest-"):
-		t.Errorf("no guest has moved in\n%.2000s", out)
+		t.Fatalf("%s: no guest has moved in\n%.2000s", r.name, out)
 	}
-	cpu += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	return fmt.Sprintf("%.0f MiB more, %.1f s, %.1f s of CPU", memory-memoryBefore, took.Seconds(), (cpu - cpuBefore).Seconds())
+	return historyCost{seconds: took.Seconds(), moreMiB: memory - memoryBefore}
 }

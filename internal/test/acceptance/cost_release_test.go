@@ -1,0 +1,96 @@
+package acceptance
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+const fullSize = 20 // nodes
+
+// A release is a version of Quorate that can be measured.
+type release struct {
+	name    string
+	program string
+	// serveCluster starts a made-up cluster of full size with the release's own collectors, so that its rules find what they read.
+	// It returns the files of the first pager.
+	serveCluster func(t *testing.T, guests int) []install.File
+}
+
+func thisRelease(t *testing.T) release {
+	return release{name: "now", program: program(t), serveCluster: func(t *testing.T, guests int) []install.File {
+		nodes := newMadeUpCluster(t, "large", fullSize, guests).start(t)
+		config := install.Config{Cluster: "large", Nodes: nodes, Pagers: nodes[:3], Exporter: 9921, Guests: guests}
+		files, err := config.Files(nodes[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		return files
+	}}
+}
+
+func lastRelease(t *testing.T) release {
+	const commit = "8a97bdc"
+	dir := buildRelease(t, commit)
+	return release{name: commit, program: dir + "/quorate", serveCluster: func(t *testing.T, guests int) (files []install.File) {
+		cmd := exec.CommandContext(t.Context(), dir+"/cluster", fmt.Sprint("-nodes=", fullSize), fmt.Sprint("-guests=", guests))
+		cmd.Stderr = os.Stderr
+		_, inErr := cmd.StdinPipe() // it ends with its input, also if this process is killed
+		out, outErr := cmd.StdoutPipe()
+		if err := errors.Join(inErr, outErr, cmd.Start()); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = cmd.Wait() }) // the context has killed it
+		if err := json.NewDecoder(out).Decode(&files); err != nil {
+			t.Fatalf("%s printed no files: %v", cmd, err)
+		}
+		return files
+	}}
+}
+
+// buildRelease returns a directory in bin/ with the programs quorate and cluster of a commit. They are built again only if the
+// compiler has changed, or what the build takes from this checkout.
+func buildRelease(t *testing.T, commit string) string {
+	root, err := filepath.Abs("../../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	inputs := runIn(t, root, `go env GOVERSION GOFLAGS | cat - go.mod internal/source/ceph/handle{,_librados}.go \
+  internal/test/acceptance/{releases_test.go,cost_release_test.go,testdata/earlier_*} >"$0"`)
+	dir := fmt.Sprintf("%s/bin/%s-%.4x", root, commit, sha256.Sum256(inputs))
+	if _, err := os.Stat(dir); err == nil {
+		return dir
+	}
+	runIn(t, checkOut(t, commit), fmt.Sprintf(`root=%q dir=%q
+mkdir internal/test/cluster
+cp internal/test/acceptance/size_cluster_test.go internal/test/cluster
+cp "$root/internal/test/acceptance/testdata/earlier_pager_test.go.txt" internal/test/cluster/serve_test.go
+go build -o "$dir.new/" ./cmd/quorate
+go test -c -vet=off -o "$dir.new/cluster" ./internal/test/cluster
+mv "$dir.new" "$dir"
+touch "$0"`, root, dir))
+	return dir
+}
+
+// startOn starts an exporter on a node of a lab, where others can run under other names.
+func (r release) startOn(t *testing.T, l *lab.Lab, node int, name string, args ...string) *exporter {
+	t.Helper()
+	d := lab.Daemon{Node: node, Name: name + "-" + r.name, Listen: testkit.Address(t)}
+	d.Argv = append([]string{r.program, "serve", "--web.systemd-socket"}, args...)
+	d.Log = filepath.Join(l.NodeDir(node), "exporter.log")
+	if err := l.StartDaemon(t.Context(), d); err != nil {
+		t.Fatal(err)
+	}
+	x := &exporter{lab: l, node: node, url: "http://" + d.Listen, pid: func() int { return l.Pid(node, d.Name) }}
+	x.waitReady(t)
+	return x
+}
