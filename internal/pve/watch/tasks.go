@@ -6,6 +6,7 @@ import (
 	"maps"
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -74,22 +75,39 @@ type TaskFiles struct {
 
 const taskFolder = "var/log/pve/tasks"
 
+// TaskDir has the task lists of a node, and folders with the logs.
+const TaskDir = "/" + taskFolder
+
 // List reads the files active, index and index.1.
 func (f TaskFiles) List() ([]NodeTask, error) {
-	var all []NodeTask
-	for _, name := range []string{"active", "index.1", "index"} {
+	lists, err := f.readLists()
+	return lists.parse(), err
+}
+
+// taskLists has the texts of the files active, index and index.1.
+type taskLists struct{ active, index, rotated string }
+
+func (l taskLists) parse() []NodeTask {
+	return slices.Concat(ParseTasks(l.active), ParseTasks(l.rotated), ParseTasks(l.index))
+}
+
+// readLists reads the files in the order in which a task passes them, so that a task that moves meanwhile is not missed.
+func (f TaskFiles) readLists() (taskLists, error) {
+	var texts []string
+	for _, name := range []string{"active", "index", "index.1"} {
 		b, err := pve.ReadFileIfExists(f.Root, path.Join(taskFolder, name))
 		if err != nil {
-			return nil, fmt.Errorf("read the task list: %w", err)
+			return taskLists{}, fmt.Errorf("read the task list: %w", err)
 		}
-		all = append(all, ParseTasks(string(b))...)
+		texts = append(texts, string(b))
 	}
-	if len(all) == 0 { // a fresh node has the folder without files
+	lists := taskLists{active: texts[0], index: texts[1], rotated: texts[2]}
+	if lists == (taskLists{}) { // a fresh node has the folder without files
 		if _, err := fs.Stat(f.Root, taskFolder); err != nil {
-			return nil, fmt.Errorf("read the task list (is this a Proxmox VE node?): %w", err)
+			return taskLists{}, fmt.Errorf("read the task list (is this a Proxmox VE node?): %w", err)
 		}
 	}
-	return all, nil
+	return lists, nil
 }
 
 // Log reads the log of a task, which Proxmox VE removes after a while.

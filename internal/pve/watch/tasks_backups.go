@@ -38,7 +38,7 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 	var runs []BackupRun
 	read := map[string]BackupRun{}
 	c.Replaced = map[string]time.Time{}
-	slices.SortFunc(tasks, func(a, b NodeTask) int { return a.End.Compare(b.End) })
+	tasks = slices.SortedFunc(slices.Values(tasks), func(a, b NodeTask) int { return a.End.Compare(b.End) })
 	for _, t := range tasks {
 		if _, repeated := read[t.UPID]; repeated || t.End.IsZero() {
 			continue

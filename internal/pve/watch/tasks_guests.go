@@ -15,8 +15,8 @@ type shutdown struct {
 	backup string // UPID
 }
 
-// addGuests notes the last start and stop of each guest.
-func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) {
+// addGuests notes the last start and stop of each guest. final is false if the log of a backup must be read again.
+func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) (final bool) {
 	guests := map[pve.GuestID]pve.GuestTasks{}
 	var backups []NodeTask
 	for _, t := range tasks {
@@ -29,10 +29,15 @@ func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) {
 		}
 	}
 	known := map[shutdown]bool{}
+	final = true
 	for guest, all := range guests {
 		id := guest.Label()
-		if guest.Kind == pve.KindVM && w.shutDownByBackup(strconv.Itoa(guest.VMID), all, backups, known) {
-			all = all.WithBackupRestart()
+		if guest.Kind == pve.KindVM {
+			made, certain := w.shutDownByBackup(strconv.Itoa(guest.VMID), all, backups, known)
+			if made {
+				all = all.WithBackupRestart()
+			}
+			final = final && certain
 		}
 		started, stopped := all.Last()
 		if started.After(c.Started[id]) {
@@ -45,6 +50,7 @@ func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) {
 	w.shutdowns = known
 	began := shutdownStart(tasks, boot)
 	maps.DeleteFunc(c.Stopped, func(_ string, at time.Time) bool { return !at.Before(began) && !at.After(boot) })
+	return final
 }
 
 // shutdownTime is longer than the shutdown of all guests of a node takes.
@@ -64,7 +70,8 @@ func shutdownStart(tasks []NodeTask, boot time.Time) time.Time {
 
 // shutDownByBackup reports whether one of the backups has made the last task of a VM. It adds results that cannot change to
 // known, so that each log is read once.
-func (w *TaskWatch) shutDownByBackup(vmid string, all pve.GuestTasks, backups []NodeTask, known map[shutdown]bool) bool {
+func (w *TaskWatch) shutDownByBackup(vmid string, all pve.GuestTasks, backups []NodeTask, known map[shutdown]bool) (byBackup, certain bool) {
+	certain = true
 	for _, b := range backups {
 		if !all.EndsWithShutdownDuring(b.Start, b.End) {
 			continue
@@ -80,8 +87,9 @@ func (w *TaskWatch) shutDownByBackup(vmid string, all pve.GuestTasks, backups []
 			known[key] = made
 		}
 		if made {
-			return true
+			return true, true
 		}
+		certain = certain && final
 	}
-	return false
+	return false, certain
 }

@@ -13,7 +13,7 @@ import (
 const interruptedFor = 24 * time.Hour
 
 // addUnstopped notes the tasks that run, and the guests that have ended without a task. c must have the starts and stops.
-func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot, now time.Time) {
+func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
 	ended := map[string]NodeTask{} // by UPID, because a task can be in two lists
 	for _, t := range tasks {
 		if !t.End.IsZero() {
@@ -47,9 +47,6 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot, now time.Time) {
 	c.ShutDown = shutDown
 	c.Interrupted = nil
 	c.StoppedBeforeBoot = nil
-	if now.Sub(boot) > interruptedFor {
-		return
-	}
 	var backups []NodeTask
 	for _, t := range tasks {
 		if t.Type == "vzdump" {

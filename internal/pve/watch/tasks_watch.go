@@ -80,6 +80,9 @@ type TaskWatch struct {
 	runs   atomic.Pointer[BackupRuns]
 
 	// One read at a time uses these.
+	lists      taskLists  // of the last read
+	tasks      []NodeTask // in lists
+	evaluated  bool       // last has all that follows from tasks and their logs
 	ended      *EndedTasks
 	backups    map[string]BackupRun // tasks whose logs were read
 	shutdowns  map[shutdown]bool    // whether a backup has made them
@@ -123,30 +126,51 @@ func (w *TaskWatch) Tasks(ctx context.Context) (TaskCounts, error) {
 }
 
 func (w *TaskWatch) read() (TaskCounts, error) {
-	tasks, err := w.files.List()
+	lists, err := w.files.readLists()
 	if err != nil {
 		return TaskCounts{}, err
 	}
+	if lists != w.lists {
+		w.lists = lists
+		w.tasks = lists.parse()
+		w.evaluated = false
+	}
 	c := *w.last.Load() // callers still use its maps and slices
 	c.Total, c.Failed = maps.Clone(c.Total), maps.Clone(c.Failed)
-	c.Started, c.Stopped, c.Backups = maps.Clone(c.Started), maps.Clone(c.Stopped), maps.Clone(c.Backups)
-	c.Stored = maps.Clone(c.Stored)
 	c.Durations, c.Downtimes = slices.Clip(c.Durations), slices.Clip(c.Downtimes)
 	now := w.now()
 	c.NotMoved = maps.Clone(c.NotMoved)
 	maps.DeleteFunc(c.NotMoved, func(_ string, end time.Time) bool { return now.Sub(end) > notMovedFor })
 	c.FailedMigrations = maps.Clone(c.FailedMigrations)
 	maps.DeleteFunc(c.FailedMigrations, func(_ string, end time.Time) bool { return now.Sub(end) > failedMigrationsFor })
-	for _, t := range w.ended.Next(tasks, now) {
+	for _, t := range w.ended.Next(w.tasks, now) {
 		w.count(&c, t)
 	}
 	boot := w.files.boot(now)
-	w.addGuests(&c, tasks, boot)
-	w.addFailedStarts(&c, tasks)
-	c.addUnstopped(tasks, boot, now)
-	err = errors.Join(w.addBackups(&c, tasks), w.countReplications(&c))
+	if !w.evaluated || boot.Sub(c.Boot).Abs() > bootAccuracy {
+		w.evaluated, err = w.evaluate(&c, boot)
+	}
+	if now.Sub(boot) > interruptedFor {
+		c.Interrupted = nil
+		c.StoppedBeforeBoot = nil
+	}
+	err = errors.Join(err, w.countReplications(&c))
 	w.last.Store(&c)
 	return c, err
+}
+
+// bootAccuracy is by how much the time of the boot can differ between two reads, unless the clock was set.
+const bootAccuracy = 100 * time.Millisecond
+
+// evaluate adds what follows from the tasks and the boot, whatever the time is. final is false if a log must be read again.
+func (w *TaskWatch) evaluate(c *TaskCounts, boot time.Time) (final bool, err error) {
+	c.Started, c.Stopped = maps.Clone(c.Started), maps.Clone(c.Stopped)
+	c.Backups, c.Stored = maps.Clone(c.Backups), maps.Clone(c.Stored)
+	final = w.addGuests(c, w.tasks, boot)
+	w.addFailedStarts(c, w.tasks)
+	c.addUnstopped(w.tasks, boot)
+	err = w.addBackups(c, w.tasks)
+	return final && err == nil, err
 }
 
 func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
@@ -212,12 +236,12 @@ func (w *TaskWatch) countReplications(c *TaskCounts) error {
 	return nil
 }
 
-// boot returns when the node booted, or the zero time.
+// boot returns when the node booted, or the zero time. It has only the wall clock, like the times of tasks.
 func (f TaskFiles) boot(now time.Time) time.Time {
 	text, _ := fs.ReadFile(f.Root, "proc/uptime")
 	var seconds float64
 	if _, err := fmt.Sscan(string(text), &seconds); err != nil {
 		return time.Time{}
 	}
-	return now.Add(-time.Duration(seconds * float64(time.Second)))
+	return now.Add(-time.Duration(seconds * float64(time.Second))).Round(0)
 }
