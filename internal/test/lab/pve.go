@@ -164,6 +164,7 @@ func (s *pveServer) options(ctx context.Context) pvesim.Options {
 		ListenSSH: func(node int) (net.Listener, error) { return s.l.Listen(ctx, node, "tcp4", "0.0.0.0:22") },
 		Migrate: func(r pvesim.MigrationRequest) { // by the API or the HA manager
 			s.tasks.Go(func() {
+				s.report(s.writeFiles()) // Proxmox VE lists a task at once
 				_, err := s.l.migrate(ctx, r.VMID, r.To, MigrateOptions{}, r.UPID)
 				s.report(err)
 			})

@@ -171,12 +171,17 @@ func writeFiles(dir string, files map[string]string, at time.Time) error {
 // WriteTaskFiles writes /var/log/pve/tasks of node i below dir: active, index and the logs. A node without power writes nothing.
 func (c *Cluster) WriteTaskFiles(i int, dir string) error {
 	c.mu.Lock()
-	n, now, files := c.node(i), c.now, map[string]string{}
-	if n.up {
-		files = n.taskFiles()
-	}
+	n, now := c.node(i), c.now
+	up, files := n.up, n.taskFiles()
 	c.mu.Unlock()
-	return writeFiles(dir, files, now)
+	if !up {
+		return nil
+	}
+	// The order is that of Proxmox VE: a list has the end of a task only when its log is complete.
+	index, active := map[string]string{"index": files["index"]}, map[string]string{"active": files["active"]}
+	delete(files, "index")
+	delete(files, "active")
+	return errors.Join(writeFiles(dir, files, now), writeFiles(dir, index, now), writeFiles(dir, active, now))
 }
 
 // taskFiles has the formats of Proxmox VE: index is "UPID END STATUS" in the order in which tasks ended, the last 1000, and active
