@@ -352,6 +352,7 @@ func (f *Config) migrations(all map[privsep.Request]privsep.Handler, s *Sources,
 	cfg := qemu.SamplerConfig{Dir: f.QMP.Dir, Querier: qemu.NewClient(), Took: func(d time.Duration) { durations.Observe(d.Seconds()) }, Log: log}
 	if m.Node {
 		cfg.Tasks = qemu.NewTaskLog(watch.TaskFiles{Root: os.DirFS("/")}).Read
+		cfg.TaskDir = watch.TaskDir
 	}
 	sampler := qemu.NewSampler(cfg)
 	s.Loop(func(ctx context.Context) error { sampler.Run(ctx); return nil })

@@ -15,7 +15,6 @@ import (
 	"github.com/fsnotify/fsnotify"
 
 	"github.com/quorate/quorate/internal/source"
-	"github.com/quorate/quorate/internal/wait"
 )
 
 // A Querier reads the state of the VM whose monitor is at path. Client implements it.
@@ -33,11 +32,18 @@ type SamplerConfig struct {
 	// Tasks returns the start of the running migration task of each VM, and the migration tasks that have ended since its
 	// last call. It is nil without Proxmox VE.
 	Tasks func() (running map[int]time.Time, ended []Task, err error)
+	// TaskDir has the lists that Tasks reads. Tasks is called when they change.
+	TaskDir string
 
 	Idle, Often time.Duration // between two samples of a VM: 1 s, and 200 ms while it migrates
+	Rest        time.Duration // replaces Idle for a running VM while TaskDir announces migrations: RestInterval
 	List        time.Duration // between two listings of Dir while inotify does not watch it: 250 ms
-	Task        time.Duration // between two calls of Tasks: 2 s
+	Task        time.Duration // between two calls of Tasks while inotify does not watch TaskDir: 2 s
 }
+
+// RestInterval is the time between two samples of a VM that runs and has no migration task. If the VM halts or hangs, that is
+// noticed up to this time later.
+const RestInterval = 15 * time.Second
 
 const (
 	// taskTime is the time for which a migration task causes short intervals. It can copy disks for hours before QEMU migrates.
@@ -58,18 +64,22 @@ type Sampler struct {
 	stats      *source.Stats
 	newWatcher func() (*fsnotify.Watcher, error)
 
-	mu       sync.Mutex
-	tracker  *Tracker
-	vms      map[int]*vm
-	tasks    map[int]time.Time // start of the running migration task of each VM
-	listed   bool              // Dir was listed at least once
-	listErr  error
-	answered bool // the last request to any VM was successful
+	mu        sync.Mutex
+	tracker   *Tracker
+	vms       map[int]*vm
+	tasks     map[int]time.Time // start of the running migration task of each VM
+	listed    bool              // Dir was listed at least once
+	listErr   error
+	announced bool // a new task is noticed at once: the tasks are readable, and inotify watches them
+	tasksErr  error
 }
 
 // A vm is a VM with a monitor socket. Its goroutine ends when the socket is removed.
 type vm struct {
 	stop      context.CancelFunc
+	woken     chan struct{} // see wake
+	ended     []Task        // count after the next sample
+	answered  bool          // the last request was successful
 	timeouts  int           // in a row
 	notBefore time.Time     // next request after timeouts
 	retry     time.Duration // the last delay while nothing listens on the socket
@@ -77,10 +87,19 @@ type vm struct {
 	silent    time.Time     // of the first timeout since its last answer
 }
 
+// wake makes the next sample due now, or when the current one has ended.
+func (vm *vm) wake() {
+	select {
+	case vm.woken <- struct{}{}:
+	default:
+	}
+}
+
 // NewSampler returns a Sampler that counts migrations which end from now on.
 func NewSampler(c SamplerConfig) *Sampler {
 	c.Idle, c.Often = cmp.Or(c.Idle, time.Second), cmp.Or(c.Often, 200*time.Millisecond)
 	c.List, c.Task = cmp.Or(c.List, 250*time.Millisecond), cmp.Or(c.Task, 2*time.Second)
+	c.Rest = cmp.Or(c.Rest, RestInterval)
 	s := &Sampler{SamplerConfig: c, tracker: NewTracker(time.Now()), vms: map[int]*vm{}, stats: source.NewStats("qmp", nil, reasons...)}
 	s.tracker.ended, s.tracker.tasks = s.logEnded, c.Tasks != nil
 	s.newWatcher = fsnotify.NewWatcher
@@ -102,15 +121,17 @@ func (s *Sampler) Migrations(context.Context) (View, error) {
 	return v, s.listErr
 }
 
-// Status returns the state of the monitors. It is up if no VM fails, or if another one has answered since.
+// Status returns the state of the monitors. It is up if no VM fails, or if another one has answered its last request.
 func (s *Sampler) Status() source.Status {
 	st := s.stats.Status()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	st.Up = s.listErr == nil
+	var failing, answered bool
 	for _, vm := range s.vms {
-		st.Up = st.Up && (s.answered || !vm.failing)
+		failing = failing || vm.failing
+		answered = answered || vm.answered
 	}
+	st.Up = s.listErr == nil && (answered || !failing)
 	return st
 }
 
@@ -121,48 +142,39 @@ func (s *Sampler) Run(ctx context.Context) {
 	if s.Tasks != nil {
 		all.Go(func() { s.followTasks(ctx) })
 	}
-	watcher := socketWatcher{
+	watcher := dirWatcher{
 		dir:        s.Dir,
 		interval:   s.List,
 		log:        s.Log,
 		newWatcher: s.newWatcher,
-		list:       func() { s.list(ctx, &all) },
-		created: func(vmid int) {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			s.add(ctx, &all, vmid, 0)
-		},
-		removed: func(vmid int) {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			s.remove(vmid)
+		list:       func(bool) error { return s.list(ctx, &all) },
+		changed: func(e fsnotify.Event) bool {
+			s.socketChanged(ctx, &all, e)
+			return false
 		},
 	}
 	watcher.run(ctx)
 }
 
-// followTasks reads the migration tasks until ctx ends.
-func (s *Sampler) followTasks(ctx context.Context) {
-	for failing := false; wait.Sleep(ctx, s.Task) == nil; {
-		running, ended, err := s.Tasks()
-		if err != nil && !failing {
-			s.Log.Warn("some migrations may be missed", "err", err)
-		}
-		failing = err != nil
-		s.mu.Lock()
-		for _, t := range ended {
-			s.tracker.TaskEnded(t, s.vms[t.VMID] != nil)
-		}
-		if err == nil {
-			s.tasks = running
-		}
-		s.tracker.tasks = s.tasks != nil // if the tasks could never be read, the results of QEMU count
-		s.mu.Unlock()
+// socketChanged adds or removes a VM. The target of a small guest exists for only 100 ms before the guest is paused, and a
+// listing would often miss this time.
+func (s *Sampler) socketChanged(ctx context.Context, all *sync.WaitGroup, e fsnotify.Event) {
+	vmid, isSocket := vmidOf(e.Name)
+	if !isSocket {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case e.Has(fsnotify.Remove), e.Has(fsnotify.Rename):
+		s.remove(vmid)
+	case e.Has(fsnotify.Create):
+		s.add(ctx, all, vmid, 0)
 	}
 }
 
 // list adds VMs that are new and removes those that have gone.
-func (s *Sampler) list(ctx context.Context, all *sync.WaitGroup) {
+func (s *Sampler) list(ctx context.Context, all *sync.WaitGroup) error {
 	vmids, err := sockets(s.Dir)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -170,7 +182,7 @@ func (s *Sampler) list(ctx context.Context, all *sync.WaitGroup) {
 		s.Log.Warn("cannot read the VMs of this node", "err", err)
 	}
 	if s.listErr = err; err != nil {
-		return
+		return err
 	}
 	for id := range s.vms {
 		if !slices.Contains(vmids, id) {
@@ -185,6 +197,7 @@ func (s *Sampler) list(ctx context.Context, all *sync.WaitGroup) {
 		s.add(ctx, all, id, delay)
 	}
 	s.listed = true
+	return nil
 }
 
 // add starts to sample a VM after a delay, if it is new. The caller holds s.mu.
@@ -193,7 +206,7 @@ func (s *Sampler) add(ctx context.Context, all *sync.WaitGroup, vmid int, delay 
 		return
 	}
 	ctx, stop := context.WithCancel(ctx)
-	vm := &vm{stop: stop}
+	vm := &vm{stop: stop, woken: make(chan struct{}, 1)}
 	s.vms[vmid] = vm
 	path := filepath.Join(s.Dir, fmt.Sprintf("%d.qmp", vmid))
 	all.Go(func() {
@@ -204,8 +217,9 @@ func (s *Sampler) add(ctx context.Context, all *sync.WaitGroup, vmid int, delay 
 			case <-ctx.Done():
 				return
 			case <-due.C:
-				due.Reset(s.sample(ctx, vmid, vm, path))
+			case <-vm.woken:
 			}
+			due.Reset(s.sample(ctx, vmid, vm, path))
 		}
 	})
 }
@@ -216,6 +230,7 @@ func (s *Sampler) remove(vmid int) {
 		vm.stop()
 		delete(s.vms, vmid)
 		s.tracker.Gone(vmid)
+		s.countTasks(vm)
 	}
 }
 
@@ -229,6 +244,7 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 	s.mu.Lock()
 	urgent := s.tracker.Migrating(vmid) && s.tracker.SampleOften(vmid, begun)
 	waiting := begun.Before(vm.notBefore) && !urgent
+	endedBefore := len(vm.ended)
 	s.mu.Unlock()
 	result, err, counted := Sample{}, error(ErrBackingOff), false
 	if !waiting {
@@ -238,6 +254,7 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 			if ctx.Err() == nil {
 				s.count(vm, path, ErrTimeout, 0, urgent)
 				s.tracker.Silent(vmid)
+				s.countTasks(vm)
 			}
 		})
 		result, err = s.Querier.Query(ctx, path, urgent)
@@ -260,15 +277,28 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 		s.tracker.Sampled(vmid, result)
 	case errors.Is(err, ErrGone):
 		s.tracker.Gone(vmid)
-		vm.retry = min(max(2*vm.retry, firstRetry), s.Idle)
-		return vm.retry
 	case !errors.Is(err, ErrBusy):
 		s.tracker.Silent(vmid)
 	}
+	if len(vm.ended) == endedBefore { // else a task has ended during this sample, and has woken the VM again
+		s.countTasks(vm)
+	}
+	return s.untilNext(vmid, vm, err, now)
+}
+
+// untilNext returns the time until the next sample of a VM. err is the result of the last one. The caller holds s.mu.
+func (s *Sampler) untilNext(vmid int, vm *vm, err error, now time.Time) time.Duration {
+	if errors.Is(err, ErrGone) {
+		vm.retry = min(max(2*vm.retry, firstRetry), s.Idle)
+		return vm.retry
+	}
 	vm.retry = 0
-	// Without a task, the time is zero, which is long ago.
-	if s.tracker.SampleOften(vmid, now) || now.Sub(s.tasks[vmid]) < taskTime {
+	taskStart, hasTask := s.tasks[vmid]
+	switch {
+	case s.tracker.SampleOften(vmid, now), hasTask && now.Sub(taskStart) < taskTime:
 		return jitter(s.Often)
+	case err == nil && s.announced && !hasTask && s.tracker.Resting(vmid):
+		return untilTurn(vmid, now.Sub(s.tracker.began), s.Rest)
 	}
 	return untilIdle(now, s.Idle)
 }
@@ -282,7 +312,7 @@ func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urge
 	switch {
 	case err == nil:
 		s.Took(took)
-		s.answered, vm.failing = true, false
+		vm.answered, vm.failing = true, false
 		if vm.timeouts > 1 {
 			s.Log.Info("QEMU monitor answers again", "socket", path)
 		}
@@ -290,10 +320,11 @@ func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urge
 		vm.silent = time.Time{}
 	case errors.Is(err, ErrBusy):
 	case errors.Is(err, ErrGone):
-		vm.failing, vm.timeouts = false, 0
+		vm.answered, vm.failing = false, false
+		vm.timeouts = 0
 		vm.silent = time.Time{}
 	case errors.Is(err, ErrNoGreeting), errors.Is(err, ErrTimeout):
-		s.answered, vm.failing = false, true
+		vm.answered, vm.failing = false, true
 		if vm.silent.IsZero() {
 			vm.silent = time.Now()
 		}
@@ -311,7 +342,7 @@ func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urge
 				"socket", path, "again_in", pause)
 		}
 	case !errors.Is(err, ErrLost):
-		s.answered, vm.failing = false, true
+		vm.answered, vm.failing = false, true
 	}
 }
 
@@ -325,4 +356,13 @@ func jitter(d time.Duration) time.Duration {
 func untilIdle(now time.Time, interval time.Duration) time.Duration {
 	now = now.Round(0)
 	return now.Add(jitter(interval)).Round(interval / 10).Sub(now)
+}
+
+// restGroups is the number of groups in which resting VMs are sampled. It is prime, because VMIDs often have steps of 10.
+const restGroups = 7
+
+// untilTurn returns the time until the group of a resting VM is sampled again. It is at most the interval.
+func untilTurn(vmid int, elapsed, interval time.Duration) time.Duration {
+	offset := interval / restGroups * time.Duration(vmid%restGroups)
+	return interval - (elapsed+offset)%interval
 }

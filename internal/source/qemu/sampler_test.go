@@ -111,6 +111,9 @@ func (f *fakeQEMUs) run(t testing.TB, c SamplerConfig) *Sampler {
 	if c.Took == nil {
 		c.Took = ignore
 	}
+	if c.TaskDir == "" {
+		c.TaskDir = filepath.Join(t.TempDir(), "missing")
+	}
 	s := NewSampler(c)
 	if f.inotifyErr != nil {
 		s.newWatcher = func() (*fsnotify.Watcher, error) { return nil, f.inotifyErr }
@@ -417,7 +420,10 @@ func TestStatusWithAVMThatHangs(t *testing.T) {
 		vmid int
 		err  error
 		up   bool
-	}{{1, ErrNoGreeting, false}, {2, nil, true}, {1, ErrNoGreeting, false}, {2, nil, true}, {2, ErrBusy, true}, {1, ErrDenied, false}, {1, ErrGone, true}} {
+	}{
+		{1, ErrNoGreeting, false}, {2, nil, true}, {1, ErrNoGreeting, true}, {2, ErrBusy, true}, {1, ErrDenied, true},
+		{2, ErrTimeout, false}, {2, nil, true}, {2, ErrGone, false}, {1, ErrGone, true},
+	} {
 		err = c.err
 		s.vms[c.vmid].notBefore = time.Time{}
 		s.sample(t.Context(), c.vmid, s.vms[c.vmid], "")

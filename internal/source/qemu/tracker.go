@@ -150,6 +150,12 @@ func (t *Tracker) Migrating(vmid int) bool {
 	return p != nil && (p.target.migrating() || p.last.Migration.sourcePhase() == phaseRunning)
 }
 
+// Resting returns whether a guest ran in its last sample, and did not migrate.
+func (t *Tracker) Resting(vmid int) bool {
+	p := t.processes[vmid]
+	return p != nil && p.last.VMState == stateRunning && p.source.current == nil && !t.Migrating(vmid)
+}
+
 // SampleOften returns whether a VM should be sampled at short intervals: it migrates, or may do so.
 func (t *Tracker) SampleOften(vmid int, at time.Time) bool {
 	p := t.processes[vmid]

@@ -94,7 +94,11 @@ func (t *Tracker) View(at time.Time) View {
 	v.Durations, v.Downtimes, v.Pauses = slices.Clip(v.Durations), slices.Clip(v.Downtimes), slices.Clip(v.Pauses)
 	for _, id := range slices.Sorted(maps.Keys(t.processes)) {
 		p := t.processes[id]
-		if p.silent || at.Sub(p.last.At) > maxSampleAge {
+		maxAge := maxSampleAge
+		if t.Resting(id) {
+			maxAge += RestInterval
+		}
+		if p.silent || at.Sub(p.last.At) > maxAge {
 			v.Silent[id] = 0
 			continue
 		}

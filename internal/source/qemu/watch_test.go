@@ -6,7 +6,10 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/fsnotify/fsnotify"
 )
 
 func TestSamplerReadsANewSocketAtOnce(t *testing.T) {
@@ -45,6 +48,18 @@ func TestSamplerFindsVMsWithoutInotify(t *testing.T) {
 	waitFor(t, "the first listing", func() bool { return f.count(1) > 0 })
 	f.start(t, 100, alwaysReturns(stateInmigrate, Migration{}, 1))
 	waitFor(t, "a request", func() bool { return f.count(100) > 0 })
+}
+
+func TestLostEventsCauseAListingAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		failures := make(chan error, 1)
+		failures <- fsnotify.ErrEventOverflow
+		begun := time.Now()
+		new(dirWatcher).follow(t.Context(), nil, failures, time.Hour)
+		if waited := time.Since(begun); waited != 0 {
+			t.Errorf("the listing came after %s", waited)
+		}
+	})
 }
 
 func TestBackOffForASocketWithoutAListener(t *testing.T) {

@@ -23,9 +23,8 @@ type migrationKind struct {
 
 const mibps = int64(1) << 20
 
-// lockedBefore is how long a VM is locked before a migration that is over before its turn would come
-// otherwise. Proxmox VE takes twice as long; the exporter reads the tasks every 2 s.
-const lockedBefore = 3 * time.Second
+// lockedBefore is the time between the start of a task and that of a very short migration. Proxmox VE takes several seconds.
+const lockedBefore = time.Second
 
 // migrationKinds are those of the field and some that Proxmox VE does not make; 0.1 to 20 s long.
 func migrationKinds() []migrationKind {

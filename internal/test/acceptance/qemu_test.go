@@ -80,7 +80,7 @@ func startWatchersOf(t *testing.T, l *lab.Lab, binary string, args ...string) []
 		}
 		return sum
 	}
-	for deadline := time.Now().Add(patience); looks() < float64(3*len(vms)); time.Sleep(100 * time.Millisecond) {
+	for deadline := time.Now().Add(patience); looks() < float64(len(vms)); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d VMs were not looked at in %s", len(vms), patience)
 		}

@@ -19,7 +19,9 @@ func (v viewpoint) qemuView() qemu.View {
 		case g.halted == pausedByMigration:
 			view.Stopped[g.vmid] = v.now - g.haltedAt
 		case g.halted != "":
-			view.Halted[g.vmid] = g.halted
+			if v.hasSampledSince(g.haltedAt) {
+				view.Halted[g.vmid] = g.halted
+			}
 		case g.lock == "migrate" && g.kind == "qemu":
 			converges := pve.Bool{V: !v.hasFor(g, migrationStalls), Known: true}
 			view.Running = append(view.Running, qemu.Running{VMID: g.vmid, Status: "active", Converging: converges})
@@ -36,6 +38,11 @@ func (v viewpoint) qemuView() qemu.View {
 		}
 	}
 	return view
+}
+
+// hasSampledSince reports whether the exporter has certainly sampled a resting VM since a time. It samples all VMs at its start.
+func (v viewpoint) hasSampledSince(at time.Duration) bool {
+	return v.now-at >= qemu.RestInterval || v.self.exporterStartedAt > at
 }
 
 func (v viewpoint) localPools(context.Context) (hardware.Pools, error) {

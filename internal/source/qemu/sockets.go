@@ -1,0 +1,36 @@
+package qemu
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+)
+
+// DefaultDir has the monitor sockets of Proxmox VE, VMID.qmp.
+const DefaultDir = "/var/run/qemu-server"
+
+// vmidOf returns the VM of a monitor socket.
+func vmidOf(name string) (vmid int, ok bool) {
+	digits, ok := strings.CutSuffix(filepath.Base(name), ".qmp")
+	n, err := strconv.ParseUint(digits, 10, 31)
+	return int(n), ok && err == nil && strconv.FormatUint(n, 10) == digits
+}
+
+// sockets returns the VMs that have a monitor socket in dir. Proxmox VE creates dir when the first VM starts.
+func sockets(dir string) ([]int, error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("list the QEMU monitor sockets (run the exporter as root, or set --qmp.dir): %w", err)
+	}
+	var vmids []int
+	for _, e := range entries {
+		if id, ok := vmidOf(e.Name()); ok {
+			vmids = append(vmids, id)
+		}
+	}
+	return vmids, nil
+}
