@@ -63,7 +63,7 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 		wg.Go(func() { running = h.readOperations(ctx) })
 		scrape := h.cfg.Scraper.Scrape(ctx, collector.Filter{})
 		wg.Wait()
-		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		return compressed(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			state, facts := scrape.State(time.Now())
 			state.SetPager(pager)
 			state.Unread[cluster.PartPager] = pagerErr
@@ -72,7 +72,7 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 			v.Operations = running
 			v.addHistory(day, err)
 			h.write(w, v)
-		})
+		}))
 	}, nil
 }
 

@@ -3,12 +3,29 @@
 // the answer, and then changes only what differs on the screen. So scroll positions, focus and selected text stay.
 
 const refreshEvery = 10000;
+const mostRows = 200; // before the fold of a table. A browser needs about a second to lay out 5,000 rows.
 const search = document.getElementById("search");
 const collator = new Intl.Collator("en", {numeric: true});
 const choices = new Map(); // by the ID of a table
 const folds = new Map(); // whether a fold is open, by its ID
-let answer = document.body.cloneNode(true);
-let answerTitle = document.title;
+let answer = readAnswer(document.body.cloneNode(true), document.title);
+let refreshing = new AbortController(); // ends the current series of refreshes
+
+// readAnswer takes the rows out of the tables, so that a change copies only the rows that it shows.
+function readAnswer(page, title) {
+  const rows = new Map(); // by the ID of a table
+  for (const list of page.querySelectorAll(".list")) {
+    rows.set(list.id, [...list.querySelectorAll("tbody tr")].map(readRow));
+    list.querySelector("tbody")?.replaceChildren();
+  }
+  return {page, title, rows};
+}
+
+function readRow(element) {
+  const cells = [...element.cells].map(cell => ({text: cell.textContent, order: Number(cell.getAttribute("data-order") ?? NaN)}));
+  const text = cells.map(cell => cell.text).join(" ").toLowerCase();
+  return {element, cells, text, lasts: element.querySelector("[data-lasts]") !== null};
+}
 
 function choiceOf(id) {
   if (!choices.has(id)) choices.set(id, {column: "", descending: false, filters: new Map(), unfolded: false});
@@ -22,14 +39,11 @@ function compareCells(a, b, descending) {
   return descending ? -order : order;
 }
 
-function sortRows(list, heads, choice) {
+function sortRows(rows, heads, choice) {
   const column = heads.findIndex(head => head.textContent === choice.column);
   if (column < 0) return;
   heads[column].setAttribute("aria-sort", choice.descending ? "descending" : "ascending");
-  const body = list.querySelector("tbody");
-  const keys = [...body.rows].map(row => ({row, text: row.cells[column].textContent, order: Number(row.cells[column].dataset.order)}));
-  keys.sort((a, b) => compareCells(a, b, choice.descending));
-  body.replaceChildren(...keys.map(key => key.row));
+  rows.sort((a, b) => compareCells(a.cells[column], b.cells[column], choice.descending));
 }
 
 // addFilters adds a menu for each column that has one, or that a link of the diagram has filtered.
@@ -37,7 +51,7 @@ function addFilters(list, heads, rows, choice) {
   heads.forEach((head, column) => {
     const name = head.textContent, chosen = choice.filters.get(name) ?? "";
     if (!chosen && !head.hasAttribute("data-filter")) return;
-    const values = new Set([chosen, ...rows.map(row => row.cells[column].textContent)]);
+    const values = new Set([chosen, ...rows.map(row => row.cells[column].text)]);
     values.delete("");
     const menu = document.createElement("select");
     menu.name = name;
@@ -49,25 +63,31 @@ function addFilters(list, heads, rows, choice) {
   });
 }
 
+function matches(row, words, wanted) {
+  return words.every(word => row.text.includes(word)) && wanted.every((value, i) => !value || value === row.cells[i].text);
+}
+
+// rowLimit returns the number of rows before the fold.
+function rowLimit(list, words, choice) {
+  if (choice.unfolded) return Infinity;
+  if (words.length) return mostRows;
+  return Number(list.dataset.shown) || mostRows;
+}
+
 // arrangeTable sorts, filters and folds a table. It returns the number of rows that match.
 function arrangeTable(list, words) {
   const choice = choiceOf(list.id), heads = [...list.querySelectorAll("th")];
-  sortRows(list, heads, choice);
-  const rows = [...list.querySelectorAll("tbody tr")];
+  const rows = answer.rows.get(list.id);
   addFilters(list, heads, rows, choice);
   const wanted = heads.map(head => choice.filters.get(head.textContent));
-  const limit = choice.unfolded || words.length ? 0 : Number(list.dataset.shown);
-  let matching = 0, folded = 0;
-  for (const row of rows) {
-    const texts = [...row.cells].map(cell => cell.textContent), text = texts.join(" ").toLowerCase();
-    row.hidden = !words.every(word => text.includes(word)) || wanted.some((value, i) => value && value !== texts[i]);
-    if (row.hidden) continue;
-    const lasts = row.querySelector("[data-lasts]") !== null;
-    if (++matching > limit && limit && !lasts) {
-      row.hidden = true;
-      folded++;
-    }
-    for (const fold of row.querySelectorAll("details")) fold.open = folds.get(fold.id) ?? (lasts || words.length > 0);
+  const matching = rows.filter(row => matches(row, words, wanted));
+  sortRows(matching, heads, choice);
+  const limit = rowLimit(list, words, choice);
+  const shown = matching.filter((row, i) => i < limit || row.lasts);
+  const body = list.querySelector("tbody");
+  for (const row of shown) {
+    const copy = body.appendChild(row.element.cloneNode(true));
+    for (const fold of copy.querySelectorAll("details")) fold.open = folds.get(fold.id) ?? (row.lasts || words.length > 0);
   }
   for (const head of heads) {
     const button = document.createElement("button");
@@ -75,10 +95,11 @@ function arrangeTable(list, words) {
     head.replaceChildren(button);
   }
   const more = list.querySelector(".more");
+  const folded = matching.length - shown.length;
   more.hidden = folded === 0;
   more.textContent = `Show ${folded} more`;
-  if (rows.length && !matching) list.querySelector(".note").append(" No row matches.");
-  return matching;
+  if (rows.length && !matching.length) list.querySelector(".note").append(" No row matches.");
+  return matching.length;
 }
 
 // searchWords returns the words of the search. The page has vm:100 where metrics have qemu/100.
@@ -126,7 +147,7 @@ function update(shown, next) {
 }
 
 function draw() {
-  const page = answer.cloneNode(true);
+  const page = answer.page.cloneNode(true);
   arrange(page);
   for (const part of ["nav", "main"]) update(document.querySelector(part), page.querySelector(part));
   for (const menu of document.querySelectorAll("select")) {
@@ -135,24 +156,53 @@ function draw() {
   }
 }
 
-async function refresh() {
+// replaceVerdict puts a word in the place of "healthy" or "NOT HEALTHY" in the title.
+function replaceVerdict(word) {
+  document.title = answer.title.replace(/^.*?: /, word + ": ");
+}
+
+// refresh reads the page again and again, until the signal ends that. A response that arrives after the signal is not shown.
+async function refresh(signal) {
+  if (signal.aborted) return;
   try {
     const response = await fetch("/", {cache: "no-store", signal: AbortSignal.timeout(20000)});
     if (!response.ok) throw new Error(response.statusText);
     const page = new DOMParser().parseFromString(await response.text(), "text/html");
+    if (signal.aborted) return;
     if (!page.querySelector("main #overview")) throw new Error("not the status page");
-    answer = page.body;
-    answerTitle = page.title;
+    answer = readAnswer(page.body, page.title);
     draw();
-    document.title = answerTitle;
+    document.title = answer.title;
     document.body.classList.remove("stale");
   } catch {
-    document.title = "OUTDATED: " + answerTitle.replace(/^.*?: /, "");
+    if (signal.aborted) return;
+    replaceVerdict("OUTDATED");
     document.body.classList.add("stale");
   }
-  setTimeout(refresh, refreshEvery);
+  document.body.classList.remove("paused");
+  setTimeout(refresh, refreshEvery, signal);
 }
 
+// restart marks the values as outdated, and refreshes them if the page is visible. A hidden page sends no requests. It is marked
+// when it becomes hidden, because a browser can show it again before any script runs.
+function restart() {
+  refreshing.abort();
+  refreshing = new AbortController();
+  replaceVerdict("paused");
+  document.body.classList.add("paused");
+  if (!document.hidden) refresh(refreshing.signal);
+}
+
+// restartAfterSleep watches the clock, because a page can stay visible while its computer is suspended.
+function restartAfterSleep() {
+  let last = Date.now();
+  setInterval(() => {
+    if (Date.now() - last > refreshEvery) restart();
+    last = Date.now();
+  }, 1000);
+}
+
+document.addEventListener("visibilitychange", restart);
 document.addEventListener("click", event => {
   const target = event.target.closest("th, .more, summary, a[data-column]");
   if (!target) return;
@@ -174,6 +224,7 @@ document.addEventListener("click", event => {
 });
 document.addEventListener("input", ({target}) => {
   if (target.matches("select")) choiceOf(target.closest(".list").id).filters.set(target.name, target.value);
+  if (target === search) for (const choice of choices.values()) choice.unfolded = false;
   draw();
 });
 addEventListener("hashchange", () => {
@@ -184,4 +235,6 @@ addEventListener("hashchange", () => {
 search.hidden = false;
 document.body.classList.add("scripted");
 draw();
-setTimeout(refresh, refreshEvery);
+setTimeout(refresh, refreshEvery, refreshing.signal);
+restartAfterSleep();
+if (document.hidden) restart();

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -21,6 +22,7 @@ func phone() screen { return screen{390, 844, "light"} }
 type servedPage struct {
 	url  string
 	view atomic.Pointer[view]
+	hang sync.Mutex // while it is locked, requests wait
 }
 
 func servePage(t *testing.T, v view) *servedPage {
@@ -32,6 +34,8 @@ func servePage(t *testing.T, v view) *servedPage {
 	p := &servedPage{}
 	p.view.Store(&v)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		p.hang.Lock()
+		defer p.hang.Unlock()
 		if v := p.view.Load(); v != nil {
 			h.write(w, *v)
 			return
@@ -136,6 +140,55 @@ func TestBrowserRefreshKeepsWhatTheReaderChose(t *testing.T) {
 	page.view.Store(new(sample{nodes: 20, guests: 506, faults: true}.view(t, now.Add(2*time.Minute))))
 	b.expect(outdated, "NOT HEALTHY: lab,false")
 	b.expect(texts("h1"), "lab: NOT HEALTHY")
+}
+
+func TestBrowserSearchesAndSortsAllRowsOfALongTable(t *testing.T) {
+	b := newBrowser(t)
+	b.open(servePage(t, sample{nodes: 20, guests: 5000}.view(t, time.Now())).url+"/#guests", desk())
+	const rows = `document.querySelectorAll("#guests tbody tr").length`
+	b.expect(rows, "200")
+	b.expect(texts(".more"), "Show 4800 more")
+	b.click("th button", "Guest")
+	b.search("vm:5098")
+	b.expect(texts(guestNames), "vm:5098 (gateway715)")
+	b.search("ct:")
+	b.expect(texts(`nav a[href="#guests"], .more`), "Guests 1000 of 5000,Show 800 more")
+	b.click("th button", "Guest")
+	b.expect(texts(guestNames)+"[0]", "ct:5099 (web715)")
+	b.click("button", "Show 800 more")
+	b.expect(rows, "1000")
+	b.search("vm:")
+	b.expect(rows, "200")
+}
+
+func TestBrowserShowsNoOldStateAsCurrentAfterAPause(t *testing.T) {
+	b := newBrowser(t)
+	page := servePage(t, sample{nodes: 3, guests: 5}.view(t, time.Now()))
+	b.open(page.url, desk())
+	state := `[document.visibilityState, document.title, getComputedStyle(document.querySelector("main")).filter, ` + texts("#old, #updating") + `]`
+	const paused = "paused: lab,grayscale(1),Updating. The values are outdated."
+	// resume makes the page ask again, and checks it while it waits for the response.
+	resume := func(cause func()) {
+		page.hang.Lock()
+		defer page.hang.Unlock()
+		cause()
+		b.expect(state, "visible,"+paused)
+	}
+	b.expect(state, "visible,healthy: lab,none,")
+
+	b.call("Target.createTarget", `{"url":"about:blank"}`)
+	b.expect(state, "hidden,"+paused)
+	page.view.Store(new(sample{nodes: 3, guests: 5, faults: true}.view(t, time.Now())))
+	b.eval(`setTimeout(() => window.waited = true, refreshEvery + 2000)`)
+	b.expect("window.waited", "true")
+	b.expect(texts("h1"), "lab: healthy") // it has not asked
+	resume(func() { b.call("Page.bringToFront", `{}`) })
+	b.expect(state, "visible,NOT HEALTHY: lab,none,")
+
+	// The computer was suspended for an hour, and the exporter has failed.
+	page.view.Store(nil)
+	resume(func() { b.eval(`Date.now = () => new Date().getTime() + 3600e3`) })
+	b.expect(state, "visible,OUTDATED: lab,grayscale(1),The exporter does not answer. The values below are outdated.")
 }
 
 func TestBrowserWithoutJavaScriptShowsAllTables(t *testing.T) {

@@ -21,7 +21,7 @@ type table struct {
 	Columns []string
 	Filters []string // columns whose values can be selected
 	Rows    [][]cell
-	Shown   int // number of rows before the fold, 0 for all
+	Shown   int // number of rows before the fold; 0 folds only a very long table
 }
 
 // A cell is a text with a severity, and can have a bar.
@@ -50,7 +50,7 @@ func (t table) ID() string { return strings.ToLower(t.Title) }
 // HasFilter reports whether the values of a column can be selected.
 func (t table) HasFilter(column string) bool { return slices.Contains(t.Filters, column) }
 
-// Fault is the severity with which the tab is marked, or "". What is behind a fold is over, so such a table has no fault.
+// Fault is the severity with which the tab is marked, or "". A table with Shown lists past events, so it has no fault.
 func (t table) Fault() cluster.Severity {
 	worst := cluster.Info
 	if t.Unknown {
