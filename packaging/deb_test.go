@@ -67,7 +67,7 @@ func packed(t *testing.T, program, version string) string {
 	return file
 }
 
-// linked are the packages whose libraries a program is linked with.
+// linked are the packages whose libraries a program is linked with, and that of librados, which it loads later.
 func linked(t *testing.T, program string) []string {
 	t.Helper()
 	paths := map[string]string{}
@@ -76,7 +76,7 @@ func linked(t *testing.T, program string) []string {
 			paths[f[0]] = f[2]
 		}
 	}
-	var out []string
+	out := []string{"librados2"}
 	for _, l := range strings.Split(command(t, "objdump", "-p", program), "\n") {
 		f := strings.Fields(l)
 		if len(f) != 2 || f[0] != "NEEDED" {

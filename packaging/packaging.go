@@ -165,7 +165,7 @@ func debArch(program []byte) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("read the libraries of the program: %w", err)
 	}
-	if !slices.ContainsFunc(libraries, func(l string) bool { return strings.HasPrefix(l, "librados") }) {
+	if !slices.ContainsFunc(libraries, func(l string) bool { return strings.HasPrefix(l, "libcmap") }) {
 		return "", errors.New("the program was built without cgo, so it cannot read corosync and Ceph: build it with CGO_ENABLED=1")
 	}
 	arch := map[elf.Machine]string{elf.EM_X86_64: "amd64", elf.EM_AARCH64: "arm64"}[file.Machine]

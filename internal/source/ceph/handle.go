@@ -2,7 +2,13 @@
 
 package ceph
 
-import "syscall"
+import (
+	"errors"
+	"syscall"
+)
+
+// errNoLibrary is the error of newHandle if librados is missing or damaged.
+var errNoLibrary = errors.New("cannot load librados")
 
 // A handle is a cluster handle of librados. The default build calls the library directly; a build with the tag goceph
 // calls it through go-ceph. Each has its newHandle. An error of the library is a syscall.Errno.

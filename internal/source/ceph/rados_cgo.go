@@ -21,6 +21,9 @@ type radosConn struct {
 // dialRados connects to the monitors.
 func dialRados(a Access) (conn, error) {
 	h, err := newHandle(a.Cluster, "client."+a.User)
+	if errors.Is(err, errNoLibrary) {
+		return nil, newError(ErrNotBuilt, nil, "%v; install the package librados2, and restart the exporter", err)
+	}
 	if err != nil {
 		return nil, newError(ErrNotConnected, err, "librados: create client.%s", a.User)
 	}
