@@ -3,7 +3,9 @@ package exporter
 import (
 	"context"
 	"os"
+	"runtime"
 	"runtime/debug"
+	"strconv"
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pve"
@@ -38,6 +40,18 @@ const (
 func limitGrowth(percent int) {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(percent)
+	}
+}
+
+// mostCores limits the cores that run Go code at the same time. The runtime keeps caches and threads for each of them, which take
+// 10 MiB on a node with 64 cores. A call that hangs in the kernel or in a C library does not count.
+const mostCores = 4
+
+// limitCores sets the limit for this process and for those that it starts, unless the user has set one.
+func limitCores() {
+	if os.Getenv("GOMAXPROCS") == "" && runtime.GOMAXPROCS(0) > mostCores {
+		runtime.GOMAXPROCS(mostCores)
+		_ = os.Setenv("GOMAXPROCS", strconv.Itoa(mostCores)) // the name is valid
 	}
 }
 

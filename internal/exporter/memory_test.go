@@ -3,6 +3,8 @@ package exporter
 import (
 	"context"
 	"errors"
+	"os"
+	"runtime"
 	"slices"
 	"testing"
 
@@ -33,5 +35,24 @@ func TestTheMemoryLimitFollowsTheSizeOfTheCluster(t *testing.T) {
 	}
 	if want := []int64{56, 56, 240}; !slices.Equal(mib, want) {
 		t.Errorf("the limits are %d MiB, want %d", mib, want)
+	}
+}
+
+func TestTheExporterUsesFourCoresUnlessTheUserSetsANumber(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
+	for _, c := range []struct {
+		cores, want  int
+		env, wantEnv string
+	}{
+		{cores: 64, want: 4, wantEnv: "4"},
+		{cores: 2, want: 2},
+		{cores: 16, env: "16", want: 16, wantEnv: "16"},
+	} {
+		t.Setenv("GOMAXPROCS", c.env)
+		runtime.GOMAXPROCS(c.cores)
+		limitCores()
+		if got, env := runtime.GOMAXPROCS(0), os.Getenv("GOMAXPROCS"); got != c.want || env != c.wantEnv {
+			t.Errorf("%+v: got %d cores and GOMAXPROCS=%s", c, got, env)
+		}
 	}
 }

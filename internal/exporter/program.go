@@ -49,6 +49,7 @@ type Program struct {
 
 // Run serves until SIGTERM or SIGINT.
 func (p *Program) Run(log *slog.Logger) error {
+	limitCores()
 	limitMemory(0)
 	limitGrowth(webGrowth)
 	runtime.MemProfileRate = 0        // the profile cannot be read, and its tables take more than 1 MiB

@@ -177,3 +177,15 @@ func toolkitFlags(address, config string) *web.FlagConfig {
 	addresses, socket := []string{address}, false
 	return &web.FlagConfig{WebListenAddresses: &addresses, WebSystemdSocket: &socket, WebConfigFile: &config}
 }
+
+func TestTheStatusPageIsCompressedForThoseWhoAsk(t *testing.T) {
+	for encoding, start := range map[string]string{"gzip": "\x1f\x8b", "": "<!doctype html>"} {
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)
+		r.Header.Set("Accept-Encoding", encoding)
+		w := httptest.NewRecorder()
+		newTestServer(t, make(chan time.Duration, 1)).Handler().ServeHTTP(w, r)
+		if got := w.Header().Get("Content-Encoding"); got != encoding || !strings.HasPrefix(w.Body.String(), start) {
+			t.Errorf("asked for %q, got %q: %.20q", encoding, got, w.Body)
+		}
+	}
+}
