@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/pager/install"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
@@ -19,7 +19,7 @@ import (
 const cephModulePort = ":9283"
 
 // selectorWithJob matches a metric whose labels select jobs.
-var selectorWithJob = regexp.MustCompile(`[\w:]+\s*\{[^}]*\bjob\s*(?:=|!~\s*["'][^"']*` + CephJob + `)[^}]*\}`)
+var selectorWithJob = lazyregexp.New(`[\w:]+\s*\{[^}]*\bjob\s*(?:=|!~\s*["'][^"']*` + CephJob + `)[^}]*\}`)
 
 // overlap returns a note if this job of the user has metrics that our rules read, and no label cluster.
 func (j Job) overlap() []string {

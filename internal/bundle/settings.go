@@ -9,13 +9,13 @@ import (
 	"net/netip"
 	"path/filepath"
 	"reflect"
-	"regexp"
 	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/packaging"
 )
@@ -29,8 +29,8 @@ const (
 )
 
 var (
-	clusterName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`)
-	hostName    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,252}$`)
+	clusterName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`)
+	hostName    = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,252}$`)
 )
 
 // Settings are the choices of the user. The zero value gives the shipped rules and no scrape job.

@@ -3,8 +3,9 @@ package pve
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // OtherStartError is the class of an error that fits no other one.
@@ -13,21 +14,21 @@ const OtherStartError = "other"
 // startErrors has the texts of qemu-server, pve-container, pve-storage and QEMU. The first class that fits counts.
 var startErrors = []struct {
 	class string
-	text  *regexp.Regexp
+	text  *lazyregexp.Regexp
 }{
-	{"hookscript", regexp.MustCompile(`hookscript error`)},
-	{"quorum", regexp.MustCompile(`no quorum`)},
-	{"lock", regexp.MustCompile(`is locked \(|can't lock file`)},
-	{"network", regexp.MustCompile(`bridge '.*' does not exist|network script .* failed|Failed to create network device`)},
-	{"memory", regexp.MustCompile(`(?i)cannot allocate memory|hugepage allocation failed`)},
-	{"device", regexp.MustCompile(`(?i)PCI device|(PCI|USB).* mapping|IOMMU|vfio`)},
-	{"cpu", regexp.MustCompile(`vcpus allowed|KVM virtualisation configured|[Hh]ost doesn't support requested features`)},
-	{"storage", regexp.MustCompile(`(?i)\bstorage\b|\bvolume\b|activate LV|\b(rbd|zfs|zvol|iscsi)\b|could not open '`)},
-	{"timeout", regexp.MustCompile(`got timeout|timeout waiting`)},
+	{"hookscript", lazyregexp.New(`hookscript error`)},
+	{"quorum", lazyregexp.New(`no quorum`)},
+	{"lock", lazyregexp.New(`is locked \(|can't lock file`)},
+	{"network", lazyregexp.New(`bridge '.*' does not exist|network script .* failed|Failed to create network device`)},
+	{"memory", lazyregexp.New(`(?i)cannot allocate memory|hugepage allocation failed`)},
+	{"device", lazyregexp.New(`(?i)PCI device|(PCI|USB).* mapping|IOMMU|vfio`)},
+	{"cpu", lazyregexp.New(`vcpus allowed|KVM virtualisation configured|[Hh]ost doesn't support requested features`)},
+	{"storage", lazyregexp.New(`(?i)\bstorage\b|\bvolume\b|activate LV|\b(rbd|zfs|zvol|iscsi)\b|could not open '`)},
+	{"timeout", lazyregexp.New(`got timeout|timeout waiting`)},
 }
 
 // qemuCommand is in the error if QEMU fails. Its arguments name each part of the guest.
-var qemuCommand = regexp.MustCompile(`command '(/usr/bin/taskset .*)?/usr/bin/(kvm|qemu-system-\w+) .*' failed`)
+var qemuCommand = lazyregexp.New(`command '(/usr/bin/taskset .*)?/usr/bin/(kvm|qemu-system-\w+) .*' failed`)
 
 // ClassOfStartError returns a word from a fixed set for the error of a task that did not start its guest, or for its log.
 func ClassOfStartError(text string) string {

@@ -1,13 +1,14 @@
 package pve
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // logTime begins each line in the log of a migration.
-var logTime = regexp.MustCompile(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d `)
+var logTime = lazyregexp.New(`^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d `)
 
 // LogText returns a line of a task log without its time, and without the arguments of QEMU, which fill a screen.
 func LogText(line string) string {
@@ -16,7 +17,7 @@ func LogText(line string) string {
 
 // routineLine matches what a task logs whatever the cause of its failure: its steps, its progress, and its closing lines. See
 // PVE::AbstractMigrate, PVE::QemuMigrate, PVE::LXC::Migrate and ceph-volume.
-var routineLine = regexp.MustCompile(`^(` + strings.Join([]string{
+var routineLine = lazyregexp.New(`^(` + strings.Join([]string{
 	`$`,
 	`TASK ERROR: `,
 	`ERROR: migration finished with problems`,
@@ -39,11 +40,11 @@ var routineLine = regexp.MustCompile(`^(` + strings.Join([]string{
 }, "|") + `)`)
 
 // errorWords are in most lines that describe an error.
-var errorWords = regexp.MustCompile(
+var errorWords = lazyregexp.New(
 	`(?i)error|fail|can't|cannot|could not|unable|denied|refused|timeout|timed out|no such|no space|not (found|exist|support)|insufficient|^E: `)
 
 // abortPrefix repeats an error at the end of a migration. An error of the first checks is logged only there.
-var abortPrefix = regexp.MustCompile(`migration aborted \(duration [\d:]+\): `)
+var abortPrefix = lazyregexp.New(`migration aborted \(duration [\d:]+\): `)
 
 const (
 	causeLines  = 10 // at most

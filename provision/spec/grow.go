@@ -225,7 +225,7 @@ func MissingBridges(found nodes.Inventory, c *Cluster) []string {
 }
 
 // IsNodeName returns whether a text can be the name of a node.
-func IsNodeName(text string) bool { return forms["host"].text().MatchString(text) }
+func IsNodeName(text string) bool { return forms["host"].text.MatchString(text) }
 
 // IsInterfaceName returns whether a text can be the name of a network interface.
-func IsInterfaceName(text string) bool { return forms["interface"].text().MatchString(text) }
+func IsInterfaceName(text string) bool { return forms["interface"].text.MatchString(text) }

@@ -288,7 +288,7 @@ func (i *importer) nic(node Node, address, subnet netip.Prefix) (NIC, Network) {
 	if gateway := here.gateway(iface); gateway.Zone() == "" {
 		here.Gateway = gateway
 	}
-	valid := forms["interface"].text().MatchString
+	valid := forms["interface"].text.MatchString
 	switch {
 	case !valid(iface.Name):
 	case iface.Kind == "bridge" || iface.Kind == "OVSBridge":

@@ -9,9 +9,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // A savedFile is the file of an entry, as it was read or written last.
@@ -20,7 +21,7 @@ type savedFile struct {
 	text []byte
 }
 
-var notInFileName = regexp.MustCompile(`[^A-Za-z0-9-]+`)
+var notInFileName = lazyregexp.New(`[^A-Za-z0-9-]+`)
 
 // fileName returns MODEL_SERIAL, as in /dev/disk/by-id.
 func (e *entry) fileName() string {

@@ -3,9 +3,10 @@ package hardware
 import (
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // allowRemovals lets the inventory forget disks that were released since the last reading: a USB disk, or one whose controller a VM
@@ -42,7 +43,7 @@ func (r *DiskReader) isActiveGroup(group string) bool {
 	})
 }
 
-var lastPCIAddress = regexp.MustCompile(`.*/([0-9a-f]{4,}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7])/`)
+var lastPCIAddress = lazyregexp.New(`.*/([0-9a-f]{4,}:[0-9a-f]{2}:[0-9a-f]{2}\.[0-7])/`)
 
 // controllerOf returns the PCI address of the controller of a disk, or "".
 func (r *DiskReader) controllerOf(device string) string {

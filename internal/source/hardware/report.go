@@ -3,11 +3,11 @@ package hardware
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 	"github.com/quorate/quorate/internal/text/measured"
 )
 
@@ -105,10 +105,10 @@ func (r Report) Model() string {
 func (r Report) Attributes() []Report { return r.objects("ata_smart_attributes.table") }
 
 // errorName matches the names that smartctl gives to counters of errors. Some SSDs use the same IDs to count reads and writes.
-var errorName = regexp.MustCompile(`(?i)^$|unc|_UE_|err|fail|pending|realloc|retired|bad|crc`)
+var errorName = lazyregexp.New(`(?i)^$|unc|_UE_|err|fail|pending|realloc|retired|bad|crc`)
 
 // severalCounts matches a raw value in the format of a vendor, such as 0/200.
-var severalCounts = regexp.MustCompile(`^\d+[^\d ]`)
+var severalCounts = lazyregexp.New(`^\d+[^\d ]`)
 
 // The IDs of attributes that count errors.
 const (

@@ -5,10 +5,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // A Sensor is a sensor of a hardware monitoring chip. Chip and Name are the labels of node_exporter.
@@ -19,8 +20,8 @@ type Sensor struct {
 }
 
 var (
-	sensorFile  = regexp.MustCompile(`^((temp|fan|power)\d+)_(input|average|min|max|crit|label)$`)
-	invalidChar = regexp.MustCompile(`[^a-z0-9:_]`)
+	sensorFile  = lazyregexp.New(`^((temp|fan|power)\d+)_(input|average|min|max|crit|label)$`)
+	invalidChar = lazyregexp.New(`[^a-z0-9:_]`)
 )
 
 // diskChips are sensors in disks. They are left out, because a disk that hangs would block the others, and reading them

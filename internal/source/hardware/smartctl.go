@@ -9,11 +9,11 @@ import (
 	"fmt"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // The exit status of smartctl is a sum of these bits, and of others about the health of the disk.
@@ -28,10 +28,10 @@ const asleep = 3
 
 // The messages of smartctl that say why it has read nothing.
 var (
-	deniedMessage = regexp.MustCompile(`Permission denied|Operation not permitted`)
+	deniedMessage = lazyregexp.New(`Permission denied|Operation not permitted`)
 	// smartctl reports the mode SLEEP if the disk does not answer the request for its mode.
-	noModeMessage      = regexp.MustCompile(`is in SLEEP mode`)
-	unsupportedMessage = regexp.MustCompile(`(?i)please try adding|requires option|USB bridge|specify device type|unsupported`)
+	noModeMessage      = lazyregexp.New(`is in SLEEP mode`)
+	unsupportedMessage = lazyregexp.New(`(?i)please try adding|requires option|USB bridge|specify device type|unsupported`)
 )
 
 // A smartctlAnswer has the parts of smartctl's output that show whether it could read.
@@ -47,7 +47,7 @@ type smartctlAnswer struct {
 type scannedDevice struct{ Name, Type string }
 
 // message returns the first message that matches, or "".
-func (a smartctlAnswer) message(pattern *regexp.Regexp) string {
+func (a smartctlAnswer) message(pattern *lazyregexp.Regexp) string {
 	for _, m := range a.Status.Messages {
 		if pattern.MatchString(m.String) {
 			return m.String
@@ -169,9 +169,9 @@ func (r *DiskReader) kernelIdentity(device string) (model, serial string) {
 }
 
 var (
-	remoteBus     = regexp.MustCompile(`/(session\d+|rport-[^/]+)/`) // iSCSI and Fibre Channel
-	scsiHost      = regexp.MustCompile(`/host(\d+)/`)
-	virtualVendor = regexp.MustCompile(`^(QEMU|VMware|Msft)`)
+	remoteBus     = lazyregexp.New(`/(session\d+|rport-[^/]+)/`) // iSCSI and Fibre Channel
+	scsiHost      = lazyregexp.New(`/host(\d+)/`)
+	virtualVendor = lazyregexp.New(`^(QEMU|VMware|Msft)`)
 )
 
 // isRemote returns whether a device is on a storage server. bus is its path in /sys.

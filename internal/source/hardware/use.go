@@ -6,11 +6,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // Types of partitions that firmware boots from.
@@ -43,7 +43,7 @@ func namesIn(dir, prefix string) ([]string, error) {
 }
 
 // osdFolder matches the name of the directory of an OSD.
-var osdFolder = regexp.MustCompile(`^ceph-(\d+)$`)
+var osdFolder = lazyregexp.New(`^ceph-(\d+)$`)
 
 // osds returns the OSDs of this node by the name of the block device that they use for data, DB or WAL. Beside an error, it returns
 // those that it has found.
@@ -124,7 +124,7 @@ func (f *useFinder) follow(dir string) error {
 }
 
 // nvmePath is the part of a namespace's name that says on which path the controller is.
-var nvmePath = regexp.MustCompile(`c\d+n`)
+var nvmePath = lazyregexp.New(`c\d+n`)
 
 // blockDevices returns the folders of a disk in /sys/block: one, or one for each namespace of an NVMe controller.
 func (r *DiskReader) blockDevices(disk string) (names []string, err error) {

@@ -1,8 +1,9 @@
 package hardware
 
 import (
-	"regexp"
 	"slices"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // Wear returns the used part of the rated endurance. A hard disk has none. The values that a standard defines come first: those of
@@ -59,9 +60,9 @@ var (
 	defaultNames = []string{"Wear_Leveling_Count", "Media_Wearout_Indicator"}
 
 	// countsDown matches the families in which the attributes with default names go from 100 to 0.
-	countsDown = regexp.MustCompile(`(?i)samsung|\bMZ7|intel|solidigm|\bSSDSC|plextor|RealSSD`)
+	countsDown = lazyregexp.New(`(?i)samsung|\bMZ7|intel|solidigm|\bSSDSC|plextor|RealSSD`)
 	// countsInRaw matches the families that have the remaining percentage in the raw value. Their normalized value can stay at 100.
-	countsInRaw = regexp.MustCompile(`Phison|Silicon Motion`)
+	countsInRaw = lazyregexp.New(`Phison|Silicon Motion`)
 )
 
 // lifeLeft returns the remaining percentage of the endurance, if the attribute is known to have it in this family of disks.

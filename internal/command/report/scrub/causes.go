@@ -1,14 +1,15 @@
 package scrub
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // Messages often have the name of a secret right before their cause, as in "cannot read authkey: Permission denied".
 var (
 	// systemError matches the rest of a line if it is only an error of the system.
-	systemError = regexp.MustCompile(`(?i)^(\(\d+\) )?(` + strings.Join([]string{
+	systemError = lazyregexp.New(`(?i)^(\(\d+\) )?(` + strings.Join([]string{
 		`permission denied|operation not (permitted|supported)|no such (file or directory|device)|file exists|(is|not) a directory`,
 		`input/output error|read-only file system|no space left on device|disk quota exceeded|stale file handle|structure needs cleaning`,
 		`device or resource busy|resource temporarily unavailable|cannot allocate memory|too many open files|invalid argument|broken pipe`,
@@ -18,12 +19,12 @@ var (
 		`required key not available|key has (expired|been revoked)|key was rejected by service|function not implemented|protocol error`,
 	}, "|") + `)( \([a-z ]*\d+\))?( at /usr/\S+ line \d+)?[.!"']*(\n|$)`)
 	// errorStart matches the first words of an error, or the path of a file. A passphrase can begin so, but no key or token.
-	errorStart = regexp.MustCompile(`^((?i:failed|failure|unable|cannot|can't|could|couldn't|error|invalid|bad|no|not|got|timeout|timed|permission|` +
+	errorStart = lazyregexp.New(`^((?i:failed|failure|unable|cannot|can't|could|couldn't|error|invalid|bad|no|not|got|timeout|timed|permission|` +
 		`connection|command|unexpected|unknown|missing|expired|verification|authentication)([:,]? |$)|/(etc|var|root|run|usr)/)`)
 	// notSecret matches names with their separator that only look like those of secrets. A sense key is the class of a SCSI error.
-	notSecret = regexp.MustCompile(`(?i)\bsense[ _]?key\s*[:=]\s*$`)
+	notSecret = lazyregexp.New(`(?i)\bsense[ _]?key\s*[:=]\s*$`)
 	// statement matches the end of a sentence about a secret, as in "no password set".
-	statement = regexp.MustCompile(`(?i)^(set|specified|given|provided|mismatch|forbidden|rejected|denied|already exists|` +
+	statement = lazyregexp.New(`(?i)^(set|specified|given|provided|mismatch|forbidden|rejected|denied|already exists|` +
 		`(verification|validation|rotation)( failed)?|parameter(, no user set)?|timeout\))[.!]?$`)
 )
 

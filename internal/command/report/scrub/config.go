@@ -2,8 +2,9 @@ package scrub
 
 import (
 	"net/netip"
-	"regexp"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // A Syntax is the format of a configuration file.
@@ -17,7 +18,7 @@ const (
 )
 
 // harmlessName matches the settings whose values are shown. Names have "-" instead of "_" and spaces.
-var harmlessName = regexp.MustCompile(`^(?:` + strings.Join([]string{
+var harmlessName = lazyregexp.New(`^(?:` + strings.Join([]string{
 	// Guests.
 	`(?:scsi|sata|ide|virtio|efidisk|tpmstate|unused|mp|net|hostpci|usb|serial|numa|ipconfig|dev|virtiofs|rng|audio)\d+`,
 	`name|hostname|rootfs|agent|arch|bios|boot|bootdisk|cpu|affinity|features|hotplug|hugepages|lock|machine|memory|meta|ostype|parent`,
@@ -36,13 +37,13 @@ var harmlessName = regexp.MustCompile(`^(?:` + strings.Join([]string{
 }, "|") + `)$`)
 
 var (
-	harmlessValue = regexp.MustCompile(`^(?i:-?[\d.]+[KMGT]?|yes|no|on|off|true|false)$`)
-	structure     = regexp.MustCompile(`^\s*(?:\[[\w.:$ -]+\]|\w+\s*\{|\})\s*$`)
-	sectionHead   = regexp.MustCompile(`^[a-z-]+:\s*[\w.:-]+\s*$`)
-	plainSetting  = regexp.MustCompile(`^(\s*)([a-z][\w.-]*|[A-Z_]+)(:\s*|=|\s+)(\S.*)$`)
-	iniSetting    = regexp.MustCompile(`^(\s*)([a-z][\w. /-]*?)(\s*=\s*)(\S.*)$`)
-	loneFlag      = regexp.MustCompile(`^\s+(?:disable|shared|krbd|sparse|enabled|strict|restricted|nofailback)\s*$`)
-	comment       = regexp.MustCompile(`(?:^|\s)[#;].*`)
+	harmlessValue = lazyregexp.New(`^(?i:-?[\d.]+[KMGT]?|yes|no|on|off|true|false)$`)
+	structure     = lazyregexp.New(`^\s*(?:\[[\w.:$ -]+\]|\w+\s*\{|\})\s*$`)
+	sectionHead   = lazyregexp.New(`^[a-z-]+:\s*[\w.:-]+\s*$`)
+	plainSetting  = lazyregexp.New(`^(\s*)([a-z][\w.-]*|[A-Z_]+)(:\s*|=|\s+)(\S.*)$`)
+	iniSetting    = lazyregexp.New(`^(\s*)([a-z][\w. /-]*?)(\s*=\s*)(\S.*)$`)
+	loneFlag      = lazyregexp.New(`^\s+(?:disable|shared|krbd|sparse|enabled|strict|restricted|nofailback)\s*$`)
+	comment       = lazyregexp.New(`(?:^|\s)[#;].*`)
 )
 
 // Config returns a configuration file without comments, and without the values that are not known to be harmless. The notes of a

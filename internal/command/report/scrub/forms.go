@@ -1,20 +1,21 @@
 package scrub
 
 import (
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // A form describes a secret, which is the first group of the pattern. The pattern is tried only if the text in lower case
 // contains one of the hints, because a journal has many lines.
 type form struct {
 	hints   []string
-	pattern *regexp.Regexp
+	pattern *lazyregexp.Regexp
 }
 
 func newForm(hints, pattern string) form {
-	return form{strings.Fields(hints), regexp.MustCompile(pattern)}
+	return form{strings.Fields(hints), lazyregexp.New(pattern)}
 }
 
 // word is an argument of a command.
@@ -63,8 +64,8 @@ var forms = []form{
 }
 
 var (
-	mailAddress = regexp.MustCompile(`[\w.+-]+@(?:[A-Za-z0-9-]+\.)+[A-Za-z]{2,}\b`)
-	unitName    = regexp.MustCompile(`\.(service|socket|timer|target|mount|slice|scope|path)$`)
+	mailAddress = lazyregexp.New(`[\w.+-]+@(?:[A-Za-z0-9-]+\.)+[A-Za-z]{2,}\b`)
+	unitName    = lazyregexp.New(`\.(service|socket|timer|target|mount|slice|scope|path)$`)
 )
 
 func containsAny(text string, parts []string) bool {
@@ -75,7 +76,7 @@ func containsAny(text string, parts []string) bool {
 const maxMatches = 50
 
 // findEach returns the secret of each match. After too many matches, the rest of the text counts as one.
-func findEach(pattern *regexp.Regexp, text string, secret func(match []int) span) (found []span) {
+func findEach(pattern *lazyregexp.Regexp, text string, secret func(match []int) span) (found []span) {
 	for i, m := range pattern.FindAllStringSubmatchIndex(text, maxMatches+1) {
 		if i == maxMatches {
 			return append(found, span{m[0], len(text)})
@@ -104,9 +105,9 @@ func findForms(text string) (found []span) {
 }
 
 var (
-	anyURL  = regexp.MustCompile(`(?i)([a-z][a-z0-9+.-]*)(?::\\?/\\?/|%3A%2F%2F)(\S+)`)
-	ownPath = regexp.MustCompile(`^/(api2/|metrics|debian|api/v[12]/(alerts|write|query))[\w/.:@-]*`)
-	urlHost = regexp.MustCompile(`^[\w.\[\]:-]*`)
+	anyURL  = lazyregexp.New(`(?i)([a-z][a-z0-9+.-]*)(?::\\?/\\?/|%3A%2F%2F)(\S+)`)
+	ownPath = lazyregexp.New(`^/(api2/|metrics|debian|api/v[12]/(alerts|write|query))[\w/.:@-]*`)
+	urlHost = lazyregexp.New(`^[\w.\[\]:-]*`)
 )
 
 // findURLs finds all of a URL but its host, because the path of a webhook is its password. In the addresses of notification
@@ -159,10 +160,10 @@ func findRandom(text string) (found []span) {
 }
 
 // diskPath looks generated, but says which disk has failed.
-var diskPath = regexp.MustCompile(`(/dev/disk/by-id/|\bvdev=(ata|nvme|scsi|usb|wwn)-)[\w.-]+`)
+var diskPath = lazyregexp.New(`(/dev/disk/by-id/|\bvdev=(ata|nvme|scsi|usb|wwn)-)[\w.-]+`)
 
 // longID also matches each UUID, because the secret of an API token is one.
-var longID = regexp.MustCompile(`[0-9A-Za-z]{24,}|(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})`)
+var longID = lazyregexp.New(`[0-9A-Za-z]{24,}|(?i:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})`)
 
 type class int
 

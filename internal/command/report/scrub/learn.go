@@ -3,9 +3,10 @@ package scrub
 import (
 	"encoding/base64"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // LearnFile adds a file that has one secret in each line, such as the password of a storage.
@@ -17,10 +18,10 @@ func (s *Scrubber) LearnFile(text string) {
 }
 
 var (
-	commentLine = regexp.MustCompile(`(?m)^\s*#.*`)
-	setting     = regexp.MustCompile(`(?m)^[ \t]*"?([\w.@!-]+)"?[ \t]*[:= \t][ \t]*(.+?),?[ \t\r]*$`)
+	commentLine = lazyregexp.New(`(?m)^\s*#.*`)
+	setting     = lazyregexp.New(`(?m)^[ \t]*"?([\w.@!-]+)"?[ \t]*[:= \t][ \t]*(.+?),?[ \t\r]*$`)
 	// encoded matches the secrets of webhooks and the data of DNS plugins, which Proxmox VE stores as base64.
-	encoded = regexp.MustCompile(`(?m)(?:,value=|^\s*data )([A-Za-z0-9+/=]+)`)
+	encoded = lazyregexp.New(`(?m)(?:,value=|^\s*data )([A-Za-z0-9+/=]+)`)
 )
 
 // Learn adds the secrets of a file with settings: the values whose names say so, API tokens, and the secret parts of URLs.

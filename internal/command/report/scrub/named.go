@@ -1,8 +1,9 @@
 package scrub
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // secretName matches the end of the name of a secret, such as cipassword, PBS_PASSWORD, client-key or tokenSecret.
@@ -12,20 +13,20 @@ const secretName = `(?i:pass(?:w(?:or)?[dt]s?|phrase|code)?|pwd?|secrets?|tokens
 var (
 	nameHints = []string{"pass", "pw", "secret", "token", "ticket", "key", "cred", "psk", "pin", "otp", "community", "signature", "sessionid", "session_id", "auth"}
 
-	isSecretName = regexp.MustCompile(secretName + `$`)
+	isSecretName = lazyregexp.New(secretName + `$`)
 	// named matches a name with what separates it from its value: NAME=, "NAME": , <NAME>, --NAME and a space.
-	named = regexp.MustCompile(`(` + secretName + `)(?:\\*["']?[ \t]*(?:=>|[:=]|%3[AD])\s*|>)|` +
+	named = lazyregexp.New(`(` + secretName + `)(?:\\*["']?[ \t]*(?:=>|[:=]|%3[AD])\s*|>)|` +
 		`(?:^|[\s"'\[])--?[\w-]*?(` + secretName + `)(?:["',]*[ \t]+|["'],)`)
 	// spoken matches a password in a sentence, or in a file such as .netrc.
-	spoken = regexp.MustCompile(`(?i)(pass(?:word|wd|phrase)|_pass|\w\wpw|\bsecret|\btoken|\bticket|\bapi[ _-]?key)[ \t]+(?:value:? |id: )?(?:(?:for|of) (?:\S+ ){1,3}?(?:is|was|to):? |(?:for|of) (?:\S+ ){0,2}?\S+: |(?:is|was|(?:set |changed )?to):? )?`)
+	spoken = lazyregexp.New(`(?i)(pass(?:word|wd|phrase)|_pass|\w\wpw|\bsecret|\btoken|\bticket|\bapi[ _-]?key)[ \t]+(?:value:? |id: )?(?:(?:for|of) (?:\S+ ){1,3}?(?:is|was|to):? |(?:for|of) (?:\S+ ){0,2}?\S+: |(?:is|was|(?:set |changed )?to):? )?`)
 	// prose matches words that follow such a name in messages of sshd, PAM, systemd and corosync.
-	prose = regexp.MustCompile(`(?i)^(for|of|has|not|no|is|was|and|or|in|to|from|file|check|changed?|expired|required|requests?|authentication|agent|` +
+	prose = lazyregexp.New(`(?i)^(for|of|has|not|no|is|was|and|or|in|to|from|file|check|changed?|expired|required|requests?|authentication|agent|` +
 		`unable|could|incorrect|invalid|wrong|missing|empty|failed|timed|timeout|lost|loss|retransmits?|warning|hold)\b[.,:;]?(\s|$)`)
 
-	quoted    = regexp.MustCompile(`^(?:\\"(?:[^\\]|\\[^"])*\\"|"(?:[^"\\]|\\.)*"|'(?:[^']|'\\'')*')(?:[^\s,;)\]}]*)`)
-	firstWord = regexp.MustCompile(`^\S+`)
-	nextFlag  = regexp.MustCompile(`\s--?[a-z][\w-]+(\s|=|$)`)
-	harmless  = regexp.MustCompile(`^(\d{1,5}|\(\d+)(\s|$)`)
+	quoted    = lazyregexp.New(`^(?:\\"(?:[^\\]|\\[^"])*\\"|"(?:[^"\\]|\\.)*"|'(?:[^']|'\\'')*')(?:[^\s,;)\]}]*)`)
+	firstWord = lazyregexp.New(`^\S+`)
+	nextFlag  = lazyregexp.New(`\s--?[a-z][\w-]+(\s|=|$)`)
+	harmless  = lazyregexp.New(`^(\d{1,5}|\(\d+)(\s|$)`)
 )
 
 // findNamed finds the values that follow the name of a secret.

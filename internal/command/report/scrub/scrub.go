@@ -10,9 +10,10 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // Mark stands for a removed text.
@@ -45,7 +46,7 @@ func (s *Scrubber) Add(secret string) {
 // A span is a part of a text, from its first byte to the one after its last.
 type span struct{ from, to int }
 
-var colour = regexp.MustCompile("\x1b\\[[0-9;]*m")
+var colour = lazyregexp.New("\x1b\\[[0-9;]*m")
 
 // Text returns a text without secrets, and without the colours that could separate a secret from its name.
 func (s *Scrubber) Text(text string) string {
@@ -84,8 +85,8 @@ func (s *Scrubber) findValues(text string) (found []span) {
 }
 
 var (
-	keyLine  = regexp.MustCompile(`^\s*[A-Za-z0-9+/=]*\s*$`)
-	openName = regexp.MustCompile(`(?i)(password|passphrase|secret|token|key)["']?\s*[:=]\s*$`)
+	keyLine  = lazyregexp.New(`^\s*[A-Za-z0-9+/=]*\s*$`)
+	openName = lazyregexp.New(`(?i)(password|passphrase|secret|token|key)["']?\s*[:=]\s*$`)
 )
 
 // Lines is Text for the successive lines of one program. journald makes an entry of each line, so a private key is many entries,

@@ -3,12 +3,12 @@
 package bootreason
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/source/boot/journal"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // A Code is a reason for a boot.
@@ -55,10 +55,10 @@ const resetWithin = 30 * time.Second
 const firmwareRecords = "Error records from previous boot"
 
 var (
-	fatalHardware = regexp.MustCompile(`(?i)Kernel panic - not syncing: .*(machine check|hardware error|\bMCE\b).*`)
-	kernelPanic   = regexp.MustCompile(`Kernel panic - not syncing.*`)
-	softdogPanic  = regexp.MustCompile(`Kernel panic - not syncing: Software Watchdog Timer expired`)
-	fatalRecord   = regexp.MustCompile(`\[Hardware Error\]: event severity: fatal`)
+	fatalHardware = lazyregexp.New(`(?i)Kernel panic - not syncing: .*(machine check|hardware error|\bMCE\b).*`)
+	kernelPanic   = lazyregexp.New(`Kernel panic - not syncing.*`)
+	softdogPanic  = lazyregexp.New(`Kernel panic - not syncing: Software Watchdog Timer expired`)
+	fatalRecord   = lazyregexp.New(`\[Hardware Error\]: event severity: fatal`)
 )
 
 // Explain returns why a boot ended. end has its last entries, and start the entries of journal.StartOfBoot for the boot after it.
@@ -121,7 +121,7 @@ func within(end []journal.Entry, d time.Duration) []journal.Entry {
 }
 
 // findCrash finds a line of the kernel. A panic seldom reaches the journal, but pstore keeps it until the next boot.
-func findCrash(line *regexp.Regexp, last, start []journal.Entry) (journal.Entry, bool) {
+func findCrash(line *lazyregexp.Regexp, last, start []journal.Entry) (journal.Entry, bool) {
 	for _, e := range last {
 		if e.Kernel && strings.HasPrefix(e.Message, "Kernel panic") && line.MatchString(e.Message) { // other lines quote names of files
 			return e, true

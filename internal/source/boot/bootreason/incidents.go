@@ -1,11 +1,11 @@
 package bootreason
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/boot/journal"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // IsNearMiss reports whether an HA daemon has updated the watchdog in the last 10 s before it expired.
@@ -14,9 +14,9 @@ func IsNearMiss(e journal.Entry) bool { return fromWatchdog(e, "updated before e
 // The summary of a kill by the kernel has the cgroup and the name of the process. A VM is in /qemu.slice/VMID.scope. A container
 // ends only with its first process.
 var (
-	killedVM        = regexp.MustCompile(`^oom-kill:.*?,task_memcg=/qemu\.slice/(\d{1,9})\.scope(?:/[^,]*)?,task=kvm,`)
-	killedContainer = regexp.MustCompile(`^oom-kill:.*?,task_memcg=/lxc/(\d{1,9})/ns(?:/init\.scope)?,task=(?:systemd|init),`)
-	scopeOfVM       = regexp.MustCompile(`^(\d{1,9})\.scope$`)
+	killedVM        = lazyregexp.New(`^oom-kill:.*?,task_memcg=/qemu\.slice/(\d{1,9})\.scope(?:/[^,]*)?,task=kvm,`)
+	killedContainer = lazyregexp.New(`^oom-kill:.*?,task_memcg=/lxc/(\d{1,9})/ns(?:/init\.scope)?,task=(?:systemd|init),`)
+	scopeOfVM       = lazyregexp.New(`^(\d{1,9})\.scope$`)
 )
 
 // KilledGuest returns the guest that the kernel has killed for lack of memory.

@@ -1,8 +1,9 @@
 package bootreason
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // The patterns list the lines that show a fault, because the harmless lines with similar words have no end.
@@ -54,4 +55,4 @@ const (
 	portDisabled = "entered disabled state"
 )
 
-func anyOf(patterns ...string) *regexp.Regexp { return regexp.MustCompile(strings.Join(patterns, "|")) }
+func anyOf(patterns ...string) *lazyregexp.Regexp { return lazyregexp.New(strings.Join(patterns, "|")) }

@@ -1,12 +1,12 @@
 package bootreason
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/source/boot/journal"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // A Sign is a fault that was logged shortly before a boot ended. It need not be the cause.
@@ -27,25 +27,25 @@ type knownSign struct {
 	fault   Fault
 	what    string
 	program string
-	line    *regexp.Regexp
-	except  *regexp.Regexp
+	line    *lazyregexp.Regexp
+	except  *lazyregexp.Regexp
 }
 
 // knownSigns has causes before their effects.
 var knownSigns = []knownSign{
 	{"hardware_error", "the kernel logged a hardware error", "kernel", uncorrectedError, nil},
 	{"network_driver", "a network driver hung", "kernel", driverHang, otherLink},
-	{"out_of_memory", "the kernel killed a process for lack of memory", "kernel", regexp.MustCompile(`(?i)out of memory: Kill`), regexp.MustCompile(`^Memory cgroup`)},
+	{"out_of_memory", "the kernel killed a process for lack of memory", "kernel", lazyregexp.New(`(?i)out of memory: Kill`), lazyregexp.New(`^Memory cgroup`)},
 	{"disk_errors", "a disk had I/O errors", "kernel", diskError, optionalCommand},
-	{"hung_task", "a CPU or a task hung", "kernel", regexp.MustCompile(`soft lockup|hard LOCKUP|blocked for more than|detected stall`), nil},
-	{"shutdown_begun", "a shutdown had begun", "systemd", regexp.MustCompile(`^Stopped target (multi-user\.target|Multi-User System)`), nil},
-	{"corosync_stalled", "corosync got no CPU time", "corosync", regexp.MustCompile(`not scheduled`), nil},
+	{"hung_task", "a CPU or a task hung", "kernel", lazyregexp.New(`soft lockup|hard LOCKUP|blocked for more than|detected stall`), nil},
+	{"shutdown_begun", "a shutdown had begun", "systemd", lazyregexp.New(`^Stopped target (multi-user\.target|Multi-User System)`), nil},
+	{"corosync_stalled", "corosync got no CPU time", "corosync", lazyregexp.New(`not scheduled`), nil},
 	{"port_down", "a network port lost its link", "kernel", linkLoss, otherLink},
-	{"ha_daemon_died", "an HA daemon ended without closing its watchdog", "watchdog-mux", regexp.MustCompile(`did not stop watchdog`), nil},
+	{"ha_daemon_died", "an HA daemon ended without closing its watchdog", "watchdog-mux", lazyregexp.New(`did not stop watchdog`), nil},
 	{"corosync_no_link", "corosync had no link to a node", "corosync", noLink, nil},
-	{"corosync_link_down", "a corosync link went down", "corosync", regexp.MustCompile(`link: \d+ is down`), nil},
-	{"corosync_token_lost", "corosync lost its token", "corosync", regexp.MustCompile(`Token has not been received|A processor failed`), nil},
-	{"quorum_lost", "the node lost quorum", "pmxcfs", regexp.MustCompile(`node lost quorum`), nil},
+	{"corosync_link_down", "a corosync link went down", "corosync", lazyregexp.New(`link: \d+ is down`), nil},
+	{"corosync_token_lost", "corosync lost its token", "corosync", lazyregexp.New(`Token has not been received|A processor failed`), nil},
+	{"quorum_lost", "the node lost quorum", "pmxcfs", lazyregexp.New(`node lost quorum`), nil},
 }
 
 // Faults returns all kinds of signs, causes before their effects.
@@ -93,8 +93,8 @@ func signs(end []journal.Entry) []Sign {
 const linkSetupTime = 5 * time.Second
 
 var (
-	corosyncStart = regexp.MustCompile(`Corosync Cluster Engine .*starting up`)
-	noLink        = regexp.MustCompile(`has no active links`)
+	corosyncStart = lazyregexp.New(`Corosync Cluster Engine .*starting up`)
+	noLink        = lazyregexp.New(`has no active links`)
 )
 
 func startsCorosync(e journal.Entry) bool {

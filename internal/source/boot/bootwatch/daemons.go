@@ -1,11 +1,11 @@
 package bootwatch
 
 import (
-	"regexp"
 	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/source/boot/journal"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
 // A Daemon is a service of the cluster that has started, failed or was stopped in this boot.
@@ -18,8 +18,8 @@ type Daemon struct {
 }
 
 var (
-	cephUnit    = regexp.MustCompile(`^ceph-(osd|mon|mgr|mds)@([\w.-]{1,64})\.service$`)
-	clusterUnit = regexp.MustCompile(`^(corosync|corosync-qdevice|pve-cluster|pve-ha-crm|pve-ha-lrm|pvedaemon|pveproxy|pvescheduler|pvestatd)\.service$`)
+	cephUnit    = lazyregexp.New(`^ceph-(osd|mon|mgr|mds)@([\w.-]{1,64})\.service$`)
+	clusterUnit = lazyregexp.New(`^(corosync|corosync-qdevice|pve-cluster|pve-ha-crm|pve-ha-lrm|pvedaemon|pveproxy|pvescheduler|pvestatd)\.service$`)
 )
 
 type daemonName struct {

@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"maps"
-	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -17,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 	"github.com/quorate/quorate/internal/source/boot/journal"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
 	"github.com/quorate/quorate/internal/wait"
 )
 
@@ -158,8 +158,8 @@ type boot struct {
 }
 
 var (
-	hexID    = regexp.MustCompile(`^[0-9a-f]{32}$`)
-	bootTime = regexp.MustCompile(`(?m)^btime (\d+)$`)
+	hexID    = lazyregexp.New(`^[0-9a-f]{32}$`)
+	bootTime = lazyregexp.New(`(?m)^btime (\d+)$`)
 )
 
 func readCurrentBoot(root fs.FS) (boot, error) {

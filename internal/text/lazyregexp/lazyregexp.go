@@ -1,0 +1,83 @@
+// Package lazyregexp compiles a regular expression at its first use. All commands are one program, so an expression in a
+// package variable would otherwise take memory in both processes of the exporter, also if they never use it.
+package lazyregexp
+
+import (
+	"regexp"
+	"sync"
+	"testing"
+)
+
+// A Regexp has the methods of [regexp.Regexp] that are in use. Several goroutines can use it at the same time.
+type Regexp struct {
+	compiled func() *regexp.Regexp
+}
+
+// New is for constant expressions. In a test it compiles at once, so that an invalid one panics there.
+func New(expr string) *Regexp {
+	r := &Regexp{sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expr) })}
+	if testing.Testing() {
+		r.compiled()
+	}
+	return r
+}
+
+// MatchString calls [regexp.Regexp.MatchString].
+func (r *Regexp) MatchString(s string) bool {
+	return r.compiled().MatchString(s)
+}
+
+// FindString calls [regexp.Regexp.FindString].
+func (r *Regexp) FindString(s string) string {
+	return r.compiled().FindString(s)
+}
+
+// FindStringIndex calls [regexp.Regexp.FindStringIndex].
+func (r *Regexp) FindStringIndex(s string) []int {
+	return r.compiled().FindStringIndex(s)
+}
+
+// FindStringSubmatch calls [regexp.Regexp.FindStringSubmatch].
+func (r *Regexp) FindStringSubmatch(s string) []string {
+	return r.compiled().FindStringSubmatch(s)
+}
+
+// FindSubmatch calls [regexp.Regexp.FindSubmatch].
+func (r *Regexp) FindSubmatch(b []byte) [][]byte {
+	return r.compiled().FindSubmatch(b)
+}
+
+// FindAllString calls [regexp.Regexp.FindAllString].
+func (r *Regexp) FindAllString(s string, n int) []string {
+	return r.compiled().FindAllString(s, n)
+}
+
+// FindAllStringIndex calls [regexp.Regexp.FindAllStringIndex].
+func (r *Regexp) FindAllStringIndex(s string, n int) [][]int {
+	return r.compiled().FindAllStringIndex(s, n)
+}
+
+// FindAllStringSubmatch calls [regexp.Regexp.FindAllStringSubmatch].
+func (r *Regexp) FindAllStringSubmatch(s string, n int) [][]string {
+	return r.compiled().FindAllStringSubmatch(s, n)
+}
+
+// FindAllStringSubmatchIndex calls [regexp.Regexp.FindAllStringSubmatchIndex].
+func (r *Regexp) FindAllStringSubmatchIndex(s string, n int) [][]int {
+	return r.compiled().FindAllStringSubmatchIndex(s, n)
+}
+
+// ReplaceAllString calls [regexp.Regexp.ReplaceAllString].
+func (r *Regexp) ReplaceAllString(s, with string) string {
+	return r.compiled().ReplaceAllString(s, with)
+}
+
+// ReplaceAllLiteralString calls [regexp.Regexp.ReplaceAllLiteralString].
+func (r *Regexp) ReplaceAllLiteralString(s, with string) string {
+	return r.compiled().ReplaceAllLiteralString(s, with)
+}
+
+// ReplaceAllStringFunc calls [regexp.Regexp.ReplaceAllStringFunc].
+func (r *Regexp) ReplaceAllStringFunc(s string, with func(string) string) string {
+	return r.compiled().ReplaceAllStringFunc(s, with)
+}
