@@ -83,7 +83,7 @@ func queries() []located {
 			}
 		}
 		for _, v := range d.Variables {
-			all = append(all, located{d.UID + ": variable " + v.Name, v.Query})
+			all = append(all, located{d.UID + ": variable " + v.Name, queryResult.ReplaceAllString(v.Query, "$1")})
 		}
 	}
 	for _, a := range Annotations() {
@@ -158,7 +158,10 @@ func TestQueriesUseWhatExists(t *testing.T) {
 
 // plain replaces the variables of Grafana by text that the parser of PromQL accepts.
 var plain = strings.NewReplacer("{CLUSTER, ", "{", "{CLUSTER}", "{}", "[$__rate_interval]", "[1111111ms]", "[$__range]", "[2222222ms]",
-	"$__interval", "1m", "$__rate_interval", "1111111", "$__range", "2222222")
+	"offset $__range", "offset 1h", "$__interval", "1m", "$__rate_interval", "1111111", "$__range", "2222222")
+
+// queryResult is a function of Grafana around an expression of one line.
+var queryResult = regexp.MustCompile(`^query_result\((.+)\)$`)
 
 // labelValues is a function of Grafana around a selector.
 var labelValues = regexp.MustCompile(`^label_values\((.*), \w+\)$`)

@@ -8,6 +8,9 @@ func forecastTable() Panel {
   or 3 * quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="stays-off"}
 )
 or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome="unknown"})`
+	// A reason that hits all guests, such as the loss of quorum, has no series.
+	const otherReason = `label_replace(group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", outcome=~"may-not-start|stays-off"}),
+  "text", "quorate what-if shows the reason", "", "")`
 	return table("If its node fails", "Whether each HA guest starts on another node, and one reason if not. `quorate what-if` shows all reasons.",
 		[]Key{
 			{Label: "id", Title: "Guest", Width: 100, guest: true}, {Label: "name", Title: "Name", Width: 150},
@@ -17,6 +20,7 @@ or group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest", ou
 		Column{Expr: withGuestName(`topk by (cluster, id) (1, group by (cluster, id, target) (quorate_guest_failover_info{CLUSTER, id=~"$guest"}))`)},
 		Column{Expr: `topk by (cluster, id) (1, max by (cluster, id, text) (quorate_guest_failover_issue{CLUSTER, id=~"$guest"}
   unless on (cluster, instance, id, reason) quorate_guest_failover_targets_needed{CLUSTER, reason="FailoverUnknown"}))
+or on (cluster, id) ` + otherReason + `
 or on (cluster, id) group by (cluster, id) (quorate_guest_failover_info{CLUSTER, id=~"$guest"})`},
 	).runbooks("HAFailoverImpossible")
 }

@@ -39,6 +39,8 @@ func TestPanelsNameAGuestAsMessagesDo(t *testing.T) {
 		`id="lxc/101",name="dns",what="101 dns"`:    "ct:101 (dns)",
 		`id="qemu/102"`:                             "vm:102",
 		`id="lxc/103",what="103 "`:                  "ct:103",
+		`id="qemu/104",name="VM 104"`:               "vm:104",
+		`id="lxc/105",name="CT105"`:                 "ct:105",
 		`name="POOL_FULL",what="cluster"`:           "cluster",
 		`id="node/pve1",what="pve1"`:                "pve1",
 		`node="pve2",what="osd.1 on pve2"`:          "osd.1 on pve2",

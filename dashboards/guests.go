@@ -8,7 +8,7 @@ func guestsAndNodes() Dashboard {
 		First:    "Nodes",
 		Variables: []Variable{
 			{Name: "node", Label: "Node", Query: `label_values(pve_node_info{CLUSTER}, name)`},
-			{Name: "guest", Label: "Guest", Query: `label_values(pve_guest_info{CLUSTER, node=~"$node"}, id)`},
+			guestMenu(`pve_guest_info{CLUSTER, node=~"$node"}`),
 		},
 		Rows: []Row{
 			{Title: "Current state", Panels: guestTiles()},
@@ -86,16 +86,39 @@ func guestRate(counter string) string {
 
 func guestTable() Panel {
 	return table("Guests", "All guests with their resource usage. Proxmox VE does not know how full the disks of a VM are.",
-		[]Key{{Label: "id", Title: "Guest", Width: 100, guest: true}, {Label: "name", Title: "Name"}, {Label: "node", Title: "Node", Link: uidGuests, Width: 90}},
-		Column{Title: "State", Expr: `max by (cluster, id) (` + guestFact("pve_up") + ` unless on (cluster, id) ` + onLostNode + ` or on (cluster, id) ` + onLostNode + ` * 0 + 2 or on (cluster, id) ` + withoutQuorum + ` * 0 + 3)`,
-			Words: []Word{{0, "stopped", grey, ""}, {1, "running", green, ""}, {2, "node is down", red, "NodeDown"}, {3, "unknown", purple, ""}}},
+		[]Key{
+			{Label: "id", Title: "Guest", Width: 100, guest: true}, {Label: "name", Title: "Name"}, {Label: "node", Title: "Node", Link: uidGuests, Width: 90},
+			{Label: "cause", Title: "Why off", Texts: causeTexts},
+		},
+		guestStateColumn(),
 		Column{Title: "CPU", Expr: guestLoad("pve_cpu_usage_ratio"), Unit: "percentunit", Bar: true},
 		Column{Title: "CPUs", Expr: guestFact("pve_cpu_usage_limit")},
 		Column{Title: "Memory", Expr: guestLoad("pve_memory_usage_bytes") + ` / ` + guestFact("pve_memory_size_bytes"), Unit: "percentunit", Bar: true},
 		Column{Title: "Size", Expr: guestFact("pve_memory_size_bytes"), Unit: "bytes"},
 		Column{Title: "Uptime", Expr: guestLoad("pve_uptime_seconds"), Unit: "dtdurations"},
 		Column{Expr: withGuestName(guests("$node") + ` and on (cluster, id) pve_guest_info{id=~"$guest"}`)},
+		Column{Expr: guestCauses()},
 	)
+}
+
+func guestStateColumn() Column {
+	states := `2 * group by (cluster, id) ` + onLostNode + `
+or ` + guestFact("pve_up") + `
+or 3 * group by (cluster, id) ` + withoutQuorum
+	return Column{Title: "State", Expr: `(` + states + `) and ` + guestFact("pve_guest_info"), Words: []Word{
+		{0, "stopped", grey, ""}, {1, "running", green, ""}, {2, "node is down", red, "NodeDown"}, {3, "unknown", purple, ""},
+	}}
+}
+
+// guestCauses has a series for each chosen guest. It has the label cause if the guest is stopped, and the exporters know why.
+func guestCauses() string {
+	return `topk by (cluster, id) (1, group by (cluster, id, cause) (quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"oom_kill|interrupted|node_lost"} > 0))
+  and on (cluster, id) ` + guestFact("pve_up") + ` == 0
+or on (cluster, id) ` + guestFact("pve_guest_info")
+}
+
+func causeTexts() map[string]string {
+	return map[string]string{"oom_kill": "out of memory", "interrupted": "node failure", "node_lost": "node lost"}
 }
 
 func diskTable() Panel {

@@ -7,7 +7,7 @@ func ha() Dashboard {
 		Question: "Do all HA guests run, and does HA restart them on another node after a failure?",
 		First:    "Guests",
 		Variables: []Variable{
-			{Name: "guest", Label: "Guest", Query: `label_values(pve_ha_service_node_info{CLUSTER}, id)`},
+			guestMenu(`pve_ha_service_node_info{CLUSTER}`),
 		},
 		Rows: []Row{
 			{Title: "Current state", Panels: haTiles()},

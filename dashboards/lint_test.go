@@ -174,7 +174,7 @@ func TestPagesPassTheLintersRules(t *testing.T) {
 				if v.Refresh != 2 {
 					t.Errorf("template-on-time-change-reload: variable %s", v.Name)
 				}
-				if q, ok := v.Query.(string); !ok || !strings.HasPrefix(q, "label_values(") {
+				if q, ok := v.Query.(string); !ok || !labelValues.MatchString(q) && !queryResult.MatchString(q) {
 					t.Errorf("template-label-promql: variable %s has the query %v", v.Name, v.Query)
 				}
 				if v.Datasource == nil || v.Datasource.UID != "${datasource}" || !v.Multi || !v.IncludeAll || v.AllValue != ".*" {

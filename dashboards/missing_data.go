@@ -10,6 +10,9 @@ const (
 	quorumIsLost    = clusterIsSilent + ` or quorate:cluster_quorate{CLUSTER} == 0`
 	cephIsSilent    = clusterIsSilent + ` or avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5`
 
+	// In a remote store, a dead cluster has no series at all: its pagers are dead too. The limit lets a removed cluster expire.
+	clusterIsGone = `present_over_time(up{CLUSTER, job="proxmox"}[1h]) unless on (cluster) up{job="proxmox"}`
+
 	// offlineNodes has 1 for each node that is not a member, or that does not answer while its cluster has no quorum.
 	offlineNodes = `group by (cluster, node) (quorate:node_up{CLUSTER} == 0 or quorate:node_off{CLUSTER})`
 )
@@ -27,7 +30,7 @@ func (p Panel) withoutFalseGreen() Panel {
 		return p
 	}
 	// With complete data, the comparison is with -1, which each value passes.
-	expr := fmt.Sprintf("(%s)\n%s (%g * group(%s) or -1 * group(up{CLUSTER}))", p.Queries[0].Expr, operator, limit, p.missing)
+	expr := fmt.Sprintf("(%s)\n%s (%g * group(%s or %s) or -1 * group(up{CLUSTER}))", p.Queries[0].Expr, operator, limit, p.missing, clusterIsGone)
 	if p.missing == exporterIsDown { // the other exporters still have a value
 		expr += "\nor -1 * group(" + exporterIsDown + ")"
 		p.Words = append(p.Words, unknownWord())

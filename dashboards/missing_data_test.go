@@ -7,8 +7,14 @@ import (
 )
 
 func TestNoTileIsGreenBesideAClusterThatDoesNotAnswer(t *testing.T) {
+	t.Run("scraped", func(t *testing.T) { checkNoTileIsGreen(t, "0+0x100") })
+	t.Run("in a remote store", func(t *testing.T) { checkNoTileIsGreen(t, "1 stale") })
+}
+
+func checkNoTileIsGreen(t *testing.T, up string) {
+	t.Helper()
 	w := readWalk(t)
-	inputs := []input{{`up{cluster="dead",job="proxmox",instance="pve9:9921"}`, "0+0x100"}}
+	inputs := []input{{`up{cluster="dead",job="proxmox",instance="pve9:9921"}`, up}}
 	for _, in := range w.inputs() {
 		if strings.Contains(in.Series, `cluster="`+oneCopy+`"`) {
 			inputs = append(inputs, in)
@@ -20,7 +26,7 @@ func TestNoTileIsGreenBesideAClusterThatDoesNotAnswer(t *testing.T) {
 			if p.Kind != Tile {
 				continue
 			}
-			both := of(strings.ReplaceAll(p.Queries[0].Expr, "CLUSTER", `cluster=~".+"`), "")
+			both := ofAll(p.Queries[0].Expr)
 			healthy := at(w.states[0].step)
 			if len(p.Steps) > 0 {
 				tests = append(tests, exprTest{Expr: fmt.Sprintf("(%s) >= 0 < %g", both, p.Steps[0].From), At: healthy})

@@ -14,7 +14,7 @@ type Dashboard struct {
 // A Variable is a choice at the top of a page, besides data source and cluster, which all pages have.
 type Variable struct {
 	Name, Label string
-	Query       string // label_values(…)
+	Query       string // label_values(…) or query_result(…)
 	Regex       string // selects values, or a part of each; may be empty
 }
 

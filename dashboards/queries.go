@@ -184,13 +184,29 @@ func byGuest(expr string) string {
 	return `max by (cluster, what) (` + namingGuests(withGuestName(expr)) + `)`
 }
 
+// ifOneCluster is a filter for series with the value 1. They pass if all series of expr are of one cluster.
+func ifOneCluster(expr string) string { return ` == scalar(count(group by (cluster) (` + expr + `)))` }
+
+// guestMenu offers the guests that a selector has at the start or at the end of the time range. To read all of a long range is too slow.
+// Its values are IDs. With several clusters it has no names, because an ID then selects a guest in each.
+func guestMenu(selector string) Variable {
+	ids := `group by (cluster, id) (` + selector + ` or ` + selector + ` offset $__range)`
+	named := guestNames + ifOneCluster(ids) + ` and on (cluster, id) ` + ids + ` or on (cluster, id) ` + ids
+	query := `query_result(group by (cluster, id, what) (` + namingGuests(named) + `))`
+	return Variable{
+		Name: "guest", Label: "Guest",
+		Query: strings.Join(strings.Fields(query), " "), // Grafana accepts only one line
+		Regex: `/id="(?<value>[^"]+)|what="(?<text>[^"]+)/g`,
+	}
+}
+
 // namingGuests sets the label what of a guest's series to the form that all other output has: vm:100 (mail), or vm:100 if the
 // series has no label name. Other series keep their label what.
 func namingGuests(expr string) string {
 	expr = `label_join(` + expr + `, "what", ";", "id", "name", "what")`
 	for _, r := range []struct{ from, to string }{
-		{`qemu/([^;]+);;.*`, "vm:$1"},
-		{`lxc/([^;]+);;.*`, "ct:$1"},
+		{`qemu/([^;]+);(VM [1-9][0-9][0-9]+)?;.*`, "vm:$1"}, // Proxmox VE makes up such names for guests without one
+		{`lxc/([^;]+);(CT[1-9][0-9][0-9]+)?;.*`, "ct:$1"},
 		{`qemu/([^;]+);([^;]+);.*`, "vm:$1 ($2)"},
 		{`lxc/([^;]+);([^;]+);.*`, "ct:$1 ($2)"},
 		{`[^;]*;[^;]*;(.*)`, "$1"},

@@ -105,18 +105,21 @@ or on (cluster, node, link) `+offlineLinks+`) or 0 * count(quorate:link_down:sha
 	}
 }
 
-// seesTable is the matrix in which a split brain shows.
+// seesTable is the matrix in which a split brain shows. With several clusters, a row names its own: a matrix has no column for that.
 func seesTable() Panel {
+	const nodes = `quorate:instance_node{CLUSTER, node=~"$node"}`
+	observers := `(label_replace(` + nodes + ifOneCluster(nodes) + `, "observer", "$1", "node", "(.+)")
+  or on (cluster, instance) label_join(` + nodes + `, "observer", " ", "node", "cluster"))`
 	return table("Nodes that see each other", "Each row shows which nodes one node can see. If the rows differ, the cluster is split. Only nodes that are not seen by all have their own column.",
 		[]Key{{Label: "observer", Title: "Seen from"}, {Label: "node", Title: "Node"}},
 		Column{Title: "member", Expr: `max by (cluster, observer, node) (
   corosync_member_up{CLUSTER} * on (cluster, instance) group_left (observer)
-  label_replace(quorate:instance_node{node=~"$node"}, "observer", "$1", "node", "(.+)")
+  ` + observers + `
 ) and on (cluster, node) (min by (cluster, node) (corosync_member_up{CLUSTER}) == 0)
 or on (cluster)
 label_replace(min by (cluster, observer) (
   corosync_member_up{CLUSTER} * on (cluster, instance) group_left (observer)
-  label_replace(quorate:instance_node{node=~"$node"}, "observer", "$1", "node", "(.+)")
+  ` + observers + `
 ), "node", "all nodes", "", "")`, Words: upWords("yes", "NO", red, "NodeDown")},
 	).size(12, 8).runbooks("CorosyncConfigDiffers").matrix()
 }

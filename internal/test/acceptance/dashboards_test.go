@@ -241,12 +241,8 @@ func (b *boards) proveVariables(t *testing.T) {
 			v[name] = value
 		}
 		for _, choice := range d.Variables {
-			m := labelValues.FindStringSubmatch(dashboards.Resolve(choice.Query))
-			if m == nil {
-				t.Fatalf("%s is not label_values(…, …)", choice.Query)
-			}
-			// Grafana offers all that were there in the time shown.
-			have, err := b.ask(t, b.fill(t, "group by ("+m[2]+") (last_over_time("+m[1]+"[$__range]))", v), time.Time{})
+			expr, label := menuQuery(t, choice)
+			have, err := b.ask(t, b.fill(t, expr, v), time.Time{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -254,7 +250,7 @@ func (b *boards) proveVariables(t *testing.T) {
 				t.Errorf("%s: there is nothing to choose as %s: %s", d.Title, choice.Label, choice.Query)
 				continue
 			}
-			v[choice.Name] = have[0].Metric[m[2]]
+			v[choice.Name] = have[0].Metric[label]
 		}
 		for _, s := range b.queries {
 			if s.page != d.Title || s.shows != dashboards.Always {
@@ -265,6 +261,22 @@ func (b *boards) proveVariables(t *testing.T) {
 			}
 		}
 	}
+}
+
+// menuQuery returns the expression for the entries of a menu, and the label with their values.
+func menuQuery(t *testing.T, menu dashboards.Variable) (expr, label string) {
+	t.Helper()
+	query := dashboards.Resolve(menu.Query)
+	if m := labelValues.FindStringSubmatch(query); m != nil {
+		// Grafana offers all that were there in the time shown.
+		return "group by (" + m[2] + ") (last_over_time(" + m[1] + "[$__range]))", m[2]
+	}
+	expr, isResult := strings.CutPrefix(query, "query_result")
+	label, _, hasValue := strings.Cut(strings.TrimPrefix(menu.Regex, "/"), `="(?<value>`)
+	if !isResult || !hasValue {
+		t.Fatalf("%s is neither label_values(…, …) nor query_result(…) with a regex for the value", menu.Query)
+	}
+	return expr, label
 }
 
 func TestTheStatesOfTheDashboardsNameTilesThatExist(t *testing.T) {

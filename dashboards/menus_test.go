@@ -1,0 +1,99 @@
+package dashboards
+
+import (
+	"strings"
+	"testing"
+)
+
+// ofAll is of for all clusters.
+func ofAll(expr string) string { return of(strings.ReplaceAll(expr, "CLUSTER", `cluster=~".+"`), "") }
+
+func guestInfo(labels, values string) input {
+	return input{`pve_guest_info{template="0",` + labels + `}`, values}
+}
+
+func TestTheMenuGuestHasTheUsualNames(t *testing.T) {
+	inputs := []input{
+		guestInfo(`cluster="a",instance="1",id="qemu/100",name="moves",node="pve1"`, "1 1"),
+		guestInfo(`cluster="a",instance="2",id="qemu/100",name="moves",node="pve2"`, "1 1"),
+		guestInfo(`cluster="a",id="lxc/101",name="old"`, "1 stale"),
+		guestInfo(`cluster="a",id="lxc/101",name="new"`, "_ 1"),
+		guestInfo(`cluster="a",id="qemu/102",name="mail"`, "1 1"),
+		guestInfo(`cluster="b",id="qemu/102",name="dns"`, "1 1"),
+		guestInfo(`cluster="b",id="qemu/103",name="deleted"`, "1 stale"),
+	}
+	menu := guestMenu(`pve_guest_info{CLUSTER}`)
+	query := queryResult.FindStringSubmatch(menu.Query)
+	if query == nil {
+		t.Fatalf("Grafana does not accept %q", menu.Query)
+	}
+	expr := "group by (id, what) (" + strings.ReplaceAll(query[1], "$__range", at(1)) + ")"
+	promtool(t, inputs, []exprTest{
+		{Expr: of(expr, "a"), At: at(1), Samples: []sample{
+			{`{id="qemu/100",what="vm:100 (moves)"}`, 1}, {`{id="lxc/101",what="ct:101 (new)"}`, 1}, {`{id="qemu/102",what="vm:102 (mail)"}`, 1},
+		}},
+		{Expr: ofAll(expr), At: at(1), Samples: []sample{
+			{`{id="qemu/100",what="vm:100"}`, 1}, {`{id="lxc/101",what="ct:101"}`, 1}, {`{id="qemu/102",what="vm:102"}`, 1}, {`{id="qemu/103",what="vm:103"}`, 1},
+		}},
+	})
+}
+
+func TestTheTableOfGuestsHasTheChosenOnesAndWhyTheyAreOff(t *testing.T) {
+	inputs := []input{
+		{`quorate:node_up{cluster="a",node="pve3"}`, "0"},
+		guestInfo(`cluster="a",id="qemu/100",node="pve3"`, "1"),
+	}
+	for _, g := range []struct{ id, cause, since, up string }{
+		{"qemu/101", "oom_kill", "1", "0"},
+		{"qemu/102", "node_lost", "1", "0"},
+		{"qemu/103", "oom_kill", "0", "0"},
+		{"qemu/104", "node_lost", "1", "1"},
+	} {
+		labels := `cluster="a",id="` + g.id + `"`
+		inputs = append(inputs, guestInfo(labels+`,node="pve1"`, "1"), input{`pve_up{` + labels + `}`, g.up},
+			input{`quorate_guest_off_timestamp_seconds{cause="` + g.cause + `",` + labels + `}`, g.since})
+	}
+	onPVE1 := func(expr string) string {
+		return "max by (id, cause) (" + ofAll(strings.ReplaceAll(expr, "$node", "pve1")) + ")"
+	}
+	promtool(t, inputs, []exprTest{
+		{Expr: onPVE1(guestStateColumn().Expr), At: at(0), Samples: []sample{
+			{`{id="qemu/101"}`, 0}, {`{id="qemu/102"}`, 0}, {`{id="qemu/103"}`, 0}, {`{id="qemu/104"}`, 1},
+		}},
+		{Expr: onPVE1(guestCauses()), At: at(0), Samples: []sample{
+			{`{id="qemu/101",cause="oom_kill"}`, 1}, {`{id="qemu/102",cause="node_lost"}`, 1}, {`{id="qemu/103"}`, 1}, {`{id="qemu/104"}`, 1},
+		}},
+	})
+}
+
+// Grafana's matrix has one row for each value of the first key, whatever the other labels are.
+func TestNodesOfTwoClustersDoNotShareARow(t *testing.T) {
+	var inputs []input
+	for _, cluster := range []string{"a", "b"} {
+		labels := `{cluster="` + cluster + `",instance="1",node="pve1"}`
+		inputs = append(inputs, input{"corosync_member_up" + labels, "1"}, input{"quorate:instance_node" + labels, "1"})
+	}
+	expr := "count by (observer) (" + ofAll(seesTable().Queries[0].Expr) + ")"
+	promtool(t, inputs, []exprTest{{Expr: expr, At: at(0), Samples: []sample{{`{observer="pve1 a"}`, 1}, {`{observer="pve1 b"}`, 1}}}})
+}
+
+func TestNoQueryFailsWhileExportersDisagreeAboutGuests(t *testing.T) {
+	w := readWalk(t)
+	movedAndRenamed := strings.NewReplacer(`name="`, `name="new-`, `node="pve1"`, `node="pve2"`, `node="pve2"`, `node="pve3"`, `node="pve3"`, `node="pve1"`)
+	var inputs []input
+	for _, r := range w.series {
+		if strings.Contains(r.labels, walkNode) && (strings.Contains(r.labels, "qemu/") || strings.Contains(r.labels, "lxc/")) {
+			r.labels = movedAndRenamed.Replace(r.labels)
+		}
+		for _, cluster := range []string{"a", "b"} {
+			inputs = append(inputs, input{r.name + `{cluster="` + cluster + `",` + r.labels + `}`, r.values})
+		}
+	}
+	var tests []exprTest
+	for _, s := range w.states {
+		eachQuery(func(expr string, _ When) {
+			tests = append(tests, exprTest{Expr: "count(" + ofAll(expr) + ") < 0", At: at(s.step)})
+		})
+	}
+	promtool(t, inputs, tests)
+}
