@@ -36,25 +36,27 @@ func TestPanelsInTheLibrariesOfGrafana(t *testing.T) {
 	}
 }
 
-// writePanelData writes a file for each situation.
+// writePanelData writes a file for each situation, and for each state of the recorded lab.
 func writePanelData(t *testing.T, dir string) (files []string) {
 	t.Helper()
 	b := testBundle(t)
-	for _, si := range situations() {
-		file := filepath.Join(dir, si.name+".json")
+	write := func(ctx context.Context, name string, r panelReader) error {
+		data, err := r.readAll(ctx)
+		if err != nil {
+			return err
+		}
+		text, err := json.Marshal(data)
+		if err != nil {
+			return err
+		}
+		file := filepath.Join(dir, name+".json")
 		files = append(files, file)
-		si.play(t, b, func(t *testing.T, r panelReader) error {
-			data, err := r.readAll(t.Context())
-			if err != nil {
-				return err
-			}
-			text, err := json.Marshal(data)
-			if err != nil {
-				return err
-			}
-			return os.WriteFile(file, text, 0o644)
-		})
+		return os.WriteFile(file, text, 0o644)
 	}
+	for _, si := range situations() {
+		si.play(t, b, func(t *testing.T, r panelReader) error { return write(t.Context(), si.name, r) })
+	}
+	replayWalk(t, b, func(state string, r panelReader) error { return write(t.Context(), "lab, "+state, r) })
 	return files
 }
 
