@@ -6,6 +6,7 @@ const lastBoots = `max by (cluster, node, reason, before, journal) (quorate_boot
 
 // bootRow shows why the nodes have booted, and when their watchdog nearly expired.
 func bootRow() Row {
+	const boots = `group by (cluster, node, reason, before, journal) (quorate_boot_id{CLUSTER, node=~"$node"})`
 	return Row{Title: "Resets", Panels: []Panel{
 		table("Last boot", "Why each node has booted, from its journal. The fault is from the last 3 minutes before, and need not be the cause.",
 			[]Key{
@@ -16,9 +17,10 @@ func bootRow() Row {
 			},
 			Column{Title: "Booted", Unit: "dateTimeFromNow", Expr: lastBoots + ` * 1000`},
 			Column{
-				Title: "Watchdog nearly expired", Unit: "dateTimeFromNow",
-				Expr: `group by (cluster, node, reason, before, journal) (quorate_boot_id{CLUSTER, node=~"$node"})
-* on (cluster, node) group_left () max by (cluster, node) (quorate_watchdog_near_miss_timestamp_seconds{CLUSTER}) * 1000`,
+				Title: "Watchdog nearly expired", Unit: "dateTimeFromNow", Words: []Word{{0, "-", grey, ""}}, Plain: true,
+				Expr: boots + `
+* on (cluster, node) group_left () max by (cluster, node) (quorate_watchdog_near_miss_timestamp_seconds{CLUSTER}) * 1000
+or 0 * ` + boots,
 			},
 		).size(24, 6).runbooks("NodeRebootedUnexpectedly", "WatchdogNearlyExpired"),
 	}}
