@@ -3,6 +3,8 @@ package dashboards
 import (
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/lab"
 )
 
 // ofAll is of for all clusters.
@@ -78,6 +80,7 @@ func TestNodesOfTwoClustersDoNotShareARow(t *testing.T) {
 }
 
 func TestNoQueryFailsWhileExportersDisagreeAboutGuests(t *testing.T) {
+	lab.Soak(t)
 	w := readWalk(t)
 	movedAndRenamed := strings.NewReplacer(`name="`, `name="new-`, `node="pve1"`, `node="pve2"`, `node="pve2"`, `node="pve3"`, `node="pve3"`, `node="pve1"`)
 	var inputs []input
