@@ -155,6 +155,7 @@ func (r *stateReader) readHA() {
 		nodes[m.Label("id")] = m.Label("node")
 	}
 	failed := r.By("pve_ha_service_failed_starts", "id")
+	r.HA.Services = slices.Grow(r.HA.Services, len(requested))
 	for _, id := range slices.Sorted(maps.Keys(requested)) {
 		r.HA.Services = append(r.HA.Services, pve.HAService{
 			SID:         pve.SIDOfLabel(id),
@@ -172,7 +173,7 @@ func (r *stateReader) readGuests() {
 		r.Unread[cluster.PartNodes] = errors.New("the API of Proxmox VE cannot be read on this node")
 		return
 	}
-	var all []pve.Guest
+	all := slices.Grow([]pve.Guest(nil), len(r.up))
 	forgotten := map[string]bool{} // nodes whose last values Proxmox VE has dropped; pve_up is 0 for all of their guests
 	for id, up := range r.up {
 		mayBeOffline := up == 0 || !r.HasQuorum() // without its corosync, the API shows each node as online

@@ -356,7 +356,10 @@ func BenchmarkEmitCorosync(b *testing.B) {
 	for b.Loop() {
 		var m Metrics
 		addCorosync(&m, s)
-		series = len(m.all)
+		series = 0
+		for _, f := range m.families {
+			series += len(f.Metric)
+		}
 	}
 	b.ReportMetric(float64(series), "series")
 }

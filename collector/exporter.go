@@ -172,9 +172,11 @@ func (e *Exporter) isLeader(ctx context.Context) bool {
 }
 
 // Gather implements prometheus.Gatherer. It never fails: metrics that cannot be exported are omitted and logged.
-func (s *Scrape) Gather() ([]*dto.MetricFamily, error) {
-	families, err := s.metrics.Gather()
-	if derived := s.derived(NewFacts(families)); len(derived.all) > 0 {
+func (s *Scrape) Gather() ([]*dto.MetricFamily, error) { return s.gather(demand{}), nil }
+
+func (s *Scrape) gather(d demand) []*dto.MetricFamily {
+	families, err := s.metrics.gather(d)
+	if derived := s.derived(NewFacts(families)); len(derived.families) > 0 {
 		more, _ := derived.Gather()
 		families = append(families, more...) // mergedGatherer sorts
 	}
@@ -182,7 +184,7 @@ func (s *Scrape) Gather() ([]*dto.MetricFamily, error) {
 		err = droppedError{err}
 	}
 	s.exporter.dropped.Report(err)
-	return families, nil
+	return families
 }
 
 // seenCeph is the state of Ceph in the last scrape that included it.
@@ -205,8 +207,7 @@ func (e *Exporter) noteCephAnswer(c *cluster.Ceph, now time.Time) {
 
 // State returns the cluster with all that the exporter remembers, and the metrics of the scrape. It replaces a call of Gather.
 func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
-	families, _ := s.Gather() // it never fails
-	facts := NewFacts(families)
+	facts := NewFacts(s.gather(demand{}))
 	state := facts.ClusterState(at)
 	state.Failover = s.Failover()
 	s.faults.AddTo(&state)

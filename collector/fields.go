@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -33,6 +34,17 @@ func newFields[T any](labels []string, all []field[T]) fields[T] {
 		f.families = append(f.families, family)
 	}
 	return f
+}
+
+// only returns the fields with these names.
+func (f fields[T]) only(names ...string) (some fields[T]) {
+	for i, one := range f.all {
+		if slices.Contains(names, one.name) {
+			some.all = append(some.all, one)
+			some.families = append(some.families, f.families[i])
+		}
+	}
+	return some
 }
 
 // add adds a sample for each field whose value is known.

@@ -52,6 +52,13 @@ var (
 			"and did not end in the state error. Present for 15 minutes.", "id", "node")
 )
 
+// The states in the order of the response, which saves sorting their series.
+var (
+	haNodeStates      = slices.Sorted(slices.Values(pve.HANodeStates()))
+	haServiceStates   = slices.Sorted(slices.Values(pve.HAServiceStates()))
+	haRequestedStates = slices.Sorted(slices.Values(pve.HARequestedStates()))
+)
+
 var haServiceNumbers = newFields([]string{"id"}, []field[pve.HAService]{
 	{"pve_ha_service_max_restart", func(s pve.HAService) reading { return pveInt(s.MaxRestart) },
 		"Maximum number of attempts to restart the guest on the same node after a failed start."},
@@ -92,7 +99,7 @@ func HASpec() Spec {
 				m.Add(haCondition, c.Lasted.Round(time.Second).Seconds(), string(c.Kind), c.ID, c.Node)
 			}
 			m.ha = &v.HA
-			addHAStates(m, v.HA)
+			m.addOnDemand(func(m *Metrics, d demand) { addHAStates(m, v.HA, d) })
 			addHAManagers(m, v.HA)
 			return nil
 		},
@@ -100,15 +107,15 @@ func HASpec() Spec {
 }
 
 // addHAStates adds a series for each possible state, so that a state that has ended gets the value 0.
-func addHAStates(m *Metrics, h pve.HA) {
+func addHAStates(m *Metrics, h pve.HA, d demand) {
 	for _, n := range h.Nodes {
-		addHAState(m, haState, "node/"+n.Name, n.State, pve.HANodeStates())
+		addHAState(m, haState, "node/"+n.Name, n.State, haNodeStates)
 	}
 	for _, s := range h.Services {
 		id := s.ID()
-		addHAState(m, haState, id, s.State, pve.HAServiceStates())
+		addHAState(m, haState, id, s.State, d.statesOf(haState, id, s.State, haServiceStates))
 		if s.Requested != "" {
-			addHAState(m, haRequestedState, id, s.Requested, pve.HARequestedStates())
+			addHAState(m, haRequestedState, id, s.Requested, d.statesOf(haRequestedState, id, s.Requested, haRequestedStates))
 		}
 		haServiceNumbers.add(m, s, id)
 		if s.Known && s.Node != "" {

@@ -50,7 +50,10 @@ func newUntyped(name, help string, labels ...string) *Family {
 }
 
 type Metrics struct {
-	all      []metric
+	families Facts // the series are in the order in which they were added
+	// onDemand adds series when they are gathered. Scrapes with different demands can share the result of a collector.
+	onDemand []func(*Metrics, demand)
+
 	failover *pve.Failover        // of the collector forecast
 	ring     *ring                // of the collector corosync
 	ha       *pve.HA              // of the collector ha
@@ -63,11 +66,22 @@ type Metrics struct {
 	// Most samples of a large cluster are states. They share these values and labels.
 	zeroAndOne [2]*dto.Gauge
 	states     map[stateLabel]*dto.LabelPair
+
+	series   block[dto.Metric]
+	gauges   block[dto.Gauge]
+	counters block[dto.Counter]
+	values   block[float64]
 }
 
 // merge adds the result of a collector.
 func (m *Metrics) merge(other Metrics) {
-	m.all = append(m.all, other.all...)
+	for name, f := range other.families {
+		if m.families[name] == nil {
+			m.addFamily(&dto.MetricFamily{Name: f.Name, Help: f.Help, Type: f.Type})
+		}
+		m.families[name].Metric = append(m.families[name].Metric, f.Metric...)
+	}
+	m.onDemand = append(m.onDemand, other.onDemand...)
 	m.failover = cmp.Or(m.failover, other.failover)
 	m.ha = cmp.Or(m.ha, other.ha)
 	m.tasks = cmp.Or(m.tasks, other.tasks)
@@ -82,10 +96,25 @@ func (m *Metrics) merge(other Metrics) {
 
 type stateLabel struct{ name, value string }
 
-type metric struct {
-	family *Family
-	*dto.Metric
+func (m *Metrics) addFamily(f *dto.MetricFamily) {
+	if m.families == nil {
+		m.families = Facts{}
+	}
+	m.families[f.GetName()] = f
 }
+
+func (m *Metrics) addSeries(f *Family, series *dto.Metric) {
+	family := m.families[f.Name]
+	if family == nil {
+		kind := dto.MetricType(dto.MetricType_value[strings.ToUpper(string(f.Kind))])
+		family = &dto.MetricFamily{Name: &f.Name, Help: &f.Help, Type: &kind}
+		m.addFamily(family)
+	}
+	family.Metric = append(family.Metric, series)
+}
+
+// addOnDemand is for the many series that a Reduction may leave out. add runs for each Gather, also at the same time.
+func (m *Metrics) addOnDemand(add func(*Metrics, demand)) { m.onDemand = append(m.onDemand, add) }
 
 // Add adds a sample. The values of the labels are in the order of f.Labels.
 func (m *Metrics) Add(f *Family, value float64, labels ...string) { m.add(f, value, f.pairs(labels)) }
@@ -102,21 +131,31 @@ func (f *Family) pairs(values []string) []*dto.LabelPair {
 }
 
 func (m *Metrics) add(f *Family, value float64, labels []*dto.LabelPair) {
-	d := &dto.Metric{Label: labels}
+	d := m.series.next()
+	d.Label = labels
 	switch f.Kind {
 	case Counter:
-		d.Counter = &dto.Counter{Value: new(value)}
+		d.Counter = m.counters.next()
+		d.Counter.Value = m.store(value)
 	case Gauge:
 		d.Gauge = m.gauge(value)
 	default:
-		d.Untyped = &dto.Untyped{Value: new(value)}
+		d.Untyped = &dto.Untyped{Value: m.store(value)}
 	}
-	m.all = append(m.all, metric{f, d})
+	m.addSeries(f, d)
+}
+
+func (m *Metrics) store(value float64) *float64 {
+	stored := m.values.next()
+	*stored = value
+	return stored
 }
 
 func (m *Metrics) gauge(value float64) *dto.Gauge {
 	if value != 0 && value != 1 {
-		return &dto.Gauge{Value: new(value)}
+		g := m.gauges.next()
+		g.Value = m.store(value)
+		return g
 	}
 	shared := &m.zeroAndOne[int(value)]
 	if *shared == nil {
@@ -157,7 +196,7 @@ func (m *Metrics) addMetrics(f *Family, c prometheus.Collector) {
 	for one := range ch {
 		d := &dto.Metric{}
 		if one.Write(d) == nil { // only fails for metrics that NewInvalidMetric returned
-			m.all = append(m.all, metric{f, d})
+			m.addSeries(f, d)
 		}
 	}
 }
@@ -177,21 +216,25 @@ func boolean[B ~bool](b B) float64 {
 }
 
 // Gather implements prometheus.Gatherer. It omits a metric that would make the whole response invalid, and returns an error.
-func (m *Metrics) Gather() ([]*dto.MetricFamily, error) {
-	byName := map[string]*dto.MetricFamily{}
-	for _, one := range m.all {
-		f := byName[one.family.Name]
-		if f == nil {
-			kind := dto.MetricType(dto.MetricType_value[strings.ToUpper(string(one.family.Kind))])
-			f = &dto.MetricFamily{Name: &one.family.Name, Help: &one.family.Help, Type: &kind}
-			byName[one.family.Name] = f
-		}
-		f.Metric = append(f.Metric, one.Metric)
+func (m *Metrics) Gather() ([]*dto.MetricFamily, error) { return m.gather(demand{}) }
+
+// build returns a copy of the families, with the series that are added on demand.
+func (m *Metrics) build(d demand) Facts {
+	var all Metrics
+	all.merge(*m)
+	for _, add := range m.onDemand {
+		add(&all, d)
 	}
+	return all.families
+}
+
+func (m *Metrics) gather(d demand) ([]*dto.MetricFamily, error) {
 	var families []*dto.MetricFamily
 	var errs []error
-	for _, f := range byName {
-		slices.SortStableFunc(f.Metric, compareLabels)
+	for _, f := range m.build(d) {
+		if !slices.IsSortedFunc(f.Metric, compareLabels) { // the large families are added in order
+			slices.SortStableFunc(f.Metric, compareLabels)
+		}
 		var last *dto.Metric
 		f.Metric = slices.DeleteFunc(f.Metric, func(d *dto.Metric) bool {
 			twice := last != nil && compareLabels(last, d) == 0

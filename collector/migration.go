@@ -94,7 +94,7 @@ func MigrationSpec() Spec {
 			m.Add(qmpBusy, float64(v.Busy))
 			m.Add(qmpTimeouts, float64(v.Timeouts))
 			if v.Requests != nil {
-				m.all = append(m.all, metric{qmpSampleDuration, v.Requests})
+				m.addSeries(qmpSampleDuration, v.Requests)
 			}
 			for _, o := range qemu.Outcomes() {
 				m.Add(migrationResults, float64(v.Results[o]), o.Direction, o.Result)

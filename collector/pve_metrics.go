@@ -87,6 +87,9 @@ var pveNumbers = newFields([]string{"id"}, []field[*pve.Resource]{
 		"Same as pve_disk_read_bytes_total, for dashboards that use the old name."},
 })
 
+// guestStateNumbers are the numbers of a guest that readLossState reads, for the faults and the forecast.
+var guestStateNumbers = pveNumbers.only("pve_memory_size_bytes", "pve_memory_usage_bytes", "pve_uptime_seconds")
+
 var pveReplication = newFields([]string{"id"}, []field[pve.ReplicationJob]{
 	{"pve_replication_duration_seconds", func(j pve.ReplicationJob) reading { return pveFloat(j.Duration) },
 		"Duration of the last replication."},
@@ -133,8 +136,9 @@ func (m *Metrics) addPVE(d pveData) {
 		m.Add(pveNodeInfo, 1, "node/"+n.Name, n.Level, n.Name, numberText(n.ID))
 	}
 	silent := d.silent()
-	for i := range d.resources {
-		r := &d.resources[i]
+	resources := sortedByID(d.resources)
+	m.addOnDemand(func(m *Metrics, d demand) { m.addPVENumbers(resources, d) })
+	for _, r := range resources {
 		// The cluster status has the status of the nodes.
 		if (isGuest(r) || r.Type == "storage") && !(r.Status == "unknown" && silent[r.Node]) {
 			m.Add(pveUp, boolean(r.Status == "running" || r.Status == "available"), r.ID)
@@ -161,6 +165,26 @@ func (m *Metrics) addPVE(d pveData) {
 	}
 }
 
+// sortedByID saves sorting the series of each family. It does not change all, which scrapes share.
+func sortedByID(all []pve.Resource) []*pve.Resource {
+	sorted := make([]*pve.Resource, len(all))
+	for i := range all {
+		sorted[i] = &all[i]
+	}
+	slices.SortStableFunc(sorted, func(a, b *pve.Resource) int { return strings.Compare(a.ID, b.ID) })
+	return sorted
+}
+
+func (m *Metrics) addPVENumbers(resources []*pve.Resource, d demand) {
+	for _, r := range resources {
+		if d.noUsage && isGuest(r) {
+			guestStateNumbers.add(m, r, r.ID)
+		} else {
+			pveNumbers.add(m, r, r.ID)
+		}
+	}
+}
+
 // silent returns the online nodes whose pvestatd reports nothing. Proxmox VE does not know whether their guests run.
 func (d pveData) silent() map[string]bool {
 	nodes := map[string]bool{}
@@ -175,7 +199,6 @@ func (d pveData) silent() map[string]bool {
 func isGuest(r *pve.Resource) bool { return r.Type == pve.KindVM || r.Type == pve.KindContainer }
 
 func (m *Metrics) addPVEResource(r *pve.Resource, d *pveData) {
-	pveNumbers.add(m, r, r.ID)
 	if r.Shared.Known {
 		m.Add(pveStorageShared, boolean(r.Shared.V), r.ID)
 	}
@@ -188,14 +211,14 @@ func (m *Metrics) addPVEResource(r *pve.Resource, d *pveData) {
 			m.Add(pveLockState, 1, r.ID, r.Lock)
 		}
 		if d.haStates {
-			m.addStates(haState, r.ID, r.HAState, pve.HAServiceStates())
+			m.addStates(haState, r.ID, r.HAState, haServiceStates)
 		}
 	case r.Type == "storage":
 		content := strings.Split(string(r.Content), ",")
 		slices.Sort(content)
 		m.Add(pveStorageInfo, 1, r.ID, r.Node, string(r.Storage), r.PluginType, strings.Join(content, ","))
 	case r.Type == "node" && d.haStates:
-		m.addStates(haState, r.ID, r.HAState, pve.HANodeStates())
+		m.addStates(haState, r.ID, r.HAState, haNodeStates)
 	}
 }
 

@@ -50,32 +50,67 @@ func ParseReduction(parameter func(name string) string) (r Reduction, err error)
 var copiesOmitted = NewGauge("quorate_scrape_copies_omitted",
 	"1 if other nodes export the metrics of the whole cluster, 0 if this one does. Only in a scrape with the parameter copies.")
 
+// A demand says which series need not be built, because a Reduction removes them and nothing is derived from them. It only saves
+// time: the response is the same with the zero value, which builds all.
+type demand struct {
+	noUsage bool
+	states  *seenStates // nil for all states
+}
+
+// statesOf returns those of all states for which a guest needs a series.
+func (d demand) statesOf(f *Family, id, current string, all []string) (needed []string) {
+	if d.states == nil {
+		return all
+	}
+	seen := d.states.seen[f]
+	for _, state := range all {
+		if state == current || seen[[2]string{id, state}] {
+			needed = append(needed, state)
+		}
+	}
+	return needed
+}
+
 // Reduced returns the metrics of the scrape without those that r leaves out.
 func (s *Scrape) Reduced(ctx context.Context, r Reduction) prometheus.Gatherer {
-	return prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
-		families, err := s.Gather()
-		if r == (Reduction{}) {
-			return families, err
+	d := demand{noUsage: r.NoUsage}
+	if r.SeenStates {
+		d.states = &s.exporter.states
+	}
+	return prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) { return s.reduce(ctx, r, d), nil })
+}
+
+func (s *Scrape) reduce(ctx context.Context, r Reduction, d demand) []*dto.MetricFamily {
+	var nodes *ring
+	if r.Copies > 0 {
+		nodes = s.readRing(ctx) // before the lock, because corosync can hang
+	}
+	if r.SeenStates {
+		s.exporter.states.mu.Lock()
+		defer s.exporter.states.mu.Unlock()
+	}
+	families := s.gather(d)
+	if r == (Reduction{}) {
+		return families
+	}
+	facts := NewFacts(families)
+	if r.Copies > 0 {
+		var mark Metrics
+		mark.Add(copiesOmitted, boolean(s.omitCopies(nodes, facts, r.Copies)))
+		more, _ := mark.Gather() // one sample without labels is valid
+		families = append(families, more...)
+	}
+	if r.SeenStates {
+		s.exporter.states.omitUnseen(facts)
+	}
+	if r.NoUsage {
+		for _, f := range slices.Concat(pveNumbers.families, haServiceNumbers.families) {
+			facts.omit(f, Series.isOfGuest)
 		}
-		facts := NewFacts(families)
-		if r.Copies > 0 {
-			var mark Metrics
-			mark.Add(copiesOmitted, boolean(s.omitCopies(ctx, facts, r.Copies)))
-			more, _ := mark.Gather() // one sample without labels is valid
-			families = append(families, more...)
-		}
-		if r.SeenStates {
-			s.exporter.states.omitUnseen(facts)
-		}
-		if r.NoUsage {
-			for _, f := range slices.Concat(pveNumbers.families, haServiceNumbers.families) {
-				facts.omit(f, Series.isOfGuest)
-			}
-			facts.omitAll(cephOSDWeight)
-			facts.omitAll(cephOSDNumPG)
-		}
-		return slices.DeleteFunc(families, func(f *dto.MetricFamily) bool { return len(f.Metric) == 0 }), err
-	})
+		facts.omitAll(cephOSDWeight)
+		facts.omitAll(cephOSDNumPG)
+	}
+	return slices.DeleteFunc(families, func(f *dto.MetricFamily) bool { return len(f.Metric) == 0 })
 }
 
 func (s Series) isOfGuest() bool {
@@ -95,13 +130,11 @@ func (f Facts) omitAll(family *Family) { f.omit(family, func(Series) bool { retu
 // seenStates remembers the states that each guest and each daemon has had in a scrape. A state that has ended must get the value 0:
 // if its series only ended during a restart of Prometheus, the old state would stay for 5 minutes.
 type seenStates struct {
-	mu   sync.Mutex
+	mu   sync.Mutex                     // held from building the series to the end of omitUnseen, which forgets a state without a series
 	seen map[*Family]map[[2]string]bool // by the values of the two labels
 }
 
 func (h *seenStates) omitUnseen(facts Facts) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
 	if h.seen == nil {
 		h.seen = map[*Family]map[[2]string]bool{}
 	}

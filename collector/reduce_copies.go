@@ -75,15 +75,20 @@ func (r *ring) isAmongFirst(n int, names []string) bool {
 	return slices.Contains(first, r.self)
 }
 
-// omitCopies removes the metrics of the whole cluster, unless this node is one of the n that export them. A node that does not know
-// the others removes nothing.
-func (s *Scrape) omitCopies(ctx context.Context, facts Facts, n int) (omitted bool) {
+// readRing returns nil if the nodes are unknown.
+func (s *Scrape) readRing(ctx context.Context) *ring {
 	r := s.exporter.ring.Load()
 	if read := s.exporter.sources.Corosync; r == nil && read != nil && !s.filter.selects("corosync") { // the first scrape is of Ceph
 		if now, err := read(ctx); err == nil {
 			r = newRing(now)
 		}
 	}
+	return r
+}
+
+// omitCopies removes the metrics of the whole cluster, unless this node is one of the n that export them. A node that does not know
+// the others removes nothing.
+func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 	if r == nil || r.self == "" || len(r.nodes) <= n || s.exporter.opts.Clusters != ScopeAll {
 		return false
 	}

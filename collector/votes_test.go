@@ -4,24 +4,12 @@ import (
 	"reflect"
 	"testing"
 
-	dto "github.com/prometheus/client_model/go"
-
 	"github.com/quorate/quorate/internal/source/corosync"
 	"github.com/quorate/quorate/internal/source/corosync/votequorum"
 )
 
 // factsOf returns the samples that were added.
-func factsOf(m *Metrics) Facts {
-	f := Facts{}
-	for _, one := range m.all {
-		name := one.family.Name
-		if f[name] == nil {
-			f[name] = &dto.MetricFamily{}
-		}
-		f[name].Metric = append(f[name].Metric, one.Metric)
-	}
-	return f
-}
+func factsOf(m *Metrics) Facts { return m.build(demand{}) }
 
 // The page has only the metrics. The votes of a snapshot are those that are compared with real corosync.
 func TestMetricsHaveAllThatTheForecastOfQuorumNeeds(t *testing.T) {

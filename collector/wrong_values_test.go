@@ -37,13 +37,15 @@ const mostSeriesOfAValue = 4
 func (w wrongValueTest) series(answer []byte) (map[string]float64, error) {
 	var m Metrics
 	err := w.collect(answer, &m)
-	all := make(map[string]float64, len(m.all))
-	for _, one := range m.all {
-		key := one.family.Name
-		for _, l := range one.Label {
-			key += " " + l.GetValue()
+	all := map[string]float64{}
+	for name, f := range factsOf(&m) {
+		for _, one := range f.Metric {
+			key := name
+			for _, l := range one.Label {
+				key += " " + l.GetValue()
+			}
+			all[key] = value(one)
 		}
-		all[key] = value(one.Metric)
 	}
 	return all, err
 }
