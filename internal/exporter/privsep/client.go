@@ -27,8 +27,15 @@ type Client struct {
 	gone chan struct{} // closed when the root process has ended
 
 	mu      sync.Mutex
-	last    uint32                    // ID of the last request
-	waiting map[uint32]chan<- message // by ID of the request
+	last    uint32           // ID of the last request
+	waiting map[uint32]*call // by ID of the request
+}
+
+// A call waits for its response. It belongs to receiveAll until done is closed.
+type call struct {
+	response // its value is the pointer to decode into
+	err      error
+	done     chan struct{}
 }
 
 type message struct {
@@ -38,7 +45,7 @@ type message struct {
 
 // NewClient returns a Client on conn. Its goroutine ends when conn is closed.
 func NewClient(conn *net.UnixConn) *Client {
-	c := &Client{conn: conn, gone: make(chan struct{}), waiting: map[uint32]chan<- message{}}
+	c := &Client{conn: conn, gone: make(chan struct{}), waiting: map[uint32]*call{}}
 	go c.receiveAll()
 	return c
 }
@@ -52,6 +59,8 @@ func (c *Client) Close() error { return c.conn.Close() }
 // receiveAll passes each response to the call that waits for it.
 func (c *Client) receiveAll() {
 	defer close(c.gone)
+	var body bytes.Reader
+	decoder := gob.NewDecoder(&body)
 	for {
 		id, m, err := receive(c.conn)
 		if err != nil {
@@ -61,12 +70,26 @@ func (c *Client) receiveAll() {
 		waiting := c.waiting[id]
 		delete(c.waiting, id)
 		c.mu.Unlock()
+		body.Reset(m.body)
 		if waiting != nil {
-			waiting <- m
-		} else if m.file != nil {
+			waiting.file = m.file
+			waiting.err = waiting.decode(decoder, &body)
+			close(waiting.done)
+			continue
+		}
+		_ = new(response).decode(decoder, &body) // it can describe the types of later responses
+		if m.file != nil {
 			_ = m.file.Close()
 		}
 	}
+}
+
+// decode reads the header and the value from the decoder of body. It discards the value if r has no pointer for it.
+func (r *response) decode(decoder *gob.Decoder, body *bytes.Reader) error {
+	if err := decoder.Decode(&r.header); err != nil || body.Len() == 0 {
+		return err
+	}
+	return decoder.Decode(r.value)
 }
 
 func receive(conn *net.UnixConn) (id uint32, m message, err error) {
@@ -115,12 +138,12 @@ func receivedFile(oob []byte) (*os.File, error) {
 // errGone is the error of each request after the end of the root process.
 var errGone = errors.New("the root process of the exporter has ended")
 
-func (c *Client) send(ctx context.Context, r Request) (message, error) {
-	response := make(chan message, 1)
+// send returns nil when the call is done.
+func (c *Client) send(ctx context.Context, r Request, pending *call) error {
 	c.mu.Lock()
 	c.last++
 	id := c.last
-	c.waiting[id] = response
+	c.waiting[id] = pending
 	var b [requestSize]byte
 	binary.BigEndian.PutUint32(b[:], id)
 	b[4] = byte(r)
@@ -129,45 +152,39 @@ func (c *Client) send(ctx context.Context, r Request) (message, error) {
 	_, err := c.conn.Write(b[:])
 	c.mu.Unlock()
 	if err != nil {
-		return message{}, errors.Join(errGone, c.conn.Close())
+		return errors.Join(errGone, c.conn.Close())
 	}
 	select {
-	case m := <-response:
-		return m, nil
+	case <-pending.done:
+		return nil
 	case <-c.gone:
-		return message{}, errGone
+		return errGone
 	case <-ctx.Done():
 	}
 	c.mu.Lock()
+	_, waits := c.waiting[id]
 	delete(c.waiting, id)
 	c.mu.Unlock()
-	select {
-	case m := <-response: // it arrived at the same moment
-		return m, nil
-	default:
-		return message{}, ctx.Err()
+	if waits {
+		return ctx.Err()
 	}
+	<-pending.done // the response has arrived at the same moment, and is being decoded
+	return nil
 }
 
 // Call returns the response to r and the status of the source. With an *Error, the value may be incomplete.
 func Call[T any](ctx context.Context, c *Client, r Request) (v T, s source.Status, err error) {
-	m, err := c.send(ctx, r)
-	if err != nil {
+	pending := &call{response: response{value: &v}, done: make(chan struct{})}
+	if err := c.send(ctx, r, pending); err != nil {
 		return v, s, err
 	}
 	if f, ok := any(&v).(**os.File); ok {
-		*f = m.file
+		*f = pending.file
 	}
-	body := bytes.NewReader(m.body)
-	decoder := gob.NewDecoder(body)
-	var h header
-	err = decoder.Decode(&h)
-	if err == nil && body.Len() > 0 {
-		err = decoder.Decode(&v)
+	if pending.err != nil {
+		return v, s, fmt.Errorf("read the response of the root process: %w", pending.err)
 	}
-	if err != nil {
-		return v, s, fmt.Errorf("read the response of the root process: %w", err)
-	}
+	h := pending.header
 	if h.Failed {
 		err = &Error{h.Text, h.Reason}
 	}

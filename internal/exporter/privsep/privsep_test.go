@@ -83,6 +83,39 @@ func TestARequestThatHangsDoesNotBlockOthers(t *testing.T) {
 	all.Wait()
 }
 
+func TestALateResponseDoesNotDamageTheNextOnes(t *testing.T) {
+	type value struct{ Times map[string]time.Time }
+	web, root, err := Pair()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer root.Close()
+	a := NewClient(web)
+	defer a.Close()
+	sent := response{value: value{map[string]time.Time{"a": time.Unix(7, 0)}}}
+	responses := newSender(root)
+	const nobodyWaits = 99
+	if err := responses.send(nobodyWaits, sent); err != nil { // only this one describes the type
+		t.Fatal(err)
+	}
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	calls.Go(func() {
+		if _, _, err := Call[int](t.Context(), a, 1); err == nil {
+			t.Error("a value of another type is no error")
+		}
+		if v, _, err := Call[value](t.Context(), a, 1); err != nil || v.Times["a"].Unix() != 7 {
+			t.Errorf("%v, %v", v, err)
+		}
+	})
+	for id := range uint32(2) {
+		_, err := io.ReadFull(root, make([]byte, requestSize))
+		if err = errors.Join(err, responses.send(id+1, sent)); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 func TestAFileIsPassed(t *testing.T) {
 	r, w, err := os.Pipe()
 	if err != nil {

@@ -34,7 +34,7 @@ func Serve(ctx context.Context, conn *net.UnixConn, handlers map[Request]Handler
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	var writing sync.Mutex
+	responses := newSender(conn)
 	slots := make(chan struct{}, maxRequests)
 	var request [requestSize]byte
 	for {
@@ -52,20 +52,20 @@ func Serve(ctx context.Context, conn *net.UnixConn, handlers map[Request]Handler
 		slots <- struct{}{}
 		go func() { // ends at the time limit of its source, or with the process
 			defer func() { <-slots }()
-			body, file := handler.response(ctx)
-			if file != nil {
-				defer file.Close()
-			}
-			writing.Lock()
-			defer writing.Unlock()
-			if send(conn, id, body, file) != nil {
+			if responses.send(id, handler.response(ctx)) != nil {
 				cancel() // the other process has ended
 			}
 		}()
 	}
 }
 
-func (h Handler) response(ctx context.Context) ([]byte, *os.File) {
+type response struct {
+	header header
+	value  any      // nil if there is none
+	file   *os.File // nil if there is none
+}
+
+func (h Handler) response(ctx context.Context) response {
 	ctx, cancel := context.WithTimeout(ctx, responseTime)
 	defer cancel()
 	v, err := source.Protect(func() (any, error) { return h.Read(ctx) })
@@ -76,25 +76,45 @@ func (h Handler) response(ctx context.Context) ([]byte, *os.File) {
 	if h.Status != nil {
 		head.Status = h.Status()
 	}
-	file, is := v.(*os.File)
-	if is {
-		v = nil
+	if file, is := v.(*os.File); is {
+		return response{header: head, file: file}
 	}
-	var b bytes.Buffer
-	enc := gob.NewEncoder(&b)
-	if err := enc.Encode(head); err != nil {
-		panic(err) // a plain struct
-	}
-	if v != nil {
-		end := b.Len()
-		if err := enc.Encode(v); err != nil { // only if gob cannot encode the type, which tests find
-			b.Truncate(end)
-		}
-	}
-	return b.Bytes(), file
+	return response{header: head, value: v}
 }
 
-func send(conn *net.UnixConn, id uint32, body []byte, file *os.File) error {
+// A sender writes all responses as one gob stream, so that each type is described and compiled only once.
+type sender struct {
+	conn *net.UnixConn
+
+	mu      sync.Mutex
+	body    bytes.Buffer
+	encoder *gob.Encoder // writes to body
+}
+
+func newSender(conn *net.UnixConn) *sender {
+	s := &sender{conn: conn}
+	s.encoder = gob.NewEncoder(&s.body)
+	return s
+}
+
+// send writes a response, and closes its file.
+func (s *sender) send(id uint32, r response) error {
+	if r.file != nil {
+		defer r.file.Close()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.body.Reset()
+	if err := s.encoder.Encode(r.header); err != nil {
+		panic(err) // a plain struct
+	}
+	if r.value != nil {
+		_ = s.encoder.Encode(r.value) // fails only if gob cannot encode the type, which tests find
+	}
+	return writeMessage(s.conn, id, s.body.Bytes(), r.file)
+}
+
+func writeMessage(conn *net.UnixConn, id uint32, body []byte, file *os.File) error {
 	var head [headSize]byte
 	binary.BigEndian.PutUint32(head[:], id)
 	binary.BigEndian.PutUint32(head[4:], uint32(len(body)))
