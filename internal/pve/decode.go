@@ -49,11 +49,12 @@ func readRows[T any](d *json.Decoder, body []byte, complete func(*T) bool) (all 
 		return nil, nil, err
 	}
 	all = make([]T, 0, min(bytes.Count(body, []byte("},{"))+1, maxRows/2))
+	var row T // outside of the loop, because it is on the heap
 	for i := 0; d.More(); i++ {
 		if i == maxRows { // a short row such as null takes a hundred times its size in memory
 			return nil, nil, &Error{Kind: TooLarge, Text: fmt.Sprintf("the reply has more than %d rows", maxRows)}
 		}
-		var row T
+		row = *new(T)
 		start := d.InputOffset()
 		err := d.Decode(&row)
 		if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) || errors.Is(err, io.ErrUnexpectedEOF) {

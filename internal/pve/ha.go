@@ -241,7 +241,9 @@ func (m haManager) snapshot(config map[string]HAResource, lrms map[string]haLRM,
 	// A service can be missing in the configuration.
 	all := slices.AppendSeq(slices.Collect(maps.Keys(m.Services)), maps.Keys(config))
 	slices.Sort(all)
-	for _, sid := range slices.Compact(all) {
+	all = slices.Compact(all)
+	h.Services = slices.Grow(h.Services, len(all))
+	for _, sid := range all {
 		s, known := m.Services[sid]
 		c := config[sid]
 		h.Services = append(h.Services, HAService{

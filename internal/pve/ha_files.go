@@ -7,42 +7,17 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"reflect"
 	"regexp"
 	"strings"
 	"time"
 )
 
 // HAFromFiles returns a function that reads the HA state from the files below etcPVE, which is /etc/pve. It works without
-// the API. It ignores its context, because a read of pmxcfs cannot be interrupted.
+// the API. It ignores its context, because a read of pmxcfs cannot be interrupted. Only one call may run at a time.
 func HAFromFiles(etcPVE fs.FS, now func() time.Time) HAReadFunc {
-	read := func(etcPVE fs.FS) (HA, error) {
-		members, err := ReadMembersFile(etcPVE)
-		if err != nil {
-			return HA{}, err
-		}
-		var manager haManager
-		if err := readHAStatus(etcPVE, "ha/manager_status", &manager); err != nil {
-			return HA{}, err
-		}
-		resources, err := ReadFileIfExists(etcPVE, "ha/resources.cfg")
-		if err != nil {
-			return HA{}, err
-		}
-		nodes := members.Nodes // not the directories: those of removed nodes stay
-		if len(nodes) == 0 {
-			nodes = []Member{{Name: members.Node}}
-		}
-		lrms := map[string]haLRM{}
-		for _, n := range nodes {
-			var l haLRM
-			if readHAStatus(etcPVE, path.Join("nodes", n.Name, "lrm_status"), &l) == nil { // as in the API, a bad file costs only its own node
-				lrms[n.Name] = l
-			}
-		}
-		h := manager.snapshot(parseHAResources(string(resources)), lrms, now())
-		h.Quorate = members.Serves()
-		return h, nil
-	}
+	var files parsedHAFiles
+	read := func(etcPVE fs.FS) (HA, error) { return files.read(etcPVE, now) }
 	return func(context.Context) (HA, error) {
 		h, err := whileMounted(etcPVE, read)
 		if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
@@ -52,16 +27,79 @@ func HAFromFiles(etcPVE fs.FS, now func() time.Time) HAReadFunc {
 	}
 }
 
-// readHAStatus reads a JSON file, which is missing or empty if HA was never used.
-func readHAStatus[T any](etcPVE fs.FS, name string, out *T) error {
-	b, err := ReadFileIfExists(etcPVE, name)
-	if err != nil || len(bytes.TrimSpace(b)) == 0 {
-		return err
+// parsedHAFiles has the files of the last read.
+type parsedHAFiles struct {
+	manager   parsedFile[haManager]
+	resources parsedFile[map[string]HAResource]
+	lrms      map[string]parsedFile[haLRM] // by node
+}
+
+func (f *parsedHAFiles) read(etcPVE fs.FS, now func() time.Time) (HA, error) {
+	members, err := ReadMembersFile(etcPVE)
+	if err != nil {
+		return HA{}, err
 	}
-	if err := UnmarshalStrict(b, out); err != nil {
-		return fmt.Errorf("read %s: %w", name, err)
+	manager, err := f.manager.read(etcPVE, "ha/manager_status", parseHAStatus)
+	if err != nil {
+		return HA{}, err
 	}
-	return nil
+	resources, err := f.resources.read(etcPVE, "ha/resources.cfg", func(text []byte) (map[string]HAResource, error) {
+		return parseHAResources(string(text)), nil
+	})
+	if err != nil {
+		return HA{}, err
+	}
+	h := manager.snapshot(resources, f.readLRMs(etcPVE, members), now())
+	h.Quorate = members.Serves()
+	return h, nil
+}
+
+// readLRMs returns the status of each node. As in the API, a bad file costs only its own node.
+func (f *parsedHAFiles) readLRMs(etcPVE fs.FS, members Members) map[string]haLRM {
+	nodes := members.Nodes // not the directories: those of removed nodes stay
+	if len(nodes) == 0 {
+		nodes = []Member{{Name: members.Node}}
+	}
+	lrms := map[string]haLRM{}
+	files := map[string]parsedFile[haLRM]{}
+	for _, n := range nodes {
+		file := f.lrms[n.Name]
+		if l, err := file.read(etcPVE, path.Join("nodes", n.Name, "lrm_status"), parseHAStatus); err == nil {
+			lrms[n.Name] = l
+			files[n.Name] = file
+		}
+	}
+	f.lrms = files
+	return lrms
+}
+
+// A parsedFile is read each time, but parsed only if its text has changed. The times in pmxcfs have only whole seconds.
+type parsedFile[T any] struct {
+	text  []byte
+	value T
+}
+
+// read returns the zero value for a file that is missing or empty, as those of HA are if it was never used.
+func (f *parsedFile[T]) read(etcPVE fs.FS, name string, parse func([]byte) (T, error)) (T, error) {
+	var zero T
+	text, err := ReadFileIfExists(etcPVE, name)
+	if err != nil || len(bytes.TrimSpace(text)) == 0 {
+		return zero, err
+	}
+	if !bytes.Equal(text, f.text) {
+		value, err := parse(text)
+		if err != nil {
+			return zero, fmt.Errorf("read %s: %w", name, err)
+		}
+		*f = parsedFile[T]{text, value}
+	}
+	return f.value, nil
+}
+
+// parseHAStatus reads a status like the same one within a reply of the API: in one pass, unless it has a wrong value.
+func parseHAStatus[T any](text []byte) (status T, err error) {
+	err = decodeValue(bytes.TrimSpace(text), reflect.ValueOf(&status).Elem(), "")
+	return status, err
 }
 
 // haSection matches a section: a line "TYPE: NAME", and indented lines "KEY VALUE".

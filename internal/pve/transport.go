@@ -199,7 +199,7 @@ func (r request) to(ctx context.Context, endpoint *url.URL) *http.Request {
 
 // read replaces the body of res by a copy in memory.
 func (t *transport) read(ctx context.Context, r request, endpoint *url.URL, res *http.Response) *Error {
-	body, err := io.ReadAll(io.LimitReader(res.Body, t.maxReply+1))
+	body, err := readBody(res, t.maxReply+1)
 	if err == nil && (r.repeatable || len(body) == 0) {
 		err = ctx.Err() // the server may have ended its reply because the request was cancelled
 	}
@@ -215,6 +215,16 @@ func (t *transport) read(ctx context.Context, r request, endpoint *url.URL, res 
 	}
 	res.Body, res.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
 	return nil
+}
+
+// readBody reads up to limit bytes. pveproxy sends the length, with which one buffer is enough.
+func readBody(res *http.Response, limit int64) ([]byte, error) {
+	if res.ContentLength <= 0 || res.Body == http.NoBody {
+		return io.ReadAll(io.LimitReader(res.Body, limit))
+	}
+	body := make([]byte, min(res.ContentLength, limit))
+	n, err := io.ReadFull(res.Body, body)
+	return body[:n], err
 }
 
 // failure returns an Error about r. endpoint is nil if the request was not sent.

@@ -35,6 +35,10 @@ type Text string
 
 // UnmarshalJSON reads 12, "12", 12.0, true, false, "" and null.
 func (i *Int) UnmarshalJSON(b []byte) error {
+	if n, err := strconv.ParseInt(string(b), 10, 64); err == nil { // the usual form, without a copy on the heap
+		*i = Int{n, true}
+		return nil
+	}
 	*i = Int{}
 	s, ok := scalar(b)
 	if n, err := strconv.ParseInt(s, 10, 64); ok && err == nil {
