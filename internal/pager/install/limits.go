@@ -14,7 +14,7 @@ import (
 )
 
 // The series that a pager stores, for each part of a cluster. A node counts with ten disks and OSDs. `make bench` shows the real
-// number beside this estimate.
+// number.
 type seriesPer struct{ node, link, guest int }
 
 func allSeries() seriesPer  { return seriesPer{node: 1900, link: 32, guest: 105} }

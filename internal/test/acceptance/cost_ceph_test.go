@@ -99,7 +99,9 @@ func auditLog(t *testing.T, l *lab.Lab) (lines, bytes int) {
 	}
 	seen := map[string]bool{}
 	for line := range strings.Lines(string(text)) {
-		if strings.Contains(line, "entity='client.quorate'") && !seen[line] {
+		// The manager logs a command that a monitor has passed on with the monitor's name.
+		ours := strings.Contains(line, "entity='client.quorate'") || strings.Contains(line, "entity='mon.'")
+		if ours && !seen[line] {
 			seen[line] = true
 			bytes += len(line)
 		}

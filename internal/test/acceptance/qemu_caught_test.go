@@ -65,7 +65,7 @@ func schedule(kinds []migrationKind) (mixed []migrationKind) {
 }
 
 // TestLabMigrationsCaughtAll makes migrations of every kind and holds what the exporters counted
-// against what was made; 100 under make bench. It prints how many were seen to their end, and how far
+// against what was made; 100 under make bench-more. It prints how many were seen to their end, and how far
 // the guest's pause as told is from the one that the guest itself felt.
 func TestLabMigrationsCaughtAll(t *testing.T) {
 	l := vmLab(t, quietVM, busyVM)

@@ -53,7 +53,7 @@ func needVMs(t *testing.T) {
 	}
 }
 
-// benching says that this is make bench: figures count, and there is time to make many.
+// benching says that this is make bench or bench-more: figures count, and there is time to make many.
 func benching() bool { return os.Getenv("QUORATE_BENCH") != "" }
 
 // startWatchers starts exporters on all nodes, and returns when each VM has been looked at: what one
@@ -233,7 +233,7 @@ func spread(values []time.Duration) string {
 }
 
 // TestLabMigrationsPauseNoLonger compares how long guests stand with exporters on all nodes and
-// without, in turns; 50 migrations under make bench. Its figures mean little on a machine that has
+// without, in turns; 50 migrations under make bench-more. Its figures mean little on a machine that has
 // other work. The played Proxmox VE takes no reply but its own, so that a migration that was
 // disturbed fails.
 func TestLabMigrationsPauseNoLonger(t *testing.T) {
