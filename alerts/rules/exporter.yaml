@@ -179,7 +179,7 @@ groups:
       - record: quorate:node_status_unknown:seen
         expr: |
           max by (cluster, node) (
-            label_replace(pve_up{id=~"node/.+"} == 1 unless on (cluster, id) pve_uptime_seconds, "node", "$1", "id", "node/(.+)")
+            label_replace(pve_up{id=~"node/.+"} == 1 unless on (cluster, id) pve_uptime_seconds{id=~"node/.+"}, "node", "$1", "id", "node/(.+)")
           )
           and on (cluster)
           (pve_uptime_seconds{id=~"node/.+"} or ((pve_storage_info or pve_guest_info) unless on (cluster, instance, id) pve_up))
@@ -260,11 +260,22 @@ groups:
       - record: quorate:source_failed
         expr: quorate_source_up == 0
 
+      # Only a source that has had a long fault gets a series :lasting. A week of 0 for all sources is slow to read.
+      - record: quorate:source_down:long
+        expr: min_over_time(quorate:source_down[5m]) > 0
+
       - record: quorate:source_down:lasting
-        expr: min_over_time(quorate:source_down[6m]) == 0 or quorate:source_down and quorate:source_down offset 6m
+        expr: |
+          (min_over_time(quorate:source_down[6m]) == 0 or quorate:source_down and quorate:source_down offset 6m)
+          and present_over_time(quorate:source_down:long[7d])
+
+      - record: quorate:source_stuck:long
+        expr: min_over_time(quorate:source_stuck[5m]) > 0
 
       - record: quorate:source_stuck:lasting
-        expr: min_over_time(quorate:source_stuck[6m]) == 0 or quorate:source_stuck and quorate:source_stuck offset 6m
+        expr: |
+          (min_over_time(quorate:source_stuck[6m]) == 0 or quorate:source_stuck and quorate:source_stuck offset 6m)
+          and present_over_time(quorate:source_stuck:long[7d])
 
       # Infinite if the API has answered for 2 minutes, and the token has no such time. Unknown after the token has expired.
       - record: quorate:token_expiry_timestamp_seconds:min

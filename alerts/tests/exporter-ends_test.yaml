@@ -41,3 +41,20 @@ tests:
       - {series: 'quorate_scrape_collector_success{cluster="a",job="proxmox",instance="pve1:9921",collector="corosync"}', values: '0x44 1x45'}
     promql_expr_test:
       - {eval_time: 22m, expr: 'count_over_time(ALERTS{alertname="QuorateCollectorFailing", alertstate="firing"}[1h])', exp_samples: []}
+
+  - name: only the end of a long fault of a source is stored
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x20'}
+      - {series: 'quorate_source_up{cluster="a",job="proxmox",instance="pve1:9921",source="corosync"}', values: '1x20'}
+      - {series: 'quorate_source_up{cluster="a",job="proxmox",instance="pve1:9921",source="ha"}', values: '1 0 0 1x17'}
+      - {series: 'quorate_source_up{cluster="a",job="proxmox",instance="pve1:9921",source="pve"}', values: '1 0x9 1x9'}
+      - {series: 'quorate_source_up{cluster="a",job="proxmox",instance="pve1:9921",source="qmp"}', values: '1 0x9 1x9'}
+      - {series: 'quorate_source_stuck_seconds{cluster="a",job="proxmox",instance="pve1:9921",source="qmp"}', values: '0 40+60x9 0x9'}
+    promql_expr_test:
+      - expr: max by (source) (quorate:source_down:lasting)
+        eval_time: 20m
+        exp_samples: [{labels: '{source="pve"}', value: 0}]
+      - expr: max by (source) (quorate:source_stuck:lasting)
+        eval_time: 20m
+        exp_samples: [{labels: '{source="qmp"}', value: 0}]
