@@ -52,15 +52,15 @@ groups:
       # The time since which a guest is off or does not answer, for any reason. A container that moves is off for a moment.
       - record: quorate:guest_off
         expr: |
-          bottomk by (cluster, id) (1, quorate:guest_not_running < time() - 30 unless on (cluster, id) quorate:guest_up == 1)
-          or on (cluster, id) (quorate:guest_node_lost unless on (cluster, id) quorate:guest_up == 1)
+          (bottomk by (cluster, id) (1, quorate:guest_not_running < time() - 30) or on (cluster, id) quorate:guest_node_lost)
+          unless on (cluster, id) quorate:guest_up == 1
           or on (cluster, id)
           min by (cluster, id) (
             quorate:alert:since{alertname=~"GuestDown|GuestStillDown|HAServiceError"} unless on (cluster, id) quorate:guest_up == 1
             or label_replace(quorate:alert:since{alertname=~"VMStoppedByError|VMPausedAfterMigration"}, "id", "qemu/$1", "vmid", "(.+)")
           )
           * on (cluster, id) group_left (node, name)
-          topk by (cluster, id) (1, group by (cluster, id, node, name) (pve_guest_info{name!=""} or on (cluster, id) pve_guest_info))
+          topk by (cluster, id) (1, group by (cluster, id, node, name) (pve_guest_info{name!=""}) or on (cluster, id) pve_guest_info{name=""})
 
       # The time in which HA restarts a guest of a lost node. Absent if the exporters do not expect that.
       - record: quorate:guest_restart:seconds

@@ -166,14 +166,12 @@ groups:
       # 95 % of the round trips are faster than this. The second half is for a Prometheus that stores only native histograms.
       - record: quorate:link_rtt:p95
         expr: |
-          (
-            histogram_quantile(0.95, sum by (cluster, instance, node, link, le) (
-              label_replace(rate(corosync_link_probe_rtt_seconds_bucket[5m]), "node", "$1", "peer", "(.+)")
-            ))
-            or
-            histogram_quantile(0.95, sum by (cluster, instance, node, link) (
-              label_replace(rate(corosync_link_probe_rtt_seconds[5m]), "node", "$1", "peer", "(.+)")
-            ))
+          max by (cluster, instance, node, link) (
+            label_replace(
+              histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds_bucket[5m]))
+              or histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds[5m])),
+              "node", "$1", "peer", "(.+)"
+            )
           )
           unless on (cluster, instance, node, link) (quorate:link_down == 1)
           and on (cluster, instance) (corosync_quorate == 1)

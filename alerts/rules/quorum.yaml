@@ -63,7 +63,7 @@ groups:
       - record: quorate:cluster_unreachable
         expr: |
           0 * (quorate:cluster_quorate == 1 and on (cluster) up{job="proxmox"} == 1)
-          or 0 * group by (cluster) (up{job="proxmox"} == 1 unless on (cluster) (pve_cluster_quorum or pve_up{id!~"(qemu|lxc)/.+"}))
+          or 0 * group by (cluster) (up{job="proxmox"} == 1 unless on (cluster) (pve_cluster_quorum or pve_up{id=~"(cluster|node|storage)/.+"}))
           or min_over_time(quorate:cluster_silent[2m]) == 1 and quorate:cluster_silent offset 2m == 1
 
       # 1 if no node that answers has quorum, unless the outage has begun with the silence of all nodes.
