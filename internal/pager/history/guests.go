@@ -202,8 +202,8 @@ func (b *builder) otherAbsences(told []absence) {
 
 // halted reports VMs that QEMU did not run, while Proxmox VE showed them as running.
 func (b *builder) halted() {
-	halted := "max by (cluster, vmid, status) " + reported(`qemu_vm_halted{status!~"paused|suspended"}`) + " == 1"
-	for _, s := range b.readAny(halted) {
+	halted := fault{selector: `qemu_vm_halted{status!~"paused|suspended"}`, value: 1, by: "cluster, vmid, status"}
+	for _, s := range b.readFault(halted) {
 		b.add("guest", s, "QEMU had stopped %s with the status %s", b.nameOf(guestOf(s), s), s.label("status"))
 		b.events[len(b.events)-1].alone = true
 	}

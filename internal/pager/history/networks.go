@@ -9,7 +9,8 @@ func (b *builder) networks() {
 		b.add("network", s, format, args...)
 		b.events[len(b.events)-1].alone = true
 	}
-	for _, group := range groups(b.readAny("group by (cluster, node, network, text) "+reported("quorate_network_fault_info")), "network") {
+	down := fault{selector: "quorate_network_fault_info", value: 1, by: "cluster, node, network, text"}
+	for _, group := range groups(b.readFault(down), "network") {
 		s := whole(group)
 		nodes := names(group, "node")
 		why := names(group, "text")
@@ -28,7 +29,8 @@ func (b *builder) networks() {
 			add(s, "%s was cut off from the network %s, although no port was known to be down", s.label("node"), s.label("network"))
 		}
 	}
-	for _, s := range b.readAny("min by (cluster, node, device, bond) " + reported(`quorate_network_port_up{bond!=""}`) + " == 0") {
+	lostPort := fault{selector: `quorate_network_port_up{bond!=""}`, value: 0, by: "cluster, node, device, bond"}
+	for _, s := range b.readFault(lostPort) {
 		add(s, "%s of %s had lost its port %s", s.label("bond"), s.label("node"), s.label("device"))
 	}
 }

@@ -176,16 +176,3 @@ func (b *builder) queryEach(expr string) (runs []span) {
 	slices.SortStableFunc(runs, func(a, b span) int { return a.from.Compare(b.from) })
 	return runs
 }
-
-// readAny returns the times in which any pager had a result. It is for faults that a node reports about itself.
-func (b *builder) readAny(expr string) []span {
-	if b.err != nil || len(b.pagers) == 1 {
-		return b.read(expr)
-	}
-	found, err := parallel.Map(b.pagers, func(r reader) ([]span, error) {
-		r.steady = nil
-		return r.runs(b.ctx, r.whileRunning(expr))
-	})
-	b.err = client.OneLine(err)
-	return b.join(slices.Concat(found...))
-}
