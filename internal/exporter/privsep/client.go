@@ -73,20 +73,20 @@ func (c *Client) receiveAll() {
 		body.Reset(m.body)
 		if waiting != nil {
 			waiting.file = m.file
-			waiting.err = waiting.decode(decoder, &body)
+			waiting.err = waiting.decode(decoder)
 			close(waiting.done)
 			continue
 		}
-		_ = new(response).decode(decoder, &body) // it can describe the types of later responses
+		_ = new(response).decode(decoder) // it can describe the types of later responses
 		if m.file != nil {
 			_ = m.file.Close()
 		}
 	}
 }
 
-// decode reads the header and the value from the decoder of body. It discards the value if r has no pointer for it.
-func (r *response) decode(decoder *gob.Decoder, body *bytes.Reader) error {
-	if err := decoder.Decode(&r.header); err != nil || body.Len() == 0 {
+// decode reads the header and the value. It discards the value if r has no pointer for it.
+func (r *response) decode(decoder *gob.Decoder) error {
+	if err := decoder.Decode(&r.header); err != nil || !r.header.HasValue {
 		return err
 	}
 	return decoder.Decode(r.value)

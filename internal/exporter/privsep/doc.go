@@ -36,6 +36,8 @@ type header struct {
 	Text   string // of the error
 	Reason string // source.Reason of the error
 	Status source.Status
+
+	HasValue bool // else a value that gob cannot encode would arrive as an empty one
 }
 
 // An Error is an error of the root process. errors.Is matches errors with the same Reason.

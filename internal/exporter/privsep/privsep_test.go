@@ -116,6 +116,39 @@ func TestALateResponseDoesNotDamageTheNextOnes(t *testing.T) {
 	}
 }
 
+func TestAValueThatCannotBeSentIsAnErrorEachTime(t *testing.T) {
+	type guest struct{ Name string }
+	a, _ := halves(t, map[Request]Handler{1: returns([]*guest{{"a"}, nil}, nil), 2: returns([]*guest{{"a"}}, nil)})
+	for range 2 {
+		if v, _, err := Call[[]*guest](t.Context(), a, 1); err == nil {
+			t.Errorf("got %v and no error", v)
+		}
+		if v, _, err := Call[[]*guest](t.Context(), a, 2); err != nil || len(v) != 1 {
+			t.Errorf("the next response: %v, %v", v, err)
+		}
+	}
+}
+
+func TestCallsThatGiveUpDoNotChangeOtherResponses(t *testing.T) {
+	times := map[string][]time.Time{"a": {time.Unix(7, 0)}}
+	a, _ := halves(t, map[Request]Handler{1: returns(times, nil), 2: returns([]byte("text"), kind("broken"))})
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	var all sync.WaitGroup
+	defer all.Wait()
+	for range 4 {
+		all.Go(func() {
+			for range 100 {
+				_, _, _ = Call[map[string][]time.Time](ended, a, 1)
+				_, _, _ = Call[[]byte](ended, a, 2)
+				if v, _, err := Call[map[string][]time.Time](t.Context(), a, 1); err != nil || len(v["a"]) != 1 {
+					t.Errorf("%v, %v", v, err)
+				}
+			}
+		})
+	}
+}
+
 func TestAFileIsPassed(t *testing.T) {
 	r, w, err := os.Pipe()
 	if err != nil {

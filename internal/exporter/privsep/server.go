@@ -105,11 +105,12 @@ func (s *sender) send(id uint32, r response) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.body.Reset()
+	r.header.HasValue = r.value != nil
 	if err := s.encoder.Encode(r.header); err != nil {
 		panic(err) // a plain struct
 	}
 	if r.value != nil {
-		_ = s.encoder.Encode(r.value) // fails only if gob cannot encode the type, which tests find
+		_ = s.encoder.Encode(r.value) // the client reports a value that is missing
 	}
 	return writeMessage(s.conn, id, s.body.Bytes(), r.file)
 }
