@@ -176,7 +176,7 @@ func (s *Scrape) Gather() ([]*dto.MetricFamily, error) { return s.gather(demand{
 
 func (s *Scrape) gather(d demand) []*dto.MetricFamily {
 	families, err := s.metrics.gather(d)
-	if derived := s.derived(NewFacts(families)); len(derived.families) > 0 {
+	if derived := s.derived(NewFacts(families), d); len(derived.families) > 0 {
 		more, _ := derived.Gather()
 		families = append(families, more...) // mergedGatherer sorts
 	}
@@ -216,7 +216,7 @@ func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
 }
 
 // derived returns the metrics that need those of several collectors: the faults, nodeLossTolerated and the forecast of each guest.
-func (s *Scrape) derived(f Facts) (m Metrics) {
+func (s *Scrape) derived(f Facts, d demand) (m Metrics) {
 	e := s.exporter
 	hasCorosync, hasFaults := slices.Contains(e.Names(), "corosync"), slices.Contains(e.Names(), "faults")
 	if !hasCorosync && !hasFaults {
@@ -241,6 +241,9 @@ func (s *Scrape) derived(f Facts) (m Metrics) {
 	if hasFaults && s.filter.selects("faults") {
 		s.observeFaults(&m, f, state)
 		e.guests.Store(new(s.faults.Guests))
+	}
+	if d.noCopies && !state.MayNeedLocalRead() {
+		return m
 	}
 	if hasCorosync && s.filter.selects("corosync") {
 		for _, l := range state.Losses() {

@@ -40,17 +40,26 @@ func ForecastSpec() Spec {
 			if m.failover, err = s.Failover(ctx); m.failover == nil {
 				return err
 			}
-			for guest, storages := range m.failover.DisksOn {
-				for _, name := range storages {
-					m.Add(guestStorage, 1, guest.Label(), name)
+			disksOn := m.failover.DisksOn
+			m.addOnDemand(func(m *Metrics, d demand) {
+				if !d.noCopies {
+					m.addGuestStorages(disksOn)
 				}
-			}
+			})
 			for _, a := range m.failover.Accepted {
 				m.Add(riskAccepted, 1, riskLabel(a), a.Subject)
 			}
 			m.addDrills(m.failover.Drills)
 			return err
 		},
+	}
+}
+
+func (m *Metrics) addGuestStorages(disksOn map[pve.GuestID][]string) {
+	for guest, storages := range disksOn {
+		for _, name := range storages {
+			m.Add(guestStorage, 1, guest.Label(), name)
+		}
 	}
 }
 

@@ -53,8 +53,9 @@ var copiesOmitted = NewGauge("quorate_scrape_copies_omitted",
 // A demand says which series need not be built, because a Reduction removes them and nothing is derived from them. It only saves
 // time: the response is the same with the zero value, which builds all.
 type demand struct {
-	noUsage bool
-	states  *seenStates // nil for all states
+	noUsage  bool
+	noCopies bool        // other nodes export the metrics of the collectors pve and forecast
+	states   *seenStates // nil for all states
 }
 
 // statesOf returns those of all states for which a guest needs a series.
@@ -73,18 +74,21 @@ func (d demand) statesOf(f *Family, id, current string, all []string) (needed []
 
 // Reduced returns the metrics of the scrape without those that r leaves out.
 func (s *Scrape) Reduced(ctx context.Context, r Reduction) prometheus.Gatherer {
-	d := demand{noUsage: r.NoUsage}
-	if r.SeenStates {
-		d.states = &s.exporter.states
-	}
-	return prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) { return s.reduce(ctx, r, d), nil })
+	return prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
+		var nodes *ring
+		d := demand{noUsage: r.NoUsage}
+		if r.Copies > 0 {
+			nodes = s.readRing(ctx)
+			d.noCopies = s.omitsPVE(nodes, r.Copies)
+		}
+		if r.SeenStates {
+			d.states = &s.exporter.states
+		}
+		return s.reduce(r, nodes, d), nil
+	})
 }
 
-func (s *Scrape) reduce(ctx context.Context, r Reduction, d demand) []*dto.MetricFamily {
-	var nodes *ring
-	if r.Copies > 0 {
-		nodes = s.readRing(ctx) // before the lock, because corosync can hang
-	}
+func (s *Scrape) reduce(r Reduction, nodes *ring, d demand) []*dto.MetricFamily {
 	if r.SeenStates {
 		s.exporter.states.mu.Lock()
 		defer s.exporter.states.mu.Unlock()

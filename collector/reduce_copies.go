@@ -86,10 +86,20 @@ func (s *Scrape) readRing(ctx context.Context) *ring {
 	return r
 }
 
+func (s *Scrape) mayOmitCopies(r *ring, n int) bool {
+	return r != nil && r.self != "" && len(r.nodes) > n && s.exporter.opts.Clusters == ScopeAll
+}
+
+// omitsPVE reports whether omitCopies will remove the metrics of the collector pve.
+func (s *Scrape) omitsPVE(r *ring, n int) bool {
+	hasPVE := slices.Contains(s.exporter.Names(), "pve") && s.filter.selects("pve")
+	return hasPVE && s.mayOmitCopies(r, n) && !r.isAmongFirst(n, r.candidates())
+}
+
 // omitCopies removes the metrics of the whole cluster, unless this node is one of the n that export them. A node that does not know
 // the others removes nothing.
 func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
-	if r == nil || r.self == "" || len(r.nodes) <= n || s.exporter.opts.Clusters != ScopeAll {
+	if !s.mayOmitCopies(r, n) {
 		return false
 	}
 	ownGuests := r.guestsToKeep(facts)

@@ -47,10 +47,35 @@ func (r *failover) unseenIssue(node string, n pve.Need) FailoverIssue {
 	return issue
 }
 
+// MayNeedLocalRead is false if no forecast has a GuestForecast.Here. This exporter then knows nothing that others do not.
+func (s State) MayNeedLocalRead() bool {
+	if s.Failover == nil {
+		return false
+	}
+	for _, needs := range s.Failover.Guests {
+		if mayNeedLocalRead(s.Failover, needs) {
+			return true
+		}
+	}
+	return false
+}
+
+func mayNeedLocalRead(f *pve.Failover, needs pve.GuestNeeds) bool {
+	return slices.ContainsFunc(needs.Needs, func(n pve.Need) bool {
+		switch n.Kind {
+		case pve.NeedVolume, pve.NeedStorage, pve.NeedBridge, pve.NeedPCI, pve.NeedUSB:
+			return false
+		case pve.NeedFile:
+			return f.HostPath(f.Self, n) != ""
+		}
+		return true
+	})
+}
+
 // outcomeHere returns GuestForecast.Here.
 func (r *failover) outcomeHere(v *service, needs pve.GuestNeeds) Outcome {
 	self, isLeft := find(r.left, func(t *target) bool { return t.Name == r.Failover.Self })
-	if !isLeft {
+	if !isLeft || !mayNeedLocalRead(r.Failover, needs) {
 		return ""
 	}
 	if a := r.try(v, needs, self); a.needsLocalRead {
