@@ -24,7 +24,8 @@ function readAnswer(page, title) {
 function readRow(element) {
   const cells = [...element.cells].map(cell => ({text: cell.textContent, order: Number(cell.getAttribute("data-order") ?? NaN)}));
   const text = cells.map(cell => cell.text).join(" ").toLowerCase();
-  return {element, cells, text, lasts: element.querySelector("[data-lasts]") !== null};
+  const faulty = element.querySelector(".critical, .warning, .unknown") !== null;
+  return {element, cells, text, faulty, lasts: element.querySelector("[data-lasts]") !== null};
 }
 
 function choiceOf(id) {
@@ -83,7 +84,8 @@ function arrangeTable(list, words) {
   const matching = rows.filter(row => matches(row, words, wanted));
   sortRows(matching, heads, choice);
   const limit = rowLimit(list, words, choice);
-  const shown = matching.filter((row, i) => i < limit || row.lasts);
+  const listsThePast = Number(list.dataset.shown) > 0; // its faults are over, unless they last
+  const shown = matching.filter((row, i) => i < limit || row.lasts || (row.faulty && !listsThePast));
   const body = list.querySelector("tbody");
   for (const row of shown) {
     const copy = body.appendChild(row.element.cloneNode(true));
@@ -161,17 +163,19 @@ function replaceVerdict(word) {
   document.title = answer.title.replace(/^.*?: /, word + ": ");
 }
 
-// refresh reads the page again and again, until the signal ends that. A response that arrives after the signal is not shown.
+// refresh reads the page again and again, until the signal ends that. A response that arrives after the signal only replaces
+// outdated values, and stays marked as outdated: a wall display can change its tab sooner than the exporter answers.
 async function refresh(signal) {
   if (signal.aborted) return;
   try {
     const response = await fetch("/", {cache: "no-store", signal: AbortSignal.timeout(20000)});
     if (!response.ok) throw new Error(response.statusText);
     const page = new DOMParser().parseFromString(await response.text(), "text/html");
-    if (signal.aborted) return;
+    if (signal.aborted && !document.body.classList.contains("paused")) return;
     if (!page.querySelector("main #overview")) throw new Error("not the status page");
     answer = readAnswer(page.body, page.title);
     draw();
+    if (signal.aborted) return;
     document.title = answer.title;
     document.body.classList.remove("stale");
   } catch {

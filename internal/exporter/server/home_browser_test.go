@@ -161,6 +161,36 @@ func TestBrowserSearchesAndSortsAllRowsOfALongTable(t *testing.T) {
 	b.expect(rows, "200")
 }
 
+func TestBrowserFoldsNoFaultyGuest(t *testing.T) {
+	b := newBrowser(t)
+	b.open(servePage(t, sample{nodes: 3, guests: 900, faults: true}.view(t, time.Now())).url+"/#guests", desk())
+	const faulty = `document.querySelectorAll("#guests tbody tr:has(.critical, .warning, .unknown)").length`
+	b.expect(faulty, "273") // of the 300 guests on the dead node, 27 were off
+	b.click("th button", "Guest")
+	b.expect(faulty, "273")
+	b.search("ct:")
+	b.expect(faulty, "55")
+	b.search("vm:")
+	b.expect(faulty, "218")
+}
+
+// A wall display can change its tab sooner than the exporter of a faulty cluster answers.
+func TestBrowserKeepsAResponseThatArrivesInAHiddenTab(t *testing.T) {
+	b := newBrowser(t)
+	page := servePage(t, sample{nodes: 3, guests: 5}.view(t, time.Now()))
+	b.open(page.url, desk())
+	func() {
+		page.hang.Lock()
+		defer page.hang.Unlock()
+		b.eval(`restart()`)
+		b.call("Target.createTarget", `{"url":"about:blank"}`)
+		b.expect("document.visibilityState", "hidden")
+		page.view.Store(new(sample{nodes: 3, guests: 5, faults: true}.view(t, time.Now())))
+	}()
+	b.expect(texts("#updating, h1"), "Updating. The values are outdated.,lab: NOT HEALTHY")
+	b.expect("document.title", "paused: lab")
+}
+
 func TestBrowserShowsNoOldStateAsCurrentAfterAPause(t *testing.T) {
 	b := newBrowser(t)
 	page := servePage(t, sample{nodes: 3, guests: 5}.view(t, time.Now()))
