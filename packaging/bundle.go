@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/text/atomicfile"
 	"github.com/quorate/quorate/internal/text/glob"
 )
 
@@ -195,14 +196,5 @@ func makeReadableDir(dir string) error {
 
 // ReplaceFile writes a file. Other programs see either the old or the complete new file.
 func ReplaceFile(path string, data []byte, mode fs.FileMode) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".quorate-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name()) // does nothing after the rename
-	_, err = f.Write(data)
-	if err := errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
+	return atomicfile.Write(path, data, mode)
 }

@@ -2,14 +2,12 @@ package yamledit
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
+	"github.com/quorate/quorate/internal/text/atomicfile"
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
@@ -55,28 +53,11 @@ func WriteFile(path string, text []byte) (backup string, err error) {
 		}
 		backup = fmt.Sprintf("%s.before-quorate.%d", path, n)
 	}
-	if err = writeLike(info, backup, old); err == nil {
-		err = writeLike(info, path, text)
+	if err = atomicfile.WriteLike(backup, old, info); err == nil {
+		err = atomicfile.WriteLike(path, text, info)
 	}
 	if err != nil {
 		return "", fmt.Errorf("%s is unchanged: %w (without --write, the command prints the result)", path, err)
 	}
 	return backup, nil
-}
-
-// writeLike writes a file that has the mode and owner of another one from the start.
-func writeLike(other fs.FileInfo, path string, text []byte) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".quorate-*")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name()) // does nothing after the rename
-	_, err = f.Write(text)
-	if owner, ok := other.Sys().(*syscall.Stat_t); ok {
-		err = errors.Join(err, f.Chown(int(owner.Uid), int(owner.Gid)))
-	}
-	if err := errors.Join(err, f.Chmod(other.Mode().Perm()), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
 }
