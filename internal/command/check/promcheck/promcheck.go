@@ -1,4 +1,4 @@
-// Package promcheck finds the mistakes in a Prometheus and an Alertmanager that monitor a cluster. It only reads their APIs, so it runs on
+// Package promcheck finds the mistakes in a Prometheus and an Alertmanager that monitor a cluster. It needs only their APIs, so it runs on
 // any machine. It takes a snapshot of Prometheus, and compares it with the rules and routes in this program.
 package promcheck
 

@@ -175,7 +175,7 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		"failed scrape interval: 1y in job quorate/home/ceph.*scrape_interval: 15s",
 		"failed labels: nodes of different clusters",
 		"failed rules: Prometheus has no rules",
-		"failed routes: .* for NodeDown =>",
+		"failed routes: the routes of Quorate are missing, old, or behind another route for NodeDown =>",
 		"failed receivers: no address in nobody")
 }
 

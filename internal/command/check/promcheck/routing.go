@@ -138,7 +138,7 @@ func (c routing) checkRoutes(example routing, samples []amroute.Labels) check.It
 		}
 	}
 	if wrong != nil {
-		return failed("routes", "the routes of Quorate are missing, old, or behind another *amroute.Route for "+list(wrong), mergeRepair)
+		return failed("routes", "the routes of Quorate are missing, old, or behind another route for "+list(wrong), mergeRepair)
 	}
 	return good("routes", "alerts take the routes of Quorate")
 }
