@@ -96,8 +96,8 @@ func (s *Scrape) omitsPVE(r *ring, n int) bool {
 	return hasPVE && s.mayOmitCopies(r, n) && !r.isAmongFirst(n, r.candidates())
 }
 
-// omitCopies removes the metrics of the whole cluster, unless this node is one of the n that export them. A node that does not know
-// the others removes nothing.
+// omitCopies removes the metrics of the whole cluster, unless this node is one of the n that export them. It removes nothing
+// if the other nodes are unknown.
 func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 	if !s.mayOmitCopies(r, n) {
 		return false

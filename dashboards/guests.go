@@ -110,7 +110,7 @@ or 3 * group by (cluster, id) ` + withoutQuorum
 	}}
 }
 
-// guestCauses has a series for each chosen guest. It has the label cause if the guest is stopped, and the exporters know why.
+// guestCauses has a series for each chosen guest. It has the label cause if the guest is stopped, and the exporters report why.
 func guestCauses() string {
 	return `topk by (cluster, id) (1, group by (cluster, id, cause) (quorate_guest_off_timestamp_seconds{CLUSTER, cause=~"oom_kill|interrupted|node_lost"} > 0))
   and on (cluster, id) ` + guestFact("pve_up") + ` == 0

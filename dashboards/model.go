@@ -194,7 +194,7 @@ type Annotation struct {
 	On           bool // without being asked for
 }
 
-// Annotations are the same on every page, and few: marks bury the data.
+// Annotations are the same on every page. There are few, because many marks hide the data.
 func Annotations() []Annotation {
 	const failovers = `max by (cluster, id) (pve_ha_failover_in_progress_seconds{CLUSTER} and on (cluster, job, instance) (pve_ha_quorate == 1))`
 	const fences = `max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m])) > 0

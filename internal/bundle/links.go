@@ -13,8 +13,8 @@ const runningExporter = `topk(1, 2 * timestamp(up{job="proxmox",cluster=%[1]q}) 
 	` and on (cluster, instance) (quorate:instance_node and on (cluster, node) quorate:node_up == 1)` +
 	` or timestamp(up{job="proxmox",cluster=%[1]q}) * up{job="proxmox"}) > 0`
 
-// linkBases returns the start of the links to runbooks. That for rules can be a template, which is valid in a YAML scalar without
-// quotes. That for dashboards is "" if the settings have no address.
+// linkBases returns the start of the links to runbooks. The one for rules can be a template, which is valid in a YAML scalar without
+// quotes. The one for dashboards is "" if the settings have no address.
 func (s Settings) linkBases() (rules, dashboards string, err error) {
 	if s.RunbookURL != "" {
 		base, err := manual.ParseBase(s.RunbookURL)

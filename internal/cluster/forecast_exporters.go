@@ -47,7 +47,7 @@ func (r *failover) unseenIssue(node string, n pve.Need) FailoverIssue {
 	return issue
 }
 
-// MayNeedLocalRead is false if no forecast has a GuestForecast.Here. This exporter then knows nothing that others do not.
+// MayNeedLocalRead is false if no forecast has a GuestForecast.Here. The other exporters then have the same forecast.
 func (s State) MayNeedLocalRead() bool {
 	if s.Failover == nil {
 		return false

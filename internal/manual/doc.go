@@ -6,5 +6,5 @@
 //	docs/runbooks/NodeDown.md  runbooks/NodeDown.md   /runbooks/NodeDown
 //	docs/pager.md              docs/pager.md          /docs/pager
 //
-// Rules and dashboards in the source link to SourceURL. Each text that leaves the program goes through Rebase.
+// Rules and dashboards in the source link to SourceURL. Rebase points these links to an exporter.
 package manual

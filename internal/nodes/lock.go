@@ -37,7 +37,7 @@ const (
 	lockExpiry  = 2 * time.Minute
 	lockCommand = 15 * time.Second // the limit of one command
 	lockRetry   = 3 * time.Second  // between two attempts with LockRequest.Wait
-	lockGlance  = 3 * time.Second  // the limit of noticeTakeOver
+	lockRecheck = 3 * time.Second  // the limit of noticeTakeOver
 	lockRelease = 20 * time.Second
 	lockSilent  = 30 * time.Second // a running program has renewed the lock within this time
 	gateTries   = 20
@@ -364,7 +364,7 @@ func (l *Lock) Check(ctx context.Context) error {
 
 // noticeTakeOver makes Check fail if another run has taken the lock since its renewal. Without an answer, the lease counts.
 func (l *Lock) noticeTakeOver(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, lockGlance)
+	ctx, cancel := context.WithTimeout(ctx, lockRecheck)
 	defer cancel()
 	select {
 	case l.busy <- struct{}{}:

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// An alert has the labels of one of our alerts that are known in advance. Only together do they distinguish it from the user's alerts.
+// An alert has the labels of one of our alerts that are known in advance. All three are needed to distinguish it from the user's alerts.
 type alert = amroute.Labels
 
 func ourAlerts() ([]alert, error) {

@@ -31,7 +31,7 @@ func (m Matcher) String() string {
 	return m.Label + "=~" + m.value.String()
 }
 
-// Matchers must all hold.
+// Matchers are conditions that must all be true.
 type Matchers []Matcher
 
 // Match treats the labels that are not known in advance as missing.

@@ -75,7 +75,7 @@ func Merge(text []byte, blocks ...Block) ([]byte, error) {
 	s := newSource(text)
 	// All keys and line breaks come first, so that the blocks go into the same text as in the next run.
 	for _, b := range blocks {
-		if !s.addKeys(b.Path, want) || !s.breakAfterBracket(b.Path) || !s.means(want) {
+		if !s.addKeys(b.Path, want) || !s.breakAfterBracket(b.Path) || !s.parsesTo(want) {
 			return nil, refusal(b.Path)
 		}
 	}
@@ -83,7 +83,7 @@ func Merge(text []byte, blocks ...Block) ([]byte, error) {
 		if err := s.addBlock(b, want); err != nil {
 			return nil, err
 		}
-		if !s.means(want) {
+		if !s.parsesTo(want) {
 			return nil, refusal(b.Path)
 		}
 	}
@@ -95,8 +95,8 @@ func refusal(path []string) error {
 		"and end the file with a line break", strings.Join(path, "."))
 }
 
-// means reports whether the text has exactly this content.
-func (s *source) means(want *yaml.Node) bool {
+// parsesTo reports whether the text has exactly this content.
+func (s *source) parsesTo(want *yaml.Node) bool {
 	got, err := Parse(s.bytes())
 	return err == nil && Canonical(got) == Canonical(want)
 }

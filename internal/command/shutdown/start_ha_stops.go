@@ -77,7 +77,8 @@ func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error)
 	return left, v.setHAStates(ctx, ignored)
 }
 
-// awaitHAStops waits until HA has no command left to stop a guest. The command to disarm HA needs no wait: that to arm it follows.
+// awaitHAStops waits until HA has no command left to stop a guest. A queued command to disarm HA needs no wait,
+// because the command to arm HA follows it.
 func (v *startRun) awaitHAStops(ctx context.Context) error {
 	w := progress.Wait{For: "an HA master to drop the commands of the shutdown", Until: v.Clock.Now().Add(haTimeout), End: endByCRM}
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {

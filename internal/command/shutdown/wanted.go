@@ -196,10 +196,10 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 		}
 		if c.Worker.newer(s.known.Worker) {
 			at := slices.Index(names, c.Worker.Node)
-			goneAtFirstLook := first && at >= 0 && copies[at] == nil && c.Worker.Alive.Before(now)
+			goneAtFirstRead := first && at >= 0 && copies[at] == nil && c.Worker.Alive.Before(now)
 			s.known.Worker = c.Worker
 			s.workerSeen = now
-			if goneAtFirstLook || now.Sub(c.Worker.Alive) > 3*workerSilence { // more than clocks differ
+			if goneAtFirstRead || now.Sub(c.Worker.Alive) > 3*workerSilence { // more than clocks differ
 				s.workerSeen = c.Worker.Alive
 			}
 		}

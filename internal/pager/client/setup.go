@@ -86,7 +86,7 @@ func (p Pager) Alertmanagers(ctx context.Context) ([]*url.URL, error) {
 	return all, nil
 }
 
-// WithoutLogin returns the URL of an address for people, or "" if it is no URL.
+// WithoutLogin returns an address without its user and password, or "" if it is not a URL.
 func WithoutLogin(address string) string { return page(address, "") }
 
 // HasStatus reports whether an error is an answer with an HTTP status.

@@ -10,7 +10,7 @@ import (
 //go:embed rules.yaml
 var ownRules []byte
 
-// PagerRules returns the rule file that only a pager has.
+// PagerRules returns the rule file that only a pager has. The caller must not change it.
 func PagerRules() []byte { return ownRules }
 
 // ruleFiles returns the rules of a pager by the name of their file, with the changes of the user.
