@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 )
 
 // Write writes a file with this mode. It ignores the umask.
@@ -14,14 +13,10 @@ func Write(path string, data []byte, mode fs.FileMode) error {
 	return write(path, data, mode, nil)
 }
 
-// WriteLike writes a file with the mode and owner of another one.
-func WriteLike(path string, data []byte, other fs.FileInfo) error {
-	owner, _ := other.Sys().(*syscall.Stat_t)
-	return write(path, data, other.Mode().Perm(), owner)
-}
+type fileOwner struct{ uid, gid int }
 
 // write keeps the default owner if owner is nil.
-func write(path string, data []byte, mode fs.FileMode, owner *syscall.Stat_t) error {
+func write(path string, data []byte, mode fs.FileMode, owner *fileOwner) error {
 	f, err := os.CreateTemp(filepath.Dir(path), ".quorate-*")
 	if err != nil {
 		return err
@@ -29,7 +24,7 @@ func write(path string, data []byte, mode fs.FileMode, owner *syscall.Stat_t) er
 	defer os.Remove(f.Name()) // does nothing after the rename
 	_, err = f.Write(data)
 	if owner != nil {
-		err = errors.Join(err, f.Chown(int(owner.Uid), int(owner.Gid)))
+		err = errors.Join(err, f.Chown(owner.uid, owner.gid))
 	}
 	if err := errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
 		return err

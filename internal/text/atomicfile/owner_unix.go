@@ -1,0 +1,17 @@
+//go:build unix
+
+package atomicfile
+
+import (
+	"io/fs"
+	"syscall"
+)
+
+// WriteLike writes a file with the mode and owner of another one.
+func WriteLike(path string, data []byte, other fs.FileInfo) error {
+	var owner *fileOwner
+	if stat, ok := other.Sys().(*syscall.Stat_t); ok {
+		owner = &fileOwner{uid: int(stat.Uid), gid: int(stat.Gid)}
+	}
+	return write(path, data, other.Mode().Perm(), owner)
+}
