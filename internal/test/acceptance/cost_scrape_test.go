@@ -158,6 +158,10 @@ func simulateOnNode(t *testing.T, l *lab.Lab, node, guests int) []string {
 	if _, err := l.Run(t.Context(), node, "mount", "--bind", logs, "/var/log"); err != nil { // a node has its own mounts
 		t.Fatal(err)
 	}
+	// A node with VMs has this directory. Without it, the exporter cannot wait for inotify.
+	if err := os.MkdirAll(filepath.Join(l.NodeDir(node), "run/qemu-server"), 0o755); err != nil {
+		t.Fatal(err)
+	}
 	var writer sync.WaitGroup
 	t.Cleanup(writer.Wait)
 	writer.Go(func() {
