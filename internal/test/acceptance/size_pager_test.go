@@ -115,15 +115,6 @@ func (r *unitRun) stop(signal syscall.Signal) {
 	<-r.ended
 }
 
-func (r *unitRun) runs() bool {
-	select {
-	case <-r.ended:
-		return false
-	default:
-		return true
-	}
-}
-
 // usage returns the highest resident memory and the CPU time so far. ok is false if the program has ended.
 func (r *unitRun) usage() (peakMiB float64, cpu time.Duration, ok bool) {
 	pid := r.cmd.Process.Pid

@@ -19,6 +19,10 @@ func setupEntries() []Entry {
 		{Command: "serve", Run: checkServe, Indirect: true},
 		{Command: "check", Run: checkCheck},
 		{Command: "bundle write", Run: checkBundle},
+		{Command: "bundle prometheus", Run: checkBundlePrometheus},
+		{Command: "bundle alertmanager", Run: checkBundleAlertmanager},
+		{Command: "bundle kubernetes", Run: checkBundleKubernetes},
+		{Command: "runbook", Run: checkRunbook},
 		{Command: "setup", Run: func(t *testing.T, d *Demo) { d.Quorate(t, "setup").Want(t, 0, "Nothing to change") }},
 		{Command: "setup", Variant: "--rotate-token", Run: checkRotateToken},
 		{Command: "setup", Variant: "--secure", Run: checkSecure},
@@ -57,12 +61,6 @@ func checkCheck(t *testing.T, d *Demo) {
 	d.Quorate(t, "check").Want(t, 0, "ok pagers 3", "ok Ceph HEALTH_OK", "ok rights of the token complete", "0 failed")
 	d.Tool(t, "fault", "corosync-kill", "3").Want(t, 0)
 	d.QuorateOn(t, 3, "check").Want(t, exitFinding, "FAIL corosync")
-}
-
-func checkBundle(t *testing.T, d *Demo) {
-	const dir = "/etc/prometheus/quorate"
-	d.Quorate(t, "bundle", "write", dir).Want(t, 0, "new files")
-	d.Tool(t, "exec", "1", "promtool", "check", "rules", dir+"/rules/quorum.yaml").Want(t, 0, "SUCCESS")
 }
 
 func checkRotateToken(t *testing.T, d *Demo) {

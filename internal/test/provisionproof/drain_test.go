@@ -98,7 +98,7 @@ func TestADrainOfAPoolWithoutASpareCopyNeedsTheNewDisk(t *testing.T) {
 	w := smallCluster(t, 3, twoOSDs)
 	byHand(t, w, "PUT /nodes/pve1/ceph/pool/vms size=2 min_size=1")
 	w.Fake.MakeHostsUnequal()
-	expect(t, w, replace(0, ""), engine.ExitPartial, "has 1 of the 2 complete copies", "CephPGsUndersized.md", "run `ceph osd in 0`")
+	expect(t, w, replace(0, ""), engine.ExitPartial, "has 1 of the 2 complete copies", "`quorate runbook CephPGsUndersized`", "run `ceph osd in 0`")
 	expect(t, w, replace(0, "S00103"), engine.ExitOK, "another ID")
 }
 
