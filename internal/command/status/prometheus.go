@@ -14,7 +14,7 @@ import (
 func readOwnPrometheus(ctx context.Context, address, clusterName string) (*cluster.Pager, error) {
 	p, err := client.Proxied(address, "").Problems(ctx, clusterName)
 	if err != nil {
-		return nil, fmt.Errorf("your Prometheus does not answer: %w", cmp.Or(errors.Unwrap(err), err))
+		return nil, fmt.Errorf("your Prometheus cannot be read: %w", cmp.Or(errors.Unwrap(err), err))
 	}
 	if len(p.Sight.Answering) == 0 && len(p.Alerts) == 0 {
 		return nil, errors.New("your Prometheus has no current data of this cluster: run `quorate check --prometheus URL`")

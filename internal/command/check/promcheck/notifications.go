@@ -34,6 +34,9 @@ func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples
 		case failures[kind] >= attempts[kind]:
 			items = append(items, failed(name, "each attempt to send by "+kind+" has failed since Alertmanager started",
 				"correct the address, password or template that the log of Alertmanager names; then reload it, and send a test alert"))
+		case failures[kind] > attempts[kind]/2:
+			items = append(items, unknown(name, "most attempts to send by "+kind+" have failed since Alertmanager started",
+				"correct what the log of Alertmanager names; then restart it, which resets these counters, and send a test alert"))
 		default:
 			counts = append(counts, fmt.Sprintf("%s %.0f sent, %.0f failed", kind, attempts[kind]-failures[kind], failures[kind]))
 		}
