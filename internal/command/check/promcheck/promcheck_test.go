@@ -250,6 +250,20 @@ receivers:
 	expect(t, items, "failed notifications: each attempt to send by email", "failed notifications: each attempt to send by slack")
 }
 
+func TestOneSentMessageDoesNotHideManyFailures(t *testing.T) {
+	s := &site{T: t}
+	address := s.serve(false, func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `# TYPE alertmanager_notification_requests_total counter
+alertmanager_notification_requests_total{integration="email"} 501
+# TYPE alertmanager_notification_requests_failed_total counter
+alertmanager_notification_requests_failed_total{integration="email"} 500
+`)
+	})
+	c := must(parseRouting([]byte("route: {receiver: x}\nreceivers: [{name: x, email_configs: [{to: me@localhost}]}]")))
+	items := c.checkNotifications(t.Context(), client.Direct("", address), []amroute.Labels{{"severity": "critical"}})
+	expect(t, items, "unknown notifications: most attempts to send by email")
+}
+
 func TestDebiansDefaultAddressIsAPlaceholder(t *testing.T) {
 	c := must(parseRouting([]byte("route: {receiver: x}\nreceivers: [{name: x, email_configs: [{to: team-X+alerts@example.org}]}]")))
 	expect(t, c.checkReceivers(must(shippedRouting()), []amroute.Labels{{"severity": "critical"}}), "failed receivers: the placeholder address")
