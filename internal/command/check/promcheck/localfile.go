@@ -16,7 +16,7 @@ import (
 )
 
 // checkLocalFile checks what the API hides: secrets, and whether the templates exist. The API does not name the configuration file
-// either. So this reads alertmanager.yml beside the bundle, and returns nothing unless that is a merged file.
+// either. So this reads alertmanager.yml beside the bundle, and returns nothing if that file is missing or not merged.
 func (c routing) checkLocalFile(example routing, samples []amroute.Labels) (items []check.Item) {
 	const name = "alertmanager.yml"
 	isOurs := func(path string) bool { return strings.HasSuffix(path, "/"+amtemplate.Path) }
@@ -27,8 +27,11 @@ func (c routing) checkLocalFile(example routing, samples []amroute.Labels) (item
 	}
 	file := filepath.Join(strings.TrimSuffix(templates[i], amtemplate.Path), "..", name)
 	text, err := textfile.Read(file, 16<<20)
-	if err != nil {
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
+	}
+	if err != nil {
+		return []check.Item{unknown(name, "passwords and templates are not checked: "+err.Error(), "run this check as a user who can read "+file)}
 	}
 	local, err := parseRouting(text)
 	if err != nil || !slices.ContainsFunc(texts(yamledit.Get(local.root, "templates")), isOurs) {

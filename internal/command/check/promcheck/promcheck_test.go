@@ -264,6 +264,17 @@ alertmanager_notification_requests_failed_total{integration="email"} 500
 	expect(t, items, "unknown notifications: most attempts to send by email")
 }
 
+func TestALocalFileThatCannotBeReadIsUnknown(t *testing.T) {
+	dir := t.TempDir()
+	c := must(parseRouting(fmt.Appendf(nil, "route: {receiver: x}\ntemplates: ['%s/quorate/%s']", dir, amtemplate.Path)))
+	expect(t, c.checkLocalFile(must(shippedRouting()), nil)) // Alertmanager can run in a container
+
+	if err := os.Mkdir(dir+"/alertmanager.yml", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, c.checkLocalFile(must(shippedRouting()), nil), "unknown alertmanager.yml: passwords and templates are not checked")
+}
+
 func TestDebiansDefaultAddressIsAPlaceholder(t *testing.T) {
 	c := must(parseRouting([]byte("route: {receiver: x}\nreceivers: [{name: x, email_configs: [{to: team-X+alerts@example.org}]}]")))
 	expect(t, c.checkReceivers(must(shippedRouting()), []amroute.Labels{{"severity": "critical"}}), "failed receivers: the placeholder address")
