@@ -53,7 +53,7 @@ func (p Panel) notGreen() (operator string, limit float64) {
 }
 
 // orAllNodes adds a bar with unknownWord for each node that has none of the states, in a cluster that has some.
-// Only if there is no other bar, one stands for all nodes.
+// One bar for all nodes appears only in an otherwise empty panel.
 func orAllNodes(bars, states string) string {
 	return bars + `
 or on (cluster, node) (

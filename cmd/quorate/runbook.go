@@ -33,9 +33,9 @@ func newRunbookCommand(app *kingpin.Application) subcommand {
 
 func unknownRunbook(name string) error {
 	if similar := manual.Similar(name); similar != nil {
-		return fmt.Errorf("there is no runbook %.60q (did you mean %s?)", name, joinTopics(similar, ", "))
+		return fmt.Errorf("unknown runbook %.60q (did you mean %s?)", name, joinTopics(similar, ", "))
 	}
-	return fmt.Errorf("there is no runbook %.60q: `quorate runbook` lists all names", name)
+	return fmt.Errorf("unknown runbook %.60q: `quorate runbook` lists all names", name)
 }
 
 func joinTopics(topics []manual.Topic, separator string) string {

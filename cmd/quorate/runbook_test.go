@@ -17,7 +17,7 @@ func TestRunbook(t *testing.T) {
 		{"http://192.0.2.1:9921/runbooks/NodeDown", 0, "# NodeDown\n"},
 		{"docs/security.md", 0, "# Security\n"},
 		{"PagersMissing", 0, "## If the pager reports itself\n"},
-		{"NodeDwon", 1, `there is no runbook "NodeDwon" (did you mean NodeDown?)`},
+		{"NodeDwon", 1, `unknown runbook "NodeDwon" (did you mean NodeDown?)`},
 		{"MyOwnAlert", 1, "`quorate runbook` lists all names"},
 	} {
 		var out strings.Builder

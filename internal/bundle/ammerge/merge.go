@@ -39,7 +39,7 @@ func readConfig(text []byte) (config, error) {
 		return config{}, err
 	}
 	if yamledit.Text(root, "route", "receiver") == "" {
-		return config{}, errors.New("there is no `route` with a `receiver`: give the configuration file of your Alertmanager")
+		return config{}, errors.New("the file has no `route` with a `receiver`: give the configuration file of your Alertmanager")
 	}
 	tree, err := amroute.Read(yamledit.Get(root, "route"))
 	return config{root, tree}, err

@@ -45,7 +45,7 @@ func deriveReceiver(theirs *yaml.Node, name string, from []string) (*yaml.Node, 
 	for _, source := range from {
 		i := slices.Index(names, source)
 		if i < 0 || source == "" {
-			return nil, fmt.Errorf("there is no receiver %q: choose from [%s] with --critical-receiver and --warning-receiver", source, quoted(names))
+			return nil, fmt.Errorf("the file has no receiver %q: choose from [%s] with --critical-receiver and --warning-receiver", source, quoted(names))
 		}
 		for pair := range slices.Chunk(yamledit.Clone(receivers[i]).Content, 2) {
 			kind := pair[0].Value

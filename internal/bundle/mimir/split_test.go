@@ -112,7 +112,7 @@ func TestOnlyKnownValuesAreOld(t *testing.T) {
 		"quorate-network-ports": {"network_up", "ceph_network_peer_state"},
 		"quorate-network-other": {"ceph_network_works", "port_errors:state"},
 		"quorate-quorum-votes":  {"node_up", "node_maintenance"},
-		// The node of a target does not change, and node_shut_down counts only while there is no current value.
+		// The node of a target does not change, and node_shut_down counts only while the current value is absent.
 		"quorate-quorum": {"instance_node", "node_shut_down"},
 	}
 	got := map[string][]string{}
