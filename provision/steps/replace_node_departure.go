@@ -84,6 +84,9 @@ func (d *departure) read(o *Op) (v nodeView, err error) {
 	if v.state, err = o.operation().ReadState(o.ctx, d.node); err != nil {
 		return v, err
 	}
+	if unsure := v.state.Votes.Unsure; unsure != "" {
+		return v, fmt.Errorf("%s; check `systemctl status corosync` on that node", unsure)
+	}
 	for _, n := range v.state.Nodes {
 		if n.Name == d.node {
 			v.listed, v.online = true, n.Online
