@@ -12,7 +12,7 @@ const (
 	// quorumNow is 0 if no node of a cluster has quorum. The values of a node that fails during a restart of Prometheus stay for 5 minutes.
 	quorumNow = `min(max by (cluster) (pve_cluster_quorum{CLUSTER} unless on (cluster, job, instance) (up == 0)))`
 
-	// spareNode is 2 if every cluster tolerates the loss of any node, 1 if that is unknown, 0 if not, or without quorum.
+	// spareNode is 2 if every cluster survives the loss of any node, 1 if that is unknown, 0 if not, or without quorum.
 	spareNode = `min(
   min by (cluster) (quorate_node_loss_tolerated{CLUSTER}) * 2
   or on (cluster)

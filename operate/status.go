@@ -15,7 +15,7 @@ type StatusHA = status.HA
 // A StatusTask is a task of Proxmox VE.
 type StatusTask = status.Task
 
-// A Loss says whether the cluster tolerates the loss of a node.
+// A Loss says whether the cluster survives the loss of a node.
 type Loss = status.Loss
 
 // A StatusDrill has the last run of one kind of drill, and the last one that has passed.

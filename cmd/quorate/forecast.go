@@ -34,7 +34,7 @@ func operationOf(c *operate.Cluster) *operation.Cluster {
 
 func newWhatIfCommand(app *kingpin.Application) subcommand {
 	c := app.Command("what-if", "Show what happens if nodes or OSDs fail. Shows for each guest on which node it starts, or why it stays off, "+
-		"and whether Ceph keeps its data available and can rebuild it. Changes nothing. The exit code is 6 if a loss is not tolerated.")
+		"and whether Ceph keeps its data available and can rebuild it. Changes nothing. The exit code is 6 if the cluster does not survive a loss.")
 	lost := c.Arg("node|osd.N", "Nodes and OSDs that fail at the same time. Default: each node in turn.").Strings()
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {

@@ -251,7 +251,7 @@ func (s State) alertSection() Section {
 	}
 	if inhibited != nil {
 		slices.Sort(inhibited)
-		c.Lines = append(c.Lines, Line{Info, "only effects", strings.Join(slices.Compact(inhibited), ", ")})
+		c.Lines = append(c.Lines, Line{Info, "inhibited", strings.Join(slices.Compact(inhibited), ", ")})
 	}
 	return c
 }

@@ -50,26 +50,26 @@ func TestProblems(t *testing.T) {
 		{"the guests cannot be read", func(s *State) { s.Guests, s.Unread = nil, map[Part]error{PartNodes: errors.New("no answer")} },
 			[]string{"?nodes and guests: no answer"}},
 		{"Ceph does not know whether OSDs can stop", func(s *State) { delete(s.Ceph.Needed, "pve2"); s.Ceph.Unsure = "EAGAIN" },
-			[]string{"?whether the cluster tolerates the loss of pve2: EAGAIN"}},
+			[]string{"?whether the cluster survives the loss of pve2: EAGAIN"}},
 		{"the nodes of the OSDs are unknown", func(s *State) {
 			s.Ceph.Needed = nil
 			for i := range s.Ceph.OSDs {
 				s.Ceph.OSDs[i].Node = ""
 			}
-		}, []string{"?whether the cluster tolerates the loss of pve1, pve2, pve3: Ceph was not asked whether its OSDs can stop"}},
+		}, []string{"?whether the cluster survives the loss of pve1, pve2 or pve3: Ceph was not asked whether its OSDs can stop"}},
 		{"pvestatd hangs on a node", func(s *State) {
 			s.Nodes[2].Silent, s.Nodes[2].Memory = true, 0
 			s.Guests[0].Memory = 40 << 30
 		}, []string{"pvestatd on pve3 reports nothing, so the state of its guests and storages is unknown; check `systemctl status pvestatd` and the storages there",
-			"?whether the cluster tolerates the loss of pve1, pve2, pve3: pvestatd on pve3 reports nothing, so the state of its guests and storages is unknown"}},
+			"?whether the cluster survives the loss of pve1, pve2 or pve3: pvestatd on pve3 reports nothing, so the state of its guests and storages is unknown"}},
 		{"an HA guest migrates", func(s *State) { s.HA.Services[0].State = "migrate" }, nil},
 		{"an HA guest starts after its migration", func(s *State) { s.HA.Services[0].Running = false }, nil},
 		{"an HA guest is in state error", func(s *State) { s.HA.Services[0].State = "error" },
 			[]string{"HA guest vm:100 is in state error on pve1; HA has given up, and ignores it until you disable it and start it again"}},
 		{"an HA guest is stopped as requested", func(s *State) { s.HA.Services[0].State, s.HA.Services[0].Requested = "stopped", "stopped" }, nil},
-		{"HA is disarmed", func(s *State) { s.HA.Arming = pve.HADisarmed }, []string{"HA is disarmed: no guest fails over", ">the cluster does not tolerate the loss of pve1"}},
+		{"HA is disarmed", func(s *State) { s.HA.Arming = pve.HADisarmed }, []string{"HA is disarmed: no guest fails over", ">the cluster does not survive the loss of pve1"}},
 		{"the quorum device does not vote", func(s *State) { s.Votes.Expected, s.Votes.Majority, s.Votes.QDevice = 5, 3, true },
-			[]string{"the quorum device does not vote", ">the cluster does not tolerate the loss of pve1, pve2, pve3"}},
+			[]string{"the quorum device does not vote", ">the cluster does not survive the loss of pve1, pve2 or pve3"}},
 		{"a node was removed from the cluster", func(s *State) { s.Answers = []Answer{{Node: "pve4"}} },
 			[]string{"pve4 is not a member of the cluster, and does not answer; remove it from the cluster file"}},
 		{"the API is on the same network as a link that is down", func(s *State) { s.Answers, s.Links = []Answer{{Node: "pve3"}}, []Link{{"pve3", "0"}} },

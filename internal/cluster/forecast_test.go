@@ -195,7 +195,7 @@ func TestAnAcceptedRiskStaysVisible(t *testing.T) {
 		return all
 	}
 	const guest = "if pve1 fails, HA cannot start these guests on another node: vm:100"
-	open := []string{"the cluster does not tolerate the loss of pve1", guest}
+	open := []string{"the cluster does not survive the loss of pve1", guest}
 	for accepted, want := range map[string][]string{
 		"":                          open,
 		"LocalDisk vm:101":          open,

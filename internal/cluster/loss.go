@@ -15,7 +15,7 @@ import (
 // and the HA guests start on other nodes.
 type Loss struct {
 	Node     string          // or all that fails at the same time
-	Reasons  []Problem       // what would stop working; none if the cluster tolerates the loss
+	Reasons  []Problem       // what would stop working; none if the cluster survives the loss
 	Unknown  string          // what must be known for an answer; "" if there is an answer
 	Guests   []GuestForecast // that should run on the node
 	Accepted []Problem       // guests that do not start for sure, which users have accepted
@@ -176,20 +176,20 @@ func split(losses []Loss) (no, unknown []string, why string) {
 	return no, unknown, why
 }
 
-// lossRisks is a risk if the cluster does not tolerate the loss of a node, or an unknown value.
+// lossRisks is a risk if the cluster does not survive the loss of a node, or an unknown value.
 func (s State) lossRisks(losses []Loss) []Problem {
 	no, unknown, why := split(losses)
 	p := Problem{Code: NodeLossNotTolerated, Subject: "node loss"}
 	switch {
 	case no != nil:
 		p.Severity = Warning
-		p.Text = "the cluster does not tolerate the loss of " + strings.Join(no, ", ")
+		p.Text = "the cluster does not survive the loss of " + human.Either(no)
 		p.also = []Code{ClusterQuorumAtRisk, CephMonQuorumAtRisk, CephNextHostLossInactive}
 		p.Accepted = !slices.ContainsFunc(losses, Loss.isOpen)
 	case unknown != nil && s.HA != nil && s.Ceph != nil && s.Guests != nil: // else that is reported already
 		p.Code = NotRead
 		p.Severity = Unknown
-		p.Text = fmt.Sprintf("whether the cluster tolerates the loss of %s: %s", strings.Join(unknown, ", "), why)
+		p.Text = fmt.Sprintf("whether the cluster survives the loss of %s: %s", human.Either(unknown), why)
 		if !slices.ContainsFunc(losses, func(l Loss) bool { return l.Unknown != "" && !l.onlyGuestsUnknown }) {
 			p.Code = FailoverUnknown
 			p.Text = "it is unknown " + p.Text

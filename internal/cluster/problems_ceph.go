@@ -166,7 +166,7 @@ func (s State) pgProblems(daemons []Problem) (all []Problem) {
 	c := s.Ceph
 	if c.hasTooFewOSDs() {
 		all = append(all, Problem{Code: CephPGsInactive, Severity: Critical, Subject: "Ceph", Next: "guests hang until enough OSDs are back",
-			Text: "guests cannot read or write: OSDs are down on more hosts than a pool in Ceph tolerates"})
+			Text: "guests cannot read or write: OSDs are down on more hosts than a pool in Ceph can lose"})
 	}
 	switch blocked := c.BlockedPGs(); {
 	case blocked > 0:

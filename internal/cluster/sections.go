@@ -132,7 +132,13 @@ func (s State) haSection() Section {
 		return c
 	}
 	c.Lines = s.NotAsRequested()
-	c.Text = fmt.Sprintf("%s, %d not in the requested state", human.Count(len(s.HA.Services), "HA guest"), len(c.Lines))
+	c.Text = human.Count(len(s.HA.Services), "HA guest")
+	switch {
+	case len(c.Lines) > 0:
+		c.Text += fmt.Sprintf(", %d not in the requested state", len(c.Lines))
+	case len(s.HA.Services) > 0:
+		c.Text += ", in the requested state"
+	}
 	for i, l := range c.Lines {
 		c.Lines[i].Name = s.NamedGuest(l.Name)
 		c.Severity = Worst(c.Severity, l.Severity)
@@ -183,7 +189,7 @@ func (s State) cephSection() Section {
 	}
 	c.Lines = append(c.Lines,
 		Line{full(len(k.Quorum), k.Monitors), "monitors", fmt.Sprintf("%d of %d in quorum", len(k.Quorum), k.Monitors)},
-		Line{full(k.Up, k.Num), "OSDs", fmt.Sprintf("%d up and %d in of %d", k.Up, k.In, k.Num)},
+		Line{full(k.Up, k.Num), "OSDs", fmt.Sprintf("%d of %d up, %d in", k.Up, k.Num, k.In)},
 		k.pgLine())
 	// Ceph is HEALTH_OK when an OSD that is down is out, and in the first seconds without a monitor.
 	c.Severity = Worst(c.Severity, full(k.Up, k.Num), full(len(k.Quorum), k.Monitors))
@@ -239,11 +245,11 @@ func (s State) lossSection() Section {
 	c := Section{Title: "Node loss", Severity: OK}
 	switch {
 	case no != nil:
-		c.Severity, c.Text = Warning, "the cluster does NOT tolerate the loss of "+strings.Join(no, ", ")
+		c.Severity, c.Text = Warning, "the cluster does NOT survive the loss of "+human.Either(no)
 	case unknown != nil:
 		c.Severity, c.Text = Unknown, "unknown: "+why
 	case losses != nil:
-		c.Text = "the cluster tolerates the loss of any one node"
+		c.Text = "the cluster survives the loss of any one node"
 	}
 	for _, l := range losses {
 		for _, r := range l.Reasons {

@@ -1,5 +1,5 @@
 // Package cluster gives one answer to each question about a whole cluster: which node has quorum (Find), what is wrong
-// (State.Verdict), whether an operation may start (State.Obstacles), and whether the cluster tolerates the loss of a node
+// (State.Verdict), whether an operation may start (State.Obstacles), and whether the cluster survives the loss of a node
 // (State.Losses). No other package has a threshold for one moment; the alert rules judge time.
 //
 // A State is plain data. Commands fill it from the API of Proxmox VE, the exporter fills it from its metrics, and both add what the

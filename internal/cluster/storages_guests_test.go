@@ -131,7 +131,7 @@ func TestTooFewOSDsAreCriticalWithoutAManager(t *testing.T) {
 	s := withDisks()
 	s.Ceph.NoPGs = true
 	s.Ceph.Pools = []pve.Pool{{Name: "rbd", Size: 3, MinSize: 2}}
-	const blocked = "critical CephPGsInactive: guests cannot read or write: OSDs are down on more hosts than a pool in Ceph tolerates"
+	const blocked = "critical CephPGsInactive: guests cannot read or write: OSDs are down on more hosts than a pool in Ceph can lose"
 	s.Ceph.OSDs[1] = pve.OSD{ID: 1, Node: "pve2"}
 	if got := badRows(s); strings.Contains(got, blocked) {
 		t.Errorf("with one host down:%s", got)

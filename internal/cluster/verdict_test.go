@@ -104,7 +104,7 @@ warning CephOSDDown: osd.1 on pve2 is down and out; Ceph does without it until y
 warning DiskLost: /dev/sdb on pve2 is missing or cannot be read
   warning CephOSDDown: osd.1 on pve2 is down
   warning CephPGsDegraded: 32 of 32 placement groups have too few copies; Ceph has no place for a third copy until OSDs are back
-  warning NodeLossNotTolerated: the cluster does not tolerate the loss of pve1, pve3
+  warning NodeLossNotTolerated: the cluster does not survive the loss of pve1 or pve3
 `},
 		{"each lost disk has its own OSDs, and another OSD stands alone", func(s *State) {
 			for id := 5; id <= 8; id++ {
@@ -150,7 +150,7 @@ critical NodeDown: pve1 is offline [for 40s since 11:59:20]
   warning CephMonDown: Ceph monitor mon.pve1 is not in quorum
   warning CephOSDDown: osd.0 on pve1 is down
   warning CephPGsDegraded: 32 of 32 placement groups have too few copies; Ceph has no place for a third copy until OSDs are back
-  warning NodeLossNotTolerated: the cluster does not tolerate the loss of pve2, pve3
+  warning NodeLossNotTolerated: the cluster does not survive the loss of pve2 or pve3
 warning NodeAway: pve2 is in maintenance mode
 `},
 		{"no node becomes master", func(s *State) {
@@ -160,7 +160,7 @@ warning NodeAway: pve2 is in maintenance mode
 critical NodeDown: pve1 is offline [for 5m 0s since 11:55:00]
   critical HAFailoverSlow: 1 HA guest is probably off: vm:100 (web); HA should have restarted it by now: check ` + "`ha-manager status`" + `
 critical HAManagerDead: HA has no active master; guests fail over only when a node has become HA master, which usually takes up to 2 minutes
-warning NodeLossNotTolerated: the cluster does not tolerate the loss of pve2, pve3
+warning NodeLossNotTolerated: the cluster does not survive the loss of pve2 or pve3
 `},
 		{"an OSD is down, and then another node has been lost for so long that its guests have no names", func(s *State) {
 			stopOSD(s, 1)
@@ -178,7 +178,7 @@ critical NodeDown: pve3 is offline [for 6m 0s since 11:54:00]
   warning CephOSDDown: osd.2 on pve3 is down
 warning CephOSDDown: osd.1 on pve2 is down
 warning CephPGsDegraded: 32 of 32 placement groups have too few copies; Ceph has no place for a second copy until OSDs are back
-warning NodeLossNotTolerated: the cluster does not tolerate the loss of pve1, pve2
+warning NodeLossNotTolerated: the cluster does not survive the loss of pve1 or pve2
 `},
 		{"the monitors hold an election", func(s *State) {
 			powerOff(s, "pve2", 15*time.Second)
@@ -186,7 +186,7 @@ warning NodeLossNotTolerated: the cluster does not tolerate the loss of pve1, pv
 		}, `
 critical NodeDown: pve2 is offline [for 15s since 11:59:45]
   unknown CephMonitorsUnreachable: Ceph does not answer yet; its monitors need up to 30 s for an election
-  warning NodeLossNotTolerated: the cluster does not tolerate the loss of pve1, pve3
+  warning NodeLossNotTolerated: the cluster does not survive the loss of pve1 or pve3
 `},
 		{"quorum is lost", func(s *State) {
 			powerOff(s, "pve2", time.Minute)
@@ -254,7 +254,7 @@ warning ZFSPoolDegraded: ZFS pool rpool on pve1 is degraded
 risk ThinPoolMetadataNearFull: the metadata of thin pool pve/data on pve3 is 90 % full
 `},
 		{"a cluster that cannot lose a node has a risk", func(s *State) { s.Guests[0].Memory = 40 << 30 }, `
-risk NodeLossNotTolerated: the cluster does not tolerate the loss of pve1
+risk NodeLossNotTolerated: the cluster does not survive the loss of pve1
 risk HAFailoverImpossible: if pve1 fails, these HA guests may not start on another node: vm:100 (web)
 `},
 		{"alerts", func(s *State) {

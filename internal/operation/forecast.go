@@ -112,7 +112,7 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 	reasons = append(reasons, c.qdeviceReasons(ctx, s, node)...)
 	// A known reason hides what is unknown, also if that reason is accepted.
 	if unknown := s.ClusterUnknown(node); unknown != "" && (len(reasons) == 0 || len(loss.Reasons) == 0) {
-		reasons.Add(LossUnknown, "it is unknown whether the cluster tolerates the loss of %s: %s", node, unknown)
+		reasons.Add(LossUnknown, "it is unknown whether the cluster survives the loss of %s: %s", node, unknown)
 	} else if unknown := cmp.Or(loss.Unknown, loss.AlsoUnknown); loss.Unknown != "" || unknown != "" && len(reasons) == 0 {
 		reasons = append(reasons, UnlessAccepted(accept, cluster.AcceptFailover, LossUnknown,
 			"it is unknown whether the HA guests of %s start on other nodes: %s", node, unknown)...)

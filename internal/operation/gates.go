@@ -49,7 +49,7 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 		loss.Unknown = s.ClusterUnknown(node)
 	}
 	if loss.Unknown != "" {
-		reasons.Add(LossUnknown, "it is unknown whether the cluster tolerates the loss of %s: %s", node, loss.Unknown)
+		reasons.Add(LossUnknown, "it is unknown whether the cluster survives the loss of %s: %s", node, loss.Unknown)
 	}
 	return reasons, nil
 }

@@ -43,7 +43,7 @@ func monsOdd(r *run) {
 	case n < 3:
 		r.add(Error, at, fix, "with %d monitors, the loss of one stops Ceph", n)
 	case n%2 == 0:
-		r.add(Error, at, fix, "%d monitors tolerate no more failures than %d monitors", n, n-1)
+		r.add(Error, at, fix, "%d monitors survive no more failures than %d monitors", n, n-1)
 	case n > 5:
 		r.add(Warning, at, fix, "%d monitors are slower than 5, and not safer", n)
 	}
@@ -109,7 +109,7 @@ func ecFits(r *run) {
 		case k+m > hosts:
 			r.add(Error, at, fmt.Sprintf("use k + m of at most %d, or failureDomain: osd", hosts), "pool %s needs %d + %d = %d nodes with OSDs, but there are only %d", p.Name, k, m, k+m, hosts)
 		case m == 1:
-			r.add(Warning, at, "use m: 2 with more nodes, or a pool with copies", "pool %s tolerates only one failure, and accepts writes after it: a second failure then causes data loss", p.Name)
+			r.add(Warning, at, "use m: 2 with more nodes, or a pool with copies", "pool %s survives only one failure, and accepts writes after it: a second failure then causes data loss", p.Name)
 		case k+m == hosts:
 			r.add(Warning, at, "add a node", "pool %s uses all %d nodes with OSDs: after a node fails, Ceph cannot restore the redundancy until this node is back", p.Name, hosts)
 		}

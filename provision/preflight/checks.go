@@ -6,7 +6,7 @@ func Checks() []Check {
 		// Checks of the cluster file.
 		{Name: "ClusterName", Level: Error, Help: "The name of the cluster has at most 15 characters.", run: clusterName},
 		{Name: "InvisibleText", Level: Warning, Help: "No text in quotes has an invisible character.", run: invisibleText},
-		{Name: "Nodes3Plus", Level: Error, Help: "The cluster has at least three votes, so that it tolerates the loss of a node.", run: nodes3Plus},
+		{Name: "Nodes3Plus", Level: Error, Help: "The cluster has at least three votes, so that it survives the loss of a node.", run: nodes3Plus},
 		{Name: "VotesOdd", Level: Warning, Help: "The number of votes is odd.", run: votesOdd},
 		{Name: "NodeCountMax", Level: Warning, Help: "The cluster has at most 20 nodes.", run: nodeCountMax},
 		{Name: "CorosyncLinks", Level: Error, Help: "Every node has an address on every corosync link, and a link does not mix IPv4 and IPv6.", run: corosyncLinks},

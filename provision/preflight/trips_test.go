@@ -76,7 +76,7 @@ func specTrips() []trip {
 		}),
 		on("RacksFit", "two spellings", Warning, "r2 and R2 are two racks", func(s *spec.Spec) { s.Nodes[0].Rack, s.Nodes[1].Rack = "r2", "R2" }),
 		on("ECFits", "too wide", Error, "needs 4 + 2 = 6 nodes", pool(func(p *spec.Pool) { p.Erasure = &spec.Erasure{K: 4, M: 2} })),
-		on("ECFits", "one fault", Warning, "tolerates only one failure", pool(func(p *spec.Pool) { p.Erasure = &spec.Erasure{K: 2, M: 1} })),
+		on("ECFits", "one fault", Warning, "survives only one failure", pool(func(p *spec.Pool) { p.Erasure = &spec.Erasure{K: 2, M: 1} })),
 		on("PGTarget", "refused", Error, "creates no pool above 250", pool(func(p *spec.Pool) { p.PGNum = 1024 })),
 		on("PGTarget", "many", Warning, "213 placement groups", pool(func(p *spec.Pool) { p.PGNum = 512 })),
 		on("PGTarget", "few", Warning, "44 placement groups", pool(func(p *spec.Pool) { p.PGNum = 4 })),

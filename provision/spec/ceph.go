@@ -58,7 +58,7 @@ func (p Pool) Places() int {
 type Erasure struct {
 	// Number of data chunks.
 	K int `yaml:"k" need:"yes" min:"2" max:"32"`
-	// Number of coding chunks. The pool tolerates the loss of this number of chunks.
+	// Number of coding chunks. The pool survives the loss of this number of chunks.
 	M int `yaml:"m" need:"yes" min:"1" max:"32"`
 }
 

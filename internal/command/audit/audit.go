@@ -148,7 +148,7 @@ func (r *Report) checkState(s cluster.State) {
 	for _, l := range s.Losses() {
 		r.checkLoss(l)
 		if unknown := s.ClusterUnknown(l.Node); unknown != "" { // also beside findings, which can be accepted
-			r.notRead("whether the cluster tolerates the loss of a node: %s", unknown)
+			r.notRead("whether the cluster survives the loss of a node: %s", unknown)
 		}
 	}
 	verdict := s.Verdict()

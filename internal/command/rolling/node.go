@@ -211,7 +211,7 @@ func (v *nodeRun) check(ctx context.Context, _ cluster.State) error {
 		text := reasons.String()
 		return err == nil && text == "", text, err
 	}
-	err := v.shown().WaitState(ctx, "the cluster to tolerate the loss of "+v.Node, recoveryEvery, v.checkLimit, tolerates)
+	err := v.shown().WaitState(ctx, "the cluster to survive the loss of "+v.Node, recoveryEvery, v.checkLimit, tolerates)
 	if errors.Is(err, wait.ErrTimeout) && len(reasons) > 0 {
 		return operation.Refuse("update "+v.Node, reasons)
 	}

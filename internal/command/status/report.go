@@ -65,14 +65,14 @@ type Task struct {
 	Status string    `json:"status,omitempty"` // "" while it runs
 }
 
-// A Loss says whether the cluster tolerates the loss of a node.
+// A Loss says whether the cluster survives the loss of a node.
 type Loss struct {
 	Node      string   `json:"node"`
 	Tolerated bool     `json:"bearable"`
 	Reasons   []string `json:"reasons,omitempty"` // why not
 }
 
-// OK reports whether there is no problem, and the cluster tolerates the loss of a node. The second is only a risk, but scripts
+// OK reports whether there is no problem, and the cluster survives the loss of a node. The second is only a risk, but scripts
 // check the exit code before they take a node down. It does not count if users have accepted all its reasons.
 func (r *Report) OK() bool {
 	notTolerated := func(p cluster.Problem) bool {

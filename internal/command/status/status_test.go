@@ -45,9 +45,9 @@ func TestStatusOfAHealthyCluster(t *testing.T) {
 			}
 			for _, w := range []string{
 				"Cluster lab1: healthy (2026-01-01 00:00:40 UTC)", "Quorum     yes, 3 of 3 votes; 2 are needed", "pve1  online, up 1h 0m, 22 of 64 GiB memory used, 2 running guests",
-				"HA         3 HA guests, 0 not in the requested state", "master  pve1, armed", "Ceph       HEALTH_OK",
-				"monitors          3 of 3 in quorum", "OSDs              6 up and 6 in of 6", "placement groups  128 of 128 active and clean",
-				"Tasks      0 running, 0 failed", "Node loss  the cluster tolerates the loss of any one node",
+				"HA         3 HA guests, in the requested state", "master  pve1, armed", "Ceph       HEALTH_OK",
+				"monitors          3 of 3 in quorum", "OSDs              6 of 6 up, 6 in", "placement groups  128 of 128 active and clean",
+				"Tasks      0 running, 0 failed", "Node loss  the cluster survives the loss of any one node",
 			} {
 				if !strings.Contains(text, w) {
 					t.Errorf("%q is missing", w)
@@ -91,8 +91,8 @@ func TestStatusProblems(t *testing.T) {
 		{"a node is offline", lost(3), []string{
 			"! pve3 is offline (for 22s since 00:00:38)\n    ! Ceph monitor mon.pve3 is not in quorum\n    ! osd.4, osd.5 on pve3 are down\n" +
 				"    ! 128 of 128 placement groups have too few copies; Ceph has no place for a third copy until OSDs are back\n" +
-				"    ! the cluster does not tolerate the loss of pve1, pve2\n",
-			"Quorum     yes, 2 of 3 votes; 2 are needed", "pve3  OFFLINE", "OSD_DOWN          2 osds down", "Node loss  the cluster does NOT tolerate the loss of pve1, pve2\n",
+				"    ! the cluster does not survive the loss of pve1 or pve2\n",
+			"Quorum     yes, 2 of 3 votes; 2 are needed", "pve3  OFFLINE", "OSD_DOWN          2 osds down", "Node loss  the cluster does NOT survive the loss of pve1 or pve2\n",
 			"pve1, pve2  quorum would be lost: 1 of 3 votes would remain, and 2 are needed\n", "pve1, pve2  the Ceph monitors would lose quorum",
 			"pve1        Ceph cannot lose the OSDs of pve1 (0, 1): placement groups would go offline\n",
 		}, []string{"does not answer"}},
@@ -215,7 +215,7 @@ func TestStatusProblems(t *testing.T) {
 			l.Fake.SetLock(200, "backup")
 			flag("noout")(t, l)
 			l.Fake.Advance(2 * time.Minute)
-		}, []string{"! pve1 is in maintenance mode", "! Ceph reports OSDMAP_FLAGS: noout flag(s) set", "flags             noout", "locked guests  vm:200 (build): backup", "Node loss  the cluster tolerates the loss of any one node"}, nil},
+		}, []string{"! pve1 is in maintenance mode", "! Ceph reports OSDMAP_FLAGS: noout flag(s) set", "flags             noout", "locked guests  vm:200 (build): backup", "Node loss  the cluster survives the loss of any one node"}, nil},
 		{"HA is disarmed", func(t *testing.T, l *lab) {
 			if err := l.Cluster.Nodes.API("pve1").Do(context.Background(), "POST", "/cluster/ha/status/disarm-ha", map[string]any{"resource-mode": "freeze"}, nil); err != nil {
 				t.Fatal(err)
@@ -224,7 +224,7 @@ func TestStatusProblems(t *testing.T) {
 		}, []string{"! HA is disarmed"}, nil},
 		{"ceph osd ok-to-stop fails", func(t *testing.T, l *lab) {
 			l.Fake.Inject(pvesim.Rule{Command: "ok-to-stop", Status: 1, Reason: "no keyring"})
-		}, []string{"? unknown: whether the cluster tolerates the loss of pve1", "no keyring", "Node loss  unknown"}, nil},
+		}, []string{"? unknown: whether the cluster survives the loss of pve1", "no keyring", "Node loss  unknown"}, nil},
 		{"HA cannot be read", func(t *testing.T, l *lab) {
 			l.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/cluster/ha/status/current", Status: 500, Reason: "broken"})
 		}, []string{"? unknown: the HA manager: ", "pve1  online", "HEALTH_OK", "HA         unknown", "Node loss  unknown"}, []string{"master", "without HA"}},

@@ -18,7 +18,7 @@ func TestQuorumDeviceFailsWithItsNode(t *testing.T) {
 		want        string // about pve2
 		maintenance bool   // is allowed
 	}{
-		{"outside", "10.9.0.5", "If pve2 fails: tolerated", true},
+		{"outside", "10.9.0.5", "If pve2 fails: the cluster survives", true},
 		{"node", "10.0.20.2", lost + "on pve2", false},
 		{"guest", "10.9.0.200", lost + "in guest 200 on pve2", false},
 		{"HA guest", "10.9.0.101", lost + "in guest 101 on pve2", true},

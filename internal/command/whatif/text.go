@@ -53,18 +53,18 @@ func (f Forecast) text() string {
 func (f Forecast) verdict() string {
 	switch {
 	case f.Unknown != "" && len(f.Reasons) > 0:
-		return "NOT tolerated, and this is unknown: " + f.Unknown
+		return "the cluster does NOT survive, and this is unknown: " + f.Unknown
 	case f.Unknown != "":
 		return "unknown: " + f.Unknown
 	case !f.Tolerated:
-		return "NOT tolerated"
+		return "the cluster does NOT survive"
 	}
 	for _, g := range f.Guests {
 		if g.HA && g.Outcome != cluster.Starts {
-			return "tolerated, except for accepted risks"
+			return "the cluster survives, except for accepted risks"
 		}
 	}
-	return "tolerated"
+	return "the cluster survives"
 }
 
 // withoutReasons returns the forecast without the reasons that have one of some texts.

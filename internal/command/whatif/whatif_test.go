@@ -38,7 +38,7 @@ func TestWhatIf(t *testing.T) {
 		l.Fake.FillCeph(0.5)
 		l.Fake.AddNodeAffinity("pin", map[string]int{"pve2": 0}, true, "vm:101")
 		r := run(t, l, "pve2")
-		wantText(t, r, `If pve2 fails: NOT tolerated
+		wantText(t, r, `If pve2 fails: the cluster does NOT survive
   vm:101 (web)    stays off: the HA rule or group pin allows it only on pve2
   vm:200 (build)  stays off: it is not under HA
   Ceph            all data stays available
@@ -47,7 +47,7 @@ func TestWhatIf(t *testing.T) {
 		if r.OK() {
 			t.Error("the loss counts as tolerated")
 		}
-		wantText(t, run(t, l, "osd.1"), `If osd.1 fails: tolerated
+		wantText(t, run(t, l, "osd.1"), `If osd.1 fails: the cluster survives
   Ceph  all data stays available
   Ceph  class ssd: NO room to rebuild: an OSD would be 100 % full, and Ceph stops at 90 %
 `)

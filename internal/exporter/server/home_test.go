@@ -103,7 +103,7 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 		parts    map[string]string // what some of the parts say
 	}{
 		"all is well": {text: withGuest, failover: needsNothing, parts: map[string]string{
-			"Quorum": "yes, 3 of 3 votes; 2 are needed", "Node loss": "the cluster tolerates the loss of any one node", "Backups": "every guest has a backup job"}},
+			"Quorum": "yes, 3 of 3 votes; 2 are needed", "Node loss": "the cluster survives the loss of any one node", "Backups": "every guest has a backup job"}},
 		"an HA guest is not listed": {text: healthy, failover: needsNothing, parts: map[string]string{
 			"Node loss": "unknown: the configuration of vm:100 was not read"}},
 		"a node is down": {
@@ -113,20 +113,20 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 				"pve3 is offline",
 				"1 HA guest is probably off: vm:100; HA restarts it when the node is fenced, usually 2 to 3 minutes after its loss",
 				"Ceph monitor mon.pve3 is not in quorum",
-				"the cluster does not tolerate the loss of pve1, pve2",
+				"the cluster does not survive the loss of pve1 or pve2",
 			},
-			parts: map[string]string{"Nodes": "2 of 3 online", "Node loss": "the cluster does NOT tolerate the loss of pve1, pve2"},
+			parts: map[string]string{"Nodes": "2 of 3 online", "Node loss": "the cluster does NOT survive the loss of pve1 or pve2"},
 		},
 		"a guest is too large for the other nodes": {
 			text: with(healthy, `pve_guest_info{id="qemu/100",name="db",node="pve3",template="0"} 1`, `pve_up{id="qemu/100"} 1`, `pve_memory_size_bytes{id="qemu/100"} 3.4e10`,
 				`pve_memory_size_bytes{id="node/pve1"} 2.5e10`, `pve_memory_size_bytes{id="node/pve2"} 2.5e10`, `pve_memory_size_bytes{id="node/pve3"} 5e10`),
-			parts: map[string]string{"Node loss": "the cluster does NOT tolerate the loss of pve3"},
+			parts: map[string]string{"Node loss": "the cluster does NOT survive the loss of pve3"},
 		},
 		"a node is in maintenance": {
 			text:     with(withGuest, `pve_ha_state{id="node/pve2",state="maintenance"} 1`),
 			failover: needsNothing,
 			problems: []string{"pve2 is in maintenance mode"},
-			parts:    map[string]string{"Node loss": "the cluster tolerates the loss of any one node"},
+			parts:    map[string]string{"Node loss": "the cluster survives the loss of any one node"},
 		},
 		"no quorum": {
 			text:     with(healthy, `pve_cluster_quorum 0`, `corosync_member_up{node="pve2",node_id="2"} 0`, `corosync_member_up{node="pve3",node_id="3"} 0`, `pve_ha_quorate 0`),
@@ -135,7 +135,7 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 		},
 		"Ceph does not answer": {
 			text:     regexp.MustCompile(`(?m)^ceph_.*\n`).ReplaceAllString(with(healthy, `quorate_source_up{source="ceph"} 0`, `quorate_source_up{source="ceph_mgr"} 0`), ""),
-			problems: []string{"Ceph does not answer: too few of its monitors run, or they cannot be reached", "the cluster does not tolerate the loss of pve1, pve2, pve3"},
+			problems: []string{"Ceph does not answer: too few of its monitors run, or they cannot be reached", "the cluster does not survive the loss of pve1, pve2 or pve3"},
 			parts:    map[string]string{"Ceph": "does not answer"},
 		},
 		"Ceph warns": {

@@ -53,8 +53,8 @@ type cephState struct {
 }
 
 const (
-	anyNode = "the cluster tolerates the loss of any one node"
-	noNode  = "the cluster does NOT tolerate the loss of "
+	anyNode = "the cluster survives the loss of any one node"
+	noNode  = "the cluster does NOT survive the loss of "
 
 	withoutQuorum = "no guest can start, and nothing can be changed; nodes with HA guests reset themselves 60 s after the loss"
 	oneMoreVote   = ", and quorum returns only with 1 more vote"
@@ -65,33 +65,33 @@ var clusterStates = []clusterState{
 	{name: "healthy", loss: anyNode, tiles: map[string]string{"Quorum": "yes", "Can lose a node": "yes", "Nodes down": "0", "HA guests": "OK", "Ceph": "OK"}},
 	{name: "one node off", off: []int{3}, fault: func(l *stateLab) { l.must(l.fake.SetNodeDown(3, true)) },
 		ceph:     cephState{mons: 1, osd: 3, checks: []string{"MON_DOWN", "OSD_DOWN", "PG_DEGRADED"}},
-		problems: []string{"pve3 is offline", ">Ceph monitor mon.pve3 is not in quorum", ">osd.2 on pve3 is down", fewCopies, ">the cluster does not tolerate the loss of pve1, pve2"},
-		loss:     noNode + "pve1, pve2",
+		problems: []string{"pve3 is offline", ">Ceph monitor mon.pve3 is not in quorum", ">osd.2 on pve3 is down", fewCopies, ">the cluster does not survive the loss of pve1 or pve2"},
+		loss:     noNode + "pve1 or pve2",
 		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "1", "HA guests": "OK", "Ceph": "WARN"},
 		alerts:   []string{"CephMonDown", "CephOSDHostDown", "NodeDown"}}, // in Alertmanager, NodeDown suppresses the other two
 	{name: "only corosync dead on a node", silent: map[int][]string{3: {"corosync"}}, fault: func(l *stateLab) { l.cut(3) },
-		problems: []string{"pve3 is offline", ">the cluster does not tolerate the loss of pve1, pve2"},
+		problems: []string{"pve3 is offline", ">the cluster does not survive the loss of pve1 or pve2"},
 		status:   []string{">pve3 still runs, but has no quorum and reaches only pve3; check `systemctl status corosync` on this node"},
 		other:    []string{"corosync does not answer on pve3; check `systemctl status corosync` there", ">pve3 has no quorum: " + withoutQuorum},
-		loss:     noNode + "pve1, pve2",
+		loss:     noNode + "pve1 or pve2",
 		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "1", "HA guests": "OK", "Ceph": "OK"},
 		alerts:   []string{"NodeCorosyncDown"}},
 	{name: "pmxcfs dead on a node", noFiles: 3, after: 16 * time.Minute, silent: map[int][]string{3: {"pmxcfs", "ha", "pve"}}, fault: func(l *stateLab) { l.cut(3); l.must(l.fake.SetServicesDown(3, true)) },
-		problems: []string{"pve3 is offline", ">the cluster does not tolerate the loss of pve1, pve2"},
-		loss:     noNode + "pve1, pve2",
+		problems: []string{"pve3 is offline", ">the cluster does not survive the loss of pve1 or pve2"},
+		loss:     noNode + "pve1 or pve2",
 		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "1", "HA guests": "OK", "Ceph": "OK"},
 		alerts:   []string{"QuorateSourceDown"}},
 	{name: "two of three monitors off", ceph: cephState{silent: true}, fault: func(l *stateLab) {
 		l.fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/*/ceph/status", Status: 500, Reason: "got timeout"})
 	},
-		problems: []string{"Ceph does not answer: too few of its monitors run, or they cannot be reached", ">the cluster does not tolerate the loss of pve1, pve2, pve3"},
-		loss:     noNode + "pve1, pve2, pve3",
+		problems: []string{"Ceph does not answer: too few of its monitors run, or they cannot be reached", ">the cluster does not survive the loss of pve1, pve2 or pve3"},
+		loss:     noNode + "pve1, pve2 or pve3",
 		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "0", "HA guests": "OK", "Ceph": "NO QUORUM"},
 		alerts:   []string{"CephMonitorsUnreachable"}},
 	{name: "an OSD down", ceph: cephState{osd: 3, checks: []string{"OSD_DOWN", "PG_DEGRADED"}},
 		fault:    func(l *stateLab) { l.fake.RunCommand(3, "systemctl stop ceph-osd@2.service", "") },
-		problems: []string{"osd.2 on pve3 is down", fewCopies, ">the cluster does not tolerate the loss of pve1, pve2"},
-		loss:     noNode + "pve1, pve2",
+		problems: []string{"osd.2 on pve3 is down", fewCopies, ">the cluster does not survive the loss of pve1 or pve2"},
+		loss:     noNode + "pve1 or pve2",
 		tiles:    map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "0", "HA guests": "OK", "Ceph": "WARN"},
 		alerts:   []string{"CephOSDHostDown"}},
 	{name: "quorum lost", off: []int{2, 3}, ceph: cephState{silent: true}, fault: func(l *stateLab) { l.must(errors.Join(l.fake.SetNodeDown(2, true), l.fake.SetNodeDown(3, true))) },
@@ -102,15 +102,15 @@ var clusterStates = []clusterState{
 	{name: "an HA guest waits for its fence", off: []int{2}, after: 30 * time.Second, fault: func(l *stateLab) { l.must(l.fake.SetNodeDown(2, true)) },
 		ceph: cephState{mons: 1, osd: 2, checks: []string{"MON_DOWN", "OSD_DOWN", "PG_DEGRADED"}},
 		problems: []string{"pve2 is offline", ">1 HA guest is off: vm:101; HA restarts it in about 110 s",
-			">Ceph monitor mon.pve2 is not in quorum", ">osd.1 on pve2 is down", fewCopies, ">the cluster does not tolerate the loss of pve1, pve3"},
-		loss:   noNode + "pve1, pve3",
+			">Ceph monitor mon.pve2 is not in quorum", ">osd.1 on pve2 is down", fewCopies, ">the cluster does not survive the loss of pve1 or pve3"},
+		loss:   noNode + "pve1 or pve3",
 		tiles:  map[string]string{"Quorum": "yes", "Can lose a node": "NO", "Nodes down": "1", "HA guests": "recovering", "Ceph": "WARN"},
 		alerts: []string{"NodeDown"}},
 	{name: "a planned migration of an HA guest", after: 15 * time.Second, fault: func(l *stateLab) { l.must(l.fake.MigrateHA("vm:101", 3)) }, loss: anyNode,
 		tiles: map[string]string{"Quorum": "yes", "Can lose a node": "yes", "Nodes down": "0", "HA guests": "starting/moving", "Ceph": "OK"}},
 	{name: "pvestatd hangs on a node", after: 18 * time.Minute, fault: func(l *stateLab) { l.fake.RunCommand(2, "systemctl stop pvestatd", "") },
 		problems: []string{"pvestatd on pve2 reports nothing, so the state of its guests and storages is unknown; check `systemctl status pvestatd` and the storages there",
-			"?whether the cluster tolerates the loss of pve1, pve2, pve3: pvestatd on pve2 reports nothing, so the state of its guests and storages is unknown"},
+			"?whether the cluster survives the loss of pve1, pve2 or pve3: pvestatd on pve2 reports nothing, so the state of its guests and storages is unknown"},
 		loss:   "unknown: pvestatd on pve2 reports nothing, so the state of its guests and storages is unknown",
 		tiles:  map[string]string{"Quorum": "yes", "Nodes down": "0", "HA guests": "OK", "Ceph": "OK"},
 		alerts: []string{"NodeStatusUnknown"}},

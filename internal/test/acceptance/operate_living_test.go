@@ -64,7 +64,7 @@ func (c living) status(t *testing.T) {
 	for began := time.Now(); !strings.Contains(text, "if pve1 fails, guests without HA stay off until it is back: vm:130") && time.Since(began) < patience; {
 		text = c.must(t, "status") // Proxmox VE looks every 10 s which guests run
 	}
-	for _, want := range []string{"healthy", "the cluster tolerates the loss of any one node", "6 up and 6 in of 6", "if pve1 fails, guests without HA stay off until it is back: vm:130"} {
+	for _, want := range []string{"healthy", "the cluster survives the loss of any one node", "6 of 6 up, 6 in", "if pve1 fails, guests without HA stay off until it is back: vm:130"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing:\n%s", want, text)
 		}

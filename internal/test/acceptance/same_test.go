@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/quorate/quorate/internal/test/lab"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 var (
@@ -63,7 +64,13 @@ func (s toldStatus) parts() map[string]string {
 		all["Quorum"] = fmt.Sprintf("yes, %d of %d votes; %d are needed", s.Votes.Present, s.Votes.Expected, s.Votes.Majority)
 	}
 	if s.HA != nil {
-		all["HA"] = fmt.Sprintf("%d HA guests, %d not in the requested state", s.HA.Services, len(s.HA.Amiss))
+		all["HA"] = human.Count(s.HA.Services, "HA guest")
+		switch {
+		case len(s.HA.Amiss) > 0:
+			all["HA"] += fmt.Sprintf(", %d not in the requested state", len(s.HA.Amiss))
+		case s.HA.Services > 0:
+			all["HA"] += ", in the requested state"
+		}
 	}
 	if s.Ceph != nil {
 		all["Ceph"] = s.Ceph.Health
@@ -75,9 +82,9 @@ func (s toldStatus) parts() map[string]string {
 				no = append(no, l.Node)
 			}
 		}
-		all["Node loss"] = "the cluster tolerates the loss of any one node"
+		all["Node loss"] = "the cluster survives the loss of any one node"
 		if len(no) > 0 {
-			all["Node loss"] = "the cluster does NOT tolerate the loss of " + strings.Join(no, ", ")
+			all["Node loss"] = "the cluster does NOT survive the loss of " + human.Either(no)
 		}
 	}
 	return all

@@ -24,7 +24,7 @@ func cephForms() []form {
 		says(`A Ceph manager is missing`, alert("CephMgrStandbyLost")),
 		says(`no Ceph manager is known to be missing`), // the reader checks an end
 		says(`The manager on {N} is missing`, nodesHold(managersMissing.is(1))),
-		says(`(unknown: )?(the placement groups of Ceph: its manager does not answer|whether the cluster tolerates the loss of {N}: `+
+		says(`(unknown: )?(the placement groups of Ceph: its manager does not answer|whether the cluster survives the loss of {N}( or {N})?: `+
 			`the Ceph manager does not report the placement groups)`, lacks(managerAnswers)),
 		says(`Ceph reports an error: MDS_DAMAGE`, alert("CephHealthError")),
 		says(`Ceph reports [A-Z_]+(: .*)?`, cephRaises),
@@ -41,7 +41,7 @@ func cephForms() []form {
 		says(`A Ceph pool is full and refuses writes`, alert("CephPoolFull")),
 
 		says(`Guests cannot read or write some of the data in Ceph`, alert("CephPGsInactive")),
-		says(`guests cannot read or write: ({X} of {X} placement groups in Ceph are inactive|OSDs are down on more hosts than a pool in Ceph tolerates)`,
+		says(`guests cannot read or write: ({X} of {X} placement groups in Ceph are inactive|OSDs are down on more hosts than a pool in Ceph can lose)`,
 			thereIs(dataBlocked), countsInCluster(inactivePGs)),
 		says(`Inactive PGs: {X}`, countsInCluster(inactivePGs)),
 		says(`Undersized placement groups \(PGs\): {X}`, countsInCluster(undersizedPGs)),

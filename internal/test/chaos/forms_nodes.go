@@ -114,7 +114,7 @@ func nodeForms() []form {
 			`The state of the guests is unknown`,
 			`The usual cause is a loss of quorum, or a node that hangs`,
 			`Then you cannot start or change guests, and nodes with HA guests reset themselves`,
-			`(risk: )?the cluster does not tolerate the loss of {N}`,
+			`(risk: )?the cluster does not survive the loss of {N}( or {N})?`,
 		),
 	)
 }

@@ -39,7 +39,7 @@ func TestLabTour(t *testing.T) {
 	}
 	pages := d.Pages(t)
 
-	d.Shell(t, tour[0]).Want(t, 0, "Cluster quorate-lab: healthy", "tolerates the loss of any one node", "0 firing", "are simulated")
+	d.Shell(t, tour[0]).Want(t, 0, "Cluster quorate-lab: healthy", "survives the loss of any one node", "0 firing", "are simulated")
 	lost := time.Now()
 	d.Shell(t, tour[1]).Want(t, 0)
 	const subject = "CRITICAL Node pve3 is down (quorate-lab)"

@@ -44,7 +44,7 @@ func emptyTour(t *testing.T, d *Demo) {
 		{"pve-cluster: 9 of 9 checks passed"},
 		{"6 OSDs, 6 up, 6 in", "pve-cluster: 9 of 9 checks passed"},
 		{"0 changes made"},
-		{"Cluster pve-cluster: healthy", "tolerates the loss of any one node"},
+		{"Cluster pve-cluster: healthy", "survives the loss of any one node"},
 		{"Quorate: Yes", "Total votes: 3", "HEALTH_OK", "quorum pve1,pve2,pve3", "6 osds: 6 up", "256 active+clean"},
 	}
 	if len(tour) != len(shows) {

@@ -25,7 +25,7 @@ func reportEntries() []Entry {
 func (d *Demo) WaitHealthy(t *testing.T) {
 	t.Helper()
 	Eventually(t, func() error {
-		return Lacks(d.Quorate(t, "status").Stdout, "Cluster quorate-lab: healthy", "tolerates the loss of any one node")
+		return Lacks(d.Quorate(t, "status").Stdout, "Cluster quorate-lab: healthy", "survives the loss of any one node")
 	})
 }
 
@@ -34,7 +34,7 @@ func checkStatus(t *testing.T, d *Demo) {
 	d.Tool(t, "fault", "osd-down", "4").Want(t, 0)
 	Eventually(t, func() error {
 		status := d.Quorate(t, "status").Stdout
-		if strings.Contains(status, "tolerates the loss of any one node") {
+		if strings.Contains(status, "survives the loss of any one node") {
 			return errors.New("status says that a node can fail, but an OSD is down")
 		}
 		return Lacks(status, "5 up and 6 in")
@@ -44,7 +44,7 @@ func checkStatus(t *testing.T, d *Demo) {
 }
 
 func checkWhatIf(t *testing.T, d *Demo) {
-	d.Quorate(t, "what-if", "pve3").Want(t, 0, "If pve3 fails: tolerated", "vm:103 (db1) starts on pve", "vm:105 (ci-runner) stays off")
+	d.Quorate(t, "what-if", "pve3").Want(t, 0, "If pve3 fails: the cluster survives", "vm:103 (db1) starts on pve", "vm:105 (ci-runner) stays off")
 	d.Quorate(t, "what-if", "pve2", "pve3").Want(t, exitFinding, "quorum")
 }
 

@@ -38,3 +38,12 @@ func Size[N int64 | float64](bytes N) string {
 	}
 	return fmt.Sprintf("%.1f %s", v, units[0])
 }
+
+// Either joins alternatives: "a, b or c".
+func Either(names []string) string {
+	last := len(names) - 1
+	if last < 1 {
+		return strings.Join(names, "")
+	}
+	return strings.Join(names[:last], ", ") + " or " + names[last]
+}

@@ -90,9 +90,9 @@ func (s Summary) Unexpected() bool { return s.Journal == JournalRead && s.Reason
 func (s Summary) Sentence() string {
 	switch {
 	case s.Journal == JournalMissing:
-		return "unknown: there is no journal of the boot before"
+		return "reason unknown (the earlier journal is missing)"
 	case s.Journal != JournalRead:
-		return "unknown: the journal cannot be read"
+		return "reason unknown (the journal cannot be read)"
 	case s.Before.Sentence() != "":
 		return s.Reason.Sentence() + "; before that, " + s.Before.Sentence()
 	}

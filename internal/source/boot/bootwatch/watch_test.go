@@ -73,7 +73,7 @@ const (
 
 	orderly   = "orderly shutdown or reboot"
 	noReason  = "unknown: the journal shows no reason (power loss, reset or freeze)"
-	noJournal = "unknown: there is no journal of the boot before"
+	noJournal = "reason unknown (the earlier journal is missing)"
 )
 
 // The numbers are those of docs/dev/outages.md. The lines are those that the programs write in such a fault, not those of the accounts.

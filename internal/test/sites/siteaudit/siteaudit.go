@@ -15,7 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/test/sites"
 )
 
-// Check requires that a site is healthy, that it tolerates the loss of each node, and that the audit finds exactly its true risks.
+// Check requires that a site is healthy, that it survives the loss of each node, and that the audit finds exactly its true risks.
 // It logs what the commands print.
 func Check(t *testing.T, s sites.Site) {
 	t.Helper()
