@@ -4,7 +4,7 @@
 #
 # To monitor a node, it needs the network and /dev/shm of the host, and the configuration of corosync and Ceph. It starts as root
 # and then drops its rights, except in a process that reads the key of Ceph and corosync. On a node, /etc/ceph/ceph.conf is a link
-# into /etc/pve, so mount the file and not its directory. docs/exporter.md says how to create the keyring.
+# into /etc/pve, so mount the file and not its directory. docs/10-exporter.md says how to create the keyring.
 #   docker run --network=host --ipc=host --user=0 \
 #     -v /etc/corosync:/etc/corosync:ro \
 #     -v /etc/pve/ceph.conf:/etc/ceph/ceph.conf:ro \

@@ -199,7 +199,7 @@ soak-repeat:
 
 .PHONY: bench-more
 
-bench: ## compare the costs with the last release: make bench [ONLY='scrape|vms'] [QUICK=1] [PVE_EXPORTER=program] (docs/measurements.md)
+bench: ## compare the costs with the last release: make bench [ONLY='scrape|vms'] [QUICK=1] [PVE_EXPORTER=program] (docs/11-limits.md)
 	@.ci/deps build lab
 	@QUORATE_LAB=required QUORATE_BENCH=1 QUORATE_QUICK='$(QUICK)' QUORATE_PVE_EXPORTER='$(PVE_EXPORTER)' \
 	  $(TIED) $(GO) test -C internal/test/acceptance -vet=off -timeout 60m -run '^TestLabCost$$/^($(or $(value ONLY),.*))$$'
@@ -212,7 +212,7 @@ bench-more: ## run the Go benchmarks, measure the pauses of 150 live migrations,
 
 PREPARE_DEMO = GO='$(GO)' .ci/demo $(BUILD) ./cmd/quorate ./cmd/quorate-lab
 
-demo: ## start a cluster on this machine, with exporters and pagers, and print a tour (docs/demo.md)
+demo: ## start a cluster on this machine, with exporters and pagers, and print a tour (docs/01-try.md)
 	@$(PREPARE_DEMO)
 	@exec setpriv --pdeathsig TERM bin/quorate-lab demo # ends with make until it is up
 
@@ -223,13 +223,13 @@ demo-empty: ## start empty machines on this machine, to try quorate provision
 demo-down: ## remove the demo
 	@bin/quorate-lab down
 
-docs: ## generate docs/metrics.md, docs/spec.md, docs/preflight.md and the lists of alerts
+docs: ## generate docs/reference/metrics.md, docs/reference/spec.md, docs/reference/preflight.md and the lists of alerts
 	$(GO) test ./collector -run TestMetricsDocIsCurrent -update
 	$(GO) test ./alerts -run '^Test(AlertsDocIsCurrent|RunbookIndexIsCurrent|ProblemsAreCurrent)' -update
 	$(GO) test ./provision/spec -run '^Test(Schema|SpecDoc)IsCurrent$$' -update
 	$(GO) test ./provision/preflight -run '^TestChecksDocIsCurrent$$' -update
 
-dashboards: ## generate dashboards/json and the list in docs/dashboards.md
+dashboards: ## generate dashboards/json and the list in docs/reference/dashboards.md
 	$(GO) test ./dashboards -run '^Test(DashboardsAreGenerated|DocumentationListsTheDashboards)$$' -update
 
 pictures: ## draw the pictures of the status page in docs/pictures

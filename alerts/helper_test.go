@@ -21,7 +21,7 @@ var update = flag.Bool("update", false, "write the generated parts of the docume
 
 const (
 	runbooksDir = "../docs/runbooks"
-	alertsDoc   = "../docs/alerts.md"
+	alertsDoc   = "../docs/reference/alerts.md"
 )
 
 // need returns the path of a program. Without it the test is skipped, or fails with

@@ -482,14 +482,14 @@ var subjectTitles = map[string]string{
 func TestAlertsDocIsCurrent(t *testing.T) {
 	var b strings.Builder
 	for _, subject := range subjects {
-		fmt.Fprintf(&b, "\n### %s\n| alert | severity | for | meaning |\n| --- | --- | --- | --- |\n", subjectTitles[subject])
+		fmt.Fprintf(&b, "\n## %s\n| alert | severity | for | meaning |\n| --- | --- | --- | --- |\n", subjectTitles[subject])
 		for _, a := range alertRules(t) {
 			if a.Labels["quorum"] != "" && a.subject() == subject {
-				fmt.Fprintf(&b, "| [%s](runbooks/%s.md) | %s | %s | The same during a loss of quorum: see the label `quorum`. |\n", a.Alert, a.Alert, a.Labels["severity"], a.For)
+				fmt.Fprintf(&b, "| [%s](../runbooks/%s.md) | %s | %s | The same during a loss of quorum: see the label `quorum`. |\n", a.Alert, a.Alert, a.Labels["severity"], a.For)
 			} else if a.Labels["guests"] != "" && a.subject() == subject {
-				fmt.Fprintf(&b, "| [%s](runbooks/%s.md) | %s | %s | The same if guests ran on it: see the label `guests`. |\n", a.Alert, a.Alert, a.Labels["severity"], a.For)
+				fmt.Fprintf(&b, "| [%s](../runbooks/%s.md) | %s | %s | The same if guests ran on it: see the label `guests`. |\n", a.Alert, a.Alert, a.Labels["severity"], a.For)
 			} else if a.subject() == subject {
-				fmt.Fprintf(&b, "| [%s](runbooks/%s.md) | %s | %s | %s |\n", a.Alert, a.Alert, a.Labels["severity"], a.For, strings.ReplaceAll(runbooks.Meaning(a.Alert), "|", "\\|"))
+				fmt.Fprintf(&b, "| [%s](../runbooks/%s.md) | %s | %s | %s |\n", a.Alert, a.Alert, a.Labels["severity"], a.For, strings.ReplaceAll(runbooks.Meaning(a.Alert), "|", "\\|"))
 			}
 		}
 	}

@@ -79,7 +79,7 @@ type Sources struct {
 	FailedBackups func() *watch.FailedBackups // returns nil while they are unknown
 }
 
-// Specs returns all collectors, in the order of docs/metrics.md.
+// Specs returns all collectors, in the order of docs/reference/metrics.md.
 func Specs() []Spec {
 	return []Spec{
 		CorosyncSpec(), LinksSpec(), NetworkSpec(), CephSpec(), HASpec(), PVESpec(), PVENodeSpec(), ForecastSpec(), TasksSpec(), SchedulesSpec(), BackupSpec(),

@@ -12,12 +12,12 @@ import (
 
 var update = flag.Bool("update", false, "write the generated files instead of comparing them")
 
-const metricsDoc = "../docs/metrics.md"
+const metricsDoc = "../docs/reference/metrics.md"
 
 func TestMetricsDocIsCurrent(t *testing.T) {
 	var want bytes.Buffer
 	fmt.Fprint(&want, `# Metrics
-The exporter (`+"`quorate serve`"+`) serves these metrics at `+"`/metrics`"+`. Each section is one collector; [exporter.md](exporter.md) describes where each collector gets its data.
+The exporter (`+"`quorate serve`"+`) serves these metrics at `+"`/metrics`"+`. Each section is one collector; [The exporter](../10-exporter.md) describes where each collector gets its data.
 
 - Scope *node*: the metrics describe the node that Prometheus scrapes.
 - Scope *cluster*: all nodes export the same metrics about the whole cluster. Aggregate them with `+"`max by (…)`"+`.

@@ -66,7 +66,7 @@ func NetworkSpec() Spec {
 	return Spec{
 		Name: "network", Scope: Node, On: true,
 		Help: "The physical ports below the addresses of corosync, Ceph and migrations, and probes on the networks of Ceph, see " +
-			"[network.md](network.md). The metrics `node_*` have the names of node_exporter.",
+			"[Ports and the networks of Ceph](../05-status.md#ports-and-the-networks-of-ceph). The metrics `node_*` have the names of node_exporter.",
 		Families: []*Family{
 			networkRead, networkInfo, networkUp, networkFault, networkMTU, portInfo, portUp, portDirect, portMissing,
 			missingPortInfo, cephPeer, cephProbesSent, cephProbesLost,

@@ -89,7 +89,7 @@ func TestProvisioningIsInTheProgram(t *testing.T) {
 	}
 }
 
-const docs = "../docs/dashboards.md"
+const docs = "../docs/reference/dashboards.md"
 
 // The table in the documentation is made from the pages' own words.
 func TestDocumentationListsTheDashboards(t *testing.T) {

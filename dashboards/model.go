@@ -164,7 +164,7 @@ const (
 	WithHardware     When = "on a real server"
 )
 
-// All are the pages, in the order of docs/dashboards.md.
+// All are the pages, in the order of docs/reference/dashboards.md.
 func All() []Dashboard {
 	all := []Dashboard{cluster(), quorum(), ceph(), ha(), migration(), guestsAndNodes(), self()}
 	for _, d := range all {

@@ -78,11 +78,71 @@ func TestLinksOfTheManualLeadToAFileAndAHeading(t *testing.T) {
 			}
 			if _, err := os.Stat("../../" + target); err != nil {
 				t.Errorf("%s: %v", name, err)
+			} else if hasMoved(pages[target]) {
+				t.Errorf("%s: %s has moved", name, target)
 			} else if anchor != "" && !slices.Contains(anchors(pages[target]), anchor) {
 				t.Errorf("%s: %s has no heading #%s", name, target, anchor)
 			}
 		}
 	}
+}
+
+func hasMoved(page string) bool { return strings.HasPrefix(page, "# This page has moved\n") }
+
+func TestMessagesAndRulesNamePagesAndHeadingsThatExist(t *testing.T) {
+	pages := manualPages(t)
+	// A heading is an anchor after the page, or in quotes before it.
+	mention := regexp.MustCompile(`(?:"([\w ]+)\\?" in )?(docs/[\w/-]+\.md)(?:#([\w-]+))?`)
+	checked := 0
+	for name, lines := range linesAboutDocs(t) {
+		for _, match := range mention.FindAllStringSubmatch(lines, -1) {
+			checked++
+			title, target, anchor := match[1], match[2], match[3]
+			switch page := pages[target]; {
+			case path.Base(target) == "NAME.md": // a placeholder
+			case page == "", hasMoved(page):
+				t.Errorf("%s: %s is missing or has moved", name, target)
+			case title != "" && !strings.Contains(page, "# "+title+"\n"):
+				t.Errorf("%s: %s has no heading %q", name, target, title)
+			case anchor != "" && !slices.Contains(anchors(page), anchor):
+				t.Errorf("%s: %s has no heading #%s", name, target, anchor)
+			}
+		}
+	}
+	if checked < 200 {
+		t.Errorf("only %d links were found", checked)
+	}
+}
+
+// linesAboutDocs returns the lines with "docs/" in code, rules, dashboards and units, by file. Tests may name old pages.
+func linesAboutDocs(t *testing.T) map[string]string {
+	t.Helper()
+	root := os.DirFS("../..")
+	source := regexp.MustCompile(`(\.(go|ya?ml|json|html|tmpl|service)|Makefile|Dockerfile)$`)
+	all := map[string]string{}
+	err := fs.WalkDir(root, ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || name == "." {
+			return err
+		}
+		ignored := strings.HasPrefix(name, ".") || slices.Contains([]string{"bin", "dist", "vendor", "testdata"}, entry.Name())
+		if entry.IsDir() && ignored {
+			return fs.SkipDir
+		}
+		if !source.MatchString(name) || strings.HasSuffix(name, "_test.go") {
+			return nil
+		}
+		text, err := fs.ReadFile(root, name)
+		for line := range strings.Lines(string(text)) {
+			if strings.Contains(line, "docs/") {
+				all[name] += line
+			}
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return all
 }
 
 // anchors returns the names that GitHub gives to the headings of a page.

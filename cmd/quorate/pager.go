@@ -40,7 +40,7 @@ func newPagerCommands(app *kingpin.Application) []subcommand {
 }
 
 func newPagerInstall(parent *kingpin.CmdClause) subcommand {
-	c := parent.Command("install", "Install Prometheus and Alertmanager on three nodes. Run it again to change the addresses for alerts. Shows the changes first and asks. docs/pager.md describes the addresses.")
+	c := parent.Command("install", "Install Prometheus and Alertmanager on three nodes. Run it again to change the addresses for alerts. Shows the changes first and asks. docs/03-alerts.md describes the addresses.")
 	f := newSetupFlags(c, newLivingFlags(c, "text", "json", "jsonl"))
 	f.addApplyFlags(c)
 	on := c.Flag("on", "Install the pager on these nodes, separated by commas (default: the nodes with a pager or, if there are none, the first three by name).").PlaceHolder("NODE,…").String()

@@ -12,7 +12,7 @@ import (
 
 func newRunbookCommand(app *kingpin.Application) subcommand {
 	c := app.Command("runbook", "Show what to do about an alert. Also shows the pages of the manual. Needs no cluster and no network.")
-	name := c.Arg("name", "An alert such as NodeDown, or a page such as docs/pager.md. Without it, all names are listed.").String()
+	name := c.Arg("name", "An alert such as NodeDown, or a page such as docs/03-alerts.md. Without it, all names are listed.").String()
 	return subcommand{c, func(stdout, _ io.Writer) (int, error) {
 		if *name == "" {
 			_, err := fmt.Fprintln(stdout, joinTopics(manual.Topics(), "\n"))

@@ -12,10 +12,14 @@ func TestRunbook(t *testing.T) {
 		has  string
 	}{
 		{"", 0, "\nNodeDown\n"},
-		{"NodeDown", 0, "See `quorate runbook replace`."},
+		{"NodeDown", 0, "(`quorate runbook 08-recover`"},
 		{"node-down", 0, "# NodeDown\n"},
 		{"http://192.0.2.1:9921/runbooks/NodeDown", 0, "# NodeDown\n"},
-		{"docs/security.md", 0, "# Security\n"},
+		{"docs/02-install.md", 0, "# 2. Install\n"},
+		{"docs/pager.md", 0, "`quorate runbook 03-alerts`"},
+		{"docs/README.md", 0, "# Manual\n"},
+		{"manual", 0, "(`quorate runbook metrics`)"},
+		{"metrics", 0, "# Metrics\n"},
 		{"PagersMissing", 0, "## If the pager reports itself\n"},
 		{"NodeDwon", 1, `unknown runbook "NodeDwon" (did you mean NodeDown?)`},
 		{"MyOwnAlert", 1, "`quorate runbook` lists all names"},

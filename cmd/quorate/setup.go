@@ -90,7 +90,7 @@ func sayFirewall(ctx context.Context, w io.Writer, s *provisionSession) {
 	from := nodes.Target{Name: name, API: s.Nodes.API(name), Shell: s.Nodes.Shell(name)}
 	advice, err := firewall.Advice(ctx, from, s.Spec.Spec.Monitoring.Exporter.Port)
 	if err != nil {
-		say(w, "The firewall was not checked: %v. docs/security.md lists the ports.\n", err)
+		say(w, "The firewall was not checked: %v. docs/02-install.md lists the ports.\n", err)
 		return
 	}
 	say(w, "%s", advice)
@@ -98,5 +98,5 @@ func sayFirewall(ctx context.Context, w io.Writer, s *provisionSession) {
 
 // rotateCAFlag belongs to each command that can give a node a certificate.
 func rotateCAFlag(c *kingpin.CmdClause) *bool {
-	return c.Flag("rotate-ca", "Create a new CA for the exporters of `quorate setup --secure`. A node with a new name or address needs this. The old CA stays trusted until `quorate setup --drop-old-ca`. docs/security.md describes it.").Bool()
+	return c.Flag("rotate-ca", "Create a new CA for the exporters of `quorate setup --secure`. A node with a new name or address needs this. The old CA stays trusted until `quorate setup --drop-old-ca`. docs/02-install.md describes it.").Bool()
 }

@@ -4,7 +4,7 @@
 //
 //	in the source              in a directory         at an exporter
 //	docs/runbooks/NodeDown.md  runbooks/NodeDown.md   /runbooks/NodeDown
-//	docs/pager.md              docs/pager.md          /docs/pager
+//	docs/03-alerts.md          docs/03-alerts.md      /docs/03-alerts
 //
 // Rules and dashboards in the source link to SourceURL. Rebase points these links to an exporter.
 package manual

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/docs/runbooks"
 )
 
-// Files returns all files for a directory, by their paths: runbooks/NodeDown.md, docs/pager.md, docs/pictures/healthy.png.
+// Files returns all files for a directory, by their paths: runbooks/NodeDown.md, docs/03-alerts.md, docs/pictures/healthy.png.
 func Files() map[string][]byte {
 	all := map[string][]byte{}
 	for _, name := range Names() {
@@ -30,6 +30,7 @@ func Names() (all []string) {
 	}
 	add("runbooks/", runbooks.Pages(), "*.md")
 	add("docs/", docs.Files(), "*.md")
+	add("docs/", docs.Files(), "reference/*.md")
 	add("docs/", docs.Files(), "pictures/*")
 	return all
 }
@@ -61,10 +62,18 @@ func Read(name string) ([]byte, error) {
 		if _, err := fs.Stat(locate(place(source))); err != nil {
 			return fmt.Appendf(nil, "%s (`%s` in the source)", m[1], path.Join("docs", source))
 		}
-		target, sameDir := strings.CutPrefix(place(source), path.Dir(name)+"/")
-		if !sameDir {
-			target = "../" + target
-		}
-		return fmt.Appendf(nil, "[%s](%s%s)", m[1], target, m[3])
+		return fmt.Appendf(nil, "[%s](%s%s)", m[1], relative(name, place(source)), m[3])
 	}), nil
+}
+
+// relative returns the link from one of Files to another.
+func relative(from, to string) string {
+	up := ""
+	for dir := path.Dir(from); dir != "."; dir = path.Dir(dir) {
+		if below, ok := strings.CutPrefix(to, dir+"/"); ok {
+			return up + below
+		}
+		up += "../"
+	}
+	return up + to
 }

@@ -3,6 +3,7 @@ package manual
 import (
 	"cmp"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -14,6 +15,12 @@ import (
 // Index is the page that lists the runbooks.
 const Index = "runbooks/README.md"
 
+// Contents is the page that lists the chapters.
+const Contents = "docs/README.md"
+
+// movedPage matches the pages that only keep the links of earlier releases working. The name of a chapter begins with its number.
+var movedPage = regexp.MustCompile(`^docs/[a-z-]+\.md$`)
+
 // A Topic is a page, or a section of a page.
 type Topic struct {
 	Name    string // of the alert or the page
@@ -24,17 +31,17 @@ type Topic struct {
 // pagerAlerts returns the alerts that only the pager has. Their runbooks are sections of the manual.
 func pagerAlerts() []Topic {
 	return []Topic{
-		{"Heartbeat", "docs/pager.md", ""},
-		{"PagerTest", "docs/pager.md", ""},
-		{"AlertsNotDelivered", "docs/pager.md", "If no message arrives"},
-		{"PagersMissing", "docs/pager.md", "If the pager reports itself"},
-		{"PagerRulesFail", "docs/pager.md", "If the pager reports itself"},
-		{"PagerMemoryLow", "docs/pager.md", "If the pager reports itself"},
-		{"RemoteWriteFails", "docs/pager.md", "If the pager reports itself"},
-		{"ClusterShutdown", "docs/shutdown.md", "Switch off"},
-		{"ClusterOff", "docs/shutdown.md", "Switch off"},
-		{"ShutdownNotOver", "docs/shutdown.md", "If the start waits"},
-		{"ClusterStarted", "docs/shutdown.md", "When the power is back"},
+		{"Heartbeat", "docs/03-alerts.md", ""},
+		{"PagerTest", "docs/03-alerts.md", ""},
+		{"AlertsNotDelivered", "docs/03-alerts.md", "If no message arrives"},
+		{"PagersMissing", "docs/03-alerts.md", "If the pager reports itself"},
+		{"PagerRulesFail", "docs/03-alerts.md", "If the pager reports itself"},
+		{"PagerMemoryLow", "docs/03-alerts.md", "If the pager reports itself"},
+		{"RemoteWriteFails", "docs/03-alerts.md", "If the pager reports itself"},
+		{"ClusterShutdown", "docs/07-power-off.md", "Switch off"},
+		{"ClusterOff", "docs/07-power-off.md", "Switch off"},
+		{"ShutdownNotOver", "docs/07-power-off.md", "If the start waits"},
+		{"ClusterStarted", "docs/07-power-off.md", "When the power is back"},
 	}
 }
 
@@ -43,12 +50,20 @@ func HasRunbook(alert string) bool {
 	return runbooks.Meaning(alert) != "" || slices.ContainsFunc(pagerAlerts(), func(t Topic) bool { return t.Name == alert })
 }
 
-// Topics returns all alerts and pages, sorted by name.
+// wholePage returns the topic of a Markdown file.
+func wholePage(file string) Topic {
+	if file == Contents {
+		return Topic{Name: "manual", File: file}
+	}
+	return Topic{Name: strings.TrimSuffix(path.Base(file), ".md"), File: file}
+}
+
+// Topics returns all alerts and pages, sorted by name. It omits the old names of pages that have moved.
 func Topics() []Topic {
 	all := pagerAlerts()
 	for _, file := range Names() {
-		if name, isPage := strings.CutSuffix(path.Base(file), ".md"); isPage {
-			all = append(all, Topic{Name: name, File: file})
+		if path.Ext(file) == ".md" && !movedPage.MatchString(file) {
+			all = append(all, wholePage(file))
 		}
 	}
 	slices.SortFunc(all, func(a, b Topic) int { return cmp.Compare(a.Name, b.Name) })
@@ -65,9 +80,17 @@ func key(name string) string {
 // Find returns the topic for a name as people write it: in any case, or as a path or a link.
 func Find(name string) (Topic, bool) {
 	want := key(name)
+	if want == key(Contents) && path.Base(path.Dir(name)) == "docs" { // Index has the same key
+		return wholePage(Contents), true
+	}
 	for _, t := range Topics() {
 		if key(t.Name) == want {
 			return t, true
+		}
+	}
+	for _, file := range Names() {
+		if movedPage.MatchString(file) && key(file) == want {
+			return wholePage(file), true
 		}
 	}
 	return Topic{}, false
@@ -92,8 +115,11 @@ func Similar(name string) (all []Topic) {
 
 // Path returns the path of the topic at an exporter, with its anchor.
 func (t Topic) Path() string {
-	if t.File == Index {
+	switch t.File {
+	case Index:
 		return Link("", "")
+	case Contents:
+		return "/docs/"
 	}
 	page := "/" + strings.TrimSuffix(t.File, ".md")
 	if t.Heading == "" {

@@ -22,15 +22,15 @@ func (t Topic) Text() (string, error) {
 		section, _, _ := strings.Cut(rest, "\n## ")
 		text = heading + strings.ReplaceAll(section, "](#", "]("+path.Base(t.File)+"#")
 	}
-	return localLink.ReplaceAllStringFunc(text, linkAsCommand), nil
+	return localLink.ReplaceAllStringFunc(text, t.linkAsCommand), nil
 }
 
-func linkAsCommand(link string) string {
+func (t Topic) linkAsCommand(link string) string {
 	m := localLink.FindStringSubmatch(link)
-	name, isPage := strings.CutSuffix(path.Base(m[2]), ".md")
-	if !isPage {
+	if path.Ext(m[2]) != ".md" {
 		return link
 	}
+	name := wholePage(path.Join(path.Dir(t.File), m[2])).Name
 	command := "`quorate runbook " + name + "`"
 	if anchor := strings.TrimPrefix(m[3], "#"); anchor != "" {
 		command += fmt.Sprintf(", section %q", strings.ReplaceAll(anchor, "-", " "))

@@ -79,7 +79,7 @@ func (s Secrets) signYear(stored tls.Certificate, start time.Time) ([]byte, erro
 	otherCA := leaf.CheckSignatureFrom(ca) != nil // clients may not trust the present one yet
 	switch {
 	case otherCA && s.OldCAs != "":
-		return nil, errors.New("the replacement of the CA is not finished: run `quorate setup --drop-old-ca`, see docs/security.md")
+		return nil, errors.New("the replacement of the CA is not finished: run `quorate setup --drop-old-ca`, see docs/02-install.md")
 	case otherCA:
 		return nil, errors.New(KeyPairFile + " is not from the CA in " + SecretsFile + ": run `quorate setup`")
 	case start.Add(year + overlap).After(ca.NotAfter):

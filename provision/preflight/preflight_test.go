@@ -218,7 +218,7 @@ func TestChecksAreNamedOnceAndTheirLevelIsThatOfTheWorstFinding(t *testing.T) {
 
 // TestTypicalMistakes reads them as they would stand in the file.
 func TestTypicalMistakes(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/provision.md")
+	guide, err := os.ReadFile("../../docs/09-provision.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -269,7 +269,7 @@ func TestTypicalMistakes(t *testing.T) {
 		})
 	}
 	if shown != 2 {
-		t.Errorf("docs/provision.md shows %d of these messages as they are, not 2", shown)
+		t.Errorf("docs/09-provision.md shows %d of these messages as they are, not 2", shown)
 	}
 }
 
@@ -401,7 +401,7 @@ cluster.yaml: 2 checks passed, 1 error, 9 warnings
 
 var update = flag.Bool("update", false, "write the generated files instead of comparing them")
 
-const checksDoc = "../../docs/preflight.md"
+const checksDoc = "../../docs/reference/preflight.md"
 
 func TestChecksDocIsCurrent(t *testing.T) {
 	var want bytes.Buffer
@@ -479,7 +479,7 @@ func FuzzSchedule(f *testing.F) {
 }
 
 func TestTheExampleInTheDocumentationIsAGoodCluster(t *testing.T) {
-	guide, err := os.ReadFile("../../docs/provision.md")
+	guide, err := os.ReadFile("../../docs/09-provision.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,7 @@
 #
 #   quorate provision apply -f FILE    show the changes, ask, make them, and verify the cluster
 #
-# docs/spec.md lists all fields and their default values.
+# docs/reference/spec.md lists all fields and their default values.
 apiVersion: quorate/v1
 kind: Cluster
 metadata:

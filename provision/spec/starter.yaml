@@ -6,7 +6,7 @@
 #   quorate provision verify   -f cluster.yaml   check the cluster
 #
 # First install Proxmox VE on each machine. Then correct all lines with CHANGE.
-# docs/spec.md lists all fields and their default values.
+# docs/reference/spec.md lists all fields and their default values.
 apiVersion: quorate/v1
 kind: Cluster
 metadata:

@@ -284,7 +284,7 @@ func TestHAGroupsOn8AndRulesOn9(t *testing.T) {
 }
 
 func TestDocumentationListsEveryStepWithItsNeeds(t *testing.T) {
-	b, err := os.ReadFile("../../docs/provision.md")
+	b, err := os.ReadFile("../../docs/09-provision.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -292,7 +292,7 @@ func TestDocumentationListsEveryStepWithItsNeeds(t *testing.T) {
 	all := All(&Env{Spec: &spec.Cluster{}})
 	for _, s := range all {
 		if !strings.Contains(table, "`"+string(s.Name)+"`") {
-			t.Errorf("docs/provision.md does not list the step %s", s.Name)
+			t.Errorf("docs/09-provision.md does not list the step %s", s.Name)
 		}
 	}
 	for _, line := range strings.Split(table, "\n") {
@@ -307,7 +307,7 @@ func TestDocumentationListsEveryStepWithItsNeeds(t *testing.T) {
 			}
 			for _, n := range s.Needs {
 				if !strings.Contains(cells[2], "`"+string(n)+"`") {
-					t.Errorf("docs/provision.md does not say that %s needs %s", s.Name, n)
+					t.Errorf("docs/09-provision.md does not say that %s needs %s", s.Name, n)
 				}
 			}
 		}

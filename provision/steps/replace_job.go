@@ -52,7 +52,7 @@ func readRecord[T any](o *Op, member, name string) (*T, error) {
 	}
 	record := new(T)
 	if err := json.Unmarshal([]byte(text), record); err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w (correct the file; docs/replace.md describes it)", recordPath(name), err)
+		return nil, fmt.Errorf("%s is damaged: %w (correct the file; docs/08-recover.md describes it)", recordPath(name), err)
 	}
 	return record, nil
 }

@@ -90,7 +90,7 @@ func (o *Op) planPager() ([]engine.Change, error) {
 	}
 	for _, text := range unknown {
 		changes = append(changes, engine.Change{
-			Path: "alerts/metrics", Action: engine.Noop, Text: text, Note: "the rule gets no data from it; docs/metrics.md lists the names",
+			Path: "alerts/metrics", Action: engine.Noop, Text: text, Note: "the rule gets no data from it; docs/reference/metrics.md lists the names",
 		})
 	}
 	return append(changes, ofNodes...), nil
@@ -102,7 +102,7 @@ func (o *Op) pagerNotes(c install.Config) []engine.Change {
 	if !slices.ContainsFunc(c.Notify, func(a relay.Address) bool { return !a.IsHeartbeat() }) {
 		notes = append(notes, engine.Change{
 			Path: "notify", Action: engine.Noop,
-			Text: "no address for alerts is given, so no messages are sent", Note: "add addresses, see docs/pager.md",
+			Text: "no address for alerts is given, so no messages are sent", Note: "add addresses, see docs/03-alerts.md",
 		})
 	}
 	for i, a := range c.Notify {

@@ -16,7 +16,7 @@ func TestDocsShowTheReports(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		operatelab.WantInDocs(t, "../../../docs/drills.md", r.Text())
+		operatelab.WantInDocs(t, "../../../docs/06-operate.md", r.Text())
 	}
 	p := &fakePager{w: w}
 	shows(RunNodeDown(t.Context(), w.Cluster, drillPve3(NodeDown{Golden: true, Pager: p.start(t)})))

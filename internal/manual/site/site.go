@@ -27,7 +27,7 @@ type site map[string]func() ([]byte, error)
 
 // Register adds /runbooks/ and /docs/ to a server. Links between the pages are relative, so they also work behind a proxy.
 func Register(mux *http.ServeMux) {
-	s := site{"/docs/": sync.OnceValues(contents)}
+	s := site{}
 	for _, file := range manual.Names() {
 		s[manual.Topic{File: file}.Path()] = sync.OnceValues(func() ([]byte, error) { return load(file) })
 	}
@@ -39,7 +39,7 @@ func (s site) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	status := http.StatusOK
 	content, exists := s[r.URL.Path]
 	if !exists {
-		root := path.Clean(strings.Repeat("../", strings.Count(r.URL.EscapedPath(), "/")-1))
+		root := rootOf(r.URL.EscapedPath())
 		if t, ok := manual.Find(r.URL.Path); ok {
 			w.Header().Set("Location", root+t.Path()) // http.Redirect would make it absolute
 			w.WriteHeader(http.StatusFound)
@@ -64,23 +64,12 @@ func load(file string) ([]byte, error) {
 	if err != nil || path.Ext(file) != ".md" {
 		return data, err
 	}
-	return render(string(data), "..")
+	return render(string(data), rootOf("/"+file))
 }
 
-// contents lists the pages of the manual.
-func contents() ([]byte, error) {
-	text := "# Manual\n"
-	for _, file := range manual.Names() {
-		if path.Dir(file) != "docs" {
-			continue
-		}
-		page, err := manual.Read(file)
-		if err != nil {
-			return nil, err
-		}
-		text += fmt.Sprintf("- [%s](%s)\n", title(string(page)), path.Base(file))
-	}
-	return render(text, "..")
+// rootOf returns the relative path from the path of a page to the status page.
+func rootOf(page string) string {
+	return path.Clean(strings.Repeat("../", strings.Count(page, "/")-1))
 }
 
 func notFound(name, root string) ([]byte, error) {

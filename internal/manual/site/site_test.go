@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -95,6 +96,58 @@ func TestEachLinkOpens(t *testing.T) {
 		}
 	}
 	t.Logf("%d addresses", len(seen))
+}
+
+// The programs, rules and dashboards of earlier releases show these links. They lead to the source, so a redirect is not enough.
+func TestLinksOfEarlierReleasesOpen(t *testing.T) {
+	list, err := os.ReadFile("testdata/released-links.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	base := serve(t)
+	for link := range strings.FieldsSeq(string(list)) {
+		file, anchor, _ := strings.Cut(link, "#")
+		if _, err := os.Stat("../../../" + file); err != nil {
+			t.Error(err)
+		}
+		if _, ok := manual.Find(link); !ok {
+			t.Errorf("`quorate runbook %s` finds no page", link)
+		}
+		status, _, body := get(t, manual.Rebase(manual.SourceURL+strings.TrimPrefix(file, "docs/"), base))
+		if status != http.StatusOK {
+			t.Errorf("%s: status %d", link, status)
+		}
+		if anchor != "" && !strings.Contains(body, ` id="`+anchor+`"`) {
+			t.Errorf("%s: no such heading", link)
+		}
+	}
+}
+
+func TestTheContentsAndTheChaptersLeadThroughTheManual(t *testing.T) {
+	base := serve(t)
+	_, _, contents := get(t, base+"/docs/")
+	var chapters []string
+	for _, file := range manual.Names() {
+		page, inManual := strings.CutPrefix(strings.TrimSuffix(file, ".md"), "docs/")
+		if !inManual || file == manual.Contents {
+			continue
+		}
+		current := slices.ContainsFunc(manual.Topics(), func(topic manual.Topic) bool { return topic.File == file })
+		if listed := strings.Contains(contents, `href="`+page+`"`); listed != current {
+			t.Errorf("%s: in the contents %t, want %t", file, listed, current)
+		}
+		if current && !strings.Contains(page, "/") {
+			chapters = append(chapters, page)
+		}
+	}
+	for i, next := range chapters[1:] {
+		if strings.Index(contents, next) < strings.Index(contents, chapters[i]) {
+			t.Errorf("the contents list %s before %s", next, chapters[i])
+		}
+		if _, _, body := get(t, base+"/docs/"+chapters[i]); !strings.Contains(body, `Next: <a href="`+next+`"`) {
+			t.Errorf("%s does not lead to %s", chapters[i], next)
+		}
+	}
 }
 
 func TestWrongNames(t *testing.T) {

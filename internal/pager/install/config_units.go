@@ -15,7 +15,7 @@ import (
 func (c Config) service(about string, memory string, more ...string) []byte {
 	return []byte(pager.FileHeader + `[Unit]
 Description=Quorate pager: ` + about + `
-Documentation=file:/usr/share/doc/quorate/docs/pager.md
+Documentation=file:/usr/share/doc/quorate/docs/03-alerts.md
 After=network-online.target pve-cluster.service
 Wants=network-online.target
 ConditionFileIsExecutable=` + c.Program + `
@@ -75,7 +75,7 @@ func (c Config) prometheusService(limits Limits) []byte {
 func (c Config) targetsService() []byte {
 	return []byte(pager.FileHeader + `[Unit]
 Description=Quorate pager: list of the nodes for Prometheus
-Documentation=file:/usr/share/doc/quorate/docs/pager.md
+Documentation=file:/usr/share/doc/quorate/docs/03-alerts.md
 PartOf=` + pager.PrometheusUnit + `
 StartLimitIntervalSec=0
 

@@ -32,7 +32,7 @@ groups:
           description: >-
             `journalctl -u quorate-relay`{{ with query "quorate_pager_undelivered" }} on {{ . | first | label "instance" }}{{ end }}
             shows the reason. Correct the address with `quorate pager install --notify`, and then run `quorate pager test`.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/pager.md#if-no-message-arrives
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#if-no-message-arrives
 
       # `quorate shutdown` writes the metric with state="off" on each node before its first change. The value is that time. A
       # node that boots still has it, and must not send this message again. So the alert ends before a node can be back.
@@ -45,7 +45,7 @@ groups:
           description: >-
             A person or the UPS has started `quorate shutdown`. All guests and nodes go off. The next message says that the cluster
             runs again, or what is missing. `quorate shutdown --undo` on a node ends the shutdown.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/shutdown.md#switch-off
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/07-power-off.md#switch-off
 
       - alert: ShutdownNotOver
         expr: max by (cluster) (quorate_shutdown_timestamp_seconds{state="off"})
@@ -57,7 +57,7 @@ groups:
           description: >-
             `quorate shutdown` or the start after it has not ended for 20 minutes, and guests can be off. Often too few nodes are on
             for quorum. `quorate status` on a node shows what is missing.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/shutdown.md#if-the-start-waits
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/07-power-off.md#if-the-start-waits
 
       # Suppresses the alerts about what the shutdown has stopped, until the start has ended and these alerts have had two minutes
       # to end. After a boot, the first rules can run before the relay was scraped.
@@ -90,7 +90,7 @@ groups:
         annotations:
           summary: The cluster runs again after its shutdown, but not completely
           description: "Missing: {{ $labels.missing }}."
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/shutdown.md#when-the-power-is-back
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/07-power-off.md#when-the-power-is-back
 
   # Alerts about the pagers themselves. Each has the same labels on all pagers, like AlertsNotDelivered.
   - name: quorate-pager-health
@@ -121,7 +121,7 @@ groups:
           description: >-
             {{ with $value }}Pagers that work together: {{ . }}. {{ end }}A cluster needs three, or one on each node, so that a
             message is also sent if two nodes fail. `quorate setup` adds the missing ones.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/pager.md#if-the-pager-reports-itself
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#if-the-pager-reports-itself
 
       # Prometheus only logs a rule that fails or comes too late. Its alerts cannot fire then.
       - alert: PagerRulesFail
@@ -137,7 +137,7 @@ groups:
           description: >-
             Rules fail or take too long, so alerts can be missing.
             `journalctl -u quorate-prometheus`{{ with query "up{job='pager'}" }} on {{ . | first | label "instance" }}{{ end }} shows which.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/pager.md#if-the-pager-reports-itself
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#if-the-pager-reports-itself
 
       # The heap can grow to this size before the next collection. GOMEMLIMIT keeps it below 80 % of the limit of the unit.
       - alert: PagerMemoryLow
@@ -152,7 +152,7 @@ groups:
           summary: 'A pager is near its memory limit{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: >-
             The cluster has grown. At the limit, the pager stops and sends no alerts. `quorate setup` adapts the limit.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/pager.md#if-the-pager-reports-itself
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#if-the-pager-reports-itself
 
       # Prometheus repeats what the store did not get for about 2 hours. It drops samples that the store refuses.
       - alert: RemoteWriteFails
@@ -170,4 +170,4 @@ groups:
           description: >-
             Alerts are not affected.
             `journalctl -u quorate-prometheus`{{ with query "up{job='pager'}" }} on {{ . | first | label "instance" }}{{ end }} shows the reason.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/pager.md#if-the-pager-reports-itself
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#if-the-pager-reports-itself

@@ -129,7 +129,7 @@ func (a Address) check() error {
 		if kind := services[host]; kind != "" {
 			return fmt.Errorf("write the address of %s as %s", kind, form(kind))
 		}
-		return errors.New("for a webhook, write generic+https://…?template=json; for a service, write the address as in docs/pager.md, such as ntfy://ntfy.sh/TOPIC")
+		return errors.New("for a webhook, write generic+https://…?template=json; for a service, write the address as in docs/03-alerts.md, such as ntfy://ntfy.sh/TOPIC")
 	}
 	if u, err := url.Parse(a.URL); err != nil || u.Fragment != "" && !namesChannel(u) {
 		return fmt.Errorf("%s: a password or token has a character with a special meaning in URLs: write %%23 for #, %%25 for %%, %%2F for / and %%3F for ? (expected: %s)", a.Kind(), form(a.Kind()))
@@ -151,7 +151,7 @@ func namesChannel(u *url.URL) bool {
 	return (u.Scheme == "rocketchat" || u.Scheme == "pushbullet") && !strings.Contains(u.Fragment, "@")
 }
 
-// form returns an example of an address, as in docs/pager.md.
+// form returns an example of an address, as in docs/03-alerts.md.
 func form(kind string) string {
 	forms := map[string]string{
 		"telegram": "telegram://123456789:TOKEN@telegram?chats=CHAT",
@@ -164,7 +164,7 @@ func form(kind string) string {
 		"ntfy":     "ntfy://ntfy.sh/TOPIC",
 		"matrix":   "matrix://USER:PASSWORD@matrix.example.com/?rooms=!ROOM",
 	}
-	return cmp.Or(forms[kind], "an address of "+strings.Join(slices.Sorted(maps.Keys(forms)), ", ")+", or of a webhook, as in docs/pager.md")
+	return cmp.Or(forms[kind], "an address of "+strings.Join(slices.Sorted(maps.Keys(forms)), ", ")+", or of a webhook, as in docs/03-alerts.md")
 }
 
 func (a Address) service() (types.Service, error) {

@@ -94,16 +94,16 @@ func reachable(t *testing.T, l *lab.Lab, node int, page string) string {
 	return "http://" + in.Addr().String()
 }
 
-// commandsOf are those of a part of docs/disaster.md, as people would type them.
+// commandsOf are those of a part of docs/08-recover.md, as people would type them.
 func commandsOf(t *testing.T, title string) (all []string) {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/disaster.md")
+	text, err := os.ReadFile("../../../docs/08-recover.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, part, ok := strings.Cut(string(text), "\n## "+title+"\n")
 	if !ok {
-		t.Fatalf("docs/disaster.md has no part %q", title)
+		t.Fatalf("docs/08-recover.md has no part %q", title)
 	}
 	part, _, _ = strings.Cut(part, "\n## ")
 	for i, block := range strings.Split(part, "```") {
@@ -114,7 +114,7 @@ func commandsOf(t *testing.T, title string) (all []string) {
 	return all
 }
 
-// TestLabANodeIsGoneForGood gives the commands of docs/disaster.md on a real Ceph that has lost a host.
+// TestLabANodeIsGoneForGood gives the commands of docs/08-recover.md on a real Ceph that has lost a host.
 func TestLabANodeIsGoneForGood(t *testing.T) {
 	lab.Soak(t)
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true})
@@ -149,7 +149,7 @@ func TestLabANodeIsGoneForGood(t *testing.T) {
 	}
 }
 
-// TestLabASplitClusterAndOneThatWasOff follows docs/disaster.md on a real corosync: one side of a split goes on, the
+// TestLabASplitClusterAndOneThatWasOff follows docs/08-recover.md on a real corosync: one side of a split goes on, the
 // network alone heals it, and a single node gets quorum by the command that is for that case only.
 func TestLabASplitClusterAndOneThatWasOff(t *testing.T) {
 	lab.Soak(t)

@@ -120,7 +120,7 @@ func TestLabTheManualAddsTheBundleToAnExistingSetup(t *testing.T) {
 
 // manualCommands returns the first block of the page. The test edits no file, so these are all that a user has to do.
 func manualCommands(t *testing.T) []string {
-	page, err := os.ReadFile("../../../docs/own-prometheus.md")
+	page, err := os.ReadFile("../../../docs/04-prometheus.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -96,7 +96,7 @@ func TestLabCommands(t *testing.T) {
 }
 
 func TestTheManualHasTheTour(t *testing.T) {
-	for _, name := range []string{"README.md", "docs/demo.md"} {
+	for _, name := range []string{"README.md", "docs/01-try.md"} {
 		text, err := os.ReadFile("../../../" + name)
 		if err != nil {
 			t.Fatal(err)

@@ -24,7 +24,7 @@ type files map[string]string
 // documented returns the files that the docs show below these headings. Later ones replace earlier ones.
 func documented(t *testing.T, headings ...string) files {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/shutdown.md")
+	page, err := os.ReadFile("../../../docs/07-power-off.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -98,7 +98,7 @@ func (c Config) checkNames(files map[string]ruleFile) error {
 				return errorAt(one.line, "there is no alert %.60q: write %s", one.alert, name)
 			}
 		}
-		return errorAt(one.line, "there is no alert %.60q: docs/alerts.md lists the names", one.alert)
+		return errorAt(one.line, "there is no alert %.60q: docs/reference/alerts.md lists the names", one.alert)
 	}
 	return nil
 }
