@@ -228,6 +228,7 @@ docs: ## generate docs/reference/metrics.md, docs/reference/spec.md, docs/refere
 	$(GO) test ./alerts -run '^Test(AlertsDocIsCurrent|RunbookIndexIsCurrent|ProblemsAreCurrent)' -update
 	$(GO) test ./provision/spec -run '^Test(Schema|SpecDoc)IsCurrent$$' -update
 	$(GO) test ./provision/preflight -run '^TestChecksDocIsCurrent$$' -update
+	$(GO) test ./cmd/quorate -run '^TestReferenceAndManPagesAreCurrent$$' -update
 
 dashboards: ## generate dashboards/json and the list in docs/reference/dashboards.md
 	$(GO) test ./dashboards -run '^Test(DashboardsAreGenerated|DocumentationListsTheDashboards)$$' -update

@@ -95,6 +95,15 @@ func (d Deb) Build() (name string, archive []byte, err error) {
 		{"usr/lib/systemd/system/quorate.service", 0o644, []byte(unit)},
 		{PackagedCopyright[1:], 0o644, d.Copyright},
 	}
+	completions, err := completionFiles()
+	if err != nil {
+		return "", nil, err
+	}
+	manPages, err := manFiles()
+	if err != nil {
+		return "", nil, err
+	}
+	data = slices.Concat(data, completions, manPages)
 	pages := manual.Files()
 	for _, name := range manual.Names() {
 		data = append(data, debFile{"usr/share/doc/quorate/" + name, 0o644, pages[name]})

@@ -39,7 +39,7 @@ func archiveFlags(c *kingpin.CmdClause) func() (operate.Backup, error) {
 }
 
 func newBackupCreate(parent *kingpin.CmdClause) subcommand {
-	c := parent.Command("create", "Create an archive of the cluster configuration now. If a node does not answer, the archive is incomplete and the exit code is 6.")
+	c := parent.Command("create", "Create an archive of the cluster configuration now. If a node does not answer, the archive is incomplete.")
 	read, f := archiveFlags(c), newLivingFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		b, err := read()

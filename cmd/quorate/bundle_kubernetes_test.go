@@ -21,7 +21,7 @@ func TestBundleKubernetesPrintsObjectsOnlyIfItSucceeds(t *testing.T) {
 		stderr string
 	}{
 		{[]string{dir, "--label", "release=mon"}, 0, "the Secret quorate-login-pve in their namespace, with: ca.pem, username, password\n"},
-		{[]string{dir}, exitUsage, "--label"},
+		{[]string{dir}, exitSyntax, "--label"},
 		{[]string{dir, "--label", "app.kubernetes.io/managed-by=Helm"}, exitFailed, "use another label"},
 		{[]string{t.TempDir(), "--label", "release=mon"}, exitFailed, "has no bundle with nodes"},
 	} {

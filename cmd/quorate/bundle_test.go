@@ -45,7 +45,7 @@ func TestBundleWriteExitsWithWhatHappened(t *testing.T) {
 	if _, there := os.Stat(filepath.Join(dir, "compose.yaml")); code != 0 || err != nil || there != nil || string(text) != "mine" {
 		t.Errorf("exit %d, %q once more: %v, %v, %q", code, errs, err, there, text)
 	}
-	if code, _, errs := write(); code != exitUsage || !strings.Contains(errs, "dir") {
+	if code, _, errs := write(); code != exitSyntax || !strings.Contains(errs, "dir") {
 		t.Errorf("exit %d, %q without a directory", code, errs)
 	}
 }

@@ -19,7 +19,7 @@ import (
 )
 
 func newCheckCommand(app *kingpin.Application) subcommand {
-	c := app.Command("check", "Check what the exporter can read. Shows each source that it cannot read on this machine, with a command that repairs it. Changes nothing. The exit code is 6 if something is wrong.")
+	c := app.Command("check", "Check what the exporter can read. Shows each source that it cannot read on this machine, with a command that repairs it. Changes nothing.")
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
 	all := c.Flag("all", "Check all nodes of the cluster over SSH. --host and --file do this too.").Bool()
 	prometheus := c.Flag("prometheus", "Check the targets, the rules and the Alertmanager of this Prometheus instead. Runs on any machine.").PlaceHolder("URL").String()

@@ -11,7 +11,7 @@ import (
 )
 
 func TestEachCommandIsRunInTheDemo(t *testing.T) {
-	all, _ := addCommands(kingpin.New("quorate", ""), &promslog.Config{})
+	all := addCommands(kingpin.New("quorate", ""), &promslog.Config{})
 	var commands, checked []string
 	for _, c := range all {
 		commands = append(commands, c.clause.FullCommand())

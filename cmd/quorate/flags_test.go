@@ -11,7 +11,7 @@ import (
 
 func TestEachDurationFlagTakesTheSameForms(t *testing.T) {
 	app := kingpin.New("quorate", "")
-	all, _ := addCommands(app, &promslog.Config{})
+	all := addCommands(app, &promslog.Config{})
 	found := 0
 	for _, command := range all {
 		for _, flag := range command.clause.Model().Flags {

@@ -34,7 +34,7 @@ func operationOf(c *operate.Cluster) *operation.Cluster {
 
 func newWhatIfCommand(app *kingpin.Application) subcommand {
 	c := app.Command("what-if", "Show what happens if nodes or OSDs fail. Shows for each guest on which node it starts, or why it stays off, "+
-		"and whether Ceph keeps its data available and can rebuild it. Changes nothing. The exit code is 6 if the cluster does not survive a loss.")
+		"and whether Ceph keeps its data available and can rebuild it. Changes nothing.")
 	lost := c.Arg("node|osd.N", "Nodes and OSDs that fail at the same time. Default: each node in turn.").Strings()
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
@@ -47,7 +47,7 @@ func newWhatIfCommand(app *kingpin.Application) subcommand {
 
 func newAuditCommand(app *kingpin.Application) subcommand {
 	c := app.Command("audit", "List the risks of an outage or of data loss. Shows the consequence and the repair of each. "+
-		"Changes nothing. The exit code is 6 if a risk is not accepted, or if a check could not be made. A firewall that blocks ping does not change it.")
+		"Changes nothing.")
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) { return withCluster(f, stdout, stderr, runAudit) }}
 }

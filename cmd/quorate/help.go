@@ -1,124 +1,108 @@
 package main
 
 import (
-	"fmt"
-	"slices"
-	"strings"
+	"strconv"
 
-	"github.com/alecthomas/kingpin/v2"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/ui/cli"
+	"github.com/quorate/quorate/packaging"
 )
 
-// usage is the template of --help. Without a command it lists each command in one line, so that all of them fit on one
-// screen; with a command it shows the whole help text and the flags.
-const usage = `{{define "Arguments" -}}
-{{range .Args}}{{if not .Hidden}} {{if not .Required}}[{{end}}{{if .PlaceHolder}}{{.PlaceHolder}}{{else}}<{{.Name}}>{{end}}{{if .Value|IsCumulative}}...{{end}}{{if not .Required}}]{{end}}{{end}}{{end -}}
-{{end -}}
-
-{{with .Context.SelectedCommand -}}
-usage: {{$.App.Name}} {{.}}{{if .FlagSummary}} {{.FlagSummary}}{{end}}{{template "Arguments" .}}{{if .Commands}} <command> [<args> ...]{{end}}
-
-{{.Help|Wrap 0}}
-{{- if .Commands}}
-Commands:
-{{.FlattenedCommands|Summaries|FormatTwoColumns}}
-{{- end}}
-{{- if .Args}}
-Arguments:
-{{.Args|ArgsToTwoColumns|FormatTwoColumns}}
-{{- end}}
-{{- if .Flags}}
-Flags:
-{{.Flags|FlagsToTwoColumns|FormatTwoColumns}}
-{{- end}}
-Run "{{$.App.Name}} --help" for the flags that all commands have.
-{{else -}}
-usage: {{.App.Name}} [<flags>] <command> [<args> ...]
-
-{{.App.Help|Wrap 0}}
-{{range .App.Commands|Overview -}}
-{{.Title}}:
-{{.Rows|FormatTwoColumns}}
-{{end -}}
-Flags:
-{{.App.Flags|FlagsToTwoColumns|FormatTwoColumns}}
-{{- end}}`
-
-// flagRows replaces the library's function, which writes --[no-]NAME for every flag without a value. That is useful only
-// for those that are on by default.
-func flagRows(flags []*kingpin.FlagModel) (rows [][2]string) {
-	for _, f := range flags {
-		if f.Hidden {
-			continue
-		}
-		name := "    --" + f.Name
-		if f.Short != 0 {
-			name = fmt.Sprintf("-%c, --%s", f.Short, f.Name)
-		}
-		switch {
-		case !f.IsBoolFlag():
-			name += "=" + f.FormatPlaceHolder()
-		case slices.Equal(f.Default, []string{"true"}):
-			name = strings.Replace(name, "--", "--[no-]", 1)
-		}
-		rows = append(rows, [2]string{name, f.HelpWithEnvar()})
+// commandGroups has the commands by what a user wants to do. A parent stands for its subcommands, so that the help fits on a screen.
+func commandGroups() []cli.Group {
+	return []cli.Group{
+		{Title: "Set up monitoring", Commands: []string{"setup", "pager install", "pager test", "check", "silence", "bundle", "serve"}},
+		{Title: "Find problems and risks", Commands: []string{"status", "runbook", "history", "report", "what-if", "audit", "accept"}},
+		{Title: "Operate a cluster", Commands: []string{"migrate", "maintenance", "rolling-update", "shutdown", "operation", "backup", "drill"}},
+		{Title: "Build and repair a cluster", Commands: []string{"provision", "node add", "node remove", "osd replace"}},
+		{Title: "Other commands", Commands: []string{"completion", "version"}},
 	}
-	return rows
 }
 
-// summaries returns the name of each command and the first sentence of its help text.
-func summaries(commands []*kingpin.CmdModel) (rows [][2]string) {
-	for _, c := range commands {
-		if c.Hidden || c.Name == "help" {
-			continue
-		}
-		first, _, _ := strings.Cut(c.Help, ". ")
-		rows = append(rows, [2]string{c.FullCommand, strings.TrimSuffix(first, ".")})
-	}
-	return rows
+func exitCode(code int, meaning string) cli.Entry {
+	return cli.Entry{Term: strconv.Itoa(code), Text: meaning}
 }
 
-// A helpGroup is a heading of --help with the rows of its commands.
-type helpGroup struct {
-	Title    string
-	commands []string
-	Rows     [][2]string
+func sharedExitCodes() []cli.Entry {
+	return []cli.Entry{
+		exitCode(operation.ExitOK, "Success, or nothing to do."),
+		exitCode(operation.ExitError, "An error that has no other code."),
+		exitCode(operation.ExitChanges, "The plan has changes. Only with `--detailed-exitcode`."),
+		exitCode(operation.ExitUnreachable, "A node that the command needs does not answer, or refuses the login."),
+		exitCode(operation.ExitPreflight, "The command refused to start: a check failed, or another run is changing the cluster. Nothing was changed."),
+		exitCode(operation.ExitPartial, "The command stopped after a change. The message has the current state and the next step."),
+		exitCode(operation.ExitVerify, "The command ran to its end, and found a problem. The description of each command says which."),
+		exitCode(operation.ExitUsage, "A wrong command, flag or argument."),
+		exitCode(operation.ExitInterrupted, "Interrupted. If something was changed, the message has the current state."),
+	}
 }
 
-// overview returns the summaries of all commands, grouped by what a user wants to do.
-func overview(commands []*kingpin.CmdModel) []helpGroup {
-	groups := []helpGroup{
-		{Title: "Set up monitoring", commands: []string{"setup", "pager", "check", "silence", "bundle", "serve"}},
-		{Title: "Find problems and risks", commands: []string{"status", "runbook", "history", "report", "what-if", "audit", "accept"}},
-		{Title: "Operate a cluster", commands: []string{"migrate", "maintenance", "rolling-update", "shutdown", "operation", "osd", "node", "backup", "drill"}},
-		{Title: "Build a cluster from one file", commands: []string{"provision"}},
+// specialExitCodes has the codes with a meaning of their own, by command.
+func specialExitCodes() map[string]cli.Entry {
+	found := func(meaning string) cli.Entry { return exitCode(exitVerify, meaning) }
+	drill := found("The drill failed, for example because the cluster did not recover or a write was lost, or a time of `--budget` was exceeded.")
+	guestOff := found("A guest that ran before does not run.")
+	notStarted := found("All changes were made, but a guest did not start.")
+	return map[string]cli.Entry{
+		"status":              found("The cluster has a problem, or would not survive the loss of a node and that risk is not accepted, or one of these is unknown."),
+		"check":               found("A check failed, or its result is unknown."),
+		"what-if":             found("The cluster does not survive a loss and that risk is not accepted, or the result is unknown."),
+		"audit":               found("A risk is not accepted, or a check could not be made. A firewall that blocks ping does not count."),
+		"report":              found("The file was written, but a node or a part was not read."),
+		"migrate":             found("A time of `--budget` was exceeded."),
+		"maintenance enable":  guestOff,
+		"maintenance disable": guestOff,
+		"rolling-update":      found("A guest that ran before does not run. With `--plan`: the update cannot start now."),
+		"shutdown":            found("With `--undo`: a guest did not start."),
+		"backup create":       found("The archive is incomplete, for example because a node does not answer."),
+		"drill golden-path":   drill,
+		"drill node-down":     drill,
+		"drill osd":           drill,
+		"drill network":       drill,
+		"drill storage":       found("The drill failed, for example because the load was stopped, or a time of `--budget` was exceeded."),
+		"node add":            notStarted,
+		"node remove":         notStarted,
+		"provision validate":  exitCode(exitFailed, "The file is not valid."),
+		"provision preflight": exitCode(exitPreflight, "A check found an error."),
+		"provision plan":      exitCode(operation.ExitChanges, "With `--detailed-exitcode`: the plan has changes."),
+		"provision apply":     found("All changes were made, but a check of the result failed."),
+		"provision verify":    found("A check failed."),
 	}
-	width := 0
-	for i := range groups {
-		g := &groups[i]
-		for _, name := range g.commands {
-			for _, c := range commands {
-				if c.Name == name {
-					g.Rows = append(g.Rows, overviewRows(c)...)
-				}
-			}
-		}
-		for _, row := range g.Rows {
-			width = max(width, len(row[0]))
-		}
-	}
-	// The library aligns each table by itself.
-	for _, g := range groups {
-		for i, row := range g.Rows {
-			g.Rows[i][0] = fmt.Sprintf("%-*s", width, row[0])
-		}
-	}
-	return groups
 }
 
-// overviewRows returns a row for each subcommand. Those of some commands share one row, so that the help fits on a screen.
-func overviewRows(c *kingpin.CmdModel) [][2]string {
-	if len(c.Commands) == 0 || slices.Contains([]string{"silence", "bundle", "node", "maintenance", "operation", "backup", "drill"}, c.Name) {
-		return summaries([]*kingpin.CmdModel{c})
+// examples has command lines by command. "" is the program.
+func examples() map[string][]cli.Entry {
+	return map[string][]cli.Entry{
+		"": {
+			{Term: "quorate setup", Text: "On a node: install the exporter and its status page on all nodes."},
+			{Term: "quorate status --host pve1", Text: "On your own machine: show what is wrong with the cluster of pve1."},
+			{Term: "quorate runbook NodeDown", Text: "Show what to do about an alert."},
+			{Term: "quorate what-if pve2", Text: "Show where the guests of pve2 start if it fails."},
+			{Term: "quorate rolling-update --plan", Text: "Show what an update of all nodes would do."},
+		},
+		"completion": {
+			{Term: `eval "$(quorate completion bash)"`, Text: "Add this line to ~/.bashrc."},
+			{Term: `eval "$(quorate completion zsh)"`, Text: "Add this line to ~/.zshrc, after compinit."},
+			{Term: "quorate completion fish | source", Text: "Add this line to ~/.config/fish/config.fish."},
+		},
 	}
-	return summaries(c.FlattenedCommands())
+}
+
+func environment() []cli.Entry {
+	return []cli.Entry{
+		{Term: prometheusVariable, Text: "The default of `--prometheus` for `status` and `history`."},
+		{Term: alertmanagerVariable, Text: "The default of `--alertmanager` for `silence`."},
+		{Term: rootPassword, Text: "The password of root on new machines, for `provision init` and `node add`."},
+		{Term: "NO_COLOR", Text: "If it is not empty, the output has no colors. Only a terminal gets colors."},
+		{Term: "SSH_AUTH_SOCK", Text: "The SSH agent with the keys for the nodes."},
+		{Term: "XDG_STATE_HOME", Text: "If it is set, the default of `--state-dir` is `$XDG_STATE_HOME/quorate`."},
+	}
+}
+
+func knownFiles() []cli.Entry {
+	return []cli.Entry{
+		{Term: defaultFile, Text: "The cluster file in the current directory. On a node or with `--host`, most commands need none."},
+		{Term: packaging.FlagsFile, Text: "Your flags for the exporter of this node."},
+		{Term: "/usr/share/doc/quorate/", Text: "The manual and the runbooks. `quorate runbook` prints them."},
+	}
 }

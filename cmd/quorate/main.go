@@ -7,15 +7,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"runtime/debug"
 	"slices"
-	"strings"
 	"text/template"
 
 	"github.com/alecthomas/kingpin/v2"
 	"github.com/prometheus/common/promslog"
 	promslogflag "github.com/prometheus/common/promslog/flag"
-	"github.com/prometheus/common/version"
 
 	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
@@ -23,41 +20,41 @@ import (
 	"github.com/quorate/quorate/provision/spec"
 )
 
-const (
-	exitFailed = 1
-	exitUsage  = 2
-)
+const exitFailed = 1
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 
 // run is main with its surroundings passed in. It returns the exit code.
 func run(args []string, stdout, stderr io.Writer) int {
-	app := kingpin.New("quorate", "Monitoring, alerting and provisioning for Proxmox VE + Ceph clusters.\n\nTo monitor a running cluster, run `quorate setup` and then `quorate pager install` on one of its nodes. `quorate COMMAND --help` describes a command.")
-	app.UsageWriter(stdout).ErrorWriter(stderr).UsageTemplate(usage).UsageFuncs(template.FuncMap{"Overview": overview, "Summaries": summaries, "FlagsToTwoColumns": flagRows})
-	app.HelpFlag.Short('h').Help("Show the help of quorate or of a command.")
-	app.Version(versionText())
-	app.VersionFlag.Short('V').Help("Show the version.")
+	app, all := newApplication()
+	switch {
+	case len(args) == 0:
+	case args[0] == completeWord:
+		words := args[1:]
+		if len(words) > 1 && words[0] == "help" {
+			words = words[1:]
+		}
+		fmt.Fprint(stdout, describe(app).Complete(words))
+		return 0
+	case args[0] == "--help-man": // the parser's own page has a broken title
+		fmt.Fprint(stdout, describe(app).MainManPage())
+		return 0
+	case args[0] == "help":
+		args = slices.Concat(args[1:], []string{"--help"})
+	}
+	app.UsageWriter(stdout).ErrorWriter(stderr)
 	exit := -1 // set by --help and --version
 	app.Terminate(func(code int) {
 		exit = code
 		app.UsageWriter(io.Discard) // kingpin would also complain that there is no command
 	})
-
-	log := &promslog.Config{}
-	promslogflag.AddFlags(app, log)
-	app.GetFlag(promslogflag.LevelFlagName).Help("Lowest level to log: debug, info, warn or error.")
-	all, clusters := addCommands(app, log)
-
 	command, err := app.Parse(args)
 	switch {
 	case exit >= 0:
 		return exit
 	case err != nil:
-		fmt.Fprintf(stderr, "quorate: %s (see quorate --help)\n", plaintext.Lines(err.Error()))
-		if len(args) > 0 && slices.ContainsFunc(clusters, func(s subcommand) bool { return strings.HasPrefix(s.clause.FullCommand()+" ", args[0]+" ") }) {
-			return exitSyntax // exitUsage has another meaning for these commands
-		}
-		return exitUsage
+		say(stderr, "quorate: %s\n", describe(app).Explain(args, err))
+		return exitSyntax
 	}
 	i := slices.IndexFunc(all, func(s subcommand) bool { return s.clause.FullCommand() == command })
 	stderr = provision.Screen(stderr)
@@ -73,28 +70,35 @@ func run(args []string, stdout, stderr io.Writer) int {
 	return code
 }
 
-// addCommands adds all commands to app. clusters are those that work on a cluster, and share its exit codes.
-func addCommands(app *kingpin.Application, log *promslog.Config) (all, clusters []subcommand) {
-	clusters = slices.Concat([]subcommand{newSetupCommand(app), newCheckCommand(app)}, newPagerCommands(app), newSilenceCommands(app),
+// newApplication returns the parser with all commands.
+func newApplication() (*kingpin.Application, []subcommand) {
+	app := kingpin.New("quorate", "Monitoring, alerting and provisioning for Proxmox VE + Ceph clusters.\n\nTo monitor a running cluster, run `quorate setup` and then `quorate pager install` on one of its nodes. `quorate COMMAND --help` describes a command.")
+	help := func(selected *kingpin.CmdModel) string {
+		p := describe(app)
+		if selected == nil {
+			return p.Help(p.Root)
+		}
+		return p.Help(cmp.Or(p.Root.Find(selected.FullCommand), p.Root))
+	}
+	app.UsageTemplate("{{Help .Context.SelectedCommand}}").UsageFuncs(template.FuncMap{"Help": help})
+	app.HelpFlag.Short('h').Help("Show the help of quorate or of a command.")
+	app.Version(versionText())
+	app.VersionFlag.Short('V').Help("Show the version.")
+	log := &promslog.Config{}
+	promslogflag.AddFlags(app, log)
+	app.GetFlag(promslogflag.LevelFlagName).Help("Lowest level to log: debug, info, warn or error.")
+	app.GetFlag(promslogflag.FormatFlagName).Help("Format of the log: logfmt or json.")
+	return app, addCommands(app, log)
+}
+
+// addCommands adds all commands to app.
+func addCommands(app *kingpin.Application, log *promslog.Config) []subcommand {
+	all := slices.Concat([]subcommand{newSetupCommand(app), newCheckCommand(app)}, newPagerCommands(app), newSilenceCommands(app),
 		newOperateCommands(app), newOSDCommands(app), newNodeCommands(app), newProvisionCommand(app))
 	serve, _ := newServeCommand(app, log)
-	return append(clusters, serve, newRunbookCommand(app), newBundleCommand(app), newBundlePrometheusCommand(app), newBundleKubernetesCommand(app), newBundleAlertmanagerCommand(app)), clusters
+	return append(all, serve, newRunbookCommand(app), newBundleCommand(app), newBundlePrometheusCommand(app), newBundleKubernetesCommand(app),
+		newBundleAlertmanagerCommand(app), newCompletionCommand(app), newVersionCommand(app))
 }
-
-// versionText is the output of --version. A program that was built by `go install` has only the version of its module.
-func versionText() string {
-	if info, ok := debug.ReadBuildInfo(); ok && version.Version == "" {
-		version.Version = info.Main.Version
-	}
-	text := version.Print("quorate")
-	if !withCgo {
-		text += "\n" + noCgo
-	}
-	return text
-}
-
-// noCgo describes a program without C libraries, such as those for macOS.
-const noCgo = "built without cgo: this program operates and provisions clusters, but its exporter cannot read corosync and Ceph"
 
 // run of a subcommand returns the exit code; with an error, 0 means exitFailed. The error may have several lines, one for each
 // mistake in a file.

@@ -16,6 +16,7 @@ func TestHelpAndVersionAreOnStandardOutput(t *testing.T) {
 		arg, begins, lacks string
 	}{
 		{"--version", "quorate, version ", "usage:"},
+		{"version", "quorate, version ", "usage:"},
 		{"--help", "usage: quorate", "platform:"},
 	} {
 		var out, errs strings.Builder
@@ -59,7 +60,7 @@ func TestHelpHasEachCommandInAGroup(t *testing.T) {
 	for _, c := range allCommands(t) {
 		parent, _, _ := strings.Cut(c.FullCommand, " ")
 		if !strings.Contains(help, "\n  "+c.FullCommand+"  ") && !strings.Contains(help, "\n  "+parent+"  ") {
-			t.Errorf("--help lacks %s: add it to a group in overview", c.FullCommand)
+			t.Errorf("--help lacks %s: add it to a group in commandGroups", c.FullCommand)
 		}
 	}
 }
@@ -80,23 +81,6 @@ func TestCommandsThatAskHaveYesAndItsEarlierName(t *testing.T) {
 		yes := yesFlag(app.Command("apply", ""))
 		if _, err := app.Parse([]string{"apply", flag}); err != nil || *yes != want {
 			t.Errorf("%s: %v, %v; want %v", flag, *yes, err, want)
-		}
-	}
-}
-
-func TestWrongArgumentsHaveTheirExitCode(t *testing.T) {
-	for _, tt := range []struct {
-		args []string
-		code int
-	}{
-		{[]string{"frobnicate"}, exitUsage},
-		{[]string{"serve", "--nope"}, exitUsage},
-		{[]string{"bundle", "write"}, exitUsage},
-		{[]string{"provision", "plan", "--nope"}, exitSyntax}, // 2 says that there are changes
-	} {
-		var out, errs strings.Builder
-		if code := run(tt.args, &out, &errs); code != tt.code || !strings.Contains(errs.String(), "--help") {
-			t.Errorf("%q: exit %d, want %d; %q", tt.args, code, tt.code, errs.String())
 		}
 	}
 }

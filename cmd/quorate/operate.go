@@ -182,7 +182,7 @@ func numberArg(c *kingpin.CmdClause, name, help string) *int {
 }
 
 func newStatusCommand(app *kingpin.Application) subcommand {
-	c := app.Command("status", "Show the state of the cluster. Also shows whether the cluster survives the loss of a node. Changes nothing. The exit code is 6 if there is a problem, or if the cluster does not survive such a loss and that risk is not accepted.")
+	c := app.Command("status", "Show the state of the cluster. Also shows whether the cluster survives the loss of a node. Changes nothing.")
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
 	accept := acceptFlag(c)
 	prometheus := c.Flag("prometheus", "Read the alerts from this Prometheus (default: those of the pagers).").Envar(prometheusVariable).PlaceHolder("URL").String()

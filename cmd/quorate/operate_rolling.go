@@ -21,7 +21,7 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 	reboot := c.Flag("reboot", "Reboot each node: auto (only for a new kernel), always, never.").Default(operate.RebootAuto).Enum(operate.RebootAuto, operate.RebootAlways, operate.RebootNever)
 	leave := c.Flag("leave", "Guests that stay on their node, because they are not under HA or because HA rules allow them nowhere else. They stop when the node reboots.").PlaceHolder("GUEST,…").String()
 	accept := acceptFlag(c)
-	plan := c.Flag("plan", "Only show the plan, from the current package lists. Changes nothing. The exit code is 6 if the update cannot start now.").Bool()
+	plan := c.Flag("plan", "Only show the plan, from the current package lists. Changes nothing.").Bool()
 	yes := yesFlag(c)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		guests, err := leftGuests(*leave)

@@ -23,7 +23,7 @@ const (
 )
 
 func newProvisionCommand(app *kingpin.Application) []subcommand {
-	c := app.Command("provision", "Build and change a Proxmox VE + Ceph cluster from one file.")
+	c := app.Command("provision", "Build and change a cluster from one file.")
 	return []subcommand{
 		newProvisionInit(c),
 		newProvisionValidate(c),
@@ -46,7 +46,7 @@ func specFlag(c *kingpin.CmdClause) *string {
 }
 
 func newProvisionVerify(parent *kingpin.CmdClause) subcommand {
-	c := parent.Command("verify", "Check the cluster against the cluster file. Also checks that the cluster is healthy. Read-only. The exit code is 6 if a check fails.")
+	c := parent.Command("verify", "Check the cluster against the cluster file. Also checks that the cluster is healthy. Read-only.")
 	f := newProvisionFlags(c, "text", "json", "junit")
 	accept := c.Flag("accept", "Ignore these health checks of Ceph (separated by commas).").PlaceHolder("CODE,…").String()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
@@ -57,7 +57,7 @@ func newProvisionVerify(parent *kingpin.CmdClause) subcommand {
 }
 
 func newProvisionPreflight(parent *kingpin.CmdClause) subcommand {
-	c := parent.Command("preflight", "Check the cluster file and the machines. `plan` and `apply` do this too. Read-only. The exit code is 4 if a check finds an error.")
+	c := parent.Command("preflight", "Check the cluster file and the machines. `plan` and `apply` do this too. Read-only.")
 	f := newProvisionFlags(c, "text", "json")
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return f.withSession(stdout, stderr, func(ctx context.Context, s *provisionSession) (int, error) {

@@ -19,7 +19,7 @@ import (
 )
 
 func newReportCommand(app *kingpin.Application) subcommand {
-	c := app.Command("report", "Write one file for a post-mortem or forum post. It has the journals of all nodes as one timeline, the reason for each boot, state, versions and configuration, without secrets. Needs neither quorum nor Prometheus, and changes nothing. If a node does not answer or a part cannot be read, the file says so and the exit code is 6.")
+	c := app.Command("report", "Write one file for a post-mortem or forum post. It has the journals of all nodes as one timeline, the reason for each boot, state, versions and configuration, without secrets. Needs neither quorum nor Prometheus, and changes nothing. If a node does not answer or a part cannot be read, the file says so.")
 	since := c.Flag("since", `Start of the period: a duration before now, such as 2h or 3d, or a local time, such as "2026-03-04 02:00".`).Default("2h").String()
 	until := c.Flag("until", "End of the period, in the same form (default: now).").PlaceHolder("TIME").String()
 	to := c.Flag("to", "New file for the report (default: quorate-report-DATE-TIME.txt).").PlaceHolder("FILE").String()

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -25,7 +26,7 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 	c := app.Command("serve", "Run the exporter. It has metrics for Prometheus at /metrics and a status page at /. `quorate setup` installs it as a service on all nodes.")
 	p := &exporter.Program{Collectors: map[string]*exporter.Switch{}}
 	for _, spec := range collector.Specs() {
-		help := fmt.Sprintf("Enable the collector %s (scope: %s). %s", spec.Name, spec.Scope, spec.Help)
+		help := fmt.Sprintf("Enable the collector %s (scope: %s). %s", spec.Name, spec.Scope, withoutLinks(spec.Help))
 		is := &exporter.Switch{}
 		p.Collectors[spec.Name] = is
 		c.Flag("collector."+spec.Name, help).Default(fmt.Sprint(spec.On && (withCgo || !spec.Cgo))).IsSetByUser(&is.Asked).BoolVar(&is.On)
@@ -34,6 +35,7 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 	c.Flag("cluster-scope", "Select the nodes that export metrics of the whole cluster: all, leader (the online node with the lowest node ID, if there is quorum) or none.").
 		Default(string(collector.ScopeAll)).EnumVar((*string)(&p.Clusters), string(collector.ScopeAll), string(collector.ScopeLeader), string(collector.ScopeNone))
 	p.Web = toolkit.AddFlags(c, ":9921")
+	c.GetFlag("web.config.file").PlaceHolder("FILE")
 	durationVar(c.Flag("web.timeout-offset", "Respond this much earlier than the scrape timeout that Prometheus sends.").Default("250ms"), &p.Offset)
 	durationVar(c.Flag("web.default-timeout", "Use this timeout for requests without a timeout header.").Default("10s"), &p.DefaultTimeout)
 	c.Flag("web.max-requests", "Limit the number of different requests that are answered at the same time. Other requests wait; equal requests share one answer.").Default("8").IntVar(&p.Requests)
@@ -60,6 +62,17 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 	}}, p
 }
 
+// A collector's help is Markdown. markdownSee matches a clause that has only a link, and markdownLink any other.
+var (
+	markdownSee  = regexp.MustCompile(`, see \[[^]]*\]\([^)]*\)`)
+	markdownLink = regexp.MustCompile(`\[([^]]*)\]\([^)]*\)`)
+)
+
+// withoutLinks returns Markdown as text for a terminal.
+func withoutLinks(markdown string) string {
+	return markdownLink.ReplaceAllString(markdownSee.ReplaceAllString(markdown, ""), "$1")
+}
+
 func addSourceFlags(c *kingpin.CmdClause, f *exporter.Config) {
 	c.Flag("corosync.config", "Read the cluster's nodes and links from this file. If it does not exist, the node is not in a cluster.").
 		Default(corosync.DefaultConfFile).StringVar(&f.CorosyncConf)
@@ -70,22 +83,22 @@ func addSourceFlags(c *kingpin.CmdClause, f *exporter.Config) {
 	c.Flag("ceph.config", "Read this ceph.conf. If the default file does not exist, the exporter does not read Ceph.").
 		Default(ceph.DefaultConf).IsSetByUser(&f.Ceph.ConfGiven).StringVar(&f.Ceph.ConfFile)
 	c.Flag("ceph.user", "Connect to Ceph as this user. It needs the caps mon 'allow r' mgr 'allow r'.").Default("client.quorate").StringVar(&f.Ceph.User)
-	c.Flag("ceph.keyring", "Read the key of the Ceph user from this keyring (default: the keyring set in ceph.conf, else the default paths of Ceph).").StringVar(&f.Ceph.Keyring)
+	c.Flag("ceph.keyring", "Read the key of the Ceph user from this keyring (default: the keyring set in ceph.conf, else the default paths of Ceph).").PlaceHolder("FILE").StringVar(&f.Ceph.Keyring)
 	c.Flag("qmp.dir", "Read the QEMU monitor sockets VMID.qmp in this directory.").
 		Default(qemu.DefaultDir).IsSetByUser(&f.QMP.DirGiven).StringVar(&f.QMP.Dir)
 	c.Flag("state.dir", "Keep lost nodes, the state of guests and the list of disks in this directory, to know them after a restart. The systemd unit sets it.").
-		Envar("STATE_DIRECTORY").StringVar(&f.StateDir)
+		Envar("STATE_DIRECTORY").PlaceHolder("DIR").StringVar(&f.StateDir)
 
 	p := &f.PVE
-	c.Flag("pve.url", "Use the Proxmox VE API at this URL. Repeat the flag to add other nodes of the same cluster (default: this node).").StringsVar(&p.URLs)
+	c.Flag("pve.url", "Use the Proxmox VE API at this URL. Repeat the flag to add other nodes of the same cluster (default: this node).").PlaceHolder("URL").StringsVar(&p.URLs)
 	c.Flag("pve.token-file", "Read the API token USER@REALM!NAME=SECRET from this file. It needs the role PVEAuditor on /. If the default file does not exist, the exporter does not use the API.").
 		Default("/etc/quorate/pve-token").IsSetByUser(&p.TokenGiven).StringVar(&p.TokenFile)
 	c.Flag("pve.ca-file", "Verify the certificate of the API with the CAs in this file. If it does not exist, the CAs of the system are used.").
 		Default("/etc/pve/pve-root-ca.pem").StringVar(&p.CAFile)
 	c.Flag("pve.etc", "Read the cluster file system of Proxmox VE in this directory. If it does not exist, this machine is not a Proxmox VE node.").
 		Default("/etc/pve").StringVar(&p.Etc)
-	c.Flag("pve.node", "Set the name of this node (default: the host name).").StringVar(&p.Node)
+	c.Flag("pve.node", "Set the name of this node (default: the host name).").PlaceHolder("NAME").StringVar(&p.Node)
 	c.Flag("collector.pve.full-state-sets", "Export all series of pve_lock_state for each guest, as prometheus-pve-exporter does.").BoolVar(&p.FullSets)
-	c.Flag("pve.dropin.config", "Serve /pve with this pve.yml of prometheus-pve-exporter. Its environment variables PVE_USER, PVE_PASSWORD and so on work too.").StringVar(&p.DropinConfig)
-	c.Flag("pve.dropin.target", "Allow HOST or HOST:PORT as target of /pve with the module default, or MODULE=HOST with another module. Repeat the flag to allow more targets (default: this machine).").StringsVar(&p.DropinTargets)
+	c.Flag("pve.dropin.config", "Serve /pve with this pve.yml of prometheus-pve-exporter. Its environment variables PVE_USER, PVE_PASSWORD and so on work too.").PlaceHolder("FILE").StringVar(&p.DropinConfig)
+	c.Flag("pve.dropin.target", "Allow HOST or HOST:PORT as target of /pve with the module default, or MODULE=HOST with another module. Repeat the flag to allow more targets (default: this machine).").PlaceHolder("HOST").StringsVar(&p.DropinTargets)
 }

@@ -23,6 +23,8 @@ func setupEntries() []Entry {
 		{Command: "bundle alertmanager", Run: checkBundleAlertmanager},
 		{Command: "bundle kubernetes", Run: checkBundleKubernetes},
 		{Command: "runbook", Run: checkRunbook},
+		{Command: "version", Run: func(t *testing.T, d *Demo) { d.Quorate(t, "version").Want(t, 0, "quorate, version") }},
+		{Command: "completion", Run: func(t *testing.T, d *Demo) { d.Quorate(t, "completion", "bash").Want(t, 0, "complete -F _quorate") }},
 		{Command: "setup", Run: func(t *testing.T, d *Demo) { d.Quorate(t, "setup").Want(t, 0, "Nothing to change") }},
 		{Command: "setup", Variant: "--rotate-token", Run: checkRotateToken},
 		{Command: "setup", Variant: "--secure", Run: checkSecure},

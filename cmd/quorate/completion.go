@@ -1,0 +1,25 @@
+package main
+
+import (
+	"io"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/quorate/quorate/packaging"
+)
+
+// completeWord is the first argument if a completion script runs the program. The words that the user has typed follow it.
+const completeWord = "__complete"
+
+func newCompletionCommand(app *kingpin.Application) subcommand {
+	c := app.Command("completion", "Print the completion script for bash, zsh or fish. The Debian package installs all three.")
+	shell := c.Arg("shell", "bash, zsh or fish.").Required().String()
+	return subcommand{c, func(stdout, _ io.Writer) (int, error) {
+		script, err := packaging.Completion(*shell)
+		if err != nil {
+			return exitSyntax, err
+		}
+		_, err = stdout.Write(script)
+		return 0, err
+	}}
+}

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/quorate/quorate/internal/command/audit"
+	"github.com/quorate/quorate/internal/manual"
+	"github.com/quorate/quorate/internal/ui/cli"
+)
+
+// describe returns what the help, the man pages, the reference and the completion are made from.
+func describe(app *kingpin.Application) cli.Program {
+	p := cli.Program{
+		Root:        &cli.Command{Path: app.Name, Help: app.Help, Examples: examples()[""]},
+		Groups:      commandGroups(),
+		CommonFlags: commonFlags(),
+		ExitCodes:   sharedExitCodes(),
+		Environment: environment(),
+		Files:       knownFiles(),
+	}
+	model := app.Model()
+	for _, f := range model.Flags {
+		choices, _, _ := app.FlagCompletion(f.Name, "")
+		p.Root.Flags = append(p.Root.Flags, describeFlag(f, choices))
+	}
+	for _, c := range model.Commands {
+		if c.Name != "help" { // the parser adds it at its first run
+			p.Root.Commands = append(p.Root.Commands, describeCommand(app.GetCommand(c.Name), p.CommonFlags))
+		}
+	}
+	return p
+}
+
+// commonFlags returns those of a command that has only a connection.
+func commonFlags() []cli.Flag {
+	c := kingpin.New("quorate", "").Command("any", "")
+	newLivingFlags(c)
+	return describeCommand(c, nil).Flags
+}
+
+func describeCommand(clause *kingpin.CmdClause, common []cli.Flag) *cli.Command {
+	model := clause.Model()
+	c := &cli.Command{Path: "quorate " + model.FullCommand, Help: model.Help, Hidden: model.Hidden, Examples: examples()[model.FullCommand]}
+	if code, ok := specialExitCodes()[model.FullCommand]; ok {
+		c.ExitCodes = []cli.Entry{code}
+	}
+	for _, a := range model.Args {
+		list, isList := a.Value.(interface{ IsCumulative() bool })
+		c.Args = append(c.Args, cli.Arg{
+			Name:     a.Name,
+			Help:     a.Help,
+			Required: a.Required,
+			Repeated: isList && list.IsCumulative(),
+			IsPath:   slices.Contains([]string{"file", "dir", "archive"}, a.Name),
+			Choices:  argumentChoices(model.FullCommand + " " + a.Name),
+		})
+	}
+	for _, m := range model.Flags {
+		choices, _, _ := clause.FlagCompletion(m.Name, "")
+		f := describeFlag(m, choices)
+		isSame := func(other cli.Flag) bool {
+			return other.Name == f.Name && other.Help == f.Help && other.Value == f.Value
+		}
+		isSubject := f.Name == "file" && clause.GetFlag("host") == nil
+		f.Common = slices.ContainsFunc(common, isSame) && !isSubject
+		c.Flags = append(c.Flags, f)
+	}
+	slices.SortStableFunc(c.Flags, func(a, b cli.Flag) int { return flagRank(a) - flagRank(b) })
+	for _, sub := range model.Commands {
+		c.Commands = append(c.Commands, describeCommand(clause.GetCommand(sub.Name), common))
+	}
+	return c
+}
+
+// flagRank puts the flags that many commands have after the others.
+func flagRank(f cli.Flag) int {
+	return slices.Index([]string{"parallel", "yes", "wait", "output"}, f.Name)
+}
+
+func describeFlag(m *kingpin.FlagModel, choices []string) cli.Flag {
+	f := cli.Flag{Name: m.Name, Help: m.HelpWithEnvar(), Required: m.Required, Hidden: m.Hidden, Choices: choices}
+	if m.Short != 0 {
+		f.Short = string(m.Short)
+	}
+	if m.IsBoolFlag() {
+		f.On = slices.Equal(m.Default, []string{"true"})
+		return f
+	}
+	f.Value = m.FormatPlaceHolder()
+	f.IsPath = slices.ContainsFunc([]string{"FILE", "DIR", ".json", `"/`}, func(sign string) bool { return strings.Contains(f.Value, sign) })
+	if value, ok := m.Value.(kingpin.Getter); ok {
+		switch value.Get().(type) {
+		case int, int64, uint16, float64:
+			f.IsNumber = true
+		}
+	}
+	return f
+}
+
+// argumentChoices returns the values that are known without a cluster: the Tab key must not wait for one.
+func argumentChoices(commandAndArgument string) (names []string) {
+	switch commandAndArgument {
+	case "completion shell":
+		return []string{"bash", "zsh", "fish"}
+	case "runbook name":
+		for _, topic := range manual.Topics() {
+			names = append(names, topic.Name)
+		}
+	case "accept risk":
+		for _, code := range audit.Acceptable() {
+			names = append(names, string(code))
+		}
+	}
+	return names
+}

@@ -1,0 +1,80 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// mostSuggestions is the length of a list that still helps.
+const mostSuggestions = 4
+
+// similar returns the name that a word is, else those that contain it, else one that differs by a typing error.
+func similar(word string, names []string) (found []string) {
+	if slices.Contains(names, word) {
+		return []string{word}
+	}
+	for _, name := range names {
+		if len(word) >= 3 && strings.Contains(name, word) {
+			found = append(found, name)
+		}
+	}
+	if name := human.Closest(word, names); name != "" && found == nil {
+		return []string{name}
+	}
+	slices.SortStableFunc(found, func(a, b string) int { return len(a) - len(b) })
+	return found[:min(len(found), mostSuggestions)]
+}
+
+func (c *Command) commandNames() (names []string) {
+	for _, sub := range c.visible() {
+		names = append(names, sub.Name())
+	}
+	return names
+}
+
+func (l *line) unknownCommand(word string) error {
+	var meant []string
+	for _, c := range l.command.All()[1:] {
+		if c.Name() == word { // its parent was left out
+			meant = append(meant, "`"+c.Path+"`")
+		}
+	}
+	if meant == nil {
+		for _, name := range similar(word, l.command.commandNames()) {
+			meant = append(meant, "`"+l.command.child(name).Path+"`")
+		}
+	}
+	switch {
+	case meant != nil:
+		return fmt.Errorf("unknown command %.40q: did you mean %s?", word, human.Either(meant))
+	case l.command != l.root:
+		return fmt.Errorf("unknown command %.40q: use %s", word, human.Either(l.command.commandNames()))
+	}
+	return fmt.Errorf("unknown command %.40q", word)
+}
+
+// unknownFlag returns the error about a flag. word is all that was typed before a value, such as -hots for the flag -o.
+func (l *line) unknownFlag(flag, word string) error {
+	isIt := func(f Flag) bool { return f.hasName(flag) || flag == "-"+f.Short }
+	for _, c := range l.command.All()[1:] {
+		if slices.ContainsFunc(c.Flags, isIt) {
+			return fmt.Errorf("%s is not valid here: write it after the command", flag)
+		}
+	}
+	var names, meant []string
+	for _, f := range l.flags() {
+		for _, spelling := range f.spellings() {
+			names = append(names, strings.TrimPrefix(spelling, "--"))
+		}
+	}
+	for _, name := range similar(strings.TrimLeft(word, "-"), names) {
+		meant = append(meant, "--"+name)
+	}
+	if meant == nil {
+		return fmt.Errorf("unknown flag %.40s", flag)
+	}
+	return fmt.Errorf("unknown flag %.40s: did you mean %s?", flag, human.Either(meant))
+}
