@@ -31,15 +31,15 @@ type Topic struct {
 // pagerAlerts returns the alerts that only the pager has. Their runbooks are sections of the manual.
 func pagerAlerts() []Topic {
 	return []Topic{
-		{"Heartbeat", "docs/03-alerts.md", ""},
-		{"PagerTest", "docs/03-alerts.md", ""},
+		{"Heartbeat", "docs/03-alerts.md", "If all nodes are down"},
+		{"PagerTest", "docs/03-alerts.md", "If no message arrives"},
 		{"AlertsNotDelivered", "docs/03-alerts.md", "If no message arrives"},
 		{"PagersMissing", "docs/03-alerts.md", "If the pager reports itself"},
 		{"PagerRulesFail", "docs/03-alerts.md", "If the pager reports itself"},
 		{"PagerMemoryLow", "docs/03-alerts.md", "If the pager reports itself"},
 		{"RemoteWriteFails", "docs/03-alerts.md", "If the pager reports itself"},
 		{"ClusterShutdown", "docs/07-power-off.md", "Switch off"},
-		{"ClusterOff", "docs/07-power-off.md", "Switch off"},
+		{"ClusterOff", "docs/03-alerts.md", "If the cluster is off on purpose"},
 		{"ShutdownNotOver", "docs/07-power-off.md", "If the start waits"},
 		{"ClusterStarted", "docs/07-power-off.md", "When the power is back"},
 	}
