@@ -67,7 +67,8 @@ func TestMigrateReportsProgress(t *testing.T) {
 	if _, err := w.c.Migrate(t.Context(), Move{VMID: 101, Target: "pve3"}); err != nil {
 		t.Fatal(err)
 	}
-	for _, text := range []string{"move vm:101 (web) to pve3 (live migration)", ":hamigrate:101:", ":qmigrate:101:", "migration active, transferred "} {
+	for _, text := range []string{"move vm:101 (web) to pve3 (live migration)", ":hamigrate:101:", ":qmigrate:101:", " of memory sent, ",
+		"vm:101 (web) from pve1 to pve3: migrated, paused for at least 12ms"} {
 		if !w.Reported(text) {
 			t.Errorf("no event contains %q", text)
 		}

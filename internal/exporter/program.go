@@ -157,6 +157,10 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		return nil, nil, err
 	}
 	log.Info("starting", "version", version.Info(), "collectors", strings.Join(exporter.Names(), " "))
+	api, err := p.Sources.PVE.pageAPI(ctx, root, log)
+	if err != nil {
+		return nil, nil, err
+	}
 	ofPager := ""
 	if p.PagerUnit != "" { // else the Prometheus is the user's, and can have the data of others
 		ofPager = p.Prometheus
@@ -169,6 +173,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 		PVE:            page,
 		History:        p.recentHistory(root),
 		Alerts:         p.alertFinder(root),
+		API:            api,
 		Operations:     operationsFrom(root),
 		DefaultTimeout: p.DefaultTimeout,
 		Offset:         p.Offset,

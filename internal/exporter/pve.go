@@ -127,6 +127,16 @@ func (f *PVEConfig) Client(ctx context.Context, root *privsep.Client, log *slog.
 	})
 }
 
+// pageAPI returns the client of the status page, or nil without a token. It connects at its first request. It is not that of the
+// collectors, so that a task log on a lost node does not count as a failure of their source.
+func (f *PVEConfig) pageAPI(ctx context.Context, root *privsep.Client, log *slog.Logger) (pve.API, error) {
+	client, err := f.Client(ctx, root, log)
+	if client == nil {
+		return nil, err
+	}
+	return client, err
+}
+
 // Endpoints returns the URLs of the API. Without URLs, it is the API of this machine.
 func (f *PVEConfig) Endpoints() []string {
 	if len(f.URLs) > 0 {

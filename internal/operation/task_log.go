@@ -2,14 +2,13 @@ package operation
 
 import (
 	"context"
-	"fmt"
 	"regexp"
 
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// logPage is the number of lines in one request.
-const logPage = 5000
+// causeLines is the number of lines in which the cause of a failure is searched.
+const causeLines = 5000
 
 // cephKey matches a key of Ceph. ceph-volume logs that of a new OSD.
 var cephKey = regexp.MustCompile(`AQ[A-Za-z0-9+/]{36}==`)
@@ -27,21 +26,15 @@ func (t Tasks) Log(upid string, keep int) *LogReader { return &LogReader{t: t, u
 
 // Read reads the new lines, and returns the last lines of the log, without keys of Ceph.
 func (l *LogReader) Read(ctx context.Context) ([]string, error) {
-	for {
-		lines, err := pve.Read[[]pve.Settings](ctx, l.t.Nodes.API(NodeOf(l.upid)), fmt.Sprintf("%s/log?start=%d&limit=%d", taskPath(l.upid), l.read, logPage))
-		if err != nil {
-			return nil, err
-		}
-		if l.read == 0 && len(lines) == 1 && lines[0]["t"] == "no content" { // an empty log
-			return nil, nil
-		}
-		for _, line := range lines {
-			l.last = append(l.last, cephKey.ReplaceAllString(line["t"], "(hidden)"))
-		}
-		l.read += len(lines)
-		l.last = l.last[max(0, len(l.last)-l.keep):]
-		if len(lines) < logPage {
-			return l.last, nil
-		}
+	node := NodeOf(l.upid)
+	lines, err := pve.ReadTaskLines(ctx, l.t.Nodes.API(node), node, l.upid, l.read)
+	if err != nil {
+		return nil, err
 	}
+	for _, line := range lines {
+		l.last = append(l.last, cephKey.ReplaceAllString(line, "(hidden)"))
+	}
+	l.read += len(lines)
+	l.last = l.last[max(0, len(l.last)-l.keep):]
+	return l.last, nil
 }

@@ -67,27 +67,36 @@ const noAnswerLimit = 20 * time.Minute
 
 // Wait returns when a task has ended, and shows the last line of its log until then. The error is a *TaskError if the task failed.
 func (t Tasks) Wait(ctx context.Context, upid string, report Reporter) error {
+	log := t.Log(upid, 1)
+	began := t.Clock.Now()
+	return t.WaitWith(ctx, upid, report, func(ctx context.Context, status TaskStatus) string {
+		if status.Status == "running" && t.Clock.Now().Sub(began) > 3*time.Second {
+			if lines, err := log.Read(ctx); err == nil && len(lines) > 0 {
+				return pve.LogText(lines[0])
+			}
+		}
+		return "it is " + status.Status
+	})
+}
+
+// WaitWith is Wait with the caller's description of the task. It calls describe after each read of the status, also a failed one.
+func (t Tasks) WaitWith(ctx context.Context, upid string, report Reporter, describe func(context.Context, TaskStatus) string) error {
 	node := NodeOf(upid)
 	if node == "" {
 		return fmt.Errorf("the reply of Proxmox VE is not a task ID: %q", upid)
 	}
 	var last TaskStatus
-	log := t.Log(upid, 1)
-	began := t.Clock.Now()
-	answered := began
+	answered := t.Clock.Now()
 	again := func(err error) bool { return nodes.Passing(err) && t.Clock.Now().Sub(answered) < noAnswerLimit }
 	p := wait.Poll{Clock: t.Clock, What: taskName(upid), Limit: t.Limit, Again: again, Show: report.ShowWait(node)}
 	err := p.Until(ctx, func(ctx context.Context) (done bool, state string, err error) {
-		if last, err = t.Status(ctx, upid); err != nil || last.Status == "stopped" {
+		last, err = t.Status(ctx, upid)
+		state = describe(ctx, last)
+		if err != nil || last.Status == "stopped" {
 			return err == nil, "", err
 		}
 		answered = t.Clock.Now()
-		if answered.Sub(began) > 3*time.Second {
-			if lines, err := log.Read(ctx); err == nil && len(lines) > 0 {
-				return false, pve.LogText(lines[0]), nil
-			}
-		}
-		return false, "it is " + last.Status, nil
+		return false, state, nil
 	})
 	switch {
 	case err != nil && ctx.Err() != nil:
@@ -120,7 +129,7 @@ const causeWidth = 1000
 
 // Failure returns the error of a failed task, with the cause from its log. It also serves for tasks that HA has started.
 func (t Tasks) Failure(ctx context.Context, upid, exit string) *TaskError {
-	log, err := t.Log(upid, logPage).Read(ctx)
+	log, err := t.Log(upid, causeLines).Read(ctx)
 	if err != nil {
 		log = []string{"(the log of the task cannot be read: " + err.Error() + ")"}
 	}

@@ -164,22 +164,31 @@ func ReadGuestTasks(ctx context.Context, api API, g Guest) (GuestTasks, error) {
 
 // ReadTaskLog reads the whole log of a task.
 func ReadTaskLog(ctx context.Context, api API, node, upid string) (string, error) {
+	lines, err := ReadTaskLines(ctx, api, node, upid, 0)
+	return strings.Join(append(lines, ""), "\n"), err
+}
+
+// ReadTaskLines reads the log of a task, without its first skip lines.
+func ReadTaskLines(ctx context.Context, api API, node, upid string, skip int) ([]string, error) {
 	const page = 5000
 	type line struct {
 		Text Text `json:"t"`
 	}
-	var log strings.Builder
-	for start := 0; ; start += page {
+	var log []string
+	for start := skip; ; start += page {
 		query := fmt.Sprintf("tasks/%s/log?start=%d&limit=%d", url.PathEscape(upid), start, page)
 		lines, err := Read[[]line](ctx, api, NodePath(node, query))
 		if err != nil {
-			return "", err
+			return nil, err
+		}
+		if start == 0 && len(lines) == 1 && lines[0].Text == "no content" { // an empty log
+			return nil, nil
 		}
 		for _, l := range lines {
-			log.WriteString(string(l.Text) + "\n")
+			log = append(log, string(l.Text))
 		}
 		if len(lines) < page {
-			return log.String(), nil
+			return log, nil
 		}
 	}
 }

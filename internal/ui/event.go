@@ -3,6 +3,8 @@ package ui
 import (
 	"io"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve/migration"
 )
 
 // The values of Event.Event.
@@ -31,6 +33,9 @@ type Event struct {
 	Log     []string  `json:"log,omitempty"`
 	Seconds float64   `json:"seconds,omitempty"` // since the step started
 	Pct     int       `json:"pct"`               // how much of the run is done
+
+	// Migration is set in an EventProgress about one migration. Text has its sentence.
+	Migration *migration.Progress `json:"migration,omitempty"`
 
 	// IfLost says what to do if the node that runs the operation is lost after this event.
 	IfLost string `json:"ifLost,omitempty"`

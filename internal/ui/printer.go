@@ -26,6 +26,9 @@ type Printer struct {
 	now     Event     // the current state
 	since   time.Time // when now was reported; zero if nothing runs
 	written time.Time // of the last permanent line
+
+	migrations []shownMigration
+	drawn      bool // their bars are on the terminal
 }
 
 // maxSilence is the time after which the current state is written where there is no terminal.
@@ -48,12 +51,11 @@ func (p *Printer) Refresh(ctx context.Context) {
 func (p *Printer) refresh(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.dropOldMigrations(now)
 	if p.since.IsZero() || !p.Terminal && now.Sub(p.written) < maxSilence {
 		return
 	}
-	e := p.now
-	e.Seconds += now.Sub(p.since).Seconds()
-	text, _ := p.line(e)
+	text := p.current(now)
 	if p.Terminal {
 		p.overwrite(text)
 		return
@@ -62,10 +64,25 @@ func (p *Printer) refresh(now time.Time) {
 	p.written = now
 }
 
+// current returns the line of the current state, with its time.
+func (p *Printer) current(now time.Time) string {
+	if p.since.IsZero() {
+		return ""
+	}
+	e := p.now
+	e.Seconds += now.Sub(p.since).Seconds()
+	text, _ := p.line(e)
+	return text
+}
+
 // Print writes an event.
 func (p *Printer) Print(e Event) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if e.Migration != nil {
+		p.printMigration(e)
+		return
+	}
 	text, temporary := p.line(e)
 	switch e.Event {
 	case EventStart, EventChange, EventTask, EventProgress:
@@ -73,6 +90,7 @@ func (p *Printer) Print(e Event) {
 		p.since = time.Now()
 	case EventDone, EventError, EventEnd:
 		p.since = time.Time{}
+		p.migrations = nil
 	}
 	switch {
 	case text == "":
@@ -87,11 +105,13 @@ func (p *Printer) Print(e Event) {
 }
 
 func (p *Printer) overwrite(text string) {
+	p.drawMigrations()
 	p.write("\r\x1b[K" + text)
 	p.open = true
 }
 
 func (p *Printer) clear() {
+	p.eraseMigrations()
 	if p.open {
 		p.write("\r\x1b[K")
 		p.open = false

@@ -65,6 +65,13 @@ func (r *Redactor) CleanEvent(e Event) Event {
 	e.UPID = r.Clean(e.UPID)
 	e.Text = r.Clean(e.Text)
 	e.IfLost = r.Clean(e.IfLost)
+	if e.Migration != nil {
+		m := *e.Migration
+		for _, text := range []*string{&m.UPID, &m.Name, &m.Source, &m.Target, &m.Reason, &m.Disk} {
+			*text = r.Clean(*text)
+		}
+		e.Migration = &m
+	}
 	e.Log = slices.Clone(e.Log)
 	for i, line := range e.Log {
 		e.Log[i] = r.Clean(line)

@@ -50,7 +50,7 @@ func evacuate(
 			case g.Lock == "migrate": // an interrupted run has started this migration
 				left = append(left, g.String()+" is locked for a migration")
 			default:
-				err := moveAway(ctx, c, s, g, m.Accept)
+				err := moveAway(ctx, c, s, g, m.Accept, watch)
 				if tries[g.VMID]++; operation.Passing(err) && ctx.Err() == nil && tries[g.VMID] >= maxFailures {
 					err = fmt.Errorf("the migration of %s has failed %d times: %s", g, maxFailures, err.Error()) // no longer passing
 				}
@@ -61,6 +61,7 @@ func evacuate(
 			waiting := cmp.Or(strings.Join(left, ", "), cluster.WithMemory(guests))
 			return false, waiting + "; " + state, watch.check(ctx, s, "still on the node: "+waiting)
 		}
+		watch.report(ctx, s)
 		for _, g := range all {
 			if now, ok := s.Guest(g.VMID); ok {
 				moved = append(moved, MovedGuest{Guest: g.SID(), Node: now.Node})
@@ -73,7 +74,7 @@ func evacuate(
 }
 
 // moveAway migrates a guest to the node that fits best.
-func moveAway(ctx context.Context, c *operation.Cluster, s cluster.State, g pve.Guest, accept []string) error {
+func moveAway(ctx context.Context, c *operation.Cluster, s cluster.State, g pve.Guest, accept []string, watch *moveWatch) error {
 	target, why, err := migrate.FindTarget(ctx, c, s, g, accept)
 	if err != nil {
 		return err
@@ -82,7 +83,11 @@ func moveAway(ctx context.Context, c *operation.Cluster, s cluster.State, g pve.
 		return fmt.Errorf("%s cannot move: %s", g, why)
 	}
 	return operation.Within(ctx, movesLimit, func(ctx context.Context) error {
-		_, err := migrate.Run(ctx, c, migrate.Move{VMID: g.VMID, Target: target, Accept: accept})
+		move := migrate.Move{VMID: g.VMID, Target: target, Accept: accept}
+		// The HA manager migrates other guests at the same time.
+		_, err := migrate.RunWithProgress(ctx, c, move, func(ctx context.Context, _ string, _ operation.TaskStatus, _ pve.Guest) {
+			watch.report(ctx, s)
+		})
 		return err
 	})
 }

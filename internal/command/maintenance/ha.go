@@ -90,10 +90,11 @@ func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, 
 		if moving == nil {
 			state = strings.Join(away, ", ")
 		}
-		if !done {
-			err = watch.check(ctx, s, state)
+		if done {
+			watch.report(ctx, s)
+			return true, state, nil
 		}
-		return done, state, err
+		return false, state, watch.check(ctx, s, state)
 	}
 	return c.ShownIn(watch.log, "").WaitState(ctx, "HA migrations", operation.PollEvery, limit, finished)
 }

@@ -3,6 +3,7 @@ package maintenance
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -26,11 +27,23 @@ type moveWatch struct {
 	failures map[string]int  // by VMID
 	state    string
 	active   time.Time
+
+	progress *operation.MigrationReporter
+	followed map[string]bool // by UPID; false for migrations that had ended before the first read
+	moves    []pve.Task      // that are followed
 }
 
 // newMoveWatch returns a watch that counts from its first check.
 func newMoveWatch(c *operation.Cluster, log *operation.EventLog, concerns func(pve.Task) bool) *moveWatch {
-	return &moveWatch{c: c, log: log, concerns: concerns, failures: map[string]int{}, active: c.Clock.Now()}
+	return &moveWatch{
+		c:        c,
+		log:      log,
+		concerns: concerns,
+		failures: map[string]int{},
+		active:   c.Clock.Now(),
+		progress: c.MigrationReporter(log),
+		followed: map[string]bool{},
+	}
 }
 
 // watchMoves begins to count the failed migrations that concern the caller.
@@ -50,6 +63,7 @@ func (w *moveWatch) newFailures(ctx context.Context, reader string) (failed []pv
 	if first {
 		w.known = map[string]bool{}
 	}
+	w.follow(tasks, first)
 	for _, t := range tasks {
 		if t.Runs() && (operation.IsMigration(t) || t.Type == "vzdump") {
 			w.active = w.c.Clock.Now()
@@ -64,12 +78,37 @@ func (w *moveWatch) newFailures(ctx context.Context, reader string) (failed []pv
 	return failed, nil
 }
 
-// check warns of failed migrations. It returns an error if the wait is in vain. state describes what has not moved yet.
+// follow selects the migrations whose progress is shown.
+func (w *moveWatch) follow(tasks []pve.Task, first bool) {
+	w.moves = nil
+	for _, t := range slices.Backward(tasks) {
+		if !operation.IsMigration(t) || !w.concerns(t) {
+			continue
+		}
+		if _, seen := w.followed[t.UPID]; !seen {
+			w.followed[t.UPID] = t.Runs() || !first
+		}
+		if w.followed[t.UPID] {
+			w.moves = append(w.moves, t)
+		}
+	}
+}
+
+// report shows the progress without a check.
+func (w *moveWatch) report(ctx context.Context, s cluster.State) {
+	if tasks, err := w.c.ClusterTasks(ctx, s.Reader); err == nil { // else the logs of the known ones have their state
+		w.follow(tasks, w.known == nil)
+	}
+	w.progress.Report(ctx, w.moves, s)
+}
+
+// check shows the progress, and warns of failed migrations. It returns an error if the wait is in vain. state describes what has not moved yet.
 func (w *moveWatch) check(ctx context.Context, s cluster.State, state string) error {
 	failed, err := w.newFailures(ctx, s.Reader)
 	if err != nil {
 		return err
 	}
+	w.progress.Report(ctx, w.moves, s)
 	for _, t := range failed {
 		why := w.c.Tasks(operation.TaskLimit).Failure(ctx, t.UPID, string(t.Status)).Reason()
 		vmid, _ := strconv.Atoi(string(t.ID))

@@ -11,7 +11,7 @@ import (
 )
 
 // failed adds the state of the guest and the next step to the error of a migration.
-func (v *migration) failed(ctx context.Context, err error) error {
+func (v *runningMove) failed(ctx context.Context, err error) error {
 	g := v.guest
 	if ctx.Err() != nil {
 		return operation.Unfinished(err, "the migration continues in the cluster",
@@ -33,7 +33,7 @@ func (v *migration) failed(ctx context.Context, err error) error {
 }
 
 // runningTask is the UPID of a migration of the guest that still runs.
-func (v *migration) runningTask(ctx context.Context) (string, error) {
+func (v *runningMove) runningTask(ctx context.Context) (string, error) {
 	running, err := pve.RunningTasks(ctx, v.c.Nodes.API(v.guest.Node), v.guest.Node)
 	for _, t := range running {
 		if t.Type != v.taskType() || string(t.ID) != fmt.Sprint(v.guest.VMID) {
@@ -48,7 +48,7 @@ func (v *migration) runningTask(ctx context.Context) (string, error) {
 }
 
 // nextStep says what to do after a failed migration.
-func (v *migration) nextStep(ctx context.Context, now operation.GuestStatus) string {
+func (v *runningMove) nextStep(ctx context.Context, now operation.GuestStatus) string {
 	command := func(verb string) string {
 		return fmt.Sprintf("`%s %s %d` on %s", operation.GuestProgram(now.Guest), verb, now.VMID, now.Node)
 	}

@@ -42,6 +42,14 @@ const (
 // Run moves a guest. The error is a *RefusedError if nothing was changed, and an *UnfinishedError if the guest may not
 // be on its target.
 func Run(ctx context.Context, c *operation.Cluster, m Move) (*MoveReport, error) {
+	return RunWithProgress(ctx, c, m, nil)
+}
+
+// ShowProgress is called after each read of the status of a migration's task.
+type ShowProgress func(ctx context.Context, upid string, status operation.TaskStatus, g pve.Guest)
+
+// RunWithProgress is Run for a caller that shows the progress itself. With nil, it is Run.
+func RunWithProgress(ctx context.Context, c *operation.Cluster, m Move, show ShowProgress) (*MoveReport, error) {
 	selector, err := guestSelector(m.Guest, m.VMID)
 	if err != nil {
 		return nil, err
@@ -80,7 +88,10 @@ func Run(ctx context.Context, c *operation.Cluster, m Move) (*MoveReport, error)
 	} else if g.Kind == "lxc" {
 		r.Way = MoveRestart
 	}
-	v := &migration{c: c, guest: g.Guest, log: c.Log("migrate"), report: r}
+	v := &runningMove{c: c, guest: g.Guest, log: c.Log("migrate"), show: show, report: r}
+	if show == nil {
+		v.show = c.MigrationReporter(v.log).ReportTask
+	}
 	return r, v.run(ctx, m)
 }
 
@@ -96,17 +107,18 @@ func guestSelector(text string, vmid int) (pve.GuestSelector, error) {
 	return selector, nil
 }
 
-// A migration is one that runs.
-type migration struct {
+// A runningMove is a migration that runs.
+type runningMove struct {
 	c      *operation.Cluster
 	guest  pve.Guest       // before the migration
 	before map[string]bool // UPIDs of earlier migrations of the guest
 	log    *operation.EventLog
+	show   ShowProgress
 	report *MoveReport
 }
 
 // run starts the migration, waits for its end, and fills the report.
-func (v *migration) run(ctx context.Context, m Move) (err error) {
+func (v *runningMove) run(ctx context.Context, m Move) (err error) {
 	if v.before, err = v.taskIDs(ctx); err != nil {
 		return err
 	}
@@ -142,7 +154,7 @@ func (v *migration) run(ctx context.Context, m Move) (err error) {
 
 // start requests the migration, and returns when its task has ended. For an HA guest, this task only informs the HA
 // manager.
-func (v *migration) start(ctx context.Context) error {
+func (v *runningMove) start(ctx context.Context) error {
 	p := pve.Params{"target": v.report.Target}
 	switch v.report.Way {
 	case MoveLive:
@@ -161,11 +173,14 @@ func (v *migration) start(ctx context.Context) error {
 	}
 	v.report.UPID = upid
 	v.log.Task(v.guest.Node, upid)
-	return v.c.Tasks(moveLimit).Wait(ctx, upid, v.log.Reporter)
+	return v.c.Tasks(moveLimit).WaitWith(ctx, upid, v.log.Reporter, func(ctx context.Context, status operation.TaskStatus) string {
+		v.show(ctx, upid, status, v.guest)
+		return ""
+	})
 }
 
 // taskType is the type of the task that moves the guest.
-func (v *migration) taskType() string {
+func (v *runningMove) taskType() string {
 	if v.guest.Kind == "lxc" {
 		return "vzmigrate"
 	}
@@ -174,7 +189,7 @@ func (v *migration) taskType() string {
 
 // taskIDs are the UPIDs of the migrations of the guest from its node. They identify a new one without a comparison of
 // times, because the clocks can differ.
-func (v *migration) taskIDs(ctx context.Context) (map[string]bool, error) {
+func (v *runningMove) taskIDs(ctx context.Context) (map[string]bool, error) {
 	path := fmt.Sprintf("/nodes/%s/tasks?source=all&typefilter=%s&vmid=%d", v.guest.Node, v.taskType(), v.guest.VMID)
 	rows, err := pve.Read[[]pve.Task](ctx, v.c.Nodes.API(v.guest.Node), path)
 	all := map[string]bool{}
@@ -185,7 +200,7 @@ func (v *migration) taskIDs(ctx context.Context) (map[string]bool, error) {
 }
 
 // newTask is the UPID of this migration, "" if it has not started or if the node does not answer.
-func (v *migration) newTask(ctx context.Context) string {
+func (v *runningMove) newTask(ctx context.Context) string {
 	all, _ := v.taskIDs(ctx)
 	for upid := range all {
 		if !v.before[upid] {
@@ -199,31 +214,27 @@ func (v *migration) newTask(ctx context.Context) string {
 const haReaction = time.Minute
 
 // waitHA returns when the HA manager has moved the guest, and has started it if it ran before.
-func (v *migration) waitHA(ctx context.Context) error {
+func (v *runningMove) waitHA(ctx context.Context) error {
 	var task string // of the migration itself
 	began := v.c.Clock.Now()
 	moved := false
 	ended := false
 	arrived := false
-	lines := v.c.Tasks(moveLimit).Log("", 1)
 	c := v.c.ShownIn(v.log, v.guest.Node)
-	return c.WaitService(ctx, "move", v.guest, moveLimit, func(ctx context.Context, s pve.HAService) (_ bool, state string, _ error) {
+	return c.WaitService(ctx, "move", v.guest, moveLimit, func(ctx context.Context, s pve.HAService) (bool, string, error) {
 		if task == "" {
 			if task = v.newTask(ctx); task != "" {
 				v.report.UPID = task
 				v.log.Task(v.guest.Node, task)
-				lines = v.c.Tasks(moveLimit).Log(task, 1)
 			}
 		}
 		if task != "" && !ended {
 			// If the source has failed, its task cannot be read, and only the HA manager knows the result.
 			status, err := v.c.Tasks(moveLimit).Status(ctx, task)
+			v.show(ctx, task, status, v.guest)
 			ended = err == nil && status.Status == "stopped"
 			if ended && !pve.DidWork(status.Exit) {
 				return false, "", v.c.Tasks(moveLimit).Failure(ctx, task, status.Exit)
-			}
-			if text, err := lines.Read(ctx); err == nil && len(text) > 0 && !ended {
-				state = pve.LogText(text[0])
 			}
 		}
 		moved = moved || s.State == pve.HAServiceMigrate || s.State == pve.HAServiceRelocate || s.Node == v.report.Target
@@ -252,6 +263,6 @@ func (v *migration) waitHA(ctx context.Context) error {
 			return false, "", fmt.Errorf("the HA manager did not start the migration within %s; "+
 				"its HA rules may not allow %s on %s, see `journalctl -u pve-ha-crm` on the master", haReaction, v.guest, v.report.Target)
 		}
-		return false, state, nil
+		return false, "", nil
 	})
 }

@@ -56,7 +56,9 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 		}
 		return facts
 	}
-	n.halted = read("migration", "halted VMs").HaltedVMs()
+	vms := read("migration", "halted VMs")
+	n.halted = vms.HaltedVMs()
+	n.migrations = vms.MigrationSamples(node)
 	n.disks = read("disk", "disks").ClusterDisks()
 	n.pools = read("pools", "local pools").ClusterPools()
 	n.readReasons(ctx, exporter)

@@ -15,11 +15,13 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/remote"
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve/migration"
 )
 
 // A nodeReport is what the exporter and the pager of one node report.
 type nodeReport struct {
 	halted      []cluster.HaltedVM
+	migrations  []migration.Sample
 	disks       []cluster.Disk
 	pools       []cluster.LocalPool
 	boots       []cluster.Boot
@@ -74,6 +76,7 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		}
 		s.Blind = append(s.Blind, report.blind...)
 		s.Halted = append(s.Halted, report.halted...)
+		r.Migrations = migration.WithSamples(r.Migrations, report.migrations, s)
 		s.Disks = append(s.Disks, report.disks...)
 		s.LocalPools = append(s.LocalPools, report.pools...)
 		s.Boots = append(s.Boots, report.boots...)

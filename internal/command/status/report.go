@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/migration"
 )
 
 // A Report is the current state of a cluster. Values that could not be read are missing.
@@ -34,6 +35,9 @@ type Report struct {
 	Failed  []Task         `json:"failedTasks,omitempty"` // in the last 24 hours
 	Losses  []Loss         `json:"losses,omitempty"`
 	Next    []string       `json:"next,omitempty"` // risks that are no problem yet
+
+	// Migrations are those that run, and the last that have succeeded in the last two minutes.
+	Migrations []migration.Progress `json:"migrations,omitempty"`
 
 	// Drills has the kinds of drills that have run. It is missing if it could not be read.
 	Drills []Drill `json:"drills,omitzero"`

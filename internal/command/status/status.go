@@ -204,6 +204,7 @@ func readTasks(ctx context.Context, c *operation.Cluster, r *Report) error {
 	if err != nil {
 		return err
 	}
+	readMigrations(ctx, c, r, rows)
 	r.state.Locking = map[string]pve.LockingTasks{}
 	for _, n := range r.state.Nodes {
 		var tasks pve.LockingTasks

@@ -48,7 +48,7 @@ func (r *Report) Text() string {
 		}
 	}
 	b.WriteString("\n")
-	for _, s := range append(r.state.Sections(), r.drillSection(), r.taskSection(), r.riskSection()) {
+	for _, s := range append(r.state.Sections(), r.drillSection(), r.migrationSection(), r.taskSection(), r.riskSection()) {
 		if s.Text == "" {
 			continue
 		}

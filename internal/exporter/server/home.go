@@ -32,20 +32,22 @@ type home struct {
 	cfg    Config
 	page   *template.Template
 	policy string // lets the browser load and run only what is in the page
+
+	migrations *migrationReader
 }
 
 func newHome(cfg Config) (home, error) {
 	page, err := template.New("home").Funcs(template.FuncMap{
 		"style":  func() template.CSS { return template.CSS(homeStyle) },
 		"script": func() template.JS { return template.JS(homeScript) },
-	}).Parse(homeText)
+	}).Parse(homeText + migrationsText)
 	if err != nil {
 		return home{}, err
 	}
 	sum := sha256.Sum256([]byte(homeScript))
 	policy := "default-src 'none'; connect-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'self'; script-src 'sha256-" +
 		base64.StdEncoding.EncodeToString(sum[:]) + "'"
-	return home{cfg, page, policy}, nil
+	return home{cfg, page, policy, newMigrationReader(cfg.API, time.Now)}, nil
 }
 
 func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {
@@ -62,14 +64,16 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 		var running operations
 		wg.Go(func() { running = h.readOperations(ctx) })
 		scrape := h.cfg.Scraper.Scrape(ctx, collector.Filter{})
+		state, facts := scrape.State(time.Now())
+		migrations := h.migrations.read(ctx, state, facts)
 		wg.Wait()
 		return compressed(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			state, facts := scrape.State(time.Now())
 			state.SetPager(pager)
 			state.Unread[cluster.PartPager] = pagerErr
 			v := newView(state, facts, day.Latest)
 			v.Version = h.cfg.Version
 			v.Operations = running
+			v.Migrations = migrations
 			v.addHistory(day, err)
 			h.write(w, v)
 		}))

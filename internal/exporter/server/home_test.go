@@ -155,7 +155,7 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 				t.Errorf("problems %q, unknown %q", problems, unknown)
 			}
 			for title, want := range c.parts {
-				i := slices.IndexFunc(v.Sections, func(s section) bool { return s.Title == title })
+				i := slices.IndexFunc(v.Sections, func(s cluster.Section) bool { return s.Title == title })
 				if i < 0 || v.Sections[i].Text != want {
 					t.Errorf("%s should say %q: %+v", title, want, v.Sections)
 				}
@@ -166,20 +166,16 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 
 func TestTheOverviewNamesGuestsWithIDAndName(t *testing.T) {
 	text := with(healthy, `pve_guest_info{id="qemu/100",name="db",node="pve1",template="0"} 1`, `pve_up{id="qemu/100"} 1`,
-		`pve_not_backed_up_info{id="qemu/100"} 1`, `qemu_migration_active{vmid="100"} 1`, `qemu_migration_active{vmid="101"} 1`)
+		`pve_not_backed_up_info{id="qemu/100"} 1`)
 	names := map[string][]string{}
 	for _, c := range viewOf(told(t, text), time.Now(), remembered{}).Sections {
 		for _, l := range c.Lines {
 			names[c.Title] = append(names[c.Title], l.Name)
 		}
-		for _, m := range c.Migrations {
-			names[c.Title] = append(names[c.Title], m.Name)
-		}
 	}
 	for title, want := range map[string][]string{
-		"Backups":         {"vm:100 (db)"},
-		"Live migrations": {"vm:100 (db)", "vm:101"},
-		"Nodes":           nil, // the diagram has those that are online
+		"Backups": {"vm:100 (db)"},
+		"Nodes":   nil, // the diagram has those that are online
 	} {
 		if d := cmp.Diff(want, names[title]); d != "" {
 			t.Errorf("%s: %s", title, d)

@@ -11,7 +11,6 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A view is the cluster as the page at / shows it.
@@ -20,9 +19,10 @@ type view struct {
 	At            time.Time
 	Version       string
 	Operations    operations
+	Migrations    migrations
 	Problems      []cluster.Problem
 	Risks         []cluster.Problem // without those that follow from how the cluster was built
-	Sections      []section
+	Sections      []cluster.Section
 	Diagram       diagram
 	Charts        []history.Chart
 	Lists         []table
@@ -34,17 +34,6 @@ func (v view) Worst() cluster.Severity {
 		worst = cluster.Worst(worst, p.Severity)
 	}
 	return worst
-}
-
-type section struct {
-	cluster.Section
-	Migrations []migration
-}
-
-// A migration is a live migration that runs. Done is in percent.
-type migration struct {
-	cluster.Line
-	Done int
 }
 
 // newView makes the page of one scrape. The metrics are for the values that no verdict needs.
@@ -61,11 +50,8 @@ func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 			c.Lines = slices.DeleteFunc(c.Lines, func(l cluster.Line) bool { return l.Severity == cluster.OK })
 		}
 		if c.Text != "" {
-			v.Sections = append(v.Sections, section{Section: c})
+			v.Sections = append(v.Sections, c)
 		}
-	}
-	if m := migrations(f, s); m.Migrations != nil {
-		v.Sections = append(v.Sections, m)
 	}
 	guests := s.GuestConditions(v.Problems)
 	load := newLoads(f)
@@ -82,36 +68,6 @@ func (v *view) addHistory(day history.Day, err error) {
 		events.Note += " " + day.Note
 	}
 	v.Lists = append(v.Lists, events)
-}
-
-func migrations(f collector.Facts, s cluster.State) section {
-	c := section{Section: cluster.Section{Title: "Live migrations", Severity: cluster.Info}}
-	total, left := f.By("qemu_migration_ram_total_bytes", "vmid"), f.By("qemu_migration_ram_remaining_bytes", "vmid")
-	throughput := f.By("qemu_migration_throughput_bytes_per_second", "vmid")
-	converging := f.By("qemu_migration_converging", "vmid")
-	for vmid, active := range f.By("qemu_migration_active", "vmid") {
-		if active != 1 {
-			continue
-		}
-		id := pve.GuestIDOfKind(pve.KindVM, vmid)
-		guest, _ := s.Guest(id.VMID)
-		m := migration{Line: cluster.Line{Severity: cluster.Info, Name: id.Named(guest.Name), Text: human.Size(left[vmid]) + " still to send"}}
-		if total[vmid] > 0 {
-			m.Done = min(max(int(100*(1-left[vmid]/total[vmid])), 0), 100)
-		}
-		if c, known := converging[vmid]; known && c == 0 {
-			reason := "the guest changes its memory as fast as the network sends it"
-			if rate, known := throughput[vmid]; known && rate == 0 {
-				reason = "no progress: nothing is sent"
-			}
-			m.Severity = cluster.Warning
-			m.Text += "; " + reason
-		}
-		c.Severity, c.Migrations = cluster.Worst(c.Severity, m.Severity), append(c.Migrations, m)
-	}
-	slices.SortFunc(c.Migrations, func(a, b migration) int { return cmp.Compare(a.Name, b.Name) })
-	c.Text = fmt.Sprintf("%d from this node to others", len(c.Migrations))
-	return c
 }
 
 func failovers(f collector.Facts) cluster.Section {

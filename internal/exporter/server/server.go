@@ -31,6 +31,7 @@ import (
 	"github.com/quorate/quorate/internal/manual/site"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
@@ -40,6 +41,7 @@ type Config struct {
 	PVE     Page                // at /pve; nil leaves it out
 	History *history.Recent     // of the status page
 	Alerts  *client.Finder      // of the status page; nil leaves them out
+	API     pve.API             // for the migrations on the status page; nil leaves out those of other nodes
 
 	Operations func(context.Context) ([]progress.Record, error) // of the status page; nil leaves them out
 

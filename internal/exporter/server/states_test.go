@@ -166,7 +166,7 @@ func TestClusterStates(t *testing.T) {
 				t.Errorf("the page of pve3 says %q", got)
 			}
 			loss := ""
-			if i := slices.IndexFunc(page.Sections, func(s section) bool { return s.Title == "Node loss" }); i >= 0 {
+			if i := slices.IndexFunc(page.Sections, func(s cluster.Section) bool { return s.Title == "Node loss" }); i >= 0 {
 				loss = page.Sections[i].Text
 			}
 			if loss != s.loss || !strings.Contains(text, "Node loss  "+s.loss+"\n") && s.loss != "" {

@@ -82,7 +82,7 @@ func (r MigrationResult) String() string {
 	text := fmt.Sprintf("VM %d from %s to %s: %s after %s", r.ID, NodeName(r.From), NodeName(r.To), r.Status,
 		r.Ended.Sub(r.Began).Round(10*time.Millisecond))
 	if r.Transfer > 0 {
-		text += fmt.Sprintf(", transfer %s, %s, %d passes", r.Transfer.Round(time.Millisecond), bytesText(float64(r.Stats.RAM.Transferred)), r.Stats.RAM.DirtySyncs)
+		text += fmt.Sprintf(", transfer %s, %s, %d passes", r.Transfer.Round(time.Millisecond), pvesim.RenderBytes(float64(r.Stats.RAM.Transferred)), r.Stats.RAM.DirtySyncs)
 	}
 	if r.OK() {
 		text += fmt.Sprintf(", downtime %d ms by QEMU, %s by the guest", r.Stats.DowntimeMs, r.GuestPause.Round(time.Millisecond))
@@ -100,6 +100,10 @@ type MigrationStats struct {
 	TotalTimeMs int64    `json:"total-time"`
 	DowntimeMs  int64    `json:"downtime"`
 	RAM         RAMStats `json:"ram"`
+	XBZRLE      struct {
+		Bytes int64 `json:"bytes"`
+		Pages int64 `json:"pages"`
+	} `json:"xbzrle-cache"`
 }
 
 // RAMStats is the part about the memory.
@@ -108,7 +112,9 @@ type RAMStats struct {
 	Remaining   int64   `json:"remaining"`   // bytes
 	Total       int64   `json:"total"`       // bytes
 	DirtySyncs  int     `json:"dirty-sync-count"`
-	MbitPerSec  float64 `json:"mbps"`
+	PageSize    float64 `json:"page-size"`
+	PageRate    float64 `json:"pages-per-second"`
+	DirtyRate   float64 `json:"dirty-pages-rate"` // pages per second
 }
 
 func (s MigrationStats) ended() bool {
@@ -317,7 +323,7 @@ func (m *migration) transfer(ctx context.Context) error {
 	limit, bandwidth := 100*time.Millisecond, int64(16)<<30
 	if m.o.Bandwidth > 0 {
 		bandwidth = m.o.Bandwidth
-		m.log("migration speed limit: %s/s", bytesText(float64(bandwidth)))
+		m.log("migration speed limit: %s/s", pvesim.RenderBytes(float64(bandwidth)))
 	}
 	if m.o.DowntimeLimit > 0 {
 		limit = m.o.DowntimeLimit
@@ -456,10 +462,9 @@ func (m *migration) watch(ctx context.Context, began time.Time, limit time.Durat
 		case m.o.Postcopy && time.Since(began) > 300*time.Millisecond:
 			err = m.qmp(ctx, m.result.From, "migrate-start-postcopy", nil, nil)
 		case !m.o.Postcopy && s.Status == "active":
-			if time.Since(logged) > 900*time.Millisecond {
+			if time.Since(logged) > 900*time.Millisecond && s.RAM.Transferred != last.RAM.Transferred {
 				logged = time.Now()
-				m.log("migration active, transferred %s of %s VM-state, %s/s", bytesText(float64(s.RAM.Transferred)),
-					bytesText(float64(s.RAM.Total)), bytesText(s.RAM.MbitPerSec*1e6/8))
+				m.logProgress(s)
 			}
 			if s.RAM.Remaining < last.RAM.Transferred/reads {
 				interval = 100 * time.Millisecond
@@ -477,6 +482,20 @@ func (m *migration) watch(ctx context.Context, began time.Time, limit time.Durat
 		if err != nil {
 			return err
 		}
+	}
+}
+
+// logProgress logs like qemu-server, whose rate counts pages and not the bytes on the network.
+func (m *migration) logProgress(s MigrationStats) {
+	ram := s.RAM
+	dirty := ""
+	if ram.DirtyRate > ram.PageRate {
+		dirty = ", VM dirties lots of memory: " + pvesim.RenderBytes(ram.DirtyRate*ram.PageSize) + "/s"
+	}
+	m.log("migration active, transferred %s of %s VM-state, %s/s%s",
+		pvesim.RenderBytes(float64(ram.Transferred)), pvesim.RenderBytes(float64(ram.Total)), pvesim.RenderBytes(ram.PageRate*ram.PageSize), dirty)
+	if s.XBZRLE.Bytes > 0 || s.XBZRLE.Pages > 0 {
+		m.log("xbzrle: send updates to %d pages in %s encoded memory", s.XBZRLE.Pages, pvesim.RenderBytes(float64(s.XBZRLE.Bytes)))
 	}
 }
 
@@ -499,9 +518,9 @@ func (m *migration) ended(s MigrationStats, began time.Time) error {
 		return errors.New(reason)
 	}
 	if seconds := math.Floor(time.Since(began).Seconds()); seconds > 0 {
-		m.log("average migration speed: %s/s - downtime %d ms", bytesText(float64(s.RAM.Total)/seconds), s.DowntimeMs)
+		m.log("average migration speed: %s/s - downtime %d ms", pvesim.RenderBytes(float64(s.RAM.Total)/seconds), s.DowntimeMs)
 	}
-	m.log("migration completed, transferred %s VM-state", bytesText(float64(s.RAM.Transferred)))
+	m.log("migration completed, transferred %s VM-state", pvesim.RenderBytes(float64(s.RAM.Transferred)))
 	m.log("migration status: completed")
 	return nil
 }
@@ -520,13 +539,4 @@ func (m *migration) report(ctx context.Context) error {
 
 func (m *migration) duration() string {
 	return time.Unix(0, 0).UTC().Add(time.Since(m.result.Began)).Format(time.TimeOnly)
-}
-
-// bytesText is a number of bytes as Proxmox VE writes it: 22.3 MiB.
-func bytesText(n float64) string {
-	units := []string{"B", "KiB", "MiB", "GiB", "TiB"}
-	for n >= 1024 && len(units) > 1 {
-		n, units = n/1024, units[1:]
-	}
-	return fmt.Sprintf("%.1f %s", n, units[0])
 }

@@ -165,7 +165,7 @@ func (s *pveServer) options(ctx context.Context) pvesim.Options {
 		Migrate: func(r pvesim.MigrationRequest) { // by the API or the HA manager
 			s.tasks.Go(func() {
 				s.report(s.writeFiles()) // Proxmox VE lists a task at once
-				_, err := s.l.migrate(ctx, r.VMID, r.To, MigrateOptions{}, r.UPID)
+				_, err := s.l.migrate(ctx, r.VMID, r.To, MigrateOptions{Bandwidth: r.Bandwidth}, r.UPID)
 				s.report(err)
 			})
 		},

@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
 func TestGuestSectorIsWhatNasmMakesOfItsSource(t *testing.T) {
@@ -257,7 +259,7 @@ func TestNumbersOfAFailedMigrationAreTheLastSeen(t *testing.T) {
 
 func TestBytesAreWrittenAsProxmoxWritesThem(t *testing.T) {
 	for n, want := range map[float64]string{0: "0.0 B", 1536: "1.5 KiB", 22.3 * (1 << 20): "22.3 MiB", 4 << 30: "4.0 GiB"} {
-		if got := bytesText(n); got != want {
+		if got := pvesim.RenderBytes(n); got != want {
 			t.Errorf("%g: %q, want %q", n, got, want)
 		}
 	}

@@ -58,15 +58,17 @@ func (c *Cluster) migrate(from, to *node, g *guestConf, user string, ended func(
 	online, byHA := c.runsOn(g, from), ended != nil
 	live, bound := online && !g.lxc, g.boundBy(online, byHA)
 	t := c.startMigration(g, user, choose(online && bound == "", 8*time.Second, 5*time.Second), ended)
+	bandwidth := migrationBandwidth(from.own().options)
 	if c.opt.Migrate != nil && live && c.running[g.vmid].real {
 		t.due, t.live = time.Time{}, true
-		c.opt.Migrate(MigrationRequest{UPID: t.upid(), VMID: g.vmid, From: from.id, To: to.id})
+		c.opt.Migrate(MigrationRequest{UPID: t.upid(), VMID: g.vmid, From: from.id, To: to.id, Bandwidth: bandwidth})
 		return t
 	}
-	logf := func(format string, args ...any) { t.logf(c.now.Format(time.DateTime)+" "+format, args...) }
-	logf("starting migration of %s to node '%s' (%s)", g.sid(), to.name, to.ip)
-	if live {
-		logf("migration active, transferred 16.0 MiB of %.1f MiB VM-state, 64.0 MiB/s", float64(g.maxMem())/(1<<20))
+	began := c.now
+	t.logAt(c.now, "starting migration of %s %d to node '%s' (%s)", choose(g.lxc, "CT", "VM"), g.vmid, to.name, to.ip)
+	var rate float64
+	if live && bound == "" {
+		rate = c.sendMemory(t, g, to, bandwidth)
 	}
 	t.work = func(*task) {
 		refuseIf(bound != "", 500, "%s", bound)
@@ -78,12 +80,15 @@ func (c *Cluster) migrate(from, to *node, g *guestConf, user string, ended func(
 			c.running[g.vmid].node = to
 		}
 		if live {
-			logf("average migration speed: 64.0 MiB/s - downtime 12 ms")
+			t.logAt(c.now, "average migration speed: %s/s - downtime 12 ms", RenderBytes(rate))
 		}
 		if live && c.opt.Version != V84 { // since 2025-04
-			logf("migration completed, transferred %.1f MiB VM-state", float64(g.maxMem())/(2<<20))
+			t.logAt(c.now, "migration completed, transferred %s VM-state", RenderBytes(float64(g.maxMem())))
 		}
-		logf("migration finished successfully")
+		if live {
+			t.logAt(c.now, "migration status: completed")
+		}
+		t.logAt(c.now, "migration finished successfully (duration %s)", time.Time{}.Add(c.since(began)).Format(time.TimeOnly))
 	}
 	return t
 }
@@ -142,9 +147,10 @@ func (g *guestConf) boundBy(running, forced bool) string {
 
 // MigrationRequest is a migration that a request or the HA manager has started.
 type MigrationRequest struct {
-	UPID     string
-	VMID     int
-	From, To int // nodes
+	UPID      string
+	VMID      int
+	From, To  int   // nodes
+	Bandwidth int64 // bytes per second; 0: no limit
 }
 
 // BeginMigration starts the qmigrate task of a running VM and locks its configuration. Its worker calls LogTask, MoveGuest and

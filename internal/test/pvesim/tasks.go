@@ -21,6 +21,7 @@ type task struct {
 	status     string      // "" while it runs
 	due        time.Time   // when it ends by itself; zero: when FinishTask ends it
 	work       func(*task) // at its end; a refusal is the status of the task
+	tick       func()      // writes its progress into the log; may be nil
 	ended      func()      // runs after its end, however it ended
 
 	forced      string // status that a rule gives it
@@ -97,8 +98,13 @@ func (c *Cluster) tickTasks() {
 		case !t.running():
 		case !t.node.up || t.node.booted.After(time.Unix(t.start, 0)): // its worker died with the node
 			t.status, t.end = "unexpected status", c.unix()
-		case !t.due.IsZero() && !t.due.After(c.now):
-			c.endTask(t, "")
+		default:
+			if t.tick != nil {
+				t.tick()
+			}
+			if !t.due.IsZero() && !t.due.After(c.now) {
+				c.endTask(t, "")
+			}
 		}
 	}
 }

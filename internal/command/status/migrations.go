@@ -1,0 +1,42 @@
+package status
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/migration"
+)
+
+// readMigrations reads the logs through the node with quorum, which is known to answer.
+func readMigrations(ctx context.Context, c *operation.Cluster, r *Report, tasks []pve.Task) {
+	ctx, cancel := context.WithTimeout(ctx, nodeLimit)
+	defer cancel()
+	tasks = slices.DeleteFunc(slices.Clone(tasks), pve.Task.Failed) // they are in Report.Failed
+	follower := migration.Follower{API: func(string) pve.API { return c.Nodes.API(r.Reader) }, Now: c.Clock.Now}
+	r.Migrations = follower.Read(ctx, migration.Current(tasks, r.At), r.state)
+}
+
+func (r *Report) migrationSection() (s cluster.Section) {
+	if len(r.Migrations) == 0 {
+		return s
+	}
+	ended := 0
+	for _, p := range r.Migrations {
+		if p.Ended() {
+			ended++
+		}
+		for _, line := range p.Lines() {
+			s.Lines = append(s.Lines, cluster.Line{Name: line})
+		}
+	}
+	s.Title = "Migrations"
+	s.Text = fmt.Sprintf("%d not finished", len(r.Migrations)-ended)
+	if ended == len(r.Migrations) {
+		s.Text = "just finished"
+	}
+	return s
+}

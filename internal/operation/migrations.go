@@ -1,0 +1,63 @@
+package operation
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/migration"
+	"github.com/quorate/quorate/internal/ui"
+)
+
+// progressLimit is the time by which reading the progress can delay one round of a wait.
+const progressLimit = 5 * time.Second
+
+// A MigrationReporter sends the progress of migrations as events. No decision depends on it, so it has no errors.
+type MigrationReporter struct {
+	report   Reporter
+	follower migration.Follower
+	ended    map[string]bool // by UPID
+}
+
+// MigrationReporter returns a reporter that sends to a log.
+func (c *Cluster) MigrationReporter(log *EventLog) *MigrationReporter {
+	return &MigrationReporter{
+		report:   log.Reporter,
+		follower: migration.Follower{API: c.Nodes.API, Now: c.Clock.Now},
+		ended:    map[string]bool{},
+	}
+}
+
+// Report sends an event for each of the tasks. It sends the end of a migration once.
+func (m *MigrationReporter) Report(ctx context.Context, tasks []pve.Task, s cluster.State) {
+	limited, cancel := context.WithTimeout(ctx, progressLimit)
+	defer cancel()
+	tasks = slices.DeleteFunc(slices.Clone(tasks), func(t pve.Task) bool { return m.ended[t.UPID] })
+	all := m.follower.Read(limited, tasks, s)
+	if ctx.Err() != nil {
+		return
+	}
+	for _, p := range all {
+		m.ended[p.UPID] = p.Ended()
+		m.report.Send(ui.Event{Event: ui.EventProgress, Node: p.Source, UPID: p.UPID, Text: p.String(), Migration: &p})
+	}
+}
+
+// ReportTask is Report for one task of a guest. It ignores a task that only asks the HA manager.
+func (m *MigrationReporter) ReportTask(ctx context.Context, upid string, status TaskStatus, g pve.Guest) {
+	id, err := pve.ParseUPID(upid)
+	if err != nil || !pve.MigratesGuest(id.Type) {
+		return
+	}
+	task := pve.Task{
+		UPID:      upid,
+		Node:      id.Node,
+		Type:      id.Type,
+		ID:        pve.Text(id.ID),
+		StartTime: pve.Int{V: id.Start.Unix(), Known: true},
+		Status:    pve.Text(status.Exit),
+	}
+	m.Report(ctx, []pve.Task{task}, cluster.State{Guests: []pve.Guest{g}})
+}

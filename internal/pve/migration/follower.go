@@ -1,0 +1,144 @@
+package migration
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// MaxAge is the time after which the numbers of a migration are no longer shown.
+const MaxAge = 15 * time.Second
+
+// Which migrations are shown after their end.
+const (
+	endedFor   = 2 * time.Minute
+	endedShown = 3
+)
+
+// logsAtOnce is the number of requests at the same time. The API of a node has three workers.
+const logsAtOnce = 3
+
+// Current returns the tasks that an overview shows: the migrations that run, the oldest first, and then the last that have ended.
+func Current(tasks []pve.Task, now time.Time) []pve.Task {
+	var running, ended []pve.Task
+	for _, t := range tasks {
+		switch {
+		case !pve.MigratesGuest(t.Type):
+		case t.Runs():
+			running = append(running, t)
+		case now.Sub(t.End()).Abs() < endedFor:
+			ended = append(ended, t)
+		}
+	}
+	slices.SortFunc(running, func(a, b pve.Task) int {
+		return cmp.Or(cmp.Compare(a.StartTime.V, b.StartTime.V), cmp.Compare(a.UPID, b.UPID))
+	})
+	slices.SortFunc(ended, func(a, b pve.Task) int { return cmp.Or(b.End().Compare(a.End()), cmp.Compare(a.UPID, b.UPID)) })
+	return append(running, ended[:min(len(ended), endedShown)]...)
+}
+
+// A Cluster has the guests and nodes of migrations. cluster.State is one.
+type Cluster interface {
+	Guest(vmid int) (pve.Guest, bool)
+	IsKnownOffline(node string) bool
+}
+
+// A Follower reads the logs of migrations, each line once. It is not safe for concurrent use.
+type Follower struct {
+	API func(node string) pve.API // that reads the tasks of a node
+	Now func() time.Time
+
+	logs map[string]*taskLog // by UPID
+}
+
+// A taskLog is a log as far as it was read.
+type taskLog struct {
+	parser
+	lines int
+	read  time.Time
+}
+
+// Read returns the progress of tasks, and forgets all others. A migration whose log cannot be read has the phase Unknown.
+func (f *Follower) Read(ctx context.Context, tasks []pve.Task, c Cluster) []Progress {
+	logs := map[string]*taskLog{}
+	var shown []pve.Task
+	for _, t := range tasks {
+		id := guestOf(t)
+		g, found := c.Guest(id.VMID)
+		// The tasks of a lost node stay in the list as running, also when HA has recovered the guest.
+		recovered := t.Runs() && c.IsKnownOffline(t.Node) && found && g.Node != t.Node
+		if recovered || id.VMID == 0 || logs[t.UPID] != nil {
+			continue
+		}
+		logs[t.UPID] = cmp.Or(f.logs[t.UPID], &taskLog{parser: newParser(pve.UnixTime(t.StartTime))})
+		shown = append(shown, t)
+	}
+	f.logs = logs
+	all, _ := parallel.MapLimit(shown, logsAtOnce, func(t pve.Task) (Progress, error) {
+		p := f.progress(ctx, t, c.IsKnownOffline(t.Node))
+		p.UPID = t.UPID
+		p.Guest = guestOf(t)
+		p.Source = t.Node
+		g, _ := c.Guest(p.Guest.VMID)
+		p.Name = g.Name
+		return p, nil // it has its own error
+	})
+	return all
+}
+
+func guestOf(t pve.Task) pve.GuestID {
+	if t.Type == "vzmigrate" {
+		return pve.GuestIDOfKind(pve.KindContainer, string(t.ID))
+	}
+	return pve.GuestIDOfKind(pve.KindVM, string(t.ID))
+}
+
+func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progress {
+	log := f.logs[t.UPID]
+	var err error
+	if !offline && !log.progress.Ended() {
+		err = f.readLines(ctx, t, log)
+	}
+	age := f.Now().Sub(log.reported)
+	switch {
+	case log.progress.Ended():
+	case !t.Runs(): // a task that was killed has no last line
+		ended := log.parser // a copy, so that a log that was not readable is read again
+		ended.end(string(t.Status))
+		return ended.progress
+	case offline:
+		return log.progress.withoutNumbers(Unknown, t.Node+" is offline")
+	case err != nil:
+		return log.progress.withoutNumbers(Unknown, "cannot read the task log: "+err.Error())
+	case log.progress.Sending() && age > MaxAge:
+		return log.progress.withoutNumbers(Unknown, "the task has reported no progress for "+human.RoundedDuration(age))
+	}
+	return log.progress
+}
+
+func (f *Follower) readLines(ctx context.Context, t pve.Task, log *taskLog) error {
+	lines, err := pve.ReadTaskLines(ctx, f.API(t.Node), t.Node, t.UPID, log.lines)
+	if err != nil {
+		return err
+	}
+	before := log.reports
+	for _, line := range lines {
+		log.add(line)
+	}
+	// New lines were written since the last read, whatever the clock of the node says.
+	now := f.Now()
+	if log.reports > before && log.reported.Before(log.read) {
+		log.reported = log.read
+	}
+	if log.reported.After(now) {
+		log.reported = now
+	}
+	log.lines += len(lines)
+	log.read = now
+	return nil
+}

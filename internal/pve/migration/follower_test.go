@@ -1,0 +1,104 @@
+package migration
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A fakeSource is a node with one migration.
+type fakeSource struct {
+	now      time.Time
+	task     pve.Task
+	log      []map[string]string
+	err      error
+	offline  bool
+	guestOn  string
+	follower Follower
+}
+
+func newFakeSource() *fakeSource {
+	s := &fakeSource{now: time.Unix(1_800_000_000, 0), guestOn: "pve1"}
+	s.task = pve.Task{UPID: "UPID", Node: "pve1", Type: "qmigrate", ID: "100", StartTime: pve.Int{V: s.now.Unix(), Known: true}}
+	s.follower = Follower{API: func(string) pve.API { return s }, Now: func() time.Time { return s.now }}
+	s.write(s.now, starting)
+	s.write(s.now, firstPass)
+	return s
+}
+
+func (s *fakeSource) write(at time.Time, line string) {
+	nepal := time.FixedZone("", 345*60)
+	s.log = append(s.log, map[string]string{"t": at.In(nepal).Format(time.DateTime) + " " + line})
+}
+
+func (s *fakeSource) Do(_ context.Context, _, path string, _ pve.Params, out any) error {
+	var start int
+	if _, err := fmt.Sscanf(path, "/nodes/pve1/tasks/UPID/log?start=%d", &start); err != nil {
+		return err
+	}
+	text, err := json.Marshal(s.log[start:])
+	return errors.Join(s.err, err, json.Unmarshal(text, out))
+}
+
+func (s *fakeSource) Guest(int) (pve.Guest, bool) {
+	return pve.Guest{Name: "mail", Node: s.guestOn}, true
+}
+func (s *fakeSource) IsKnownOffline(string) bool { return s.offline }
+func (s *fakeSource) read(t *testing.T) []Progress {
+	return s.follower.Read(t.Context(), []pve.Task{s.task}, s)
+}
+
+func TestOldNumbersAreNotShown(t *testing.T) {
+	for want, fault := range map[string]func(*fakeSource){
+		"progress unknown: pve1 is offline":                            func(s *fakeSource) { s.offline = true },
+		"progress unknown: cannot read the task log: no route":         func(s *fakeSource) { s.err = errors.New("no route") },
+		"progress unknown: the task has reported no progress for 20 s": func(s *fakeSource) { s.now = s.now.Add(20 * time.Second) },
+		"the task failed: unexpected status":                           func(s *fakeSource) { s.task.Status = "unexpected status" },
+	} {
+		for _, readBefore := range []bool{false, true} {
+			s := newFakeSource()
+			if readBefore && s.read(t)[0].Rate != 128<<20 {
+				t.Fatal("no rate before the fault")
+			}
+			fault(s)
+			if p := s.read(t)[0]; p.State() != want || p.Transfer != (Transfer{}) {
+				t.Errorf("got %s with %+v, want %s", p, p.Transfer, want)
+			}
+		}
+	}
+}
+
+func TestARecoveredGuestDoesNotMigrate(t *testing.T) {
+	s := newFakeSource()
+	s.offline = true
+	s.guestOn = "pve3"
+	if all := s.read(t); len(all) != 0 {
+		t.Error(all)
+	}
+}
+
+func TestNewLinesCountWhateverTheClockOfTheNode(t *testing.T) {
+	s := newFakeSource()
+	s.read(t)
+	s.write(s.now.Add(-time.Hour), beyond)
+	if p := s.read(t)[0]; p.Phase != Changes {
+		t.Error(p)
+	}
+}
+
+func TestASampleShowsThatAMigrationConverges(t *testing.T) {
+	s := newFakeSource()
+	sample := Sample{VMID: 100, Source: "pve1", Pass: 2, Remaining: 600, Rate: 100, DirtyRate: 40, Converges: new(true)}
+	for _, logs := range [][]Progress{s.read(t), nil} {
+		all := WithSamples(logs, []Sample{sample}, s)
+		if len(all) != 1 || !strings.HasSuffix(all[0].String(), "about 10 s left, converging") {
+			t.Error(all)
+		}
+	}
+}

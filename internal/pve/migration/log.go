@@ -1,0 +1,195 @@
+package migration
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/watch"
+	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
+)
+
+const sizePattern = `(\d{1,4}(?:\.\d+)? (?:[KMGT]i)?B)`
+
+// The lines of PVE::QemuMigrate, PVE::QemuServer::BlockJob and PVE::LXC::Migrate. That of a disk comes each second, without a time.
+// That of the memory comes each second in which something was sent. Its rate counts pages, also empty and compressed ones.
+var (
+	targetLine    = lazyregexp.New(`^starting migration of (?:VM|CT) \d+ to node '([^']+)'`)
+	diskLine      = lazyregexp.New(`^(?:drive|mirror)-(\S+): transferred ` + sizePattern + ` of ` + sizePattern + ` \([\d.]+%\) in ([^,]*)`)
+	memoryLine    = lazyregexp.New(`^migration (?:active|device), transferred ` + sizePattern + ` of ` + sizePattern + ` VM-state, ` + sizePattern + `/s`)
+	raisedLine    = lazyregexp.New(`^auto-increased downtime to continue migration: (\d{1,9})(?:\.\d+)? ms`)
+	completedLine = lazyregexp.New(`^migration completed, transferred ` + sizePattern + ` VM-state`)
+)
+
+// A migration does not converge if dirtyReports of the last recentReports say that the VM changes its memory faster than it is sent.
+// The opposite does not follow: in a migration that never ends, both rates are equal to a few percent.
+const (
+	recentReports = 10
+	dirtyReports  = 3
+)
+
+// A memoryReport is one line about the memory.
+type memoryReport struct {
+	rate  float64
+	dirty bool
+}
+
+// A parser turns the lines of one log into a Progress.
+type parser struct {
+	progress Progress
+	recent   []memoryReport
+
+	started  time.Time     // the task
+	zone     time.Duration // of the node; the log has local times
+	stamped  time.Time     // of the last line with a time
+	reported time.Time     // of the last line with numbers
+	reports  int           // lines with numbers
+}
+
+func newParser(started time.Time) parser {
+	return parser{progress: Progress{Phase: Preparing}, started: started}
+}
+
+// Parse returns what a log says at its end. That has neither the guest nor the source.
+func Parse(log []string) Progress {
+	p := newParser(time.Time{})
+	for _, line := range log {
+		p.add(line)
+	}
+	return p.progress
+}
+
+func (p *parser) add(line string) {
+	p.readTime(line)
+	text := pve.LogText(line)
+	if found := memoryLine.FindStringSubmatch(text); found != nil {
+		report := memoryReport{rate: float64(parseSize(found[3])), dirty: strings.Contains(text, "VM dirties lots of memory")}
+		p.addMemory(parseSize(found[1]), parseSize(found[2]), report)
+	} else if found := diskLine.FindStringSubmatch(text); found != nil {
+		elapsed, _ := human.ParseDuration(found[4]) // without it, the rate is unknown
+		p.addDisk(found[1], parseSize(found[2]), parseSize(found[3]), elapsed)
+	} else if found := targetLine.FindStringSubmatch(text); found != nil {
+		p.progress.Target = found[1]
+	} else if found := raisedLine.FindStringSubmatch(text); found != nil && p.progress.sendsMemory() {
+		milliseconds, _ := strconv.ParseFloat(found[1], 64) // only digits
+		p.progress.AllowedPause = milliseconds / 1000
+		p.progress.Converges = new(false)
+		p.enterChanges()
+	} else if found := completedLine.FindStringSubmatch(text); found != nil {
+		p.finish(Finishing)
+		p.progress.Sent = parseSize(found[1])
+	} else if downtime, ok := watch.ParseTaskDowntime(text); ok {
+		p.finish(Finishing)
+		p.progress.Downtime = new(downtime.Seconds())
+	} else {
+		p.addStep(text)
+	}
+}
+
+// readTime takes the zone from the first line with a time, which follows the start of the task closely.
+func (p *parser) readTime(line string) {
+	local, err := time.Parse(time.DateTime, line[:min(len(line), len(time.DateTime))])
+	if err != nil {
+		return
+	}
+	if p.stamped.IsZero() {
+		p.zone = local.Sub(p.started).Round(15 * time.Minute)
+	}
+	p.stamped = local.Add(-p.zone)
+}
+
+// addStep reads a line without numbers.
+func (p *parser) addStep(text string) {
+	begins := func(prefixes ...string) bool {
+		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(text, prefix) })
+	}
+	switch {
+	case begins("TASK OK", "TASK WARNINGS:", "TASK ERROR: "):
+		p.end(strings.TrimPrefix(strings.TrimPrefix(text, "TASK "), "ERROR: "))
+	case p.progress.Phase == Aborting: // its cleanup has the usual steps
+	case begins("aborting phase", "migration status error", "ERROR: online migrate failure"):
+		p.progress = p.progress.withoutNumbers(Aborting, "")
+	case begins("migration status: completed", "start final cleanup", "migration finished successfully"):
+		p.finish(Finishing)
+	case begins("xbzrle: ") && p.progress.sendsMemory(): // QEMU uses it from the second pass on
+		p.enterChanges()
+	case begins("copying local disk images", "replicating disk images", "found local volume"):
+		p.progress = p.progress.withoutNumbers(Volumes, "")
+	case begins("starting VM ", "starting online/live migration"):
+		p.progress = p.progress.withoutNumbers(Preparing, "")
+	}
+}
+
+func (p *parser) addDisk(name string, sent, total int64, elapsed time.Duration) {
+	if p.progress.Phase == Finishing || p.progress.Phase == Aborting { // the mirrors end after the memory
+		return
+	}
+	t := Transfer{Disk: name, Sent: sent, Total: total}
+	if elapsed > 0 {
+		t.Rate = float64(sent) / elapsed.Seconds()
+		t.Left = secondsFor(total-sent, t.Rate)
+	}
+	p.progress.Phase = Disk
+	p.progress.Transfer = t
+	p.reported = p.stamped.Add(elapsed)
+	p.reports++
+}
+
+func (p *parser) addMemory(sent, total int64, report memoryReport) {
+	p.recent = append(p.recent[max(0, len(p.recent)-recentReports+1):], report)
+	p.reported = p.stamped
+	p.reports++
+	slowest := report.rate // empty pages make single rates far too high
+	dirty := 0
+	for _, r := range p.recent {
+		slowest = min(slowest, r.rate)
+		if r.dirty {
+			dirty++
+		}
+	}
+	now := &p.progress
+	now.Transfer = Transfer{Sent: sent, Total: total, Rate: report.rate, AllowedPause: now.AllowedPause}
+	if dirty >= dirtyReports || now.AllowedPause > 0 {
+		now.Converges = new(false)
+	}
+	if now.Phase == Changes || sent > total || dirty > 0 { // QEMU has no dirty rate in the first pass
+		p.enterChanges()
+		return
+	}
+	now.Phase = Memory
+	now.Left = secondsFor(total-sent, slowest)
+}
+
+func (p *parser) enterChanges() {
+	p.progress.Phase = Changes
+	p.progress.Left = 0
+}
+
+// finish keeps only the amount of memory that was sent.
+func (p *parser) finish(phase Phase) {
+	before := p.progress
+	p.progress = before.withoutNumbers(phase, "")
+	if before.Phase != Disk {
+		p.progress.Sent = before.Sent
+	}
+}
+
+// end takes the final status of the task.
+func (p *parser) end(status string) {
+	if pve.DidWork(status) {
+		p.finish(Done)
+	} else {
+		p.progress = p.progress.withoutNumbers(Failed, status)
+	}
+}
+
+// parseSize reads a match of sizePattern.
+func parseSize(text string) int64 {
+	number, unit, _ := strings.Cut(text, " ")
+	n, _ := strconv.ParseFloat(number, 64)
+	return int64(math.Ldexp(n, 10*strings.IndexByte("BKMGT", unit[0])))
+}

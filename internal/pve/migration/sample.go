@@ -1,0 +1,49 @@
+package migration
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A Sample is what QEMU reports to the exporter on the source of a running migration.
+type Sample struct {
+	VMID                   int
+	Source                 string
+	Pass                   int     // over the memory, from 1
+	Sent, Total, Remaining int64   // bytes
+	Rate, DirtyRate        float64 // bytes per second
+	Converges              *bool
+}
+
+// WithSamples adds what the logs do not have: the pass, the memory that remains, and that a migration converges. A migration without
+// a task gets all its numbers from the sample.
+func WithSamples(all []Progress, samples []Sample, c Cluster) []Progress {
+	all = slices.Clone(all)
+	for _, s := range samples {
+		i := slices.IndexFunc(all, func(p Progress) bool { return p.Guest.VMID == s.VMID && p.Source == s.Source })
+		if i < 0 {
+			g, _ := c.Guest(s.VMID)
+			sent := Transfer{Sent: s.Sent, Total: s.Total, Rate: s.Rate}
+			all = append(all, s.refine(Progress{Guest: pve.IDOfVM(s.VMID), Name: g.Name, Source: s.Source, Phase: Memory, Transfer: sent}))
+		} else if all[i].sendsMemory() {
+			all[i] = s.refine(all[i])
+		}
+	}
+	return all
+}
+
+func (s Sample) refine(p Progress) Progress {
+	p.Remaining = s.Remaining
+	if !p.diverges() { // one good sample does not outweigh the log
+		p.Converges = s.Converges
+	}
+	if s.Pass > 1 || p.Sent > p.Total {
+		p.Phase = Changes
+		p.Left = 0
+	}
+	if p.Phase == Changes && p.Converges != nil && *p.Converges {
+		p.Left = secondsFor(s.Remaining, s.Rate-s.DirtyRate)
+	}
+	return p
+}

@@ -1,0 +1,85 @@
+package ui
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/pve/migration"
+	"github.com/quorate/quorate/internal/text/plaintext"
+)
+
+// maxBars is the number of migrations that fit on a terminal of 24 lines.
+const maxBars = 6
+
+// A shownMigration is a migration that has not ended.
+type shownMigration struct {
+	migration.Progress
+	received time.Time
+	written  time.Time // of the last event that became a permanent line
+}
+
+// printMigration keeps a running migration below the last line of a terminal. Elsewhere, it writes a line when the state changes,
+// and after maxSilence. The end is always a permanent line.
+func (p *Printer) printMigration(e Event) {
+	now := *e.Migration
+	i := slices.IndexFunc(p.migrations, func(m shownMigration) bool { return m.UPID == now.UPID })
+	if i < 0 {
+		i = len(p.migrations)
+		p.migrations = append(p.migrations, shownMigration{})
+	}
+	m := &p.migrations[i]
+	changed := m.Phase != now.Phase || m.Troubled() != now.Troubled()
+	due := !p.Terminal && (changed || p.Verbose || e.Time.Sub(m.written) >= maxSilence)
+	m.Progress = now
+	m.received = time.Now()
+	if due || now.Ended() {
+		text, _ := p.line(e)
+		p.clear()
+		p.write(text + "\n")
+		p.written = time.Now()
+		m.written = e.Time
+	}
+	if now.Ended() {
+		p.migrations = slices.Delete(p.migrations, i, i+1)
+	}
+	if p.Terminal {
+		p.overwrite(p.current(time.Now()))
+	}
+}
+
+// dropOldMigrations removes numbers that are no longer reported, for example because the node of the operation is lost.
+func (p *Printer) dropOldMigrations(now time.Time) {
+	p.migrations = slices.DeleteFunc(p.migrations, func(m shownMigration) bool { return now.Sub(m.received) > migration.MaxAge })
+}
+
+// drawMigrations writes the bars below the cursor, and moves it back. So erasing them never erases other output.
+func (p *Printer) drawMigrations() {
+	if len(p.migrations) == 0 {
+		p.eraseMigrations()
+		return
+	}
+	var lines []string
+	for _, m := range p.migrations[:min(len(p.migrations), maxBars)] {
+		lines = append(lines, m.Lines()...)
+	}
+	if more := len(p.migrations) - maxBars; more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+	text := eraseBelow
+	for _, line := range lines {
+		text += "\n\r" + plaintext.Line(line) // Fold cuts such a line, and does not wrap it
+	}
+	p.write(text)
+	p.write(fmt.Sprintf("\x1b[%dA", len(lines)))
+	p.drawn = true
+}
+
+const eraseBelow = "\r\x1b[J"
+
+func (p *Printer) eraseMigrations() {
+	if p.drawn {
+		p.write(eraseBelow)
+		p.drawn = false
+	}
+}
