@@ -149,12 +149,14 @@ func TakeLock(ctx context.Context, nodes Set, names []string, r LockRequest) (*L
 			return nil, err
 		}
 		state := "waited " + time.Since(began).Round(time.Second).String()
+		// A lock without a holder gets one at once, or is the rest of an interrupted command and expires.
+		undecided := held.Holder.Token == "" && !r.TakeOver && time.Since(began) < lockExpiry+lockSilent
 		if held.expires || held.Holder.dead() {
 			if expiry.IsZero() {
 				expiry = time.Now().Add(lockExpiry)
 			}
 			state += "; that run has ended or hangs, and its lock expires at " + expiry.Format(time.TimeOnly) + " at the latest"
-		} else if !r.Wait {
+		} else if !r.Wait && !undecided {
 			return nil, err
 		}
 		r.Report("waiting for another run: "+held.Holder.String(), state)
@@ -256,8 +258,7 @@ func (l *Lock) acquireAt(ctx context.Context, node string, again bool) (err erro
 	defer func() {
 		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockRelease)
 		defer cancel()
-		_, _, gateErr := l.run(after, node, removeDir(lockGate))
-		err = errors.Join(err, gateErr)
+		err = errors.Join(err, l.removeOwnDir(after, node, lockGate))
 	}()
 	_, holder, err := l.read(ctx, node)
 	if err != nil {
@@ -291,10 +292,20 @@ func (l *Lock) acquireAt(ctx context.Context, node string, again bool) (err erro
 		return err
 	}
 	if _, written, err := l.run(ctx, node, writeClusterFile(lockHolder, append(text, '\n'))); err != nil || !written {
-		_, _, removeErr := l.run(ctx, node, removeDir(lockDir))
-		return errors.Join(fmt.Errorf("%s: cannot write %s", node, lockHolder), err, removeErr)
+		return errors.Join(fmt.Errorf("%s: cannot write %s", node, lockHolder), err, l.removeOwnDir(ctx, node, lockDir))
 	}
 	return nil
+}
+
+// removeOwnDir removes a directory that acquireAt has created. It tries again while pmxcfs restarts, because the directory would
+// block each run until it expires, also this one. A run that takes the lock over is urgent, and does not wait.
+func (l *Lock) removeOwnDir(ctx context.Context, node, dir string) error {
+	restarts := func(err error) bool { return errors.Is(err, ErrNotMounted) && !l.takes }
+	policy := wait.Policy{Tries: gateTries, Pauses: []time.Duration{gatePause}, Again: restarts}
+	return wait.Retry(ctx, policy, func(ctx context.Context) error {
+		_, _, err := l.run(ctx, node, removeDir(dir))
+		return err
+	})
 }
 
 // makeLock creates a lock directory. An expired one is removed first.

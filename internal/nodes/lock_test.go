@@ -281,3 +281,33 @@ func TestTheLockOfTheNodesBecomesThatOfTheirCluster(t *testing.T) {
 		t.Errorf("%v; left: %v", err, c.Locks(1))
 	}
 }
+
+func TestARestartOfPmxcfsLeavesNoPartOfTheLock(t *testing.T) {
+	c, machine := lockedWorld(t, pvesim.Options{})
+	c.Inject(pvesim.Rule{Command: "tee " + lockHolder, Times: 1, Unmounted: true})
+	c.Inject(pvesim.Rule{Command: "rmdir " + lockDir, Times: 1, Unmounted: true})
+	c.Inject(pvesim.Rule{Command: "rmdir " + lockGate, Times: 1, Unmounted: true})
+	f := machine()
+	if _, err := TakeLock(t.Context(), f, lockNames, LockRequest{Who: "anna"}); !errors.Is(err, ErrNotMounted) {
+		t.Fatalf("got %v", err)
+	}
+	if _, err := Run(t.Context(), f.Shell("pve1"), makeDir(lockGate), makeDir(lockDir)); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestALockWithoutAHolderIsAwaited(t *testing.T) {
+	c, machine := lockedWorld(t, pvesim.Options{})
+	f := machine()
+	takeLock(t, f, "anna").stop()
+	if _, err := Run(t.Context(), f.Shell("pve1"), RemoveFile(lockHolder)); err != nil {
+		t.Fatal(err)
+	}
+	l, err := TakeLock(t.Context(), f, lockNames, LockRequest{Who: "ben", Report: func(_, _ string) { c.AgeLocks(121 * time.Second) }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := l.Release(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
