@@ -5,11 +5,16 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
 )
+
+// backupLimit is how long the start of a stranded guest waits for its backup.
+const backupLimit = 30 * time.Minute
 
 // waitRunning returns a sentence for each of these guests that does not run. A guest that its move has left off first gets one more
 // start. Only such guests stay in Moving, so that the next run tries it again.
@@ -19,9 +24,14 @@ func (l *GuestList) waitRunning(ctx context.Context, vmids []int) ([]string, err
 	}
 	s, stranded, err := l.stranded(ctx)
 	var tried []int
+	backupsEnd := l.c.Clock.Now().Add(backupLimit)
 	for err == nil {
 		for _, id := range stranded {
 			if slices.Contains(tried, id) {
+				continue
+			}
+			if g, _ := s.Guest(id); l.c.Clock.Now().Before(backupsEnd) && l.backupLocks(ctx, s, g) { // its only start would fail
+				l.c.Log("maintenance").Progress(g.Node, wait.Line("the backup of "+g.String()+" to end", "the guest starts after it"))
 				continue
 			}
 			tried = append(tried, id)
@@ -44,6 +54,15 @@ func (l *GuestList) waitRunning(ctx context.Context, vmids []int) ([]string, err
 		}
 	}
 	return nil, err
+}
+
+// backupLocks reports whether a guest has the lock of a backup that may still run.
+func (l *GuestList) backupLocks(ctx context.Context, s cluster.State, g pve.Guest) bool {
+	if n, _ := s.Node(g.Node); !n.Online || g.Lock != "backup" {
+		return false
+	}
+	tasks, err := l.c.ClusterTasks(ctx, s.Reader)
+	return err != nil || slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Node == g.Node && t.Type == "vzdump" && t.Runs() })
 }
 
 // stranded returns the guests of Moving that a fault has left off, and not a person.
