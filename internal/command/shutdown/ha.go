@@ -247,7 +247,7 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 		}
 		v.state.adoptHARequests(h)
 		for _, s := range h.Services {
-			needsReset := v.hasNewHAError(s) || s.Requested == "disabled"
+			needsReset := v.hasNewHAError(s) || slices.Contains(v.state.HAResets, s.SID)
 			if needsReset && v.state.HA[s.SID] == "started" && resets[s.SID] == nil {
 				resets[s.SID] = &operation.HAReset{}
 			}
@@ -256,7 +256,9 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 		for _, sid := range slices.Sorted(maps.Keys(resets)) {
 			done, state, failure := v.continueHAReset(ctx, h, sid, resets[sid])
 			err = errors.Join(err, failure)
-			if !done {
+			if done {
+				delete(resets, sid)
+			} else {
 				waiting = append(waiting, state)
 			}
 		}
@@ -275,14 +277,19 @@ func (v *startRun) continueHAReset(ctx context.Context, h pve.HA, sid string, re
 	defer cancel()
 	s, _ := h.Service(sid)
 	if v.hasNewHAError(s) {
-		v.state.HARestored = false // else the next run would leave the guest disabled
+		v.state.HAResets = union(v.state.HAResets, []string{sid}) // else the next run would leave the guest disabled
 		if err := v.save(ctx); err != nil {
 			return false, sid, err
 		}
 		v.log.Change(s.Node, "end the HA state error of "+sid+", so that HA starts it")
 		return false, sid, operation.BeginHAReset(ctx, v.api(v.reader()), sid)
 	}
-	return reset.Finish(ctx, v.api(v.reader()), s, sid)
+	done, state, err = reset.Finish(ctx, v.api(v.reader()), s, sid)
+	if !done || s.Requested == "" { // a resource that is not listed can still be disabled
+		return done, state, err
+	}
+	v.state.HAResets = slices.DeleteFunc(v.state.HAResets, func(other string) bool { return other == sid })
+	return true, "", v.save(ctx)
 }
 
 // armHA makes the HA manager manage its guests again. They run already, so it does not start them. It waits for the result:
@@ -302,7 +309,7 @@ func (v *startRun) armHA(ctx context.Context) error {
 			return false, "", errQuorumLost
 		}
 		if !asked {
-			if err := v.askToArm(ctx); err != nil {
+			if err := v.askToArm(ctx, nil); err != nil {
 				return false, "", err
 			}
 			asked = true
@@ -312,7 +319,8 @@ func (v *startRun) armHA(ctx context.Context) error {
 	})
 }
 
-func (v *startRun) askToArm(ctx context.Context) error {
+// askToArm restores the requested states, except those of some resources, and sends the command to arm HA.
+func (v *startRun) askToArm(ctx context.Context, except []string) error {
 	ha, err := v.readHA(ctx)
 	if err != nil {
 		return err
@@ -320,8 +328,12 @@ func (v *startRun) askToArm(ctx context.Context) error {
 	if err := v.unfreeze(ctx, ha); err != nil {
 		return err
 	}
+	v.state.adoptHARequests(ha)
 	changed := map[string]string{}
 	for _, s := range ha.Services {
+		if slices.Contains(except, s.SID) {
+			continue
+		}
 		if want := v.state.HA[s.SID]; want != "" && want != s.Requested && s.State != pve.HAServiceError {
 			changed[s.SID] = want
 		}

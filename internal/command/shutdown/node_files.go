@@ -53,9 +53,12 @@ var scriptTemplate string
 
 // script returns the content of scriptFile for a node.
 func script(state savedState, node string) ([]byte, error) {
-	var ids, restore []string
+	var ids, retry, restore []string
 	for _, g := range state.on(node) {
 		ids = append(ids, strconv.Itoa(g.VMID))
+		if state.shouldRunInHA(g.sid()) {
+			retry = append(retry, g.sid())
+		}
 	}
 	for _, other := range state.Nodes {
 		if other != node && len(state.HA) > 0 {
@@ -83,7 +86,7 @@ func script(state savedState, node string) ([]byte, error) {
 		Guests, DropIn, Files, Request, Worker, State, NodeState, Metrics string
 		Began, Restored, HAQueue                                          string
 		Ceph                                                              bool
-		Restore                                                           []string
+		RetryHA, Restore                                                  []string
 	}{
 		Guests:    strings.Join(ids, ","),
 		DropIn:    startDropIn,
@@ -97,6 +100,7 @@ func script(state savedState, node string) ([]byte, error) {
 		HAQueue:   haQueueFile,
 		Metrics:   MetricsFile,
 		Ceph:      state.hasCeph(),
+		RetryHA:   retry,
 		Restore:   restore,
 	})
 	return b.Bytes(), err

@@ -12,14 +12,23 @@ import (
 func TestScriptStartsTheClusterWithoutQuorate(t *testing.T) {
 	state := savedState{
 		Nodes:  []string{"pve1", "pve2", "pve3"},
-		Guests: []Guest{{VMID: 100, Node: "pve1"}, {VMID: 101, Node: "pve2"}, {VMID: 110, Node: "pve1"}},
+		Guests: []Guest{{VMID: 100, Kind: "qemu", Node: "pve1"}, {VMID: 101, Node: "pve2"}, {VMID: 110, Node: "pve1"}},
 		HA:     map[string]string{"vm:100": "started"},
 		Flags:  []string{noout},
 	}
 	const guests = "pvesh --nooutput create /nodes/localhost/startall --force 1 --vms 100,110\n"
 	const restore = "ha-manager set vm:100 --state started\npvesh create /cluster/ha/status/arm-ha\nceph osd unset noout\n"
 	const resume, ceph, reload = "quorate shutdown --resume --timeout=8760h\n", "ceph pg stat\n", "systemctl daemon-reload\n"
-	const start = "systemctl start --no-block pve-ha-crm pve-ha-lrm pvestatd pvescheduler\n" + guests + ceph + guests
+	const start = "systemctl start --no-block pve-ha-crm pve-ha-lrm pvestatd pvescheduler\n" + guests + ceph + guests + "ha-manager status\n"
+	const read = "pvesh get /cluster/ha/resources/vm:100 --output-format json\n"
+	const reset = read + "ha-manager set vm:100 --state disabled\nha-manager set vm:100 --state started\n"
+	const failed = "service vm:100 (pve2, error)"
+	outputs := map[string]map[string]string{ // by case and program
+		"HA has given up":             {"ha-manager": failed, "pvesh": `{"state":"started"}`},
+		"HA has failed to stop it":    {"ha-manager": failed, "pvesh": `{"state":"stopped"}`},
+		"a person has disarmed HA":    {"ha-manager": "fencing disarmed, resource mode: freeze\n" + failed},
+		"another guest has the error": {"ha-manager": "service vm:1000 (pve2, error)"},
+	}
 	const queued = "stop vm:100 0\n"
 	for _, tt := range []struct {
 		name, exit, state, request, want string
@@ -30,6 +39,10 @@ func TestScriptStartsTheClusterWithoutQuorate(t *testing.T) {
 		{"quorate fails", "2", "{}", "", strings.Repeat(resume, 3) + ceph + start + restore + reload},
 		{"only the nodes have the state", "127", "", "", resume + ceph + start + restore + reload},
 		{"the cluster runs already", "127", `{"late":true}`, "", resume + ceph + start + reload},
+		{"HA has given up", "127", `{"late":true}`, "", resume + ceph + start + reset + reload},
+		{"HA has failed to stop it", "127", `{"late":true}`, "", resume + ceph + start + read + reload},
+		{"a person has disarmed HA", "127", `{"late":true}`, "", resume + ceph + start + reload},
+		{"another guest has the error", "127", `{"late":true}`, "", resume + ceph + start + reload},
 		{"the cluster is wanted off", "127", "{}", `{"request":{"off":true}}`, resume},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -61,7 +74,7 @@ func TestScriptStartsTheClusterWithoutQuorate(t *testing.T) {
 				files[nodeStateFile] = "{}"
 			}
 			for name, exit := range map[string]string{"quorate": tt.exit, "pvesh": "0", "ceph": "0", "ha-manager": "0", "systemctl": "0"} {
-				files["/bin/"+name] = "#!/bin/sh\necho " + name + ` "$@" >>` + root + "/calls\nexit " + exit + "\n"
+				files["/bin/"+name] = "#!/bin/sh\necho " + name + ` "$@" >>` + root + "/calls\necho '" + outputs[tt.name][name] + "'\nexit " + exit + "\n"
 			}
 			write := func(files map[string]string) {
 				for name, content := range files {

@@ -195,11 +195,15 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) 
 // managed returns the requested states of the guests that HA manages now, and the state of HA. It notes the requests that a
 // person has changed.
 func (v *startRun) managed(ctx context.Context) (map[string]string, pve.HA, error) {
-	if mode, err := v.disarmMode(ctx); err != nil || mode == "ignore" {
+	mode, err := v.disarmMode(ctx)
+	if err != nil {
 		return nil, pve.HA{}, err
 	}
 	ha, err := v.readHA(ctx)
 	v.state.adoptHARequests(ha)
+	if mode == "ignore" { // the guests can start even if HA was not read
+		return nil, pve.HA{}, nil
+	}
 	all := map[string]string{}
 	for _, s := range ha.Services {
 		if s.Requested != "" && s.Requested != "ignored" {

@@ -82,3 +82,38 @@ func TestAPendingStartContinuesItsOwnHAReset(t *testing.T) {
 	l.timedStart(nil)
 	l.WantRunning(100, true)
 }
+
+func TestTheStartLeavesAGuestOffThatAPersonHasDisabled(t *testing.T) {
+	for _, l := range []*lab{newShutdownLab(t, pvesim.V84), newShutdownLab(t, pvesim.V92)} {
+		l.switchOff()
+		l.powerOn(1, 2, 3)
+		l.requestHA("vm:101", "disabled")
+		r, _ := l.timedStart(nil)
+		if s, _ := l.State().HA.Service("vm:101"); s.Requested != "disabled" || !r.OK() || l.Reported("start vm:101") {
+			t.Errorf("the request is %q; started: %t; missing: %q", s.Requested, l.Reported("start vm:101"), r.Missing)
+		}
+		l.WantRunning(100, true)
+		l.WantRunning(101, false)
+	}
+}
+
+func TestAGuestThatAPersonDisablesAndEnablesDuringTheStartRuns(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V84)
+	l.switchOff()
+	l.powerOn(1, 2, 3)
+	l.requestHA("vm:101", "disabled")
+	l.OnEvent("start vm:100", func() { l.requestHA("vm:101", "started") })
+	l.timedStart(nil)
+	l.asBefore()
+}
+
+func TestAnHAResetEnablesNoOtherGuest(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V84)
+	repair := l.pendingWithArmedHA()
+	repair()
+	l.OnEvent("end the HA state error", func() { l.requestHA("vm:101", "disabled") })
+	l.timedStart(nil)
+	l.Fake.Advance(2 * time.Minute)
+	l.WantRunning(100, true)
+	l.WantRunning(101, false)
+}

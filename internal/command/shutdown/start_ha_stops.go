@@ -51,7 +51,7 @@ func (s *session) readHAStops(ctx context.Context) (sids []string, err error) {
 // cancelHAStops returns the guests that HA would still stop, because the shutdown has asked for that while HA was armed. They get
 // the state ignored, so that the master drops these commands (PVE::HA::Manager). armHA restores their states.
 func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error) {
-	if len(v.state.HA) == 0 || v.state.HARestored {
+	if len(v.state.HA) == 0 || v.state.HARestored || v.state.Disarm == "ignore" { // in that mode, HA has got no command
 		return nil, nil
 	}
 	sids, err := v.readHAStops(ctx)
@@ -62,6 +62,7 @@ func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error)
 	if err != nil {
 		return nil, err
 	}
+	v.state.adoptHARequests(h)
 	ignored := map[string]string{}
 	for _, s := range h.Services {
 		changeable := s.Requested != "" && s.State != pve.HAServiceError // the end of an error drops the command too
@@ -79,18 +80,27 @@ func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error)
 
 // awaitHAStops waits until HA has no command left to stop a guest. A queued command to disarm HA needs no wait,
 // because the command to arm HA follows it.
+//
+// A master cannot finish a disarm while a resource is in recovery or migrates. Until then, it neither drops commands nor removes
+// ignored resources (PVE::HA::Manager). So it is armed first. It does not run the command of an ignored resource.
 func (v *startRun) awaitHAStops(ctx context.Context) error {
 	w := progress.Wait{For: "an HA master to drop the commands of the shutdown", Until: v.Clock.Now().Add(haTimeout), End: endByCRM}
+	asked := false
 	return v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
 		v.findReader(ctx)
 		if !v.quorate() {
 			return false, "", errQuorumLost
 		}
 		left, err := v.cancelHAStops(ctx)
-		if err != nil {
-			return false, "", err
+		if err != nil || len(left) == 0 {
+			return err == nil, "", err
 		}
-		return len(left) == 0, "stop " + strings.Join(left, ", "), nil
+		mode, err := v.disarmMode(ctx)
+		if mode != "" && v.state.Disarm == "" && !asked {
+			err = v.askToArm(ctx, left)
+			asked = err == nil
+		}
+		return false, "stop " + strings.Join(left, ", "), err
 	})
 }
 

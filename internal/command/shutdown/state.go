@@ -29,8 +29,10 @@ type savedState struct {
 	Flags             []string          `json:"flags,omitempty"`  // OSD flags that were not set before; the start removes them
 	OnlyLateNodesLeft bool              `json:"late,omitempty"`   // the cluster runs again, and Nodes are those that still have to start guests
 
-	// HARestored is true while the start waits for a storage, and has no change of HA left to undo. A new request is then a person's.
+	// HARestored is true while the start waits for a storage, and has restored the requests that the shutdown has changed.
 	HARestored bool `json:"haRestored,omitempty"`
+	// HAResets has the resources that the start has disabled to end their state error, and that it still has to enable.
+	HAResets []string `json:"haResets,omitempty"`
 	// Boots has the nodes whose guests with "Start at boot" are not in Guests yet.
 	Boots map[string]bootState `json:"boots,omitempty"`
 	// Started has the guests that have run again, with the boot ID of their node. A person can stop them after that.
@@ -121,14 +123,22 @@ func (s *savedState) addHA(h pve.HA) {
 	}
 }
 
-// adoptHARequests takes over the requests that a person has changed since HA was restored.
-func (s *savedState) adoptHARequests(h pve.HA) {
-	if !s.HARestored {
-		return
+// mayHaveRequested reports whether the shutdown or the start can be the cause of the requested state of a resource.
+func (s savedState) mayHaveRequested(v pve.HAService) bool {
+	switch v.Requested {
+	case "disabled":
+		return slices.Contains(s.HAResets, v.SID)
+	case "ignored", "stopped":
+		return !s.HARestored
 	}
+	return false
+}
+
+// adoptHARequests takes over the requests that a person has changed.
+func (s *savedState) adoptHARequests(h pve.HA) {
 	for _, v := range h.Services {
 		switch saved := s.HA[v.SID]; {
-		case saved == "" || v.Requested == "" || v.Requested == saved:
+		case saved == "" || v.Requested == "" || v.Requested == saved || s.mayHaveRequested(v):
 		case v.Requested == "ignored":
 			delete(s.HA, v.SID)
 		default:
@@ -186,6 +196,7 @@ func (s *savedState) merge(node string, o savedState) {
 		maps.Copy(states, o.HA)
 		maps.Copy(states, s.HA)
 		s.HA = states
+		s.HAResets = union(s.HAResets, o.HAResets)
 		s.HARestored = false // the shutdown of that node may have changed HA again
 	}
 	s.Nodes = union(s.Nodes, []string{node})

@@ -47,7 +47,7 @@ const (
 )
 
 // scriptCommand matches the lines of the script that depend on the cluster. Those with an indent restore its settings.
-var scriptCommand = regexp.MustCompile(`(?m)^( *)((?:systemctl start|pvesh|unfreeze|ha-manager|timeout \d+ ceph|rm -f) .*|await_ceph)$`)
+var scriptCommand = regexp.MustCompile(`(?m)^( *)((?:systemctl start|pvesh|unfreeze|retry_ha|ha-manager|timeout \d+ ceph|rm -f) .*|await_ceph)$`)
 
 // scriptMark matches the text and the file by which the script tells late nodes that the settings are restored.
 var scriptMark = regexp.MustCompile(`echo (\S+) > (\S+)`)
@@ -98,6 +98,8 @@ func (s *shell) shutdownScript(text string) {
 			if !s.awaitTurn() {
 				return
 			}
+		} else if sids, is := strings.CutPrefix(lines[i][2], "retry_ha "); is {
+			s.retryHA(strings.Fields(sids))
 		} else if lines[i][1] == "" || restore {
 			s.execute(strings.Fields(lines[i][2]))
 		}
@@ -113,6 +115,31 @@ func (s *shell) awaitTurn() bool {
 		}
 	}
 	return false
+}
+
+// retryHA plays the function retry_ha of the script.
+func (s *shell) retryHA(sids []string) {
+	var failed []*guest
+	for _, g := range s.guests {
+		if v := s.ha.services[g]; v != nil && v.state == "error" && s.ha.disarm == "" && slices.Contains(sids, g.sid()) {
+			failed = append(failed, g)
+		}
+	}
+	request := func(g *guest, state string) bool {
+		_, err := s.haManager([]string{"set", g.sid(), "--state", state})
+		return err == nil
+	}
+	for _, g := range failed {
+		if g.haState != "started" || !request(g, "disabled") {
+			continue
+		}
+		for range 30 {
+			s.a.sleep(10 * time.Second)
+			if request(g, "started") {
+				break
+			}
+		}
+	}
 }
 
 // unfreeze plays the function of the script.
