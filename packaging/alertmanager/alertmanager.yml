@@ -294,7 +294,7 @@ inhibit_rules:
     target_matchers: ['alertname =~ "CorosyncLinkLossy|CorosyncLinkSlow|QuorateLinksNotMeasured"']
     equal: [cluster, node]
 
-# A receiver needs the fields with templates for a readable message. docs/04-prometheus.md lists them for each service.
+# A receiver needs the fields with templates for a readable message. docs/reference/alerts.md lists them for each service.
 receivers:
   # Critical alerts. Replace the webhook with a service that wakes you: pagerduty_configs, opsgenie_configs, pushover_configs, …
   - name: page
