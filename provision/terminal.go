@@ -42,6 +42,9 @@ func (t *Terminal) Confirm(question string) (bool, error) {
 	}
 	fmt.Fprintf(t.Out, "%s Type yes to continue: ", question)
 	line, err := bufio.NewReader(t.In).ReadString('\n')
+	if notice, ok := t.Out.(*ui.WaitNotice); ok {
+		notice.Answered()
+	}
 	return strings.TrimSpace(line) == "yes", err
 }
 

@@ -14,14 +14,14 @@ import (
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/command/check/promcheck"
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
-	"github.com/quorate/quorate/provision/engine"
 )
 
 func newCheckCommand(app *kingpin.Application) subcommand {
 	c := app.Command("check", "Check what the exporter can read. Shows each source that it cannot read on this machine, with a command that repairs it. Changes nothing.")
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
-	all := c.Flag("all", "Check all nodes of the cluster over SSH. --host and --file do this too.").Bool()
+	all := c.Flag("all", "Check all nodes of the cluster over SSH. --host and --file do this too. A node without a fault gets one line; --verbose shows each check.").Bool()
 	prometheus := c.Flag("prometheus", "Check the targets, the rules and the Alertmanager of this Prometheus instead. Runs on any machine.").PlaceHolder("URL").String()
 	alertmanager := c.Flag("alertmanager", "With --prometheus: read Alertmanager at this address (default: the address that Prometheus uses).").PlaceHolder("URL").String()
 	flags := c.Arg("serve-flags", "Check with these flags of `quorate serve` (default: the flags of the service). Write them after --.").Strings()
@@ -31,12 +31,13 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 		case *prometheus != "" && (overSSH || len(*flags) > 0):
 			return exitSyntax, errors.New("--prometheus checks no exporter: leave out --all, --host, --file and the flags of quorate serve")
 		case *prometheus != "":
-			return checkPrometheus(stdout, stderr, client.Proxied(*prometheus, *alertmanager), *f.format, *f.timeout)
+			return f.checkPrometheus(stdout, stderr, client.Proxied(*prometheus, *alertmanager))
 		case *alertmanager != "":
 			return exitSyntax, errors.New("--alertmanager needs --prometheus")
 		case overSSH:
 			return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
-				return writeChecks(stdout, *f.format, check.Nodes(ctx, l.spec.NodeNames(), l.fleet)...)
+				reports := check.Nodes(ctx, l.spec.NodeNames(), namedInNotice(l.fleet, stderr))
+				return f.writeChecks(stdout, check.Overview(reports, *f.verbose), reports...)
 			})
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
@@ -55,12 +56,12 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 		if err != nil {
 			return exitFailed, err
 		}
-		return writeChecks(stdout, *f.format, r)
+		return f.writeChecks(stdout, r.Text(), r)
 	}}
 }
 
-func checkPrometheus(stdout, stderr io.Writer, p client.Pager, format string, timeout time.Duration) (int, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+func (f *connectionFlags) checkPrometheus(stdout, stderr io.Writer, p client.Pager) (int, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
 	p.Timeout = 20 * time.Second // some rules read weeks of data
 	shown := ""
@@ -73,23 +74,24 @@ func checkPrometheus(stdout, stderr io.Writer, p client.Pager, format string, ti
 	if err != nil {
 		return exitFailed, err
 	}
-	return writeChecks(stdout, format, r)
+	return f.writeChecks(stdout, r.Text(), r)
 }
 
-func writeChecks(w io.Writer, format string, all ...check.Report) (int, error) {
-	code := 0
+// writeChecks writes reports as JSON, or else their text.
+func (f *connectionFlags) writeChecks(w io.Writer, text string, all ...check.Report) (code int, _ error) {
+	var verdicts []ui.Highlight
 	for _, r := range all {
-		err := error(nil)
-		if format == provision.FormatJSON {
-			err = r.WriteJSON(w)
-		} else {
-			err = r.WriteText(provision.Screen(w))
-		}
-		if err != nil {
-			return exitFailed, err
-		}
+		verdicts = append(verdicts, r.Highlights()...)
 		if !r.OK() {
-			code = engine.ExitVerify
+			code = exitVerify
+		}
+	}
+	if *f.format != provision.FormatJSON {
+		return code, f.writeText(w, text, verdicts)
+	}
+	for _, r := range all {
+		if err := r.WriteJSON(w); err != nil {
+			return exitFailed, err
 		}
 	}
 	return code, nil

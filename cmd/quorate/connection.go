@@ -155,7 +155,7 @@ func (f *connectionFlags) cluster(ctx context.Context, terminal *provision.Termi
 }
 
 func (f *connectionFlags) colour(w io.Writer) bool {
-	return isTerminal(w) && !*f.plain && os.Getenv("NO_COLOR") == ""
+	return isTerminal(w) && !*f.plain && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
 }
 
 func (f *connectionFlags) stateDir() (string, error) {

@@ -14,12 +14,13 @@ import (
 // describe returns what the help, the man pages, the reference and the completion are made from.
 func describe(app *kingpin.Application) cli.Program {
 	p := cli.Program{
-		Root:        &cli.Command{Path: app.Name, Help: app.Help, Examples: examples()[""]},
-		Groups:      commandGroups(),
-		CommonFlags: commonFlags(),
-		ExitCodes:   sharedExitCodes(),
-		Environment: environment(),
-		Files:       knownFiles(),
+		Root:         &cli.Command{Path: app.Name, Help: app.Help, Examples: examples()[""]},
+		Introduction: introduction,
+		Groups:       commandGroups(),
+		CommonFlags:  commonFlags(),
+		ExitCodes:    sharedExitCodes(),
+		Environment:  environment(),
+		Files:        knownFiles(),
 	}
 	model := app.Model()
 	for _, f := range model.Flags {

@@ -8,6 +8,11 @@ import (
 	"github.com/quorate/quorate/packaging"
 )
 
+const introduction = "The exporter runs on each node, and serves metrics and a status page on port 9921. " +
+	"The pager is Prometheus and Alertmanager, installed on the nodes; it sends the alerts.\n\n" +
+	"On a node, run commands as root. On another machine, name a node with `--host`, or a cluster file with `--file`.\n\n" +
+	"Results go to the standard output; progress, questions and errors go to the standard error. In scripts, use `--output=json` and the exit code."
+
 // commandGroups has the commands by what a user wants to do. A parent stands for its subcommands, so that the help fits on a screen.
 func commandGroups() []cli.Group {
 	return []cli.Group{
@@ -53,7 +58,7 @@ func specialExitCodes() map[string]cli.Entry {
 		"maintenance enable":  guestOff,
 		"maintenance disable": guestOff,
 		"rolling-update":      found("A guest that ran before does not run. With `--plan`: the update cannot start now."),
-		"shutdown":            found("With `--undo`: a guest did not start."),
+		"shutdown":            found("With `--undo`: the start has ended, but something is missing, such as a guest."),
 		"backup create":       found("The archive is incomplete, for example because a node does not answer."),
 		"drill golden-path":   drill,
 		"drill node-down":     drill,

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/alecthomas/kingpin/v2"
@@ -66,10 +67,25 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 			fmt.Fprintln(stderr, note)
 		}
 		if *f.format == provision.FormatJSON {
-			return 0, ui.WriteJSONLine(stdout, map[string]any{"from": from, "to": to, "events": append([]history.Event{}, report.Events...)})
+			return 0, writeCompactJSON(stdout, map[string]any{"from": from, "to": to, "events": append([]history.Event{}, report.Events...)})
 		}
-		return 0, history.Write(provision.Screen(stdout), report.Events, from, to)
+		var text strings.Builder
+		if err := history.Write(&text, report.Events, from, to); err != nil {
+			return exitFailed, err
+		}
+		return 0, f.writeText(stdout, text.String(), alertHighlights(report.Events))
 	}}
+}
+
+// alertHighlights colors the alerts by their severity.
+func alertHighlights(events []history.Event) (all []ui.Highlight) {
+	colors := map[string]ui.Color{"critical": ui.Red, "warning": ui.Yellow}
+	for _, e := range events {
+		if color, ok := colors[e.Severity]; ok {
+			all = append(all, ui.Highlight{Text: e.Text, Color: color})
+		}
+	}
+	return all
 }
 
 func listens(address string) bool {

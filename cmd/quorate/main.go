@@ -58,7 +58,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	}
 	i := slices.IndexFunc(all, func(s subcommand) bool { return s.clause.FullCommand() == command })
 	stderr = provision.Screen(stderr)
-	code, err := all[i].run(stdout, stderr)
+	code, err := all[i].runWithNotice(stdout, stderr)
 	if err != nil {
 		name := "quorate: "
 		if errors.As(err, new(spec.Errors)) {

@@ -47,7 +47,7 @@ func withCluster[R interface {
 		d.printer.Close()
 		var none R
 		if report != none {
-			if werr := writeResult(stdout, *f.format, report); werr != nil {
+			if werr := f.writeResult(stdout, report); werr != nil {
 				return exitFailed, errors.Join(err, werr)
 			}
 		}
@@ -93,7 +93,7 @@ func newDisplay(ctx context.Context, f *connectionFlags, l connection, stdout, s
 	}
 	name, names := l.spec.Metadata.Name, l.spec.NodeNames()
 	cluster := &operate.Cluster{
-		Name: name, Names: names, Nodes: l.fleet, Clock: wait.WallClock{}, OnEvent: onEvent, Wait: f.wait != nil && *f.wait,
+		Name: name, Names: names, Nodes: namedInNotice(l.fleet, stderr), Clock: wait.WallClock{}, OnEvent: onEvent, Wait: f.wait != nil && *f.wait,
 		Here: runner.OwnNode(ctx, localMembers, name, names),
 	}
 	d := &display{
@@ -106,7 +106,7 @@ func newDisplay(ctx context.Context, f *connectionFlags, l connection, stdout, s
 }
 
 // refresh keeps the current state of a printer visible, until stop is called.
-func refresh(ctx context.Context, printer *ui.Printer) (stop func()) {
+func refresh(ctx context.Context, printer interface{ Refresh(context.Context) }) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() { printer.Refresh(ctx) })
@@ -122,11 +122,32 @@ func (d *display) fail(err error) (int, error) {
 	return operate.ExitCode(err, nodes.Unreachable), errors.New(d.redact.Clean(err.Error()))
 }
 
-func writeResult(w io.Writer, format string, r operate.Report) error {
-	switch format {
+// writeText writes a result for people, on a terminal with its verdicts in color.
+func (f *connectionFlags) writeText(w io.Writer, text string, verdicts []ui.Highlight) error {
+	text = plaintext.Lines(text)
+	if f.colour(w) {
+		text = ui.Colored(text, verdicts)
+	}
+	_, err := io.WriteString(provision.Screen(w), text)
+	return err
+}
+
+// writeCompactJSON writes one line for a program, and indented JSON on a terminal.
+func writeCompactJSON(w io.Writer, v any) error {
+	if isTerminal(w) {
+		return ui.WriteJSON(w, v)
+	}
+	return ui.WriteJSONLine(w, v)
+}
+
+func (f *connectionFlags) writeResult(w io.Writer, r operate.Report) error {
+	switch *f.format {
 	case provision.FormatText:
-		_, err := io.WriteString(provision.Screen(w), plaintext.Lines(r.Text()))
-		return err
+		var verdicts []ui.Highlight
+		if v, ok := r.(interface{ Highlights() []ui.Highlight }); ok {
+			verdicts = v.Highlights()
+		}
+		return f.writeText(w, r.Text(), verdicts)
 	case provision.FormatJSONL: // after the events, and like them one object a line
 		return ui.WriteJSONLine(w, r)
 	case provision.FormatJUnit:

@@ -20,7 +20,7 @@ func newRunbookCommand(app *kingpin.Application) subcommand {
 		}
 		topic, ok := manual.Find(*name)
 		if !ok {
-			return exitFailed, unknownRunbook(*name)
+			return exitSyntax, unknownRunbook(*name)
 		}
 		text, err := topic.Text()
 		if err != nil {

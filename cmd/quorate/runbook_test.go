@@ -21,8 +21,8 @@ func TestRunbook(t *testing.T) {
 		{"manual", 0, "(`quorate runbook metrics`)"},
 		{"metrics", 0, "# Metrics\n"},
 		{"PagersMissing", 0, "## If the pager reports itself\n"},
-		{"NodeDwon", 1, `unknown runbook "NodeDwon" (did you mean NodeDown?)`},
-		{"MyOwnAlert", 1, "`quorate runbook` lists all names"},
+		{"NodeDwon", 64, `unknown runbook "NodeDwon" (did you mean NodeDown?)`},
+		{"MyOwnAlert", 64, "`quorate runbook` lists all names"},
 	} {
 		var out strings.Builder
 		if code := run(strings.Fields("runbook "+tt.name), &out, &out); code != tt.code || !strings.Contains(out.String(), tt.has) {

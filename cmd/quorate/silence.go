@@ -18,7 +18,6 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
-	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/provision"
 )
 
@@ -155,7 +154,7 @@ func newSilenceAdd(parent *kingpin.CmdClause) subcommand {
 				return err
 			}
 			if *f.format == provision.FormatJSON {
-				return ui.WriteJSONLine(stdout, added)
+				return writeCompactJSON(stdout, added)
 			}
 			say(stdout, "Added the silence %s\n", added.Describe(time.Now()))
 			saySilenced(ctx, stdout, chain, added)
@@ -196,7 +195,7 @@ func newSilenceList(parent *kingpin.CmdClause) subcommand {
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return f.withPager(stderr, func(_ context.Context, _ client.Pager, all []client.Silence) error {
 			if *f.format == provision.FormatJSON {
-				return ui.WriteJSONLine(stdout, append([]client.Silence{}, all...))
+				return writeCompactJSON(stdout, append([]client.Silence{}, all...))
 			}
 			return silence.WriteTable(stdout, all, time.Now())
 		})

@@ -82,6 +82,19 @@ func ReadOnly(s Set) Set {
 	}}
 }
 
+// Observed calls begin before each call, with a name such as "pve1 (SSH)", and its result after the call.
+func Observed(s Set, begin func(peer string) (done func())) Set {
+	return interceptor{s, func(ctx context.Context, c call, send sender) error {
+		peer := c.node + " (" + c.way + ")"
+		if strings.HasPrefix(c.what, "`ceph ") || strings.Contains(c.what, "/ceph/") {
+			peer = "Ceph on " + c.node
+		}
+		done := begin(peer)
+		defer done()
+		return send(ctx, c.out)
+	}}
+}
+
 // Guard allows changes only while the lock is held.
 func (l *Lock) Guard(s Set) Set {
 	return interceptor{s, func(ctx context.Context, c call, send sender) error {

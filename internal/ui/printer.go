@@ -35,7 +35,9 @@ type Printer struct {
 const maxSilence = 30 * time.Second
 
 // Refresh updates the time in the last line until ctx ends.
-func (p *Printer) Refresh(ctx context.Context) {
+func (p *Printer) Refresh(ctx context.Context) { eachSecond(ctx, p.refresh) }
+
+func eachSecond(ctx context.Context, do func(now time.Time)) {
 	t := time.NewTicker(time.Second)
 	defer t.Stop()
 	for {
@@ -43,7 +45,7 @@ func (p *Printer) Refresh(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case now := <-t.C:
-			p.refresh(now)
+			do(now)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package ui
 
 import (
 	"io"
-	"os"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -17,13 +16,23 @@ func IsTerminal(f interface{ Fd() uintptr }) bool {
 
 // Screen returns w or, for a terminal, a writer that wraps long lines between words. It needs whole lines in each Write.
 func Screen(w io.Writer) io.Writer {
-	if f, ok := w.(*os.File); ok && IsTerminal(f) {
+	switch w.(type) {
+	case screen, *WaitNotice: // a notice writes to a screen
+		return w
+	}
+	if f, ok := w.(file); ok && IsTerminal(f) {
 		return screen{f}
 	}
 	return w
 }
 
-type screen struct{ file *os.File } // not embedded, because its WriteString would not wrap
+// A file is an os.File, or a writer in front of one.
+type file interface {
+	io.Writer
+	Fd() uintptr
+}
+
+type screen struct{ file file }
 
 func (s screen) Fd() uintptr { return s.file.Fd() }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/ui"
 )
 
 // A Finding is one risk of one subject.
@@ -186,13 +187,29 @@ func (r *Report) checkLoss(l cluster.Loss) {
 	}
 }
 
-// Summary returns the number of risks as a sentence.
+// Highlights returns the verdict in Text.
+func (r *Report) Highlights() []ui.Highlight {
+	if r.OK() && len(r.NotChecked) == 0 {
+		return []ui.Highlight{{Text: r.Summary(), Color: ui.Green}}
+	}
+	return []ui.Highlight{{Text: r.Summary(), Color: ui.Yellow}}
+}
+
+// Summary returns the number of risks as a sentence. It counts the headings of Text: a risk can have several findings.
 func (r *Report) Summary() string {
-	text := fmt.Sprintf("Cluster %s has %s", r.Cluster, human.Count(r.Open(), "risk"))
-	if r.Open() == 0 {
+	var open, accepted int
+	for _, group := range r.groups() {
+		if group[0].Accepted {
+			accepted++
+		} else {
+			open++
+		}
+	}
+	text := fmt.Sprintf("Cluster %s has %s", r.Cluster, human.Count(open, "risk"))
+	if open == 0 {
 		text = fmt.Sprintf("Cluster %s has no known risk", r.Cluster)
 	}
-	if accepted := len(r.Findings) - r.Open(); accepted > 0 {
+	if accepted > 0 {
 		text += fmt.Sprintf(", beside %d accepted", accepted)
 	}
 	if len(r.NotRead) > 0 {

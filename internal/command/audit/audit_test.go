@@ -269,3 +269,10 @@ func TestTheManualNamesEachRisk(t *testing.T) {
 		}
 	}
 }
+
+func TestTheSummaryCountsTheHeadings(t *testing.T) {
+	r := &Report{Cluster: "pve", Findings: []Finding{{Name: "A"}, {Name: "A"}, {Name: "B"}, {Name: "B", Accepted: true}, {Name: "B", Accepted: true}}}
+	if got := r.Summary(); got != "Cluster pve has 2 risks, beside 1 accepted" {
+		t.Error(got)
+	}
+}

@@ -19,7 +19,6 @@ import (
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/source"
 	"github.com/quorate/quorate/internal/source/ceph/cephconf"
-	"github.com/quorate/quorate/internal/text/plaintext"
 	"github.com/quorate/quorate/internal/ui"
 )
 
@@ -248,35 +247,6 @@ func (r Report) count() map[State]int {
 		n[i.State]++
 	}
 	return n
-}
-
-func (r Report) WriteText(w io.Writer) error {
-	var b strings.Builder
-	width := 0
-	for _, i := range r.Items {
-		width = max(width, len(i.Name))
-	}
-	marks := map[State]string{OK: "ok", Failed: "FAIL", Absent: "-", Unknown: "?"}
-	for _, i := range r.Items {
-		fmt.Fprintf(&b, "%-4s %-*s  %s\n", marks[i.State], width, plaintext.Line(i.Name), plaintext.Line(i.Found))
-		if i.Repair != "" {
-			fmt.Fprintf(&b, "     %-*s  repair: %s\n", width, "", plaintext.Line(i.Repair))
-		}
-	}
-	n := r.count()
-	fmt.Fprintf(&b, "%s: %d ok, %d failed", plaintext.Line(r.Machine), n[OK], n[Failed])
-	if n[Unknown] > 0 {
-		fmt.Fprintf(&b, ", %d unknown", n[Unknown])
-	}
-	if slices.ContainsFunc(r.Items, func(i Item) bool { return i.State == Unknown && strings.HasPrefix(i.Repair, "sudo ") }) {
-		b.WriteString(" without root")
-	}
-	b.WriteByte('\n')
-	if n[OK]+n[Failed]+n[Unknown] == 0 {
-		b.WriteString("This machine is not a cluster node. To install the exporter on all nodes, run `quorate setup` on one of them. To check a cluster from here, run `quorate check --host NODE`.\n")
-	}
-	_, err := io.WriteString(w, b.String())
-	return err
 }
 
 // WriteJSON writes the report as indented JSON.

@@ -106,7 +106,7 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 		errs = []error{ownErr}
 	}
 	s.SetPager(client.Best(pagers))
-	if s.Pager == nil {
+	if s.Pager == nil || ownErr != nil {
 		s.Unread[part] = client.OneLine(errors.Join(errs...))
 	}
 }

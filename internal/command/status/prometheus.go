@@ -10,14 +10,18 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 )
 
-// readOwnPrometheus reads the alerts of a cluster from the user's Prometheus. If that does not monitor the cluster, they are unknown.
+// readOwnPrometheus reads the alerts of a cluster from the user's Prometheus. If that reads no node, alerts can be missing: then it
+// returns an error, together with the alerts that fire.
 func readOwnPrometheus(ctx context.Context, address, clusterName string) (*cluster.Pager, error) {
 	p, err := client.Proxied(address, "").Problems(ctx, clusterName)
 	if err != nil {
 		return nil, fmt.Errorf("your Prometheus cannot be read: %w", cmp.Or(errors.Unwrap(err), err))
 	}
-	if len(p.Sight.Answering) == 0 && len(p.Alerts) == 0 {
-		return nil, errors.New("your Prometheus has no current data of this cluster: run `quorate check --prometheus URL`")
+	if len(p.Sight.Answering) == 0 {
+		if len(p.Alerts) == 0 {
+			p = nil
+		}
+		return p, errors.New("your Prometheus has no current data of this cluster: run `quorate check --prometheus URL`")
 	}
 	return p, nil
 }

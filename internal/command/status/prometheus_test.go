@@ -6,18 +6,28 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/test/operatelab"
 )
 
 func TestAlertsAreUnknownUnlessOwnPrometheusHasTheCluster(t *testing.T) {
+	l := newLab(t, operatelab.SampledReleases(t)[0])
 	for rows, known := range map[string]bool{
 		``: false,
-		`{"metric":{"part":"answering","node":"pve1"},"value":[1,"1"]}`: true,
+		`{"metric":{"part":"problem","alertname":"DiskHot","severity":"warning","node":"pve1"},"value":[1,"1"]}`: false,
+		`{"metric":{"part":"answering","node":"pve1"},"value":[1,"1"]}`:                                          true,
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			fmt.Fprintf(w, `{"status":"success","data":{"resultType":"vector","result":[%s]}}`, rows)
 		}))
-		if _, err := readOwnPrometheus(t.Context(), server.URL+"/", "pve"); (err == nil) != known {
-			t.Errorf("%q: %v", rows, err)
+		l.Cluster.Prometheus = server.URL + "/"
+		r, err := Read(t.Context(), l.Cluster)
+		if err != nil {
+			t.Fatal(err)
+		}
+		hasAlert := r.Pager != nil && len(r.Pager.Alerts) > 0
+		if strings.Contains(r.Text(), "no current data") == known || hasAlert != strings.Contains(rows, "DiskHot") {
+			t.Errorf("%q:\n%s", rows, r.Text())
 		}
 		server.Close()
 	}

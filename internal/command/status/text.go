@@ -11,6 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
+	"github.com/quorate/quorate/internal/ui"
 )
 
 // How many tasks and risks the text contains, so that it fits on a screen. JSON contains all.
@@ -19,20 +20,32 @@ const (
 	shownRisks = 6
 )
 
+// Highlights returns the verdict in Text.
+func (r *Report) Highlights() []ui.Highlight { return []ui.Highlight{r.headline()} }
+
+func (r *Report) headline() ui.Highlight {
+	name := "Cluster " + plaintext.Line(r.Cluster)
+	if len(r.Details) > 0 {
+		return ui.Highlight{Text: name + ": NOT HEALTHY", Color: ui.Red}
+	}
+	var but []string
+	if !r.OK() {
+		but = append(but, "the loss of a node is a risk")
+	}
+	if r.Pager == nil && slices.ContainsFunc(r.Failed, func(t Task) bool { return t.Type == "vzdump" }) {
+		// It is not counted as a problem, because a later backup may have saved the guests. The alert BackupFailed checks that.
+		but = append(but, "a backup failed in the last 24 hours")
+	}
+	if but != nil {
+		return ui.Highlight{Text: name + ": healthy, but " + strings.Join(but, ", and "), Color: ui.Yellow}
+	}
+	return ui.Highlight{Text: name + ": healthy", Color: ui.Green}
+}
+
 // Text returns the report for people. The problems are first.
 func (r *Report) Text() string {
 	var b strings.Builder
-	health := "healthy"
-	switch {
-	case len(r.Details) > 0:
-		health = "NOT HEALTHY"
-	case !r.OK():
-		health = "healthy, but the loss of a node is a risk"
-	case r.Pager == nil && slices.ContainsFunc(r.Failed, func(t Task) bool { return t.Type == "vzdump" }):
-		// It is not counted as a problem, because a later backup may have saved the guests. The alert BackupFailed checks that.
-		health = "healthy, but a backup failed in the last 24 hours"
-	}
-	fmt.Fprintf(&b, "Cluster %s: %s (%s)\n", plaintext.Line(r.Cluster), health, r.At.Format("2006-01-02 15:04:05 MST"))
+	fmt.Fprintf(&b, "%s (%s)\n", r.headline().Text, r.At.Format("2006-01-02 15:04:05 MST"))
 	r.writeOperations(&b)
 	for _, p := range r.Details {
 		mark := "!"
@@ -48,7 +61,7 @@ func (r *Report) Text() string {
 		}
 	}
 	b.WriteString("\n")
-	for _, s := range append(r.state.Sections(), r.drillSection(), r.migrationSection(), r.taskSection(), r.riskSection()) {
+	for _, s := range append(r.state.Sections(), r.withoutHASection(), r.drillSection(), r.migrationSection(), r.taskSection(), r.riskSection()) {
 		if s.Text == "" {
 			continue
 		}
@@ -91,16 +104,35 @@ func (r *Report) taskSection() (s cluster.Section) {
 	return s
 }
 
+// withoutHASection names the running guests without HA. Most clusters have some on purpose, so they are no warning.
+func (r *Report) withoutHASection() cluster.Section {
+	var guests []string
+	for _, p := range r.Risks {
+		if p.Code == cluster.GuestsWithoutHA {
+			for _, g := range p.Guests {
+				guests = append(guests, g.String())
+			}
+		}
+	}
+	return cluster.Section{Title: "Without HA", Text: human.ShortList(guests)}
+}
+
 // riskSection lists the first risks.
 func (r *Report) riskSection() (s cluster.Section) {
-	if len(r.Next) == 0 {
+	warnings := slices.Clone(r.Next)
+	for _, p := range r.Risks {
+		if p.Code == cluster.GuestsWithoutHA {
+			warnings = slices.DeleteFunc(warnings, func(text string) bool { return text == p.Sentence() })
+		}
+	}
+	if len(warnings) == 0 {
 		return s
 	}
-	s = cluster.Section{Title: "Warnings", Text: r.Next[0]}
-	for _, text := range r.Next[1:min(len(r.Next), shownRisks)] {
+	s = cluster.Section{Title: "Warnings", Text: warnings[0]}
+	for _, text := range warnings[1:min(len(warnings), shownRisks)] {
 		s.Lines = append(s.Lines, cluster.Line{Name: text})
 	}
-	if more := len(r.Next) - shownRisks; more > 0 {
+	if more := len(warnings) - shownRisks; more > 0 {
 		s.Lines = append(s.Lines, cluster.Line{Name: fmt.Sprintf("and %d more (-o json shows all)", more)})
 	}
 	return s

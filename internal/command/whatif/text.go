@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/text/human"
+	"github.com/quorate/quorate/internal/ui"
 )
 
 // Text returns the report for people.
@@ -22,13 +23,26 @@ func (r *Report) Text() string {
 	return text
 }
 
-func (f Forecast) text() string {
-	var b strings.Builder
+// Highlights returns the verdicts in Text.
+func (r *Report) Highlights() (all []ui.Highlight) {
+	for _, f := range r.Forecasts {
+		all = append(all, f.headline())
+	}
+	return all
+}
+
+func (f Forecast) headline() ui.Highlight {
 	verb := "fails"
 	if len(f.Nodes)+len(f.OSDs) > 1 {
 		verb = "fail together"
 	}
-	fmt.Fprintf(&b, "If %s %s: %s\n", cluster.Failure{Nodes: f.Nodes, OSDs: f.OSDs}, verb, f.verdict())
+	verdict, color := f.verdict()
+	return ui.Highlight{Text: fmt.Sprintf("If %s %s: %s", cluster.Failure{Nodes: f.Nodes, OSDs: f.OSDs}, verb, verdict), Color: color}
+}
+
+func (f Forecast) text() string {
+	var b strings.Builder
+	fmt.Fprintln(&b, f.headline().Text)
 	wide := map[string]bool{} // reasons that are printed once
 	for _, p := range f.Reasons {
 		if p.Code != cluster.HAFailoverImpossible {
@@ -50,21 +64,21 @@ func (f Forecast) text() string {
 	return b.String()
 }
 
-func (f Forecast) verdict() string {
+func (f Forecast) verdict() (string, ui.Color) {
 	switch {
 	case f.Unknown != "" && len(f.Reasons) > 0:
-		return "the cluster does NOT survive, and this is unknown: " + f.Unknown
+		return "the cluster does NOT survive, and this is unknown: " + f.Unknown, ui.Red
 	case f.Unknown != "":
-		return "unknown: " + f.Unknown
+		return "unknown: " + f.Unknown, ui.Yellow
 	case !f.Tolerated:
-		return "the cluster does NOT survive"
+		return "the cluster does NOT survive", ui.Red
 	}
 	for _, g := range f.Guests {
 		if g.HA && g.Outcome != cluster.Starts {
-			return "the cluster survives, except for accepted risks"
+			return "the cluster survives, except for accepted risks", ui.Yellow
 		}
 	}
-	return "the cluster survives"
+	return "the cluster survives", ui.Green
 }
 
 // withoutReasons returns the forecast without the reasons that have one of some texts.

@@ -61,10 +61,10 @@ func (c living) ceph(t *testing.T, args ...string) string {
 // stops with any host, once the real Ceph has one.
 func (c living) status(t *testing.T) {
 	text := c.must(t, "status")
-	for began := time.Now(); !strings.Contains(text, "if pve1 fails, guests without HA stay off until it is back: vm:130") && time.Since(began) < patience; {
+	for began := time.Now(); !strings.Contains(text, "Without HA vm:130") && time.Since(began) < patience; {
 		text = c.must(t, "status") // Proxmox VE looks every 10 s which guests run
 	}
-	for _, want := range []string{"healthy", "the cluster survives the loss of any one node", "6 of 6 up, 6 in", "if pve1 fails, guests without HA stay off until it is back: vm:130"} {
+	for _, want := range []string{"healthy", "the cluster survives the loss of any one node", "6 of 6 up, 6 in", "Without HA vm:130"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is missing:\n%s", want, text)
 		}

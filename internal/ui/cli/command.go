@@ -9,12 +9,13 @@ import (
 
 // A Program describes all commands.
 type Program struct {
-	Root        *Command // its flags are valid for all commands
-	Groups      []Group
-	CommonFlags []Flag // of the commands that connect to a cluster
-	ExitCodes   []Entry
-	Environment []Entry
-	Files       []Entry
+	Root         *Command // its flags are valid for all commands
+	Introduction string   // paragraphs for the man page and the reference
+	Groups       []Group
+	CommonFlags  []Flag // of the commands that connect to a cluster
+	ExitCodes    []Entry
+	Environment  []Entry
+	Files        []Entry
 }
 
 // An Entry is a row of a list: a term and its meaning.

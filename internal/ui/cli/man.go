@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -18,9 +19,14 @@ func (p Program) ManPages() map[string]string {
 // MainManPage returns the page of the program.
 func (p Program) MainManPage() string {
 	m := newManPage(p.Root, []*Command{p.Root})
+	m.paragraphs(p.Introduction)
 	m.WriteString(".SH COMMANDS\n")
 	for _, g := range p.Groups {
-		m.list(".SS "+g.Title, summaries(p.runnable(g)))
+		fmt.Fprintf(m, ".SS %s\n.PD 0\n", g.Title)
+		for _, e := range summaries(p.runnable(g)) {
+			fmt.Fprintf(m, ".TP %dn\n.B %s\n%s\n", overviewTerm+2, roff(e.Term), roff(e.Text))
+		}
+		m.WriteString(".PD\n")
 	}
 	own, _ := p.Root.splitFlags()
 	m.list(".SH OPTIONS", flagEntries(own))
@@ -33,6 +39,7 @@ func (p Program) MainManPage() string {
 	for _, c := range p.Root.visible() {
 		others = append(others, ".BR "+roff(c.slug())+" (1)")
 	}
+	slices.Sort(others)
 	fmt.Fprintf(m, ".SH SEE ALSO\n%s\n", strings.Join(others, ",\n"))
 	return m.String()
 }
@@ -64,10 +71,14 @@ func newManPage(c *Command, forms []*Command) *manPage {
 		fmt.Fprintf(m, "%s\n.br\n", roff(strings.TrimSpace("`"+form.Path+"` "+form.synopsis())))
 	}
 	m.WriteString(".SH DESCRIPTION\n")
-	for paragraph := range strings.SplitSeq(c.Help, "\n\n") {
+	m.paragraphs(c.Help)
+	return m
+}
+
+func (m *manPage) paragraphs(text string) {
+	for paragraph := range strings.SplitSeq(text, "\n\n") {
 		fmt.Fprintf(m, ".PP\n%s\n", roff(paragraph))
 	}
-	return m
 }
 
 func (m *manPage) details(c *Command, heading func(title string) string) {

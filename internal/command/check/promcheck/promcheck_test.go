@@ -183,9 +183,8 @@ func TestWhatCannotBeReadIsUnknown(t *testing.T) {
 	s := site{T: t}
 	report := must(Run(t.Context(), client.Direct("http://me:secret@"+s.serve(false, needsLogin), ""), nil))
 	expect(t, report.Items, "unknown Prometheus: cannot be read: the answer is 401.*USER:PASSWORD")
-	var text strings.Builder
-	if err := report.WriteText(&text); err != nil || strings.Contains(text.String(), "secret") || !strings.HasSuffix(text.String(), "1 unknown\n") {
-		t.Errorf("%v: %s", err, &text)
+	if text := report.Text(); strings.Contains(text, "secret") || !strings.HasSuffix(text, "1 unknown\n") {
+		t.Error(text)
 	}
 
 	onlyQueries := s.serve(false, func(w http.ResponseWriter, r *http.Request) {

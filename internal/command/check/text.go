@@ -1,0 +1,76 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/text/plaintext"
+	"github.com/quorate/quorate/internal/ui"
+)
+
+// Text returns all items, and then their sum.
+func (r Report) Text() string { return itemLines(r.Items, "") + r.summary() + "\n" + r.advice() }
+
+// Overview returns a line for each node. Below it are the items that have failed, are unknown or have a repair; with verbose, all items.
+func Overview(reports []Report, verbose bool) string {
+	var b strings.Builder
+	for _, r := range reports {
+		var shown []Item
+		for _, i := range r.Items {
+			if verbose || i.State == Failed || i.State == Unknown || i.Repair != "" {
+				shown = append(shown, i)
+			}
+		}
+		b.WriteString(r.summary() + "\n" + itemLines(shown, "  ") + r.advice())
+	}
+	return b.String()
+}
+
+// Highlights returns the verdicts in Text and Overview.
+func (r Report) Highlights() []ui.Highlight {
+	switch {
+	case r.OK():
+		return []ui.Highlight{{Text: r.summary(), Color: ui.Green}}
+	case r.count()[Failed] == 0:
+		return []ui.Highlight{{Text: r.summary(), Color: ui.Yellow}}
+	}
+	return []ui.Highlight{{Text: r.summary(), Color: ui.Red}, {Text: "FAIL", Color: ui.Red}}
+}
+
+func itemLines(items []Item, indent string) string {
+	var b strings.Builder
+	width := 0
+	for _, i := range items {
+		width = max(width, len(i.Name))
+	}
+	marks := map[State]string{OK: "ok", Failed: "FAIL", Absent: "-", Unknown: "?"}
+	for _, i := range items {
+		fmt.Fprintf(&b, "%s%-4s %-*s  %s\n", indent, marks[i.State], width, plaintext.Line(i.Name), plaintext.Line(i.Found))
+		if i.Repair != "" {
+			fmt.Fprintf(&b, "%s     %-*s  repair: %s\n", indent, width, "", plaintext.Line(i.Repair))
+		}
+	}
+	return b.String()
+}
+
+func (r Report) summary() string {
+	n := r.count()
+	text := fmt.Sprintf("%s: %d ok, %d failed", plaintext.Line(r.Machine), n[OK], n[Failed])
+	if n[Unknown] > 0 {
+		text += fmt.Sprintf(", %d unknown", n[Unknown])
+	}
+	if slices.ContainsFunc(r.Items, func(i Item) bool { return i.State == Unknown && strings.HasPrefix(i.Repair, "sudo ") }) {
+		text += " without root"
+	}
+	return text
+}
+
+// advice is a line for a machine that has nothing to read.
+func (r Report) advice() string {
+	if n := r.count(); n[OK]+n[Failed]+n[Unknown] > 0 {
+		return ""
+	}
+	return "This machine is not a cluster node. To install the exporter on all nodes, run `quorate setup` on one of them. " +
+		"To check a cluster from here, run `quorate check --host NODE`.\n"
+}

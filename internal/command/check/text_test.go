@@ -1,0 +1,23 @@
+package check
+
+import "testing"
+
+func TestTheOverviewHasOneLineForAGoodNode(t *testing.T) {
+	good := []Item{{"corosync", OK, "quorum", ""}, {"sensors", Absent, "none", ""}}
+	reports := []Report{
+		{"pve1", good},
+		{"pve2", append([]Item{{"Ceph", Failed, "no key", "quorate setup"}, {"disks", Unknown, "no answer", ""}}, good...)},
+	}
+	want := `pve1: 1 ok, 0 failed
+pve2: 1 ok, 1 failed, 1 unknown
+  FAIL Ceph   no key
+              repair: quorate setup
+  ?    disks  no answer
+`
+	if got := Overview(reports, false); got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+	if got := Overview(reports[:1], true); got != "pve1: 1 ok, 0 failed\n  ok   corosync  quorum\n  -    sensors   none\n" {
+		t.Errorf("with all items:\n%s", got)
+	}
+}
