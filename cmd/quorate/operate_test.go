@@ -55,6 +55,7 @@ func TestOperationsEndWithTheirExitCodes(t *testing.T) {
 		says string
 	}{
 		{"status of a healthy cluster", nil, []string{"status", "-f", file}, 0, "healthy"},
+		{"the loss of a node that does not exist", nil, []string{"what-if", "pve9", "-f", file}, exitSyntax, "no node pve9"},
 		{"a plan of a rolling update", nil, []string{"rolling-update", "-f", file, "--plan"}, 0, "1. pve2: 1 update, no reboot"},
 		{"a rolling update that nobody confirms", nil, []string{"rolling-update", "-f", file}, exitFailed, "add --yes"},
 		{"a rolling update of a node there is not", nil, []string{"rolling-update", "-f", file, "--plan", "--nodes", "pve9"}, exitSyntax, "the cluster has no node pve9"},
