@@ -17,7 +17,7 @@ BUILD        = env GOGC=400 $(GO) build $(COMPILE) -ldflags '$(LDFLAGS)' -o bin/
 TIED        := $(if $(filter 0,$(MAKELEVEL)),.ci/tied)
 
 .DEFAULT_GOAL := help
-.PHONY: recordings help build deb release check test test-all stages lint vet staticcheck python short main-labs static long other-labs rest race goceph test-on chaos fuzz soak bench demo demo-empty demo-down docs dashboards dashboards-table pictures clean
+.PHONY: recordings help build deb release check test test-all stages lint vet staticcheck python short main-labs static long other-labs rest race goceph test-on chaos fuzz soak bench demo demo-empty demo-down docs dashboards dashboards-table pictures page-pictures clean
 
 help: ## list the targets
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | column -t -s "$$(printf '\t')"
@@ -237,6 +237,10 @@ pictures: ## draw the pictures of the status page in docs/pictures
 	@.ci/deps build lab pictures
 	@mkdir -p docs/pictures
 	QUORATE_LAB=required QUORATE_PICTURES=$(CURDIR)/docs/pictures $(GO) test -count=1 -timeout 20m -run '^TestLabPictures$$' ./internal/test/acceptance/
+
+page-pictures: ## check the layout of the status page in Chromium, and draw it without a lab: make page-pictures TO=DIR
+	@.ci/deps build pictures
+	QUORATE_SOAK=1 QUORATE_PICTURES="$(abspath $(or $(TO),bin/pictures))" $(GO) test -count=1 -run TestBrowserLayout ./internal/exporter/server/
 
 dashboards-table: ## run the queries of each panel in a healthy and in a broken lab, and print the results
 	@.ci/deps build lab

@@ -212,6 +212,9 @@ func (s *Scrape) State(at time.Time) (cluster.State, Facts) {
 	state.Failover = s.Failover()
 	s.faults.AddTo(&state)
 	s.exporter.noteCephAnswer(state.Ceph, s.exporter.opts.Now())
+	if meter := s.exporter.sources.Links; meter != nil {
+		state.Probes = meter.recent.summary(at)
+	}
 	return state, facts
 }
 

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/quorate/quorate/internal/cluster"
 )
 
 var (
@@ -37,6 +39,7 @@ func LinksSpec() Spec {
 type LinkMeter struct {
 	rtt        *prometheus.HistogramVec
 	lost, sent *prometheus.CounterVec
+	recent     *recentProbes
 }
 
 func NewLinkMeter() *LinkMeter {
@@ -47,7 +50,12 @@ func NewLinkMeter() *LinkMeter {
 	// according to Red Hat). A probe takes at most 1 s.
 	opts := linkProbeRTT.histogramOpts(50e-6, 100e-6, 200e-6, 500e-6, 1e-3, 2e-3, 5e-3, 10e-3, 20e-3, 50e-3, 100e-3, 300e-3, 1)
 	opts.NativeHistogramZeroThreshold = 0.5e-6 // no network is faster
-	return &LinkMeter{rtt: prometheus.NewHistogramVec(opts, linkProbeRTT.Labels), lost: counter(linkProbeLost), sent: counter(linkProbeSent)}
+	return &LinkMeter{
+		rtt:    prometheus.NewHistogramVec(opts, linkProbeRTT.Labels),
+		lost:   counter(linkProbeLost),
+		sent:   counter(linkProbeSent),
+		recent: &recentProbes{byLink: map[cluster.Link][]probeResult{}},
+	}
 }
 
 // Known adds a link to a peer, so that its counters start with 0.
@@ -59,16 +67,19 @@ func (m *LinkMeter) Known(peer string, link int) {
 }
 
 func (m *LinkMeter) RTT(peer string, link int, rtt time.Duration) {
+	m.recent.add(peer, link, probeResult{at: time.Now(), rtt: rtt})
 	m.rtt.WithLabelValues(peer, strconv.Itoa(link)).Observe(rtt.Seconds())
 	m.sent.WithLabelValues(peer, strconv.Itoa(link)).Inc()
 }
 
 func (m *LinkMeter) Lost(peer string, link int) {
+	m.recent.add(peer, link, probeResult{at: time.Now(), lost: true})
 	m.lost.WithLabelValues(peer, strconv.Itoa(link)).Inc()
 	m.sent.WithLabelValues(peer, strconv.Itoa(link)).Inc()
 }
 
 func (m *LinkMeter) Forget(peer string, link int) {
+	m.recent.forget(peer, link)
 	l := strconv.Itoa(link)
 	m.rtt.DeleteLabelValues(peer, l)
 	m.lost.DeleteLabelValues(peer, l)

@@ -76,6 +76,9 @@ func (s State) LinkCondition(l Link) Condition {
 	if _, fires := s.worstAlert(aboutLinks); fires {
 		return Condition{Info, "up"} // an Alert does not say which link of the node it is about
 	}
+	if s.Probes[l].Lost > 0 {
+		return Condition{Info, "up"} // the alert rules have the limit
+	}
 	return Condition{OK, "up"}
 }
 

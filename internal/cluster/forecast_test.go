@@ -210,7 +210,7 @@ func TestAnAcceptedRiskStaysVisible(t *testing.T) {
 		if got := risks(s); !slices.Equal(got, want) {
 			t.Errorf("%q: got %q, want %q", accepted, got, want)
 		}
-		if section := s.lossSection(); len(section.Lines) != 1 || strings.HasSuffix(section.Text, "any one node") {
+		if section := lossSection(s.Losses()); len(section.Lines) != 1 || strings.HasSuffix(section.Text, "any one node") {
 			t.Errorf("%q: the section is %+v", accepted, section)
 		}
 	}
@@ -219,8 +219,8 @@ func TestAnAcceptedRiskStaysVisible(t *testing.T) {
 func TestAnUnknownForecastIsNoProblemAndNotTolerated(t *testing.T) {
 	s := withGuest("hookscript: local:snippets/a", nil)
 	v := s.Verdict()
-	if !v.Healthy() || len(v.Risks) != 1 || v.Risks[0].Code != FailoverUnknown || s.lossSection().Severity != Unknown {
-		t.Errorf("got %+v and %+v", v, s.lossSection())
+	if !v.Healthy() || len(v.Risks) != 1 || v.Risks[0].Code != FailoverUnknown || lossSection(s.Losses()).Severity != Unknown {
+		t.Errorf("got %+v and %+v", v, lossSection(s.Losses()))
 	}
 }
 

@@ -277,6 +277,9 @@ func (s State) GuestConditions(problems []Problem) []GuestCondition {
 		if disks, affected := s.diskCondition(g, critical); affected && c.Severity == OK {
 			c = disks
 		}
+		if c.Severity == OK {
+			c = cmp.Or(s.cutOffCondition(g, problems), c)
+		}
 		if _, ended := ends[g.VMID]; ended && c.Severity == "" {
 			c = Condition{Warning, "crashed or shut down from inside"}
 		}

@@ -17,7 +17,6 @@ type Section struct {
 	Severity Severity
 	Text     string
 	Lines    []Line
-	PerNode  bool // it has one line for each node
 }
 
 // A Line is about one thing of a section.
@@ -34,7 +33,7 @@ func (s State) Sections() []Section {
 	} else {
 		all = append(all, Section{Title: "Nodes, HA", Severity: Unknown, Text: "unknown without quorum"})
 	}
-	all = append(all, s.cephSection(), s.lossSection(), s.alertSection())
+	all = append(all, s.cephSection(), lossSection(s.Losses()), s.alertSection())
 	return slices.DeleteFunc(all, func(c Section) bool { return c.Text == "" })
 }
 
@@ -85,7 +84,7 @@ func (s State) nodeSection() Section {
 	if s.Nodes == nil {
 		return Section{Title: "Nodes", Severity: Unknown, Text: "unknown"}
 	}
-	c, online := Section{Title: "Nodes", Severity: OK, PerNode: true}, 0
+	c, online := Section{Title: "Nodes", Severity: OK}, 0
 	for _, n := range s.Nodes {
 		l, words := Line{OK, n.Name, ""}, []string{"OFFLINE"}
 		if n.HA == pve.HANodeMaintenance {
@@ -239,8 +238,7 @@ func full(have, all int) Severity {
 	return OK
 }
 
-func (s State) lossSection() Section {
-	losses := s.Losses()
+func lossSection(losses []Loss) Section {
 	no, unknown, why := split(losses)
 	c := Section{Title: "Node loss", Severity: OK}
 	switch {

@@ -54,6 +54,8 @@ type State struct {
 	Boots         []Boot // the exporter only knows that of Reader, as of GuestFailures
 	GuestFailures []GuestFailure
 
+	Probes map[Link]LinkProbes // of the corosync links of Reader; only the exporter has them
+
 	// Only `quorate status` reads these.
 	Undelivered []Undelivered
 	Growth      Growth
@@ -130,6 +132,12 @@ type Answer struct {
 }
 
 type Link struct{ Peer, Number string }
+
+// LinkProbes are the probes of a Link in the last minute.
+type LinkProbes struct {
+	Sent, Lost int
+	RTT        time.Duration // median of those that were answered
+}
 
 type Ceph struct {
 	Absent bool `json:"-"` // Ceph is not installed, or has no monitors yet

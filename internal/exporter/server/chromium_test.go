@@ -134,16 +134,21 @@ func (b *browser) expect(expr, want string) {
 // A screen is the window of a device.
 type screen struct {
 	width, height int
-	scheme        string // light or dark
 }
 
 func (b *browser) open(url string, s screen) {
 	b.t.Helper()
 	b.call("Emulation.setDeviceMetricsOverride", fmt.Sprintf(`{"width":%d,"height":%d,"deviceScaleFactor":1,"mobile":false}`, s.width, s.height))
-	b.call("Emulation.setEmulatedMedia", `{"features":[{"name":"prefers-color-scheme","value":`+quoted(s.scheme)+`}]}`)
+	b.setScheme("light")
 	b.eval(`window.left = true`)
 	b.call("Page.navigate", `{"url":`+quoted(url)+`}`)
 	b.expect(`!window.left && document.readyState`, "complete")
+}
+
+// setScheme selects the light or the dark theme.
+func (b *browser) setScheme(scheme string) {
+	b.t.Helper()
+	b.call("Emulation.setEmulatedMedia", `{"features":[{"name":"prefers-color-scheme","value":`+quoted(scheme)+`}]}`)
 }
 
 // click clicks with the mouse on the first visible element of a selector whose text begins with a prefix.

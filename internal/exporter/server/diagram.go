@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"fmt"
 	"html/template"
 	"maps"
 	"slices"
@@ -12,11 +11,11 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 )
 
-// A diagram is the picture of the cluster: a box for each node, and a line for each corosync link.
+// A diagram is the picture of the cluster: a box for each node, and a line for each corosync link and each network of Ceph.
 type diagram struct {
 	Boxes         []*box
 	Dense         bool // guests and OSDs are squares without names
-	HasLinks      bool
+	Lines         int  // number of links of each box
 	CephUnknown   bool
 	GuestsUnknown bool
 }
@@ -32,7 +31,9 @@ type box struct {
 	Name        string
 	State       cluster.Condition
 	Severity    cluster.Severity // of the frame: the worst of the state and of the node's problems
-	Problems    []cluster.Problem
+	Place       place
+	HasPage     bool
+	IsLost      bool // the problems name its guests and daemons, so they are squares
 	IsNode      bool
 	IsReader    bool
 	IsMaster    bool // of HA
@@ -42,19 +43,13 @@ type box struct {
 	Ceph        marks
 }
 
-// urgency is that of the worst fault in the box.
-func (b *box) urgency() int {
+// Urgency is that of the worst fault in the box.
+func (b *box) Urgency() int {
 	worst := urgency(b.Severity)
 	for _, m := range slices.Concat(b.Guests, b.Ceph) {
 		worst = min(worst, urgency(m.Severity))
 	}
 	return worst
-}
-
-// A link is the end of a corosync link at a node.
-type link struct {
-	Number string
-	cluster.Condition
 }
 
 // A mark is a guest or a daemon in a box.
@@ -78,28 +73,6 @@ func (all marks) HTML() template.HTML {
 		b.WriteString(">" + template.HTMLEscapeString(m.Name) + "</a>")
 	}
 	return template.HTML(b.String())
-}
-
-// Faults describes the marks with a fault, one line for each state.
-func (all marks) Faults() (lines []cluster.Line) {
-	const few = 3
-	names := map[cluster.Condition][]string{}
-	for _, m := range all {
-		if isFault(m.Severity) {
-			names[m.Condition] = append(names[m.Condition], m.Name)
-		}
-	}
-	for c, of := range names {
-		line := cluster.Line{Severity: c.Severity, Name: strings.Join(of[:min(len(of), few)], ", "), Text: c.Text}
-		if len(of) > few {
-			line.Name += fmt.Sprintf(" and %d more", len(of)-few)
-		}
-		lines = append(lines, line)
-	}
-	slices.SortFunc(lines, func(a, b cluster.Line) int {
-		return cmp.Or(urgency(a.Severity)-urgency(b.Severity), cmp.Compare(a.Text, b.Text))
-	})
-	return lines
 }
 
 func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, guests []cluster.GuestCondition, load loads) diagram {
@@ -131,9 +104,11 @@ func newDiagram(f collector.Facts, s cluster.State, problems []cluster.Problem, 
 		d.Boxes = append(d.Boxes, boxes[name])
 	}
 	if d.Dense { // not all boxes fit on a screen
-		slices.SortStableFunc(d.Boxes, func(a, b *box) int { return a.urgency() - b.urgency() })
+		slices.SortStableFunc(d.Boxes, func(a, b *box) int { return a.Urgency() - b.Urgency() })
 	}
 	d.addLinks(f, s)
+	d.addCephNetwork(s, problems, cluster.CephPublicNetwork, "Ceph network")
+	d.addCephNetwork(s, problems, cluster.CephClusterNetwork, "Ceph cluster network")
 	return d
 }
 
@@ -141,38 +116,14 @@ func nodeBox(s cluster.State, n cluster.Node, problems []cluster.Problem, load l
 	b := &box{Name: n.Name, State: s.NodeCondition(n), IsNode: true, IsReader: n.Name == s.Reader}
 	b.IsMaster = n.Online && s.HasQuorum() && s.HA != nil && s.HA.Master == n.Name
 	b.CPU, b.Memory = load.ofNode(n.Name, b.State)
+	b.Place = placeOfNode(s, n.Name, anyTab)
+	b.HasPage = !b.IsReader && mayHavePage(s, n)
+	b.IsLost = !n.Online && s.HasQuorum()
 	b.Severity = b.State.Severity
 	for _, p := range problems {
-		if p.Subject != n.Name || !isFault(p.Severity) {
-			continue
-		}
-		b.Severity = cluster.Worst(b.Severity, p.Severity)
-		if !isFault(b.State.Severity) { // else the state is the explanation
-			b.Problems = append(b.Problems, p)
+		if p.Subject == n.Name && isFault(p.Severity) {
+			b.Severity = cluster.Worst(b.Severity, p.Severity)
 		}
 	}
 	return b
-}
-
-// addLinks gives each node an end of each link. Corosync reports only the links from this node to its peers.
-func (d *diagram) addLinks(f collector.Facts, s cluster.State) {
-	read := map[cluster.Link]bool{}
-	numbers := map[string]bool{}
-	for l := range f.Each("corosync_link_connected") {
-		read[cluster.Link{Peer: l.Label("peer"), Number: l.Label("link")}] = true
-		numbers[l.Label("link")] = true
-	}
-	d.HasLinks = len(numbers) > 0
-	for _, number := range slices.Sorted(maps.Keys(numbers)) {
-		for _, b := range d.Boxes {
-			end := link{Number: number}
-			switch l := (cluster.Link{Peer: b.Name, Number: number}); {
-			case read[l]:
-				end.Condition = s.LinkCondition(l)
-			case b.IsNode && !b.IsReader:
-				end.Condition = cluster.Condition{Severity: cluster.Unknown, Text: "unknown"}
-			}
-			b.Links = append(b.Links, end)
-		}
-	}
 }

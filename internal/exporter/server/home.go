@@ -38,6 +38,7 @@ type home struct {
 
 func newHome(cfg Config) (home, error) {
 	page, err := template.New("home").Funcs(template.FuncMap{
+		"prose":  prose,
 		"style":  func() template.CSS { return template.CSS(homeStyle) },
 		"script": func() template.JS { return template.JS(homeScript) },
 	}).Parse(homeText + migrationsText)

@@ -3,6 +3,7 @@
 // the answer, and then changes only what differs on the screen. So scroll positions, focus and selected text stay.
 
 const refreshEvery = 10000;
+const exporterPort = "9921";
 const mostRows = 200; // before the fold of a table. A browser needs about a second to lay out 5,000 rows.
 const search = document.getElementById("search");
 const collator = new Intl.Collator("en", {numeric: true});
@@ -75,13 +76,14 @@ function rowLimit(list, words, choice) {
   return Number(list.dataset.shown) || mostRows;
 }
 
-// arrangeTable sorts, filters and folds a table. It returns the number of rows that match.
-function arrangeTable(list, words) {
+// arrangeTable sorts, filters and folds a table. It returns the number of rows that match. A hidden table is only counted.
+function arrangeTable(list, words, visible) {
   const choice = choiceOf(list.id), heads = [...list.querySelectorAll("th")];
   const rows = answer.rows.get(list.id);
-  addFilters(list, heads, rows, choice);
   const wanted = heads.map(head => choice.filters.get(head.textContent));
   const matching = rows.filter(row => matches(row, words, wanted));
+  if (!visible) return matching.length;
+  addFilters(list, heads, rows, choice);
   sortRows(matching, heads, choice);
   const limit = rowLimit(list, words, choice);
   const listsThePast = Number(list.dataset.shown) > 0; // its faults are over, unless they last
@@ -89,6 +91,7 @@ function arrangeTable(list, words) {
   const body = list.querySelector("tbody");
   for (const row of shown) {
     const copy = body.appendChild(row.element.cloneNode(true));
+    heads.forEach((head, i) => copy.cells[i].setAttribute("data-label", head.textContent));
     for (const fold of copy.querySelectorAll("details")) fold.open = folds.get(fold.id) ?? (row.lasts || words.length > 0);
   }
   for (const head of heads) {
@@ -119,17 +122,41 @@ function arrange(page) {
   for (const tab of tabs) {
     const link = page.querySelector(`nav a[href="#${tab.id}"]`);
     if (tab === current) link.setAttribute("aria-current", "page");
-    const matching = tab === tabs[0] ? 0 : arrangeTable(tab, words);
+    const matching = tab === tabs[0] ? 0 : arrangeTable(tab, words, searchesAll || tab === current);
     const count = link.querySelector("small");
     if (count && matching !== Number(count.textContent)) count.prepend(matching + " of ");
     tab.hidden = searchesAll ? matching === 0 : tab !== current;
   }
   page.querySelector("#nothing").hidden = tabs.some(tab => !tab.hidden);
   page.querySelector("header").classList.toggle("short", tabs[0].hidden);
+  addLinks(page);
+}
+
+// withHost returns a URL with another host, or null if the name is not that of a host.
+function withHost(base, name) {
+  const url = new URL("/", base);
+  url.hostname = name;
+  return url.hostname === name.toLowerCase() ? url : null;
+}
+
+// interfaceURL returns the address of Proxmox VE on the node of this page. The browser may not be able to resolve the node's name, so
+// that is used only if the page comes through a proxy or a tunnel.
+function interfaceURL(node) {
+  const isDirect = location.port === exporterPort && !["localhost", "127.0.0.1", "[::1]"].includes(location.hostname);
+  return node ? withHost("https://node:8006", isDirect ? location.hostname : node) : null;
+}
+
+// addLinks completes the links to the pages of other nodes and into Proxmox VE.
+function addLinks(page) {
   for (const link of page.querySelectorAll("a[data-page]")) {
-    const url = new URL("/", location.href);
-    url.hostname = link.dataset.page;
-    if (url.hostname === link.dataset.page.toLowerCase()) link.href = url;
+    const url = withHost(location.href, link.dataset.page);
+    if (url) link.href = url;
+  }
+  const pve = interfaceURL(page.querySelector("main").dataset.interface);
+  if (!pve) return;
+  for (const link of page.querySelectorAll("a[data-pve]")) {
+    pve.hash = link.dataset.pve;
+    Object.assign(link, {href: pve, target: "_blank", rel: "noreferrer", title: "Open in Proxmox VE"});
   }
 }
 

@@ -1,11 +1,8 @@
 package server
 
 import (
-	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,8 +12,8 @@ import (
 
 const guestNames = "#guests td:first-child"
 
-func desk() screen  { return screen{1280, 720, "light"} }
-func phone() screen { return screen{390, 844, "light"} }
+func desk() screen  { return screen{1280, 720} }
+func phone() screen { return screen{390, 844} }
 
 // A servedPage is a status page whose content a test can change. Without a view, it answers with an error.
 type servedPage struct {
@@ -67,7 +64,7 @@ func TestBrowserSearchesAndFilters(t *testing.T) {
 	page := servePage(t, sample{nodes: 12, guests: 24}.view(t, time.Now()))
 	b.open(page.url, desk())
 	b.search("WEB1")
-	b.expect(texts(".list h2"), "Guests,History")
+	b.expect(texts(".list h2"), "Guests,Backups,History")
 	b.expect(texts(guestNames), "vm:101 (web1)")
 	b.expect(texts("details div")+".length", "2") // the match is in a fold
 	b.expect(texts(`nav a[href="#guests"]`), "Guests 1 of 24")
@@ -92,7 +89,9 @@ func TestBrowserSearchesAndFilters(t *testing.T) {
 	b.expect(texts(".list"), "")
 	b.click(".marks a", "vm:103 ")
 	b.expect(texts(guestNames), "vm:103 (mail1)")
-	b.expect(`document.querySelector("#nodes a").href`, strings.Replace(page.url, "127.0.0.1", "pve1", 1)+"/")
+	b.expect(`document.querySelector("#guests td a").href`, "https://pve1:8006/#v1:0:=qemu%2F103")
+	b.click("nav a", "Nodes")
+	b.expect(`document.querySelector("#nodes a")?.href`, strings.Replace(page.url, "127.0.0.1", "pve1", 1)+"/")
 }
 
 func TestBrowserFoldsTheHistory(t *testing.T) {
@@ -123,16 +122,16 @@ func TestBrowserRefreshKeepsWhatTheReaderChose(t *testing.T) {
 	b.click("th button", "Guest")
 	b.choose("#guests select[name=Type]", "VM")
 	b.search("web")
-	b.eval(`(scrollTo(0, 700), document.querySelector("#guests .scroll").scrollLeft = 200)`)
-	const chosen = `[scrollY, document.querySelector("#guests .scroll").scrollLeft, document.activeElement.id, document.activeElement.value,
+	b.eval(`scrollTo(0, 700)`)
+	const chosen = `[scrollY, document.activeElement.id, document.activeElement.value,
 		document.querySelector("#guests select").value]`
-	b.expect(chosen, "700,200,search,web,VM")
+	b.expect(chosen, "700,search,web,VM")
 	b.expect(texts(guestNames)+".slice(0, 2)", "vm:598 (web72),vm:591 (web71)")
 
 	page.view.Store(new(sample{nodes: 20, guests: 506}.view(t, now.Add(time.Minute))))
 	b.expect(texts("h1 + p"), "seen from pve1, 2026-03-04 12:01:00 UTC")
 	b.expect(texts(guestNames)+".slice(0, 2)", "vm:605 (web73),vm:598 (web72)")
-	b.expect(chosen, "700,200,search,web,VM")
+	b.expect(chosen, "700,search,web,VM")
 
 	const outdated = `[document.title, document.getElementById("old").checkVisibility()]`
 	page.view.Store(nil)
@@ -225,36 +224,6 @@ func TestBrowserWithoutJavaScriptShowsAllTables(t *testing.T) {
 	b := newBrowser(t)
 	b.call("Emulation.setScriptExecutionDisabled", `{"value":true}`)
 	b.open(servePage(t, sample{nodes: 3, guests: 5}.view(t, time.Now())).url, desk())
-	b.expect(texts(".list h2, #search"), "Nodes,Guests,Storages,OSDs,Alerts,History")
+	b.expect(texts(".list h2, #search"), "Nodes,Guests,Storages,OSDs,Backups,Alerts,History")
 	b.expect(texts(".box, #history tbody tr")+".length", "24")
-}
-
-// TestBrowserLayout also writes a picture of each screen, if QUORATE_PICTURES names a directory.
-func TestBrowserLayout(t *testing.T) {
-	b := newBrowser(t)
-	for name, c := range map[string]sample{
-		"3-healthy":  {nodes: 3, guests: 12},
-		"3-faults":   {nodes: 3, guests: 12, faults: true},
-		"20-healthy": {nodes: 20, guests: 500},
-		"20-faults":  {nodes: 20, guests: 500, faults: true},
-	} {
-		url := servePage(t, c.view(t, time.Now())).url
-		for _, s := range []screen{desk(), {1280, 720, "dark"}, phone(), {390, 844, "dark"}} {
-			b.open(url, s)
-			if c.nodes == 3 && s.width == desk().width {
-				b.expect(`[...document.querySelectorAll(".box")].filter(box => box.getBoundingClientRect().bottom < innerHeight).length`, "3")
-			}
-			for _, tab := range []string{"Overview", "Nodes", "Guests", "Alerts", "History"} {
-				b.click("nav a", tab)
-				b.expect(`document.querySelector("[aria-current]").hash`, "#"+strings.ToLower(tab))
-				b.expect(`document.documentElement.scrollWidth <= innerWidth`, "true")
-				if dir := os.Getenv("QUORATE_PICTURES"); dir != "" {
-					height := b.eval(`Math.min(document.documentElement.scrollHeight, 1900)`)
-					clip := fmt.Sprintf(`{"captureBeyondViewport":true,"clip":{"x":0,"y":0,"width":%d,"height":%s,"scale":1}}`, s.width, height)
-					file := filepath.Join(dir, fmt.Sprintf("%s-%d-%s-%s.png", name, s.width, s.scheme, tab))
-					b.must(os.WriteFile(file, b.call("Page.captureScreenshot", clip).Data, 0o644))
-				}
-			}
-		}
-	}
 }

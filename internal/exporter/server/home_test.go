@@ -103,7 +103,7 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 		parts    map[string]string // what some of the parts say
 	}{
 		"all is well": {text: withGuest, failover: needsNothing, parts: map[string]string{
-			"Quorum": "yes, 3 of 3 votes; 2 are needed", "Node loss": "the cluster survives the loss of any one node", "Backups": "every guest has a backup job"}},
+			"Quorum": "yes, 3 of 3 votes; 2 are needed", "Node loss": "the cluster survives the loss of any one node", "Backups": "1 of 1 guests have a job"}},
 		"an HA guest is not listed": {text: healthy, failover: needsNothing, parts: map[string]string{
 			"Node loss": "unknown: the configuration of vm:100 was not read"}},
 		"a node is down": {
@@ -131,7 +131,7 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 		"no quorum": {
 			text:     with(healthy, `pve_cluster_quorum 0`, `corosync_member_up{node="pve2",node_id="2"} 0`, `corosync_member_up{node="pve3",node_id="3"} 0`, `pve_ha_quorate 0`),
 			problems: []string{"pve1 has no quorum: " + withoutQuorum + oneMoreVote, "pve2 is not reached, but it answers on another network", "pve3 is not reached, but it answers on another network"},
-			parts:    map[string]string{"Quorum": "NO, 1 of 3 votes; 2 are needed", "Nodes, HA": "unknown without quorum"},
+			parts:    map[string]string{"Quorum": "NO, 1 of 3 votes; 2 are needed", "Nodes": "unknown", "Guests": "unknown", "HA": "unknown"},
 		},
 		"Ceph does not answer": {
 			text:     regexp.MustCompile(`(?m)^ceph_.*\n`).ReplaceAllString(with(healthy, `quorate_source_up{source="ceph"} 0`, `quorate_source_up{source="ceph_mgr"} 0`), ""),
@@ -155,31 +155,12 @@ func TestThePageSaysWhatIsWrongFirst(t *testing.T) {
 				t.Errorf("problems %q, unknown %q", problems, unknown)
 			}
 			for title, want := range c.parts {
-				i := slices.IndexFunc(v.Sections, func(s cluster.Section) bool { return s.Title == title })
-				if i < 0 || v.Sections[i].Text != want {
-					t.Errorf("%s should say %q: %+v", title, want, v.Sections)
+				i := slices.IndexFunc(v.Tiles, func(s cluster.Tile) bool { return s.Title == title })
+				if i < 0 || v.Tiles[i].Text != want {
+					t.Errorf("%s should say %q: %+v", title, want, v.Tiles)
 				}
 			}
 		})
-	}
-}
-
-func TestTheOverviewNamesGuestsWithIDAndName(t *testing.T) {
-	text := with(healthy, `pve_guest_info{id="qemu/100",name="db",node="pve1",template="0"} 1`, `pve_up{id="qemu/100"} 1`,
-		`pve_not_backed_up_info{id="qemu/100"} 1`)
-	names := map[string][]string{}
-	for _, c := range viewOf(told(t, text), time.Now(), remembered{}).Sections {
-		for _, l := range c.Lines {
-			names[c.Title] = append(names[c.Title], l.Name)
-		}
-	}
-	for title, want := range map[string][]string{
-		"Backups": {"vm:100 (db)"},
-		"Nodes":   nil, // the diagram has those that are online
-	} {
-		if d := cmp.Diff(want, names[title]); d != "" {
-			t.Errorf("%s: %s", title, d)
-		}
 	}
 }
 
@@ -272,9 +253,10 @@ func TestTablesOfThePage(t *testing.T) {
 	}
 	want := []string{
 		"Node|State|Running guests|Temperature|Updates", "pve3|offline|||", "pve1|online|1|61 °C|0", "pve2|online|0||12",
-		"Guest|Type|Node|State|CPU|Memory|HA|Last backup task",
-		"vm:100 (db)|VM|pve3|node is offline|||started|", "ct:101 (dns)|CT|pve1|running|25 %|953.7 MiB 25 % of 3.7 GiB||5h 0m ago",
+		"Guest|Type|Node|State|CPU|Memory|HA",
+		"vm:100 (db)|VM|pve3|node is offline|||started", "ct:101 (dns)|CT|pve1|running|25 %|953.7 MiB 25 % of 3.7 GiB|",
 		"Storage|Node|State|Full in", "nas|all|not available|9d 0h",
+		"Guest|Node|Backup job|Last backup task", "vm:100 (db)|pve3|yes|unknown", "ct:101 (dns)|pve1|yes|5h 0m ago",
 		"", // no alerts
 	}
 	if d := cmp.Diff(want, got); d != "" {
@@ -332,12 +314,14 @@ type remembered struct {
 	latest   history.Latest
 	pager    *cluster.Pager
 	pagerErr error
+	probes   map[cluster.Link]cluster.LinkProbes
 }
 
 // viewOf makes the page of some metrics.
 func viewOf(f collector.Facts, now time.Time, known remembered) view {
 	s := f.ClusterState(now)
 	s.Failover = known.failover
+	s.Probes = known.probes
 	s.SetPager(known.pager)
 	s.Unread[cluster.PartPager] = known.pagerErr
 	return newView(s, f, known.latest)

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
@@ -14,15 +13,8 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// lists returns the tables of what the cluster has now. Their states agree with the problems.
-func lists(f collector.Facts, s cluster.State, verdict cluster.Verdict, guests []cluster.GuestCondition, load loads, latest history.Latest) []table {
-	all := []table{
-		nodeTable(s, verdict, load, latest),
-		guestTable(guests, f.States("pve_ha_state"), load, latest, s.At),
-		storageTable(s, latest),
-		osdTable(f, s),
-		alertTable(s),
-	}
+// shownTables leaves out the tables and columns of what the cluster does not have, and moves the faults up.
+func shownTables(all ...table) []table {
 	all = slices.DeleteFunc(all, func(t table) bool { return len(t.Rows) == 0 && t.Note == "" })
 	for i := range all {
 		all[i].faultsFirst()
@@ -75,13 +67,17 @@ func (l loads) ofNode(name string, state cluster.Condition) (cpu, memory cell) {
 func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest history.Latest) table {
 	t := table{
 		Title:   "Nodes",
-		Columns: []string{"Node", "State", "CPU", "Memory", "Root disk", "Running guests", "Temperature", "Updates", "Up for"},
+		Columns: []string{"Node", "State", "CPU", "Memory", "Root disk", "Running guests", "HA", "Temperature", "Updates", "Up for"},
 		Filters: []string{"State"},
 	}
 	byName := func(a, b cluster.Node) int { return compareNames(a.Name, b.Name) }
 	for _, n := range slices.SortedFunc(slices.Values(s.Nodes), byName) {
 		state := s.NodeCondition(n)
 		cpu, memory := load.ofNode(n.Name, state)
+		name := plain(n.Name).at(placeOfNode(s, n.Name, anyTab))
+		if mayHavePage(s, n) {
+			name.Node = n.Name
+		}
 		var root, running, uptime cell
 		if n.Online {
 			root = fullness(float64(n.RootUsed), float64(n.RootSize))
@@ -95,12 +91,13 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 			running = number(strconv.Itoa(n.Running), float64(n.Running))
 		}
 		t.Rows = append(t.Rows, []cell{
-			{Text: n.Name, Node: n.Name},
+			name,
 			condition(state),
 			cpu,
 			memory,
 			root,
 			running,
+			plain(n.HA),
 			formatted(latest.Temperature, n.Name, "%.0f °C"),
 			formatted(latest.Updates, n.Name, "%.0f"),
 			uptime,
@@ -109,11 +106,14 @@ func nodeTable(s cluster.State, verdict cluster.Verdict, load loads, latest hist
 	return t
 }
 
+// mayHavePage reports whether a link to the status page of a node can work. Without quorum, the nodes that are not reached may run.
+func mayHavePage(s cluster.State, n cluster.Node) bool { return n.Online || !s.HasQuorum() }
+
 // guestTable has the guests, grouped by node. ha are their HA states by ID.
-func guestTable(guests []cluster.GuestCondition, ha map[string]string, load loads, latest history.Latest, now time.Time) table {
+func guestTable(s cluster.State, guests []cluster.GuestCondition, ha map[string]string, load loads) table {
 	t := table{
 		Title:   "Guests",
-		Columns: []string{"Guest", "Type", "Node", "State", "CPU", "Memory", "Disk", "Up for", "HA", "Last backup task", "Tags"},
+		Columns: []string{"Guest", "Type", "Node", "State", "CPU", "Memory", "Disk", "Up for", "HA", "Tags"},
 		Filters: []string{"Type", "Node", "State", "HA"},
 	}
 	byNode := func(a, b cluster.GuestCondition) int { return compareNames(a.Node, b.Node) }
@@ -123,7 +123,7 @@ func guestTable(guests []cluster.GuestCondition, ha map[string]string, load load
 		if g.Kind == pve.KindContainer {
 			kind = "CT"
 		}
-		var cpu, memory, uptime, backup cell
+		var cpu, memory, uptime cell
 		disk := size(load.diskSize[id])
 		if g.Status == "running" && load.areCurrent(id, g.Condition) {
 			cpu = load.cpuCell(id)
@@ -133,12 +133,8 @@ func guestTable(guests []cluster.GuestCondition, ha map[string]string, load load
 				disk.Note = human.Size(used) + " used"
 			}
 		}
-		if at, known := latest.Backup[id]; known {
-			backup = lasted(max(float64(now.Unix())-at, 1))
-			backup.Text += " ago"
-		}
 		t.Rows = append(t.Rows, []cell{
-			number(g.Guest.String(), float64(g.VMID)),
+			guestCell(s, g, anyTab),
 			plain(kind),
 			plain(g.Node),
 			condition(g.Condition),
@@ -147,11 +143,15 @@ func guestTable(guests []cluster.GuestCondition, ha map[string]string, load load
 			disk,
 			uptime,
 			plain(ha[id]),
-			backup,
 			plain(strings.ReplaceAll(g.Tags, ";", " ")),
 		})
 	}
 	return t
+}
+
+// guestCell names a guest, and links to one of its tabs in Proxmox VE.
+func guestCell(s cluster.State, g cluster.GuestCondition, tab string) cell {
+	return number(g.Guest.String(), float64(g.VMID)).at(placeOf(s, g.Node, g.ID().Label(), tab))
 }
 
 // compareNames puts pve2 before pve10.
@@ -176,8 +176,9 @@ func storageTable(s cluster.State, latest history.Latest) table {
 		if isFault(v.Severity) {
 			used.Severity = v.Severity
 		}
+		node := cmp.Or(v.Node, s.Reader)
 		t.Rows = append(t.Rows, []cell{
-			plain(v.Name),
+			plain(v.Name).at(placeOf(s, node, "storage/"+node+"/"+v.Name, anyTab)),
 			plain(v.Type),
 			plain(cmp.Or(v.Node, "all")),
 			condition(v.Condition),
@@ -199,13 +200,15 @@ func osdsByID(s cluster.State) []pve.OSD {
 
 func osdName(o pve.OSD) string { return pve.OSDID(o.ID).String() }
 
+const cephNotRead = "Unknown: the state of Ceph cannot be read."
+
 // cephIsUnknown reports whether the cluster may have daemons of Ceph whose state was not read.
 func cephIsUnknown(s cluster.State) bool { return s.Ceph == nil || s.Ceph.Silent }
 
 func osdTable(f collector.Facts, s cluster.State) table {
 	t := table{Title: "OSDs", Columns: []string{"OSD", "Class", "Node", "State", "Used"}, Filters: []string{"Class", "Node", "State"}}
 	if cephIsUnknown(s) {
-		t.Note = "Unknown: the state of Ceph cannot be read."
+		t.Note = cephNotRead
 		t.Unknown = true
 	}
 	used, total := f.By("ceph_osd_stat_bytes_used", "ceph_daemon"), f.By("ceph_osd_stat_bytes", "ceph_daemon")
@@ -215,7 +218,13 @@ func osdTable(f collector.Facts, s cluster.State) table {
 	}
 	for _, o := range osdsByID(s) {
 		name := osdName(o)
-		t.Rows = append(t.Rows, []cell{plain(name), plain(classes[name]), plain(o.Node), condition(s.OSDCondition(o)), fullness(used[name], total[name])})
+		t.Rows = append(t.Rows, []cell{
+			plain(name).at(placeOfNode(s, o.Node, osdsTab)),
+			plain(classes[name]),
+			plain(o.Node),
+			condition(s.OSDCondition(o)),
+			fullness(used[name], total[name]),
+		})
 	}
 	return t
 }

@@ -58,7 +58,7 @@ func alertState(a cluster.Alert) string {
 	case a.Silenced:
 		return "silenced"
 	case a.Inhibited:
-		return "only an effect"
+		return "inhibited"
 	}
 	return "firing"
 }

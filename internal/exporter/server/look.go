@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -10,7 +11,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pager/history"
-	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/human"
 )
 
 // A view is the cluster as the page at / shows it.
@@ -22,7 +23,9 @@ type view struct {
 	Migrations    migrations
 	Problems      []cluster.Problem
 	Risks         []cluster.Problem // without those that follow from how the cluster was built
-	Sections      []cluster.Section
+	Affected      []cluster.Line    // guests that do not work, and that no problem names
+	Tiles         []cluster.Tile
+	Interface     string // node whose web interface of Proxmox VE the links open; "" for no links
 	Diagram       diagram
 	Charts        []history.Chart
 	Lists         []table
@@ -45,19 +48,58 @@ func newView(s cluster.State, f collector.Facts, latest history.Latest) view {
 			v.Risks = append(v.Risks, p)
 		}
 	}
-	for _, c := range append(s.Sections(), failovers(f), withFailedBackups(backups(f, s.Guests), f, s), disks(s.Disks), sensors(f), unread(f)) {
-		if c.PerNode { // the diagram has the nodes that are online
-			c.Lines = slices.DeleteFunc(c.Lines, func(l cluster.Line) bool { return l.Severity == cluster.OK })
-		}
-		if c.Text != "" {
-			v.Sections = append(v.Sections, c)
-		}
+	if s.Guests != nil { // the API answers, and so does the interface
+		v.Interface = s.Reader
 	}
 	guests := s.GuestConditions(v.Problems)
+	saved := newBackups(f, s, guests, latest)
 	load := newLoads(f)
+	v.Affected = affectedGuests(v.Problems, guests)
+	v.Tiles = append(s.Tiles(v.Problems, guests), saved.tile(), failovers(f), unread(f))
+	v.Tiles = slices.DeleteFunc(v.Tiles, func(t cluster.Tile) bool { return t.Value == "" })
 	v.Diagram = newDiagram(f, s, v.Problems, guests, load)
-	v.Lists = lists(f, s, verdict, guests, load, latest)
+	v.Lists = shownTables(
+		nodeTable(s, verdict, load, latest),
+		guestTable(s, guests, f.States("pve_ha_state"), load),
+		storageTable(s, latest),
+		poolTable(f, s),
+		osdTable(f, s),
+		saved.table(),
+		hardwareTable(f, s),
+		alertTable(s),
+	)
 	return v
+}
+
+// Details are the tiles that have lines. The worst tiles and the worst lines are first.
+func (v view) Details() (all []cluster.Tile) {
+	worstFirst := func(a, b cluster.Line) int { return urgency(a.Severity) - urgency(b.Severity) }
+	for _, t := range v.Tiles {
+		if len(t.Lines) > 0 {
+			t.Lines = slices.SortedStableFunc(slices.Values(t.Lines), worstFirst)
+			all = append(all, t)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b cluster.Tile) int {
+		return cmp.Or(urgency(a.Severity)-urgency(b.Severity), worstFirst(a.Lines[0], b.Lines[0]))
+	})
+	return all
+}
+
+// affectedGuests returns a line for each critical state of guests that the problems do not name, such as a storage that blocks.
+func affectedGuests(problems []cluster.Problem, guests []cluster.GuestCondition) (lines []cluster.Line) {
+	named := cluster.GuestsNamedBy(problems)
+	byState := map[string][]cluster.Guest{}
+	for _, g := range guests {
+		if g.Severity == cluster.Critical && !named[g.SID()] {
+			byState[g.Text] = append(byState[g.Text], cluster.Guest{ID: g.SID(), Name: g.Name})
+		}
+	}
+	for _, state := range slices.Sorted(maps.Keys(byState)) {
+		p := cluster.Problem{Text: human.Count(len(byState[state]), "guest"), Guests: byState[state]}
+		lines = append(lines, cluster.Line{Severity: cluster.Critical, Name: state, Text: p.Sentence()})
+	}
+	return lines
 }
 
 // addHistory adds the events and charts of the last 24 hours, or the reason why they are missing.
@@ -70,122 +112,37 @@ func (v *view) addHistory(day history.Day, err error) {
 	v.Lists = append(v.Lists, events)
 }
 
-func failovers(f collector.Facts) cluster.Section {
-	c := cluster.Section{Title: "Failovers since the exporter started", Severity: cluster.Info}
+// failovers is empty until a node is fenced.
+func failovers(f collector.Facts) cluster.Tile {
+	t := cluster.Tile{Section: cluster.Section{Title: "Failovers", Severity: cluster.Info}}
 	if n := f.Sum("pve_ha_fence_total"); n > 0 {
-		c.Text = fmt.Sprintf("nodes fenced: %d, guests failed over: %d, failed or late: %d", n, f.Sum("pve_ha_failover_total"), f.Sum("pve_ha_failover_failed_total"))
+		t.Text = "since the exporter started"
+		t.Value = human.Count(f.Sum("pve_ha_failover_total"), "guest")
+		t.Note = "after " + human.Count(n, "fence")
 	}
-	return c
-}
-
-// withFailedBackups adds the failed backups of this node, and those that the pager reports of other nodes.
-func withFailedBackups(c cluster.Section, f collector.Facts, s cluster.State) cluster.Section {
-	var failed []cluster.Line
-	add := func(name, text string) {
-		failed = append(failed, cluster.Line{Severity: cluster.Warning, Name: name, Text: text})
+	if n := f.Sum("pve_ha_failover_failed_total"); n > 0 {
+		t.Note += fmt.Sprintf(", %d failed or late", n)
 	}
-	unsaved := f.By("quorate_guest_backup_failed", "id")
-	for _, g := range s.Guests {
-		if unsaved[g.ID().Label()] > 0 {
-			add(g.String(), "its backup on this node failed")
-		}
-	}
-	own := f.By("quorate_node_backup_failed", "node")
-	for node, value := range own {
-		if value == 1 && failed == nil {
-			add(node, "a backup task failed")
-		}
-	}
-	if s.Pager != nil {
-		for _, a := range s.Pager.Alerts {
-			if _, isOwn := own[a.Node]; a.Code == cluster.BackupFailed && !isOwn {
-				add(a.Node, a.Summary)
-			}
-		}
-	}
-	if failed == nil {
-		return c
-	}
-	text := "a backup has failed"
-	if c.Lines != nil {
-		text += "; " + c.Text
-	}
-	return cluster.Section{Title: "Backups", Severity: cluster.Warning, Text: text, Lines: append(failed, c.Lines...)}
-}
-
-// backups leaves out templates, which do not change.
-func backups(f collector.Facts, guests []pve.Guest) cluster.Section {
-	if _, known := f.One("pve_not_backed_up_total"); !known {
-		return cluster.Section{}
-	}
-	c := cluster.Section{Title: "Backups", Severity: cluster.OK, Text: "every guest has a backup job"}
-	without := f.By("pve_not_backed_up_info", "id")
-	for _, g := range guests {
-		if without[g.ID().Label()] == 1 && !g.Template {
-			c.Lines = append(c.Lines, cluster.Line{Severity: cluster.Warning, Name: g.String(), Text: "no backup job"})
-		}
-	}
-	if n := len(c.Lines); n > 0 {
-		c.Severity, c.Text = cluster.Warning, fmt.Sprintf("guests without a backup job: %d", n)
-	}
-	return c
-}
-
-func disks(all []cluster.Disk) cluster.Section {
-	c := cluster.Section{Title: "Disks of this node", Severity: cluster.OK}
-	for _, d := range all {
-		l := cluster.Line{Severity: cluster.OK, Name: d.Device, Text: d.Model}
-		if d.Use != "" {
-			l.Text = d.Use + ", " + l.Text
-		}
-		if d.Celsius.Known {
-			l.Text += fmt.Sprintf(", %.0f °C", d.Celsius.V)
-		}
-		if d.Wear.Known {
-			l.Text += fmt.Sprintf(", %.0f %% worn", 100*d.Wear.V)
-		}
-		if d.Failing {
-			l.Text += ", reports a failure"
-		}
-		if d.Lost {
-			l.Severity = cluster.Warning
-			l.Text += ", missing or not readable"
-		}
-		for _, risk := range d.Risks() {
-			l.Severity = cluster.Worst(l.Severity, risk.Severity)
-		}
-		c.Severity = cluster.Worst(c.Severity, l.Severity)
-		c.Lines = append(c.Lines, l)
-		c.Text = fmt.Sprintf("%d disks", len(c.Lines))
-	}
-	return c
-}
-
-func sensors(f collector.Facts) cluster.Section {
-	c := cluster.Section{Title: "Temperatures of this node", Severity: cluster.Info}
-	names := map[string]string{}
-	for s := range f.Each("node_hwmon_sensor_label") {
-		names[s.Label("chip")+" "+s.Label("sensor")] = s.Label("label")
-	}
-	highest := 0.0
-	for s, v := range f.Each("node_hwmon_temp_celsius") {
-		id := s.Label("chip") + " " + s.Label("sensor")
-		c.Lines = append(c.Lines, cluster.Line{Severity: cluster.Info, Name: cmp.Or(names[id], id), Text: fmt.Sprintf("%.0f °C", v)})
-		highest = max(highest, v)
-		c.Text = fmt.Sprintf("at most %.0f °C", highest)
-	}
-	return c
+	return t
 }
 
 // unread names what the exporter cannot read now. What matters for the state of the cluster is a problem as well.
-func unread(f collector.Facts) cluster.Section {
-	var names []string
-	for _, metric := range [][2]string{{"quorate_source_up", "source"}, {"quorate_scrape_collector_success", "collector"}} {
-		for s, up := range f.Each(metric[0]) {
+func unread(f collector.Facts) cluster.Tile {
+	t := cluster.Tile{Section: cluster.Section{Title: "Exporter", Severity: cluster.Unknown}, Note: "some data is missing"}
+	for _, kind := range []struct{ metric, label, name string }{
+		{"quorate_source_up", "source", "sources that cannot be read"},
+		{"quorate_scrape_collector_success", "collector", "collectors that fail"},
+	} {
+		var names []string
+		for s, up := range f.Each(kind.metric) {
 			if up != 1 {
-				names = append(names, metric[1]+" "+s.Label(metric[1]))
+				names = append(names, s.Label(kind.label))
 			}
 		}
+		if names != nil {
+			t.Value = "incomplete"
+			t.Lines = append(t.Lines, cluster.Line{Severity: cluster.Unknown, Name: kind.name, Text: strings.Join(names, ", ")})
+		}
 	}
-	return cluster.Section{Title: "Not read completely", Severity: cluster.Unknown, Text: strings.Join(names, ", ")}
+	return t
 }

@@ -16,7 +16,7 @@ func TestThePageShowsAnOperationBeforeTheProblems(t *testing.T) {
 	}
 	for want, file := range map[string]string{
 		"waits for guests to leave pve2, without a time limit<br>to end the wait: ": record(time.Now()),
-		"enable &lt;i&gt;` on pve1 is not finished":                                 record(time.Now().Add(-time.Hour)),
+		"enable &lt;i&gt;</code> on pve1 is not finished":                           record(time.Now().Add(-time.Hour)),
 		"unknown whether an operation runs: a file":                                 `{"command":`,
 	} {
 		etcPVE := fstest.MapFS{progress.Maintenance.File(): {Data: []byte(file)}}
@@ -30,7 +30,7 @@ func TestThePageShowsAnOperationBeforeTheProblems(t *testing.T) {
 		if err := h.page.Execute(&b, v); err != nil {
 			t.Fatal(err)
 		}
-		_, body, _ := strings.Cut(b.String(), "<main>")
+		_, body, _ := strings.Cut(b.String(), "<main")
 		if top, _, found := strings.Cut(body, "pve3 is offline"); !found || !strings.Contains(top, want) {
 			t.Errorf("%q is missing in\n%s", want, top)
 		}

@@ -131,16 +131,22 @@ func sampleEvents(now time.Time) []history.Event {
 	return events
 }
 
-func sampleCharts() []history.Chart {
-	var points []string
-	for x := 0.0; x <= 240; x += 2.5 {
-		points = append(points, fmt.Sprintf("%.1f,%.1f", x, 25+8*math.Sin(x/20)))
+// sampleCharts have a gap.
+func sampleCharts() (all []history.Chart) {
+	for i, title := range []string{"CPU of the busiest node", "Memory of the fullest node", "Fullest OSD"} {
+		var points []string
+		var y float64
+		for x := 0.0; x <= 240; x += 2.5 {
+			y = 25 + (8*math.Sin(x/20)+2*math.Sin(x/3))/float64(1+3*i*i)
+			points = append(points, fmt.Sprintf("%.1f,%.1f", x, y))
+		}
+		all = append(all, history.Chart{
+			Title:  title,
+			Now:    fmt.Sprintf("%.0f %%", 100-2.5*y),
+			Lines:  []string{strings.Join(points[:40], " "), strings.Join(points[46:], " ")},
+			Values: []history.Tick{{Text: "100 %"}, {Text: "50 %", Percent: 50}, {Text: "0 %", Percent: 100}},
+			Times:  []history.Tick{{Text: "18:00", Percent: 15}, {Text: "00:00", Percent: 40}, {Text: "06:00", Percent: 65}, {Text: "12:00", Percent: 90}},
+		})
 	}
-	return []history.Chart{{
-		Title:  "CPU of the busiest node",
-		Now:    "48 %",
-		Lines:  []string{strings.Join(points[:40], " "), strings.Join(points[46:], " ")},
-		Values: []history.Tick{{Text: "100 %"}, {Text: "50 %", Percent: 50}, {Text: "0 %", Percent: 100}},
-		Times:  []history.Tick{{Text: "18:00", Percent: 15}, {Text: "00:00", Percent: 40}, {Text: "06:00", Percent: 65}, {Text: "12:00", Percent: 90}},
-	}}
+	return all
 }

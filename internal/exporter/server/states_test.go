@@ -166,8 +166,8 @@ func TestClusterStates(t *testing.T) {
 				t.Errorf("the page of pve3 says %q", got)
 			}
 			loss := ""
-			if i := slices.IndexFunc(page.Sections, func(s cluster.Section) bool { return s.Title == "Node loss" }); i >= 0 {
-				loss = page.Sections[i].Text
+			if i := slices.IndexFunc(page.Tiles, func(s cluster.Tile) bool { return s.Title == "Node loss" }); i >= 0 {
+				loss = page.Tiles[i].Text
 			}
 			if loss != s.loss || !strings.Contains(text, "Node loss  "+s.loss+"\n") && s.loss != "" {
 				t.Errorf("node loss: the page says %q", loss)

@@ -34,6 +34,7 @@ type cell struct {
 	Percent  int    // length of the bar
 	Link     string // URL
 	Node     string // whose status page the cell links to
+	Place    place  // in Proxmox VE
 	Lasts    bool   // its row is never behind the fold
 	Folded   *folded
 }
@@ -112,7 +113,12 @@ func (c cell) write(b *strings.Builder) {
 		writeAttribute(b, "data-page", c.Node)
 		b.WriteString(">" + template.HTMLEscapeString(c.Text) + "</a>")
 	} else {
-		b.WriteString(template.HTMLEscapeString(c.Text))
+		b.WriteString(string(prose(c.Text)))
+	}
+	if c.Place != "" {
+		b.WriteString("<a")
+		writeAttribute(b, "data-pve", string(c.Place))
+		b.WriteString("></a>")
 	}
 	if c.Note != "" {
 		b.WriteString(" <small>" + template.HTMLEscapeString(c.Note) + "</small>")
@@ -120,10 +126,26 @@ func (c cell) write(b *strings.Builder) {
 	if c.Folded != nil {
 		b.WriteString("</summary>")
 		for _, line := range c.Folded.Lines {
-			b.WriteString("\n<div>" + template.HTMLEscapeString(line) + "</div>")
+			b.WriteString("\n<div>" + string(prose(line)) + "</div>")
 		}
 		b.WriteString("</details>")
 	}
+}
+
+// at returns the cell with a link into Proxmox VE.
+func (c cell) at(p place) cell {
+	c.Place = p
+	return c
+}
+
+// prose returns a text as HTML in which the parts between backticks are code. Our sentences mark commands in that way.
+func prose(text string) template.HTML {
+	text = template.HTMLEscapeString(text)
+	for range strings.Count(text, "`") / 2 {
+		text = strings.Replace(text, "`", "<code>", 1)
+		text = strings.Replace(text, "`", "</code>", 1)
+	}
+	return template.HTML(text)
 }
 
 // writeAttribute writes an attribute of an HTML tag, unless its value is empty.

@@ -301,6 +301,10 @@ func TestLatestValuesOfAllNodes(t *testing.T) {
 		`quorate:instance_node{cluster="home",instance="pve2:9921",node="pve2"}`:                   1,
 		`node_hwmon_temp_celsius{cluster="home",instance="pve2:9921",chip="cpu",sensor="temp1"}`:   61,
 		`node_hwmon_temp_celsius{cluster="home",instance="pve2:9921",chip="board",sensor="temp1"}`: 40,
+		`quorate_guest_backup_failed{cluster="home",instance="pve2:9921",id="lxc/101"}`:            1,
+		`pve_replication_info{instance="pve2:9921",id="101-0",target="node/pve1"}`:                 1,
+		`pve_replication_last_sync_timestamp_seconds{instance="pve2:9921",id="101-0"}`:             3000,
+		`pve_replication_failed_syncs{instance="pve2:9921",id="101-0"}`:                            2,
 		`quorate_updates_pending{cluster="home",instance="pve2:9921"}`:                             12,
 		`quorate_guest_backup_timestamp_seconds{cluster="home",instance="pve2:9921",id="lxc/101"}`: 1000,
 		`quorate_guest_backup_timestamp_seconds{cluster="home",instance="pve2:9921",id="lxc/102"}`: 1000,
@@ -314,6 +318,8 @@ func TestLatestValuesOfAllNodes(t *testing.T) {
 	want := Latest{
 		Temperature: map[string]float64{"pve2": 61}, Updates: map[string]float64{"pve2": 12},
 		Backup: map[string]float64{"lxc/101": 1000}, Full: map[string]float64{"/nas": 5000, "pve2/local": 6000},
+		BackupFailed: map[string]float64{"lxc/101": 1},
+		Replication:  map[string]Replication{"101-0": {Target: "pve1", Synced: 3000, Failures: 2}},
 	}
 	if d := cmp.Diff(want, day.Latest); d != "" || err != nil {
 		t.Error(err, d)

@@ -123,6 +123,9 @@ type Latest struct {
 	Updates     map[string]float64 // packages with an update, by node
 	Backup      map[string]float64 // end of the last backup task that saved a guest, by the ID of the guest
 	Full        map[string]float64 // seconds until a storage is full, by node/storage; a shared one has no node
+
+	BackupFailed map[string]float64     // 1 for each guest that a failed task has left without a backup, by its ID
+	Replication  map[string]Replication // by the ID of the job; nil if it was not read
 }
 
 func (r reader) latest(ctx context.Context) (l Latest, err error) {
@@ -135,6 +138,7 @@ func (r reader) latest(ctx context.Context) (l Latest, err error) {
 		{&l.Temperature, `max by (node) (node_hwmon_temp_celsius` + byNode},
 		{&l.Updates, `max by (node) (quorate_updates_pending` + byNode},
 		{&l.Backup, backup + ` unless (` + backup + ` < max by (id) (quorate:guest_created_timestamp_seconds:max))`},
+		{&l.BackupFailed, `max by (id) (quorate_guest_backup_failed)`},
 		{&l.Full, `min by (node, storage) (quorate:storage_full:seconds) < 365 * 86400`},
 	} {
 		v, err := r.vector(ctx, one.expr, r.to)
@@ -150,5 +154,6 @@ func (r reader) latest(ctx context.Context) (l Latest, err error) {
 			(*one.to)[key] = float64(s.Value)
 		}
 	}
-	return l, nil
+	l.Replication, err = r.replications(ctx)
+	return l, err
 }

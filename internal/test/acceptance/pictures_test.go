@@ -45,9 +45,9 @@ func TestLabPictures(t *testing.T) {
 		says     []string // what the page has to say before it is drawn; Ceph notices a lost node later than corosync
 		pictures []picture
 	}{
-		{"", []string{": healthy"}, []picture{{"healthy", 1200, 640, false}}},
-		{"node-down 3", []string{"pve3 is offline", "HEALTH_WARN", "on pve3 are down", "too few copies"}, []picture{{"node-down", 1200, 800, false}, {"node-down-phone", 400, 1100, true}}},
-		{"node-down 2", []string{"has no quorum", "Ceph does not answer"}, []picture{{"no-quorum", 1200, 640, false}}},
+		{"", []string{": healthy"}, []picture{{"healthy", 1280, 640, false}}},
+		{"node-down 3", []string{"pve3 is offline", "HEALTH_WARN", "on pve3 are down", "too few copies"}, []picture{{"node-down", 1280, 840, false}, {"node-down-phone", 390, 1100, true}}},
+		{"node-down 2", []string{"has no quorum", "Ceph does not answer"}, []picture{{"no-quorum", 1280, 640, false}}},
 	} {
 		if s.fault != "" {
 			words := strings.Fields(s.fault)
@@ -106,7 +106,7 @@ func (p picture) draw(ctx context.Context, browser, url, file, profile string) e
 	return os.WriteFile(file, small.Bytes(), 0o644)
 }
 
-// fewColours keeps the 64 colours that are most often there: the page has a dozen, and the edges of letters.
+// fewColours keeps the 256 colours that are most often there: the page has a dozen, and the edges of letters.
 func fewColours(from image.Image) image.Image {
 	count := map[color.Color]int{}
 	for y := range from.Bounds().Dy() {
@@ -115,7 +115,7 @@ func fewColours(from image.Image) image.Image {
 		}
 	}
 	all := slices.SortedFunc(maps.Keys(count), func(a, b color.Color) int { return count[b] - count[a] })
-	palette := color.Palette(all[:min(len(all), 64)])
+	palette := color.Palette(all[:min(len(all), 256)])
 	nearest := map[color.Color]uint8{}
 	for c := range count {
 		nearest[c] = uint8(palette.Index(c))

@@ -16,8 +16,9 @@ import (
 )
 
 var (
-	itemForm    = regexp.MustCompile(`<li class="(?:critical|warning|info)[^"]*">(.*)\n<small>`)
-	sectionForm = regexp.MustCompile(`<h2>(.*?)</h2><p>(.*?)</p>`)
+	itemForm = regexp.MustCompile(`<li class="(?:critical|warning|info)[^"]*">(.*)\n<small>`)
+	tileForm = regexp.MustCompile(`<h2>(.*?)</h2><p>(.*?)</p><small>(.*?)</small>`)
+	codeForm = regexp.MustCompile(`</?code>`)
 )
 
 // shownPage is what the page at / says.
@@ -34,11 +35,11 @@ func (x *exporter) home() (p shownPage, err error) {
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
 	for _, m := range itemForm.FindAllStringSubmatch(string(text), -1) {
-		p.problems = append(p.problems, html.UnescapeString(m[1]))
+		p.problems = append(p.problems, html.UnescapeString(codeForm.ReplaceAllString(m[1], "`")))
 	}
 	p.parts = map[string]string{}
-	for _, m := range sectionForm.FindAllStringSubmatch(string(text), -1) {
-		p.parts[m[1]] = html.UnescapeString(m[2])
+	for _, m := range tileForm.FindAllStringSubmatch(string(text), -1) {
+		p.parts[m[1]] = html.UnescapeString(m[2] + ": " + m[3])
 	}
 	return p, err
 }
@@ -49,9 +50,13 @@ type toldStatus struct {
 	Votes    *struct{ Present, Expected, Majority int }
 	HA       *struct {
 		Services int
+		Arming   string
 		Amiss    []string
 	}
-	Ceph   *struct{ Health string }
+	Ceph *struct {
+		Health       string
+		OSDs, OSDsUp int
+	}
 	Losses []struct {
 		Node     string
 		Bearable bool
@@ -61,19 +66,13 @@ type toldStatus struct {
 func (s toldStatus) parts() map[string]string {
 	all := map[string]string{}
 	if s.Votes != nil {
-		all["Quorum"] = fmt.Sprintf("yes, %d of %d votes; %d are needed", s.Votes.Present, s.Votes.Expected, s.Votes.Majority)
+		all["Quorum"] = fmt.Sprintf("yes: %d of %d votes, needs %d", s.Votes.Present, s.Votes.Expected, s.Votes.Majority)
 	}
 	if s.HA != nil {
-		all["HA"] = human.Count(s.HA.Services, "HA guest")
-		switch {
-		case len(s.HA.Amiss) > 0:
-			all["HA"] += fmt.Sprintf(", %d not in the requested state", len(s.HA.Amiss))
-		case s.HA.Services > 0:
-			all["HA"] += ", in the requested state"
-		}
+		all["HA"] = fmt.Sprintf("%d of %d: as requested, %s", s.HA.Services-len(s.HA.Amiss), s.HA.Services, s.HA.Arming)
 	}
 	if s.Ceph != nil {
-		all["Ceph"] = s.Ceph.Health
+		all["Ceph"] = fmt.Sprintf("%s: %d of %d OSDs up", s.Ceph.Health, s.Ceph.OSDsUp, s.Ceph.OSDs)
 	}
 	if len(s.Losses) > 0 {
 		var no []string
@@ -82,9 +81,9 @@ func (s toldStatus) parts() map[string]string {
 				no = append(no, l.Node)
 			}
 		}
-		all["Node loss"] = "the cluster survives the loss of any one node"
+		all["Node loss"] = "survives: the loss of any one node"
 		if len(no) > 0 {
-			all["Node loss"] = "the cluster does NOT survive the loss of " + human.Either(no)
+			all["Node loss"] = "at risk: needs " + human.ShortList(no)
 		}
 	}
 	return all

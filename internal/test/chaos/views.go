@@ -173,11 +173,14 @@ var (
 	pageProblem = regexp.MustCompile(`(?s)<(li|p)[ >].*?</(li|p)>`)
 	pageLink    = regexp.MustCompile(`(?s)<a .*?</a>`)
 	pageRow     = regexp.MustCompile(`(?s)<tr.*?</tr>`)
+	pageCode    = regexp.MustCompile(`</?code>`)
 	pageTags    = regexp.MustCompile(`\s*(<[^>]*>\s*)+`)
 )
 
-// textOf returns the text of HTML, with | for tags.
-func textOf(markup string) string { return html.UnescapeString(pageTags.ReplaceAllString(markup, "|")) }
+// textOf returns the text of HTML, with | for tags. A command is in backticks, as in `quorate status`.
+func textOf(markup string) string {
+	return html.UnescapeString(pageTags.ReplaceAllString(pageCode.ReplaceAllString(markup, "`"), "|"))
+}
 
 func (s viewer) checkPage(ctx context.Context) error {
 	n := s.node

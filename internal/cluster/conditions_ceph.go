@@ -1,0 +1,94 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// PoolPGs counts the placement groups of a pool of Ceph by the words in their states. It is zero if they were not read.
+type PoolPGs struct{ Total, Active, Clean, Degraded, Stale, Unknown int }
+
+// PoolCondition returns the state of a pool of Ceph.
+func (s State) PoolCondition(pgs PoolPGs) Condition {
+	k := s.Ceph
+	inactive := pgs.Active < pgs.Total || pgs.Stale > 0
+	switch {
+	case !k.Runs() || pgs.Total == 0:
+		return Condition{Unknown, "unknown"}
+	case slices.Contains(k.Flags, "pause"), inactive && k.BlockedPGs() > 0:
+		return Condition{Critical, "I/O is blocked"}
+	case k.raises("OSD_FULL"):
+		return Condition{Critical, "an OSD in Ceph is full"}
+	case pgs.Degraded > 0:
+		return Condition{Warning, "too few copies"}
+	case pgs.Unknown > 0 || s.hasUnreachedOSD():
+		return Condition{Unknown, "unknown"}
+	case inactive:
+		return Condition{Info, "peering"}
+	case pgs.Clean < pgs.Total:
+		return Condition{Info, "data moves"}
+	case slices.ContainsFunc([]string{"POOL_FULL", "POOL_NEARFULL", "POOL_BACKFILLFULL", "PG_DAMAGED", "SLOW_OPS"}, k.raises):
+		return Condition{Info, "active"} // the checks do not say which pool they are about
+	}
+	return Condition{OK, "active"}
+}
+
+// hasUnreachedOSD reports whether Ceph counts an OSD of an offline node as up, as in the first seconds after the loss.
+func (s State) hasUnreachedOSD() bool {
+	return slices.ContainsFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.Up && s.isOffline(o.Node) })
+}
+
+// CephNetworkCondition returns the state of a node on a network of Ceph. own is that network on Reader, and problems are those of the
+// Verdict.
+func (s State) CephNetworkCondition(own Network, node string, problems []Problem) Condition {
+	isDown := func(node string) bool { return isCutOff(problems, node, own.Name) }
+	peer, probed := find(own.Peers, func(p NetworkPeer) bool { return p.Node == node })
+	switch {
+	case isDown(node), node == own.Node && own.Fault != "":
+		return Condition{Critical, "down"}
+	case node == own.Node:
+		return Condition{}
+	case !probed && s.Ceph.Runs() && !s.hasCephDaemon(node):
+		return Condition{Info, "not probed"}
+	case !probed || own.Fault != "" || isDown(own.Node):
+		return Condition{Unknown, "unknown"}
+	case peer.Unreachable && s.isOffline(node):
+		return Condition{Critical, "no answer"}
+	case peer.Unreachable:
+		return Condition{Warning, "no answer"}
+	case peer.OnlySmall:
+		return Condition{Warning, "loses large packets"}
+	}
+	if _, fires := s.worstAlert(func(a Alert) bool { return a.Network == own.Name && !a.Repaired }); fires {
+		return Condition{Info, "up"}
+	}
+	return Condition{OK, "up"}
+}
+
+func (s State) hasCephDaemon(node string) bool {
+	return slices.Contains(s.Ceph.MonNodes, node) || slices.ContainsFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.Node == node })
+}
+
+// isCutOff reports whether a problem says that a network of Ceph is down on a node.
+func isCutOff(problems []Problem, node, network string) bool {
+	return slices.ContainsFunc(problems, func(p Problem) bool {
+		affects := p.Code == CephNetworkOutage || p.Subject == node
+		return affects && p.network == network
+	})
+}
+
+// cutOffCondition returns the state of a running guest that cannot reach its disks in Ceph, or zero.
+func (s State) cutOffCondition(g pve.Guest, problems []Problem) Condition {
+	if !isCutOff(problems, g.Node, CephPublicNetwork) {
+		return Condition{}
+	}
+	storages, known := s.disksOn(g)
+	if !known {
+		return Condition{Unknown, "may hang"}
+	}
+	if slices.ContainsFunc(storages, func(name string) bool { return s.Failover.Storages[name].InOwnCeph() }) {
+		return Condition{Critical, "Ceph network is down"}
+	}
+	return Condition{}
+}

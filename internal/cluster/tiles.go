@@ -1,0 +1,191 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// A Tile is a Section in a few words, for a view that also shows the problems. Its Lines have only what these do not say.
+type Tile struct {
+	Section
+	Value string // one figure or state
+	Note  string
+}
+
+func newTile(c Section) Tile {
+	c.Lines = nil
+	return Tile{Section: c, Value: c.Text}
+}
+
+// UnknownTile is the tile of a subject that was not read.
+func UnknownTile(title, why string) Tile {
+	return Tile{Section: Section{Title: title, Severity: Unknown, Text: "unknown"}, Value: "unknown", Note: why}
+}
+
+// Tiles returns a tile for each subject that the cluster has. problems and guests are those of the Verdict.
+func (s State) Tiles(problems []Problem, guests []GuestCondition) []Tile {
+	all := []Tile{s.quorumTile()}
+	if s.HasQuorum() {
+		all = append(all, s.nodeTile(), s.guestTile(guests), s.haTile(problems))
+	} else {
+		for _, title := range []string{"Nodes", "Guests", "HA"} {
+			all = append(all, UnknownTile(title, "needs quorum"))
+		}
+	}
+	all = append(all, s.cephTile(), s.lossTile(), s.alertTile())
+	return slices.DeleteFunc(all, func(t Tile) bool { return t.Value == "" })
+}
+
+func (s State) quorumTile() Tile {
+	t := newTile(s.quorumSection())
+	if v := s.Votes; v != nil && s.Quorate != nil {
+		t.Value = "NO"
+		if *s.Quorate {
+			t.Value = "yes"
+		}
+		t.Note = fmt.Sprintf("%d of %d votes, needs %d", v.Present, v.Expected, v.Majority)
+	}
+	return t
+}
+
+func (s State) nodeTile() Tile {
+	t := newTile(s.nodeSection())
+	if s.Nodes != nil {
+		online := 0
+		for _, n := range s.Nodes {
+			if n.Online {
+				online++
+			}
+		}
+		t.Value = fmt.Sprintf("%d of %d", online, len(s.Nodes))
+		t.Note = "online"
+	}
+	return t
+}
+
+func (s State) guestTile(guests []GuestCondition) Tile {
+	if s.Guests == nil {
+		return UnknownTile("Guests", "")
+	}
+	t := Tile{Section: Section{Title: "Guests", Severity: Info}, Value: "none"}
+	counts := map[string]int{}
+	for _, g := range guests {
+		t.Severity = Worst(t.Severity, g.Severity)
+		switch g.Severity {
+		case Critical, Warning:
+			counts["affected"]++
+		case Unknown:
+			counts["unknown"]++
+		default:
+			counts[g.Text]++
+		}
+	}
+	var parts []string
+	for _, state := range []string{"affected", "unknown", "running", "stopped", "paused", "suspended"} {
+		if n := counts[state]; n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, state))
+		}
+	}
+	if parts != nil {
+		t.Text = strings.Join(parts, ", ")
+		t.Value = parts[0]
+		t.Note = strings.Join(parts[1:], ", ")
+	}
+	return t
+}
+
+func (s State) haTile(problems []Problem) Tile {
+	t := newTile(s.haSection())
+	if s.HA == nil {
+		return t
+	}
+	if len(s.HA.Services) == 0 && s.HA.Master == "" {
+		t.Severity = Info
+		return t
+	}
+	amiss := s.NotAsRequested()
+	t.Value = fmt.Sprintf("%d of %d", len(s.HA.Services)-len(amiss), len(s.HA.Services))
+	t.Note = "as requested, " + s.HA.Arming
+	named := GuestsNamedBy(problems)
+	for _, l := range amiss {
+		if !named[l.Name] {
+			l.Name = s.NamedGuest(l.Name)
+			t.Lines = append(t.Lines, l)
+		}
+	}
+	return t
+}
+
+// GuestsNamedBy returns the IDs of the guests that some problems are about.
+func GuestsNamedBy(problems []Problem) map[string]bool {
+	named := map[string]bool{}
+	for _, p := range problems {
+		for _, g := range p.Guests {
+			named[g.ID] = true
+		}
+	}
+	return named
+}
+
+func (s State) cephTile() Tile {
+	t := newTile(s.cephSection())
+	k := s.Ceph
+	if !k.Runs() {
+		return t
+	}
+	t.Value = k.Health
+	t.Note = fmt.Sprintf("%d of %d OSDs up", k.Up, k.Num)
+	if k.NoPGs || k.UnknownPGs > 0 || s.hasUnreachedOSD() {
+		t.Severity = Worst(t.Severity, Unknown)
+	}
+	var checks []string
+	for _, check := range k.Checks {
+		if check.Muted {
+			check.Code += " (muted)"
+		}
+		checks = append(checks, check.Code)
+	}
+	if checks != nil {
+		t.Lines = append(t.Lines, Line{Info, "health checks", strings.Join(checks, ", ")})
+	}
+	if k.ToRecover > 0 && k.Degraded == 0 { // else the problem of the missing copies has the time
+		t.Lines = append(t.Lines, k.recoveryLine())
+	}
+	if len(k.Flags) > 0 {
+		t.Lines = append(t.Lines, Line{Warning, "flags", strings.Join(k.Flags, ", ")})
+	}
+	return t
+}
+
+func (s State) lossTile() Tile {
+	losses := s.Losses()
+	t := Tile{Section: lossSection(losses)}
+	for i, l := range t.Lines {
+		if nodes := strings.Split(l.Name, ", "); slices.Contains(s.NodeNames(), nodes[0]) {
+			t.Lines[i].Name = "if " + human.Either(nodes) + " fails"
+		}
+	}
+	switch no, unknown, _ := split(losses); {
+	case no != nil:
+		t.Value = "at risk"
+		t.Note = "needs " + human.ShortList(no)
+	case unknown != nil:
+		t.Value = "unknown"
+	case losses != nil:
+		t.Value = "survives"
+		t.Note = "the loss of any one node"
+		if t.Lines != nil {
+			t.Note = "except for accepted risks"
+		}
+	}
+	return t
+}
+
+func (s State) alertTile() Tile {
+	t := newTile(s.alertSection())
+	t.Value, t.Note, _ = strings.Cut(t.Text, ", ")
+	return t
+}

@@ -1,0 +1,242 @@
+package server
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// backups is what this node and its pager have about backups and storage replication.
+type backups struct {
+	state      cluster.State
+	guests     []cluster.GuestCondition
+	jobsKnown  bool
+	ofAllNodes bool // else tasks and replication jobs are only those of this node
+	taskFailed bool // on this node
+	alerts     []cluster.Alert
+
+	withoutJob, failed, saved map[string]float64            // by the label of a guest
+	replicas                  map[int][]history.Replication // by VMID
+}
+
+func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondition, latest history.Latest) backups {
+	b := backups{
+		state:      s,
+		guests:     guests,
+		ofAllNodes: latest.Replication != nil,
+		taskFailed: f.Is("quorate_node_backup_failed", 1),
+		withoutJob: f.By("pve_not_backed_up_info", "id"),
+		failed:     f.By("quorate_guest_backup_failed", "id"),
+		saved:      latest.Backup,
+		replicas:   replicasByGuest(f, latest),
+	}
+	_, b.jobsKnown = f.One("pve_not_backed_up_total")
+	maps.Copy(b.failed, latest.BackupFailed)
+	if b.saved == nil {
+		b.saved = ownBackups(f, s)
+	}
+	if s.Pager != nil {
+		codes := []cluster.Code{cluster.BackupFailed, cluster.GuestBackupOld, cluster.GuestNotBackedUp, cluster.ReplicationFailed}
+		for _, a := range s.Pager.Alerts {
+			if slices.Contains(codes, a.Code) {
+				b.alerts = append(b.alerts, a)
+			}
+		}
+	}
+	return b
+}
+
+// ownBackups returns when this node last saved each of its guests. A backup of an earlier guest with the same ID does not count.
+func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
+	saved, replaced := f.By("quorate_guest_backup_timestamp_seconds", "id"), f.By("quorate_guest_replaced_timestamp_seconds", "id")
+	own := map[string]float64{}
+	for _, g := range s.Guests {
+		if id := g.ID().Label(); g.Node == s.Reader && saved[id] > replaced[id] {
+			own[id] = saved[id]
+		}
+	}
+	return own
+}
+
+// replicasByGuest prefers the values of this node, because those of the pager can be a minute old.
+func replicasByGuest(f collector.Facts, latest history.Latest) map[int][]history.Replication {
+	jobs := map[string]history.Replication{}
+	maps.Copy(jobs, latest.Replication)
+	synced, failures := f.By("pve_replication_last_sync_timestamp_seconds", "id"), f.By("pve_replication_failed_syncs", "id")
+	for job := range f.Each("pve_replication_info") {
+		id := job.Label("id")
+		jobs[id] = history.Replication{Target: strings.TrimPrefix(job.Label("target"), "node/"), Synced: synced[id], Failures: int(failures[id])}
+	}
+	byGuest := map[int][]history.Replication{}
+	for _, id := range slices.Sorted(maps.Keys(jobs)) {
+		guest, _, _ := strings.Cut(id, "-")
+		if vmid, err := strconv.Atoi(guest); err == nil {
+			byGuest[vmid] = append(byGuest[vmid], jobs[id])
+		}
+	}
+	return byGuest
+}
+
+// tile is green only with a pager, which has the failed and missed backups of all nodes.
+func (b backups) tile() cluster.Tile {
+	t := cluster.UnknownTile("Backups", "jobs were not read")
+	if b.jobsKnown && b.state.Guests != nil {
+		withJob := 0
+		for _, g := range b.guests {
+			if b.withoutJob[g.ID().Label()] == 0 {
+				withJob++
+			}
+		}
+		t.Severity = cluster.Info
+		if withJob == len(b.guests) && b.state.Pager != nil {
+			t.Severity = cluster.OK
+		}
+		t.Value = fmt.Sprintf("%d of %d", withJob, len(b.guests))
+		t.Note = "guests have a job"
+	}
+	for _, a := range b.alerts {
+		t.Severity = cluster.Worst(t.Severity, a.Severity)
+		if a.Code == cluster.GuestBackupOld {
+			t.Value = "too old"
+			t.Note = ""
+		}
+	}
+	t.Lines = b.failures()
+	isFailure := func(a cluster.Alert) bool {
+		return a.Code == cluster.BackupFailed || a.Code == cluster.ReplicationFailed
+	}
+	if t.Lines != nil || slices.ContainsFunc(b.alerts, isFailure) {
+		t.Severity = cluster.Worst(t.Severity, cluster.Warning)
+		t.Value = "failed"
+		t.Note = "a backup or replication"
+	}
+	t.Text = strings.TrimSpace(t.Value + " " + t.Note)
+	return t
+}
+
+// failures are those that the head of the page does not have as an alert.
+func (b backups) failures() (lines []cluster.Line) {
+	add := func(name, text string) {
+		lines = append(lines, cluster.Line{Severity: cluster.Warning, Name: name, Text: text})
+	}
+	inHead := map[string]bool{} // by node
+	for _, a := range b.alerts {
+		if a.Code == cluster.BackupFailed && !a.Inhibited {
+			inHead[a.Node] = true
+		}
+	}
+	var unsaved []string
+	for _, g := range b.guests {
+		if b.failed[g.ID().Label()] > 0 && !inHead[g.Node] {
+			unsaved = append(unsaved, g.Guest.String())
+		}
+		if c := b.replication(g); isFault(c.Severity) {
+			add(g.Guest.String(), "replication "+c.Text)
+		}
+	}
+	if unsaved != nil {
+		add("backup failed", strings.Join(unsaved, ", "))
+	} else if b.taskFailed && !inHead[b.state.Reader] {
+		add(b.state.Reader, "a backup task failed")
+	}
+	return lines
+}
+
+func (b backups) table() table {
+	t := table{
+		Title:   "Backups",
+		Columns: []string{"Guest", "Node", "Backup job", "Last backup task", "Replication"},
+		Filters: []string{"Node", "Backup job"},
+	}
+	if len(b.guests) == 0 {
+		return t
+	}
+	t.Note = "The times are from the nodes that answer. Quorate does not check that a backup still exists."
+	if !b.ofAllNodes {
+		t.Note = "Only the backup tasks and replication jobs of this node were read. Those of other nodes need the pager on this node."
+	}
+	for _, g := range b.guests {
+		t.Rows = append(t.Rows, []cell{guestCell(b.state, g, backupTab), plain(g.Node), b.job(g), b.lastTask(g), b.replication(g)})
+	}
+	return t
+}
+
+// alertSeverity returns the severity of an alert about a guest, or "".
+func (b backups) alertSeverity(code cluster.Code, g cluster.GuestCondition) cluster.Severity {
+	for _, a := range b.alerts {
+		if a.Code == code && a.Guest.ID == g.SID() {
+			return a.Severity
+		}
+	}
+	return ""
+}
+
+func (b backups) job(g cluster.GuestCondition) cell {
+	switch {
+	case !b.jobsKnown:
+		return notKnown()
+	case b.withoutJob[g.ID().Label()] == 1:
+		return cell{Text: "none", Severity: b.alertSeverity(cluster.GuestNotBackedUp, g)}
+	}
+	return plain("yes")
+}
+
+func (b backups) lastTask(g cluster.GuestCondition) cell {
+	id := g.ID().Label()
+	c := notKnown()
+	if at, known := b.saved[id]; known {
+		c = ago(at, b.state.At)
+	}
+	if b.failed[id] > 0 {
+		return cell{Text: "failed", Note: "last success: " + c.Text, Severity: cluster.Warning, Order: c.Order}
+	}
+	if severity := b.alertSeverity(cluster.GuestBackupOld, g); severity != "" {
+		c.Severity = severity
+		c.Note = "too old"
+	}
+	return c
+}
+
+func (b backups) replication(g cluster.GuestCondition) (c cell) {
+	if len(b.replicas) == 0 {
+		return c
+	}
+	var texts []string
+	for _, job := range b.replicas[g.VMID] {
+		text := "to " + job.Target + ": "
+		if job.Failures > 0 {
+			c.Severity = cluster.Warning
+			text += human.Count(job.Failures, "failed run") + ", "
+		}
+		if job.Synced > 0 {
+			text += "synced " + ago(job.Synced, b.state.At).Text
+		} else {
+			text += "no known sync"
+		}
+		texts = append(texts, text)
+	}
+	node, _ := b.state.Node(g.Node)
+	readByPager := b.ofAllNodes && node.Online
+	if texts == nil && g.Node != b.state.Reader && !readByPager {
+		return notKnown()
+	}
+	c.Text = strings.Join(texts, "; ")
+	return c
+}
+
+// notKnown is a missing value that is no fault.
+func notKnown() cell { return cell{Text: "unknown", Severity: cluster.Info} }
+
+func ago(timestamp float64, now time.Time) cell {
+	c := lasted(max(float64(now.Unix())-timestamp, 1))
+	c.Text += " ago"
+	return c
+}

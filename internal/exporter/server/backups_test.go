@@ -1,0 +1,59 @@
+package server
+
+import (
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+)
+
+func TestTheTileOfBackupsShowsEachFailureOnce(t *testing.T) {
+	good := sample{nodes: 3, guests: 3}.metrics()
+	failed := with(good, `quorate_node_backup_failed{node="pve1"} 1`, `quorate_guest_backup_failed{id="qemu/100"} 1`)
+	alertOf := func(node string) *cluster.Pager {
+		return &cluster.Pager{Alerts: []cluster.Alert{{Code: cluster.BackupFailed, Severity: cluster.Warning, Node: node, Firing: true}}}
+	}
+	const failure = "warning: failed, a backup or replication"
+	for name, c := range map[string]struct {
+		metrics string
+		pager   *cluster.Pager
+		want    string
+	}{
+		"all is well":               {good, &cluster.Pager{}, "ok: 3 of 3, guests have a job"},
+		"other nodes were not read": {good, nil, "info: 3 of 3, guests have a job"},
+		"nothing was read":          {"", nil, "unknown: unknown, jobs were not read"},
+		"no alert has the failure":  {failed, nil, failure + "; backup failed: vm:100 (gateway1)"},
+		"the head has the failure":  {failed, alertOf("pve1"), failure},
+		"it is on another node":     {good, alertOf("pve2"), failure},
+	} {
+		if got := tilesOf(viewOf(told(t, c.metrics), time.Now(), remembered{pager: c.pager}))["Backups"]; got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestTheTableOfBackupsHasOtherNodesOnlyFromThePager(t *testing.T) {
+	facts := told(t, with(sample{nodes: 3, guests: 3}.metrics(), `pve_not_backed_up_info{id="qemu/102"} 1`,
+		`quorate_guest_backup_timestamp_seconds{id="qemu/100"} 6400`, `pve_replication_info{id="100-0",target="node/pve2"} 1`,
+		`pve_replication_last_sync_timestamp_seconds{id="100-0"} 9700`, `pve_replication_failed_syncs{id="100-0"} 2`))
+	const own = "vm:100 (gateway1)|pve1|yes|1h 0m ago|to pve2: 2 failed runs, synced 5m 0s ago"
+	for _, c := range []struct {
+		latest history.Latest
+		want   []string
+	}{
+		{history.Latest{}, []string{own, "vm:101 (web1)|pve2|yes|unknown|unknown", "vm:102 (db1)|pve3|none|unknown|unknown"}},
+		{history.Latest{
+			Backup:       map[string]float64{"qemu/100": 6400, "qemu/101": 2800},
+			BackupFailed: map[string]float64{"qemu/101": 1},
+			Replication:  map[string]history.Replication{"100-0": {Target: "pve2"}, "101-0": {Target: "pve3"}},
+		}, []string{own, "vm:101 (web1)|pve2|yes|failed last success: 2h 0m ago|to pve3: no known sync", "vm:102 (db1)|pve3|none|unknown|"}},
+	} {
+		v := viewOf(facts, time.Unix(10000, 0), remembered{latest: c.latest})
+		if d := cmp.Diff(c.want, linesOf(listOf(t, v, "Backups"))[1:]); d != "" {
+			t.Error(d)
+		}
+	}
+}

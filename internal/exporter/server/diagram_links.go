@@ -1,0 +1,97 @@
+package server
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+)
+
+// A link is the connection of a node to a corosync link or to a network of Ceph.
+type link struct {
+	Name   string
+	OfCeph bool
+	cluster.Condition
+}
+
+// addLinks gives each node an end of each link. Corosync reports only the links from this node to its peers.
+func (d *diagram) addLinks(f collector.Facts, s cluster.State) {
+	connected := map[cluster.Link]bool{}
+	numbers := map[string]bool{}
+	for l, v := range f.Each("corosync_link_connected") {
+		connected[cluster.Link{Peer: l.Label("peer"), Number: l.Label("link")}] = v == 1
+		numbers[l.Label("link")] = true
+	}
+	for _, number := range slices.Sorted(maps.Keys(numbers)) {
+		d.Lines++
+		for _, b := range d.Boxes {
+			end := link{Name: "link " + number}
+			l := cluster.Link{Peer: b.Name, Number: number}
+			switch up, read := connected[l]; {
+			case read:
+				end.Condition = s.LinkCondition(l)
+				if up {
+					end.Text = probeFigures(s.Probes[l])
+				}
+			case b.IsReader:
+				own, _ := ownNetwork(s, cluster.CorosyncNetwork+number)
+				end.Text = strings.Join(own.Ports, ", ")
+				if own.Fault != "" {
+					end.Condition = cluster.Condition{Severity: cluster.Warning, Text: "down"}
+				}
+			case b.IsNode:
+				end.Condition = cluster.Condition{Severity: cluster.Unknown, Text: "unknown"}
+			}
+			b.Links = append(b.Links, end)
+		}
+	}
+}
+
+// probeFigures returns the round-trip time and the loss of a link that is up.
+func probeFigures(p cluster.LinkProbes) string {
+	if p.Sent == 0 {
+		return "up, not measured"
+	}
+	loss := fmt.Sprintf("%.0f %% loss", math.Ceil(100*float64(p.Lost)/float64(p.Sent)))
+	switch ms := p.RTT.Seconds() * 1000; {
+	case p.Lost == p.Sent:
+		return "up, " + loss
+	case ms < 10:
+		return fmt.Sprintf("%.2f ms, %s", ms, loss)
+	default:
+		return fmt.Sprintf("%.0f ms, %s", ms, loss)
+	}
+}
+
+// addCephNetwork adds a line for a network of Ceph, if this node uses it.
+func (d *diagram) addCephNetwork(s cluster.State, problems []cluster.Problem, network, name string) {
+	own, uses := ownNetwork(s, network)
+	if !uses {
+		return
+	}
+	d.Lines++
+	for _, b := range d.Boxes {
+		end := link{Name: name, OfCeph: true, Condition: s.CephNetworkCondition(own, b.Name, problems)}
+		if end.Text == "" {
+			facts := slices.Clone(own.Ports)
+			if own.MTU > 0 && !d.Dense {
+				facts = append(facts, fmt.Sprintf("MTU %d", own.MTU))
+			}
+			end.Text = strings.Join(facts, ", ")
+		}
+		b.Links = append(b.Links, end)
+	}
+}
+
+func ownNetwork(s cluster.State, name string) (cluster.Network, bool) {
+	for _, n := range s.Networks {
+		if n.Node == s.Reader && n.Name == name {
+			return n, true
+		}
+	}
+	return cluster.Network{}, false
+}

@@ -1,0 +1,79 @@
+package server
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// fullView is the page of a sample that also has HA, networks, pools, backups and disks. Its two faults are the node and the link.
+// changes replace or add metrics.
+func (c sample) fullView(t *testing.T, now time.Time, changes ...string) view {
+	t.Helper()
+	var b strings.Builder
+	add := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	b.WriteString(with(c.metrics(), `ceph_osd_up{ceph_daemon="osd.2"} 1`,
+		`ceph_osd_stat_bytes{ceph_daemon="osd.2"} 4e12`, `ceph_osd_stat_bytes_used{ceph_daemon="osd.2"} 1.2e12`))
+	add(`ceph_pool_metadata{pool_id="1",name="rbd",type="replicated",description="replica:3"} 1
+quorate_ceph_pool_copies{pool_id="1"} 3
+quorate_ceph_pool_min_copies{pool_id="1"} 2
+ceph_pool_percent_used{pool_id="1"} 0.375
+ceph_pool_stored{pool_id="1"} 3e12
+ceph_pool_max_avail{pool_id="1"} 5e12
+quorate_network_mtu_bytes{node="pve1",network="ceph-public"} 9000
+quorate_disk_info{node="pve1",device="nvme0n1",model="SAMSUNG MZQL23T8HCLS-00A07",use="osd.0"} 1
+quorate_disk_wear_ratio{device="nvme0n1"} 0.04
+quorate_disk_temperature_celsius{device="nvme0n1"} 41
+node_hwmon_temp_celsius{chip="coretemp",sensor="temp1"} 52`)
+	for i, network := range []string{"corosync0", "corosync1", "ceph-public"} {
+		add(`quorate_network_info{node="pve1",network=%q} 1`, network)
+		add(`quorate_network_port_info{node="pve1",network=%q,device="eno%d"} 1`, network, i+1)
+	}
+	known := remembered{pager: &cluster.Pager{}, failover: &pve.Failover{}, probes: map[cluster.Link]cluster.LinkProbes{}}
+	for n := 2; n <= c.nodes; n++ {
+		peer := fmt.Sprintf("pve%d", n)
+		add(`quorate_ceph_network_peer_state{node="pve1",network="ceph-public",peer=%q} %d`, peer, bit(!c.isOff(n)))
+		for i, number := range []string{"0", "1"} {
+			known.probes[cluster.Link{Peer: peer, Number: number}] = cluster.LinkProbes{Sent: 60, RTT: time.Duration(120+90*i+10*(n%7)) * time.Microsecond}
+		}
+	}
+	known.failover.Storages = map[string]pve.Storage{"rbd": {Type: "rbd"}}
+	known.failover.Guests = map[int]pve.GuestNeeds{}
+	known.failover.DisksOn = map[pve.GuestID][]string{}
+	known.latest.Backup = map[string]float64{}
+	known.latest.Replication = map[string]history.Replication{"101-0": {Target: "pve1", Synced: float64(now.Unix() - 300)}}
+	for i, m := range regexp.MustCompile(`pve_guest_info\{id="(.*?)".*node="(.*?)"`).FindAllStringSubmatch(b.String(), -1) {
+		id, _ := pve.ParseGuestID(m[1])
+		known.failover.DisksOn[id] = []string{"rbd"}
+		known.latest.Backup[m[1]] = float64(now.Unix() - 9*3600 + int64(60*i))
+		if i%11 < 7 {
+			known.failover.Guests[id.VMID] = pve.GuestNeeds{}
+			add(`pve_ha_requested_state{id=%[1]q,state="started"} 1
+pve_ha_state{id=%[1]q,state="started"} 1
+pve_ha_service_node_info{id=%[1]q,node=%[2]q} 1`, m[1], m[2])
+		}
+	}
+	if c.faults {
+		for _, check := range []string{"OSD_DOWN", "OSD_HOST_DOWN", "PG_DEGRADED"} {
+			add(`ceph_health_detail{name=%q,severity="HEALTH_WARN"} 1`, check)
+		}
+		if c.nodes == 3 {
+			changes = append(changes, `quorate_ceph_host_needed{hostname="pve1"} 1`, `quorate_ceph_host_needed{hostname="pve2"} 1`)
+		}
+		lost := fmt.Sprintf("pve%d", c.nodes)
+		known.pager.Alerts = []cluster.Alert{
+			{Code: cluster.NodeDown, Severity: cluster.Critical, Node: lost, Summary: "Node " + lost + " is down", Since: now.Add(-50 * time.Second), Firing: true},
+			{Code: cluster.CorosyncLinkDown, Severity: cluster.Warning, Node: "pve2", Summary: "Corosync link 1 of node pve2 is down", Since: now.Add(-time.Hour), Firing: true},
+		}
+	}
+	v := viewOf(told(t, with(b.String(), changes...)), now, known)
+	v.Version = "git20260304120000.972.8cb55514"
+	v.addHistory(history.Day{Events: sampleEvents(now), Charts: sampleCharts()}, nil)
+	return v
+}

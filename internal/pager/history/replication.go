@@ -1,0 +1,36 @@
+package history
+
+import (
+	"context"
+	"strings"
+)
+
+// A Replication is a storage replication job.
+type Replication struct {
+	Target   string  // node
+	Synced   float64 // time of the last successful run, 0 if it had none
+	Failures int     // since then
+}
+
+// replications returns the jobs of the nodes whose exporters answer, by their ID, such as 100-0.
+func (r reader) replications(ctx context.Context) (map[string]Replication, error) {
+	const withTarget = `pve_replication_info * on (cluster, job, instance, id) group_left () pve_replication_last_sync_timestamp_seconds`
+	synced, err := r.vector(ctx, `topk by (id) (1, `+withTarget+`)`, r.to)
+	if err != nil {
+		return nil, err
+	}
+	failed, err := r.vector(ctx, `max by (id) (pve_replication_failed_syncs)`, r.to)
+	if err != nil {
+		return nil, err
+	}
+	failures := map[string]int{}
+	for _, s := range failed {
+		failures[string(s.Metric["id"])] = int(s.Value)
+	}
+	jobs := map[string]Replication{}
+	for _, s := range synced {
+		id := string(s.Metric["id"])
+		jobs[id] = Replication{Target: strings.TrimPrefix(string(s.Metric["target"]), "node/"), Synced: float64(s.Value), Failures: failures[id]}
+	}
+	return jobs, nil
+}
