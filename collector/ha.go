@@ -45,7 +45,7 @@ var (
 	haInProgress = NewGauge("pve_ha_failover_in_progress_seconds",
 		"Time since the lost node's last status update, for each guest that waits for its failover.", "id")
 	haCondition = NewGauge("quorate_ha_condition_seconds",
-		"Time for which this node has seen a [condition of HA](../10-exporter.md#conditions-of-ha) that is a fault if it lasts. At least 1 while it holds, "+
+		"Time for which this node has seen a [condition of HA](exporter.md#conditions-of-ha) that is a fault if it lasts. At least 1 while it holds, "+
 			"else 0. A guest has the 0 only for 2 minutes. Absent without quorum.", "condition", "id", "node")
 	haLate = NewGauge("quorate_ha_failover_late_timestamp_seconds",
 		"End of a failover of the guest from this lost node that missed a limit of pve_ha_failover_failed_total, but was not stuck "+
