@@ -173,11 +173,12 @@ var repairs = map[string]map[string]string{
 		"silent": "allow UDP port 9921 or ICMP between the ring addresses of the nodes; corosync-cfgtool -n shows the links",
 	},
 	"ceph": {
-		"not_built": "install the Debian package of quorate (`make deb` builds it)",
-		"keyring":   "quorate setup",
-		"refused":   "quorate setup   # if the key is not the cause: ceph auth caps client.quorate mon 'allow r' mgr 'allow r'",
-		"no_mgr":    "systemctl start ceph-mgr.target   # on a node with a manager",
-		"":          "ceph -s",
+		"not_built":  "install the Debian package of quorate (`make deb` builds it)",
+		"no_library": "apt install --reinstall librados2 && systemctl restart quorate",
+		"keyring":    "quorate setup",
+		"refused":    "quorate setup   # if the key is not the cause: ceph auth caps client.quorate mon 'allow r' mgr 'allow r'",
+		"no_mgr":     "systemctl start ceph-mgr.target   # on a node with a manager",
+		"":           "ceph -s",
 	},
 	"pve": {"token": "quorate setup", "": "systemctl status pveproxy pvedaemon"},
 	"": {

@@ -13,7 +13,8 @@ type Kind string
 
 const (
 	ErrNotConfigured Kind = "not_configured" // there is no ceph.conf, so this machine does not use Ceph
-	ErrNotBuilt      Kind = "not_built"      // the program was built without cgo, or cannot load librados
+	ErrNotBuilt      Kind = "not_built"      // the program was built without cgo
+	ErrNoLibrary     Kind = "no_library"     // librados is missing or damaged
 	ErrConf          Kind = "conf"           // ceph.conf is unreadable or malformed
 	ErrKeyring       Kind = "keyring"        // no readable keyring has a key of the user
 	ErrNotConnected  Kind = "not_connected"  // there is no connection to the monitors

@@ -22,7 +22,7 @@ type radosConn struct {
 func dialRados(a Access) (conn, error) {
 	h, err := newHandle(a.Cluster, "client."+a.User)
 	if errors.Is(err, errNoLibrary) {
-		return nil, newError(ErrNotBuilt, nil, "%v; install the package librados2, and restart the exporter", err)
+		return nil, newError(ErrNoLibrary, nil, "%v; install the package librados2, and restart the exporter", err)
 	}
 	if err != nil {
 		return nil, newError(ErrNotConnected, err, "librados: create client.%s", a.User)
