@@ -177,9 +177,15 @@ groups:
           and on (cluster, instance) (corosync_quorate == 1)
           and on (cluster, node) (quorate:node_up == 1)
 
-      # Share of observers that measure more than 5 ms, which is the limit of Proxmox VE.
+      # Share of observers that measure more than 5 ms, which is the limit of Proxmox VE. A round trip is bad from both ends, so the node
+      # itself is an observer too, with its best path. One good path then clears it, also if the exporter at the other end does not answer.
       - record: quorate:link_slow:share
-        expr: avg by (cluster, node, link) (quorate:link_rtt:p95 > bool 0.005)
+        expr: |
+          avg by (cluster, node, link) (
+            quorate:link_rtt:p95 > bool 0.005
+            or
+            min by (cluster, instance, link) (quorate:link_rtt:p95 > bool 0.005) * on (cluster, instance) group_left (node) quorate:instance_node
+          )
 
       # Share of lost probes. It is unknown if the node was away in this time.
       - record: quorate:link_loss:ratio
@@ -196,9 +202,15 @@ groups:
           unless on (cluster, instance, node) (min_over_time(corosync_member_up[5m]) == 0)
 
       # Share of observers that lose more than 1 %. If nearly all probes are lost, but the heartbeats of corosync are not, the
-      # exporter of the other node does not run. The link is good then.
+      # exporter of the other node does not run. The link is good then. The node itself counts as above.
       - record: quorate:link_lossy:share
-        expr: avg by (cluster, node, link) ((quorate:link_loss:ratio > bool 0.01) * (quorate:link_loss:ratio < bool 0.95))
+        expr: |
+          avg by (cluster, node, link) (
+            (quorate:link_loss:ratio > bool 0.01) * (quorate:link_loss:ratio < bool 0.95)
+            or
+            min by (cluster, instance, link) ((quorate:link_loss:ratio > bool 0.01) * (quorate:link_loss:ratio < bool 0.95))
+            * on (cluster, instance) group_left (node) quorate:instance_node
+          )
 
       # How often the token was lost in 15 minutes, on the node with the most losses. Losses in a gap of the data do not count,
       # because nodes may have failed in it.
