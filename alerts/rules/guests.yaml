@@ -96,7 +96,7 @@ groups:
 
       # The others. After a boot, guests start one after the other, so a guest counts when its start was tried, or after 15 minutes;
       # 90 s allow for clocks that differ. Nothing starts one that HA has frozen.
-      - record: quorate:guest_down
+      - record: quorate:guest_down:seen
         expr: |
           quorate:guest_missing unless quorate:guest_interrupted
           unless on (cluster, id)
@@ -105,6 +105,17 @@ groups:
             unless quorate:guest_boot_timestamp_seconds - 90 < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
             unless on (cluster, id) pve_ha_state{state="freeze"} == 1
           )
+
+      # The shutdown of a node explains only the guests that it has stopped. One that was down before has no status now, and stays down
+      # unless HA moves it. The ranges only have to reach quorate:guest_down:lasting.
+      - record: quorate:guest_down
+        expr: |
+          quorate:guest_down:seen
+          or on (cluster, id)
+          last_over_time(quorate:guest_down:seen[6m])
+          and on (cluster, node) quorate:node_left
+          and on (cluster, id, node) last_over_time(quorate_guest_off_timestamp_seconds[6m]) > 0
+          unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_of_absent_node)
 
       # 0 for a guest that was missing, and that runs again, no longer has to, or was removed. A node without a cluster lists only its own.
       - record: quorate:guest_back
