@@ -56,6 +56,9 @@ func (c Config) alertmanager() ([]byte, error) {
 		// The pagers can see different ones of these. In a common group, each would send its own list again and again.
 		"matchers": []string{"subject = pager"}, "group_by": []string{"cluster", "alertname"},
 	}, object{
+		// The other pagers leave a new event to the first one, which may not have seen it. They try again at this interval.
+		"matchers": []string{"subject = " + relay.EventSubject}, "group_interval": "1m",
+	}, object{
 		// The message about a shutdown must leave before the router and the pager go off.
 		"matchers": []string{fmt.Sprintf(`alertname =~ "%s|%s"`, pager.ShutdownAlert, pager.StartedAlert), "severity = warning"},
 		"group_by": []string{"cluster", "alertname"}, "group_wait": "0s", "group_interval": "1m",
