@@ -137,6 +137,10 @@ func TestThePackageIsInstalledEnabledAndPurged(t *testing.T) {
 	for _, page := range pages {
 		want = append(want, "/usr/share/man/man1/"+filepath.Base(page)+".gz")
 	}
+	nutExamples, _ := filepath.Glob("../examples/nut/*/*")
+	for _, file := range append(nutExamples, "../examples/nut/quorate") {
+		want = append(want, "/usr/share/doc/quorate/"+strings.TrimPrefix(file, "../"))
+	}
 	for name, text := range manual.Files() {
 		want = append(want, "/usr/share/doc/quorate/"+name)
 		if have, err := os.ReadFile(root + "/usr/share/doc/quorate/" + name); err != nil || !slices.Equal(have, text) {

@@ -103,7 +103,11 @@ func (d Deb) Build() (name string, archive []byte, err error) {
 	if err != nil {
 		return "", nil, err
 	}
-	data = slices.Concat(data, completions, manPages)
+	nutExamples, err := nutFiles()
+	if err != nil {
+		return "", nil, err
+	}
+	data = slices.Concat(data, completions, manPages, nutExamples)
 	pages := manual.Files()
 	for _, name := range manual.Names() {
 		data = append(data, debFile{"usr/share/doc/quorate/" + name, 0o644, pages[name]})

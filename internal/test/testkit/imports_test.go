@@ -18,7 +18,7 @@ var layers = [][]string{
 	{"internal/nodes", "collector"},
 	{"internal/cluster", "internal/ui", "dashboards"},
 	{"internal/pve", "internal/source"},
-	{"alerts", "packaging", "internal/secure"},
+	{"alerts", "examples", "packaging", "internal/secure"},
 	{"internal/text", "internal/wait", "internal/parallel", "internal/manual", "docs"},
 }
 

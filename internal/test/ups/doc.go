@@ -1,3 +1,3 @@
-// Package ups tests the examples of docs/07-power-off.md: Debian's NUT with its dummy UPS runs the built program against a simulated
+// Package ups tests the files of examples/nut: Debian's NUT with its dummy UPS runs the built program against a simulated
 // Proxmox VE. Each node has its own namespaces for files, processes and the host name.
 package ups

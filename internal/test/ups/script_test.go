@@ -17,7 +17,7 @@ func TestTriesOfTheScriptShareOneTimeLimit(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		for name, text := range map[string]string{
-			"script":    documented(t, "On all nodes")["quorate"],
+			"script":    exampleFiles(t)["quorate"],
 			"now":       "1000\n",
 			"date":      "#!/bin/sh\nread now <now; echo $now\n",
 			"sleep":     "#!/bin/sh\n",

@@ -2,18 +2,19 @@ package ups
 
 import (
 	"fmt"
+	"io/fs"
 	"maps"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/examples/nut"
 	"github.com/quorate/quorate/internal/test/provisionproof"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
@@ -21,24 +22,24 @@ import (
 // files are those of /etc/nut, by their names.
 type files map[string]string
 
-// documented returns the files that the docs show below these headings. Later ones replace earlier ones.
-func documented(t *testing.T, headings ...string) files {
+// exampleFiles returns the script, and the files of these directories of examples/nut. Later ones replace earlier ones.
+func exampleFiles(t *testing.T, dirs ...string) files {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/07-power-off.md")
-	if err != nil {
-		t.Fatal(err)
+	names := []string{"quorate"}
+	for _, dir := range dirs {
+		found, err := fs.Glob(nut.Files(), dir+"/*")
+		if err != nil || found == nil {
+			t.Fatalf("examples/nut/%s has no files (%v)", dir, err)
+		}
+		names = append(names, found...)
 	}
 	all := files{}
-	for _, h := range headings {
-		_, section, _ := strings.Cut(string(page), "# "+h+"\n")
-		section, _, _ = strings.Cut(section, "\n##")
-		found := regexp.MustCompile("(?s)`/etc/nut/([a-z.]+)`\n```\n(.*?)```").FindAllStringSubmatch(section, -1)
-		if found == nil {
-			t.Fatalf("the docs have no files below %q", h)
+	for _, name := range names {
+		text, err := fs.ReadFile(nut.Files(), name)
+		if err != nil {
+			t.Fatal(err)
 		}
-		for _, f := range found {
-			all[f[1]] = f[2]
-		}
+		all[filepath.Base(name)] = string(text)
 	}
 	return all
 }
@@ -146,7 +147,7 @@ func (s *site) address(number int) string {
 	return host
 }
 
-// install writes the files of a node. Those of the docs get other addresses, the dummy UPS, and 5 s instead of a minute on battery.
+// install writes the files of a node. The examples get other addresses, the dummy UPS, and 5 s instead of a minute on battery.
 func (s *site) install(n *node, program string, config files) {
 	for name, text := range config {
 		own := s.address(1)
@@ -275,7 +276,7 @@ func (s *site) step() {
 	}
 }
 
-// offDelay is the time after which the UPS cuts the power: NUT's default, which is shorter than that of the docs.
+// offDelay is the time after which the UPS cuts the power: NUT's default, which is shorter than that of the examples.
 const offDelay = 20 * time.Second
 
 func (s *site) wentOff(n *node, ran map[int]bool) {

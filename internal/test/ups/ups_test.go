@@ -24,10 +24,10 @@ func TestExamplesOfTheDocs(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "github.com/quorate/quorate/cmd/quorate").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	primary := documented(t, "On all nodes", "On the primary")
-	secondary := documented(t, "On all nodes", "On each secondary")
-	withCard := documented(t, "On all nodes", "On the primary", "On both primaries")
-	other := documented(t, "On all nodes", "On each secondary", "On each other node")
+	primary := exampleFiles(t, "primary")
+	secondary := exampleFiles(t, "secondary")
+	withCard := exampleFiles(t, "primary", "snmp-primary")
+	other := exampleFiles(t, "secondary", "snmp-secondary")
 	for _, example := range []struct {
 		name     string
 		configs  [3]files
