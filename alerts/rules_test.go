@@ -410,7 +410,7 @@ var runbookSections = []string{"Meaning", "Confirm", "Likely causes", "What to d
 
 func TestRulesHaveRunbooks(t *testing.T) {
 	pages := map[string]bool{}
-	for _, name := range filesNamed(t, runbooksDir+"/*.md") {
+	for _, name := range filesNamed(t, runbooksDir+"/[A-Z]*.md") { // lowercase pages describe repairs by hand
 		if base := filepath.Base(name); base != "README.md" {
 			pages[strings.TrimSuffix(base, ".md")] = true
 		}

@@ -106,7 +106,7 @@ func newBackupShow(parent *kingpin.CmdClause) subcommand {
 }
 
 func newBackupExtract(parent *kingpin.CmdClause) subcommand {
-	c := parent.Command("extract", "Extract files of an archive into a new directory. This restores nothing on the nodes; docs/08-recover.md explains how to do that.")
+	c := parent.Command("extract", "Extract files of an archive into a new directory. This restores nothing on the nodes; `quorate runbook restore-configuration` explains how to do that.")
 	key := identityFlag(c)
 	dir := c.Flag("to", "Empty or new directory for the files.").Required().PlaceHolder("DIR").String()
 	archive := c.Arg("archive", "The archive.").Required().String()

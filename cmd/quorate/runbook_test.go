@@ -13,6 +13,8 @@ func TestRunbook(t *testing.T) {
 	}{
 		{"", 0, "\nNodeDown\n"},
 		{"NodeDown", 0, "(`quorate runbook 08-recover`"},
+		{"replace-disk", 0, "# Replace the disk by hand\n"},
+		{"restore-configuration", 0, "# Restore the configuration\n"},
 		{"node-down", 0, "# NodeDown\n"},
 		{"http://192.0.2.1:9921/runbooks/NodeDown", 0, "# NodeDown\n"},
 		{"docs/02-install.md", 0, "# 2. Install\n"},

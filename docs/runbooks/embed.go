@@ -1,4 +1,5 @@
-// Package runbooks has the pages that alerts point to in the program: one an alert, and an index.
+// Package runbooks has the pages that alerts point to in the program: one an alert, and an index. Pages with lowercase
+// names describe repairs by hand.
 package runbooks
 
 import (

@@ -174,7 +174,7 @@ func (r *OSDReplacement) readWithoutRecord(ceph cephShell, m pve.Members, v *osd
 		return r.findFinished(ceph.o, m, v)
 	}
 	if osd.Destroyed() {
-		return fmt.Errorf("%s was destroyed by hand, so its settings are not known; docs/08-recover.md shows how to create the new OSD", osdName(r.ID))
+		return fmt.Errorf("%s was destroyed by hand, so its settings are not known; step 5 of `quorate runbook replace-disk` shows how to create the new OSD", osdName(r.ID))
 	}
 	meta, err := ceph.osdMetadata(r.ID)
 	if err != nil {

@@ -27,7 +27,7 @@ func (r *OSDReplacement) whyUnsupported(v osdView) operation.Reasons {
 }
 
 func (r *OSDReplacement) manualSteps() string {
-	return fmt.Sprintf("follow \"Replace the disk by hand\" in docs/08-recover.md: check there first whether the data fits on other OSDs; "+
+	return fmt.Sprintf("follow \"Replace the disk by hand\" (`quorate runbook replace-disk`): check there first whether the data fits on other OSDs; "+
 		"if so, mark the OSD out, wait until `ceph osd safe-to-destroy %d` agrees, stop it, run `pveceph osd destroy %[1]d --cleanup` and `pveceph osd create`", r.ID)
 }
 

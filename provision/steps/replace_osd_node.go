@@ -65,7 +65,7 @@ func (o *Op) whyNoOSDAddress(node string) (operation.Reasons, error) {
 	}
 	if strings.ContainsAny(network, ",; \t") {
 		return operation.Because(noOSDAddress, "it accepts only one network for OSDs, but %s has %s; "+
-			"follow \"Replace the disk by hand\" in docs/08-recover.md, and create the OSD with ceph-volume", cephConfPath, network), nil
+			"follow \"Replace the disk by hand\" (`quorate runbook replace-disk`), and create the OSD with ceph-volume", cephConfPath, network), nil
 	}
 	found, err := o.output(node, nodes.Query("ip", "address", "show", "to", network, "up"))
 	if err != nil || strings.TrimSpace(found) != "" {

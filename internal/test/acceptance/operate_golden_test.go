@@ -94,19 +94,14 @@ func reachable(t *testing.T, l *lab.Lab, node int, page string) string {
 	return "http://" + in.Addr().String()
 }
 
-// commandsOf are those of a part of docs/08-recover.md, as people would type them.
-func commandsOf(t *testing.T, title string) (all []string) {
+// commandsOf are those of a runbook, as people would type them.
+func commandsOf(t *testing.T, runbook string) (all []string) {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/08-recover.md")
+	text, err := os.ReadFile("../../../docs/runbooks/" + runbook + ".md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, part, ok := strings.Cut(string(text), "\n## "+title+"\n")
-	if !ok {
-		t.Fatalf("docs/08-recover.md has no part %q", title)
-	}
-	part, _, _ = strings.Cut(part, "\n## ")
-	for i, block := range strings.Split(part, "```") {
+	for i, block := range strings.Split(string(text), "```") {
 		if i%2 == 1 {
 			all = append(all, strings.Split(strings.TrimSpace(block), "\n")...)
 		}
@@ -114,7 +109,7 @@ func commandsOf(t *testing.T, title string) (all []string) {
 	return all
 }
 
-// TestLabANodeIsGoneForGood gives the commands of docs/08-recover.md on a real Ceph that has lost a host.
+// TestLabANodeIsGoneForGood gives the commands of the runbook on a real Ceph that has lost a host.
 func TestLabANodeIsGoneForGood(t *testing.T) {
 	lab.Soak(t)
 	l := newLab(t, lab.Options{Nodes: 3, Ceph: true})
@@ -131,7 +126,7 @@ func TestLabANodeIsGoneForGood(t *testing.T) {
 		}
 	}
 	given := 0
-	for _, c := range commandsOf(t, "A node is lost permanently") {
+	for _, c := range commandsOf(t, "remove-node") {
 		if !strings.Contains(c, "ceph ") { // the others are Proxmox VE's
 			continue
 		}
@@ -149,7 +144,7 @@ func TestLabANodeIsGoneForGood(t *testing.T) {
 	}
 }
 
-// TestLabASplitClusterAndOneThatWasOff follows docs/08-recover.md on a real corosync: one side of a split goes on, the
+// TestLabASplitClusterAndOneThatWasOff follows the runbooks on a real corosync: one side of a split goes on, the
 // network alone heals it, and a single node gets quorum by the command that is for that case only.
 func TestLabASplitClusterAndOneThatWasOff(t *testing.T) {
 	lab.Soak(t)
@@ -185,7 +180,7 @@ func TestLabASplitClusterAndOneThatWasOff(t *testing.T) {
 		}
 	}
 	quorate(1, false)
-	if !slices.Contains(commandsOf(t, "All nodes lost power"), "pvecm expected 1") {
+	if !slices.Contains(commandsOf(t, "power-loss"), "pvecm expected 1") {
 		t.Fatal("the page has another command now")
 	}
 	if out, err := l.Run(t.Context(), 1, "corosync-quorumtool", "-e", "1"); err != nil { // what pvecm expected 1 does

@@ -172,7 +172,7 @@ func (c living) backup(t *testing.T) {
 	if text, err := os.ReadFile(filepath.Join(out, "nodes/pve2/etc/motd")); err != nil || string(text) != "pve2\n" {
 		t.Errorf("%q, %v", text, err)
 	}
-	c.ceph(t, "auth", "import", "-i", filepath.Join(out, "ceph/keyring")) // as docs/08-recover.md has it
+	c.ceph(t, "auth", "import", "-i", filepath.Join(out, "ceph/keyring")) // as docs/runbooks/restore-configuration.md has it
 	c.ceph(t, "osd", "setcrushmap", "-i", filepath.Join(out, "ceph/crushmap"))
 	if text := c.ceph(t, "auth", "get", "client.lost"); !strings.Contains(text, "allow r") {
 		t.Errorf("client.lost is %s", text)
