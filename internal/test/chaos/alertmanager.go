@@ -127,11 +127,11 @@ const (
 	cleanupEvery   = 30 * time.Second // of empty groups
 )
 
-func newAlertmanager(config *settings, name string, post func(string, delivery) error) *alertmanager {
+func newAlertmanager(config *settings, name string, now time.Time, post func(string, delivery) error) *alertmanager {
 	return &alertmanager{
 		settings:       config,
 		name:           name,
-		settledAt:      time.Now().Add(settleLasts),
+		settledAt:      now.Add(settleLasts),
 		peers:          map[*alertmanager]time.Time{},
 		alerts:         map[string]sentAlert{},
 		groups:         map[string]*alertGroup{},

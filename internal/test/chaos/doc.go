@@ -13,4 +13,6 @@
 // forms*.go, assertions.go). exemptions*.go has each case in which a check does not apply.
 //
 // A sequence runs in one bubble of testing/synctest, and opens no socket.
+//
+// A Demo (demo*.go) is the same world and the same product in real time, with the faults that a person chooses, and without the checks.
 package chaos

@@ -86,7 +86,7 @@ func (o options) newExporter(v viewpoint, saved []byte, sent func(context.Contex
 		Statuses: e.statuses(),
 		Timeout:  10 * time.Second,
 		Log:      log,
-		Now:      func() time.Time { return time.Now().Add(-v.shape.clockAhead) },
+		Now:      func() time.Time { return v.wall.Now().Add(-v.shape.clockAhead) },
 	})
 	return e, err
 }

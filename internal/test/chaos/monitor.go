@@ -111,6 +111,9 @@ func (m *monitor) noteGap() {
 	}
 }
 
+// rulesTime is the part of a tick after which all its rules are evaluated.
+const rulesTime = 2 * time.Second
+
 // stepMonitors runs the product for one tick.
 func (s *sequence) stepMonitors(ctx context.Context) error {
 	if s.snapshot.update(s.world) {
@@ -133,13 +136,15 @@ func (s *sequence) stepMonitors(ctx context.Context) error {
 			return err
 		}
 	}
-	time.Sleep(2 * time.Second) // after the rules of this tick
+	if err := s.world.wall.Sleep(ctx, rulesTime); err != nil {
+		return err
+	}
 	for _, m := range where(s.monitors, func(m *monitor) bool { return m.alertmanager != nil }) {
 		m.hearPeers()
 		if err := m.stepRelay(ctx); err != nil {
 			return err
 		}
-		if err := m.alertmanager.flush(time.Now()); err != nil {
+		if err := m.alertmanager.flush(m.world.wall.Now()); err != nil {
 			return err
 		}
 	}
@@ -175,11 +180,12 @@ func (m *monitor) install(number int) {
 			m.alertmanager.receive(a, now)
 		}
 	})
+	m.prometheus.origin = m.world.origin
 }
 
 func (m *monitor) startAlertmanager() {
 	name := fmt.Sprintf("%06d-%04d", int(m.world.now.Seconds()), newRandom(m.plan.seed, m.String()).IntN(10000))
-	m.alertmanager = newAlertmanager(m.settings, name, m.post)
+	m.alertmanager = newAlertmanager(m.settings, name, m.world.wall.Now(), m.post)
 	if m.settings.keepsLog && m.lastLog != nil {
 		m.alertmanager.log = m.lastLog
 	}
@@ -208,7 +214,7 @@ func (m *monitor) peers() []*monitor {
 
 func (m *monitor) hearPeers() {
 	for _, peer := range m.peers() {
-		m.alertmanager.hear(peer.alertmanager, time.Now())
+		m.alertmanager.hear(peer.alertmanager, m.world.wall.Now())
 	}
 }
 
@@ -216,7 +222,7 @@ func (m *monitor) stepPrometheus(ctx context.Context) error {
 	now := m.world.now
 	if !m.prometheusRuns() {
 		if m.prometheus != nil && m.offAt() < now-tick {
-			m.prometheus.stop(time.Now())
+			m.prometheus.stop(m.world.wall.Now())
 			m.targets = nil
 			m.ended = nil
 		}

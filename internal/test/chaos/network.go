@@ -77,7 +77,7 @@ func (n network) query(req *http.Request) (a queryAnswer, err error) {
 	}
 	moment := func(name string) time.Time {
 		if req.FormValue(name) == "" {
-			return time.Now()
+			return n.world.wall.Now()
 		}
 		return time.UnixMilli(int64(math.Round(seconds(name) * 1000)))
 	}
@@ -116,7 +116,7 @@ func (n network) queryRange(ctx context.Context, text string, from, to time.Time
 func (n network) alertmanagerStatus() (s client.Status) {
 	s.Cluster.Name = n.alertmanager.name
 	s.Cluster.Status = "ready"
-	for _, name := range n.alertmanager.members(time.Now()) {
+	for _, name := range n.alertmanager.members(n.world.wall.Now()) {
 		s.Cluster.Peers = append(s.Cluster.Peers, struct{ Name, Address string }{Name: name})
 	}
 	return s
@@ -143,7 +143,7 @@ func (n network) activeAlerts(filter string) ([]gettableAlert, error) {
 	name, value, _ := strings.Cut(filter, "=")
 	for _, id := range slices.Sorted(maps.Keys(m.alerts)) {
 		a := m.alerts[id]
-		if !a.endsAt.After(time.Now()) || a.labels.Get(name) != strings.Trim(value, `"`) {
+		if !a.endsAt.After(n.world.wall.Now()) || a.labels.Get(name) != strings.Trim(value, `"`) {
 			continue
 		}
 		annotations, err := a.annotations()
@@ -152,7 +152,7 @@ func (n network) activeAlerts(filter string) ([]gettableAlert, error) {
 		}
 		one := gettableAlert{Labels: a.labels.Map(), Annotations: annotations, StartsAt: a.startsAt, EndsAt: a.endsAt, Fingerprint: id}
 		one.Status.State = "active"
-		if one.Status.InhibitedBy = m.inhibitors(a.labels, time.Now()); one.Status.InhibitedBy != nil {
+		if one.Status.InhibitedBy = m.inhibitors(a.labels, n.world.wall.Now()); one.Status.InhibitedBy != nil {
 			one.Status.State = "suppressed"
 		}
 		all = append(all, one)

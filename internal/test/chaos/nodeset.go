@@ -82,14 +82,10 @@ func (v viewpoint) clusterAnswer(u *url.URL) (any, error) {
 		rows = append(rows, object{"type": "cluster", "id": "cluster", "name": clusterName, "quorate": v.quorate()})
 		for _, n := range v.members() {
 			online := v.sees(n) || v.self.corosyncOff
-			rows = append(rows, object{"type": "node", "id": "node/" + n.name, "name": n.name, "nodeid": n.id, "online": online, "local": n == v.self})
+			rows = append(rows, object{"type": "node", "id": "node/" + n.name, "name": n.name, "nodeid": n.id, "ip": addressOf(n), "online": online, "local": n == v.self})
 		}
 	case "/cluster/resources":
-		for _, r := range v.resources() {
-			if u.Query().Get("type") != "vm" || r.VMID.Known {
-				rows = append(rows, resourceRow(r))
-			}
-		}
+		return resourceRows(v.resources(), u.Query()), nil
 	case "/cluster/config/nodes":
 		for _, n := range v.members() {
 			rows = append(rows, object{"name": n.name, "nodeid": strconv.Itoa(n.id), "quorum_votes": "1"})
@@ -149,6 +145,16 @@ func (w *world) configOf(g *guest) object {
 	storage, _ := w.guestStorage()
 	disk := map[string]string{"qemu": "scsi0", "lxc": "rootfs"}[g.kind]
 	return object{"name": g.name, "onboot": g.onBoot, disk: fmt.Sprintf("%s:vm-%d-disk-0,size=8G", storage, g.vmid)}
+}
+
+func resourceRows(all []pve.Resource, query url.Values) []object {
+	rows := []object{}
+	for _, r := range all {
+		if query.Get("type") != "vm" || r.VMID.Known {
+			rows = append(rows, resourceRow(r))
+		}
+	}
+	return rows
 }
 
 func resourceRow(r pve.Resource) object {

@@ -29,6 +29,7 @@ const (
 type prometheus struct {
 	*engine
 	settings  *settings
+	origin    time.Time // of the world
 	groups    []*ruleGroup
 	send      func(sentAlert, time.Time)
 	sightings []sighting
@@ -68,7 +69,7 @@ type sentAlert struct {
 // newPrometheus returns a Prometheus whose groups are evaluated at other times for each seed. All pagers have the same times, because
 // Prometheus takes them from the names of the file and of the group.
 func newPrometheus(shipped []shippedGroup, config *settings, e *engine, seed uint64, send func(sentAlert, time.Time)) *prometheus {
-	p := &prometheus{engine: e, settings: config, send: send}
+	p := &prometheus{engine: e, settings: config, origin: epoch(), send: send}
 	random := newRandom(seed, "groups")
 	add := func(g shippedGroup) {
 		group := &ruleGroup{interval: g.interval, phase: time.Duration(random.IntN(int(g.interval/tick))) * tick}
@@ -111,7 +112,7 @@ func (p *prometheus) evaluateGroups(ctx context.Context, now time.Duration) erro
 		if now%g.interval != g.phase {
 			continue
 		}
-		t := epoch().Add(now + time.Second + time.Duration(i)*time.Millisecond)
+		t := p.origin.Add(now + time.Second + time.Duration(i)*time.Millisecond)
 		g.rounds++
 		for _, r := range g.rules {
 			if err := p.evaluateRule(ctx, g, r, t); err != nil {
@@ -173,7 +174,7 @@ func (p *prometheus) alert(ctx context.Context, g *ruleGroup, r *rule, result pr
 		if a == nil || !a.resolvedAt.IsZero() {
 			a = p.newAlert(g, l, t)
 			r.active[key] = a
-			p.sightings = append(p.sightings, sighting{l.Map(), t.Sub(epoch())})
+			p.sightings = append(p.sightings, sighting{l.Map(), t.Sub(p.origin)})
 		}
 		if a.seenAt.Equal(t) {
 			return nil, fmt.Errorf("it returns %s twice", l)
@@ -278,7 +279,7 @@ func (p *prometheus) restore(g *ruleGroup, t time.Time) {
 			default:
 				a.activeAt = a.activeAt.Add(t.Sub(downAt))
 			}
-			p.sightings = append(p.sightings, sighting{a.labels.Map(), a.activeAt.Sub(epoch())})
+			p.sightings = append(p.sightings, sighting{a.labels.Map(), a.activeAt.Sub(p.origin)})
 		}
 	}
 }

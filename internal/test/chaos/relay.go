@@ -32,7 +32,7 @@ func (d relayDisk) Save(name string, data []byte) error {
 func (m *monitor) startRelay() {
 	m.relay = relay.New(relay.Config{
 		Notify:       m.bundle.notify,
-		Now:          time.Now,
+		Now:          m.world.wall.Now,
 		Log:          slog.New(slog.DiscardHandler),
 		Client:       m.client,
 		Prometheus:   prometheusURL(),
@@ -157,6 +157,10 @@ func (m *monitor) firing(filter string) (relay.Message, error) {
 // receive gives a message of the relay to the reader.
 func (m *monitor) receive(text string) (err error) {
 	m.version++ // the exporter has the time of the message
+	if m.deliver != nil {
+		m.deliver(m.node, text)
+		return nil
+	}
 	hook := m.hook
 	switch {
 	case hook.Alerts != nil, isLate(text):

@@ -37,7 +37,7 @@ type target struct {
 
 // trackerIsDue returns whether the facts of the tracker can have changed only because time has passed.
 func (t *target) trackerIsDue() bool {
-	if t.exporter != nil && t.exporter.faults.FailuresAreDue(time.Now().Add(-t.shape.clockAhead)) {
+	if t.exporter != nil && t.exporter.faults.FailuresAreDue(t.wall.Now().Add(-t.shape.clockAhead)) {
 		return true
 	}
 	if slices.ContainsFunc(t.forgetsAt, func(at time.Duration) bool { return t.scrapedAt <= at && at < t.now }) {
@@ -50,7 +50,7 @@ func (t *target) trackerIsDue() bool {
 
 // scrape writes the metrics of a host for the Prometheus on a machine. It reads them only if they can be other than expected.
 func (t *target) scrape(ctx context.Context, s *store, from *node, version int) error {
-	at := time.Now().UnixMilli()
+	at := t.wall.Now().UnixMilli()
 	if t.version != version {
 		t.changedAt = t.now
 	}

@@ -50,6 +50,8 @@ type options struct {
 	prepare func(*world)
 	// equip replaces sources of each exporter. It can be nil.
 	equip func(*exporter, *collector.Sources) error
+	// deliver takes the messages of the relays in place of the reader. It can be nil.
+	deliver func(from *node, text string)
 }
 
 // A sequence runs a plan. It must run in a bubble of testing/synctest, whose clock is that of the product.
@@ -84,7 +86,7 @@ func newSequence(b *bundle, p plan, o options) *sequence {
 		o.prepare(s.world)
 	}
 	s.scrape = cmp.Or(o.scrape, usualInterval)
-	s.start = epoch()
+	s.start = s.world.origin
 	s.cluster = clusterName
 	s.views = simulatedViews{s}
 	s.truth = newTruth(s.world)

@@ -103,7 +103,7 @@ func (c *cephCluster) health() ceph.Health {
 	return h
 }
 
-func (c *cephCluster) fewestCopies(osds uint32) int {
+func (c *cephCluster) fewestCopies(osds uint64) int {
 	fewest := poolSize
 	for _, pg := range c.pgs {
 		fewest = min(fewest, pg.copies(osds))

@@ -24,6 +24,18 @@ func (s simulatedViews) get(ctx context.Context, n *node, path string) (*httptes
 	if h.exporter == nil {
 		return nil, errNoAnswer
 	}
+	pages, err := server.New(s.serverConfig(h))
+	if err != nil {
+		return nil, err
+	}
+	answer := httptest.NewRecorder()
+	pages.Handler().ServeHTTP(answer, httptest.NewRequestWithContext(context.WithValue(ctx, skipRanges{}, true), http.MethodGet, path, nil))
+	return answer, nil
+}
+
+// serverConfig returns that of a host whose exporter runs.
+func (s simulatedViews) serverConfig(h *host) server.Config {
+	n := h.self
 	local := s.monitorOn(n).pager()
 	config := server.Config{
 		Scraper: h.exporter.Exporter, History: &history.Recent{Pager: local},
@@ -36,13 +48,7 @@ func (s simulatedViews) get(ctx context.Context, n *node, path string) (*httptes
 			config.Alerts.Get = func(ctx context.Context, ip string) (*http.Response, error) { return s.getAlerts(ctx, n, ip) }
 		}
 	}
-	pages, err := server.New(config)
-	if err != nil {
-		return nil, err
-	}
-	answer := httptest.NewRecorder()
-	pages.Handler().ServeHTTP(answer, httptest.NewRequestWithContext(context.WithValue(ctx, skipRanges{}, true), http.MethodGet, path, nil))
-	return answer, nil
+	return config
 }
 
 // getAlerts asks the exporter of another node for the alerts of its pager.

@@ -124,21 +124,28 @@ func (k *week) corosyncNetworks() map[int]sites.Network {
 
 // play runs the cluster and the product until a time.
 func (k *week) play(ctx context.Context, end time.Duration) error {
-	s := k.sequence
 	for ; k.now <= end; k.now += tick {
-		time.Sleep(time.Until(s.start.Add(k.now)))
-		if k.now%driftEvery == 0 {
-			k.changes++
-		}
-		k.step()
-		k.replicate()
-		k.stepJournals(s.plan.seed)
-		if err := s.stepMonitors(ctx); err != nil {
+		time.Sleep(time.Until(k.origin.Add(k.now)))
+		if err := k.playTick(ctx); err != nil {
 			return err
 		}
-		for _, m := range s.monitors {
-			m.noteGap()
-		}
+	}
+	return nil
+}
+
+func (k *week) playTick(ctx context.Context) error {
+	s := k.sequence
+	if k.now%driftEvery == 0 {
+		k.changes++
+	}
+	k.step()
+	k.replicate()
+	k.stepJournals(s.plan.seed)
+	if err := s.stepMonitors(ctx); err != nil {
+		return err
+	}
+	for _, m := range s.monitors {
+		m.noteGap()
 	}
 	return nil
 }

@@ -18,10 +18,10 @@ func (k *week) planBackups() error {
 			return fmt.Errorf("job %s: %w", job.ID, err)
 		}
 		for _, n := range k.nodes {
-			last, _ := schedule.Last(epoch())
-			k.addEarlierBackup(n, job, last.Sub(epoch()))
-			for at, _ := schedule.Next(epoch()); at.Sub(epoch()) < wholeWeek; at, _ = schedule.Next(at) {
-				k.after(at.Sub(epoch()), func() { k.runJob(n, job) })
+			last, _ := schedule.Last(k.origin)
+			k.addEarlierBackup(n, job, last.Sub(k.origin))
+			for at, _ := schedule.Next(k.origin); at.Sub(k.origin) < wholeWeek; at, _ = schedule.Next(at) {
+				k.after(at.Sub(k.origin), func() { k.runJob(n, job) })
 			}
 		}
 	}

@@ -31,6 +31,13 @@ type siteSources struct {
 }
 
 func (k *week) equip(e *exporter, all *collector.Sources) error {
+	api := siteAPI{exporterAPI{viewpoint: e.viewpoint}, k}
+	all.Failover = siteSources{k, e, e.self}.watchFailover(api).Failover
+	return k.addSources(e, all)
+}
+
+// addSources adds those that need no goroutine.
+func (k *week) addSources(e *exporter, all *collector.Sources) error {
 	s := siteSources{k, e, e.self}
 	api := siteAPI{exporterAPI{viewpoint: e.viewpoint}, k}
 	schedules := watch.NewScheduleWatch(e.self.name, "", func() time.Time { return k.clock(k.now) })
@@ -41,7 +48,6 @@ func (k *week) equip(e *exporter, all *collector.Sources) error {
 	all.PVE.API = api
 	all.PVENode.API = api
 	all.Schedules = func(context.Context) ([]watch.GuestSchedule, error) { return schedules.ReadFiles(k.files()) }
-	all.Failover = s.watchFailover(api).Failover
 	all.Ceph = s.readCeph
 	all.Network = s.readNetworks
 	all.Disks = s.readDisks

@@ -223,7 +223,7 @@ func (w *world) restartOSD(e event) {
 
 // joinNode adds a node. It is in the configuration some seconds before it is in the ring.
 func (w *world) joinNode(event) {
-	if !w.calm() || len(w.nodes) == maxNodes {
+	if !w.calm() || len(w.nodes) == maxGrownNodes {
 		return
 	}
 	n := w.addNode()

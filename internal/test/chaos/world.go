@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
 )
 
 // tick is the step of the simulated time. Times of the model are durations since the epoch.
@@ -28,6 +29,8 @@ const (
 // A world is what really happens. It imports nothing that judges a cluster.
 type world struct {
 	shape  shape
+	origin time.Time  // at which now is 0
+	wall   wait.Clock // of the product
 	now    time.Duration
 	nodes  []*node
 	guests []*guest
@@ -114,7 +117,10 @@ type nodeState struct {
 	lrmWrites   bool
 }
 
-const maxNodes = 9
+const (
+	maxNodes      = 20
+	maxGrownNodes = 9 // no node joins a cluster of this size
+)
 
 type guest struct {
 	guestState
@@ -130,6 +136,7 @@ type guest struct {
 	diedAt   time.Duration
 
 	startsAfter    time.Duration // the start delays of the guests before it
+	copyTime       time.Duration // of its memory in a migration, if that is longer than migrationTime
 	startHasFailed bool          // at any time
 
 	cannotMove, pausesLong, staysPaused bool // in its next migration
@@ -182,7 +189,7 @@ type entry struct {
 }
 
 func newWorld(s shape, seed uint64) *world {
-	w := &world{shape: s}
+	w := &world{shape: s, origin: epoch(), wall: wait.WallClock{}}
 	w.quorate = true
 	w.configVersion = uint64(s.nodes)
 	r := newRandom(seed, "guests")
@@ -273,7 +280,7 @@ func (w *world) guestsOn(n *node) []*guest {
 func (w *world) standalone() bool { return w.shape.nodes == 1 }
 
 // clock returns the time as the nodes have it.
-func (w *world) clock(at time.Duration) time.Time { return epoch().Add(at - w.shape.clockAhead) }
+func (w *world) clock(at time.Duration) time.Time { return w.origin.Add(at - w.shape.clockAhead) }
 
 func (w *world) step() {
 	for i := 0; i < len(w.jobs); i++ {

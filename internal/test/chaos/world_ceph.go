@@ -60,7 +60,7 @@ type placementGroup struct {
 }
 
 type pgState struct {
-	holders   uint32 // a bit for each OSD with a copy
+	holders   uint64 // a bit for each OSD with a copy
 	backfills bool
 }
 
@@ -92,10 +92,10 @@ func newCeph(w *world, seed uint64) *cephCluster {
 }
 
 // placement returns the OSDs that should have a copy: those that are in, each on another node.
-func (pg *placementGroup) placement() (osds uint32) {
-	var nodes uint32
+func (pg *placementGroup) placement() (osds uint64) {
+	var nodes uint64
 	for _, o := range pg.order {
-		if o.in && nodes&(1<<o.node.id) == 0 && bits.OnesCount32(osds) < poolSize {
+		if o.in && nodes&(1<<o.node.id) == 0 && bits.OnesCount64(osds) < poolSize {
 			osds |= 1 << o.number
 			nodes |= 1 << o.node.id
 		}
@@ -103,9 +103,9 @@ func (pg *placementGroup) placement() (osds uint32) {
 	return osds
 }
 
-func (pg *placementGroup) copies(osds uint32) int { return bits.OnesCount32(pg.holders & osds) }
+func (pg *placementGroup) copies(osds uint64) int { return bits.OnesCount64(pg.holders & osds) }
 
-func (c *cephCluster) osdsThat(are func(*daemon) bool) (osds uint32) {
+func (c *cephCluster) osdsThat(are func(*daemon) bool) (osds uint64) {
 	for _, o := range c.osds {
 		if are(o) {
 			osds |= 1 << o.number

@@ -25,13 +25,14 @@ const warningTime = watchdogTime - 10*time.Second
 // A nodeJournal is the journal of a node, and the truth about what is in it.
 type nodeJournal struct {
 	journalsim.Journal
-	changes    int
-	boots      int  // of the node, at the start of the current boot
-	open       bool // the node has not gone off since then
-	end        string
-	warned     bool
-	history    []*bootTruth
-	nearMisses []*incident
+	changes     int
+	boots       int  // of the node, at the start of the current boot
+	open        bool // the node has not gone off since then
+	end         string
+	warned      bool
+	neverPanics bool // each crash looks like a power loss
+	history     []*bootTruth
+	nearMisses  []*incident
 }
 
 // An incident is something that needs one message.
@@ -157,6 +158,8 @@ func (w *world) endJournal(n *node, seed uint64) {
 		if r.IntN(2) == 0 { // the last line is often lost
 			w.log(n, "watchdog-mux", "client (PID 7) watchdog expired - disable watchdog updates")
 		}
+	case j.neverPanics:
+		j.end = byPower
 	default:
 		j.end = oneOf(r, byPower, byPower, byPower, byPanic, byHardware)
 	}

@@ -50,9 +50,11 @@ func (w *world) migrate(g *guest, to *node, done func(ok bool)) {
 	from := g.node
 	g.busy = true
 	g.lock = "migrate"
+	copied := w.now + g.copyTime
 	var finish func()
 	finish = func() {
-		if g.running && w.hasFor(g, migrationStalls) && w.canMigrate(from, to) {
+		copies := w.now < copied || w.hasFor(g, migrationStalls)
+		if g.running && copies && w.canMigrate(from, to) {
 			w.afterOn(from, tick, finish)
 			return
 		}
@@ -73,7 +75,7 @@ func (w *world) canMigrate(from, to *node) bool {
 func (w *world) handOver(g *guest, to *node) bool {
 	from := g.node
 	if !w.canMigrate(from, to) || g.cannotMove {
-		w.endTask(from, g.migrateTask(), g, "migration aborted")
+		w.endMigration(g, "migration aborted")
 		w.holdCondition(subject{kind: migrationFailed, node: from}, 9*time.Minute)
 		w.after(time.Hour+tick, func() { w.changes++ }) // the exporter stops reporting it
 		return false
@@ -83,7 +85,7 @@ func (w *world) handOver(g *guest, to *node) bool {
 		w.shutDown(g)
 		g.excused = true
 	}
-	w.endTask(from, g.migrateTask(), g, "OK")
+	w.endMigration(g, "OK")
 	g.node = to
 	g.halted = "" // Proxmox VE resumes it
 	g.failedHere = 0
@@ -94,6 +96,27 @@ func (w *world) handOver(g *guest, to *node) bool {
 		w.stampPause(g, from)
 	}
 	return true
+}
+
+// runningMigration returns the task that moves a guest now, or nil. Only the demo lists such a task before its end.
+func (g *guest) runningMigration() *task {
+	for i, t := range g.node.tasks {
+		if t.kind == g.migrateTask() && t.vmid == g.vmid && t.status == "" {
+			return &g.node.tasks[i]
+		}
+	}
+	return nil
+}
+
+func (w *world) endMigration(g *guest, status string) {
+	t := g.runningMigration()
+	if t == nil {
+		w.endTask(g.node, g.migrateTask(), g, status)
+		return
+	}
+	t.status = status
+	t.end = w.now
+	g.node.taskChanges++
 }
 
 func (w *world) stampPause(g *guest, from *node) {

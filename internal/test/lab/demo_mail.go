@@ -62,7 +62,7 @@ func (l *Lab) storeMail(node int, to []string, client *textproto.Conn) error {
 	m.Time = time.Now()
 	m.Node = NodeName(node)
 	m.To = to
-	return writeJSON(l.messagePath(m.id()), m)
+	return writeJSON(l.messagePath(messageID(m)), m)
 }
 
 // parseMail returns the subject and the body of a mail with plain text.

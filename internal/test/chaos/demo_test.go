@@ -1,0 +1,85 @@
+package chaos
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/test/inbox"
+	"github.com/quorate/quorate/internal/test/testkit"
+)
+
+// A playedDemo is a demo whose time the test moves.
+type playedDemo struct {
+	*Demo
+	t *testing.T
+}
+
+func playDemo(t *testing.T) playedDemo {
+	t.Helper()
+	d, err := NewDemo(t.Context(), MinDemoNodes, epoch())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return playedDemo{d, t}
+}
+
+func (d playedDemo) must(err error) {
+	d.t.Helper()
+	if err != nil {
+		d.t.Fatal(err)
+	}
+}
+
+// after lets time pass, and checks the text of `quorate status`.
+func (d playedDemo) after(wait time.Duration, want ...string) {
+	d.t.Helper()
+	d.must(d.Advance(d.t.Context(), d.clock.now.Add(wait)))
+	report, err := d.Status(d.t.Context(), "1")
+	d.must(err)
+	text := report.Text()
+	for _, part := range want {
+		if !strings.Contains(text, part) {
+			d.t.Errorf("the status lacks %q:\n%s", part, text)
+		}
+	}
+	if strings.Contains(text, "not in the model") || report.OK() && report.NotRead != nil {
+		d.t.Errorf("the demo does not answer a request of the status:\n%s", text)
+	}
+}
+
+func TestDemoMigratesAndRecoversFromALostNode(t *testing.T) {
+	d := playDemo(t)
+	d.after(0, "lab: healthy", "survives the loss of any one node")
+	_, err := d.Migrate("mail", "2")
+	d.must(err)
+	d.after(30*time.Second, "lab: healthy", "vm:100 (mail) from pve1 to pve2", "4.2 GiB of 8.0 GiB", ", converging")
+	d.after(40*time.Second, "lab: healthy", "5 running guests", "migrated, paused for at least 48ms")
+	if sent := d.Messages(); len(sent) > 0 {
+		t.Errorf("a healthy cluster has sent %v", sent)
+	}
+	d.must(d.Inject("node-down", "3"))
+	d.after(time.Minute, "pve3 is offline", "vm:103 (db1)")
+	d.must(d.Heal())
+	d.after(5*time.Minute, "lab: healthy")
+	for _, subject := range []string{"CRITICAL Node pve3 is down", "Solved"} {
+		if !slices.ContainsFunc(d.Messages(), func(m inbox.Message) bool { return strings.HasPrefix(m.Subject, subject) }) {
+			t.Errorf("no message %q in %v", subject, d.Messages())
+		}
+	}
+}
+
+func TestEachFaultOfTheDemoIsShownAndRepaired(t *testing.T) {
+	testkit.Slow(t)
+	examples := strings.NewReplacer("NODE", "2", "LINK", "1", "OSD", "0", "VMID", "110")
+	for _, f := range DemoFaults() {
+		t.Run(f.Name, func(t *testing.T) {
+			d := playDemo(t)
+			d.must(d.Inject(f.Name, strings.Fields(examples.Replace(f.Args))...))
+			d.after(time.Minute, "NOT HEALTHY")
+			d.must(d.Heal(f.Name))
+			d.after(5*time.Minute, "lab: healthy")
+		})
+	}
+}
