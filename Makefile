@@ -24,7 +24,7 @@ help: ## list the targets
 
 build: ## build bin/quorate and bin/quorate-lab
 	@.ci/deps build
-	$(BUILD) ./cmd/...
+	$(BUILD) ./cmd/*/
 
 deb: build ## build the Debian package bin/quorate_VERSION_ARCH.deb for the Debian release of this machine
 	@.ci/licences >bin/LICENSES.txt
@@ -47,9 +47,19 @@ stages:
 	  echo "== make $$stage took $$((SECONDS - begun)) s"; \
 	done
 
-test: ## run lint, the quick tests, and then the main job on real daemons
+test: ## run lint, the quick tests, and then the main job on real daemons; without root, only test-simulated
+ifeq ($(shell id -u),0)
 	@.ci/deps build lab
-	$(call STAGES,vet short main-labs)
+	$(call STAGES,vet short test-simulated main-labs)
+else
+	@echo 'Without root, only the simulated demo is tested. For the other tests, run "make test" as root on Debian 12.'
+	@$(MAKE) --no-print-directory test-simulated
+endif
+
+.PHONY: test-simulated
+
+test-simulated: ## test the simulated demo as a normal user; needs only Go
+	GOFLAGS='$(TESTFLAGS)' GOGC=400 CGO_ENABLED=0 $(GO) test -vet=off -count=1 ./cmd/quorate-lab/quorate-sim
 
 test-all: test ## run `make test`, staticcheck, and all other tests, also on real daemons
 	$(call STAGES,staticcheck python static long other-labs)
@@ -210,18 +220,23 @@ bench-more: ## run the Go benchmarks, measure the pauses of 150 live migrations,
 	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -run '^TestLab(Contention|AbortedQueries)' -v ./internal/source/qemu/
 	QUORATE_LAB=required QUORATE_BENCH=1 $(TIED) $(GO) test -count=1 -timeout 90m -run '^TestLabMigrations' -v ./internal/test/acceptance/
 
-PREPARE_DEMO = GO='$(GO)' .ci/demo $(BUILD) ./cmd/quorate ./cmd/quorate-lab
+END_SIMULATED  = { [ ! -x bin/quorate-sim ] || bin/quorate-sim down; }
+PREPARE_DEMO   = $(END_SIMULATED) && GO='$(GO)' .ci/demo $(BUILD) ./cmd/quorate ./cmd/quorate-lab
+SIMULATED_DEMO = GO='$(GO)' .ci/demo-simulated $(BUILD) ./cmd/quorate-lab/quorate-sim && exec bin/quorate-sim demo $(DEMO_FLAGS)
+# It ends with make until it is up.
+REAL_DEMO      = exec setpriv --pdeathsig TERM bin/quorate-lab demo $(DEMO_FLAGS)
 
-demo: ## start a cluster on this machine, with exporters and pagers, and print a tour (docs/01-try.md)
-	@$(PREPARE_DEMO)
-	@exec setpriv --pdeathsig TERM bin/quorate-lab demo # ends with make until it is up
+demo: ## start a cluster on this machine, and print a tour: make demo [SIMULATED=1] [DEMO_FLAGS=--help] (docs/01-try.md)
+	@case '$(SIMULATED)' in 0) true ;; '') .ci/real-daemons ;; *) false ;; esac; \
+	if [ $$? = 0 ]; then $(PREPARE_DEMO) && $(REAL_DEMO); else $(SIMULATED_DEMO); fi
 
 demo-empty: ## start empty machines on this machine, to try quorate provision
-	@$(PREPARE_DEMO)
-	@exec setpriv --pdeathsig TERM bin/quorate-lab demo --empty
+	@[ '$(SIMULATED)' = 0 ] || .ci/real-daemons || { echo '"make demo" works without them.'; exit 1; }
+	@$(PREPARE_DEMO) && $(REAL_DEMO) --empty
 
 demo-down: ## remove the demo
-	@bin/quorate-lab down
+	@$(END_SIMULATED)
+	@[ ! -x bin/quorate-lab ] || bin/quorate-lab down
 
 docs: ## generate docs/reference/metrics.md, docs/reference/spec.md, docs/reference/preflight.md and the lists of alerts
 	$(GO) test ./collector -run TestMetricsDocIsCurrent -update
