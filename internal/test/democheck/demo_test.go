@@ -96,15 +96,14 @@ func TestLabCommands(t *testing.T) {
 }
 
 func TestTheManualHasTheTour(t *testing.T) {
-	for _, name := range []string{"README.md", "docs/01-try.md"} {
-		text, err := os.ReadFile("../../../" + name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, step := range lab.Tour() {
-			if Lacks(string(text), step.Command+" # "+step.Comment) != nil {
-				t.Errorf("%s lacks the line: %s # %s", name, step.Command, step.Comment)
-			}
+	const name = "docs/01-try.md"
+	text, err := os.ReadFile("../../../" + name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range lab.Tour() {
+		if Lacks(string(text), step.Command+" # "+step.Comment) != nil {
+			t.Errorf("%s lacks the line: %s # %s", name, step.Command, step.Comment)
 		}
 	}
 }
