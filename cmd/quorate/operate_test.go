@@ -59,7 +59,7 @@ func TestOperationsEndWithTheirExitCodes(t *testing.T) {
 		{"a plan of a rolling update", nil, []string{"rolling-update", "-f", file, "--plan"}, 0, "1. pve2: 1 update, no reboot"},
 		{"a rolling update that nobody confirms", nil, []string{"rolling-update", "-f", file}, exitFailed, "add --yes"},
 		{"a rolling update of a node there is not", nil, []string{"rolling-update", "-f", file, "--plan", "--nodes", "pve9"}, exitSyntax, "the cluster has no node pve9"},
-		{"no such way to reboot", nil, []string{"rolling-update", "-f", file, "--reboot=maybe"}, exitSyntax, "auto,always,never"},
+		{"no such way to reboot", nil, []string{"rolling-update", "-f", file, "--reboot=maybe"}, exitSyntax, "use auto, always or never"},
 		{"no VMID", nil, []string{"maintenance", "enable", "pve1", "-f", file, "--leave", "a/b"}, exitSyntax, "is not a guest"},
 		{"an unknown name of a guest", nil, []string{"maintenance", "enable", "pve1", "-f", file, "--leave", "nosuch"}, exitSyntax, "the cluster has no guest nosuch"},
 		{"maintenance that is not on", nil, []string{"maintenance", "disable", "pve1", "-f", file}, 0, "nothing was changed"},

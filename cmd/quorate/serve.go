@@ -35,7 +35,8 @@ func newServeCommand(app *kingpin.Application, log *promslog.Config) (subcommand
 	c.Flag("cluster-scope", "Select the nodes that export metrics of the whole cluster: all, leader (the online node with the lowest node ID, if there is quorum) or none.").
 		Default(string(collector.ScopeAll)).EnumVar((*string)(&p.Clusters), string(collector.ScopeAll), string(collector.ScopeLeader), string(collector.ScopeNone))
 	p.Web = toolkit.AddFlags(c, ":9921")
-	c.GetFlag("web.config.file").PlaceHolder("FILE")
+	c.GetFlag("web.listen-address").Help("Listen on this address, such as :9921 or [::1]:9921. Repeat the flag for more addresses.")
+	c.GetFlag("web.config.file").Help("Read the settings for TLS and logins from this file, in the format of Prometheus's exporter-toolkit.").PlaceHolder("FILE")
 	durationVar(c.Flag("web.timeout-offset", "Respond this much earlier than the scrape timeout that Prometheus sends.").Default("250ms"), &p.Offset)
 	durationVar(c.Flag("web.default-timeout", "Use this timeout for requests without a timeout header.").Default("10s"), &p.DefaultTimeout)
 	c.Flag("web.max-requests", "Limit the number of different requests that are answered at the same time. Other requests wait; equal requests share one answer.").Default("8").IntVar(&p.Requests)
