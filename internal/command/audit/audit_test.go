@@ -254,13 +254,13 @@ func TestStaleBootPartitions(t *testing.T) {
 }
 
 func TestTheManualNamesEachRisk(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/05-status.md")
+	manual, err := os.ReadFile("../../../docs/reference/risks.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range Risks() {
 		if !strings.Contains(string(manual), "`"+string(r.Name)+"`") {
-			t.Errorf("docs/05-status.md does not have %s", r.Name)
+			t.Errorf("docs/reference/risks.md does not have %s", r.Name)
 		}
 	}
 	for _, name := range Acceptable() {

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// The limits of the services, which docs/11-limits.md lists. A service refuses a longer message, or shows it as an attachment.
+// The limits of the services, which docs/reference/files.md lists. A service refuses a longer message, or shows it as an attachment.
 const (
 	maxTitle       = 250    // characters: Pushover allows 250, Discord 256 and ntfy 1,024 bytes
 	maxZulipTitle  = 60     // characters of a topic

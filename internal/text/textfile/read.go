@@ -7,7 +7,7 @@ import (
 	"os"
 )
 
-// Limits of the size of files, in bytes. docs/11-limits.md lists them.
+// Limits of the size of files, in bytes. docs/reference/files.md lists them.
 const (
 	// MaxCluster allows 5,000 guests with several disks each.
 	MaxCluster = 8 << 20

@@ -9,7 +9,7 @@ import (
 	"github.com/quorate/quorate/internal/text/textfile"
 )
 
-// docs/11-limits.md lists these limits.
+// docs/reference/files.md lists these limits.
 const (
 	// maxDepth is much more than a real file needs. The time of the parser grows with the square of the depth.
 	maxDepth = 200
