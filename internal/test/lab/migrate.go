@@ -155,6 +155,9 @@ func (l *Lab) migrate(ctx context.Context, id, to int, o MigrateOptions, upid st
 		return MigrationResult{}, err
 	}
 	defer unlock()
+	if upid != "" && o.Bandwidth == 0 {
+		o.Bandwidth = vm.MigrateSpeed << 20
+	}
 	if upid == "" {
 		reply, err := l.callPVE(ctx, "begin", pveCall{VM: vm.VMOptions, Node: to})
 		if err != nil {

@@ -29,6 +29,7 @@ type VMOptions struct {
 	MemoryMiB       int    // 0: 64
 	WorkingSetPages int    // pages of 4 KiB that the guest uses; 0: 4096
 	DirtyPagesPerMs int    // pages of these that it writes each millisecond
+	MigrateSpeed    int64  // limits the migrations that Proxmox VE starts, in MiB per second; 0: no limit
 	LocalDisk       bool   // the disk is a file, also if the lab has Ceph
 }
 
@@ -294,7 +295,11 @@ func (l *Lab) vmState(ctx context.Context, id int) (string, error) {
 
 // demoVMs are a quiet VM, and one that writes so fast that its migrations take several passes and about ten seconds.
 func demoVMs() []VMOptions {
-	return []VMOptions{{ID: 110, Name: "quiet"}, {ID: 111, Name: "busy", MemoryMiB: 96, WorkingSetPages: 16384, DirtyPagesPerMs: 2}}
+	return []VMOptions{
+		{ID: 110, Name: "quiet"},
+		// Without a limit, its migration takes a second, and cannot be watched.
+		{ID: 111, Name: "busy", MemoryMiB: 96, WorkingSetPages: 16384, DirtyPagesPerMs: 2, MigrateSpeed: 8},
+	}
 }
 
 // nextNode is the next node that is up, or the same one if there is no other.
