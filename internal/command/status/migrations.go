@@ -15,9 +15,9 @@ import (
 func readMigrations(ctx context.Context, c *operation.Cluster, r *Report, tasks []pve.Task) {
 	ctx, cancel := context.WithTimeout(ctx, nodeLimit)
 	defer cancel()
-	tasks = slices.DeleteFunc(slices.Clone(tasks), pve.Task.Failed) // they are in Report.Failed
+	tasks = slices.DeleteFunc(migration.Current(tasks, r.At), pve.Task.Failed) // they are in Report.Failed
 	follower := migration.Follower{API: func(string) pve.API { return c.Nodes.API(r.Reader) }, Now: c.Clock.Now}
-	r.Migrations = follower.Read(ctx, migration.Current(tasks, r.At), r.state)
+	r.Migrations = follower.Read(ctx, tasks, r.state)
 }
 
 func (r *Report) migrationSection() (s cluster.Section) {

@@ -31,7 +31,7 @@ func Current(tasks []pve.Task, now time.Time) []pve.Task {
 		case !pve.MigratesGuest(t.Type):
 		case t.Runs():
 			running = append(running, t)
-		case now.Sub(t.End()).Abs() < endedFor:
+		case now.Sub(t.End()).Abs() < endedFor && !migratedAgain(t, tasks):
 			ended = append(ended, t)
 		}
 	}
@@ -40,6 +40,13 @@ func Current(tasks []pve.Task, now time.Time) []pve.Task {
 	})
 	slices.SortFunc(ended, func(a, b pve.Task) int { return cmp.Or(b.End().Compare(a.End()), cmp.Compare(a.UPID, b.UPID)) })
 	return append(running, ended[:min(len(ended), endedShown)]...)
+}
+
+// migratedAgain reports whether a later migration of the guest has made the result of a task outdated.
+func migratedAgain(t pve.Task, tasks []pve.Task) bool {
+	return slices.ContainsFunc(tasks, func(later pve.Task) bool {
+		return later.Type == t.Type && later.ID == t.ID && later.StartTime.V > t.StartTime.V
+	})
 }
 
 // A Cluster has the guests and nodes of migrations. cluster.State is one.

@@ -83,6 +83,16 @@ func TestARecoveredGuestDoesNotMigrate(t *testing.T) {
 	}
 }
 
+func TestOnlyTheLastMigrationOfAGuestIsCurrent(t *testing.T) {
+	s := newFakeSource()
+	earlier := s.task
+	earlier.Status = "OK"
+	earlier.StartTime.V -= 30
+	if got := Current([]pve.Task{earlier, s.task}, s.now); len(got) != 1 || !got[0].Runs() {
+		t.Error(got)
+	}
+}
+
 func TestNewLinesCountWhateverTheClockOfTheNode(t *testing.T) {
 	s := newFakeSource()
 	s.read(t)
