@@ -2,6 +2,7 @@ package operation
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"net/url"
 	"slices"
@@ -36,12 +37,16 @@ func (l *longLog) Do(_ context.Context, _, path string, _ pve.Params, out any) e
 	if err != nil {
 		return err
 	}
-	rows := out.(*[]pve.Settings)
+	rows := []pve.Settings{}
 	for n := start; n < min(start+limit, l.lines); n++ {
-		*rows = append(*rows, pve.Settings{"t": fmt.Sprint("line ", n+1, l.suffix)})
+		rows = append(rows, pve.Settings{"t": fmt.Sprint("line ", n+1, l.suffix)})
 		l.sent++
 	}
-	return nil
+	text, err := json.Marshal(rows)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, out)
 }
 
 func TestLogReaderReadsEachLineOnce(t *testing.T) {

@@ -3,6 +3,7 @@
 // the answer, and then changes only what differs on the screen. So scroll positions, focus and selected text stay.
 
 const refreshEvery = 10000;
+const migrationRefreshEvery = 3000;
 const exporterPort = "9921";
 const mostRows = 200; // before the fold of a table. A browser needs about a second to lay out 5,000 rows.
 const search = document.getElementById("search");
@@ -211,7 +212,7 @@ async function refresh(signal) {
     document.body.classList.add("stale");
   }
   document.body.classList.remove("paused");
-  setTimeout(refresh, refreshEvery, signal);
+  setTimeout(refresh, document.querySelector(".migration progress") ? migrationRefreshEvery : refreshEvery, signal);
 }
 
 // restart marks the values as outdated, and refreshes them if the page is visible. A hidden page sends no requests. It is marked
