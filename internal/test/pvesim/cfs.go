@@ -130,14 +130,18 @@ func (c *Cluster) WriteEtcPVE(i int, dir string) error {
 	c.mu.Lock()
 	n := c.node(i)
 	files, now, earlier := n.etcPVE(), c.now, n.written
+	if files != nil {
+		files[".version"] = n.versions.file(n, files)
+	}
 	n.written = map[string]bool{}
 	for name := range files {
 		n.written[name] = true
 	}
 	c.mu.Unlock()
+	versions := takeVersions(files)
 	errs := []error{writeFiles(dir, files, now)}
 	for name := range earlier {
-		if _, stays := files[name]; !stays {
+		if _, stays := files[name]; !stays && versions[name] == "" {
 			errs = append(errs, os.RemoveAll(filepath.Join(dir, name)))
 		}
 	}
@@ -150,6 +154,7 @@ func (c *Cluster) WriteEtcPVE(i int, dir string) error {
 			return os.Remove(p)
 		}))
 	}
+	errs = append(errs, writeFiles(dir, versions, now))
 	return errors.Join(errs...)
 }
 

@@ -41,6 +41,7 @@ type guestConf struct {
 	cpu     float64
 	disk    int64
 	used    int64 // memory; 0: half
+
 }
 
 // process is that of a running guest.

@@ -81,6 +81,7 @@ type node struct {
 
 	localHTTP func(url string) (string, error) // see ServeLocal
 	written   map[string]bool                  // the files of the last WriteEtcPVE
+	versions  cfsVersions                      // of these files
 	journal   []logged                         // see Log
 }
 
