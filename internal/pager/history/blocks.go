@@ -17,10 +17,21 @@ const (
 	guestsPerQuery = 200
 )
 
-// guestStates is a question about guests. Each series of an answer is one state of the guest in its label id.
+// guestStates is a question about guests. Each series of an answer is about the guest in its label id.
 type guestStates struct {
 	inBlock string // expression for the states in a block; BLOCK stands for its duration
-	atStep  string // expression for the state at one step; GUESTS stands for a matcher of the label id
+	metric  string
+	atStep  string // expression for the state at one step; %s stands for the current series of the metric
+
+	// statesOf turns the runs of both expressions into spans whose labels are one state.
+	statesOf func(runs []span) []span
+}
+
+// runs returns the runs of the states of the guests that a matcher selects.
+func (q guestStates) runs(ctx context.Context, r reader, matcher string) ([]span, error) {
+	selector := q.metric + "{" + matcher + "}"
+	mayBeOld := fmt.Sprintf("%s unless present_over_time(%[1]s[%dms])", selector, scrapeInterval.Milliseconds()-1)
+	return r.runsInLastScrape(ctx, selector, mayBeOld, func(series string) string { return fmt.Sprintf(q.atStep, fromQuorum(series)) })
 }
 
 // blockEnd returns the time of the last step of a block. Blocks are counted back from the end of the period, from 0.
@@ -72,7 +83,7 @@ func (r reader) readBlocks(ctx context.Context, q guestStates) (map[string][]blo
 		runs = append(runs, more...)
 	}
 	guests := map[string][]blockSpan{}
-	for _, s := range coarse.join(runs) {
+	for _, s := range coarse.join(q.statesOf(runs)) {
 		id := s.label("id")
 		guests[id] = append(guests[id], blockSpan{state: s, oldest: r.blockOf(s.from), newest: r.blockOf(s.to.Add(-coarse.step))})
 	}
@@ -97,11 +108,11 @@ func (r reader) refine(ctx context.Context, q guestStates, blocks map[string][]b
 			parts = append(parts, r.steadyParts(s, exact)...)
 		}
 	}
-	read, err := r.readSteps(ctx, q.atStep, changed)
+	read, err := r.eachBlock(changed, func(block reader, matcher string) ([]span, error) { return q.runs(ctx, block, matcher) })
 	if err != nil {
 		return nil, err
 	}
-	return r.join(append(parts, read...)), nil
+	return r.join(append(parts, q.statesOf(read)...)), nil
 }
 
 // changingBlocks returns the blocks in which a state of a guest begins or ends, or in which it has several.
@@ -139,14 +150,21 @@ func (r reader) steadyParts(s blockSpan, except map[int]bool) []span {
 	return parts
 }
 
-// readSteps returns the runs of an expression for some guests in some blocks.
+// readSteps returns the runs of an expression for some guests in some blocks. GUESTS stands for their matcher.
 func (r reader) readSteps(ctx context.Context, expr string, guests map[int][]string) ([]span, error) {
+	return r.eachBlock(guests, func(block reader, matcher string) ([]span, error) {
+		return block.runs(ctx, strings.ReplaceAll(expr, "GUESTS", matcher))
+	})
+}
+
+// eachBlock calls read for the guests of each block, and returns all runs.
+func (r reader) eachBlock(guests map[int][]string, read func(block reader, matcher string) ([]span, error)) ([]span, error) {
 	var all []span
 	for _, block := range slices.Sorted(maps.Keys(guests)) {
 		ids := slices.Compact(slices.Sorted(slices.Values(guests[block])))
 		for some := range slices.Chunk(ids, guestsPerQuery) {
 			matcher := fmt.Sprintf("cluster=%q, id=~%q", r.cluster, strings.Join(some, "|"))
-			runs, err := r.block(block).runs(ctx, strings.ReplaceAll(expr, "GUESTS", matcher))
+			runs, err := read(r.block(block), matcher)
 			if err != nil {
 				return nil, err
 			}

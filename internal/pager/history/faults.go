@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/parallel"
@@ -30,57 +29,30 @@ func (b *builder) readFault(f fault) []span {
 	return b.join(slices.Concat(found...))
 }
 
-// faultRuns returns the runs of a fault on one pager. It uses the slow inLastScrape only where a series with the fault has fewer
-// samples than its target has scrapes. No other series can have an old value.
+// faultRuns returns the runs of a fault on one pager.
 func (r reader) faultRuns(ctx context.Context, f fault, onlyWhileRunning bool) ([]span, error) {
-	var all []span
-	read := func(part reader, series string) error {
+	exprOf := func(series string) string {
 		// Right after a restart, the last scrape is one from before it.
 		expr := fmt.Sprintf(`group by (%s) ((%s) == %d unless on (cluster, job, instance) (up unless last_over_time(up[75s]) == 1))`, f.by, series, f.value)
 		if onlyWhileRunning {
-			expr = r.whileRunning(expr)
+			return r.whileRunning(expr)
 		}
-		runs, err := part.runs(ctx, expr)
-		all = append(all, runs...)
-		return err
+		return expr
 	}
+	// Only a series with fewer samples than its target has scrapes can have an old value.
+	mayBeOld := fmt.Sprintf(`%s == %d unless count_over_time(%[1]s[5m])
+		>= on (cluster, job, instance) group_left () sum by (cluster, job, instance) (count_over_time(up[5m]))`, f.selector, f.value)
 	faulty, err := r.timesOf(ctx, fmt.Sprintf(`%s == %d`, f.selector, f.value))
 	if err != nil {
 		return nil, err
 	}
+	var all []span
 	for _, s := range faulty {
-		incomplete, err := r.between(s.from, s.to).timesOf(ctx, fmt.Sprintf(`%s == %d unless count_over_time(%[1]s[5m])
-			>= on (cluster, job, instance) group_left () sum by (cluster, job, instance) (count_over_time(up[5m]))`, f.selector, f.value))
+		runs, err := r.between(s.from, s.to).runsInLastScrape(ctx, f.selector, mayBeOld, exprOf)
 		if err != nil {
 			return nil, err
 		}
-		next := s.from
-		for _, doubt := range incomplete {
-			if err := read(r.between(next, doubt.from), f.selector); err != nil {
-				return nil, err
-			}
-			exact := r.between(doubt.from, doubt.to)
-			exact.part = blockSteps
-			if err := read(exact, inLastScrape(f.selector)); err != nil {
-				return nil, err
-			}
-			next = doubt.to
-		}
-		if err := read(r.between(next, s.to), f.selector); err != nil {
-			return nil, err
-		}
+		all = append(all, runs...)
 	}
 	return all, nil
-}
-
-// timesOf returns the times in which an expression has any result. They include pauses that are not worth a further query.
-func (r reader) timesOf(ctx context.Context, expr string) ([]span, error) {
-	runs, err := r.runs(ctx, "group("+expr+")")
-	return bridged(runs, func(pause span) bool { return pause.length() < blockSteps*r.step }), err
-}
-
-// between returns a reader for the steps from one step until right before another.
-func (r reader) between(from, to time.Time) reader {
-	r.from, r.to = from, to.Add(-r.step)
-	return r
 }

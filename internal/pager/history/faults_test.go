@@ -25,6 +25,32 @@ func (s *slowSteps) QueryRange(ctx context.Context, expr string, steps v1.Range,
 	return s.API.QueryRange(ctx, expr, steps, options...)
 }
 
+func TestAGuestNeedsTimestampsOnlyAfterItsLastSample(t *testing.T) {
+	n := newNight(t)
+	n.add(`placed{job="proxmox",instance="pve1:9921",node="pve1"}`, at(0, 1), at(30, nan))
+	n.add(`placed{job="proxmox",instance="pve1:9921",node="pve2"}`, at(30, 1))
+	connection, err := api.NewClient(api.Config{Address: n.serve(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	slow := &slowSteps{API: v1.NewAPI(connection)}
+	r := newReader(slow, n.begin, n.begin.Add(59*time.Minute-scrapeInterval))
+	runs, err := guestStates{metric: "placed", atStep: "max by (node) (%s)"}.runs(t.Context(), r, `node!=""`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got [][2]float64
+	for _, s := range r.join(runs) {
+		got = append(got, [2]float64{s.from.Sub(n.begin).Minutes(), s.to.Sub(n.begin).Minutes()})
+	}
+	if d := cmp.Diff([][2]float64{{0, 30}, {30, 59}}, got); d != "" {
+		t.Error(d)
+	}
+	if slow.count > 20 {
+		t.Errorf("%d steps with timestamp(), want at most 20", slow.count)
+	}
+}
+
 func TestAFaultNeedsTimestampsOnlyNearMissingSamples(t *testing.T) {
 	n := newNight(t)
 	cases := []struct {

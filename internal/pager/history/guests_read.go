@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/prometheus/common/model"
+
 	"github.com/quorate/quorate/internal/pve"
 )
 
@@ -14,15 +16,16 @@ func (r reader) allGuests() string {
 	return fmt.Sprintf(`{cluster=%q, id=~"(qemu|lxc)/.+"}`, r.cluster)
 }
 
-// fromQuorum leaves out the old values of a selector: those that were not in the last scrape, those of a node without quorum, and those of
-// a minority that has forced its quorum beside other nodes. The source pve is also down if only the requests of another collector fail.
-func fromQuorum(selector string) string {
-	return inLastScrape(selector) + `
-	unless on (cluster, instance) (up{job="proxmox"} == 0 or pve_up{id=~"cluster/.+"} == 0)
-	unless on (cluster, instance) (quorate_source_up{source="pve"} == 0 unless on (cluster, instance) quorate_scrape_collector_success{collector="pve"} == 1)
-	unless on (cluster, instance) (
-		2 * corosync_total_votes <= corosync_configured_votes
-		and corosync_quorum_votes < on (cluster) group_left () max by (cluster) (corosync_quorum_votes)
+// fromQuorum leaves out the values of a node without quorum, and those of a minority that has forced its quorum beside other nodes.
+// The source pve is also down if only the requests of another collector fail.
+func fromQuorum(series string) string {
+	return series + ` unless on (cluster, instance) (
+		up{job="proxmox"} == 0 or pve_up{id=~"cluster/.+"} == 0
+		or (quorate_source_up{source="pve"} == 0 unless on (cluster, instance) quorate_scrape_collector_success{collector="pve"} == 1)
+		or (
+			2 * corosync_total_votes <= corosync_configured_votes
+			and corosync_quorum_votes < on (cluster) group_left () max by (cluster) (corosync_quorum_votes)
+		)
 	)`
 }
 
@@ -48,15 +51,17 @@ type lostGuest struct {
 
 // readGuests reads the facts about guests. outages are those of nodes.
 func (r reader) readGuests(ctx context.Context, outages []span) (guestFacts, error) {
-	guestUp := `max by (cluster, id) (` + fromQuorum(`pve_up{GUESTS}`) + `)`
 	running := guestStates{
-		inBlock: `label_replace(min by (cluster, id) (min_over_time(pve_up` + r.allGuests() + `[BLOCK])` + hadQuorum + `) == 0, "state", "off", "", "")
-			or label_replace(max by (cluster, id) (max_over_time(pve_up` + r.allGuests() + `[BLOCK])` + hadQuorum + `) == 1, "state", "on", "", "")`,
-		atStep: `label_replace(` + guestUp + ` == 0, "state", "off", "", "") or label_replace(` + guestUp + ` == 1, "state", "on", "", "")`,
+		inBlock:  `avg by (cluster, id) (avg_over_time(pve_up` + r.allGuests() + `[BLOCK])` + hadQuorum + `)`,
+		metric:   "pve_up",
+		atStep:   `max by (cluster, id) (%s)`,
+		statesOf: onAndOff,
 	}
 	placed := guestStates{
-		inBlock: `max by (cluster, id, node, name) (present_over_time(pve_guest_info` + r.allGuests() + `[BLOCK])` + hadQuorum + `)`,
-		atStep:  `max by (cluster, id, node, name) (` + fromQuorum(`pve_guest_info{GUESTS}`) + `)`,
+		inBlock:  `max by (cluster, id, node, name) (present_over_time(pve_guest_info` + r.allGuests() + `[BLOCK])` + hadQuorum + `)`,
+		metric:   "pve_guest_info",
+		atStep:   `max by (cluster, id, node, name) (%s)`,
+		statesOf: func(runs []span) []span { return runs },
 	}
 	var f guestFacts
 	steady, err := r.readSteady(ctx, "guests", leastOfGuests)
@@ -114,6 +119,24 @@ func (r reader) readGuests(ctx context.Context, outages []span) (guestFacts, err
 		}
 	}
 	return f, r.readReasons(ctx, &f)
+}
+
+// onAndOff gives the label state to runs of pve_up. An average between 0 and 1 has both states.
+func onAndOff(runs []span) (states []span) {
+	add := func(run span, state model.LabelValue) {
+		run.labels = run.labels.Clone()
+		run.labels["state"] = state
+		states = append(states, run)
+	}
+	for _, run := range runs {
+		if run.value < 1 {
+			add(run, "off")
+		}
+		if run.value > 0 {
+			add(run, "on")
+		}
+	}
+	return states
 }
 
 // lastRun returns the end of the last time before t in which a guest ran. It is zero if the guest was never seen running.

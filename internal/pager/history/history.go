@@ -491,9 +491,13 @@ func (b *builder) firing() (all []span) {
 		unless (ALERTS{alertname="ClusterQuorumLost"} and on (cluster) quorate:cluster_quorate == 1))`
 	// Prometheus repeats an alert for 5 minutes if it has ended during a restart. Quorate's alerts, which have a subject, are
 	// stored at least once a minute.
-	old := b.whileRunning(fmt.Sprintf("%s unless present_over_time(%[1]s[%ds])", `ALERTS{subject!=""}`, (together-time.Second)/time.Second))
+	old := fmt.Sprintf("%s unless present_over_time(%[1]s[%ds])", `ALERTS{subject!=""}`, (together-time.Second)/time.Second)
 	read := func(expr string) []span { return b.read("max without (alertstate) (" + expr + ")") }
 	repeats := read(old)
+	if len(repeats) > 0 { // whileRunning reads each step of each node
+		old = b.whileRunning(old)
+		repeats = read(old)
+	}
 	active := bridged(read(alerts+" unless ("+old+")"), func(pause span) bool { return isBrief(pause) && !b.sawEnd(pause, repeats) })
 	last := map[int]int{} // index in all, by index in active
 	for _, s := range read(alerts + ` and ALERTS{alertstate="firing"} unless (` + old + ")") {

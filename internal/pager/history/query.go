@@ -191,11 +191,3 @@ func (r reader) vector(ctx context.Context, expr string, at time.Time) (model.Ve
 	value, _, _, err := api.Query(ctx, expr, at)
 	return answer[model.Vector](value, err)
 }
-
-// inLastScrape leaves out the values of a selector that were not in the last scrape of their target. Prometheus repeats a series for
-// 5 minutes if it has ended during a restart of Prometheus.
-//
-// It is for queries of at most blockSteps steps: for timestamp(), Prometheus 2.42 reads each series from its start again at each step.
-func inLastScrape(selector string) string {
-	return fmt.Sprintf(`%s unless (timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up)))`, selector)
-}

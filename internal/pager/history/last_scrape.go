@@ -1,0 +1,56 @@
+package history
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// inLastScrape leaves out the values of a selector that were not in the last scrape of their target. Prometheus repeats a series for
+// 5 minutes if it has ended during a restart of Prometheus.
+//
+// It is for queries of at most blockSteps steps: for timestamp(), Prometheus 2.42 reads each series from its start again at each step.
+func inLastScrape(selector string) string {
+	return fmt.Sprintf(`%s unless (timestamp(%[1]s) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up)))`, selector)
+}
+
+// runsInLastScrape returns the runs of exprOf(inLastScrape(selector)). It uses that slow form only at the steps at which the
+// expression mayBeOld has a result.
+func (r reader) runsInLastScrape(ctx context.Context, selector, mayBeOld string, exprOf func(series string) string) ([]span, error) {
+	doubts, err := r.timesOf(ctx, mayBeOld)
+	if err != nil {
+		return nil, err
+	}
+	var all []span
+	read := func(part reader, series string) error {
+		runs, err := part.runs(ctx, exprOf(series))
+		all = append(all, runs...)
+		return err
+	}
+	rest := r
+	for _, doubt := range doubts {
+		if err := read(r.between(rest.from, doubt.from), selector); err != nil {
+			return nil, err
+		}
+		exact := r.between(doubt.from, doubt.to)
+		exact.part = blockSteps
+		if err := read(exact, inLastScrape(selector)); err != nil {
+			return nil, err
+		}
+		rest.from = doubt.to
+	}
+	err = read(rest, selector)
+	return all, err
+}
+
+// timesOf returns the times in which an expression has any result. They include pauses that are not worth a further query.
+func (r reader) timesOf(ctx context.Context, expr string) ([]span, error) {
+	runs, err := r.runs(ctx, "group("+expr+")")
+	return bridged(runs, func(pause span) bool { return pause.length() < blockSteps*r.step }), err
+}
+
+// between returns a reader for the steps from one step until right before another.
+func (r reader) between(from, to time.Time) reader {
+	r.from, r.to = from, to.Add(-r.step)
+	return r
+}
