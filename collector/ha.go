@@ -68,6 +68,9 @@ var haServiceNumbers = newFields([]string{"id"}, []field[pve.HAService]{
 		"Number of nodes on which all attempts to start the guest have failed since it last ran."},
 })
 
+// haStateNumbers are those that readLossState reads.
+var haStateNumbers = haServiceNumbers.only("pve_ha_service_failed_starts")
+
 func HASpec() Spec {
 	// A failover usually takes about 140 s, or 200 s if the master was on the lost node.
 	durations := newDurations(haFailoverDuration, 60, 90, 120, 150, 180, 210, 240, 300, 420, 600, 900, 1800, 3600)
@@ -111,13 +114,17 @@ func addHAStates(m *Metrics, h pve.HA, d demand) {
 	for _, n := range h.Nodes {
 		addHAState(m, haState, "node/"+n.Name, n.State, haNodeStates)
 	}
+	numbers := haServiceNumbers
+	if d.noCopies {
+		numbers = haStateNumbers
+	}
 	for _, s := range h.Services {
 		id := s.ID()
 		addHAState(m, haState, id, s.State, d.statesOf(haState, id, s.State, haServiceStates))
 		if s.Requested != "" {
 			addHAState(m, haRequestedState, id, s.Requested, d.statesOf(haRequestedState, id, s.Requested, haRequestedStates))
 		}
-		haServiceNumbers.add(m, s, id)
+		numbers.add(m, s, id)
 		if s.Known && s.Node != "" {
 			m.Add(haServiceNode, 1, id, s.Node)
 		}

@@ -153,15 +153,23 @@ func (m *Metrics) addPVE(d pveData) {
 		m.Add(pveQDeviceInfo, 1, cluster, string(q["Model"]), string(q["Algorithm"]), string(q["QNetd host"]), string(q["Tie-breaker"]), string(q["State"]))
 	}
 	if d.notBackedUp != nil {
-		for _, g := range *d.notBackedUp {
-			m.Add(pveNotBackedUpInfo, 1, pve.GuestID{Kind: g.Type, VMID: int(g.VMID.V)}.Label())
-		}
+		uncovered := *d.notBackedUp
+		m.addOnDemand(func(m *Metrics, d demand) { m.addNotBackedUp(uncovered, d) })
 		if cluster == "" && len(d.status.Nodes) == 1 {
 			cluster = "cluster/" + d.status.Nodes[0].Name // as prometheus-pve-exporter does
 		}
 		if cluster != "" {
 			m.Add(pveNotBackedUp, float64(len(*d.notBackedUp)), cluster)
 		}
+	}
+}
+
+func (m *Metrics) addNotBackedUp(guests []pve.UncoveredGuest, d demand) {
+	if d.noCopies {
+		return
+	}
+	for _, g := range guests {
+		m.Add(pveNotBackedUpInfo, 1, pve.GuestID{Kind: g.Type, VMID: int(g.VMID.V)}.Label())
 	}
 }
 
@@ -177,7 +185,7 @@ func sortedByID(all []pve.Resource) []*pve.Resource {
 
 func (m *Metrics) addPVENumbers(resources []*pve.Resource, d demand) {
 	for _, r := range resources {
-		if d.noUsage && isGuest(r) {
+		if (d.noUsage || d.noCopies) && isGuest(r) {
 			guestStateNumbers.add(m, r, r.ID)
 		} else {
 			pveNumbers.add(m, r, r.ID)

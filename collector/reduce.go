@@ -54,12 +54,15 @@ var copiesOmitted = NewGauge("quorate_scrape_copies_omitted",
 // time: the response is the same with the zero value, which builds all.
 type demand struct {
 	noUsage  bool
-	noCopies bool        // other nodes export the metrics of the collectors pve and forecast
+	noCopies bool        // other nodes export the metrics of the collectors pve, ha and forecast
 	states   *seenStates // nil for all states
 }
 
-// statesOf returns those of all states for which a guest needs a series.
+// statesOf returns those of all states for which a guest needs a series. addHAState always adds the current one.
 func (d demand) statesOf(f *Family, id, current string, all []string) (needed []string) {
+	if d.noCopies {
+		return nil
+	}
 	if d.states == nil {
 		return all
 	}
