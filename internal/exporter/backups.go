@@ -19,8 +19,14 @@ const backupsEvery = 5 * time.Second
 
 // openBackups starts the tracker of failed backups. It also works if its files do not.
 func (f *Config) openBackups(ctx context.Context, s *Sources, root *privsep.Client, log *slog.Logger) error {
+	runs := &backupRunsCopy{
+		readVersion: func(ctx context.Context) (uint64, error) { return call[uint64](ctx, root, readBackupVersion) },
+		readRuns: func(ctx context.Context) (watch.BackupRuns, error) {
+			return call[watch.BackupRuns](ctx, root, readBackupRuns)
+		},
+	}
 	sources := watch.BackupSources{
-		Runs:  privsep.NewRemote[watch.BackupRuns](root, "tasks", readBackupRuns).Read,
+		Runs:  runs.read,
 		Setup: privsep.NewRemote[watch.BackupSetup](root, "pmxcfs", readBackupSetup).Read,
 	}
 	client, err := f.PVE.Client(ctx, root, log) // its own, so that an error of another node does not count for the API of this one
@@ -45,6 +51,31 @@ func (f *Config) openBackups(ctx context.Context, s *Sources, root *privsep.Clie
 	s.FailedBackups = tracker.Failed
 	s.Loop(func(ctx context.Context) error { f.trackBackups(ctx, tracker, files, log); return nil })
 	return nil
+}
+
+// A backupRunsCopy gets the backup tasks from the root process only if they have changed. It is not safe for concurrent use.
+type backupRunsCopy struct {
+	readVersion func(context.Context) (uint64, error)
+	readRuns    func(context.Context) (watch.BackupRuns, error)
+
+	version uint64
+	runs    *watch.BackupRuns // nil before the first read
+}
+
+func (c *backupRunsCopy) read(ctx context.Context) (watch.BackupRuns, error) {
+	version, err := c.readVersion(ctx) // first, so that a change during the read causes another one
+	if err != nil {
+		return watch.BackupRuns{}, err
+	}
+	if c.runs == nil || version != c.version {
+		runs, err := c.readRuns(ctx)
+		if err != nil {
+			return watch.BackupRuns{}, err
+		}
+		c.version = version
+		c.runs = &runs
+	}
+	return *c.runs, nil
 }
 
 // trackBackups updates the tracker and saves each change, until ctx ends.

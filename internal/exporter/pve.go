@@ -119,10 +119,11 @@ func (f *PVEConfig) Client(ctx context.Context, root *privsep.Client, log *slog.
 	case err != nil && reason != "timeout" && reason != "stuck": // a file system that hangs may recover
 		return nil, err
 	}
+	trusted := privsep.NewRemote[pve.Trusted](root, "the CA of Proxmox VE", readCA) // the connections of a scrape share one read
 	return pve.New(pve.Config{
 		Endpoints: f.Endpoints(),
 		Auth:      pve.Auth{ReadToken: func(ctx context.Context) (string, error) { return call[string](ctx, root, readToken) }},
-		TLS:       pve.TLSConfig{ReadTrusted: func(ctx context.Context) (pve.Trusted, error) { return call[pve.Trusted](ctx, root, readCA) }},
+		TLS:       pve.TLSConfig{ReadTrusted: trusted.Read},
 		Log:       log,
 	})
 }

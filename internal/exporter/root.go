@@ -65,6 +65,7 @@ const (
 	openFaults0                                   // *os.File, one of the two files of the tracker
 	openFaults1                                   // *os.File, the other one
 	readBackupRuns                                // watch.BackupRuns
+	readBackupVersion                             // uint64, of these runs
 	readBackupSetup                               // watch.BackupSetup
 	openBackups0                                  // *os.File, one of the two files with the failed backups
 	openBackups1                                  // *os.File, the other one
@@ -344,6 +345,7 @@ func (f *PVEConfig) handlers(all map[privsep.Request]privsep.Handler, s *Sources
 		s.Loop(func(ctx context.Context) error { watch.Run(ctx); return nil })
 		all[readTasks] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return watch.Tasks(ctx) }, Status: stats.Status}
 		all[readBackupRuns] = privsep.Handler{Read: func(ctx context.Context) (any, error) { return watch.BackupRuns(ctx) }}
+		all[readBackupVersion] = privsep.Handler{Read: func(context.Context) (any, error) { return watch.BackupRunsVersion(), nil }}
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -166,9 +165,5 @@ func readList[T any](ctx context.Context, t *transport, path string, complete fu
 		return nil, err
 	}
 	defer res.Body.Close()
-	body := make([]byte, res.ContentLength)
-	if _, err := io.ReadFull(res.Body, body); err != nil {
-		return nil, err
-	}
-	return decodeRows(body, complete)
+	return decodeRows(res.Body.(replyBody).Bytes(), complete)
 }

@@ -1,6 +1,7 @@
 package pve
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -10,7 +11,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 )
@@ -89,7 +89,7 @@ func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.Connecti
 	}
 	return func(s tls.ConnectionState) error {
 		leaf := s.PeerCertificates[0]
-		if slices.ContainsFunc(ParseCertificates(trusted.Servers), leaf.Equal) {
+		if hasCertificate(trusted.Servers, leaf) {
 			return nil
 		}
 		o := x509.VerifyOptions{Roots: cas, Intermediates: x509.NewCertPool(), DNSName: host}
@@ -99,6 +99,16 @@ func (c TLSConfig) verifier(ctx context.Context, host string) (func(tls.Connecti
 		_, err := leaf.Verify(o)
 		return err
 	}, nil
+}
+
+// hasCertificate reports whether a PEM text has cert. Each handshake asks that, so it parses none of them.
+func hasCertificate(text []byte, cert *x509.Certificate) bool {
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		if bytes.Equal(block.Bytes, cert.Raw) {
+			return true
+		}
+	}
+	return false
 }
 
 // ParseCertificates returns the certificates in a PEM text, without those that Go refuses.

@@ -1,6 +1,7 @@
 package pve
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -96,11 +97,15 @@ func ReadFile(fsys fs.FS, name string) ([]byte, error) {
 		return nil, err
 	}
 	defer r.Close()
-	b, err := io.ReadAll(io.LimitReader(r, maxFileBytes+1))
-	if err == nil && len(b) > maxFileBytes {
+	var text bytes.Buffer
+	if info, err := r.Stat(); err == nil { // so one read is enough: each is a request to pmxcfs
+		text.Grow(int(min(max(info.Size(), 0), maxFileBytes)) + bytes.MinRead)
+	}
+	size, err := text.ReadFrom(io.LimitReader(r, maxFileBytes+1))
+	if err == nil && size > maxFileBytes {
 		return nil, fileError(TooLarge, name, fmt.Errorf("the file is larger than %d bytes", maxFileBytes))
 	}
-	return b, err
+	return text.Bytes(), err
 }
 
 // ReadFileIfExists returns nil for a file that does not exist.

@@ -213,9 +213,14 @@ func (t *transport) read(ctx context.Context, r request, endpoint *url.URL, res 
 	case int64(len(body)) > t.maxReply:
 		return t.failure(r, endpoint, TooLarge, fmt.Sprintf("the reply is larger than %d bytes: check that this is a Proxmox VE API", t.maxReply), nil)
 	}
-	res.Body, res.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+	res.Body, res.ContentLength = replyBody{bytes.NewBuffer(body)}, int64(len(body))
 	return nil
 }
+
+// A replyBody is the body of each reply of a transport. It can be used without a copy.
+type replyBody struct{ *bytes.Buffer }
+
+func (replyBody) Close() error { return nil }
 
 // readBody reads up to limit bytes. pveproxy sends the length, with which one buffer is enough.
 func readBody(res *http.Response, limit int64) ([]byte, error) {

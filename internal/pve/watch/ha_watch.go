@@ -25,6 +25,7 @@ type HAWatch struct {
 	flight  *source.Flight[HAView]
 	tracker *HATracker // used by one read at a time
 	last    atomic.Pointer[HACounts]
+	readAt  atomic.Pointer[time.Time] // the start of the last successful read
 }
 
 // An HAView is the HA state, and the counts up to now.
@@ -44,6 +45,9 @@ func NewHAWatch(read pve.HAReadFunc, stats *source.Stats, log *slog.Logger) *HAW
 func (w *HAWatch) Run(ctx context.Context) {
 	failing := false
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, haEvery) {
+		if !failing && w.awaitDue(ctx) != nil {
+			return
+		}
 		limited, cancel := context.WithTimeout(ctx, haTimeout)
 		_, err := w.HA(limited)
 		cancel()
@@ -58,15 +62,30 @@ func (w *HAWatch) Run(ctx context.Context) {
 	}
 }
 
+// awaitDue waits until no scrape has read the state for haEvery.
+func (w *HAWatch) awaitDue(ctx context.Context) error {
+	for {
+		at := w.readAt.Load()
+		if at == nil || time.Since(*at) >= haEvery {
+			return nil
+		}
+		if err := wait.Sleep(ctx, haEvery-time.Since(*at)); err != nil {
+			return err
+		}
+	}
+}
+
 // HA reads the HA state. Beside an error, it returns the counts up to the last successful read.
 func (w *HAWatch) HA(ctx context.Context) (HAView, error) {
 	v, err := w.flight.Do(ctx, func() (HAView, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), readLimit)
 		defer cancel()
+		began := time.Now()
 		h, err := w.read(ctx)
 		if err != nil {
 			return HAView{}, err
 		}
+		w.readAt.Store(&began)
 		w.tracker.Observe(h)
 		counts := w.tracker.Counts()
 		w.last.Store(&counts)

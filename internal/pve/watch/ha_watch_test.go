@@ -39,6 +39,26 @@ func TestHAWatchCountsWhileNobodyAsks(t *testing.T) {
 	})
 }
 
+func TestHAWatchReadsOnlyWhenNoScrapeHas(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		begun := time.Now()
+		var reads []time.Duration
+		w := NewHAWatch(func(context.Context) (pve.HA, error) {
+			reads = append(reads, time.Since(begun))
+			return pve.HA{}, nil
+		}, source.NewStats("ha", nil), haQuiet())
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		defer cancel()
+		for _, at := range []time.Duration{3 * time.Second, 7 * time.Second} {
+			time.AfterFunc(at, func() { _, _ = w.HA(ctx) })
+		}
+		w.Run(ctx)
+		if got, want := fmt.Sprint(reads), "[0s 3s 7s 12s 17s]"; got != want {
+			t.Errorf("reads at %s, want %s", got, want)
+		}
+	})
+}
+
 func TestHAWatchHangAndErrorKeepTheCountsOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var mode atomic.Value

@@ -78,36 +78,40 @@ const taskFolder = "var/log/pve/tasks"
 // TaskDir has the task lists of a node, and folders with the logs.
 const TaskDir = "/" + taskFolder
 
-// List reads the files active, index and index.1.
-func (f TaskFiles) List() ([]NodeTask, error) {
-	lists, err := f.readLists()
-	return lists.parse(), err
+// A TaskList reads the tasks of a node, and parses the files only if one has changed. It is not safe for concurrent use.
+type TaskList struct {
+	texts taskTexts
+	tasks []NodeTask // in texts
 }
 
-// taskLists has the texts of the files active, index and index.1.
-type taskLists struct{ active, index, rotated string }
+// taskTexts has the files active, index and index.1.
+type taskTexts [3]string
 
-func (l taskLists) parse() []NodeTask {
-	return slices.Concat(ParseTasks(l.active), ParseTasks(l.rotated), ParseTasks(l.index))
-}
-
-// readLists reads the files in the order in which a task passes them, so that a task that moves meanwhile is not missed.
-func (f TaskFiles) readLists() (taskLists, error) {
-	var texts []string
-	for _, name := range []string{"active", "index", "index.1"} {
-		b, err := pve.ReadFileIfExists(f.Root, path.Join(taskFolder, name))
+// Read returns all tasks, and whether the files differ from the last successful read. The caller must not change the tasks.
+func (l *TaskList) Read(files TaskFiles) (tasks []NodeTask, changed bool, err error) {
+	texts := l.texts
+	// This is the order in which a task passes the files, so a task that moves during the read is not missed.
+	for i, name := range []string{"active", "index", "index.1"} {
+		text, err := pve.ReadFileIfExists(files.Root, path.Join(taskFolder, name))
 		if err != nil {
-			return taskLists{}, fmt.Errorf("read the task list: %w", err)
+			return nil, false, fmt.Errorf("read the task list: %w", err)
 		}
-		texts = append(texts, string(b))
-	}
-	lists := taskLists{active: texts[0], index: texts[1], rotated: texts[2]}
-	if lists == (taskLists{}) { // a fresh node has the folder without files
-		if _, err := fs.Stat(f.Root, taskFolder); err != nil {
-			return taskLists{}, fmt.Errorf("read the task list (is this a Proxmox VE node?): %w", err)
+		if string(text) != texts[i] {
+			texts[i] = string(text)
+			changed = true
 		}
 	}
-	return lists, nil
+	if texts == (taskTexts{}) { // a fresh node has the folder without files
+		if _, err := fs.Stat(files.Root, taskFolder); err != nil {
+			return nil, false, fmt.Errorf("read the task list (is this a Proxmox VE node?): %w", err)
+		}
+	}
+	if changed {
+		active, index, rotated := texts[0], texts[1], texts[2]
+		l.texts = texts
+		l.tasks = slices.Concat(ParseTasks(active), ParseTasks(rotated), ParseTasks(index))
+	}
+	return l.tasks, changed, nil
 }
 
 // Log reads the log of a task, which Proxmox VE removes after a while.

@@ -66,10 +66,14 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 	}
 	w.backups = read
 	w.runs.Store(&BackupRuns{Runs: runs, Replaced: c.Replaced})
+	w.runsVersion.Add(1)
 	maps.DeleteFunc(c.Backups, func(id string, b Backups) bool { return b.Last.Before(c.Replaced[id]) })
 	maps.DeleteFunc(c.Stored, func(g StoredGuest, at time.Time) bool { return at.Before(c.Replaced[g.ID]) })
 	return failed
 }
+
+// BackupRunsVersion returns a number that has grown if the result of BackupRuns has changed.
+func (w *TaskWatch) BackupRunsVersion() uint64 { return w.runsVersion.Load() }
 
 // BackupRuns returns the backup tasks of the last read. It reads the tasks only if there was none.
 func (w *TaskWatch) BackupRuns(ctx context.Context) (BackupRuns, error) {

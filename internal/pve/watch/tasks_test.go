@@ -214,10 +214,10 @@ func TestTaskWatchKeepsCountsWhenTheListCannotBeRead(t *testing.T) {
 }
 
 func TestTaskFilesTellAFreshNodeFromNone(t *testing.T) {
-	if tasks, err := (TaskFiles{fstest.MapFS{"var/log/pve/tasks/0/x": {}}}).List(); err != nil || len(tasks) != 0 {
+	if tasks, _, err := new(TaskList).Read(TaskFiles{fstest.MapFS{"var/log/pve/tasks/0/x": {}}}); err != nil || len(tasks) != 0 {
 		t.Errorf("fresh: %v, %v", tasks, err)
 	}
-	if _, err := (TaskFiles{fstest.MapFS{}}).List(); err == nil {
+	if _, _, err := new(TaskList).Read(TaskFiles{fstest.MapFS{}}); err == nil {
 		t.Error("a machine without Proxmox has no tasks and no error")
 	}
 }
@@ -232,7 +232,7 @@ func TestRecordedTaskFilesCountEachMigrationOnce(t *testing.T) {
 	seen, failed, downtimes := map[string]bool{}, 0, 0
 	for _, f := range folders {
 		w.files = TaskFiles{os.DirFS(f)}
-		tasks, err := w.files.List()
+		tasks, _, err := new(TaskList).Read(w.files)
 		if err != nil {
 			t.Fatal(err)
 		}

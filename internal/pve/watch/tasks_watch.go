@@ -79,10 +79,11 @@ type TaskWatch struct {
 	last   atomic.Pointer[TaskCounts]
 	runs   atomic.Pointer[BackupRuns]
 
+	runsVersion atomic.Uint64 // grows after each change of runs
+
 	// One read at a time uses these.
-	lists      taskLists  // of the last read
-	tasks      []NodeTask // in lists
-	evaluated  bool       // last has all that follows from tasks and their logs
+	list       TaskList
+	evaluated  bool // last has all that follows from the tasks and their logs
 	ended      *EndedTasks
 	backups    map[string]BackupRun // tasks whose logs were read
 	shutdowns  map[shutdown]bool    // whether a backup has made them
@@ -126,13 +127,11 @@ func (w *TaskWatch) Tasks(ctx context.Context) (TaskCounts, error) {
 }
 
 func (w *TaskWatch) read() (TaskCounts, error) {
-	lists, err := w.files.readLists()
+	tasks, changed, err := w.list.Read(w.files)
 	if err != nil {
 		return TaskCounts{}, err
 	}
-	if lists != w.lists {
-		w.lists = lists
-		w.tasks = lists.parse()
+	if changed {
 		w.evaluated = false
 	}
 	c := *w.last.Load() // callers still use its maps and slices
@@ -143,12 +142,12 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 	maps.DeleteFunc(c.NotMoved, func(_ string, end time.Time) bool { return now.Sub(end) > notMovedFor })
 	c.FailedMigrations = maps.Clone(c.FailedMigrations)
 	maps.DeleteFunc(c.FailedMigrations, func(_ string, end time.Time) bool { return now.Sub(end) > failedMigrationsFor })
-	for _, t := range w.ended.Next(w.tasks, now) {
+	for _, t := range w.ended.Next(tasks, now) {
 		w.count(&c, t)
 	}
 	boot := w.files.boot(now)
 	if !w.evaluated || boot.Sub(c.Boot).Abs() > bootAccuracy {
-		w.evaluated, err = w.evaluate(&c, boot)
+		w.evaluated, err = w.evaluate(&c, tasks, boot)
 	}
 	if now.Sub(boot) > interruptedFor {
 		c.Interrupted = nil
@@ -163,13 +162,13 @@ func (w *TaskWatch) read() (TaskCounts, error) {
 const bootAccuracy = 100 * time.Millisecond
 
 // evaluate adds what follows from the tasks and the boot, whatever the time is. final is false if a log must be read again.
-func (w *TaskWatch) evaluate(c *TaskCounts, boot time.Time) (final bool, err error) {
+func (w *TaskWatch) evaluate(c *TaskCounts, tasks []NodeTask, boot time.Time) (final bool, err error) {
 	c.Started, c.Stopped = maps.Clone(c.Started), maps.Clone(c.Stopped)
 	c.Backups, c.Stored = maps.Clone(c.Backups), maps.Clone(c.Stored)
-	final = w.addGuests(c, w.tasks, boot)
-	w.addFailedStarts(c, w.tasks)
-	c.addUnstopped(w.tasks, boot)
-	err = w.addBackups(c, w.tasks)
+	final = w.addGuests(c, tasks, boot)
+	w.addFailedStarts(c, tasks)
+	c.addUnstopped(tasks, boot)
+	err = w.addBackups(c, tasks)
 	return final && err == nil, err
 }
 

@@ -89,7 +89,7 @@ func (r *rotatingFS) Open(name string) (fs.File, error) {
 func TestRotationDuringAReadLosesNoTask(t *testing.T) {
 	for opens := 1; opens <= 3; opens++ {
 		files := fstest.MapFS{taskFolder + "/index": {Data: []byte(taskAt(100, "qmigrate", "100", "OK"))}}
-		if tasks, err := (TaskFiles{&rotatingFS{files, opens}}).List(); err != nil || len(tasks) == 0 {
+		if tasks, _, err := new(TaskList).Read(TaskFiles{&rotatingFS{files, opens}}); err != nil || len(tasks) == 0 {
 			t.Errorf("rotated before file %d: %v, %v", opens, tasks, err)
 		}
 	}

@@ -24,6 +24,7 @@ func (c *Client) readSameRing() (s Snapshot, same bool) {
 		return s, false
 	}
 	s = c.last
+	s.Links = nil // they are not current, and the largest part
 	view, err := c.daemon.quorum()
 	if err != nil || !view.ring.Known || view.ring != s.Ring || view.quorate != s.Quorate {
 		return s, false

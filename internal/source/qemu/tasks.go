@@ -33,19 +33,20 @@ func (t Task) result() string {
 // A TaskLog reads the migration tasks of a node. It is not safe for concurrent use.
 type TaskLog struct {
 	files watch.TaskFiles
+	list  watch.TaskList
 	ended *watch.EndedTasks
 	now   func() time.Time
 }
 
 // NewTaskLog returns a TaskLog for tasks that end from now on.
 func NewTaskLog(files watch.TaskFiles) *TaskLog {
-	return &TaskLog{files, watch.NewEndedTasks(time.Now()), time.Now}
+	return &TaskLog{files: files, ended: watch.NewEndedTasks(time.Now()), now: time.Now}
 }
 
 // Read returns the start of the running task of each VM, and the tasks that have ended since the last call. After an error,
 // the next call returns them.
 func (l *TaskLog) Read() (running map[int]time.Time, ended []Task, err error) {
-	all, err := l.files.List()
+	all, _, err := l.list.Read(l.files)
 	if err != nil {
 		return nil, nil, fmt.Errorf("read the migration tasks: %w", err)
 	}
