@@ -20,6 +20,12 @@ type cephCost struct {
 	pss, private    float64 // MiB of one exporter
 }
 
+const (
+	auditLimit = `An exporter causes 16 lines in 15 s, and the goal allows 5. 9 are for the status and the totals of the PGs in each
+scrape: only a new answer shows that the monitors and the manager work. One reading for all pagers would still cause 10.`
+	memoryLimit = `Half of it is pages of the program and its libraries, which the kernel can drop. The next row has the rest.`
+)
+
 // ceph measures a cluster of three nodes with real Ceph, 30 guests and three pagers.
 func (b *bench) ceph(t *testing.T) {
 	o := lab.Options{Nodes: 3, Ceph: true, PVE: true, PVEStill: true, NoQueue: true}
@@ -30,9 +36,9 @@ func (b *bench) ceph(t *testing.T) {
 	c := inTurn(t, b.releases, func(t *testing.T, r release) cephCost {
 		return measureWithCeph(t, l, r, len(o.Guests), b.span(2*time.Minute))
 	})
-	costRow{"Ceph's audit log, three pagers", "%.1f MB/day", c.last.logMB, c.now.logMB}.printFraction(8)
+	costRow{"Ceph's audit log, three pagers", "%.1f MB/day", c.last.logMB, c.now.logMB}.limitedBy(auditLimit).printFraction(8)
 	costRow{"  lines a day", "%.0f", c.last.logLines, c.now.logLines}.print()
-	costRow{"one exporter with Ceph, PSS", "%.1f MiB", c.last.pss, c.now.pss}.printAtMost(39)
+	costRow{"one exporter with Ceph, PSS", "%.1f MiB", c.last.pss, c.now.pss}.limitedBy(memoryLimit).printAtMost(39)
 	costRow{"  private memory", "%.1f MiB", c.last.private, c.now.private}.print()
 }
 

@@ -12,6 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
+const dropInLimit = `The requests to the API take half, Go's runtime a third, and the response 14 %. Fewer requests would give old values.`
+
 // dropIn measures /pve for 3 nodes and 4 guests. QUORATE_PVE_EXPORTER can name the program of prometheus-pve-exporter.
 func (b *bench) dropIn(t *testing.T) {
 	const nodes, guests, scrapes = 3, 4, 40
@@ -47,6 +49,6 @@ func (b *bench) dropIn(t *testing.T) {
 	defer run.stop(syscall.SIGTERM) // SIGKILL would leave its worker
 	x := &exporter{node: 1, url: "http://" + address, pid: func() int { return run.cmd.Process.Pid }}
 	theirs := measure(t, x)
-	costRow{what, "%.1f %%", 100 * ours.last / theirs, 100 * ours.now / theirs}.printAtMost(5)
+	costRow{what, "%.1f %%", 100 * ours.last / theirs, 100 * ours.now / theirs}.limitedBy(dropInLimit).printAtMost(5)
 	fmt.Printf("  prometheus-pve-exporter: %.1f ms, PSS %.1f MiB\n", theirs, x.memoryMiB(t))
 }

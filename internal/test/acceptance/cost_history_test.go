@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/model/value"
 	"github.com/prometheus/prometheus/storage"
 	"github.com/prometheus/prometheus/tsdb/chunkenc"
 	"github.com/prometheus/prometheus/tsdb/chunks"
@@ -88,6 +90,12 @@ func (s storedSeries) chunk(start time.Time) (chunks.Meta, error) {
 	return c, err
 }
 
+// endMark returns the sample with which Prometheus ends a series that is missing in a scrape.
+func (s storedSeries) endMark(week time.Time) (chunks.Meta, error) {
+	mark := storedSeries{value: math.Float64frombits(value.StaleNaN), every: chunkLength}
+	return mark.chunk(week.Add(time.Duration(s.to) * chunkLength))
+}
+
 // writeDay writes a block of Prometheus. Its library for that needs minutes, because it appends each sample.
 func writeDay(t *testing.T, data string, all []storedSeries, day int, week time.Time) error {
 	id := fmt.Sprintf("01J00000000000000000000%03d", day)
@@ -126,6 +134,13 @@ func writeDay(t *testing.T, data string, all []storedSeries, day int, week time.
 			}
 			own = append(own, made[key])
 		}
+		if s.labels.Has("id") && s.to/48 == day { // the guest moves on this day
+			mark, err := s.endMark(week)
+			if err != nil {
+				return err
+			}
+			own = append(own, mark)
+		}
 		if len(own) == 0 {
 			continue
 		}
@@ -141,13 +156,15 @@ func writeDay(t *testing.T, data string, all []storedSeries, day int, week time.
 // A historyCost is what `quorate history --since 7d` needs.
 type historyCost struct{ seconds, moreMiB float64 }
 
+const historyLimit = `Prometheus reads the hours in which the guests have moved: in blocks 29 %, step by step 23 %, and for old values 19 %.`
+
 func (b *bench) history(t *testing.T) {
 	if len(b.samples.now) == 0 {
 		t.Fatal("history needs the series of pager-500: run both")
 	}
 	last := measureHistory(t, b.releases.last, b.samples.last)
 	now := measureHistory(t, b.releases.now, b.samples.now)
-	costRow{"history of 7 days, 500 guests", "%.1f s", last.seconds, now.seconds}.printAtMost(3)
+	costRow{"history of 7 days, 500 guests", "%.1f s", last.seconds, now.seconds}.limitedBy(historyLimit).printAtMost(3)
 	costRow{"  more memory of the pager", "%.0f MiB", last.moreMiB, now.moreMiB}.printAtMost(100)
 }
 

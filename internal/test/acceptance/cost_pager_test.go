@@ -21,12 +21,14 @@ type pagerCost struct {
 	samples                model.Vector // the last ones of the metrics that `quorate history` reads
 }
 
+const pagerLimit = `The rules take 60 %, and no rule more than 6 % of that. QUORATE_PROFILE=1 lists them.`
+
 func (b *bench) pager500(t *testing.T) {
 	c := sideBySide(t, b.releases, func(t *testing.T, r release) pagerCost {
 		return measurePager(t, r, 500, time.Minute, b.span(2*time.Minute))
 	})
 	b.samples = pair[model.Vector]{c.last.samples, c.now.samples}
-	costRow{"pager, 500 guests", "%.3f cores", c.last.cores, c.now.cores}.printAtMost(0.09)
+	costRow{"pager, 500 guests", "%.3f cores", c.last.cores, c.now.cores}.limitedBy(pagerLimit).printAtMost(0.09)
 	costRow{"  missed evaluations", "%.0f", c.last.missed, c.now.missed}.print()
 	printPagerDetails(c)
 }

@@ -85,6 +85,16 @@ func collected(name string) string {
 	return fmt.Sprintf("quorate_scrape_collector_success{collector=%q}", name)
 }
 
+// What the profiles of both processes show.
+const (
+	wholeScrapeLimit = `No part is large: garbage collection 14 %, scheduling 14 %, text and gzip 10 %, corosync 9 %, series 8 %,
+the API's list 7 %, HA 6 %, faults and forecast 6 %. The numbers of the guests change between two scrapes.`
+	ownScrapeLimit = `Each node reads all guests and HA, because it must know which guests ran if the nodes with the copies fail.
+The API's list takes 9 %, series and faults 9 %, HA 7 %. corosync takes 12 %, garbage collection 15 %, scheduling 14 %.`
+	idleLimit = `The exporter reads corosync each second and HA every 5 s, to see short faults. Waking the two processes
+takes 26 %, HA 18 %, garbage collection 15 %. The files of HA have a new time in each round, so they are parsed again.`
+)
+
 // scrapes runs three exporters of each release on one node of a large cluster. One is not scraped: its CPU time is subtracted
 // from that of the others.
 func (b *bench) scrapes(t *testing.T) {
@@ -127,9 +137,9 @@ func (b *bench) scrapes(t *testing.T) {
 			idle:  ms(idleCPU()) / time.Since(begun).Seconds(),
 		}
 	})
-	costRow{"scrape, 500 guests", "%.1f ms", c.last.whole, c.now.whole}.printFraction(2)
-	costRow{"scrape, 500 guests, on a node without the copies", "%.1f ms", c.last.own, c.now.own}.printFraction(4)
-	costRow{"idle exporter, 500 guests", "%.2f ms/s", c.last.idle, c.now.idle}.printFraction(3)
+	costRow{"scrape, 500 guests", "%.1f ms", c.last.whole, c.now.whole}.limitedBy(wholeScrapeLimit).printFraction(2)
+	costRow{"scrape, 500 guests, on a node without the copies", "%.1f ms", c.last.own, c.now.own}.limitedBy(ownScrapeLimit).printFraction(4)
+	costRow{"idle exporter, 500 guests", "%.2f ms/s", c.last.idle, c.now.idle}.limitedBy(idleLimit).printFraction(3)
 }
 
 // simulateOnNode gives one node of a lab a simulated Proxmox VE with a full task list, and returns the flags for its exporter. Half

@@ -3,6 +3,7 @@ package acceptance
 import (
 	"fmt"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -99,23 +100,44 @@ type costRow struct {
 	last, now float64
 }
 
+// A limitedRow is a row whose goal is known to be out of reach, or only just in reach.
+type limitedRow struct {
+	costRow
+	reason string // from a profile; it is printed if the goal is missed
+}
+
+func (r costRow) limitedBy(reason string) limitedRow { return limitedRow{r, reason} }
+
+func (r limitedRow) printAtMost(goal float64) { r.explainUnless(r.costRow.printAtMost(goal)) }
+
+func (r limitedRow) printFraction(n float64) { r.explainUnless(r.costRow.printFraction(n)) }
+
+func (r limitedRow) explainUnless(met bool) {
+	if !met {
+		fmt.Println("    " + strings.ReplaceAll(r.reason, "\n", "\n    "))
+	}
+}
+
 func (r costRow) print() { r.printWith("", "") }
 
-func (r costRow) printAtMost(goal float64) { r.printGoal("at most ", goal, r.now <= goal) }
+func (r costRow) printAtMost(goal float64) (met bool) {
+	return r.printGoal("at most ", goal, r.now <= goal)
+}
 
 func (r costRow) printAtLeast(goal float64) { r.printGoal("at least ", goal, r.now >= goal) }
 
 // printFraction has the goal of an nth of the last release's figure.
-func (r costRow) printFraction(n float64) {
-	r.printGoal(fmt.Sprintf("1/%g: ", n), r.last/n, r.now <= r.last/n)
+func (r costRow) printFraction(n float64) (met bool) {
+	return r.printGoal(fmt.Sprintf("1/%g: ", n), r.last/n, r.now <= r.last/n)
 }
 
-func (r costRow) printGoal(prefix string, goal float64, met bool) {
+func (r costRow) printGoal(prefix string, goal float64, met bool) bool {
 	verdict := "missed"
 	if met {
 		verdict = "met"
 	}
 	r.printWith(prefix+fmt.Sprintf(r.format, goal), verdict)
+	return met
 }
 
 func (r costRow) printWith(goal, verdict string) {
