@@ -52,6 +52,7 @@ type Problem struct {
 	also    []Code   // other alerts that report it
 	parts   []string // other subjects that these alerts can have: daemons, nodes
 	detail  string   // as in Alert
+	check   string   // health check of Ceph that it only repeats
 	isPast  bool     // only an alert reports it, and it may be over
 	network string   // of Ceph that is down
 	diskUse string   // of the lost disk that it is about

@@ -312,7 +312,7 @@ var warningChecks = map[string]Code{
 func (s State) checkProblems(told []Problem) (all []Problem) {
 	c := s.Ceph
 	for _, k := range c.Checks {
-		p := Problem{Subject: "Ceph", Text: "Ceph reports " + k.Code}
+		p := Problem{Subject: "Ceph", Text: "Ceph reports " + k.Code, check: k.Code}
 		p.Code, p.Severity = checkAlert(k)
 		if p.Code == CephHealthWarning || p.Code == CephHealthError {
 			p.detail = k.Code

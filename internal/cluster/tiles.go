@@ -35,7 +35,7 @@ func (s State) Tiles(problems []Problem, guests []GuestCondition) []Tile {
 			all = append(all, UnknownTile(title, "needs quorum"))
 		}
 	}
-	all = append(all, s.cephTile(), s.lossTile(), s.alertTile())
+	all = append(all, s.cephTile(problems), s.lossTile(), s.alertTile())
 	return slices.DeleteFunc(all, func(t Tile) bool { return t.Value == "" })
 }
 
@@ -130,7 +130,7 @@ func GuestsNamedBy(problems []Problem) map[string]bool {
 	return named
 }
 
-func (s State) cephTile() Tile {
+func (s State) cephTile(problems []Problem) Tile {
 	t := newTile(s.cephSection())
 	k := s.Ceph
 	if !k.Runs() {
@@ -143,6 +143,11 @@ func (s State) cephTile() Tile {
 	}
 	var checks []string
 	for _, check := range k.Checks {
+		// The problem of a check has only its code.
+		if p, is := find(problems, func(p Problem) bool { return p.check == check.Code }); is {
+			t.Lines = append(t.Lines, Line{p.Severity, check.Code, check.explanation()})
+			continue
+		}
 		if check.Muted {
 			check.Code += " (muted)"
 		}

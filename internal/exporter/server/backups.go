@@ -85,7 +85,7 @@ func replicasByGuest(f collector.Facts, latest history.Latest) map[int][]history
 	return byGuest
 }
 
-// tile is green only with a pager, which has the failed and missed backups of all nodes.
+// tile is green only with quorum and a pager, which has the failed and missed backups of all nodes.
 func (b backups) tile() cluster.Tile {
 	t := cluster.UnknownTile("Backups", "jobs were not read")
 	if b.jobsKnown && b.state.Guests != nil {
@@ -96,7 +96,7 @@ func (b backups) tile() cluster.Tile {
 			}
 		}
 		t.Severity = cluster.Info
-		if withJob == len(b.guests) && b.state.Pager != nil {
+		if withJob == len(b.guests) && b.state.Pager != nil && b.state.HasQuorum() {
 			t.Severity = cluster.OK
 		}
 		t.Value = fmt.Sprintf("%d of %d", withJob, len(b.guests))

@@ -24,6 +24,7 @@ func TestTheTileOfBackupsShowsEachFailureOnce(t *testing.T) {
 	}{
 		"all is well":               {good, &cluster.Pager{}, "ok: 3 of 3, guests have a job"},
 		"other nodes were not read": {good, nil, "info: 3 of 3, guests have a job"},
+		"no quorum":                 {with(good, `pve_cluster_quorum 0`), &cluster.Pager{}, "info: 3 of 3, guests have a job"},
 		"nothing was read":          {"", nil, "unknown: unknown, jobs were not read"},
 		"no alert has the failure":  {failed, nil, failure + "; backup failed: vm:100 (gateway1)"},
 		"the head has the failure":  {failed, alertOf("pve1"), failure},

@@ -118,7 +118,7 @@ func nodeBox(s cluster.State, n cluster.Node, problems []cluster.Problem, load l
 	b.CPU, b.Memory = load.ofNode(n.Name, b.State)
 	b.Place = placeOfNode(s, n.Name, anyTab)
 	b.HasPage = !b.IsReader && mayHavePage(s, n)
-	b.IsLost = !n.Online && s.HasQuorum()
+	b.IsLost = !n.Online
 	b.Severity = b.State.Severity
 	for _, p := range problems {
 		if p.Subject == n.Name && isFault(p.Severity) {

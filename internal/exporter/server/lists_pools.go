@@ -37,7 +37,7 @@ func poolTable(f collector.Facts, s cluster.State) table {
 			free = number(human.Size(bytes), bytes)
 		}
 		kept := formatted(copies, id, "%.0f")
-		kept.Note = formatted(needed, id, "I/O needs %.0f").Text
+		kept.Note = formatted(needed, id, "configured, %.0f needed").Text
 		t.Rows = append(t.Rows, []cell{
 			plain(pool.Label("name")).at(placeOfNode(s, s.Reader, poolsTab)),
 			plain(pool.Label("type")),

@@ -79,7 +79,7 @@ func TestAPoolHasTheStateOfItsPlacementGroups(t *testing.T) {
 			t.Errorf("with %s: got %q, want %q", change, got, want)
 		}
 	}
-	const want = "rbd|replicated|active|3 I/O needs 2|128 of 128 clean|38 % 2.7 TiB|4.5 TiB"
+	const want = "rbd|replicated|active|3 configured, 2 needed|128 of 128 clean|38 % 2.7 TiB|4.5 TiB"
 	if got := linesOf(listOf(t, sample{nodes: 3}.fullView(t, time.Now()), "Pools"))[1]; got != want {
 		t.Errorf("the row is %q", got)
 	}
@@ -151,5 +151,12 @@ func TestGuestsHangWithTheCephNetworkOfTheirNode(t *testing.T) {
 	want := []cluster.Line{{Severity: cluster.Critical, Name: "Ceph network is down", Text: "1 guest: vm:100 (gateway1)"}}
 	if d := cmp.Diff(want, v.Affected); d != "" {
 		t.Error(d)
+	}
+}
+
+func TestTheDetailsExplainACheckOfCeph(t *testing.T) {
+	v := sample{nodes: 3}.fullView(t, time.Now(), `ceph_health_status 1`, `ceph_health_detail{name="SLOW_OPS",severity="HEALTH_WARN"} 1`)
+	if got := tilesOf(v)["Ceph"]; got != "warning: HEALTH_WARN, 6 of 6 OSDs up; SLOW_OPS: requests are slow or blocked" {
+		t.Error(got)
 	}
 }
