@@ -36,7 +36,7 @@ var (
 	vmHalted = NewGauge("qemu_vm_halted",
 		"1 for each VM that QEMU does not run, with the status: io-error after an error of a disk, internal-error, guest-panicked, watchdog, paused by a command, or suspended by the guest. Proxmox VE shows such a VM as running.", "vmid", "status")
 	vmSilent = NewGauge("qemu_vm_silent_seconds",
-		"For each VM whose status is unknown: the time for which requests to its QEMU monitor have timed out. 0 if the monitor is only busy.", "vmid")
+		"For each VM whose status is unknown: the time for which its QEMU monitor has not answered. 0 if the monitor is only busy for a few seconds.", "vmid")
 	migrationSourceStopped = NewGauge("qemu_migration_source_stopped_timestamp_seconds",
 		"Time when the guest stopped running on this node because of its migration to another. Present for 10 minutes.", "vmid")
 	migrationDestinationRunning = NewGauge("qemu_migration_destination_running_timestamp_seconds",

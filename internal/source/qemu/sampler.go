@@ -85,6 +85,22 @@ type vm struct {
 	retry     time.Duration // the last delay while nothing listens on the socket
 	failing   bool          // the last request failed
 	silent    time.Time     // of the first timeout since its last answer
+	busy      time.Time     // since when each request has found the queue full
+}
+
+// noteBusy treats a queue that stays full like a timeout. If QEMU hangs, the connections of Proxmox VE stay in its queue. They can
+// fill it while the VM rests, and then no request gets far enough to time out.
+func (vm *vm) noteBusy() {
+	if vm.busy.IsZero() {
+		vm.busy = time.Now()
+	}
+	if time.Since(vm.busy) < maxRequest {
+		return
+	}
+	vm.answered, vm.failing = false, true
+	if vm.silent.IsZero() {
+		vm.silent = vm.busy
+	}
 }
 
 // wake makes the next sample due now, or when the current one has ended.
@@ -277,7 +293,9 @@ func (s *Sampler) sample(ctx context.Context, vmid int, vm *vm, path string) tim
 		s.tracker.Sampled(vmid, result)
 	case errors.Is(err, ErrGone):
 		s.tracker.Gone(vmid)
-	case !errors.Is(err, ErrBusy):
+	case errors.Is(err, ErrBusy) && !vm.failing:
+		return s.untilNext(vmid, vm, err, now) // ended tasks wait for the next sample
+	default:
 		s.tracker.Silent(vmid)
 	}
 	if len(vm.ended) == endedBefore { // else a task has ended during this sample, and has woken the VM again
@@ -309,6 +327,9 @@ func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urge
 		return
 	}
 	s.stats.Record(err)
+	if !errors.Is(err, ErrBusy) {
+		vm.busy = time.Time{}
+	}
 	switch {
 	case err == nil:
 		s.Took(took)
@@ -319,6 +340,7 @@ func (s *Sampler) count(vm *vm, path string, err error, took time.Duration, urge
 		vm.timeouts, vm.notBefore = 0, time.Time{}
 		vm.silent = time.Time{}
 	case errors.Is(err, ErrBusy):
+		vm.noteBusy()
 	case errors.Is(err, ErrGone):
 		vm.answered, vm.failing = false, false
 		vm.timeouts = 0

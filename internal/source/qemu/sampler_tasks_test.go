@@ -87,6 +87,7 @@ func TestTaskCountsWithASampleFromAfterItsEnd(t *testing.T) {
 			s.taskEnded(Task{VMID: 100, Live: true})
 			return alwaysReturns(statePostmigrate, completed, 1)(ctx, urgent)
 		},
+		failsWith(ErrBusy), // another client has the monitor
 		alwaysReturns(stateRunning, completed, 1),
 	} {
 		f.set(100, answer)
@@ -161,4 +162,29 @@ func TestTaskListsWakeRestingVMs(t *testing.T) {
 		t.Fatal(err)
 	}
 	waitFor(t, "a request because a list is unreadable", func() bool { return f.count(103) > 1 })
+}
+
+// pvestatd connects every 10 s. If QEMU hangs, two of these connections can fill its queue before the next sample of a resting VM.
+func TestVMWhoseQueueStaysFullIsSilent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, f := steppedSampler(t)
+		sampleFor := func(seconds int, answer func(context.Context, bool) (Sample, error)) string {
+			f.set(100, answer)
+			for range seconds {
+				s.sample(t.Context(), 100, s.vms[100], "100.qmp")
+				time.Sleep(time.Second)
+			}
+			return fmt.Sprintf("silent %v, up %t, %s", viewOf(s).Silent, s.Status().Up, s.tracker.results())
+		}
+		for range 2 {
+			sampleFor(1, alwaysReturns(stateRunning, Migration{}, 1))
+			if got, want := sampleFor(5, failsWith(ErrBusy)), "silent map[], up true, "; got != want {
+				t.Errorf("busy for 5 s: got %q, want %q", got, want)
+			}
+		}
+		s.taskEnded(Task{VMID: 100})
+		if got, want := sampleFor(55, failsWith(ErrBusy)), "silent map[100:1m0s], up false, outgoing failed:1 "; got != want {
+			t.Errorf("busy for a minute: got %q, want %q", got, want)
+		}
+	})
 }

@@ -60,7 +60,7 @@ type View struct {
 	Arriving []int
 	// Halted has the status of VMs that do not run, although their QEMU process does.
 	Halted map[int]string
-	// Silent has the VMs whose status is unknown. A Sampler adds the time for which their requests have timed out.
+	// Silent has the VMs whose status is unknown. A Sampler adds the time for which their monitors have not answered.
 	Silent map[int]time.Duration
 	// Stopped is the time for which guests have been paused since their migration.
 	Stopped map[int]time.Duration
