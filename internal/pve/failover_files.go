@@ -113,7 +113,7 @@ func (c FailoverConfig) addMappings(prefix, text string) {
 // changed. It is not safe for concurrent use.
 type FailoverFiles struct {
 	guests  map[listedGuest]GuestNeeds
-	version int64 // of the list of guests
+	started Int // of the pmxcfs that gave these versions
 }
 
 // A listedGuest is an entry of the file .vmlist. Its version grows with each change of the configuration.
@@ -140,12 +140,14 @@ func FailoverStamp() func(etcPVE fs.FS) (uint64, error) {
 			_, _ = h.Write(text) // it never fails
 			_ = h.WriteByte(0)
 		}
+		maphash.WriteComparable(&h, readGuestsVersion(etcPVE).Started)
 		return h.Sum64(), nil
 	}
 }
 
 // Read reads the configuration. A guest that has just moved to another node can be missing.
 func (f *FailoverFiles) Read(etcPVE fs.FS) (FailoverConfig, error) {
+	started := readGuestsVersion(etcPVE).Started // first, so that a restart during the read causes another one
 	files := map[string]string{}
 	for _, name := range FailoverFileNames() {
 		text, err := ReadFileIfExists(etcPVE, name)
@@ -154,14 +156,14 @@ func (f *FailoverFiles) Read(etcPVE fs.FS) (FailoverConfig, error) {
 		}
 		files[name] = string(text)
 	}
-	listed, version, err := readGuestList(etcPVE) // last, because without pmxcfs the other files only seem to be missing
+	listed, err := readGuestList(etcPVE) // last, because without pmxcfs the other files only seem to be missing
 	if err != nil {
 		return FailoverConfig{}, err
 	}
-	if version < f.version { // pmxcfs has restarted, and uses the same versions again
+	if started != f.started { // pmxcfs has restarted, and uses the same versions again
 		f.guests = nil
 	}
-	f.version = version
+	f.started = started
 	current := make(map[listedGuest]GuestNeeds, len(listed))
 	needs := make(map[GuestID]GuestNeeds, len(listed))
 	for _, l := range listed {
@@ -183,21 +185,20 @@ func (f *FailoverFiles) Read(etcPVE fs.FS) (FailoverConfig, error) {
 	return ParseFailoverConfig(files, needs), nil
 }
 
-func readGuestList(etcPVE fs.FS) (all []listedGuest, version int64, err error) {
+func readGuestList(etcPVE fs.FS) (all []listedGuest, err error) {
 	text, err := ReadFile(etcPVE, guestList)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
 	var list struct {
-		Version int64                 `json:"version"`
-		IDs     map[int64]listedGuest `json:"ids"`
+		IDs map[int64]listedGuest `json:"ids"`
 	}
 	if err := UnmarshalStrict(text, &list); err != nil {
-		return nil, 0, fileError(Type, guestList, err)
+		return nil, fileError(Type, guestList, err)
 	}
 	for vmid, l := range list.IDs {
 		l.VMID = vmid
 		all = append(all, l)
 	}
-	return all, list.Version, nil
+	return all, nil
 }

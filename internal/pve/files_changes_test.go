@@ -63,3 +63,31 @@ func TestGuestFilesAreReadIfTheyMayHaveChanged(t *testing.T) {
 		t.Errorf("without pmxcfs: %v, %v", got, err)
 	}
 }
+
+// pmxcfs numbers the guests from 1 at each start. So .vmlist can be the same as before, although another node has changed a guest.
+func TestTheForecastReadsAllGuestsAfterARestartOfPmxcfs(t *testing.T) {
+	files := fstest.MapFS{".vmlist": {Data: []byte(`{"version":2,"ids":{"100":{"node":"pve2","type":"qemu","version":2}}}`)}}
+	var cache FailoverFiles
+	stampOf := FailoverStamp()
+	var last uint64
+	for _, step := range []struct {
+		name, version, storage, want string
+		newStamp                     bool
+	}{
+		{"first read", `{"starttime":1,"vmlist":2}`, "ceph", "ceph", true},
+		{"no read while pmxcfs runs", `{"starttime":1,"vmlist":2,"clinfo":7}`, "unread", "ceph", false},
+		{"restart", `{"starttime":2,"vmlist":2}`, "local", "local", true},
+	} {
+		files[".version"] = &fstest.MapFile{Data: []byte(step.version)}
+		files["nodes/pve2/qemu-server/100.conf"] = &fstest.MapFile{Data: []byte("scsi0: " + step.storage + ":vm-100-disk-0\n")}
+		stamp, err := stampOf(files)
+		if err != nil || (stamp != last) != step.newStamp {
+			t.Errorf("%s: the stamp was %d and is %d, %v", step.name, last, stamp, err)
+		}
+		last = stamp
+		config, err := cache.Read(files)
+		if got := config.DisksOn[GuestID{KindVM, 100}]; err != nil || !slices.Equal(got, []string{step.want}) {
+			t.Errorf("%s: the disk is on %v, %v; want %s", step.name, got, err, step.want)
+		}
+	}
+}

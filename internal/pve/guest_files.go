@@ -20,8 +20,8 @@ type guestsVersion struct {
 
 // Read returns the result of ReadGuestFiles. The caller must not change it.
 func (f *GuestFiles) Read(etcPVE fs.FS) (map[GuestID]bool, error) {
-	version, known := readGuestsVersion(etcPVE) // first, so that a change during the read causes another one
-	if known && version == f.version {
+	version := readGuestsVersion(etcPVE) // first, so that a change during the read causes another one
+	if version.Started.Known && version.Changes.Known && version == f.version {
 		return f.guests, nil
 	}
 	guests, err := ReadGuestFiles(etcPVE)
@@ -33,10 +33,11 @@ func (f *GuestFiles) Read(etcPVE fs.FS) (map[GuestID]bool, error) {
 	return guests, nil
 }
 
-func readGuestsVersion(etcPVE fs.FS) (v guestsVersion, known bool) {
+// readGuestsVersion returns unknown numbers if the file cannot be read.
+func readGuestsVersion(etcPVE fs.FS) (v guestsVersion) {
 	text, err := ReadFile(etcPVE, ".version")
 	if err != nil || json.Unmarshal(text, &v) != nil {
-		return guestsVersion{}, false
+		return guestsVersion{}
 	}
-	return v, v.Started.Known && v.Changes.Known
+	return v
 }

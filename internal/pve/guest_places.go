@@ -10,7 +10,7 @@ type PlacedGuest struct {
 
 // ReadPlacedGuests returns all guests by VMID. Unlike a walk through the directories of the nodes, it does not miss one that moves.
 func ReadPlacedGuests(etcPVE fs.FS) (map[int]PlacedGuest, error) {
-	listed, _, err := readGuestList(etcPVE)
+	listed, err := readGuestList(etcPVE)
 	all := map[int]PlacedGuest{}
 	for _, g := range listed {
 		id := GuestID{Kind: g.Type, VMID: int(g.VMID)}

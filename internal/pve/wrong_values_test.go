@@ -116,7 +116,7 @@ func TestWrongValueInTheHAReplies(t *testing.T) {
 func TestWrongValueInTheListOfGuests(t *testing.T) {
 	for _, files := range recordedClusterFiles(t) {
 		testkit.WrongValueReader{Read: func(answer []byte) (any, error) {
-			guests, _, err := readGuestList(fstest.MapFS{guestList: {Data: answer}})
+			guests, err := readGuestList(fstest.MapFS{guestList: {Data: answer}})
 			slices.SortFunc(guests, func(a, b listedGuest) int { return cmp.Compare(a.VMID, b.VMID) })
 			for i := range guests {
 				guests[i].Version = 0 // any other one only makes the reader read the configuration again

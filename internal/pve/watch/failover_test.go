@@ -91,7 +91,8 @@ func TestAScrapeReadsNothingForEachGuest(t *testing.T) {
 		w.files["nodes/pve1/qemu-server/100.conf"].Data = []byte("net0: bridge=vmbr0\nscsi0: local:a\n")
 		w.files[".vmlist"].Data = []byte(strings.Replace(string(w.files[".vmlist"].Data), `"version":100`, `"version":999`, 1))
 		f := w.scrape(t)
-		if len(f.Guests[100].Needs) != 2 || w.opens.Load() > 25 || w.requests.Load() != 3 {
+		fixed := len(pve.FailoverFileNames()) + 2 // with .vmlist and .version; the stamp and the configuration read them
+		if len(f.Guests[100].Needs) != 2 || int(w.opens.Load()) != 2*fixed+1 || w.requests.Load() != 3 {
 			t.Errorf("after a change, the guest has %+v; %d files, %d requests", f.Guests[100], w.opens.Load(), w.requests.Load())
 		}
 	})
