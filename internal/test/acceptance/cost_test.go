@@ -114,7 +114,7 @@ func (r limitedRow) printFraction(n float64) { r.explainUnless(r.costRow.printFr
 
 func (r limitedRow) explainUnless(met bool) {
 	if !met {
-		fmt.Println("    " + strings.ReplaceAll(r.reason, "\n", "\n    "))
+		fmt.Println("    From an earlier profile:\n    " + strings.ReplaceAll(r.reason, "\n", "\n    "))
 	}
 }
 

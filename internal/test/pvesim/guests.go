@@ -41,7 +41,6 @@ type guestConf struct {
 	cpu     float64
 	disk    int64
 	used    int64 // memory; 0: half
-
 }
 
 // process is that of a running guest.
