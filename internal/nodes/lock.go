@@ -255,11 +255,7 @@ func (l *Lock) acquireAt(ctx context.Context, node string, again bool) (err erro
 	if err := l.enterGate(ctx, node); err != nil {
 		return err
 	}
-	defer func() {
-		after, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockRelease)
-		defer cancel()
-		err = errors.Join(err, l.removeOwnDir(after, node, lockGate))
-	}()
+	defer func() { err = errors.Join(err, l.removeOwnDir(ctx, node, lockGate)) }()
 	_, holder, err := l.read(ctx, node)
 	if err != nil {
 		return err
@@ -297,9 +293,11 @@ func (l *Lock) acquireAt(ctx context.Context, node string, again bool) (err erro
 	return nil
 }
 
-// removeOwnDir removes a directory that acquireAt has created. It tries again while pmxcfs restarts, because the directory would
-// block each run until it expires, also this one. A run that takes the lock over is urgent, and does not wait.
+// removeOwnDir removes a directory that acquireAt has created, also after an interrupt. It tries again while pmxcfs restarts, because
+// the directory would block each run until it expires, also this one. A run that takes the lock over is urgent, and does not wait.
 func (l *Lock) removeOwnDir(ctx context.Context, node, dir string) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lockRelease)
+	defer cancel()
 	restarts := func(err error) bool { return errors.Is(err, ErrNotMounted) && !l.takes }
 	policy := wait.Policy{Tries: gateTries, Pauses: []time.Duration{gatePause}, Again: restarts}
 	return wait.Retry(ctx, policy, func(ctx context.Context) error {

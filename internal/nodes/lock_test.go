@@ -311,3 +311,25 @@ func TestALockWithoutAHolderIsAwaited(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestAnInterruptLeavesNoLockWithoutAHolder(t *testing.T) {
+	_, machine := lockedWorld(t, pvesim.Options{})
+	f := machine()
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	interrupted := interceptor{f, func(ctx context.Context, c call, send sender) error {
+		if strings.Contains(c.what, "tee "+lockHolder) {
+			interrupt()
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		return send(ctx, c.out)
+	}}
+	if _, err := TakeLock(ctx, interrupted, lockNames, LockRequest{Who: "anna"}); !errors.Is(err, context.Canceled) {
+		t.Fatalf("got %v", err)
+	}
+	if _, err := Run(t.Context(), f.Shell("pve1"), makeDir(lockGate), makeDir(lockDir)); err != nil {
+		t.Error(err)
+	}
+}
