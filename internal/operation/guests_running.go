@@ -49,6 +49,16 @@ func InUse(ctx context.Context, c *Cluster, running []pve.Guest) ([]int, error) 
 	return ids, nil
 }
 
+// InUseOf returns those of some guests that run, and not only for a backup.
+func InUseOf(ctx context.Context, c *Cluster, s cluster.State, vmids []int) ([]int, error) {
+	running, err := RunningGuests(ctx, c, s)
+	if err != nil {
+		return nil, err
+	}
+	isOther := func(g pve.Guest) bool { return !slices.Contains(vmids, g.VMID) }
+	return InUse(ctx, c, slices.DeleteFunc(running, isOther))
+}
+
 // Union returns the numbers of both lists, sorted.
 func Union(a, b []int) []int {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
@@ -59,12 +69,12 @@ func NotRunning(ctx context.Context, c *Cluster, s cluster.State, vmids []int) (
 	if len(vmids) == 0 {
 		return nil, nil
 	}
-	running, err := RunningGuests(ctx, c, s)
+	running, err := InUseOf(ctx, c, s, vmids)
 	if err != nil {
 		return nil, err
 	}
 	for _, g := range s.Guests {
-		if !slices.Contains(vmids, g.VMID) || slices.ContainsFunc(running, func(r pve.Guest) bool { return r.VMID == g.VMID }) {
+		if !slices.Contains(vmids, g.VMID) || slices.Contains(running, g.VMID) {
 			continue
 		}
 		text := fmt.Sprintf("%s ran before, and does not run on %s now", g, g.Node)

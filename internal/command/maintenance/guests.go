@@ -81,8 +81,8 @@ func (l *GuestList) save(ctx context.Context) (err error) {
 	return err
 }
 
-// all returns the guests that have to run after the maintenance.
-func (l *GuestList) all() []int { return slices.Concat(l.Moving, l.Left, l.Off) }
+// All returns the guests that have to run after the maintenance.
+func (l *GuestList) All() []int { return slices.Concat(l.Moving, l.Left, l.Off) }
 
 // forget empties the list. Settings that were not restored stay in it.
 func (l *GuestList) forget() {
@@ -244,7 +244,7 @@ func (l *GuestList) finish(ctx context.Context) ([]string, error) {
 	if err := l.unlockAfterReturn(ctx); err != nil {
 		return nil, err
 	}
-	sentences, err := l.waitRunning(ctx, l.all())
+	sentences, err := l.waitRunning(ctx, l.All())
 	if err != nil {
 		return nil, err
 	}

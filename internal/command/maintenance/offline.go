@@ -38,7 +38,7 @@ func (l *GuestList) disableOffline(ctx context.Context, s cluster.State, request
 		r.Stay = append(r.Stay, fmt.Sprintf("when %s is back, run this command again: it starts its guests and restores their settings", l.node))
 	}
 	var err error
-	r.NotRunning, err = operation.NotRunning(ctx, l.c, s, l.all())
+	r.NotRunning, err = operation.NotRunning(ctx, l.c, s, l.All())
 	return err
 }
 

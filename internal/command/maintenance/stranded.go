@@ -65,6 +65,22 @@ func (l *GuestList) backupLocks(ctx context.Context, s cluster.State, g pve.Gues
 	return err != nil || slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Node == g.Node && t.Type == "vzdump" && t.Runs() })
 }
 
+// StrandedGuests returns the guests that are still off because the maintenance of any node has failed to move them.
+func StrandedGuests(ctx context.Context, c *operation.Cluster) (vmids []int, err error) {
+	for _, node := range c.Names {
+		l, err := ReadGuestList(ctx, c, node)
+		if err != nil {
+			return nil, err
+		}
+		_, stranded, err := l.stranded(ctx)
+		if err != nil {
+			return nil, err
+		}
+		vmids = operation.Union(vmids, stranded)
+	}
+	return vmids, nil
+}
+
 // stranded returns the guests of Moving that a fault has left off, and not a person.
 func (l *GuestList) stranded(ctx context.Context) (s cluster.State, vmids []int, err error) {
 	if len(l.Moving) == 0 {
@@ -73,7 +89,7 @@ func (l *GuestList) stranded(ctx context.Context) (s cluster.State, vmids []int,
 	read := func(ctx context.Context, now cluster.State) (bool, string, error) {
 		s = now
 		vmids = nil
-		running, err := operation.RunningGuests(ctx, l.c, s)
+		running, err := operation.InUseOf(ctx, l.c, s, l.Moving)
 		if err != nil {
 			return false, "", err
 		}
@@ -82,8 +98,7 @@ func (l *GuestList) stranded(ctx context.Context) (s cluster.State, vmids []int,
 			return false, "", err
 		}
 		for _, g := range s.Guests {
-			runs := slices.ContainsFunc(running, func(r pve.Guest) bool { return r.VMID == g.VMID })
-			if runs || !slices.Contains(l.Moving, g.VMID) {
+			if slices.Contains(running, g.VMID) || !slices.Contains(l.Moving, g.VMID) {
 				continue
 			}
 			stranded, err := l.isStranded(ctx, s, tasks, g)

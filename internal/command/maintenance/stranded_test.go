@@ -122,3 +122,16 @@ func TestTheHAResetOfARemovedGuestEnds(t *testing.T) {
 		t.Errorf("got %d, %v", list.HADisabled, err)
 	}
 }
+
+// For the backup of a VM that is off, Proxmox VE starts a paused QEMU, and lists the VM as running.
+func TestABackupDoesNotHideAStrandedVM(t *testing.T) {
+	l, list := withHAError(t)
+	l.Fake.StartForBackup(100)
+	s, stranded, err := list.stranded(t.Context())
+	if err != nil || len(stranded) != 1 {
+		t.Errorf("stranded: %v, %v", stranded, err)
+	}
+	if off, err := operation.NotRunning(t.Context(), l.Cluster, s, []int{100}); err != nil || len(off) != 1 {
+		t.Errorf("not running: %q, %v", off, err)
+	}
+}

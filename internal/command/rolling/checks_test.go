@@ -222,3 +222,49 @@ func TestRollingUpdateContinuesThatOfAnEarlierRelease(t *testing.T) {
 		t.Errorf("%v, %+v, flags %q, HA says %q", err, r, l.Fake.CephFlags(), l.Fake.NodeStatus(2))
 	}
 }
+
+func TestEachRollingUpdateNamesAGuestThatAMoveHasLeftOff(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	for node := 1; node <= 3; node++ {
+		l.Fake.SetUpdates(node)
+	}
+	request := func(state string) {
+		if err := l.Fake.SetHAState("vm:100", state); err != nil {
+			t.Fatal(err)
+		}
+		l.Fake.Advance(10 * time.Minute)
+	}
+	l.Fake.FailStart("vm:100", true)
+	request("stopped")
+	request("started")
+	list := map[string][]int{"moving": {100}}
+	if err := operation.WriteSaved(t.Context(), l.Cluster, "/etc/pve/priv/quorate-maintenance-pve2.json", list); err != nil {
+		t.Fatal(err)
+	}
+	r, err := Run(t.Context(), l.Cluster, Update{})
+	if err != nil || r.OK() {
+		t.Fatalf("%v, %+v", err, r)
+	}
+	operatelab.WantWords(t, r.Text(), "! vm:100", `its HA state is "error"`)
+
+	request("disabled")
+	if r, err := Run(t.Context(), l.Cluster, Update{}); err != nil || !r.OK() {
+		t.Errorf("after a person has disabled the guest: %v, %+v", err, r)
+	}
+}
+
+func TestRollingUpdateNamesAGuestThatAnEarlierRebootOfItsLastNodeHasLeftOff(t *testing.T) {
+	l := newRollingLab(t, pvesim.V92)
+	l.Fake.RunCommand(2, "qm stop 200 --skiplock 1", "")
+	l.Fake.Advance(time.Minute)
+	l.Fake.Inject(pvesim.Rule{TaskType: "qmstart", TaskID: "200", TaskStatus: "no PCI device found"})
+	list := map[string][]int{"off": {200}}
+	if err := operation.WriteSaved(t.Context(), l.Cluster, "/etc/pve/priv/quorate-maintenance-pve2.json", list); err != nil {
+		t.Fatal(err)
+	}
+	r, err := Run(t.Context(), l.Cluster, Update{Nodes: []string{"pve2"}, Reboot: RebootNever})
+	if err != nil || r.OK() {
+		t.Fatalf("%v, %+v", err, r)
+	}
+	operatelab.WantWords(t, r.Text(), "! vm:200")
+}

@@ -398,11 +398,18 @@ func (v *nodeRun) waitOnline(ctx context.Context, what, oldBootID string) error 
 
 // leaveMaintenance lets the HA guests return, and ends the update of the node.
 func (v *nodeRun) leaveMaintenance(ctx context.Context, _ cluster.State) error {
+	guests, err := maintenance.ReadGuestList(ctx, v.c, v.Node)
+	if err != nil {
+		return err
+	}
 	r, err := maintenance.Disable(ctx, v.c, maintenance.Request{Node: v.Node})
 	if err != nil {
 		return err
 	}
 	v.notStarted = r.NotRunning
+	if len(v.notStarted) > 0 { // the maintenance can be older than this update
+		v.saved.Ran = operation.Union(v.saved.Ran, guests.All())
+	}
 	v.touched = false
 	return v.c.Run(ctx, v.Node, nodes.RemoveFile(startedFile))
 }

@@ -157,8 +157,11 @@ func (r *rollingRun) run(ctx context.Context) error {
 			return err
 		}
 	}
-	var err error
-	if r.report.NotRunning, err = operation.WaitRunning(ctx, r.c, r.saved.Ran); err != nil {
+	stranded, err := maintenance.StrandedGuests(ctx, r.c) // also by an earlier run
+	if err != nil {
+		return err
+	}
+	if r.report.NotRunning, err = operation.WaitRunning(ctx, r.c, operation.Union(r.saved.Ran, stranded)); err != nil {
 		return err
 	}
 	if err := r.finish(ctx); err != nil {
