@@ -36,7 +36,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		}
 		fmt.Fprint(stdout, describe(app).Complete(words))
 		return 0
-	case args[0] == "--help-man": // the parser's own page has a broken title
+	case slices.Contains(args, "--help-man"): // the parser's own page has a broken title
 		fmt.Fprint(stdout, describe(app).MainManPage())
 		return 0
 	case args[0] == "help":

@@ -33,7 +33,11 @@ func (p Program) read(words []string) (*line, error) {
 // Explain says why the parser has refused some words, and what to type. If it finds no mistake, it uses the parser's error.
 func (p Program) Explain(words []string, refusal error) string {
 	l, err := p.read(words)
-	return fmt.Sprintf("%v\nSee `%s --help`.", cmp.Or(err, l.missing(), refusal), l.command.Path)
+	mistake := cmp.Or(err, l.missing(), refusal)
+	if slices.ContainsFunc(words, func(word string) bool { return strings.HasPrefix(word, "@") }) {
+		mistake = refusal // the parser has read other words: it replaces @FILE with the lines of that file
+	}
+	return fmt.Sprintf("%v\nSee `%s --help`.", mistake, l.command.Path)
 }
 
 func (l *line) add(word string) error {
@@ -119,6 +123,9 @@ func (l *line) addShort(word string) error {
 		return l.unknownFlag(name, name)
 	}
 	for at, letter := range word[1:] {
+		if l.open != nil && letter == '=' && len(l.open.Choices) > 0 {
+			return fmt.Errorf("write a space after -%s instead of =", l.open.Short)
+		}
 		if l.open != nil {
 			return l.addValue(word[1+at:])
 		}

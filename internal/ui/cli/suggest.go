@@ -66,6 +66,9 @@ func (l *line) unknownFlag(flag, word string) error {
 	}
 	var names, meant []string
 	for _, f := range l.flags() {
+		if value := strings.TrimLeft(word, "-"); f.Name == "output" && slices.Contains(f.Choices, value) {
+			meant = append(meant, "--output="+value)
+		}
 		for _, spelling := range f.spellings() {
 			names = append(names, strings.TrimPrefix(spelling, "--"))
 		}
