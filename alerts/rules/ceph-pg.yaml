@@ -30,7 +30,7 @@ groups:
             Guests cannot read or write some of the data in Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
             Guests hang when they use data in an inactive placement group (PG).{{ if gt $value 0.0 }} Inactive PGs:
-            {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool tolerates.{{ end }} Ceph itself may report only a warning.
+            {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }} Ceph itself may report only a warning.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md
 
       # No copy can be spared, and Ceph does not rebuild any. It does not begin while recovery runs, during a maintenance (noout)

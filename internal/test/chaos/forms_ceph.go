@@ -84,7 +84,7 @@ func cephForms() []form {
 			`Ceph raises the health check POOL_FULL`,
 			`For {P}, some OSDs have had requests that wait for more than {P} \(number of OSDs: {X}\)`,
 			`Health check MDS_DAMAGE has the status HEALTH_ERR`,
-			`No manager counts them, but OSDs are down on more hosts than a pool tolerates`,
+			`No manager counts them, but OSDs are down on more hosts than a pool can lose`,
 			`Network ceph-public works through another port`,
 			`No OSD that is up has the newest version of some objects \(number: {X}\)`,
 			`Recovery moves \w+/s`,
