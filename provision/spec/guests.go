@@ -159,11 +159,11 @@ type Monitoring struct {
 	// File on this machine for the list of exporters, in the format of file_sd_configs of Prometheus. Without
 	// it, no file is written.
 	Targets string `yaml:"targets"`
-	// Prometheus, Alertmanager and the relay on nodes of the cluster.
+	// Prometheus and Alertmanager on nodes of the cluster.
 	Pager Pager `yaml:"pager"`
 }
 
-// Pager is Prometheus, Alertmanager and the relay, which send alerts from nodes of the cluster.
+// Pager is Prometheus and Alertmanager, which send alerts from nodes of the cluster.
 type Pager struct {
 	// Nodes with a pager. Use three: an alert is then sent even if two of them are offline. You still get one
 	// message for each alert.
