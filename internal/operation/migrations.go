@@ -25,7 +25,7 @@ type MigrationReporter struct {
 func (c *Cluster) MigrationReporter(log *EventLog) *MigrationReporter {
 	return &MigrationReporter{
 		report:   log.Reporter,
-		follower: migration.Follower{API: c.Nodes.API, Now: c.Clock.Now},
+		follower: migration.Follower{API: c.Nodes.API, Now: c.Clock.Now, Sample: newMigrationSampler(c).sample},
 		ended:    map[string]bool{},
 	}
 }

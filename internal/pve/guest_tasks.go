@@ -165,10 +165,13 @@ func ReadGuestTasks(ctx context.Context, api API, g Guest) (GuestTasks, error) {
 // ReadTaskLog reads the whole log of a task.
 func ReadTaskLog(ctx context.Context, api API, node, upid string) (string, error) {
 	lines, err := ReadTaskLines(ctx, api, node, upid, 0)
-	return strings.Join(append(lines, ""), "\n"), err
+	if err != nil {
+		return "", err
+	}
+	return strings.Join(append(lines, ""), "\n"), nil
 }
 
-// ReadTaskLines reads the log of a task, without its first skip lines.
+// ReadTaskLines reads the log of a task, without its first skip lines. With an error, it returns the lines that it has read.
 func ReadTaskLines(ctx context.Context, api API, node, upid string, skip int) ([]string, error) {
 	const page = 5000
 	type line struct {
@@ -179,7 +182,7 @@ func ReadTaskLines(ctx context.Context, api API, node, upid string, skip int) ([
 		query := fmt.Sprintf("tasks/%s/log?start=%d&limit=%d", url.PathEscape(upid), start, page)
 		lines, err := Read[[]line](ctx, api, NodePath(node, query))
 		if err != nil {
-			return nil, err
+			return log, err
 		}
 		if start == 0 && len(lines) == 1 && lines[0].Text == "no content" { // an empty log
 			return nil, nil

@@ -15,6 +15,7 @@ const maxBars = 6
 // A shownMigration is a migration that has not ended.
 type shownMigration struct {
 	migration.Progress
+	warned   bool // once is enough: the convergence can change each second
 	received time.Time
 	written  time.Time // of the last event that became a permanent line
 }
@@ -29,7 +30,9 @@ func (p *Printer) printMigration(e Event) {
 		p.migrations = append(p.migrations, shownMigration{})
 	}
 	m := &p.migrations[i]
-	changed := m.Phase != now.Phase || m.Troubled() != now.Troubled()
+	firstTrouble := now.Troubled() && !m.warned
+	changed := m.Phase != now.Phase || firstTrouble
+	m.warned = m.warned || now.Troubled()
 	due := !p.Terminal && (changed || p.Verbose || e.Time.Sub(m.written) >= maxSilence)
 	m.Progress = now
 	m.received = time.Now()

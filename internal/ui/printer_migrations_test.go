@@ -27,10 +27,10 @@ func TestEachMigrationHasABarWhileItIsReported(t *testing.T) {
 		"\r\x1b[J",
 		`vm:100 (a\x1bb) from pve1 to pve2`,
 		"  [####------------] 1.0 GiB of 4.0 GiB of memory sent",
-		"  time left unknown, convergence unknown",
+		"  first pass",
 		`vm:101 (a\x1bb) from pve1 to pve2`,
-		"  [????????????????] resending changed memory, 1.0 GiB sent",
-		"  time left unknown, convergence unknown\x1b[6A\r",
+		"  [################] first pass done, resending changes",
+		"  no recent warning in the task log\x1b[6A\r",
 	}, "\n\r")
 	if !strings.HasPrefix(b.String(), want) {
 		t.Errorf("got\n%q\nwant\n%q", b.String(), want)

@@ -48,7 +48,7 @@ func newHome(cfg Config) (home, error) {
 	sum := sha256.Sum256([]byte(homeScript))
 	policy := "default-src 'none'; connect-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'self'; script-src 'sha256-" +
 		base64.StdEncoding.EncodeToString(sum[:]) + "'"
-	return home{cfg, page, policy, newMigrationReader(cfg.API, time.Now)}, nil
+	return home{cfg, page, policy, newMigrationReader(cfg, time.Now)}, nil
 }
 
 func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, error) {

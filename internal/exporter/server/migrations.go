@@ -3,12 +3,14 @@ package server
 import (
 	"context"
 	_ "embed"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/pager/history"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
 )
@@ -37,26 +39,49 @@ func (m migrationRow) Severity() cluster.Severity {
 	return cluster.Info
 }
 
-// Percent is the length of the bar, or -1 if it is unknown.
-func (m migrationRow) Percent() int {
-	fraction, known := m.Fraction()
-	if !known {
-		return -1
-	}
-	return int(100 * fraction)
-}
+// Percent is the length of the bar.
+func (m migrationRow) Percent() int { return int(100 * m.Fraction()) }
 
 // A migrationReader asks the API only for a page, and only while a migration may run.
 type migrationReader struct {
-	api pve.API // may be nil
+	api     pve.API         // may be nil
+	history *history.Recent // may be nil
 
 	mu       sync.Mutex
 	follower migration.Follower
 	tasks    []pve.Task // of the last page
 }
 
-func newMigrationReader(api pve.API, now func() time.Time) *migrationReader {
-	return &migrationReader{api: api, follower: migration.Follower{API: func(string) pve.API { return api }, Now: now}}
+func newMigrationReader(cfg Config, now func() time.Time) *migrationReader {
+	r := &migrationReader{api: cfg.API, history: cfg.History}
+	r.follower = migration.Follower{API: func(string) pve.API { return cfg.API }, Now: now}
+	return r
+}
+
+// sampleQuery selects the metrics of a VM from a recent scrape that is not older than its task.
+const sampleQuery = `{__name__=~"qemu_migration_.+", vmid="%d"}
+	and on (cluster, instance, vmid) (timestamp(qemu_migration_active) > %d > time() - 30)
+	and on (cluster, instance) quorate:instance_node{node=%q}`
+
+// sampleLimit leaves most of migrationsLimit for the logs.
+const sampleLimit = migrationsLimit / 4
+
+// querySample reads QEMU's numbers from Prometheus. Without them, the page shows those of the task log.
+func (r *migrationReader) querySample(ctx context.Context, vmid int, t pve.Task) (migration.Sample, bool) {
+	ctx, cancel := context.WithTimeout(ctx, sampleLimit)
+	defer cancel()
+	found, err := r.history.Pager.Query(ctx, fmt.Sprintf(sampleQuery, vmid, t.StartTime.V, t.Node), time.Time{})
+	if err != nil {
+		return migration.Sample{}, false
+	}
+	values := map[string]float64{}
+	for _, s := range found {
+		values[string(s.Metric["__name__"])] = float64(s.Value)
+	}
+	if len(values) != len(found) { // several clusters have this node and this VM
+		return migration.Sample{}, false
+	}
+	return collector.MigrationSample(vmid, t.Node, values)
 }
 
 func (r *migrationReader) read(ctx context.Context, s cluster.State, f collector.Facts) migrations {
@@ -87,5 +112,11 @@ func (r *migrationReader) readLogs(ctx context.Context, s cluster.State) ([]migr
 		r.tasks = tasks
 	}
 	r.tasks = migration.Current(r.tasks, r.follower.Now())
+	r.follower.Sample = func(ctx context.Context, vmid int, t pve.Task) (migration.Sample, bool) {
+		if r.history == nil || t.Node == s.Reader { // its own metrics are newer
+			return migration.Sample{}, false
+		}
+		return r.querySample(ctx, vmid, t)
+	}
 	return r.follower.Read(ctx, r.tasks, s), nil
 }

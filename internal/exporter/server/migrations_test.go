@@ -23,6 +23,9 @@ func (a *migrationAPI) Do(_ context.Context, _, path string, _ pve.Params, out a
 	if path == "/cluster/tasks" {
 		return json.Unmarshal([]byte(`[{"upid":"UPID:pve1:00000001:00000001:00000001:qmigrate:100:root@pam:"`+a.end+`}]`), out)
 	}
+	if path == "/nodes/pve1/time" {
+		return json.Unmarshal([]byte(`{"time":10}`), out)
+	}
 	return json.Unmarshal([]byte(a.log), out)
 }
 
@@ -33,7 +36,7 @@ func TestAThirdNodeShowsAMigrationAndAsksOnlyDuringIt(t *testing.T) {
 	}
 	api := &migrationAPI{log: `[{"t":"1970-01-01 00:00:01 starting migration of VM 100 to node 'pve2' (10.0.0.2)"},
 		{"t":"1970-01-01 00:00:09 migration active, transferred 1.0 GiB of 4.0 GiB VM-state, 128.0 MiB/s"}]`}
-	reader := newMigrationReader(api, func() time.Time { return time.Unix(10, 0) })
+	reader := newMigrationReader(Config{API: api}, func() time.Time { return time.Unix(10, 0) })
 	wantPage := func(lock string, requests int, texts ...string) {
 		t.Helper()
 		api.requests = 0
@@ -50,7 +53,7 @@ func TestAThirdNodeShowsAMigrationAndAsksOnlyDuringIt(t *testing.T) {
 		}
 	}
 	wantPage("", 0, `<div id="migrations"></div>`)
-	wantPage("migrate", 2, "vm:100 (&lt;b&gt;) from pve1 to pve2", `value="25"`, "128.0 MiB/s, up to 24 s left")
+	wantPage("migrate", 3, "vm:100 (&lt;b&gt;) from pve1 to pve2", `value="25"`, "128.0 MiB/s, up to 24 s left")
 	api.end = `,"endtime":10,"status":"OK"`
 	api.log = `[{"t":"average migration speed: 1.0 GiB/s - downtime 33 ms"},{"t":"TASK OK"}]`
 	wantPage("", 2, "paused for at least 33ms")

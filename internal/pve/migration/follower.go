@@ -59,6 +59,8 @@ type Cluster interface {
 type Follower struct {
 	API func(node string) pve.API // that reads the tasks of a node
 	Now func() time.Time
+	// Sample returns what QEMU reports of a VM that sends its memory. It is called concurrently, and may be nil.
+	Sample func(ctx context.Context, vmid int, t pve.Task) (s Sample, found bool)
 
 	logs map[string]*taskLog // by UPID
 }
@@ -67,7 +69,10 @@ type Follower struct {
 type taskLog struct {
 	parser
 	lines int
-	read  time.Time
+	read  time.Time // by our clock
+
+	ahead    time.Duration // the clock of the node, of ours
+	compared bool          // the clocks
 }
 
 // Read returns the progress of tasks, and forgets all others. A migration whose log cannot be read has the phase Unknown.
@@ -111,7 +116,7 @@ func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progr
 	if !offline && !log.progress.Ended() {
 		err = f.readLines(ctx, t, log)
 	}
-	age := f.Now().Sub(log.reported)
+	age := f.Now().Add(log.ahead).Sub(log.reported)
 	switch {
 	case log.progress.Ended():
 	case !t.Runs(): // a task that was killed has no last line
@@ -124,28 +129,51 @@ func (f *Follower) progress(ctx context.Context, t pve.Task, offline bool) Progr
 		return log.progress.withoutNumbers(Unknown, "cannot read the task log: "+err.Error())
 	case log.progress.Sending() && age > MaxAge:
 		return log.progress.withoutNumbers(Unknown, "the task has reported no progress for "+human.RoundedDuration(age))
+	case log.progress.sendsMemory() && f.Sample != nil:
+		if s, found := f.Sample(ctx, guestOf(t).VMID, t); found {
+			if s.Pass > 1 { // stays true without the next sample
+				log.enterChanges()
+			}
+			return s.refine(log.progress)
+		}
 	}
 	return log.progress
 }
 
+// readLines keeps the lines before an error, so that several calls read a log that is too long for the time of one.
 func (f *Follower) readLines(ctx context.Context, t pve.Task, log *taskLog) error {
 	lines, err := pve.ReadTaskLines(ctx, f.API(t.Node), t.Node, t.UPID, log.lines)
-	if err != nil {
-		return err
-	}
+	now := f.Now()
 	before := log.reports
 	for _, line := range lines {
 		log.add(line)
 	}
-	// New lines were written since the last read, whatever the clock of the node says.
-	now := f.Now()
-	if log.reports > before && log.reported.Before(log.read) {
-		log.reported = log.read
-	}
-	if log.reported.After(now) {
-		log.reported = now
-	}
 	log.lines += len(lines)
+	if err != nil {
+		return err
+	}
+	if log.progress.Sending() && !log.compared {
+		f.compareClocks(ctx, t.Node, log)
+	}
+	// New lines were written since the last read, whatever their times are.
+	if earliest := log.read.Add(log.ahead); log.reports > before && log.reported.Before(earliest) {
+		log.reported = earliest
+	}
+	if latest := now.Add(log.ahead); log.reported.After(latest) {
+		log.reported = latest
+	}
 	log.read = now
 	return nil
+}
+
+// compareClocks reads the clock that has written the log. Until that succeeds, ours stands in for it.
+func (f *Follower) compareClocks(ctx context.Context, node string, log *taskLog) {
+	type nodeTime struct {
+		Time pve.Int `json:"time"`
+	}
+	clock, err := pve.Read[nodeTime](ctx, f.API(node), pve.NodePath(node, "time"))
+	if err == nil && clock.Time.Known {
+		log.ahead = pve.UnixTime(clock.Time).Sub(f.Now())
+		log.compared = true
+	}
 }

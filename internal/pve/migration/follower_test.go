@@ -14,17 +14,18 @@ import (
 
 // A fakeSource is a node with one migration.
 type fakeSource struct {
-	now      time.Time
-	task     pve.Task
-	log      []map[string]string
-	err      error
-	offline  bool
-	guestOn  string
-	follower Follower
+	now       time.Time
+	task      pve.Task
+	log       []map[string]string
+	err       error
+	pagesLeft int // until one request fails
+	offline   bool
+	guestOn   string
+	follower  Follower
 }
 
 func newFakeSource() *fakeSource {
-	s := &fakeSource{now: time.Unix(1_800_000_000, 0), guestOn: "pve1"}
+	s := &fakeSource{now: time.Unix(1_800_000_000, 0), guestOn: "pve1", pagesLeft: 100}
 	s.task = pve.Task{UPID: "UPID", Node: "pve1", Type: "qmigrate", ID: "100", StartTime: pve.Int{V: s.now.Unix(), Known: true}}
 	s.follower = Follower{API: func(string) pve.API { return s }, Now: func() time.Time { return s.now }}
 	s.write(s.now, starting)
@@ -38,11 +39,17 @@ func (s *fakeSource) write(at time.Time, line string) {
 }
 
 func (s *fakeSource) Do(_ context.Context, _, path string, _ pve.Params, out any) error {
-	var start int
-	if _, err := fmt.Sscanf(path, "/nodes/pve1/tasks/UPID/log?start=%d", &start); err != nil {
+	if path == "/nodes/pve1/time" {
+		return json.Unmarshal(fmt.Appendf(nil, `{"time":%d}`, s.now.Unix()), out)
+	}
+	if s.pagesLeft--; s.pagesLeft == -1 {
+		return context.DeadlineExceeded
+	}
+	var start, limit int
+	if _, err := fmt.Sscanf(path, "/nodes/pve1/tasks/UPID/log?start=%d&limit=%d", &start, &limit); err != nil {
 		return err
 	}
-	text, err := json.Marshal(s.log[start:])
+	text, err := json.Marshal(s.log[start:min(start+limit, len(s.log))])
 	return errors.Join(s.err, err, json.Unmarshal(text, out))
 }
 
@@ -96,7 +103,7 @@ func TestOnlyTheLastMigrationOfAGuestIsCurrent(t *testing.T) {
 func TestNewLinesCountWhateverTheClockOfTheNode(t *testing.T) {
 	s := newFakeSource()
 	s.read(t)
-	s.write(s.now.Add(-time.Hour), beyond)
+	s.write(s.now.Add(-10*time.Minute), beyond)
 	if p := s.read(t)[0]; p.Phase != Changes {
 		t.Error(p)
 	}
@@ -104,11 +111,57 @@ func TestNewLinesCountWhateverTheClockOfTheNode(t *testing.T) {
 
 func TestASampleShowsThatAMigrationConverges(t *testing.T) {
 	s := newFakeSource()
-	sample := Sample{VMID: 100, Source: "pve1", Pass: 2, Remaining: 600, Rate: 100, DirtyRate: 40, Converges: new(true)}
+	sample := Sample{VMID: 100, Source: "pve1", Pass: 2, Sent: 1 << 30, Remaining: 600, Rate: 100, DirtyRate: 40, Converges: new(true)}
 	for _, logs := range [][]Progress{s.read(t), nil} {
 		all := WithSamples(logs, []Sample{sample}, s)
-		if len(all) != 1 || !strings.HasSuffix(all[0].String(), "about 10 s left, converging") {
+		if len(all) != 1 || !strings.HasSuffix(all[0].String(), "converging, about 10 s left") {
 			t.Error(all)
+		}
+	}
+}
+
+func TestTheClockOfTheReaderDoesNotMatter(t *testing.T) {
+	for _, ahead := range []time.Duration{20 * time.Second, -time.Minute, 3 * time.Hour} {
+		for silence, want := range map[time.Duration]Phase{0: Memory, time.Minute: Unknown} {
+			s := newFakeSource()
+			s.now = s.now.Add(silence)
+			s.follower.Now = func() time.Time { return s.now.Add(ahead) }
+			if p := s.read(t)[0]; p.Phase != want {
+				t.Errorf("%s ahead, silent for %s: %s", ahead, silence, p)
+			}
+		}
+	}
+}
+
+func TestTheEndOfDaylightSavingTimeIsNoStall(t *testing.T) {
+	s := newFakeSource()
+	s.now = s.now.Add(time.Second)
+	s.write(s.now.Add(-time.Hour), firstPass)
+	if p := s.read(t)[0]; p.Phase != Memory {
+		t.Error(p)
+	}
+}
+
+func TestALongLogIsReadInSeveralCalls(t *testing.T) {
+	s := newFakeSource()
+	for range 6000 {
+		s.write(s.now, beyond)
+	}
+	for _, want := range []Phase{Unknown, Changes} {
+		s.pagesLeft = 1
+		if p := s.read(t)[0]; p.Phase != want {
+			t.Errorf("got %s, want the phase %s", p, want)
+		}
+	}
+}
+
+func TestOnlyThePassOutlastsItsSample(t *testing.T) {
+	s := newFakeSource()
+	sample := Sample{Pass: 2, Sent: 1<<30 - 400, Remaining: 600, Rate: 100, DirtyRate: 40, Converges: new(true)} // 4 s old
+	for i, want := range []string{"converging, about 6 s left", "no recent warning in the task log"} {
+		s.follower.Sample = func(context.Context, int, pve.Task) (Sample, bool) { return sample, i == 0 }
+		if got := s.read(t)[0].Outlook(); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

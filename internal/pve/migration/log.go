@@ -21,6 +21,8 @@ var (
 	targetLine    = lazyregexp.New(`^starting migration of (?:VM|CT) \d+ to node '([^']+)'`)
 	diskLine      = lazyregexp.New(`^(?:drive|mirror)-(\S+): transferred ` + sizePattern + ` of ` + sizePattern + ` \([\d.]+%\) in ([^,]*)`)
 	memoryLine    = lazyregexp.New(`^migration (?:active|device), transferred ` + sizePattern + ` of ` + sizePattern + ` VM-state, ` + sizePattern + `/s`)
+	dirtySuffix   = lazyregexp.New(`, VM dirties lots of memory: ` + sizePattern + `/s`)
+	limitLine     = lazyregexp.New(`^migration downtime limit: (\d{1,9})(?:\.\d+)? ms`)
 	raisedLine    = lazyregexp.New(`^auto-increased downtime to continue migration: (\d{1,9})(?:\.\d+)? ms`)
 	completedLine = lazyregexp.New(`^migration completed, transferred ` + sizePattern + ` VM-state`)
 )
@@ -34,14 +36,15 @@ const (
 
 // A memoryReport is one line about the memory.
 type memoryReport struct {
-	rate  float64
-	dirty bool
+	rate      float64
+	dirtyRate float64 // the line has it only if it is above rate
 }
 
 // A parser turns the lines of one log into a Progress.
 type parser struct {
-	progress Progress
-	recent   []memoryReport
+	progress     Progress
+	recent       []memoryReport
+	allowedPause float64 // in seconds
 
 	started  time.Time     // the task
 	zone     time.Duration // of the node; the log has local times
@@ -67,16 +70,22 @@ func (p *parser) add(line string) {
 	p.readTime(line)
 	text := pve.LogText(line)
 	if found := memoryLine.FindStringSubmatch(text); found != nil {
-		report := memoryReport{rate: float64(parseSize(found[3])), dirty: strings.Contains(text, "VM dirties lots of memory")}
+		report := memoryReport{rate: float64(parseSize(found[3]))}
+		if dirty := dirtySuffix.FindStringSubmatch(text); dirty != nil {
+			report.dirtyRate = float64(parseSize(dirty[1]))
+		}
 		p.addMemory(parseSize(found[1]), parseSize(found[2]), report)
 	} else if found := diskLine.FindStringSubmatch(text); found != nil {
 		elapsed, _ := human.ParseDuration(found[4]) // without it, the rate is unknown
 		p.addDisk(found[1], parseSize(found[2]), parseSize(found[3]), elapsed)
 	} else if found := targetLine.FindStringSubmatch(text); found != nil {
 		p.progress.Target = found[1]
+	} else if found := limitLine.FindStringSubmatch(text); found != nil {
+		p.allowedPause = secondsOf(found[1])
 	} else if found := raisedLine.FindStringSubmatch(text); found != nil && p.progress.sendsMemory() {
-		milliseconds, _ := strconv.ParseFloat(found[1], 64) // only digits
-		p.progress.AllowedPause = milliseconds / 1000
+		p.allowedPause = secondsOf(found[1])
+		p.progress.AllowedPause = p.allowedPause
+		p.progress.PauseRaised = true
 		p.progress.Converges = new(false)
 		p.enterChanges()
 	} else if found := completedLine.FindStringSubmatch(text); found != nil {
@@ -99,6 +108,9 @@ func (p *parser) readTime(line string) {
 	if p.stamped.IsZero() {
 		p.zone = local.Sub(p.started).Round(15 * time.Minute)
 	}
+	if jump := local.Sub(p.stamped) - p.zone; p.progress.sendsMemory() && jump.Abs().Round(MaxAge) == time.Hour {
+		p.zone += jump.Round(time.Hour) // daylight saving time
+	}
 	p.stamped = local.Add(-p.zone)
 }
 
@@ -111,7 +123,7 @@ func (p *parser) addStep(text string) {
 	case begins("TASK OK", "TASK WARNINGS:", "TASK ERROR: "):
 		p.end(strings.TrimPrefix(strings.TrimPrefix(text, "TASK "), "ERROR: "))
 	case p.progress.Phase == Aborting: // its cleanup has the usual steps
-	case begins("aborting phase", "migration status error", "ERROR: online migrate failure"):
+	case begins("aborting phase", "migration status error", "migration in status 'cancelling'", "ERROR: online migrate failure"):
 		p.progress = p.progress.withoutNumbers(Aborting, "")
 	case begins("migration status: completed", "start final cleanup", "migration finished successfully"):
 		p.finish(Finishing)
@@ -145,15 +157,17 @@ func (p *parser) addMemory(sent, total int64, report memoryReport) {
 	p.reports++
 	slowest := report.rate // empty pages make single rates far too high
 	dirty := 0
+	dirtyRate := 0.0
 	for _, r := range p.recent {
 		slowest = min(slowest, r.rate)
-		if r.dirty {
+		dirtyRate = max(dirtyRate, r.dirtyRate)
+		if r.dirtyRate > 0 {
 			dirty++
 		}
 	}
 	now := &p.progress
-	now.Transfer = Transfer{Sent: sent, Total: total, Rate: report.rate, AllowedPause: now.AllowedPause}
-	if dirty >= dirtyReports || now.AllowedPause > 0 {
+	now.Transfer = Transfer{Sent: sent, Total: total, Rate: report.rate, DirtyRate: dirtyRate, AllowedPause: p.allowedPause, PauseRaised: now.PauseRaised}
+	if dirty >= dirtyReports || now.PauseRaised {
 		now.Converges = new(false)
 	}
 	if now.Phase == Changes || sent > total || dirty > 0 { // QEMU has no dirty rate in the first pass
@@ -192,4 +206,10 @@ func parseSize(text string) int64 {
 	number, unit, _ := strings.Cut(text, " ")
 	n, _ := strconv.ParseFloat(number, 64)
 	return int64(math.Ldexp(n, 10*strings.IndexByte("BKMGT", unit[0])))
+}
+
+// secondsOf converts a match that has only digits.
+func secondsOf(milliseconds string) float64 {
+	n, _ := strconv.ParseFloat(milliseconds, 64)
+	return n / 1000
 }

@@ -28,21 +28,23 @@ func parseText(log string) Progress {
 }
 
 func TestSentenceOfEachLog(t *testing.T) {
-	const resending = "resending changed memory, "
+	const resending = "first pass done, resending changes, 128.0 MiB/s, "
 	for _, tt := range []struct{ log, want string }{
 		{"", "preparing"},
 		{"copying local disk images", "copying local disks"},
 		{mirror, "2.0 GiB of 3.0 GiB of disk scsi0 sent, 32.0 MiB/s, about 32 s left for this disk"},
 		{"mirror-sata1: transferred 1.0 MiB of 3.0 GiB (0.03%) in 0s", "1.0 MiB of 3.0 GiB of disk sata1 sent, time left unknown"},
-		{mirror + firstPass, "1.0 GiB of 4.0 GiB of memory sent, 128.0 MiB/s, up to 24 s left in the first pass, convergence unknown"},
+		{mirror + firstPass, "1.0 GiB of 4.0 GiB of memory sent, 128.0 MiB/s, up to 24 s left in the first pass"},
 		{firstPass + "migration active, transferred 1.0 GiB of 4.0 GiB VM-state, 3.0 GiB/s", // empty pages
-			"1.0 GiB of 4.0 GiB of memory sent, 3.0 GiB/s, up to 24 s left in the first pass, convergence unknown"},
-		{strings.Repeat(beyond, 20), resending + "5.0 GiB sent, 128.0 MiB/s, time left unknown, convergence unknown"},
+			"1.0 GiB of 4.0 GiB of memory sent, 3.0 GiB/s, up to 24 s left in the first pass"},
+		{strings.Repeat(beyond, 20), resending + "no recent warning in the task log"},
 		{firstPass + "xbzrle: send updates to 9 pages in 1.0 KiB encoded memory\n" + firstPass,
-			resending + "1.0 GiB sent, 128.0 MiB/s, time left unknown, convergence unknown"},
-		{dirty, resending + "2.0 GiB sent, 128.0 MiB/s, time left unknown, convergence unknown"},
-		{dirty + dirty + dirty, resending + "2.0 GiB sent, 128.0 MiB/s, time left unknown, NOT CONVERGING so far"},
-		{beyond + raised + beyond, resending + "5.0 GiB sent, 128.0 MiB/s, time left unknown, NOT CONVERGING so far, allowed pause raised to 400ms"},
+			resending + "no recent warning in the task log"},
+		{dirty, resending + "memory changes at up to 200.0 MiB/s"},
+		{"migration downtime limit: 100 ms\n" + beyond, resending + "no recent warning in the task log, allowed pause 100ms"},
+		{firstPass + "migration in status 'cancelling' - waiting for transition", "cleaning up after an error"},
+		{dirty + dirty + dirty, resending + "NOT CONVERGING so far"},
+		{beyond + raised + beyond, resending + "NOT CONVERGING so far, allowed pause raised to 400ms"},
 		{firstPass + completed + mirror, "finishing"},
 		{firstPass + completed + "TASK WARNINGS: 1", "migrated, paused for at least 33ms"},
 		{"start final cleanup\nTASK OK", "migrated"},
@@ -75,7 +77,7 @@ func TestNoLogGivesImpossibleNumbers(t *testing.T) {
 		i := random.IntN(len(log))
 		log = log[:i] + damage[random.IntN(len(damage))] + log[i+1:]
 		p := parseText(log)
-		fraction, _ := p.Fraction()
+		fraction := p.Fraction()
 		_, err := json.Marshal(p)
 		for fault, found := range map[string]bool{
 			"no JSON":                   err != nil,

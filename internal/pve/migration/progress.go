@@ -53,8 +53,11 @@ type Transfer struct {
 	// Left estimates the time until the end of this phase. For Memory, it is an upper limit at the recent rates.
 	Left      float64 `json:"phaseSecondsLeft,omitempty"`
 	Converges *bool   `json:"converges,omitempty"`
-	// AllowedPause is set when Proxmox VE has raised the limit of the downtime, so that the migration can end.
+	// DirtyRate is the highest recent rate at which the VM has changed its memory. The log has only those that are above Rate.
+	DirtyRate float64 `json:"dirtyBytesPerSecond,omitempty"`
+	// AllowedPause is the downtime that QEMU aims for. Proxmox VE raises it if the migration does not end otherwise.
 	AllowedPause float64 `json:"allowedPauseSeconds,omitempty"`
+	PauseRaised  bool    `json:"allowedPauseRaised,omitempty"`
 }
 
 // Ended reports whether the task is known to have ended.
@@ -70,13 +73,15 @@ func (p Progress) Troubled() bool { return p.Phase == Failed || p.Phase == Abort
 
 func (p Progress) diverges() bool { return p.Converges != nil && !*p.Converges }
 
-// Fraction returns the length of the bar, from 0 to 1. Changed memory has no total, and so no fraction.
-func (p Progress) Fraction() (fraction float64, known bool) {
-	hasTotal := p.Phase == Disk || p.Phase == Memory
-	if !hasTotal || p.Total <= 0 || p.Sent < 0 || p.Sent > p.Total {
-		return 0, false
+// Fraction returns the length of the bar, from 0 to 1. The bar is that of the disk or of the first pass: later passes have no total.
+func (p Progress) Fraction() float64 {
+	switch {
+	case p.Phase == Changes:
+		return 1
+	case p.Total <= 0:
+		return 0
 	}
-	return float64(p.Sent) / float64(p.Total), true
+	return min(max(float64(p.Sent)/float64(p.Total), 0), 1)
 }
 
 // withoutNumbers returns the migration in a phase for which its last numbers do not hold.

@@ -43,7 +43,8 @@ func (s Sample) refine(p Progress) Progress {
 		p.Left = 0
 	}
 	if p.Phase == Changes && p.Converges != nil && *p.Converges {
-		p.Left = secondsFor(s.Remaining, s.Rate-s.DirtyRate)
+		age := secondsFor(p.Sent-s.Sent, s.Rate) // of the sample
+		p.Left = max(secondsFor(s.Remaining, s.Rate-s.DirtyRate)-age, 0)
 	}
 	return p
 }

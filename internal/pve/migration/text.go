@@ -2,6 +2,7 @@ package migration
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,7 +38,7 @@ func (p Progress) State() string {
 	case Memory:
 		return fmt.Sprintf("%s of %s of memory sent%s", human.Size(p.Sent), human.Size(p.Total), p.rateText())
 	case Changes:
-		return fmt.Sprintf("resending changed memory, %s sent%s", human.Size(p.Sent), p.rateText())
+		return "first pass done, resending changes" + p.rateText()
 	case Aborting:
 		return "cleaning up after an error"
 	case Done:
@@ -58,53 +59,69 @@ func (p Progress) rateText() string {
 	return ", " + human.Size(p.Rate) + "/s"
 }
 
-// Outlook has the time left, and whether the migration converges. It is empty unless the migration is Sending.
+// Outlook has what is known of the convergence, the time left and the pause. A narrow terminal cuts its end. It is empty unless the
+// migration is Sending.
 func (p Progress) Outlook() string {
 	if !p.Sending() {
 		return ""
 	}
-	text := p.leftText()
+	parts := []string{p.convergenceText(), p.leftText(), p.pauseText()}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", ")
+}
+
+func (p Progress) convergenceText() string {
 	switch {
-	case p.Phase == Disk:
-	case p.Converges == nil:
-		text += ", convergence unknown"
-	case *p.Converges:
-		text += ", converging"
-	default:
-		text += ", NOT CONVERGING so far"
+	case p.diverges():
+		return "NOT CONVERGING so far"
+	case p.Phase != Changes: // QEMU has no dirty rate yet
+		return ""
+	case p.Converges != nil:
+		return "converging"
+	case p.DirtyRate > 0:
+		return "memory changes at up to " + human.Size(p.DirtyRate) + "/s"
 	}
-	if p.AllowedPause > 0 {
-		text += ", allowed pause raised to " + human.MeasuredDuration(duration(p.AllowedPause))
-	}
-	return text
+	return "no recent warning in the task log"
 }
 
 func (p Progress) leftText() string {
 	left := human.RoundedDuration(duration(max(p.Left, 1)))
+	known := p.Left > 0
 	switch {
-	case p.Left <= 0:
-		return "time left unknown"
-	case p.Phase == Disk:
+	case p.Phase == Disk && known:
 		return "about " + left + " left for this disk"
-	case p.Phase == Memory:
+	case p.Phase == Disk:
+		return "time left unknown"
+	case p.Phase == Memory && known:
 		return "up to " + left + " left in the first pass"
+	case p.Phase == Memory:
+		return "first pass"
+	case known:
+		return "about " + left + " left"
 	}
-	return "about " + left + " left"
+	return ""
+}
+
+func (p Progress) pauseText() string {
+	pause := human.MeasuredDuration(duration(p.AllowedPause))
+	switch {
+	case p.AllowedPause <= 0:
+		return ""
+	case p.PauseRaised:
+		return "allowed pause raised to " + pause
+	}
+	return "allowed pause " + pause
 }
 
 // barWidth lets the bar and the state fit into 80 columns.
 const barWidth = 16
 
-// Lines returns the migration for a terminal, with a bar while it is Sending. A bar without a known length has question marks.
+// Lines returns the migration for a terminal, with a bar while it is Sending.
 func (p Progress) Lines() []string {
 	if !p.Sending() {
 		return []string{p.String()}
 	}
-	bar := strings.Repeat("?", barWidth)
-	if fraction, known := p.Fraction(); known {
-		full := int(fraction * barWidth)
-		bar = strings.Repeat("#", full) + strings.Repeat("-", barWidth-full)
-	}
+	full := int(p.Fraction() * barWidth)
+	bar := strings.Repeat("#", full) + strings.Repeat("-", barWidth-full)
 	return []string{p.Title(), "  [" + bar + "] " + p.State(), "  " + p.Outlook()}
 }
 

@@ -14,7 +14,7 @@ const (
 	demoCopyTime = time.Minute
 	demoDowntime = 48 * time.Millisecond
 	// dirtyShare is the part of the throughput that the guest writes again.
-	dirtyShare = 0.05
+	dirtyShare = 0.4
 )
 
 // A demoMigration is a live migration with the numbers that QEMU and the task log have.
@@ -143,8 +143,14 @@ func (m *demoMigration) measure(r *qemu.Running) {
 	r.DirtyRate = knownFloat(m.throughput() * dirtyShare)
 	r.Elapsed = knownFloat(m.logged.Seconds())
 	r.ExpectedDowntime = knownFloat(0.1)
-	r.Iterations = knownFloat(1)
+	r.Iterations = knownFloat(2)
 	r.CPUThrottle = knownFloat(0)
+	if sent <= m.memory { // QEMU has no dirty rate in the first pass
+		r.Iterations = knownFloat(1)
+		r.RAMRemaining = knownFloat(m.memory - sent)
+		r.DirtyRate = knownFloat(0)
+		r.Converging = pve.Bool{}
+	}
 }
 
 // count adds a migration that has ended to the totals of a node.

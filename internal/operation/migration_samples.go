@@ -1,0 +1,69 @@
+package operation
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/migration"
+)
+
+// sampleRetry is the pause after a node had no exporter that answers.
+const sampleRetry = 30 * time.Second
+
+// A migrationSampler reads QEMU's numbers from the exporters of source nodes.
+type migrationSampler struct {
+	c *Cluster
+
+	mu        sync.Mutex
+	exporters map[string]nodes.Exporter // by node
+	retryAt   map[string]time.Time      // by node
+}
+
+func newMigrationSampler(c *Cluster) *migrationSampler {
+	return &migrationSampler{c: c, exporters: map[string]nodes.Exporter{}, retryAt: map[string]time.Time{}}
+}
+
+// sample has no error, because the task log is enough to show a migration.
+func (m *migrationSampler) sample(ctx context.Context, vmid int, t pve.Task) (migration.Sample, bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.c.Clock.Now().Before(m.retryAt[t.Node]) {
+		return migration.Sample{}, false
+	}
+	facts, err := m.readExporter(ctx, t.Node)
+	if err != nil {
+		m.retryAt[t.Node] = m.c.Clock.Now().Add(sampleRetry)
+		return migration.Sample{}, false
+	}
+	for _, s := range facts.MigrationSamples(t.Node) {
+		if s.VMID == vmid {
+			return s, true
+		}
+	}
+	return migration.Sample{}, false
+}
+
+func (m *migrationSampler) readExporter(ctx context.Context, node string) (collector.Facts, error) {
+	if _, found := m.exporters[node]; !found {
+		shell := m.c.Nodes.Shell(node)
+		process, err := shell.Run(ctx, nodes.ExporterProcess())
+		if err != nil {
+			return nil, err
+		}
+		m.exporters[node] = nodes.FindExporter(ctx, shell, process.Stdout)
+	}
+	out, err := m.exporters[node].Read(ctx, "migration")
+	if err != nil {
+		return nil, err
+	}
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	return parser.TextToMetricFamilies(strings.NewReader(out.Stdout))
+}
