@@ -58,8 +58,8 @@ func newMigrationReader(cfg Config, now func() time.Time) *migrationReader {
 	return r
 }
 
-// sampleQuery selects the metrics of a VM from a recent scrape that is not older than its task.
-const sampleQuery = `{__name__=~"qemu_migration_.+", vmid="%d"}
+// sampleQuery selects one series of each metric of a VM, from a recent scrape that is not older than its task.
+const sampleQuery = `{__name__=~"qemu_migration_.+", vmid="%d", status=""}
 	and on (cluster, instance, vmid) (timestamp(qemu_migration_active) > %d > time() - 30)
 	and on (cluster, instance) quorate:instance_node{node=%q}`
 

@@ -18,7 +18,7 @@ func readByCommands() []string {
 		"quorate_pager_sent_timestamp_seconds", "quorate_pager_boot_sent_timestamp_seconds",
 		"quorate_pager_alert_sent_timestamp_seconds", "quorate_pager_alert_start_timestamp_seconds", "quorate_updates_pending",
 		"quorate_pager_alert_since_timestamp_seconds", "quorate_ring_change_timestamp_seconds",
-		"quorate_guest_stop_timestamp_seconds",
+		"quorate_guest_stop_timestamp_seconds", "qemu_migration_ram_transferred_bytes",
 	}
 }
 

@@ -27,11 +27,11 @@ var (
 	completedLine = lazyregexp.New(`^migration completed, transferred ` + sizePattern + ` VM-state`)
 )
 
-// A migration does not converge if dirtyReports of the last recentReports say that the VM changes its memory faster than it is sent.
-// The opposite does not follow: in a migration that never ends, both rates are equal to a few percent.
+// A migration does not converge if a dirty rate in the last recentReports reaches dirtyShare of the present rate. The exporter has
+// the same margin. Lines without a dirty rate prove nothing: in a migration that never ends, both rates are equal to a few percent.
 const (
 	recentReports = 10
-	dirtyReports  = 3
+	dirtyShare    = 0.9
 )
 
 // A memoryReport is one line about the memory.
@@ -156,21 +156,17 @@ func (p *parser) addMemory(sent, total int64, report memoryReport) {
 	p.reported = p.stamped
 	p.reports++
 	slowest := report.rate // empty pages make single rates far too high
-	dirty := 0
 	dirtyRate := 0.0
 	for _, r := range p.recent {
 		slowest = min(slowest, r.rate)
 		dirtyRate = max(dirtyRate, r.dirtyRate)
-		if r.dirtyRate > 0 {
-			dirty++
-		}
 	}
 	now := &p.progress
 	now.Transfer = Transfer{Sent: sent, Total: total, Rate: report.rate, DirtyRate: dirtyRate, AllowedPause: p.allowedPause, PauseRaised: now.PauseRaised}
-	if dirty >= dirtyReports || now.PauseRaised {
+	if dirtyRate > dirtyShare*report.rate || now.PauseRaised {
 		now.Converges = new(false)
 	}
-	if now.Phase == Changes || sent > total || dirty > 0 { // QEMU has no dirty rate in the first pass
+	if now.Phase == Changes || sent > total || dirtyRate > 0 { // QEMU has no dirty rate in the first pass
 		p.enterChanges()
 		return
 	}

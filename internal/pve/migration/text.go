@@ -78,7 +78,7 @@ func (p Progress) convergenceText() string {
 	case p.Converges != nil:
 		return "converging"
 	case p.DirtyRate > 0:
-		return "memory changes at up to " + human.Size(p.DirtyRate) + "/s"
+		return "recent dirty rate " + human.Size(p.DirtyRate) + "/s"
 	}
 	return "no recent warning in the task log"
 }

@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/url"
 	"strconv"
 	"strings"
@@ -47,6 +48,8 @@ func (a demoAPI) Do(ctx context.Context, method, path string, params pve.Params,
 		var all []pve.Resource
 		all, err = a.Resources(ctx)
 		rows = resourceRows(all, u.Query())
+	case strings.HasSuffix(u.Path, "/time"):
+		return json.Unmarshal(fmt.Appendf(nil, `{"time":%d}`, a.clock(a.viewpoint.now).Unix()), out)
 	case strings.HasSuffix(u.Path, "/log"):
 		rows, err = a.logRows(u)
 	case strings.HasSuffix(u.Path, "/rrddata"):

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -67,6 +68,23 @@ func TestDemoMigratesAndRecoversFromALostNode(t *testing.T) {
 	for _, subject := range []string{"CRITICAL Node pve3 is down", "Solved"} {
 		if !slices.ContainsFunc(d.Messages(), func(m inbox.Message) bool { return strings.HasPrefix(m.Subject, subject) }) {
 			t.Errorf("no message %q in %v", subject, d.Messages())
+		}
+	}
+}
+
+func TestEachPageOfTheDemoShowsThatAMigrationConverges(t *testing.T) {
+	d := playDemo(t)
+	_, err := d.Migrate("mail", "2")
+	d.must(err)
+	d.after(55 * time.Second)
+	for _, node := range []string{"1", "2", "3"} {
+		pages, err := d.Exporter(node)
+		d.must(err)
+		page := httptest.NewRecorder()
+		pages.ServeHTTP(page, httptest.NewRequest("GET", "/", nil))
+		_, shown, _ := strings.Cut(page.Body.String(), "<h2>Migrations")
+		if !strings.Contains(shown, "converging, about 5 s left") {
+			t.Errorf("node %s shows %.400s", node, shown)
 		}
 	}
 }

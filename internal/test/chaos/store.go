@@ -2,7 +2,9 @@ package chaos
 
 import (
 	"context"
+	"maps"
 	"math"
+	"slices"
 	"sort"
 	"time"
 
@@ -110,6 +112,17 @@ func metricName(matchers []*labels.Matcher) string {
 	return ""
 }
 
+// candidates returns the series that can match. A selector without an exact name can match all.
+func (s *store) candidates(matchers []*labels.Matcher) (all []*series) {
+	if name := metricName(matchers); name != "" {
+		return s.byName[name]
+	}
+	for _, name := range slices.Sorted(maps.Keys(s.byName)) {
+		all = append(all, s.byName[name]...)
+	}
+	return all
+}
+
 // watch returns a selection that the store keeps current. It must be called before the first write.
 func (s *store) watch(matchers []*labels.Matcher) *selection {
 	sel := &selection{matchers: matchers}
@@ -204,7 +217,7 @@ func (q querier) Select(_ context.Context, _ bool, hints *storage.SelectHints, m
 	sel := q.store.watched[matchers[0]]
 	if sel == nil {
 		sel = &selection{matchers: matchers}
-		for _, one := range q.store.byName[metricName(matchers)] {
+		for _, one := range q.store.candidates(matchers) {
 			if sel.matches(one.labels) {
 				sel.series = append(sel.series, one)
 			}
