@@ -17,7 +17,7 @@ groups:
         expr: |
           ALERTS_FOR_STATE{subject=~".+"}
           and ignoring (alertstate)
-          (ALERTS{alertstate="firing"} or ALERTS{alertname=~".+Down|.+Unreachable|ClusterQuorumLost|CephMgrStandbyLost|CephPGsInactive|MigrationNotConverging", subject!="exporter"})
+          (ALERTS{alertstate="firing"} or ALERTS{alertname=~".+Down|.+Unreachable|ClusterQuorumLost|CephMgrStandbyLost|CephPGsInactive", subject!="exporter"})
           unless
           (
             (

@@ -58,3 +58,12 @@ tests:
     promql_expr_test:
       - {expr: max(quorate:problem), eval_time: 2m, exp_samples: [{labels: '{}', value: 30}]}
       - {expr: 'quorate:problem:start', eval_time: 2m, exp_samples: []}
+  - name: a migration is a problem only when its alert fires, because most busy VMs converge after some passes
+    interval: 1m
+    input_series:
+      - {series: 'ALERTS{cluster="east",alertname="MigrationNotConverging",alertstate="pending",severity="warning",subject="migration",vmid="100"}', values: '1x4 stale'}
+      - {series: 'ALERTS{cluster="east",alertname="MigrationNotConverging",alertstate="firing",severity="warning",subject="migration",vmid="100"}', values: '_x5 1x2'}
+      - {series: 'ALERTS_FOR_STATE{cluster="east",alertname="MigrationNotConverging",severity="warning",subject="migration",vmid="100"}', values: '0x7'}
+    promql_expr_test:
+      - {expr: count(quorate:problem), eval_time: 1m, exp_samples: []}
+      - {expr: count by (alertname) (quorate:problem), eval_time: 6m, exp_samples: [{labels: '{alertname="MigrationNotConverging"}', value: 1}]}
