@@ -34,7 +34,7 @@ type Alert struct {
 	Severity Severity  `json:"severity"`
 	Node     string    `json:"node,omitempty"`
 	Daemon   string    `json:"daemon,omitempty"`  // of Ceph
-	Detail   string    `json:"detail,omitempty"`  // the storage, local pool or health check that it is about
+	Detail   string    `json:"detail,omitempty"`  // the storage, local pool, health check or replication job that it is about
 	Network  string    `json:"network,omitempty"` // that it is about
 	Reason   string    `json:"reason,omitempty"`  // why that network is down, if it is known
 	DiskUse  string    `json:"diskUse,omitempty"` // as in Disk, if it is about one

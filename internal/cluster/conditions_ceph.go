@@ -24,11 +24,13 @@ func (s State) PoolCondition(pgs PoolPGs) Condition {
 		return Condition{Warning, "too few copies"}
 	case pgs.Unknown > 0 || s.hasUnreachedOSD():
 		return Condition{Unknown, "unknown"}
+	case k.raises("POOL_FULL"):
+		return Condition{Unknown, "may be full"}
 	case inactive:
 		return Condition{Info, "peering"}
 	case pgs.Clean < pgs.Total:
 		return Condition{Info, "data moves"}
-	case slices.ContainsFunc([]string{"POOL_FULL", "POOL_NEARFULL", "POOL_BACKFILLFULL", "PG_DAMAGED", "SLOW_OPS"}, k.raises):
+	case slices.ContainsFunc([]string{"POOL_NEARFULL", "POOL_BACKFILLFULL", "OBJECT_UNFOUND", "PG_DAMAGED", "SLOW_OPS"}, k.raises):
 		return Condition{Info, "active"} // the checks do not say which pool they are about
 	}
 	return Condition{OK, "active"}

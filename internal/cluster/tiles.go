@@ -31,8 +31,12 @@ func (s State) Tiles(problems []Problem, guests []GuestCondition) []Tile {
 	if s.HasQuorum() {
 		all = append(all, s.nodeTile(), s.guestTile(guests), s.haTile(problems))
 	} else {
+		why := "needs quorum"
+		if s.Quorate == nil {
+			why = "quorum is unknown"
+		}
 		for _, title := range []string{"Nodes", "Guests", "HA"} {
-			all = append(all, UnknownTile(title, "needs quorum"))
+			all = append(all, UnknownTile(title, why))
 		}
 	}
 	all = append(all, s.cephTile(problems), s.lossTile(), s.alertTile())
@@ -72,6 +76,7 @@ func (s State) guestTile(guests []GuestCondition) Tile {
 	}
 	t := Tile{Section: Section{Title: "Guests", Severity: Info}, Value: "none"}
 	counts := map[string]int{}
+	states := []string{"affected", "unknown", "running", "stopped"}
 	for _, g := range guests {
 		t.Severity = Worst(t.Severity, g.Severity)
 		switch g.Severity {
@@ -81,10 +86,13 @@ func (s State) guestTile(guests []GuestCondition) Tile {
 			counts["unknown"]++
 		default:
 			counts[g.Text]++
+			if !slices.Contains(states, g.Text) {
+				states = append(states, g.Text)
+			}
 		}
 	}
 	var parts []string
-	for _, state := range []string{"affected", "unknown", "running", "stopped", "paused", "suspended"} {
+	for _, state := range states {
 		if n := counts[state]; n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, state))
 		}
@@ -138,8 +146,20 @@ func (s State) cephTile(problems []Problem) Tile {
 	}
 	t.Value = k.Health
 	t.Note = fmt.Sprintf("%d of %d OSDs up", k.Up, k.Num)
-	if k.NoPGs || k.UnknownPGs > 0 || s.hasUnreachedOSD() {
+	for _, p := range problems { // Ceph's own health can be better than what the guests see
+		if p.Subject == "Ceph" || p.network != "" {
+			t.Severity = Worst(t.Severity, p.Severity)
+		}
+	}
+	if k.NoPGs || k.UnknownPGs > 0 {
 		t.Severity = Worst(t.Severity, Unknown)
+	}
+	if s.hasUnreachedOSD() {
+		t.Severity = Worst(t.Severity, Unknown)
+		t.Lines = append(t.Lines, Line{Unknown, "OSDs", "some are up for Ceph, but their node is not reached"})
+	}
+	if k.In < k.Num {
+		t.Lines = append(t.Lines, Line{Info, "OSDs", fmt.Sprintf("%d of %d out", k.Num-k.In, k.Num)})
 	}
 	var checks []string
 	for _, check := range k.Checks {

@@ -35,13 +35,13 @@ func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondit
 		taskFailed: f.Is("quorate_node_backup_failed", 1),
 		withoutJob: f.By("pve_not_backed_up_info", "id"),
 		failed:     f.By("quorate_guest_backup_failed", "id"),
-		saved:      latest.Backup,
+		saved:      ownBackups(f, s),
 		replicas:   replicasByGuest(f, latest),
 	}
 	_, b.jobsKnown = f.One("pve_not_backed_up_total")
 	maps.Copy(b.failed, latest.BackupFailed)
-	if b.saved == nil {
-		b.saved = ownBackups(f, s)
+	for id, at := range latest.Backup {
+		b.saved[id] = max(b.saved[id], at)
 	}
 	if s.Pager != nil {
 		codes := []cluster.Code{cluster.BackupFailed, cluster.GuestBackupOld, cluster.GuestNotBackedUp, cluster.ReplicationFailed}
@@ -57,9 +57,10 @@ func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondit
 // ownBackups returns when this node last saved each of its guests. A backup of an earlier guest with the same ID does not count.
 func ownBackups(f collector.Facts, s cluster.State) map[string]float64 {
 	saved, replaced := f.By("quorate_guest_backup_timestamp_seconds", "id"), f.By("quorate_guest_replaced_timestamp_seconds", "id")
+	created := f.By("quorate_guest_created_timestamp_seconds", "id")
 	own := map[string]float64{}
 	for _, g := range s.Guests {
-		if id := g.ID().Label(); g.Node == s.Reader && saved[id] > replaced[id] {
+		if id := g.ID().Label(); g.Node == s.Reader && saved[id] > max(replaced[id], created[id]) {
 			own[id] = saved[id]
 		}
 	}
@@ -91,12 +92,12 @@ func (b backups) tile() cluster.Tile {
 	if b.jobsKnown && b.state.Guests != nil {
 		withJob := 0
 		for _, g := range b.guests {
-			if b.withoutJob[g.ID().Label()] == 0 {
+			if b.hasJob(g) {
 				withJob++
 			}
 		}
 		t.Severity = cluster.Info
-		if withJob == len(b.guests) && b.state.Pager != nil && b.state.HasQuorum() {
+		if withJob > 0 && withJob == len(b.guests) && b.state.Pager != nil && b.state.HasQuorum() {
 			t.Severity = cluster.OK
 		}
 		t.Value = fmt.Sprintf("%d of %d", withJob, len(b.guests))
@@ -138,7 +139,7 @@ func (b backups) failures() (lines []cluster.Line) {
 		if b.failed[g.ID().Label()] > 0 && !inHead[g.Node] {
 			unsaved = append(unsaved, g.Guest.String())
 		}
-		if c := b.replication(g); isFault(c.Severity) {
+		if c := b.replication(g); isFault(c.Severity) && !b.replicationInHead(g) {
 			add(g.Guest.String(), "replication "+c.Text)
 		}
 	}
@@ -179,11 +180,23 @@ func (b backups) alertSeverity(code cluster.Code, g cluster.GuestCondition) clus
 	return ""
 }
 
+// hasJob also needs the alert: the list of guests without a job lacks those whose schedule has ended.
+func (b backups) hasJob(g cluster.GuestCondition) bool {
+	return b.withoutJob[g.ID().Label()] == 0 && b.alertSeverity(cluster.GuestNotBackedUp, g) == ""
+}
+
+// replicationInHead reports whether the head of the page has an alert about a replication job of a guest.
+func (b backups) replicationInHead(g cluster.GuestCondition) bool {
+	return slices.ContainsFunc(b.alerts, func(a cluster.Alert) bool {
+		return a.Code == cluster.ReplicationFailed && !a.Inhibited && strings.HasPrefix(a.Detail, strconv.Itoa(g.VMID)+"-")
+	})
+}
+
 func (b backups) job(g cluster.GuestCondition) cell {
 	switch {
 	case !b.jobsKnown:
 		return notKnown()
-	case b.withoutJob[g.ID().Label()] == 1:
+	case !b.hasJob(g):
 		return cell{Text: "none", Severity: b.alertSeverity(cluster.GuestNotBackedUp, g)}
 	}
 	return plain("yes")
@@ -206,7 +219,8 @@ func (b backups) lastTask(g cluster.GuestCondition) cell {
 }
 
 func (b backups) replication(g cluster.GuestCondition) (c cell) {
-	if len(b.replicas) == 0 {
+	hasAlert := b.replicationInHead(g)
+	if len(b.replicas) == 0 && !hasAlert {
 		return c
 	}
 	var texts []string
@@ -222,6 +236,10 @@ func (b backups) replication(g cluster.GuestCondition) (c cell) {
 			text += "no known sync"
 		}
 		texts = append(texts, text)
+	}
+	if hasAlert && c.Severity == "" { // the job is behind its schedule, or was not read
+		c.Severity = cluster.Warning
+		texts = append(texts, "alert "+string(cluster.ReplicationFailed))
 	}
 	node, _ := b.state.Node(g.Node)
 	readByPager := b.ofAllNodes && node.Online

@@ -25,6 +25,7 @@ func TestTheTileOfBackupsShowsEachFailureOnce(t *testing.T) {
 		"all is well":               {good, &cluster.Pager{}, "ok: 3 of 3, guests have a job"},
 		"other nodes were not read": {good, nil, "info: 3 of 3, guests have a job"},
 		"no quorum":                 {with(good, `pve_cluster_quorum 0`), &cluster.Pager{}, "info: 3 of 3, guests have a job"},
+		"no guests":                 {sample{nodes: 3}.metrics(), &cluster.Pager{}, "info: 0 of 0, guests have a job"},
 		"nothing was read":          {"", nil, "unknown: unknown, jobs were not read"},
 		"no alert has the failure":  {failed, nil, failure + "; backup failed: vm:100 (gateway1)"},
 		"the head has the failure":  {failed, alertOf("pve1"), failure},
@@ -55,6 +56,38 @@ func TestTheTableOfBackupsHasOtherNodesOnlyFromThePager(t *testing.T) {
 		v := viewOf(facts, time.Unix(10000, 0), remembered{latest: c.latest})
 		if d := cmp.Diff(c.want, linesOf(listOf(t, v, "Backups"))[1:]); d != "" {
 			t.Error(d)
+		}
+	}
+}
+
+func TestTheRowOfAGuestAgreesWithItsAlerts(t *testing.T) {
+	facts := told(t, with(sample{nodes: 3, guests: 3}.metrics(), `quorate_guest_backup_timestamp_seconds{id="qemu/100"} 6400`))
+	v := viewOf(facts, time.Unix(10000, 0), remembered{
+		pager: &cluster.Pager{Alerts: []cluster.Alert{
+			{Code: cluster.GuestNotBackedUp, Severity: cluster.Warning, Guest: cluster.Guest{ID: "vm:100"}, Firing: true},
+			{Code: cluster.ReplicationFailed, Severity: cluster.Warning, Detail: "101-0", Firing: true},
+			{Code: cluster.ReplicationFailed, Severity: cluster.Warning, Detail: "102-0", Firing: true},
+		}},
+		latest: history.Latest{Backup: map[string]float64{}, Replication: map[string]history.Replication{"101-0": {Target: "pve3", Synced: 2800}}},
+	})
+	want := []string{
+		"vm:100 (gateway1)|pve1|none|1h 0m ago|",
+		"vm:101 (web1)|pve2|yes|unknown|to pve3: synced 2h 0m ago; alert ReplicationFailed",
+		"vm:102 (db1)|pve3|yes|unknown|alert ReplicationFailed",
+	}
+	if d := cmp.Diff(want, linesOf(listOf(t, v, "Backups"))[1:]); d != "" {
+		t.Error(d)
+	}
+	if got := tilesOf(v)["Backups"]; got != "warning: failed, a backup or replication" {
+		t.Errorf("the tile is %q", got)
+	}
+}
+
+func TestTheBackupOfAnEarlierGuestDoesNotCount(t *testing.T) {
+	for _, newer := range []string{"quorate_guest_created_timestamp_seconds", "quorate_guest_replaced_timestamp_seconds"} {
+		facts := told(t, with(sample{nodes: 3, guests: 1}.metrics(), `quorate_guest_backup_timestamp_seconds{id="qemu/100"} 6400`, newer+`{id="qemu/100"} 7000`))
+		if got := listOf(t, viewOf(facts, time.Unix(10000, 0), remembered{}), "Backups").Rows[0][3].Text; got != "unknown" {
+			t.Errorf("with %s, the last backup is %q", newer, got)
 		}
 	}
 }

@@ -116,12 +116,11 @@ func (v *view) addHistory(day history.Day, err error) {
 func failovers(f collector.Facts) cluster.Tile {
 	t := cluster.Tile{Section: cluster.Section{Title: "Failovers", Severity: cluster.Info}}
 	if n := f.Sum("pve_ha_fence_total"); n > 0 {
-		t.Text = "since the exporter started"
 		t.Value = human.Count(f.Sum("pve_ha_failover_total"), "guest")
-		t.Note = "after " + human.Count(n, "fence")
+		t.Note = "after " + human.Count(n, "fence") + " since the exporter started"
 	}
 	if n := f.Sum("pve_ha_failover_failed_total"); n > 0 {
-		t.Note += fmt.Sprintf(", %d failed or late", n)
+		t.Note += fmt.Sprintf("; %d failed or late", n)
 	}
 	return t
 }

@@ -40,7 +40,11 @@ func TestAHealthyClusterHasTilesWithoutDetails(t *testing.T) {
 }
 
 func TestEachTileIsUnknownIfNothingWasRead(t *testing.T) {
-	for title, text := range tilesOf(viewOf(told(t, "quorate_source_up{source=\"pmxcfs\"} 0\n"), time.Now(), remembered{})) {
+	tiles := tilesOf(viewOf(told(t, "quorate_source_up{source=\"pmxcfs\"} 0\n"), time.Now(), remembered{}))
+	if len(tiles) < 6 {
+		t.Errorf("tiles are missing: %v", tiles)
+	}
+	for title, text := range tiles {
 		if !strings.HasPrefix(text, "unknown: ") {
 			t.Errorf("%s is %q", title, text)
 		}
@@ -65,14 +69,15 @@ func TestGuestsThatHangAreNamedAndTheWorstDetailsAreFirst(t *testing.T) {
 
 func TestAPoolHasTheStateOfItsPlacementGroups(t *testing.T) {
 	for change, want := range map[string]string{
-		`ceph_health_status 0`:                   "ok active",
-		`ceph_pg_total{pool_id="1"} 0`:           "unknown unknown",
-		`corosync_member_up{node="pve3"} 0`:      "unknown unknown",
-		`ceph_pg_active{pool_id="1"} 100`:        "critical I/O is blocked",
-		`ceph_pg_stale{pool_id="1"} 1`:           "critical I/O is blocked",
-		`ceph_pg_undersized{pool_id="1"} 1`:      "warning too few copies",
-		`ceph_pg_clean{pool_id="1"} 100`:         "info data moves",
-		`ceph_health_detail{name="POOL_FULL"} 1`: "info active",
+		`ceph_health_status 0`:                        "ok active",
+		`ceph_pg_total{pool_id="1"} 0`:                "unknown unknown",
+		`corosync_member_up{node="pve3"} 0`:           "unknown unknown",
+		`ceph_pg_active{pool_id="1"} 100`:             "critical I/O is blocked",
+		`ceph_pg_stale{pool_id="1"} 1`:                "critical I/O is blocked",
+		`ceph_pg_undersized{pool_id="1"} 1`:           "warning too few copies",
+		`ceph_pg_clean{pool_id="1"} 100`:              "info data moves",
+		`ceph_health_detail{name="POOL_FULL"} 1`:      "unknown may be full",
+		`ceph_health_detail{name="OBJECT_UNFOUND"} 1`: "info active",
 	} {
 		state := listOf(t, sample{nodes: 3}.fullView(t, time.Now(), change), "Pools").Rows[0][2]
 		if got := string(state.Severity) + " " + state.Text; got != want {
@@ -157,6 +162,36 @@ func TestGuestsHangWithTheCephNetworkOfTheirNode(t *testing.T) {
 func TestTheDetailsExplainACheckOfCeph(t *testing.T) {
 	v := sample{nodes: 3}.fullView(t, time.Now(), `ceph_health_status 1`, `ceph_health_detail{name="SLOW_OPS",severity="HEALTH_WARN"} 1`)
 	if got := tilesOf(v)["Ceph"]; got != "warning: HEALTH_WARN, 6 of 6 OSDs up; SLOW_OPS: requests are slow or blocked" {
+		t.Error(got)
+	}
+}
+
+func TestTheTileOfCephIsNoBetterThanItsProblems(t *testing.T) {
+	for change, want := range map[string]string{
+		`ceph_osd_flag_pause 1`:                  "critical: HEALTH_OK, 6 of 6 OSDs up; flags: pause",
+		`ceph_health_detail{name="POOL_FULL"} 1`: "critical: HEALTH_OK, 6 of 6 OSDs up; POOL_FULL: a pool is full, and writes stop",
+		`ceph_osd_in{ceph_daemon="osd.0"} 0`:     "ok: HEALTH_OK, 6 of 6 OSDs up; OSDs: 1 of 6 out",
+		`corosync_member_up{node="pve3"} 0`:      "unknown: HEALTH_OK, 6 of 6 OSDs up; OSDs: some are up for Ceph, but their node is not reached",
+
+		`quorate_network_fault_info{node="pve1",network="ceph-public",text="no carrier"} 1`: "critical: HEALTH_OK, 6 of 6 OSDs up",
+	} {
+		if got := tilesOf(sample{nodes: 3}.fullView(t, time.Now(), change))["Ceph"]; got != want {
+			t.Errorf("with %s: got %q, want %q", change, got, want)
+		}
+	}
+}
+
+func TestTheTileOfGuestsCountsEachGuest(t *testing.T) {
+	s := told(t, sample{nodes: 3, guests: 3}.metrics()).ClusterState(time.Now())
+	guests := s.GuestConditions(nil)
+	guests[0].Condition = cluster.Condition{Text: "prelaunch"}
+	if got := tilesOf(view{Tiles: s.Tiles(nil, guests)})["Guests"]; got != "ok: 2 running, 1 prelaunch" {
+		t.Error(got)
+	}
+}
+
+func TestAnUnknownQuorumIsNotShownAsLost(t *testing.T) {
+	if got := tilesOf(viewOf(told(t, ""), time.Now(), remembered{}))["Nodes"]; got != "unknown: unknown, quorum is unknown" {
 		t.Error(got)
 	}
 }

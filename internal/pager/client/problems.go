@@ -264,6 +264,9 @@ func newAlert(labels model.Metric) cluster.Alert {
 	if a.Code == cluster.CephHealthWarning || a.Code == cluster.CephHealthError {
 		a.Detail = string(labels["name"])
 	}
+	if a.Code == cluster.ReplicationFailed {
+		a.Detail = id.id
+	}
 	a.Summary = cmp.Or(strings.TrimSuffix(runbooks.PlainText(runbooks.Meaning(id.name)), "."), id.name)
 	if guest, _ := pve.ParseGuestID(id.id); guest.Kind != "" {
 		a.Guest = cluster.Guest{ID: guest.String(), Name: string(labels["name"])}

@@ -304,6 +304,7 @@ func TestLatestValuesOfAllNodes(t *testing.T) {
 		`quorate_guest_backup_failed{cluster="home",instance="pve2:9921",id="lxc/101"}`:            1,
 		`pve_replication_info{instance="pve2:9921",id="101-0",target="node/pve1"}`:                 1,
 		`pve_replication_last_sync_timestamp_seconds{instance="pve2:9921",id="101-0"}`:             3000,
+		`pve_replication_last_sync_timestamp_seconds{instance="pve2:9921",id="101-0",replica="b"}`: 3000,
 		`pve_replication_failed_syncs{instance="pve2:9921",id="101-0"}`:                            2,
 		`quorate_updates_pending{cluster="home",instance="pve2:9921"}`:                             12,
 		`quorate_guest_backup_timestamp_seconds{cluster="home",instance="pve2:9921",id="lxc/101"}`: 1000,

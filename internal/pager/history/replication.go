@@ -14,7 +14,7 @@ type Replication struct {
 
 // replications returns the jobs of the nodes whose exporters answer, by their ID, such as 100-0.
 func (r reader) replications(ctx context.Context) (map[string]Replication, error) {
-	const withTarget = `pve_replication_info * on (cluster, job, instance, id) group_left () pve_replication_last_sync_timestamp_seconds`
+	const withTarget = `pve_replication_info * on (instance, id) group_left () max by (instance, id) (pve_replication_last_sync_timestamp_seconds)`
 	synced, err := r.vector(ctx, `topk by (id) (1, `+withTarget+`)`, r.to)
 	if err != nil {
 		return nil, err
