@@ -20,11 +20,12 @@ TIED        := $(if $(filter 0,$(MAKELEVEL)),.ci/tied)
 .PHONY: recordings help build deb release check test test-all stages lint vet staticcheck python short main-labs static long other-labs rest race goceph test-on chaos fuzz soak bench demo demo-empty demo-down docs dashboards dashboards-table pictures page-pictures clean
 
 help: ## list the targets
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/:[^#]*##/\t/' | column -t -s "$$(printf '\t')"
+	@awk -F ':[^#]*## ' '/^[a-z-]+:.*## / { printf "%-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## build bin/quorate and bin/quorate-lab
 	@.ci/deps build
 	$(BUILD) ./cmd/*/
+	@! bin/quorate-sim status >/dev/null 2>&1 || echo 'The simulated demo is still running. Its commands now begin with bin/quorate-sim, not bin/quorate-lab.'
 
 deb: build ## build the Debian package bin/quorate_VERSION_ARCH.deb for the Debian release of this machine
 	@.ci/licences >bin/LICENSES.txt
@@ -56,12 +57,15 @@ else
 	@$(MAKE) --no-print-directory test-simulated
 endif
 
-.PHONY: test-simulated
+.PHONY: test-simulated needs-root
+
+needs-root:
+	@[ "$$(id -u)" = 0 ] || { echo 'The tests on real daemons need root on Debian 12. "make test" and "make check" work without root.' >&2; exit 1; }
 
 test-simulated: ## test the simulated demo as a normal user; needs only Go
 	GOFLAGS='$(TESTFLAGS)' GOGC=400 CGO_ENABLED=0 $(GO) test -vet=off -count=1 ./cmd/quorate-lab/quorate-sim
 
-test-all: test ## run `make test`, staticcheck, and all other tests, also on real daemons
+test-all: needs-root test ## run `make test`, staticcheck, and all other tests, also on real daemons
 	$(call STAGES,staticcheck python static long other-labs)
 
 rest:

@@ -19,6 +19,9 @@ import (
 
 const unprivileged = 65534
 
+// promisedStart is the time from the end of the build to the page. The demo needs a few seconds, so a busy machine also meets it.
+const promisedStart = time.Minute
+
 // TestMain makes the test program the program of the demo if it has such a name.
 func TestMain(m *testing.M) {
 	if name := filepath.Base(os.Args[0]); name == "quorate-sim" || name == "quorate-lab" {
@@ -122,6 +125,18 @@ func (c checkout) addressOf(page, printed string) string {
 	return found[1]
 }
 
+// takePort occupies a port that --port allows. macOS also hands out higher ones.
+func (c checkout) takePort() int {
+	for {
+		taken, err := net.Listen("tcp4", "127.0.0.1:0")
+		c.must(err)
+		c.Cleanup(func() { c.must(taken.Close()) })
+		if port := taken.Addr().(*net.TCPAddr).Port; port <= maxPort {
+			return port
+		}
+	}
+}
+
 func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 	testkit.Slow(t)
 	c := newCheckout(t)
@@ -130,12 +145,15 @@ func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 		return fmt.Sprintf("make demo DEMO_FLAGS='--owner %d %s'", os.Getpid(), flags)
 	}
 
+	c.run("make test-all", 2, "need root")
 	c.run("mkdir -m 700 state && : >state/demo.sock", 0) // as after a killed demo
 	began := time.Now()
 	printed := c.run(start("--port 0"), 0, "The real corosync and Ceph cannot run here", "pve3 lost power")
 	first, second := c.addressOf("status page of pve1", printed), c.addressOf("status page of pve2", printed)
 	c.get(first, http.StatusOK, "NOT HEALTHY", "pve3 is offline", "ci-runner", `href="`+second)
-	t.Logf("the page has shown the lost node after %s", time.Since(began))
+	if took := time.Since(began); took > promisedStart {
+		t.Errorf("the page showed the lost node after %s, want at most %s", took, promisedStart)
+	}
 	c.get(second+"metrics", http.StatusOK, `pve_up{id="node/pve3"} 0`, `ceph_osd_up{ceph_daemon="osd.4"} 0`)
 	c.get(c.addressOf("status page of pve3", printed), http.StatusServiceUnavailable, "pve3 has no power")
 	c.get(c.addressOf("messages", printed), http.StatusOK, "CRITICAL Node pve3 is down")
@@ -167,10 +185,7 @@ func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 	c.run(tour[4], 0)
 	c.run("bin/quorate-lab status", 0, "No fault is active")
 
-	taken, err := net.Listen("tcp4", "127.0.0.1:0")
-	c.must(err)
-	defer taken.Close()
-	port := taken.Addr().(*net.TCPAddr).Port
+	port := c.takePort()
 	printed = c.run(start(fmt.Sprint("--healthy --port ", port-1)), 0, "Removed the running", fmt.Sprint("Another program uses port ", port))
 	c.get(c.addressOf("status page of pve1", printed), http.StatusOK, "lab: healthy")
 	c.run("make demo-down && test ! -e state", 0, "Removed the running")
