@@ -233,13 +233,14 @@ func (f *PVEFacts) Run(ctx context.Context) error {
 		idle := time.Since(f.scraped) >= pveFactIdle
 		f.mu.Unlock()
 		if !idle {
-			f.read(ctx)
+			f.Refresh(ctx, time.Now)
 		}
 	}
 	return nil
 }
 
-func (f *PVEFacts) read(ctx context.Context) {
+// Refresh reads the facts once. A caller with its own clock calls it once a minute, in place of Run.
+func (f *PVEFacts) Refresh(ctx context.Context, now func() time.Time) {
 	ctx, cancel := context.WithTimeout(ctx, pveFactTimeout)
 	defer cancel()
 	var facts pveFacts
@@ -255,7 +256,7 @@ func (f *PVEFacts) read(ctx context.Context) {
 		})
 	}
 	wg.Wait()
-	facts.at = time.Now()
+	facts.at = now()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.last = facts

@@ -103,7 +103,7 @@ func BenchmarkPVEScrape(b *testing.B) {
 			b.Run(fmt.Sprintf("%dnodes/%dguests/%s", size.nodes, size.guests, gzip), func(b *testing.B) {
 				api, calls := pveServer(b, pveReplies(size.nodes, size.guests))
 				facts := NewPVEFacts(api, nil)
-				facts.read(b.Context())
+				facts.Refresh(b.Context(), time.Now)
 				e, err := NewExporter([]Spec{PVESpec()}, Sources{PVE: &PVESource{API: api, Facts: facts}},
 					Options{Clusters: ScopeAll, Timeout: time.Minute, Log: slog.New(slog.DiscardHandler)})
 				if err != nil {

@@ -137,7 +137,7 @@ func TestPVEExportsNothingOfBeforeWhenTheAPIIsGone(t *testing.T) {
 	}
 	defer api.Close()
 	facts := NewPVEFacts(api, nil)
-	facts.read(t.Context())
+	facts.Refresh(t.Context(), time.Now)
 	c := pveBuilt(t, PVESource{API: api, Facts: facts})
 	if have, err := pveText(t, c); err != nil || !strings.Contains(have, "pve_version_info") {
 		t.Fatalf("%v\n%s", err, have)

@@ -301,7 +301,7 @@ func pveNodeText(t *testing.T, f *pveNodeFake) (string, error) {
 	members := func(context.Context) (pve.Members, error) { return f.members, nil }
 	guests := func(context.Context) (map[pve.GuestID]bool, error) { return f.guests, nil }
 	facts := NewPVEFacts(&pveFactsFake{}, members)
-	facts.read(t.Context())
+	facts.Refresh(t.Context(), time.Now)
 	return pveText(t, built(t, PVENodeSpec(), Sources{PVENode: &PVENodeSource{Members: members, Guests: guests, API: f, Facts: facts}}))
 }
 

@@ -52,7 +52,7 @@ func (p *program) faultCommands(app *kingpin.Application) {
 	p.add(fault, func(ctx context.Context) error { return p.do(ctx, simdemo.Fault, r) })
 
 	heal := app.Command("heal", "Repair faults. Returns at once.")
-	heal.Arg("fault", "Names of faults, or one with its arguments in quotes; none: all.").StringsVar(&r.Args)
+	heal.Arg("fault", "Names of faults, or one with its arguments; none: all.").StringsVar(&r.Args)
 	p.add(heal, func(ctx context.Context) error { return p.do(ctx, simdemo.Heal, r) })
 
 	migrate := app.Command("vm", "Migrate virtual machines.").Command("migrate", "Start a live migration, which takes a minute. Returns at once.")

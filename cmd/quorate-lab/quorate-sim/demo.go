@@ -21,7 +21,7 @@ const tour = `
 Tour:
   bin/quorate-lab exec 1 quorate status   # what is wrong, and which guests are affected?
   bin/quorate-lab messages                # what the pagers have sent
-  bin/quorate-lab vm migrate 110 2        # start a live migration; watch the status page
+  bin/quorate-lab vm migrate 110 2        # migrate a VM; watch the status page for a minute
   bin/quorate-lab fault osd-down 0        # break Ceph; "faults" lists more
   bin/quorate-lab heal                    # repair everything
 

@@ -41,6 +41,9 @@ func (p *program) add(c *kingpin.CmdClause, do run) { p.commands[c.FullCommand()
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := execute(ctx, os.Args[1:])
+	if err != nil && ctx.Err() != nil {
+		err = errors.New("interrupted")
+	}
 	stop()
 	if err == nil {
 		return
@@ -69,7 +72,7 @@ func execute(ctx context.Context, args []string) error {
 	}
 	name, err := app.Parse(args)
 	if err != nil {
-		return usageError{fmt.Errorf("%w\n--help lists what the simulated demo can do. All else needs %s", err, needsRealDemo)}
+		return usageError{fmt.Errorf("%w\n--help lists what the simulated demo can do. Other commands need %s", err, needsRealDemo)}
 	}
 	return p.commands[name](ctx)
 }

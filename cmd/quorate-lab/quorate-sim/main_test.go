@@ -150,7 +150,7 @@ func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 	began := time.Now()
 	printed := c.run(start("--port 0"), 0, "The real corosync and Ceph cannot run here", "pve3 lost power")
 	first, second := c.addressOf("status page of pve1", printed), c.addressOf("status page of pve2", printed)
-	c.get(first, http.StatusOK, "NOT HEALTHY", "pve3 is offline", "ci-runner", `href="`+second)
+	c.get(first, http.StatusOK, "NOT HEALTHY", "pve3 is offline", "ci-runner", "guests have a job", `href="`+second)
 	if took := time.Since(began); took > promisedStart {
 		t.Errorf("the page showed the lost node after %s, want at most %s", took, promisedStart)
 	}
@@ -182,6 +182,8 @@ func TestOneCommandShowsALostNodeToANormalUser(t *testing.T) {
 	c.get(second, http.StatusOK, "vm:110 (erp) from pve1 to pve2")
 	c.run(tour[3], 0)
 	c.run("bin/quorate-lab status", 0, "node-down 3", "osd-down 0")
+	c.run("bin/quorate-lab fault host-down 1", exitError, "already killed osd.0")
+	c.run("bin/quorate-lab heal osd-down 0", 0, "Repaired")
 	c.run(tour[4], 0)
 	c.run("bin/quorate-lab status", 0, "No fault is active")
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/test/inbox"
 	"github.com/quorate/quorate/internal/test/sites"
 )
@@ -25,6 +26,7 @@ const (
 type Demo struct {
 	week       *week
 	clock      *steppedClock
+	facts      *collector.PVEFacts // the same on each node
 	faults     []activeFault
 	migrations []*demoMigration
 	messages   []inbox.Message
@@ -50,6 +52,7 @@ func NewDemo(ctx context.Context, nodes int, at time.Time) (*Demo, error) {
 	const seed = 1 // with an odd one, the pagers leave out the copies of series
 	k := newWeek(b, sites.Demo(nodes), onNodes, seed)
 	d := &Demo{week: k, clock: &steppedClock{}, pages: map[*node]demoPages{}}
+	d.facts = collector.NewPVEFacts(d.apiOf(k.nodes[0]), nil)
 	k.origin = at.Add(-warmUp).Truncate(time.Minute)
 	k.now = -tick
 	k.wall = d.clock
@@ -76,6 +79,7 @@ func (d *Demo) Advance(ctx context.Context, to time.Time) error {
 		d.clock.now = k.origin.Add(k.now)
 		if k.now%loadLasts == 0 {
 			k.changes++
+			d.facts.Refresh(ctx, d.clock.Now)
 		}
 		d.stepMigrations()
 		if err := k.playTick(ctx); err != nil {

@@ -25,9 +25,9 @@ func DemoFaults() []DemoFault {
 		{"link-down", "NODE LINK", "Cut a corosync link of a node. Only link 1 is simulated.", (*Demo).cutLink},
 		{"corosync-kill", "NODE", "Kill corosync on a node. The watchdog resets a node with HA guests.", onNode(killCorosync)},
 		{"osd-down", "OSD", "Kill an OSD.", (*Demo).killOSD},
-		{"host-down", "NODE", "Kill all OSDs of a node.", onNode(killOSDs)},
-		{"mon-quorum-lost", "", "Kill two of the three Ceph monitors.", inWorld(func(w *world) { killDaemons(w, w.ceph.mons[1:]) })},
-		{"mgr-down", "", "Kill all Ceph managers.", inWorld(func(w *world) { killDaemons(w, w.ceph.mgrs) })},
+		{"host-down", "NODE", "Kill all OSDs of a node.", (*Demo).killOSDs},
+		{"mon-quorum-lost", "", "Kill two of the three Ceph monitors.", func(d *Demo, _ []string) error { return d.kill(d.week.ceph.mons[1:]) }},
+		{"mgr-down", "", "Kill all Ceph managers.", func(d *Demo, _ []string) error { return d.kill(d.week.ceph.mgrs) }},
 		{"full", "", "Fill an OSD, so that Ceph blocks writes.", inWorld(func(w *world) { w.holdCondition(subject{kind: osdFull}, never) })},
 		{"qemu-killed", "VMID", "Kill the process of a guest.", (*Demo).killGuest},
 	}
@@ -55,14 +55,23 @@ func killCorosync(w *world, n *node) {
 	w.hold(event{lasts: never}, &n.corosyncOff, "corosync has crashed on "+n.name)
 }
 
-func killDaemons(w *world, all []*daemon) {
-	for _, d := range all {
-		w.hold(event{lasts: never}, &d.failed, d.name+" has failed")
+// kill refuses a daemon of another fault, because the repair of one fault would also end the other.
+func (d *Demo) kill(all []*daemon) error {
+	if dead := where(all, func(o *daemon) bool { return o.failed }); dead != nil {
+		return fmt.Errorf("another fault has already killed %s: run `bin/quorate-lab heal` first", dead[0].name)
 	}
+	for _, o := range all {
+		d.week.hold(event{lasts: never}, &o.failed, o.name+" has failed")
+	}
+	return nil
 }
 
-func killOSDs(w *world, n *node) {
-	killDaemons(w, where(w.ceph.osds, func(o *daemon) bool { return o.node == n }))
+func (d *Demo) killOSDs(args []string) error {
+	n, err := d.findNode(args[0])
+	if err != nil {
+		return err
+	}
+	return d.kill(where(d.week.ceph.osds, func(o *daemon) bool { return o.node == n }))
 }
 
 func (d *Demo) killOSD(args []string) error {
@@ -71,8 +80,7 @@ func (d *Demo) killOSD(args []string) error {
 	if found == nil {
 		return fmt.Errorf("the demo has no OSD %q: use 0 to %d", args[0], len(all)-1)
 	}
-	killDaemons(d.week.world, found)
-	return nil
+	return d.kill(found)
 }
 
 func (d *Demo) cutLink(args []string) error {
@@ -146,6 +154,9 @@ func (d *Demo) Faults() (all []StartedFault) {
 
 // Heal repairs the faults with these names or texts. Without names, it repairs all.
 func (d *Demo) Heal(names ...string) error {
+	if text := strings.Join(names, " "); slices.ContainsFunc(d.faults, func(f activeFault) bool { return f.Text == text }) {
+		names = []string{text} // it was typed without quotes
+	}
 	for _, name := range names {
 		if !slices.ContainsFunc(d.faults, func(f activeFault) bool { return name == f.name || name == f.Text }) {
 			return fmt.Errorf("the fault %q is not active: `bin/quorate-lab status` lists the active faults", name)

@@ -3,11 +3,13 @@ package chaos
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/test/sites"
 	"github.com/quorate/quorate/internal/text/measured"
 )
 
@@ -23,6 +25,7 @@ func (d *Demo) equip(e *exporter, all *collector.Sources) error {
 		return err
 	}
 	all.PVE.API = d.apiOf(e.self)
+	all.PVE.Facts = d.facts
 	all.Ceph = func(ctx context.Context) (ceph.Snapshot, error) { return d.readCeph(ctx, e) }
 	all.Updates = func(context.Context) (int, bool, error) { return 0, true, nil }
 	all.Migrations = func(context.Context) (collector.Migrations, error) {
@@ -74,6 +77,25 @@ type demoAPI struct{ siteAPI }
 func (d *Demo) apiOf(n *node) demoAPI {
 	return demoAPI{siteAPI{exporterAPI{viewpoint: viewpoint{d.week.world, n}}, d.week}}
 }
+
+func (a demoAPI) Version(context.Context) (pve.Version, error) {
+	return pve.Version{Release: pve.Text(a.site.Version), Version: pve.Text(a.site.Version + ".1")}, nil
+}
+
+func (a demoAPI) NotBackedUp(context.Context) (all []pve.UncoveredGuest, err error) {
+	for _, g := range a.world.guests {
+		if !slices.ContainsFunc(a.site.Jobs, func(job sites.BackupJob) bool { return selects(job, g) }) {
+			all = append(all, pve.UncoveredGuest{VMID: known(int64(g.vmid)), Type: g.kind, Name: pve.Text(g.name)})
+		}
+	}
+	return all, nil
+}
+
+// QDevice returns nothing, because the cluster has none.
+func (demoAPI) QDevice(context.Context) (map[string]pve.Text, error) { return nil, nil }
+
+// TokenExpiry returns zero, because the token does not expire.
+func (demoAPI) TokenExpiry(context.Context) (time.Time, error) { return time.Time{}, nil }
 
 // loadOf returns the used share of the cores of a guest. It varies around a value of its own.
 func (a demoAPI) loadOf(vmid int) float64 {

@@ -98,12 +98,12 @@ func (s *server) heal(_ context.Context, r Request) (Output, error) {
 	if len(s.cluster.Faults()) == 0 {
 		return Output{Text: "No fault is active.\n"}, nil
 	}
-	return Output{Text: "Repaired. A node needs about a minute to boot and to start its guests.\n"}, s.cluster.Heal(r.Args...)
+	return Output{Text: "Repaired. Nodes, daemons and guests need about a minute to start.\n"}, s.cluster.Heal(r.Args...)
 }
 
 func (s *server) migrate(_ context.Context, r Request) (Output, error) {
 	text, err := s.cluster.Migrate(r.Name, r.Node)
-	return Output{Text: text + ". It takes a minute: watch a status page, or `quorate status`.\n"}, err
+	return Output{Text: text + ". It takes a minute: watch a status page.\n"}, err
 }
 
 func (s *server) status(ctx context.Context, r Request) (Output, error) {
