@@ -188,7 +188,7 @@ func (w *world) pressPowerButton(g *guest, by actor) {
 		return
 	}
 	g.shutsDown = w.spawn(nil, func(a *activity) {
-		for left := g.stopTime; left > 0; left -= time.Second {
+		for spent := time.Duration(0); spent < g.stopTime; spent += time.Second { // a fault can change stopTime at any time
 			a.sleep(time.Second)
 			a.until(func() bool { return w.storageWorks(g) })
 		}
