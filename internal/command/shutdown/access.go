@@ -17,9 +17,12 @@ import (
 // findReader selects the node that answers for the cluster: one with quorum if there is one, and the own node if it can.
 func (s *session) findReader(ctx context.Context) {
 	read := func(node string) (pve.Members, error) {
-		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+		limited, cancel := context.WithTimeout(ctx, answerTimeout)
 		defer cancel()
-		m, err := nodes.MembersAt(ctx, s.Nodes, node)
+		m, err := nodes.MembersAt(limited, s.Nodes, node)
+		if err != nil && limited.Err() != nil && ctx.Err() == nil {
+			s.avoidAPI(node)
+		}
 		otherCluster := s.Name != "" && m.Name != s.Name
 		if err != nil || m.Name == "" || otherCluster {
 			return pve.Members{}, err
@@ -76,6 +79,30 @@ type route struct {
 	until time.Time // then the direct way is tried again
 }
 
+// routeTime is how long a route is used.
+const routeTime = time.Minute
+
+// avoidAPI makes the next calls try the other ways to a node first, so that they do not wait for its hanging API again.
+func (s *session) avoidAPI(node string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.routes[node] = route{max(s.routes[node].index, 1), s.Clock.Now().Add(routeTime)}
+}
+
+// routedNodes is a nodes.Set whose API calls use the routes of a session.
+type routedNodes struct {
+	nodes.Set
+	s *session
+}
+
+// API implements nodes.Set.
+func (r routedNodes) API(node string) pve.API {
+	if node == r.s.reader() { // its API has just answered
+		return r.Set.API(node)
+	}
+	return r.s.api(node)
+}
+
 // A nodeAPI makes the calls about the guests, tasks and storages of a node. If the API of the node does not answer, it uses SSH,
 // and then the API of another node, which reaches it at its address in the cluster.
 type nodeAPI struct {
@@ -116,7 +143,7 @@ func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(conte
 		})
 		if failed == nil && i > 0 {
 			s.mu.Lock()
-			s.routes[a.node] = route{index, s.Clock.Now().Add(time.Minute)}
+			s.routes[a.node] = route{index, s.Clock.Now().Add(routeTime)}
 			s.mu.Unlock()
 		}
 		answered := !late && !unanswered(failed)

@@ -48,6 +48,7 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	}
 	if m := v.view(); m.Node != "" {
 		reader := v.StateReader()
+		reader.Nodes = routedNodes{reader.Nodes, v.session}
 		reader.Limit = readLimit(r)
 		v.seen = reader.Read(ctx, m)
 		v.warnOfProblems()
@@ -117,7 +118,7 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 	v.state.HARestored = false
 	old := v.state
 	if old.Began.IsZero() || old.OnlyLateNodesLeft {
-		v.state = savedState{Began: v.Clock.Now(), Flags: old.Flags}
+		v.state = savedState{Began: v.Clock.Now(), Flags: old.Flags, ListsHAResets: true}
 		v.state.Nodes = slices.DeleteFunc(slices.Clone(old.Nodes), func(n string) bool { return !slices.Contains(v.Names, n) })
 		v.state.keepBoots(old, v.state.Nodes...)
 		var err error

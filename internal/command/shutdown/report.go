@@ -155,6 +155,7 @@ type StartReport struct {
 	Started  bool               `json:"started"` // false if there was no shutdown, or if another node has ended it
 	Guests   int                `json:"guests"`  // that run again
 	Missing  []string           `json:"missing,omitempty"`
+	Notes    []string           `json:"notes,omitempty"` // about guests that stay off on purpose
 	Duration *operation.Seconds `json:"durationSeconds,omitempty"`
 
 	unfinished bool // the command has failed, or the cluster goes off
@@ -174,6 +175,9 @@ func (r *StartReport) Text() string {
 	text := fmt.Sprintf("%s runs again after %s, with %s\n", r.Cluster, r.Duration, human.Count(r.Guests, "guest"))
 	for _, m := range r.Missing {
 		text += "  ! " + plaintext.Line(m) + "\n"
+	}
+	for _, note := range r.Notes {
+		text += "  " + plaintext.Line(note) + "\n"
 	}
 	return text
 }

@@ -152,11 +152,20 @@ func (v *startRun) fillReport(more ...string) {
 		}
 		missing = append(missing, text)
 	}
+	v.report.Notes = nil
+	for _, sid := range v.state.Disabled {
+		text := fmt.Sprintf("%s was not started, because it was disabled in HA: if it should run, use `ha-manager set %s --state started`", sid, sid)
+		if v.state.ListsHAResets { // a person has disabled it
+			v.report.Notes = append(v.report.Notes, text)
+		} else {
+			missing = append(missing, text)
+		}
+	}
 	if problems := v.cephProblems(nil); len(problems) > 0 {
 		missing = append(missing, "Ceph: "+strings.Join(problems, ", "))
 	}
 	v.report.Missing = slices.Concat(missing, v.stillLocked, more)
-	for _, text := range v.report.Missing {
+	for _, text := range slices.Concat(v.report.Missing, v.report.Notes) {
 		v.log.Warning("", "", text, nil)
 	}
 }

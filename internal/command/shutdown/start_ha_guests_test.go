@@ -2,10 +2,12 @@ package shutdown
 
 import (
 	"context"
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
@@ -63,7 +65,9 @@ func TestAPendingStartKeepsNewHARequests(t *testing.T) {
 	}
 }
 
-func TestAPendingStartContinuesItsOwnHAReset(t *testing.T) {
+// interruptedHAReset returns a lab whose start has disabled vm:100, and has not enabled it again.
+func interruptedHAReset(t *testing.T) *lab {
+	t.Helper()
 	l := newShutdownLab(t, pvesim.V84)
 	repair := l.pendingWithArmedHA()
 	repair()
@@ -79,8 +83,34 @@ func TestAPendingStartContinuesItsOwnHAReset(t *testing.T) {
 		t.Fatalf("the reset was not interrupted: the request is %q; %v", s.Requested, err)
 	}
 	l.Restart()
+	return l
+}
+
+func TestAPendingStartContinuesItsOwnHAReset(t *testing.T) {
+	l := interruptedHAReset(t)
 	l.timedStart(nil)
 	l.WantRunning(100, true)
+}
+
+func TestAGuestThatAnEarlierReleaseHasLeftDisabledIsMissing(t *testing.T) {
+	l := interruptedHAReset(t)
+	state, err := readState(t.Context(), l.Cluster, "pve1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	state.HAResets, state.ListsHAResets, state.HARestored = nil, false, false
+	text, err := json.Marshal(state)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := l.Cluster.Run(t.Context(), "pve1", nodes.ReplaceClusterFile(stateFile, text)...); err != nil {
+		t.Fatal(err)
+	}
+	r, _ := l.timedStart(nil)
+	if len(r.Missing) != 1 || !strings.Contains(r.Missing[0], "`ha-manager set vm:100 --state started`") {
+		t.Errorf("missing: %q", r.Missing)
+	}
+	l.WantRunning(100, false)
 }
 
 func TestTheStartLeavesAGuestOffThatAPersonHasDisabled(t *testing.T) {
@@ -91,6 +121,9 @@ func TestTheStartLeavesAGuestOffThatAPersonHasDisabled(t *testing.T) {
 		r, _ := l.timedStart(nil)
 		if s, _ := l.State().HA.Service("vm:101"); s.Requested != "disabled" || !r.OK() || l.Reported("start vm:101") {
 			t.Errorf("the request is %q; started: %t; missing: %q", s.Requested, l.Reported("start vm:101"), r.Missing)
+		}
+		if !strings.Contains(r.Text(), "vm:101 was not started") {
+			t.Errorf("the guest is not named in %q", r.Text())
 		}
 		l.WantRunning(100, true)
 		l.WantRunning(101, false)
@@ -103,7 +136,9 @@ func TestAGuestThatAPersonDisablesAndEnablesDuringTheStartRuns(t *testing.T) {
 	l.powerOn(1, 2, 3)
 	l.requestHA("vm:101", "disabled")
 	l.OnEvent("start vm:100", func() { l.requestHA("vm:101", "started") })
-	l.timedStart(nil)
+	if r, _ := l.timedStart(nil); len(r.Notes) > 0 {
+		t.Errorf("notes: %q", r.Notes)
+	}
 	l.asBefore()
 }
 

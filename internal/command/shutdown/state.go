@@ -33,6 +33,10 @@ type savedState struct {
 	HARestored bool `json:"haRestored,omitempty"`
 	// HAResets has the resources that the start has disabled to end their state error, and that it still has to enable.
 	HAResets []string `json:"haResets,omitempty"`
+	// ListsHAResets is false in the state of an earlier release, whose start can have disabled a resource that is not in HAResets.
+	ListsHAResets bool `json:"listsHAResets,omitempty"`
+	// Disabled has the resources that had to run, and that the start leaves off because they are disabled now.
+	Disabled []string `json:"disabled,omitempty"`
 	// Boots has the nodes whose guests with "Start at boot" are not in Guests yet.
 	Boots map[string]bootState `json:"boots,omitempty"`
 	// Started has the guests that have run again, with the boot ID of their node. A person can stop them after that.
@@ -137,6 +141,7 @@ func (s savedState) mayHaveRequested(v pve.HAService) bool {
 // adoptHARequests takes over the requests that a person has changed.
 func (s *savedState) adoptHARequests(h pve.HA) {
 	for _, v := range h.Services {
+		s.noteDisabled(v)
 		switch saved := s.HA[v.SID]; {
 		case saved == "" || v.Requested == "" || v.Requested == saved || s.mayHaveRequested(v):
 		case v.Requested == "ignored":
@@ -145,6 +150,19 @@ func (s *savedState) adoptHARequests(h pve.HA) {
 			s.HA[v.SID] = v.Requested
 			s.Guests = slices.DeleteFunc(slices.Clone(s.Guests), func(g Guest) bool { return g.sid() == v.SID && v.Requested != "started" })
 		}
+	}
+}
+
+// noteDisabled adds a resource to Disabled, or removes it.
+func (s *savedState) noteDisabled(v pve.HAService) {
+	switch v.Requested {
+	case "", "ignored": // a further shutdown can have set ignored
+	case "disabled":
+		if s.HA[v.SID] == "started" && !s.mayHaveRequested(v) {
+			s.Disabled = union(s.Disabled, []string{v.SID})
+		}
+	default:
+		s.Disabled = slices.DeleteFunc(slices.Clone(s.Disabled), func(sid string) bool { return sid == v.SID })
 	}
 }
 
@@ -178,7 +196,7 @@ func (s *savedState) merge(node string, o savedState) {
 	newShutdown := later && o.Began.After(s.Reported) // else the start has come after both, and its result still counts
 	if s.Began.IsZero() || newShutdown {
 		late := *s
-		*s = savedState{Began: o.Began, Disarm: o.Disarm, Nodes: late.Nodes, Flags: late.Flags}
+		*s = savedState{Began: o.Began, Disarm: o.Disarm, Nodes: late.Nodes, Flags: late.Flags, ListsHAResets: o.ListsHAResets}
 		s.keepBoots(late, late.Nodes...)
 		for _, g := range late.Guests {
 			if _, ran := late.Started[g.VMID]; !ran && slices.Contains(late.Nodes, g.Node) {
@@ -197,6 +215,7 @@ func (s *savedState) merge(node string, o savedState) {
 		maps.Copy(states, s.HA)
 		s.HA = states
 		s.HAResets = union(s.HAResets, o.HAResets)
+		s.Disabled = union(s.Disabled, o.Disabled)
 		s.HARestored = false // the shutdown of that node may have changed HA again
 	}
 	s.Nodes = union(s.Nodes, []string{node})
