@@ -66,7 +66,16 @@ type Task struct {
 	Type   string    `json:"type"`
 	ID     string    `json:"id,omitempty"`
 	Start  time.Time `json:"start"`
+	End    time.Time `json:"end,omitzero"`     // zero while it runs, or if the list lacks it
 	Status string    `json:"status,omitempty"` // "" while it runs
+}
+
+// changed returns the end of a task, or its start if no end is known.
+func (t Task) changed() time.Time {
+	if t.End.IsZero() {
+		return t.Start
+	}
+	return t.End
 }
 
 // A Loss says whether the cluster survives the loss of a node.

@@ -194,10 +194,13 @@ func readTasks(ctx context.Context, c *operation.Cluster, r *Report) error {
 			Start:  time.Unix(t.StartTime.V, 0),
 			Status: string(t.Status),
 		}
+		if t.EndTime.Known {
+			row.End = time.Unix(t.EndTime.V, 0)
+		}
 		switch {
 		case t.Runs():
 			r.Running = append(r.Running, row)
-		case t.Failed() && r.At.Sub(row.Start) < 24*time.Hour:
+		case t.Failed() && r.At.Sub(row.changed()) < 24*time.Hour:
 			r.Failed = append(r.Failed, row)
 		}
 	}

@@ -240,7 +240,7 @@ func TestStatusProblems(t *testing.T) {
 		}, []string{"healthy", "not read  corosync links: "}, nil},
 		{"a task runs, another has failed", func(t *testing.T, l *lab) {
 			l.Fake.AddTask(2, "qmigrate", "101", "root@pam", "migration problems", 30*time.Hour, time.Minute)
-			l.Fake.AddTask(2, "vzdump", "101", "root@pam", "job errors", 2*time.Hour, time.Minute)
+			l.Fake.AddTask(2, "vzdump", "101", "root@pam", "job errors", 25*time.Hour, 23*time.Hour)
 			l.Fake.AddTask(1, "vzdump", "100", "root@pam", "", 3*time.Minute, 0)
 		}, []string{"healthy", "1 running, 1 failed in the last 24 hours", "running for 3m 0s  vzdump vm:100 (dns) on pve1", "failed 2h 0m ago   vzdump vm:101 (web) on pve2: job errors"}, []string{"migration problems"}},
 	} {

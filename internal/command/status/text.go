@@ -82,7 +82,7 @@ func (r *Report) taskSection() (s cluster.Section) {
 	}
 	s = cluster.Section{Title: "Tasks", Text: fmt.Sprintf("%d running, %d failed in the last 24 hours", len(r.Running), len(r.Failed))}
 	add := func(name, text string) { s.Lines = append(s.Lines, cluster.Line{Name: name, Text: text}) }
-	age := func(t Task) string { return human.Duration(max(r.At.Sub(t.Start), 0)) }
+	age := func(t Task) string { return human.Duration(max(r.At.Sub(t.changed()), 0)) }
 	for _, t := range r.Running[:min(len(r.Running), shownTasks)] {
 		add("running for "+age(t), r.state.NamedTask(t.Type, t.ID)+" on "+t.Node)
 	}
