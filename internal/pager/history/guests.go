@@ -47,6 +47,16 @@ func (s stay) movedAway(outage span, seen time.Time) bool {
 	return last.node != "" && last.node != outage.label("node")
 }
 
+// leftBefore reports whether the guest was already on another node when an outage began. An exporter can still list it on its old
+// node for one scrape, whereas a guest that was lost stays there until HA moves it.
+func (s stay) leftBefore(outage span) bool {
+	node := outage.label("node")
+	has := func(p place, t time.Time) bool { return !p.from.After(t) && (p.lasts || p.to.After(t)) }
+	arrived := slices.ContainsFunc(s, func(p place) bool { return p.node != node && has(p, outage.from.Add(scrapeInterval)) })
+	stayed := slices.ContainsFunc(s, func(p place) bool { return p.node == node && has(p, outage.from.Add(fastestFailover)) })
+	return arrived && !stayed
+}
+
 // An absence is a time in which a guest did not run.
 type absence struct {
 	span
@@ -96,6 +106,9 @@ func (b *builder) guestsOfCluster() error {
 		var lost []absence
 		for _, g := range facts.lost[i] {
 			id := g.id
+			if b.step < fastestFailover && stays[id].leftBefore(node) { // with longer steps, a failover looks the same
+				continue
+			}
 			if b.unseenBetween(node.from.Add(-b.step), node.from) && stays[id].movedAway(node, b.seenFrom(node.from)) {
 				continue // Prometheus has not seen how it moved
 			}

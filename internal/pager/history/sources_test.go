@@ -101,6 +101,19 @@ func TestGuestsWereOffOnlyIfTheirNodeBooted(t *testing.T) {
 `)
 }
 
+func TestGuestThatLeftRightBeforeAnOutageWasNotOff(t *testing.T) {
+	n := newNight(t)
+	n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(10, 0), at(15, 1))
+	n.add(`up`, at(0, 1)) // shows that the series of the old node has ended
+	n.guest(104, "db", "pve2", "pve1", 10, at(0, 1))
+	n.guest(105, "mail", "pve2", "", 0, at(0, 1))
+	n.expect(t, `
+02:10               vm:104 (db) moved from pve2 to pve1
+02:10  5m 0s        pve2 lost contact with the cluster
+02:10  5m 0s          guests off: vm:105 (mail) (not under HA)
+`)
+}
+
 func TestPageSaysWhichPagersItLacks(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs Prometheus")
