@@ -18,6 +18,9 @@ import (
 // sampleRetry is the pause after a node had no exporter that answers.
 const sampleRetry = 30 * time.Second
 
+// sampleLimit leaves most of progressLimit for the task logs.
+const sampleLimit = 2 * time.Second
+
 // A migrationSampler reads QEMU's numbers from the exporters of source nodes.
 type migrationSampler struct {
 	c *Cluster
@@ -52,6 +55,8 @@ func (m *migrationSampler) sample(ctx context.Context, vmid int, t pve.Task) (mi
 }
 
 func (m *migrationSampler) readExporter(ctx context.Context, node string) (collector.Facts, error) {
+	ctx, cancel := context.WithTimeout(ctx, sampleLimit)
+	defer cancel()
 	if _, found := m.exporters[node]; !found {
 		shell := m.c.Nodes.Shell(node)
 		process, err := shell.Run(ctx, nodes.ExporterProcess())
