@@ -242,7 +242,7 @@ demo-down: ## remove the demo
 	@$(END_SIMULATED)
 	@[ ! -x bin/quorate-lab ] || bin/quorate-lab down
 
-docs: ## generate docs/reference/metrics.md, docs/reference/spec.md, docs/reference/preflight.md and the lists of alerts
+docs: ## generate the man pages, and the lists of commands, alerts, metrics, fields and checks in docs/reference
 	$(GO) test ./collector -run TestMetricsDocIsCurrent -update
 	$(GO) test ./alerts -run '^Test(AlertsDocIsCurrent|RunbookIndexIsCurrent|ProblemsAreCurrent)' -update
 	$(GO) test ./provision/spec -run '^Test(Schema|SpecDoc)IsCurrent$$' -update
