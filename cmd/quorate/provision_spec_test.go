@@ -46,7 +46,7 @@ func TestProvisionValidateExitsWithWhatItFound(t *testing.T) {
 		{"unknown key", "shutdownPolicy", "shutdownpolicy", "", nil, exitFailed, "cluster.yaml:73:5: spec.ha.shutdownpolicy: unknown key"},
 		{"min_size 1", "minSize: 2", "minSize: 1", "", nil, exitPreflight, "error: PoolMinSize"},
 		{"ignored", "minSize: 2", "minSize: 1", "", []string{"--ignore-preflight=PoolMinSize"}, 0, "[ignored]"},
-		{"unknown check", "", "", "", []string{"--ignore-preflight=PoolMin"}, exitSyntax, `there is no check "PoolMin"`},
+		{"unknown check", "", "", "", []string{"--ignore-preflight=PoolMin"}, exitSyntax, `unknown check "PoolMin"`},
 		{"no such file", "", "", "/nonexistent/cluster.yaml", nil, exitFailed, "quorate provision init"},
 		{"no such flag", "", "", "", []string{"--nope"}, exitSyntax, "--nope"},
 	}

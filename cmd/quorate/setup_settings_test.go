@@ -158,7 +158,7 @@ func TestSetupKeepsWhatTheClusterHasChosen(t *testing.T) {
 		c.sh(t, 1, "tee "+alertconfig.Path, strings.Replace(rule, "%s", "", 1))
 		c.expectRefusal(t, "correct the rule in "+alertconfig.Path, "setup", "--secure")
 		c.sh(t, 1, "tee "+alertconfig.Path, "alerts: {Unknown: {for: 1m}}\n")
-		c.expectRefusal(t, "line 1: there is no alert", "setup", "--secure")
+		c.expectRefusal(t, "line 1: unknown alert", "setup", "--secure")
 		c.expectGone(t, exporterFlags) // the pagers could not read the exporters
 		if _, runs := c.Fake.Runs(1, "quorate-prometheus"); !runs {
 			t.Error("a wrong rule has stopped the pager")

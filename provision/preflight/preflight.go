@@ -100,7 +100,7 @@ func Run(in Input, ignore []string) (Report, error) {
 	checks := Checks()
 	for _, name := range ignore {
 		if name != All && !slices.ContainsFunc(checks, func(c Check) bool { return c.Name == name }) {
-			return Report{}, fmt.Errorf("there is no check %q: see the list in docs/reference/preflight.md", name)
+			return Report{}, fmt.Errorf("unknown check %q: see the list in docs/reference/preflight.md", name)
 		}
 	}
 	report := Report{Findings: []Finding{}, Passed: []string{}}

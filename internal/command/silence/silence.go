@@ -87,10 +87,10 @@ func checkAlert(ctx context.Context, p client.Pager, name string) error {
 	}
 	for _, r := range rules {
 		if strings.EqualFold(r.Name, name) {
-			return fmt.Errorf("there is no alert %q: write %s", name, r.Name)
+			return fmt.Errorf("unknown alert %q: write %s", name, r.Name)
 		}
 	}
-	return fmt.Errorf("there is no alert %q: docs/reference/alerts.md lists the names, and `quorate status` those that fire", name)
+	return fmt.Errorf("unknown alert %q: docs/reference/alerts.md lists the names, and `quorate status` those that fire", name)
 }
 
 func checkNode(ctx context.Context, p client.Pager, name string) error {

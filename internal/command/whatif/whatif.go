@@ -125,14 +125,14 @@ func parseFailure(s cluster.State, names []string) (f cluster.Failure, err error
 func checkOSD(s cluster.State, id pve.OSDID) error {
 	switch {
 	case s.Ceph != nil && s.Ceph.Absent:
-		return &operation.UsageError{Text: fmt.Sprintf("there is no %s: the cluster has no Ceph", id)}
+		return &operation.UsageError{Text: fmt.Sprintf("%s does not exist: the cluster has no Ceph", id)}
 	case !s.Ceph.Runs():
 		return fmt.Errorf("cannot read %s: %w", id, s.Unread[cluster.PartCeph])
 	}
 	i := slices.IndexFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.ID == int(id) })
 	switch {
 	case i < 0:
-		return &operation.UsageError{Text: fmt.Sprintf("there is no %s; `ceph osd tree` lists the OSDs", id)}
+		return &operation.UsageError{Text: fmt.Sprintf("%s does not exist; `ceph osd tree` lists the OSDs", id)}
 	case !s.Ceph.OSDs[i].Up:
 		return fmt.Errorf("%s is down already; `quorate status` shows what has happened", id)
 	}

@@ -90,7 +90,7 @@ func TestWrongNames(t *testing.T) {
 	for name, want := range map[string]string{
 		"pve9":   "the cluster has no node pve9",
 		"pve3":   "pve3 is offline already",
-		"osd.99": "there is no osd.99",
+		"osd.99": "osd.99 does not exist",
 		"osd.x":  "write an OSD as osd.N",
 		"5":      "osd.5 is down already",
 		"osd.5":  "osd.5 is down already",

@@ -232,7 +232,7 @@ func TestPagersReachPeople(t *testing.T) {
 		other.ReportSilences(t.Context())
 		return strings.HasPrefix(notes, "NOTE: there is the silence ") && strings.Contains(notes, " for alert NodeDown, until ")
 	})
-	for alert, want := range map[string]string{"NodeDown": "<nil>", "nodedown": "write NodeDown", "NodeGone": `there is no alert "NodeGone"`} {
+	for alert, want := range map[string]string{"NodeDown": "<nil>", "nodedown": "write NodeDown", "NodeGone": `unknown alert "NodeGone"`} {
 		if _, err := (silence.Selection{Alert: alert}).Resolve(t.Context(), nodes[0].chain.Pager); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("a silence for %s: %v, want %q", alert, err, want)
 		}

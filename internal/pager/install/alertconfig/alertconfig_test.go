@@ -134,7 +134,7 @@ func TestANewThresholdCanBeTheDefaultOfAnother(t *testing.T) {
 func TestMistakesAreNamedWithTheirLine(t *testing.T) {
 	for text, want := range map[string]string{
 		"alert:\n  NodeDown: {enabled: false}":                   `line 1: unknown key "alert"`,
-		"alerts:\n  nodedown: {enabled: false}":                  `line 2: there is no alert "nodedown": write NodeDown`,
+		"alerts:\n  nodedown: {enabled: false}":                  `line 2: unknown alert "nodedown": write NodeDown`,
 		"alerts:\n  NodeDown: {enabled: false}":                  "line 2: NodeDown cannot be switched off",
 		"alerts:\n  NodeDown: off":                               "line 2: expected an indented line below the alert",
 		"alerts:\n  NodeDown:\n    enabled:":                     "line 3: enabled: expected true or false",

@@ -95,10 +95,10 @@ func (c Config) checkNames(files map[string]ruleFile) error {
 		}
 		for _, name := range slices.Sorted(maps.Keys(canChange)) {
 			if strings.EqualFold(name, one.alert) {
-				return errorAt(one.line, "there is no alert %.60q: write %s", one.alert, name)
+				return errorAt(one.line, "unknown alert %.60q: write %s", one.alert, name)
 			}
 		}
-		return errorAt(one.line, "there is no alert %.60q: docs/reference/alerts.md lists the names", one.alert)
+		return errorAt(one.line, "unknown alert %.60q: docs/reference/alerts.md lists the names", one.alert)
 	}
 	return nil
 }
