@@ -73,7 +73,7 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	if err := s.Errors["pve"]; err != nil && len(state.Guests) == 0 { // the list is missing, and not empty
 		state.Guests = nil
 	}
-	r := faults.Reading{State: state, Probes: map[string]bool{}, Own: s.ownGuests(f)}
+	r := faults.Reading{State: state, Probes: map[string]bool{}, Answered: map[string]time.Time{}, Own: s.ownGuests(f)}
 	if ha := s.metrics.ha; ha != nil {
 		r.Agents = ha.LRMs
 		if ha.Quorate {
@@ -83,6 +83,11 @@ func (s *Scrape) observeFaults(m *Metrics, f Facts, state cluster.State) {
 	for p, reach := range f.Each(cephPeer.Name) {
 		peer := p.Label("peer")
 		r.Probes[peer] = r.Probes[peer] || linkprobe.Reach(reach) != linkprobe.Unreachable
+	}
+	for p, seconds := range f.Each(cephPeerAnswered.Name) {
+		if at := time.Unix(int64(seconds), 0); at.After(r.Answered[p.Label("peer")]) {
+			r.Answered[p.Label("peer")] = at
+		}
 	}
 	s.faults = s.exporter.sources.Faults.Observe(r)
 	m.Add(faultsUnsaved, boolean(s.faults.Unsaved), state.Reader)

@@ -3,6 +3,7 @@ package collector
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/source/linkprobe"
@@ -36,6 +37,8 @@ var (
 	cephPeer = NewGauge("quorate_ceph_network_peer_state",
 		"Which packets the peer answers on a network of Ceph. 0: none. 1: also those of the size of the MTU. 2: only TCP, because a firewall "+
 			"blocks ICMP. 3: only small ones. Absent if that is not known.", "node", "network", "peer")
+	cephPeerAnswered = NewGauge("quorate_ceph_network_peer_answer_timestamp_seconds",
+		"Time at which the peer last answered a probe. Its state changes only after several lost probes.", "node", "network", "peer")
 	cephProbesSent = newCounter("quorate_ceph_network_probes_sent_total",
 		"Full-size probes to all peers that usually answer them.", "node", "network")
 	cephProbesLost = newCounter("quorate_ceph_network_probes_lost_total",
@@ -69,7 +72,7 @@ func NetworkSpec() Spec {
 			"[Ports and the networks of Ceph](../05-status.md#ports-and-the-networks-of-ceph). The metrics `node_*` have the names of node_exporter.",
 		Families: []*Family{
 			networkRead, networkInfo, networkUp, networkFault, networkMTU, portInfo, portUp, portDirect, portMissing,
-			missingPortInfo, cephPeer, cephProbesSent, cephProbesLost,
+			missingPortInfo, cephPeer, cephPeerAnswered, cephProbesSent, cephProbesLost,
 			portCarrier, portCarrierChanges, portSpeed, portMTU, portReceiveErrors, portTransmitErrors, portCRCErrors, bondPorts, bondActive,
 		},
 		Has:   func(s Sources) bool { return s.Network != nil },
@@ -81,6 +84,7 @@ func NetworkSpec() Spec {
 			m.addPorts(state.Node, state.Ports)
 			for _, p := range state.Peers {
 				m.Add(cephPeer, float64(p.Reach), state.Node, p.Network, p.Peer)
+				m.addKnownTime(cephPeerAnswered, p.Answered, state.Node, p.Network, p.Peer)
 			}
 			for network, l := range state.Losses {
 				m.Add(cephProbesSent, float64(l.Sent), state.Node, network)
@@ -164,12 +168,19 @@ func (f Facts) ClusterNetworks() (all []cluster.Network) {
 				n.Missing = append(n.Missing, s.Label("device"))
 			}
 		}
+		answered := map[string]time.Time{}
+		for s, at := range f.Each(cephPeerAnswered.Name) {
+			if s.Label("network") == n.Name {
+				answered[s.Label("peer")] = time.Unix(int64(at), 0)
+			}
+		}
 		for s, reach := range f.Each(cephPeer.Name) {
 			if s.Label("network") == n.Name {
 				n.Peers = append(n.Peers, cluster.NetworkPeer{
 					Node:        s.Label("peer"),
 					Unreachable: linkprobe.Reach(reach) == linkprobe.Unreachable,
 					OnlySmall:   linkprobe.Reach(reach) == linkprobe.OnlySmall,
+					Answered:    answered[s.Label("peer")],
 				})
 			}
 		}

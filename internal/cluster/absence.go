@@ -97,8 +97,54 @@ func (s State) startOfLoss(node string) time.Time {
 	return all.Start
 }
 
-// lifeOf returns whether a node that the cluster has lost still runs: it answers, or it is up in Ceph.
+const (
+	// lossPrecision is how long a node can have run after the time of its loss, which is that of the last token.
+	lossPrecision = 5 * time.Second
+	// reportsLag is how long Ceph and Prometheus can show a dead node as running.
+	reportsLag = time.Minute
+)
+
+// PrecedesLoss reports whether an answer of a node can be from before its loss. It is false if one of the times is zero.
+func PrecedesLoss(answer, loss time.Time) bool {
+	return !answer.IsZero() && answer.Before(loss.Add(lossPrecision))
+}
+
+// hasOldAnswer reports whether a lost node counts as reachable only because of answers from before its loss.
+func (s State) hasOldAnswer(p NetworkPeer) bool {
+	node, _ := s.Node(p.Node)
+	return !node.Online && !p.Unreachable && PrecedesLoss(p.Answered, cmp.Or(s.absence(p.Node).Since, s.RingChanged))
+}
+
+// lifeOf returns whether a node that the cluster has lost still runs. A sign of life counts only if it is newer than the loss.
 func (s State) lifeOf(node string) Life {
+	if s.hasOnlyOldSigns(node) {
+		return ""
+	}
+	return s.reportedLife(node)
+}
+
+// hasOnlyOldSigns reports whether a lost node has signs of life, but all can be from before its loss.
+func (s State) hasOnlyOldSigns(node string) bool {
+	switch s.reportedLife(node) {
+	case Dead, Reset:
+		return false
+	case Alive:
+		n, _ := s.Node(node)
+		answer, _ := find(s.Answers, func(a Answer) bool { return a.Node == node })
+		own, _ := find(s.Absences, func(a Absence) bool { return a.Node == node })
+		isCurrent := n.Online || answer.API || answer.SSH || own.Life == Alive
+		return !isCurrent && s.At.Sub(s.lostAt(node)) < reportsLag
+	}
+	for _, n := range s.Networks {
+		if slices.ContainsFunc(n.Peers, func(p NetworkPeer) bool { return p.Node == node && s.hasOldAnswer(p) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// reportedLife returns the last report about a lost node: it answers, or it is up in Ceph.
+func (s State) reportedLife(node string) Life {
 	if s.Pager != nil && slices.Contains(s.Pager.Sight.Reset, node) {
 		return Reset
 	}

@@ -120,3 +120,32 @@ func TestOneNodeWithMostVotesIsAMajority(t *testing.T) {
 		}
 	}
 }
+
+func TestASignOfLifeMustBeNewerThanTheLoss(t *testing.T) {
+	for name, add := range map[string]func(*State){
+		"Ceph":     func(s *State) { s.Ceph.MonNodes = append(s.Ceph.MonNodes, "pve3") },
+		"a scrape": func(s *State) { s.Pager = &Pager{Sight: Sight{Answering: []string{"pve3"}}} },
+		"a rule":   func(s *State) { s.Pager = &Pager{Absences: []Absence{{Node: "pve3", Life: Alive}}} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := named()
+			powerOff(&s, "pve3", 13*time.Second)
+			add(&s)
+			expectLines(t, s, "1 guest without HA is in an unknown state", "may still run")
+			s.At = s.At.Add(time.Minute)
+			expectLines(t, s, "1 guest without HA may still run", "unknown state")
+		})
+	}
+}
+
+func TestTheCephLinkOfALostNodeIsUpOnlyAfterANewAnswer(t *testing.T) {
+	s := named()
+	powerOff(&s, "pve3", 13*time.Second)
+	s.Absences = []Absence{{Node: "pve3", Since: s.At.Add(-13 * time.Second)}}
+	for ago, want := range map[time.Duration]string{time.Second: "up", 12 * time.Second: "unknown"} {
+		own := Network{Node: "pve1", Name: CephPublicNetwork, Peers: []NetworkPeer{{Node: "pve3", Answered: s.At.Add(-ago)}}}
+		if got := s.CephNetworkCondition(own, "pve3", nil).Text; got != want {
+			t.Errorf("with an answer %s ago: got %q, want %q", ago, got, want)
+		}
+	}
+}

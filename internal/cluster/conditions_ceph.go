@@ -59,6 +59,8 @@ func (s State) CephNetworkCondition(own Network, node string, problems []Problem
 		return Condition{Critical, "no answer"}
 	case peer.Unreachable:
 		return Condition{Warning, "no answer"}
+	case s.hasOldAnswer(peer):
+		return Condition{Unknown, "unknown"}
 	case peer.OnlySmall:
 		return Condition{Warning, "loses large packets"}
 	}

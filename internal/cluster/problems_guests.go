@@ -170,6 +170,8 @@ func (s State) lostGuestProblems(node string) []Problem {
 	case s.lifeOf(node) == Alive:
 		p.Severity = Warning
 		p.Text = human.Count(n, "guest") + " without HA may still run, but cannot be managed"
+	case s.hasOnlyOldSigns(node):
+		p.Text = human.Count(n, "guest") + " without HA " + inUnknownState(n)
 	default:
 		p.Text = human.Count(n, "guest") + " without HA" + s.areOff(n, node)
 		p.Next = "nothing starts " + human.Plural(n, "it", "them") + " before " + node + ` is back, and then only with "Start at boot"`
@@ -195,8 +197,15 @@ func (s State) unseenGuestProblems(node string) []Problem {
 	return []Problem{p}
 }
 
+func inUnknownState(guests int) string {
+	return human.Plural(guests, "is", "are") + " in an unknown state"
+}
+
 // areOff says of the guests of a lost node that they are off. Unless Ceph has lost the node too or it was reset, that is only probable.
 func (s State) areOff(guests int, node string) string {
+	if s.hasOnlyOldSigns(node) {
+		return " " + inUnknownState(guests)
+	}
 	if life := s.lifeOf(node); life == Dead || life == Reset {
 		return human.Plural(guests, " is", " are") + " off"
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/text/human"
 )
@@ -41,7 +42,8 @@ type Network struct {
 type NetworkPeer struct {
 	Node        string
 	Unreachable bool
-	OnlySmall   bool // full-size packets are lost
+	OnlySmall   bool      // full-size packets are lost
+	Answered    time.Time // when it last answered; zero if that is not reported
 }
 
 // A BadPort is a physical port that does not work, or that is configured and does not exist.

@@ -196,6 +196,8 @@ func (s State) withUnknownGuests(p Problem) Problem {
 	if s.lifeOf(p.Subject) == Alive {
 		p.Text += ", but it answers on another network"
 		state = "may still run"
+	} else if s.hasOnlyOldSigns(p.Subject) {
+		state = inUnknownState(len(p.Guests))
 	}
 	if n := len(p.Guests); n > 0 {
 		p.Text += fmt.Sprintf(", and %s there %s", human.Count(n, "guest"), state)

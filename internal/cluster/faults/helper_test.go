@@ -12,17 +12,18 @@ import (
 
 // A node is pve1 in a cluster of three. vm:100 runs on it, and vm:300 on pve3.
 type node struct {
-	t       *testing.T
-	tracker *Tracker
-	now     time.Time
-	ring    corosync.Snapshot
-	guests  []pve.Guest
-	own     OwnGuests
-	mail    OwnGuest // vm:100
-	ha      *pve.HA
-	ceph    *cluster.Ceph
-	probes  map[string]bool
-	facts   Facts
+	t        *testing.T
+	tracker  *Tracker
+	now      time.Time
+	ring     corosync.Snapshot
+	guests   []pve.Guest
+	own      OwnGuests
+	mail     OwnGuest // vm:100
+	ha       *pve.HA
+	ceph     *cluster.Ceph
+	probes   map[string]bool
+	answered map[string]time.Time
+	facts    Facts
 }
 
 func newNode(t *testing.T) *node {
@@ -59,7 +60,7 @@ func (n *node) run(d time.Duration) {
 			s.Nodes = append(s.Nodes, cluster.Node{Name: m.Name, Online: m.Up})
 		}
 		n.own.Guests[pve.IDOfVM(100)] = n.mail
-		r := Reading{State: s, Probes: n.probes, Own: &n.own}
+		r := Reading{State: s, Probes: n.probes, Answered: n.answered, Own: &n.own}
 		if n.ha != nil {
 			r.Agents = n.ha.LRMs
 		}

@@ -53,7 +53,7 @@ func (t *Tracker) noteFate(node string, life cluster.Life, r Reading) {
 	}
 }
 
-// lifeOnCephNetwork combines the probes, which notice a death at once, with Ceph. A frozen kernel can answer probes. If no node
+// lifeOnCephNetwork combines the probes, which notice a death within seconds, with Ceph. A frozen kernel can answer probes. If no node
 // answers them, the fault can be on this one.
 func (r Reading) lifeOnCephNetwork(node string) cluster.Life {
 	answers, probed := r.Probes[node]
@@ -76,7 +76,7 @@ func (t *Tracker) lifeOf(a cluster.Absence, r Reading) cluster.Life {
 	left := cmp.Or(a.Since, t.memory.RingChanged)
 	silentAfter := t.memory.Silent[a.Node].Sub(a.Since)
 	switch {
-	case life == cluster.Alive && r.Probes[a.Node]:
+	case life == cluster.Alive && r.Probes[a.Node] && !cluster.PrecedesLoss(r.Answered[a.Node], left):
 		return cluster.Alive
 	case r.State.Ceph.LifeOf(a.Node) == cluster.Alive && r.State.At.Sub(left) > cephNotices:
 		return cluster.Alive

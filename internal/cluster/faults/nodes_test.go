@@ -92,12 +92,15 @@ func TestProbesAndCephShowWhetherANodeRuns(t *testing.T) {
 		return func(n *node) { n.probes = map[string]bool{"pve2": pve2, "pve3": pve3} }
 	}
 	leave := func(n *node) { n.setMembers("pve1", "pve2") }
+	answer := func(n *node) { n.answered = map[string]time.Time{"pve3": n.now} }
 	wait := func(n *node) { n.run(90 * time.Second) }
 	for name, tt := range map[string]struct {
 		steps
 		want cluster.Life
 	}{
 		"it is cut off":                     {steps{probes(true, true), osd(true), leave}, cluster.Alive},
+		"it answered before its loss":       {steps{probes(true, true), osd(true), answer, leave}, ""},
+		"it answered after its loss":        {steps{probes(true, true), leave, wait, answer}, cluster.Alive},
 		"Ceph has not noticed its death":    {steps{probes(true, false), osd(true), leave}, cluster.Dead},
 		"the same without probes":           {steps{osd(true), leave}, ""},
 		"the same, and its loss was missed": {steps{osd(true), (*node).restart, leave}, ""},

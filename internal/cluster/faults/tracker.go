@@ -96,11 +96,12 @@ func (t *Tracker) SetUnsaved(unsaved bool) {
 
 // A Reading is what one scrape has read. A part that was not read is nil.
 type Reading struct {
-	State  cluster.State
-	HA     *pve.HA         // only with quorum
-	Agents []pve.HALRM     // also without quorum, as they were at its loss
-	Probes map[string]bool // whether a node answers on a network of Ceph
-	Own    *OwnGuests
+	State    cluster.State
+	HA       *pve.HA              // only with quorum
+	Agents   []pve.HALRM          // also without quorum, as they were at its loss
+	Probes   map[string]bool      // whether a node answers on a network of Ceph
+	Answered map[string]time.Time // when it last did: Probes changes only after several lost probes
+	Own      *OwnGuests
 }
 
 // Facts are what a Tracker knows.

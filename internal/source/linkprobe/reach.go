@@ -36,7 +36,8 @@ type Path struct {
 // A Reached is the state of a Path.
 type Reached struct {
 	Network, Peer string
-	Reach         Reach
+	Reach         Reach     // changes only after several lost probes
+	Answered      time.Time // when the peer last answered, or zero
 }
 
 // Losses count the full-size probes on a network. A peer that stops answering for longer is in neither number.
@@ -85,7 +86,7 @@ func (p *ReachProber) Measure(ctx context.Context, paths []Path) {
 		}
 		ctx, stop := context.WithCancel(ctx)
 		r := &reachPath{Path: path, stop: stop}
-		r.inheritFirewall(ended)
+		r.inherit(ended)
 		p.running[path] = r
 		p.all.Go(func() { p.run(ctx, r) })
 	}
@@ -102,7 +103,7 @@ func (p *ReachProber) Results() (all []Reached, losses map[string]Losses) {
 	for _, r := range p.running {
 		losses[r.Network] = p.losses[r.Network]
 		if r.known {
-			all = append(all, Reached{Network: r.Network, Peer: r.Peer, Reach: r.reach})
+			all = append(all, Reached{Network: r.Network, Peer: r.Peer, Reach: r.reach, Answered: r.answered})
 		}
 	}
 	return all, losses
@@ -110,8 +111,9 @@ func (p *ReachProber) Results() (all []Reached, losses map[string]Losses) {
 
 type reachPath struct {
 	Path
-	stop    context.CancelFunc
-	refusal refusal
+	stop     context.CancelFunc
+	refusal  refusal
+	answered time.Time
 	reachState
 }
 
@@ -126,6 +128,9 @@ func (p *ReachProber) run(ctx context.Context, r *reachPath) {
 			return
 		}
 		p.mu.Lock()
+		if reach != Unreachable && reach != onlyReset {
+			r.answered = time.Now()
+		}
 		counted := r.update(r.refusal.interpret(reach, known, time.Now()))
 		total := p.losses[r.Network]
 		p.losses[r.Network] = Losses{Sent: total.Sent + counted.Sent, Lost: total.Lost + counted.Lost}

@@ -119,7 +119,7 @@ func TestARefusedConnectionIsAFirewallOnlyIfTheDaemonRuns(t *testing.T) {
 	check("the daemon runs", onlyReset, Unreachable, true, daemon)
 	old := r
 	r = &reachPath{Path: Path{Daemon: netip.AddrPortFrom(daemon.Addr(), 6805)}}
-	r.inheritFirewall([]*reachPath{old})
+	r.inherit([]*reachPath{old})
 	check("it is marked as down, and has a new port", onlyReset, Unreachable, true)
 	check("the port is allowed", OnlyTCP, OnlyTCP, true)
 	check("the daemon ends", onlyReset, Unreachable, false)
@@ -140,5 +140,19 @@ func TestOSDsThatEndTogetherAreNoFirewall(t *testing.T) {
 			t.Errorf("the own OSD runs: %t, firewall: %t", ownRuns, r.refusal.byFirewall)
 		}
 		osd.Close()
+	}
+}
+
+func TestAPeerKeepsItsStateIfOnlyItsPortChanges(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // no probe is sent
+	path := Path{Peer: "pve3", Daemon: netip.MustParseAddrPort("127.0.0.1:6800")}
+	dead := &reachPath{Path: path, stop: cancel, reachState: reachState{reach: Unreachable, known: true}}
+	p := &ReachProber{Interval: time.Hour, running: map[Path]*reachPath{path: dead}}
+	defer p.Wait()
+	path.Daemon = netip.MustParseAddrPort("127.0.0.1:3300")
+	p.Measure(ctx, []Path{path})
+	if all, _ := p.Results(); len(all) != 1 || all[0].Reach != Unreachable {
+		t.Errorf("the results are %+v", all)
 	}
 }

@@ -78,11 +78,14 @@ func (p *ReachProber) allListenAt(ctx context.Context, local netip.Addr, daemons
 	return true
 }
 
-// inheritFirewall keeps a path blocked if only the port has changed. An OSD takes a new one when it is marked as down.
-func (r *reachPath) inheritFirewall(earlier []*reachPath) {
+// inherit keeps the state of a path if only the port has changed. An OSD takes a new one when it is marked as down.
+func (r *reachPath) inherit(earlier []*reachPath) {
 	for _, old := range earlier {
-		if old.refusal.byFirewall && old.Network == r.Network && old.Daemon.Addr() == r.Daemon.Addr() {
-			r.refusal = old.refusal
+		if old.Network == r.Network && old.Daemon.Addr() == r.Daemon.Addr() {
+			if old.refusal.byFirewall {
+				r.refusal = old.refusal
+			}
+			r.answered = old.answered
 			r.reachState = old.reachState
 		}
 	}
