@@ -40,7 +40,7 @@ func plain(texts ...string) (all []place) {
 func Thresholds() []Threshold {
 	return []Threshold{
 		{"CephOSDFlapping", "changes between up and down in 30 minutes", 5, 2, 100, plain("changes(ceph_daemon:ceph_osd_up:max[30m]) >= %s")},
-		{"CephOSDSlow", "least time for a write, in ms", 20, 1, 10000, plain("ceph_daemon:ceph_osd_commit_latency_ms:avg10m > %s")},
+		{"CephOSDSlow", "write latency above which an OSD can count as slow, in ms", 20, 1, 10000, plain("ceph_daemon:ceph_osd_commit_latency_ms:avg10m > %s")},
 		{"CephPoolNearFull", "used space, in percent", 85, 51, 99, percent(
 			"pool:ceph_pool_percent_used:max > %s", "%s >= pool:ceph_pool_percent_used:max",
 			"pool:ceph_pool_quota_used:max > %s", "(pool:ceph_pool_quota_used:max < 1) > %s")},
