@@ -39,7 +39,12 @@ func earlier(a, b time.Time) time.Time {
 
 // whileRunning limits an expression to the times in which Prometheus ran. It repeats each last value for 5 minutes after it stops.
 func (r reader) whileRunning(expr string) string {
-	return fmt.Sprintf("(%s) and on () present_over_time(quorate:instance_node[%ds])", expr, 2*r.step/time.Second)
+	return ifEvaluatedWithin(2*r.step, expr)
+}
+
+// ifEvaluatedWithin limits an expression to the times at which the last evaluation of the rules is at most this old.
+func ifEvaluatedWithin(age time.Duration, expr string) string {
+	return fmt.Sprintf("(%s) and on () present_over_time(quorate:instance_node[%ds])", expr, age/time.Second)
 }
 
 // viewScore is higher for a pager that reads a node with quorum, and then for one that reads more exporters.
@@ -67,9 +72,10 @@ func readSegments(ctx context.Context, pagers []reader) ([]segment, error) {
 	return all, nil
 }
 
-// readScores returns the viewScore at each step. It is 0 without data.
+// readScores returns the viewScore at each step. It is 0 if the pager has missed even one evaluation: a fast reboot of its
+// node leaves no other sign, and only the other pagers have recorded that outage.
 func (r reader) readScores(ctx context.Context) ([]int, error) {
-	runs, err := r.runs(ctx, r.whileRunning(fmt.Sprintf(viewScore, quorumScore)))
+	runs, err := r.runs(ctx, ifEvaluatedWithin(r.step, fmt.Sprintf(viewScore, quorumScore)))
 	scores := make([]int, r.to.Sub(r.from)/r.step+1)
 	for _, run := range runs {
 		for step := max(int(run.from.Sub(r.from)/r.step), 0); step < min(int(run.to.Sub(r.from)/r.step), len(scores)); step++ {
@@ -123,7 +129,7 @@ func choosePagers(scores [][]int) []int {
 // onlyRestarts reports whether the only pager that reads a node with quorum has a short gap at a step. The others are cut off, and
 // their data would show an outage.
 func onlyRestarts(scores [][]int, pager, step int) bool {
-	const longest = 4 // steps; a longer gap is reported as a time without data
+	const longest = 5 // steps; a longer gap is reported as a time without data
 	own := scores[pager]
 	before, after := step, step
 	for before > 0 && own[before] == 0 && step-before < longest {

@@ -153,3 +153,38 @@ func TestAShortSplitIsReadFromThePagerWithQuorum(t *testing.T) {
 		t.Error(d)
 	}
 }
+
+// The pager of pve1 misses one evaluation. Before and after it, its rules have only values from before the reboot.
+func TestAShortRebootIsNotReadFromThePagerOfThatNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs Prometheus")
+	}
+	from := time.Date(2026, 3, 4, 2, 0, 0, 0, time.Local)
+	to := from.Add(30 * time.Minute)
+	other := night{begin: from}
+	own := night{begin: from.Add(-5 * time.Second)} // rules are not evaluated exactly at the steps
+	for _, series := range []string{`quorate:instance_node{instance="a",node="pve1"}`, `quorate:cluster_quorate`} {
+		own.add(series, at(0, 1), at(10, nan), at(10.25, 1))
+		other.add(series, at(0, 1))
+	}
+	for _, series := range []string{`up{job="proxmox",instance="a"}`, `quorate:node_up{node="pve1"}`} {
+		own.add(series, at(0, 1), at(10, nan), at(10.25, 1))
+		other.add(series, at(0, 1), at(10, 0), at(10.75, 1))
+	}
+	sources := []Source{
+		{Node: "pve1", Pager: client.Direct(own.serve(t), "")},
+		{Node: "pve2", Pager: client.Direct(other.serve(t), "")},
+	}
+	report, err := ReadAll(t.Context(), sources, from, to)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got strings.Builder
+	if err := Write(&got, report.Events, from, to); err != nil {
+		t.Fatal(err)
+	}
+	const want = "02:10  45s          pve1 lost contact with the cluster\n"
+	if !strings.HasSuffix(got.String(), want) {
+		t.Errorf("got:\n%swant:\n%s", &got, want)
+	}
+}
