@@ -30,14 +30,14 @@ func (d *Demo) WaitHealthy(t *testing.T) {
 }
 
 func checkStatus(t *testing.T, d *Demo) {
-	d.Quorate(t, "status").Want(t, 0, "Cluster quorate-lab: healthy", "3 of 3 online", "6 up and 6 in", "firing, read from pve", "are simulated")
+	d.Quorate(t, "status").Want(t, 0, "Cluster quorate-lab: healthy", "3 of 3 online", "6 of 6 up, 6 in", "firing, read from pve", "are simulated")
 	d.Tool(t, "fault", "osd-down", "4").Want(t, 0)
 	Eventually(t, func() error {
 		status := d.Quorate(t, "status").Stdout
 		if strings.Contains(status, "survives the loss of any one node") {
 			return errors.New("status says that a node can fail, but an OSD is down")
 		}
-		return Lacks(status, "5 up and 6 in")
+		return Lacks(status, "5 of 6 up, 6 in")
 	})
 	d.Tool(t, "heal").Want(t, 0)
 	d.WaitHealthy(t)

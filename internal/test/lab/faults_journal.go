@@ -19,7 +19,16 @@ var journalScript string
 
 const watchdogWarning = "watchdog-mux client (PID 7) watchdog is about to expire"
 
-// writeJournal adds lines of the form "PROGRAM MESSAGE" to the journal of a node.
+// logOnNode adds lines to the journal files of a node, and to the simulated journal that commands read over SSH.
+func (l *Lab) logOnNode(ctx context.Context, node int, lines ...string) error {
+	if err := l.writeJournal(ctx, node, lines...); err != nil {
+		return err
+	}
+	_, err := l.callPVE(ctx, "journal", pveCall{Node: node, Lines: lines})
+	return err
+}
+
+// writeJournal adds lines of the form "PROGRAM MESSAGE" to the journal files of a node, which its exporter reads.
 func (l *Lab) writeJournal(ctx context.Context, node int, lines ...string) error {
 	if err := missing(map[string]string{"/lib/systemd/systemd-journald": "systemd"}); err != nil {
 		return err
@@ -33,7 +42,7 @@ func (l *Lab) writeJournal(ctx context.Context, node int, lines ...string) error
 }
 
 func nearMiss(ctx context.Context, l *Lab, f ActiveFault) error {
-	return l.writeJournal(ctx, numbers(f.Args)[0], watchdogWarning, "watchdog-mux client (PID 7) watchdog was updated before expiring")
+	return l.logOnNode(ctx, numbers(f.Args)[0], watchdogWarning, "watchdog-mux client (PID 7) watchdog was updated before expiring")
 }
 
 var bootTimeLine = regexp.MustCompile(`(?m)^btime \d+$`)
@@ -42,11 +51,15 @@ var bootTimeLine = regexp.MustCompile(`(?m)^btime \d+$`)
 // cover its ID and its time.
 func resetByWatchdog(ctx context.Context, l *Lab, f ActiveFault) error {
 	node := numbers(f.Args)[0]
-	err := l.writeJournal(ctx, node, "pmxcfs [status] notice: node lost quorum", watchdogWarning,
+	err := l.logOnNode(ctx, node, "pmxcfs [status] notice: node lost quorum", watchdogWarning,
 		"watchdog-mux client (PID 7) watchdog expired - disable watchdog updates")
 	if err != nil {
 		return err
 	}
+	if err := os.WriteFile(l.resetMark(node), nil, 0o644); err != nil {
+		return err
+	}
+	defer os.Remove(l.resetMark(node))
 	if err := powerOff(ctx, l, f); err != nil {
 		return err
 	}
@@ -71,10 +84,21 @@ func resetByWatchdog(ctx context.Context, l *Lab, f ActiveFault) error {
 	if err := l.writeJournal(ctx, node, "watchdog-mux Watchdog driver 'Software Watchdog', version 0"); err != nil {
 		return err
 	}
+	if _, err := l.callPVE(ctx, "boot", pveCall{Node: node}); err != nil {
+		return err
+	}
 	if err := l.revive(ctx); err != nil {
 		return err
 	}
 	return l.waitMembers(ctx)
+}
+
+// resetMark exists while a node is being reset. A service that started then would find only a part of the new boot.
+func (l *Lab) resetMark(node int) string { return filepath.Join(l.NodeDir(node), "resetting") }
+
+func (l *Lab) resetting(node int) bool {
+	_, err := os.Stat(l.resetMark(node))
+	return err == nil
 }
 
 // ageBoot gives a node the time of the machine's boot again, from which the times in its journal count.

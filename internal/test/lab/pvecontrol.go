@@ -86,6 +86,13 @@ func (s *pveServer) control(w http.ResponseWriter, r *http.Request) {
 			s.c.StartGuest(q.VM.ID)
 		case "reinstall":
 			err = s.reinstall(q.Node)
+		case "journal":
+			for _, line := range q.Lines {
+				program, message, _ := strings.Cut(line, " ")
+				s.c.Log(q.Node, pvesim.LogEntry{Program: program, Message: message})
+			}
+		case "boot":
+			s.c.BeginBoot(q.Node)
 		case "mend":
 			s.c.FlushFirewall(q.Node)
 		case "run":

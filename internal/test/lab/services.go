@@ -80,7 +80,7 @@ func (m *serviceManager) update(ctx context.Context, restart ...string) error {
 		}
 	}
 	for _, u := range wanted {
-		if time.Since(m.started[u.name]) > restartAfter && !m.l.Running(m.node, u.name) {
+		if time.Since(m.started[u.name]) > restartAfter && !m.l.Running(m.node, u.name) && !m.l.resetting(m.node) {
 			m.started[u.name] = time.Now()
 			errs = append(errs, m.start(ctx, u, have.Files))
 		}

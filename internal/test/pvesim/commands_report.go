@@ -44,6 +44,15 @@ func (c *Cluster) LogEarlierBoot(i int, before time.Duration) {
 	})
 }
 
+// BeginBoot starts a new boot in the journal and the uptime of node i. Its guests keep running.
+func (c *Cluster) BeginBoot(i int) {
+	c.update(func() {
+		n := c.node(i)
+		n.logBoot()
+		n.booted = c.now
+	})
+}
+
 func (n *node) log(e LogEntry) {
 	n.logBoot()
 	e.At = choose(e.At.IsZero(), n.c.now.Add(n.spec.ClockSkew), e.At)
