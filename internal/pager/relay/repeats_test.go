@@ -82,7 +82,7 @@ tests:
               description: >-
                 ` + "`journalctl -u quorate-relay` on pve2 shows the reason. Correct the address with `quorate pager install --notify`," + `
                 ` + "and then run `quorate pager test`." + `
-              runbook_url: https://github.com/quorate/quorate/blob/main/docs/pager.md#if-no-message-arrives
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#if-no-message-arrives
 `
 	file := filepath.Join(t.TempDir(), "test.yaml")
 	if err := os.WriteFile(file, []byte(test), 0o600); err != nil {
