@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -82,7 +83,11 @@ func flagRank(f cli.Flag) int {
 }
 
 func describeFlag(m *kingpin.FlagModel, choices []string) cli.Flag {
-	f := cli.Flag{Name: m.Name, Help: m.HelpWithEnvar(), Required: m.Required, Hidden: m.Hidden, Choices: choices}
+	f := cli.Flag{Name: m.Name, Help: m.HelpWithEnvar(), Required: m.Required, Hidden: m.Hidden}
+	// kingpin also completes mere examples, such as the default address. It does not export the types of its enums.
+	if strings.HasPrefix(fmt.Sprintf("%T", m.Value), "*kingpin.enum") {
+		f.Choices = choices
+	}
 	if m.Short != 0 {
 		f.Short = string(m.Short)
 	}

@@ -32,11 +32,11 @@ func TestBadInputIsToldInOneLine(t *testing.T) {
 		code int
 		want string
 	}{
-		"unknown command":         {[]string{"sevre"}, 2, "sevre"},
-		"unknown flag":            {[]string{"serve", "--colector.ceph"}, 2, "--colector.ceph"},
-		"unknown collector":       {[]string{"serve", "--collector.cpeh"}, 2, "--collector.cpeh"},
-		"unknown cluster scope":   {[]string{"serve", "--cluster-scope=some"}, 2, "some"},
-		"bad duration":            {[]string{"serve", "--collector.timeout=soon"}, 2, "soon"},
+		"unknown command":         {[]string{"sevre"}, 64, "sevre"},
+		"unknown flag":            {[]string{"serve", "--colector.ceph"}, 64, "--colector.ceph"},
+		"unknown collector":       {[]string{"serve", "--collector.cpeh"}, 64, "--collector.cpeh"},
+		"unknown cluster scope":   {[]string{"serve", "--cluster-scope=some"}, 64, "some"},
+		"bad duration":            {[]string{"serve", "--collector.timeout=soon"}, 64, "soon"},
 		"bad address":             {[]string{"serve", "--web.listen-address=nowhere:port"}, 1, "nowhere:port"},
 		"web config missing":      {[]string{"serve", "--web.config.file=/nonexistent/web.yml"}, 1, "/nonexistent/web.yml"},
 		"web config malformed":    {[]string{"serve", "--web.config.file=" + write(t, "web.yml", "tls_server_config:\n  cert_fil: x\n")}, 1, "cert_fil"},
