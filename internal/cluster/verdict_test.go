@@ -454,3 +454,19 @@ func TestTheGuestsOfANodeThatIsUpInCephAreNotCalledOff(t *testing.T) {
 		}
 	}
 }
+
+func TestASecondLossIsUnknownUntilCephHasNoticedTheFirst(t *testing.T) {
+	s := named()
+	s.Votes = votesOf("pve1", "pve2", "pve3", "pve4", "pve5")
+	s.Votes.Present--
+	delete(s.Votes.Members, "pve5")
+	s.Nodes = append(s.Nodes, Node{Name: "pve4", Online: true, HA: pve.HANodeOnline, Memory: 32 << 30}, Node{Name: "pve5"})
+	s.Ceph.OSDs = append(s.Ceph.OSDs, pve.OSD{ID: 3, Node: "pve5", Up: true, In: true})
+	if got, want := s.Loss("pve2").Unknown, "Ceph still counts the OSDs of an offline node as up"; got != want {
+		t.Errorf("just after the loss of pve5: got %q, want %q", got, want)
+	}
+	s.Ceph.OSDs[3].Up = false
+	if got := s.Loss("pve2"); got.Unknown != "" || len(got.Reasons) > 0 {
+		t.Errorf("Ceph has noticed the loss, and does not need pve2: got %+v", got)
+	}
+}

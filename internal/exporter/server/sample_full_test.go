@@ -63,9 +63,7 @@ pve_ha_service_node_info{id=%[1]q,node=%[2]q} 1`, m[1], m[2])
 		for _, check := range []string{"OSD_DOWN", "OSD_HOST_DOWN", "PG_DEGRADED"} {
 			add(`ceph_health_detail{name=%q,severity="HEALTH_WARN"} 1`, check)
 		}
-		if c.nodes == 3 {
-			changes = append(changes, `quorate_ceph_host_needed{hostname="pve1"} 1`, `quorate_ceph_host_needed{hostname="pve2"} 1`)
-		}
+		changes = append(changes, `quorate_ceph_host_needed{hostname="pve1"} 1`, `quorate_ceph_host_needed{hostname="pve2"} 1`)
 		lost := fmt.Sprintf("pve%d", c.nodes)
 		known.pager.Alerts = []cluster.Alert{
 			{Code: cluster.NodeDown, Severity: cluster.Critical, Node: lost, Summary: "Node " + lost + " is down", Since: now.Add(-50 * time.Second), Firing: true},

@@ -26,6 +26,8 @@ func cephForms() []form {
 		says(`The manager on {N} is missing`, nodesHold(managersMissing.is(1))),
 		says(`(unknown: )?(the placement groups of Ceph: its manager does not answer|whether the cluster survives the loss of {N}( or {N})?: `+
 			`the Ceph manager does not report the placement groups)`, lacks(managerAnswers)),
+		says(`(unknown: )?whether the cluster survives the loss of {N}( or {N})?: Ceph still counts the OSDs of an offline node as up`,
+			anyNodeLacks(nodeInCluster)),
 		says(`Ceph reports an error: MDS_DAMAGE`, alert("CephHealthError")),
 		says(`Ceph reports [A-Z_]+(: .*)?`, cephRaises),
 		says(`Reads and writes in Ceph are paused`, alert("CephIOPaused")),
