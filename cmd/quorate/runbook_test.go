@@ -22,7 +22,7 @@ func TestRunbook(t *testing.T) {
 		{"docs/README.md", 0, "# Manual\n"},
 		{"manual", 0, "(`quorate runbook metrics`)"},
 		{"metrics", 0, "# Metrics\n"},
-		{"PagersMissing", 0, "## If the pager reports itself\n"},
+		{"PagersMissing", 0, "## Alerts about the pagers\n"},
 		{"NodeDwon", 64, `unknown runbook "NodeDwon" (did you mean NodeDown?)`},
 		{"MyOwnAlert", 64, "`quorate runbook` lists all names"},
 	} {

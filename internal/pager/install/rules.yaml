@@ -121,7 +121,7 @@ groups:
           description: >-
             {{ with $value }}Pagers that work together: {{ . }}. {{ end }}A cluster needs three, or one on each node, so that a
             message is also sent if two nodes fail. `quorate setup` adds the missing ones.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#if-the-pager-reports-itself
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#alerts-about-the-pagers
 
       # Prometheus only logs a rule that fails or comes too late. Its alerts cannot fire then.
       - alert: PagerRulesFail
@@ -137,7 +137,7 @@ groups:
           description: >-
             Rules fail or take too long, so alerts can be missing.
             `journalctl -u quorate-prometheus`{{ with query "up{job='pager'}" }} on {{ . | first | label "instance" }}{{ end }} shows which.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#if-the-pager-reports-itself
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#alerts-about-the-pagers
 
       # The heap can grow to this size before the next collection. GOMEMLIMIT keeps it below 80 % of the limit of the unit.
       - alert: PagerMemoryLow
@@ -152,7 +152,7 @@ groups:
           summary: 'A pager is near its memory limit{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: >-
             The cluster has grown. At the limit, the pager stops and sends no alerts. `quorate setup` adapts the limit.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#if-the-pager-reports-itself
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#alerts-about-the-pagers
 
       # Prometheus repeats what the store did not get for about 2 hours. It drops samples that the store refuses.
       - alert: RemoteWriteFails
@@ -170,4 +170,4 @@ groups:
           description: >-
             Alerts are not affected.
             `journalctl -u quorate-prometheus`{{ with query "up{job='pager'}" }} on {{ . | first | label "instance" }}{{ end }} shows the reason.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#if-the-pager-reports-itself
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/03-alerts.md#alerts-about-the-pagers
