@@ -25,6 +25,8 @@ func knownIdleLimit(cause idleCause) time.Duration {
 }
 
 // knownViolations do not fail a run. Remove each with its repair, and repair a new one instead of adding it.
+//
+// Guests that HA gives up while Quorate takes no part are not listed, and fail a run: see the seeds 1300011, 1300090 and 1300792.
 func knownViolations() []knownViolation {
 	return []knownViolation{
 		{
