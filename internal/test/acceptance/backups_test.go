@@ -13,7 +13,7 @@ import (
 // The root process reads the logs and /etc/pve, and the other one reads the tasks of the other nodes.
 func TestLabAFailedBackupLastsUntilItsGuestIsSaved(t *testing.T) {
 	t.Parallel()
-	l := newLab(t, lab.Options{Nodes: 3, PVE: true, PVEStill: true})
+	l := newLab(t, lab.Options{Nodes: 3, PVE: true})
 	state, address := t.TempDir(), testkit.Address(t)
 	if err := l.StartExporter(t.Context(), 2, program(t), address, append(l.ExporterArgs(), "--state.dir="+state)...); err != nil {
 		t.Fatal(err)

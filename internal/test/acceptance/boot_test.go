@@ -178,7 +178,7 @@ printf "Panic#1 Part1\n<0>[5.1] Kernel panic - not syncing: Fatal exception\n" >
 // TestLabFaultsOfTheWatchdogReachTheExporter makes the two faults of the lab.
 func TestLabFaultsOfTheWatchdogReachTheExporter(t *testing.T) {
 	lab.Soak(t)
-	l := newLab(t, lab.Options{Nodes: 3, PVE: true, PVEStill: true})
+	l := newLab(t, lab.Options{Nodes: 3, PVE: true})
 	x := startExporters(t, l, l.ExporterArgs()...)
 	for _, fault := range [][2]string{{"watchdog-near-miss", "1"}, {"watchdog-reset", "2"}} {
 		if err := l.Inject(t.Context(), fault[0], fault[1]); err != nil {

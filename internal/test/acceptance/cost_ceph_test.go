@@ -28,7 +28,7 @@ scrape: only a new answer shows that the monitors and the manager work. One read
 
 // ceph measures a cluster of three nodes with real Ceph, 30 guests and three pagers.
 func (b *bench) ceph(t *testing.T) {
-	o := lab.Options{Nodes: 3, Ceph: true, PVE: true, PVEStill: true, NoQueue: true}
+	o := lab.Options{Nodes: 3, Ceph: true, PVE: true, NoQueue: true}
 	for g := range 30 {
 		o.Guests = append(o.Guests, lab.Guest{Guest: pvesim.Guest{VMID: 100 + g, Node: 1 + g%3, Name: fmt.Sprint("guest", g)}, HA: g%2 == 0})
 	}

@@ -24,7 +24,7 @@ func (b *bench) idleVMs(t *testing.T) {
 	needVMs(t)
 	type cost struct{ exporter, qemus, samples float64 }
 	c := sideBySide(t, b.releases, func(t *testing.T, r release) cost {
-		l := newLab(t, lab.Options{Nodes: 1, PVE: true, PVEStill: true, NoQueue: true})
+		l := newLab(t, lab.Options{Nodes: 1, PVE: true, NoQueue: true})
 		pids := startMonitors(t, filepath.Join(l.NodeDir(1), "run/qemu-server"), vms)
 		x := startExportersOf(t, l, r.program, append(l.ExporterArgs(), onlyMigration...)...)[0]
 		samples := func() float64 { return ownMetrics(t, x.url)["quorate_qmp_sample_duration_seconds_count{}"] }

@@ -10,7 +10,7 @@ import (
 // The root process reads /etc/pve, and the other one asks the nodes with the token of `quorate setup`.
 func TestLabTheExporterForecastsAsTheCommands(t *testing.T) {
 	t.Parallel()
-	l := newLab(t, lab.Options{Nodes: 3, PVE: true, PVEStill: true})
+	l := newLab(t, lab.Options{Nodes: 3, PVE: true})
 	all := startExporters(t, l, l.ExporterArgs()...)
 	settle(t, all, claims(t, []string{
 		`pve1,pve2,pve3: quorate_scrape_collector_success{collector="forecast"} == 1`,

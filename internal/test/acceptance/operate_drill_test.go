@@ -121,7 +121,7 @@ func parseDrill(t *testing.T, out string) (r drillReport) {
 func TestLabOperateDrillNetworkCutsARealLink(t *testing.T) {
 	needNFT(t)
 	t.Parallel()
-	l := newLab(t, lab.Options{Nodes: 3, PVE: true, PVEStill: true, Token: time.Second})
+	l := newLab(t, lab.Options{Nodes: 3, PVE: true, Token: time.Second})
 	ssh, _ := labSSH(t, l)
 	file := sshFile(t, ssh)
 	links := []string{"0"}
@@ -162,7 +162,7 @@ func needNFT(t *testing.T) {
 func TestLabOperateDrillIsolateCutsARealNodeOff(t *testing.T) {
 	lab.Soak(t)
 	needNFT(t)
-	l := newLab(t, lab.Options{Nodes: 3, PVE: true, PVEStill: true, Token: time.Second, HAPace: 10})
+	l := newLab(t, lab.Options{Nodes: 3, PVE: true, Token: time.Second, HAPace: 10})
 	ssh, _ := labSSH(t, l)
 	out, err := operates(t, l, 1, "drill", "node-down", "pve2", "--i-understand", "pve2", "--way", "isolate", "--lose-guests",
 		"-f", sshFile(t, ssh), "--state-dir", t.TempDir(), "-o", "json")
@@ -188,7 +188,7 @@ func TestLabOperateDrillIsolateCutsARealNodeOff(t *testing.T) {
 func TestLabOperateDrillNodeDownSeesARealNodeGo(t *testing.T) {
 	lab.Soak(t)
 	const token = time.Second
-	l := newLab(t, lab.Options{Nodes: 3, PVE: true, PVEStill: true, Token: token, HAPace: 10})
+	l := newLab(t, lab.Options{Nodes: 3, PVE: true, Token: token, HAPace: 10})
 	ssh, note := labSSH(t, l)
 	file := sshFile(t, ssh)
 	// Longer than the HA manager needs to give the node up and to recover its services.

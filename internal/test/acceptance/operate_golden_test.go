@@ -23,7 +23,7 @@ import (
 // all patience ten times as short: a guest keeps its data though its node is lost, and somebody is told.
 func TestLabTheGoldenPath(t *testing.T) {
 	t.Parallel()
-	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, PVEStill: true, Token: time.Second, HAPace: 10})
+	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, Token: time.Second, HAPace: 10})
 	p := startPagingOf(t, l, 10, rulesForARealCeph(t), l.Nodes())
 	ssh, note := labSSH(t, l)
 	ended := make(chan error, 1)

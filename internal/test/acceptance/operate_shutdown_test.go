@@ -17,7 +17,7 @@ import (
 func TestLabShutdownAndStart(t *testing.T) {
 	lab.Soak(t)
 	needVMs(t)
-	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, PVEStill: true, Token: time.Second})
+	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, Token: time.Second})
 	if err := l.StartVM(t.Context(), 1, quietVM); err != nil {
 		t.Fatal(err)
 	}

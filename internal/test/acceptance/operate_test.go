@@ -165,7 +165,7 @@ func operates(t *testing.T, l *lab.Lab, node int, args ...string) (stdout string
 // it tells against the guest's own heartbeat.
 func TestLabOperateMigrateTellsWhatTheGuestFelt(t *testing.T) {
 	needVMs(t)
-	l := newLab(t, lab.Options{Nodes: 3, PVE: true, PVEStill: true, Token: time.Second})
+	l := newLab(t, lab.Options{Nodes: 3, PVE: true, Token: time.Second})
 	if err := l.StartVM(t.Context(), 1, quietVM); err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func TestLabAnOutageIsOneAlert(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		pace, o = lab.Pace(n), lab.Options{Nodes: 3, Ceph: true, PVE: true, PVEStill: true}
+		pace, o = lab.Pace(n), lab.Options{Nodes: 3, Ceph: true, PVE: true}
 	}
 	p := startPaging(t, newLab(t, o), pace)
 	for _, o := range outages {

@@ -284,7 +284,7 @@ func (table *pageTable) String() string {
 // provePages runs faults in a lab, with these virtual machines on its first node, and prints the table.
 func provePages(t *testing.T, o lab.Options, vms []lab.VMOptions, faults []pageFault) *paging {
 	t.Helper()
-	o.PVEStill, o.HAPace, o.Token = true, rulePace, time.Second
+	o.HAPace, o.Token = rulePace, time.Second
 	l := newLab(t, o)
 	for _, vm := range vms {
 		if err := l.StartVM(t.Context(), 1, vm); err != nil {

@@ -122,7 +122,7 @@ func (p *people) hook(by string) http.Handler {
 func TestLabPagerTellsPeople(t *testing.T) {
 	t.Parallel()
 	soak := soaking()
-	l := newLab(t, lab.Options{Nodes: 3, Ceph: soak, PVE: true, PVEStill: true})
+	l := newLab(t, lab.Options{Nodes: 3, Ceph: soak, PVE: true})
 	m, p := newMachines(t, l), &people{}
 	const hook = "127.0.0.1:8080"
 	for _, n := range l.Nodes() {

@@ -38,7 +38,7 @@ func TestLabPictures(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v (Debian package chromium)", err)
 	}
-	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true, PVEStill: true})
+	l := newLab(t, lab.Options{Nodes: 3, Ceph: true, PVE: true})
 	page := startExporters(t, l, l.ExporterArgs()...)[0]
 	for _, s := range []struct {
 		fault    string

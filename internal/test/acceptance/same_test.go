@@ -123,7 +123,7 @@ func (x *exporter) tellsTheSame(t *testing.T, file, state string) {
 func TestLabThePageAndStatusTellTheSame(t *testing.T) {
 	lab.Soak(t)
 	t.Parallel()
-	l := newLab(t, lab.Options{Nodes: 3, PVE: true, PVEStill: true, HAPace: rulePace}) // its Proxmox VE does not know the lab's Ceph
+	l := newLab(t, lab.Options{Nodes: 3, PVE: true, HAPace: rulePace}) // its Proxmox VE does not know the lab's Ceph
 	x := startExporters(t, l, l.ExporterArgs()...)[0]
 	file, state := clusterFile(t), t.TempDir()
 	for _, fault := range []string{"", "ha-error 103", "ha-maintenance 2", "node-down 3"} {

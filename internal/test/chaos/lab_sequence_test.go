@@ -66,7 +66,7 @@ func startLabSequence(t *testing.T, b *bundle, p plan, program string) *labSeque
 	s := &labSequence{sequence: newSequence(b, p, options{}), program: program, crashes: map[*guest]int{}, startsByHand: map[*guest]int{}}
 	s.lab = lab.New(t, lab.Options{
 		Nodes: p.shape.nodes, QDevice: p.shape.qdevice, Ceph: p.shape.osdsPerNode > 0, NoQueue: *noQueue,
-		PVE: true, PVEStill: true, PVESSH: true, Pager: true, Guests: labGuests(s.world),
+		PVE: true, PVESSH: true, Pager: true, Guests: labGuests(s.world),
 	})
 	s.paging = lab.PagingOptions{
 		Rules: alerts.Rules(), Pace: 1, Exporters: map[int]string{}, Flags: []string{"--rules.alert.for-grace-period=" + b.small.gracePeriod.String()},

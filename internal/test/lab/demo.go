@@ -54,7 +54,6 @@ func Demo(ctx context.Context, o DemoOptions, out io.Writer) (*Lab, error) {
 	o.Program = program
 	o.Ceph, o.PVE, o.PVESSH = true, true, true
 	o.Operable, o.Services = true, true
-	o.PVEStill = true  // commands refuse to run during a migration
 	o.NoErasure = true // with that pool, `quorate node remove` refuses
 	began := time.Now()
 	step := func(text string) { fmt.Fprintf(out, "%4.0f s  %s\n", time.Since(began).Seconds(), text) }

@@ -56,7 +56,6 @@ type Options struct {
 	Bare       bool
 	PVE        bool   // add a simulated Proxmox VE: API, /etc/pve, guests, HA
 	PVEVersion string // "8.4" or "9.2"; empty: "9.2"
-	PVEStill   bool   // the simulated Proxmox VE does not migrate a guest every two minutes
 	Pager      bool   // the simulated nodes show a pager, whose ports StartPaging serves
 	PVESSH     bool   // nodes of the simulated Proxmox VE have SSH servers, for the commands of quorate
 	// Operable lets the commands of quorate act on the real daemons: Ceph, the firewall, OSDs, power, and units of systemd. It

@@ -193,12 +193,11 @@ func (s *pveServer) options(ctx context.Context) pvesim.Options {
 	return o
 }
 
-// run updates the simulation and the files, and migrates a guest now and then.
+// run updates the simulation and the files.
 func (s *pveServer) run(ctx context.Context) error {
-	follow, write, migrate := time.NewTicker(500*time.Millisecond), time.NewTicker(time.Second), time.NewTicker(2*time.Minute)
+	follow, write := time.NewTicker(500*time.Millisecond), time.NewTicker(time.Second)
 	defer follow.Stop()
 	defer write.Stop()
-	defer migrate.Stop()
 	for {
 		var err error
 		select {
@@ -208,10 +207,6 @@ func (s *pveServer) run(ctx context.Context) error {
 			err = s.follow()
 		case <-write.C:
 			err = s.writeFiles()
-		case <-migrate.C:
-			if !s.l.o.PVEStill && !s.l.o.Operable { // operations refuse to run during a migration
-				err = migrateNext(s.c)
-			}
 		}
 		if err := s.l.exists(); err != nil { // writing would make its directory again
 			return err

@@ -64,7 +64,7 @@ func (o Options) guests() []demoGuest {
 	return all
 }
 
-// wanderer is the guest that is migrated now and then.
+// wanderer is the guest that the fault migration-fail tries to move.
 const wanderer = 101
 
 const gib = int64(1) << 30
