@@ -66,19 +66,21 @@ func (l *GuestList) backupLocks(ctx context.Context, s cluster.State, g pve.Gues
 }
 
 // StrandedGuests returns the guests that are still off because the maintenance of any node has failed to move them.
-func StrandedGuests(ctx context.Context, c *operation.Cluster) (vmids []int, err error) {
+// unchecked has a sentence for each node whose list cannot be read.
+func StrandedGuests(ctx context.Context, c *operation.Cluster) (vmids []int, unchecked []string, err error) {
 	for _, node := range c.Names {
 		l, err := ReadGuestList(ctx, c, node)
 		if err != nil {
-			return nil, err
+			unchecked = append(unchecked, fmt.Sprintf("cannot check whether an earlier maintenance of %s left guests off: %v", node, err))
+			continue
 		}
 		_, stranded, err := l.stranded(ctx)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		vmids = operation.Union(vmids, stranded)
 	}
-	return vmids, nil
+	return vmids, unchecked, ctx.Err()
 }
 
 // stranded returns the guests of Moving that a fault has left off, and not a person.

@@ -29,6 +29,7 @@ type nodeRun struct {
 	log         *operation.EventLog
 	checkLimit  time.Duration // until the checks have to succeed
 	touched     bool          // this run or an interrupted one has changed the node
+	evacuated   bool          // this run has requested maintenance mode
 	noout       bool          // the OSD flag noout belongs to this update, which has to remove it
 	fresh       bool          // its package lists were just refreshed
 	saved       *savedUpdate
@@ -224,6 +225,7 @@ func (v *nodeRun) enterMaintenance(ctx context.Context, _ cluster.State) error {
 	var refused *operation.RefusedError
 	if !errors.As(err, &refused) {
 		v.touched = true
+		v.evacuated = true
 		v.checkLimit = checkLimit
 	}
 	return err
@@ -399,8 +401,11 @@ func (v *nodeRun) waitOnline(ctx context.Context, what, oldBootID string) error 
 // leaveMaintenance lets the HA guests return, and ends the update of the node.
 func (v *nodeRun) leaveMaintenance(ctx context.Context, _ cluster.State) error {
 	guests, err := maintenance.ReadGuestList(ctx, v.c, v.Node)
-	if err != nil {
+	if err != nil && (v.evacuated || v.Resumed) {
 		return err
+	}
+	if err != nil { // the guests have stayed, so the list is not of this update; the last check reads it again and warns
+		return v.markFinished(ctx)
 	}
 	r, err := maintenance.Disable(ctx, v.c, maintenance.Request{Node: v.Node})
 	if err != nil {
@@ -410,6 +415,11 @@ func (v *nodeRun) leaveMaintenance(ctx context.Context, _ cluster.State) error {
 	if len(v.notStarted) > 0 { // the maintenance can be older than this update
 		v.saved.Ran = operation.Union(v.saved.Ran, guests.All())
 	}
+	return v.markFinished(ctx)
+}
+
+// markFinished records that the node needs no further run.
+func (v *nodeRun) markFinished(ctx context.Context) error {
 	v.touched = false
 	return v.c.Run(ctx, v.Node, nodes.RemoveFile(startedFile))
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// A Report is the result or the plan of a Update.
+// A Report is the result or the plan of an Update.
 type Report struct {
 	Cluster  string             `json:"cluster"`
 	Planned  bool               `json:"planned"` // it is a plan
@@ -18,6 +18,8 @@ type Report struct {
 	Duration *operation.Seconds `json:"durationSeconds,omitempty"`
 	// NotRunning has a sentence for each guest that ran before the update and does not run now.
 	NotRunning []string `json:"notRunning,omitempty"`
+	// Warnings has a sentence for each node whose earlier maintenance could not be checked.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // A NodeUpdate is the result or the plan for one node.
@@ -68,7 +70,7 @@ func (r *Report) Text() string {
 	default:
 		fmt.Fprintf(&b, "%s is up to date; the update took %s\n", r.Cluster, r.Duration)
 	}
-	for _, t := range r.NotRunning {
+	for _, t := range slices.Concat(r.NotRunning, r.Warnings) {
 		fmt.Fprintf(&b, "  ! %s\n", plaintext.Line(t))
 	}
 	for i, n := range r.Nodes {

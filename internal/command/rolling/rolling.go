@@ -157,10 +157,11 @@ func (r *rollingRun) run(ctx context.Context) error {
 			return err
 		}
 	}
-	stranded, err := maintenance.StrandedGuests(ctx, r.c) // also by an earlier run
+	stranded, unchecked, err := maintenance.StrandedGuests(ctx, r.c) // also by an earlier run
 	if err != nil {
 		return err
 	}
+	r.report.Warnings = unchecked
 	if r.report.NotRunning, err = operation.WaitRunning(ctx, r.c, operation.Union(r.saved.Ran, stranded)); err != nil {
 		return err
 	}

@@ -496,3 +496,45 @@ func TestOperationsThroughPvesh(t *testing.T) {
 		})
 	}
 }
+
+// damageList makes the list of a node's maintenance unreadable, and returns its path.
+func (l *lab) damageList(node string) string {
+	file := "/etc/pve/priv/quorate-maintenance-" + node + ".json"
+	if err := operation.WriteSaved(l.T.Context(), l.Cluster, file, "not a list"); err != nil {
+		l.T.Fatal(err)
+	}
+	return file
+}
+
+func TestAnUnreadableListThatTheUpdateDoesNotNeedIsAWarning(t *testing.T) {
+	for _, node := range []string{"pve1", "pve3"} { // not updated; updated without a reboot
+		t.Run(node, func(t *testing.T) {
+			l := newRollingLab(t, pvesim.V92)
+			file := l.damageList(node)
+			r, err := Run(t.Context(), l.Cluster, Update{Nodes: []string{"pve3"}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			warning := "! cannot check whether an earlier maintenance of " + node + " left guests off: read " + file + ": the file is damaged"
+			if text := r.Text(); !r.OK() || !strings.Contains(text, "the update took") || !strings.Contains(text, warning) {
+				t.Errorf("OK is %t:\n%s", r.OK(), text)
+			}
+			if err := operation.RemoveSaved(t.Context(), l.Cluster, file); err != nil {
+				t.Fatal(err)
+			}
+			l.WantNoSavedState()
+		})
+	}
+}
+
+func TestAnUnreadableListOfANodeInMaintenanceIsAnError(t *testing.T) {
+	l := newRollingLab(t, pvesim.V92)
+	v := &nodeRun{NodeUpdate: &NodeUpdate{Node: "pve2"}, c: l.Cluster}
+	if err := v.enterMaintenance(t.Context(), l.State()); err != nil {
+		t.Fatal(err)
+	}
+	file := l.damageList("pve2")
+	if err := v.leaveMaintenance(t.Context(), l.State()); err == nil || !strings.Contains(err.Error(), file) {
+		t.Errorf("got %v", err)
+	}
+}
