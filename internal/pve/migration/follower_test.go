@@ -165,3 +165,19 @@ func TestOnlyThePassOutlastsItsSample(t *testing.T) {
 		}
 	}
 }
+
+func TestAWarningNamesWhatWasMeasured(t *testing.T) {
+	for _, tt := range []struct {
+		log    string
+		sample Sample
+		want   string
+	}{
+		{beyond + raised, Sample{Rate: 100, DirtyRate: 40, Converges: new(true)}, "allowed pause raised to 400ms"},
+		{beyond, Sample{Rate: 100, DirtyRate: 95, Converges: new(false)}, "dirty rate near or above the transfer rate"},
+		{beyond, Sample{Converges: new(false)}, "transfer recently stalled"},
+	} {
+		if p := tt.sample.refine(parseText(tt.log)); p.Outlook() != tt.want || !p.Troubled() {
+			t.Errorf("got %q, troubled %t; want %q", p.Outlook(), p.Troubled(), tt.want)
+		}
+	}
+}

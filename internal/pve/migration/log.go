@@ -86,7 +86,6 @@ func (p *parser) add(line string) {
 		p.allowedPause = secondsOf(found[1])
 		p.progress.AllowedPause = p.allowedPause
 		p.progress.PauseRaised = true
-		p.progress.Converges = new(false)
 		p.enterChanges()
 	} else if found := completedLine.FindStringSubmatch(text); found != nil {
 		p.finish(Finishing)
@@ -163,7 +162,7 @@ func (p *parser) addMemory(sent, total int64, report memoryReport) {
 	}
 	now := &p.progress
 	now.Transfer = Transfer{Sent: sent, Total: total, Rate: report.rate, DirtyRate: dirtyRate, AllowedPause: p.allowedPause, PauseRaised: now.PauseRaised}
-	if dirtyRate > dirtyShare*report.rate || now.PauseRaised {
+	if dirtyRate > dirtyShare*report.rate {
 		now.Converges = new(false)
 	}
 	if now.Phase == Changes || sent > total || dirtyRate > 0 { // QEMU has no dirty rate in the first pass

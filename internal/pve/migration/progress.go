@@ -55,7 +55,8 @@ type Transfer struct {
 	Converges *bool   `json:"converges,omitempty"`
 	// DirtyRate is the highest recent rate at which the VM has changed its memory. The log has only those that are above Rate.
 	DirtyRate float64 `json:"dirtyBytesPerSecond,omitempty"`
-	// AllowedPause is the downtime that QEMU aims for. Proxmox VE raises it if the migration does not end otherwise.
+	// AllowedPause is the downtime that QEMU aims for. Proxmox VE doubles it at each sixth poll that finds more memory remaining
+	// than the poll before, or none (PVE::QemuMigrate). That shows many passes, but not whether the migration converges.
 	AllowedPause float64 `json:"allowedPauseSeconds,omitempty"`
 	PauseRaised  bool    `json:"allowedPauseRaised,omitempty"`
 }
@@ -68,8 +69,10 @@ func (p Progress) Sending() bool { return p.Phase == Disk || p.sendsMemory() }
 
 func (p Progress) sendsMemory() bool { return p.Phase == Memory || p.Phase == Changes }
 
-// Troubled reports whether the migration fails or does not converge.
-func (p Progress) Troubled() bool { return p.Phase == Failed || p.Phase == Aborting || p.diverges() }
+// Troubled reports whether the migration fails, or can end with a longer pause than configured.
+func (p Progress) Troubled() bool {
+	return p.Phase == Failed || p.Phase == Aborting || p.diverges() || p.PauseRaised
+}
 
 func (p Progress) diverges() bool { return p.Converges != nil && !*p.Converges }
 

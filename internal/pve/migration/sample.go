@@ -35,8 +35,13 @@ func WithSamples(all []Progress, samples []Sample, c Cluster) []Progress {
 
 func (s Sample) refine(p Progress) Progress {
 	p.Remaining = s.Remaining
-	if !p.diverges() { // one good sample does not outweigh the log
+	diverges := s.Converges != nil && !*s.Converges
+	if diverges || !p.Troubled() { // one good sample does not outweigh the log
 		p.Converges = s.Converges
+	}
+	if diverges && s.Rate <= 0 { // the log gets no line during a stall, so it keeps its last rate
+		p.Rate = 0
+		p.Left = 0
 	}
 	if s.Pass > 1 || p.Sent > p.Total {
 		p.Phase = Changes

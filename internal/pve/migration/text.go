@@ -69,16 +69,21 @@ func (p Progress) Outlook() string {
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), ", ")
 }
 
+// convergenceText predicts no failure: at any dirty rate, QEMU finishes as soon as the rest fits into the allowed pause.
 func (p Progress) convergenceText() string {
 	switch {
+	case p.diverges() && p.Rate <= 0:
+		return "transfer recently stalled"
 	case p.diverges():
-		return "NOT CONVERGING so far"
+		return "dirty rate near or above the transfer rate"
 	case p.Phase != Changes: // QEMU has no dirty rate yet
 		return ""
 	case p.Converges != nil:
 		return "converging"
 	case p.DirtyRate > 0:
 		return "recent dirty rate " + human.Size(p.DirtyRate) + "/s"
+	case p.PauseRaised: // pauseText has this warning
+		return ""
 	}
 	return "no recent warning in the task log"
 }
