@@ -2,17 +2,14 @@ package operation
 
 import (
 	"context"
-	"strings"
 	"sync"
 	"time"
-
-	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
+	"github.com/quorate/quorate/internal/text/promtext"
 )
 
 // sampleRetry is the pause after a node had no exporter that answers.
@@ -69,6 +66,5 @@ func (m *migrationSampler) readExporter(ctx context.Context, node string) (colle
 	if err != nil {
 		return nil, err
 	}
-	parser := expfmt.NewTextParser(model.UTF8Validation)
-	return parser.TextToMetricFamilies(strings.NewReader(out.Stdout))
+	return promtext.Parse(out.Stdout)
 }

@@ -16,9 +16,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
-
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/exporter"
 	"github.com/quorate/quorate/internal/exporter/privsep"
@@ -27,6 +24,7 @@ import (
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/source/linkprobe"
+	"github.com/quorate/quorate/internal/text/promtext"
 	"github.com/quorate/quorate/internal/wait"
 )
 
@@ -192,8 +190,7 @@ func (e Exporters) Running(ctx context.Context, address string, node bool) (*Scr
 	if err != nil {
 		return nil, items
 	}
-	p := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := p.TextToMetricFamilies(strings.NewReader(text))
+	families, err := promtext.Parse(text)
 	s := &Scrape{Facts: families, Errors: map[string]error{}}
 	const success = "quorate_scrape_collector_success"
 	if err != nil || s.count(success) == 0 {

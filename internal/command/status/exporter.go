@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
-
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/text/promtext"
 )
 
 // exporterFacts is what only the exporter of a node knows.
@@ -75,8 +73,7 @@ func parseCollector(answer string, readErr error) (collector.Facts, error) {
 	if readErr != nil {
 		return nil, errors.New("does not answer")
 	}
-	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(strings.NewReader(answer))
+	families, err := promtext.Parse(answer)
 	if err != nil {
 		return nil, fmt.Errorf("sends no valid metrics (%w)", err)
 	}

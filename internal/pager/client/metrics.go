@@ -1,14 +1,11 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 
-	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
-
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/text/promtext"
 )
 
 func (p program) metrics(ctx context.Context) (collector.Facts, error) {
@@ -16,8 +13,7 @@ func (p program) metrics(ctx context.Context) (collector.Facts, error) {
 	if err != nil {
 		return nil, err
 	}
-	parser := expfmt.NewTextParser(model.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(bytes.NewReader(text))
+	families, err := promtext.Parse(string(text))
 	if err != nil {
 		return nil, fmt.Errorf("its metrics: %w", err)
 	}

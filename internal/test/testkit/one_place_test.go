@@ -36,6 +36,7 @@ func TestEachJobHasOnePlace(t *testing.T) {
 		places  []string // folders that may have it
 	}{
 		{"the package pager/client", `^"/api/v[12]/|^api\.NewClient\(\)$`, []string{"internal/pager/client"}},
+		{"promtext.Parse", `^expfmt\.NewTextParser\(\)$`, []string{"internal/text/promtext"}},
 		{"operation.NewCluster", `^operation\.Cluster\{\}$`, nil},
 		{"Tasks.Failure, which reads the cause", `^(\w+\.)?TaskError\{\}$`, []string{"internal/operation"}},
 		{"nodes.Read or nodes.IsMissing", `^"No such file`, []string{"internal/nodes", "internal/pve"}}, // pve: errors of the API
