@@ -5,7 +5,7 @@ import (
 
 	"github.com/alecthomas/kingpin/v2"
 
-	"github.com/quorate/quorate/packaging"
+	"github.com/quorate/quorate/internal/manual/completion"
 )
 
 // completeWord is the first argument if a completion script runs the program. The words that the user has typed follow it.
@@ -15,7 +15,7 @@ func newCompletionCommand(app *kingpin.Application) subcommand {
 	c := app.Command("completion", "Print the completion script for bash, zsh or fish. The Debian package installs all three.")
 	shell := c.Arg("shell", "bash, zsh or fish.").Required().String()
 	return subcommand{c, func(stdout, _ io.Writer) (int, error) {
-		script, err := packaging.Completion(*shell)
+		script, err := completion.Script(*shell)
 		if err != nil {
 			return exitSyntax, err
 		}

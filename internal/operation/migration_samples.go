@@ -43,7 +43,7 @@ func (m *migrationSampler) sample(ctx context.Context, vmid int, t pve.Task) (mi
 		m.retryAt[t.Node] = m.c.Clock.Now().Add(sampleRetry)
 		return migration.Sample{}, false
 	}
-	for _, s := range facts.MigrationSamples(t.Node) {
+	for _, s := range migration.Samples(t.Node, facts) {
 		if s.VMID == vmid {
 			return s, true
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/pve/migration"
 	"github.com/quorate/quorate/internal/text/promtext"
 )
 
@@ -56,7 +57,7 @@ func (n *nodeReport) readExporter(ctx context.Context, shell nodes.Shell, node s
 	}
 	vms := read("migration", "halted VMs")
 	n.halted = vms.HaltedVMs()
-	n.migrations = vms.MigrationSamples(node)
+	n.migrations = migration.Samples(node, vms)
 	n.disks = read("disk", "disks").ClusterDisks()
 	n.pools = read("pools", "local pools").ClusterPools()
 	n.readReasons(ctx, exporter)

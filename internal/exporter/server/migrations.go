@@ -81,7 +81,10 @@ func (r *migrationReader) querySample(ctx context.Context, vmid int, t pve.Task)
 	if len(values) != len(found) { // several clusters have this node and this VM
 		return migration.Sample{}, false
 	}
-	return collector.MigrationSample(vmid, t.Node, values)
+	return migration.NewSample(vmid, t.Node, func(metric string) (float64, bool) {
+		v, known := values[metric]
+		return v, known
+	})
 }
 
 func (r *migrationReader) read(ctx context.Context, s cluster.State, f collector.Facts) migrations {
@@ -90,7 +93,7 @@ func (r *migrationReader) read(ctx context.Context, s cluster.State, f collector
 	if err != nil {
 		shown.Unread = err.Error()
 	}
-	for _, p := range migration.WithSamples(all, f.MigrationSamples(s.Reader), s) {
+	for _, p := range migration.WithSamples(all, migration.Samples(s.Reader, f), s) {
 		shown.All = append(shown.All, migrationRow{p})
 	}
 	return shown

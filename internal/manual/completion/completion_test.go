@@ -1,10 +1,13 @@
-package packaging
+package completion
 
-import "testing"
+import (
+	"os/exec"
+	"testing"
+)
 
 func TestBashPassesTheWordsAsTheyWereTyped(t *testing.T) {
 	// The function quorate returns its arguments as the only candidate.
-	const script = `source completion/quorate.bash
+	const script = `source ./quorate.bash
 quorate() { printf '<%s>' "${@:2}"; echo; }
 COMP_LINE=$1 COMP_POINT=${#1} COMP_WORDS=("${@:2}") COMP_CWORD=$(($# - 2))
 _quorate quorate
@@ -15,8 +18,9 @@ echo "${COMPREPLY[@]}"`
 		"<status><--output=j>":     {"quorate status --output=j", "quorate", "status", "--output", "=", "j"},
 		"<migrate><vm:100><*><-->": {"quorate migrate vm:100 * --", "quorate", "migrate", "vm", ":", "100", "*", "--"},
 	} {
-		if got := command(t, "bash", append([]string{"-c", script, "bash"}, lineAndWords...)...); got != want {
-			t.Errorf("got %s, want %s", got, want)
+		got, err := exec.Command("bash", append([]string{"-c", script, "bash"}, lineAndWords...)...).CombinedOutput()
+		if err != nil || string(got) != want+"\n" {
+			t.Errorf("got %s, %v; want %s", got, err, want)
 		}
 	}
 }

@@ -1,0 +1,54 @@
+package migration
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// Metrics are those of one exporter.
+type Metrics interface {
+	// By returns the values of a metric by the values of a label.
+	By(metric, label string) map[string]float64
+}
+
+// Samples returns the running migrations in the metrics of a node, if QEMU has reported their numbers.
+func Samples(node string, metrics Metrics) []Sample {
+	var all []Sample
+	for _, vmid := range slices.Sorted(maps.Keys(metrics.By("qemu_migration_active", "vmid"))) {
+		lookup := func(metric string) (float64, bool) {
+			v, known := metrics.By(metric, "vmid")[vmid]
+			return v, known
+		}
+		if s, complete := NewSample(pve.GuestIDOfKind(pve.KindVM, vmid).VMID, node, lookup); complete {
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// NewSample returns the running migration of a VM. lookup returns the value of a metric of this VM.
+func NewSample(vmid int, node string, lookup func(metric string) (v float64, known bool)) (s Sample, complete bool) {
+	active, _ := lookup("qemu_migration_active")
+	complete = active == 1
+	value := func(metric string) float64 {
+		v, known := lookup(metric)
+		complete = complete && known
+		return v
+	}
+	s = Sample{
+		VMID:      vmid,
+		Source:    node,
+		Pass:      int(value("qemu_migration_iterations")),
+		Sent:      int64(value("qemu_migration_ram_transferred_bytes")),
+		Total:     int64(value("qemu_migration_ram_total_bytes")),
+		Remaining: int64(value("qemu_migration_ram_remaining_bytes")),
+		Rate:      value("qemu_migration_throughput_bytes_per_second"),
+		DirtyRate: value("qemu_migration_dirty_bytes_per_second"),
+	}
+	if converges, known := lookup("qemu_migration_converging"); known {
+		s.Converges = new(converges == 1)
+	}
+	return s, complete
+}
