@@ -111,7 +111,7 @@ func CompareArchives(older, newer string, identities []age.Identity) (*ArchiveRe
 	return r, nil
 }
 
-// OK reports whether there is no problem.
+// OK is always true: the content of an archive does not change the exit code.
 func (r *ArchiveReport) OK() bool { return true }
 
 // Text returns the report for people.

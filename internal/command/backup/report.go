@@ -21,7 +21,7 @@ type BackupReport struct {
 	Noted   bool      `json:"noted"`             // the exporters know the time of the backup
 }
 
-// OK reports whether there is no problem.
+// OK reports whether the backup is complete.
 func (r *BackupReport) OK() bool { return len(r.Missing) == 0 }
 
 // Text returns the report for people.

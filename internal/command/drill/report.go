@@ -60,7 +60,7 @@ type Service struct {
 // guest returns the guest as people see it.
 func (s Service) guest() string { return cluster.Guest{ID: s.SID, Name: s.name}.String() }
 
-// OK reports whether there is no problem.
+// OK reports whether the drill passed and stayed within its budget.
 func (r *DrillReport) OK() bool { return len(r.Over) == 0 && len(r.Failed) == 0 }
 
 // PassedWithoutWrites reports whether the drill has passed, but shows nothing about the pause or the loss of writes.

@@ -25,7 +25,7 @@ type BenchReport struct {
 	name string // of the guest
 }
 
-// OK reports whether there is no problem.
+// OK is always true: the measured values do not change the exit code.
 func (r *BenchReport) OK() bool { return true }
 
 // Text returns the report for people. It has one line for each memory load.

@@ -31,7 +31,7 @@ type MoveReport struct {
 	Over     []string `json:"overBudget,omitempty"`
 }
 
-// OK reports whether there is no problem.
+// OK reports whether the migration stayed within its budget.
 func (r *MoveReport) OK() bool { return len(r.Over) == 0 }
 
 // Text returns the report for people.

@@ -36,7 +36,7 @@ type NodeUpdate struct {
 	Duration *operation.Seconds `json:"durationSeconds,omitempty"`
 }
 
-// OK reports whether there is no problem. A plan is OK if the update can start. A result is OK if all guests run that ran before.
+// OK reports whether a planned update can start. After an update, it reports whether the guests that ran before run again.
 func (r *Report) OK() bool {
 	for _, n := range r.Nodes {
 		if !n.Skipped && len(n.Reasons) > 0 {

@@ -59,7 +59,7 @@ func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
 	r.AtOnce = firstGroup(r.Guests) < len(r.Guests) && left <= killTime+lastCall(wanted.Within)
 }
 
-// OK reports whether there is no problem.
+// OK is always true: a shutdown that fails returns an error.
 func (r *ShutdownReport) OK() bool { return true }
 
 // Text returns the report for people.
@@ -161,7 +161,7 @@ type StartReport struct {
 	unfinished bool // the command has failed, or the cluster goes off
 }
 
-// OK reports whether there is no problem.
+// OK reports whether everything has started again.
 func (r *StartReport) OK() bool { return len(r.Missing) == 0 }
 
 // Text returns the report for people.

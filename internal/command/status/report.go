@@ -85,8 +85,8 @@ type Loss struct {
 	Reasons   []string `json:"reasons,omitempty"` // why not
 }
 
-// OK reports whether there is no problem, and the cluster survives the loss of a node. The second is only a risk, but scripts
-// check the exit code before they take a node down. It does not count if users have accepted all its reasons.
+// OK reports whether the cluster is healthy and survives the loss of a node. Scripts check the exit code before they take
+// a node down, so this risk counts too, unless the user has accepted it.
 func (r *Report) OK() bool {
 	notTolerated := func(p cluster.Problem) bool {
 		return p.Code == cluster.NodeLossNotTolerated && !p.Accepted || p.Code == cluster.FailoverUnknown
