@@ -24,7 +24,7 @@ const DefaultDir = "/var/backups/quorate"
 // A Backup is where the configuration of a cluster is saved, and who can read it.
 type Backup struct {
 	Dir        string
-	Keep       int // number of complete archives; 0 for all
+	Keep       int // number of complete archives; 0 keeps all, also incomplete ones
 	Recipients []age.Recipient
 }
 
@@ -71,7 +71,7 @@ func Create(ctx context.Context, c *operation.Cluster, b Backup) (*BackupReport,
 	if len(parts.files) == 0 {
 		return nil, fmt.Errorf("no file could be read: %s", strings.Join(parts.missing, "; "))
 	}
-	r := &BackupReport{Cluster: c.Name, At: at, Missing: parts.missing, Files: 1} // manifest.json
+	r := &BackupReport{Cluster: c.Name, At: at, Missing: parts.missing, WithoutQuorum: parts.withoutQuorum, Files: 1} // manifest.json
 	for _, f := range parts.files {
 		if f.Typeflag != tar.TypeDir {
 			r.Files++
@@ -110,8 +110,11 @@ func Create(ctx context.Context, c *operation.Cluster, b Backup) (*BackupReport,
 	return r, nil
 }
 
-// removeOld removes all but the newest complete archives of a cluster.
+// removeOld removes all but the newest complete archives of a cluster. If keep is 0, it removes nothing.
 func removeOld(dir, cluster string, keep int) (removed []string, err error) {
+	if keep == 0 {
+		return nil, nil
+	}
 	entries, err := os.ReadDir(dir) // sorted by name, and so by time
 	if err != nil {
 		return nil, err
@@ -126,7 +129,7 @@ func removeOld(dir, cluster string, keep int) (removed []string, err error) {
 		}
 		if m[1] == "" {
 			complete++
-			if keep == 0 || complete <= keep {
+			if complete <= keep {
 				continue
 			}
 		}

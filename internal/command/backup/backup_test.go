@@ -122,6 +122,19 @@ func TestIncompleteBackupRemovesNoArchive(t *testing.T) {
 	}
 }
 
+func TestKeepZeroKeepsIncompleteArchives(t *testing.T) {
+	dir := t.TempDir()
+	all := []string{"quorate-lab-20260101T030000Z-incomplete.tar.gz.age", "quorate-lab-20260102T030000Z.tar.gz.age"}
+	for _, name := range all {
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if removed, err := removeOld(dir, "lab", 0); err != nil || !slices.Equal(namesIn(t, dir), all) {
+		t.Errorf("removed %v, %v", removed, err)
+	}
+}
+
 func namesIn(t *testing.T, dir string) (names []string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)

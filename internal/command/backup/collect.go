@@ -20,6 +20,8 @@ type collection struct {
 	mu      sync.Mutex
 	files   []archiveEntry
 	missing []string
+
+	withoutQuorum string // see BackupReport; only the reader of /etc/pve sets it
 }
 
 // add is safe for concurrent use.
@@ -84,20 +86,6 @@ func readOutputs(ctx context.Context, c *operation.Cluster, p *collection, node,
 		}
 		p.add([]archiveEntry{textFile(dir+"/"+name, c.Clock.Now(), text)})
 	}
-}
-
-// readClusterFiles reads /etc/pve from the first node that has it. It is the same on all nodes.
-func readClusterFiles(ctx context.Context, c *operation.Cluster, p *collection) {
-	var errs []error
-	for _, n := range c.Names {
-		files, err := readTar(ctx, c, n, "", nodes.PackClusterFiles())
-		if err == nil {
-			p.add(files)
-			return
-		}
-		errs = append(errs, err)
-	}
-	p.add(nil, fmt.Sprintf("/etc/pve: %v", errors.Join(errs...)))
 }
 
 // readCephFiles reads from the first node on which Ceph answers. A cluster without Ceph misses nothing.

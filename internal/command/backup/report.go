@@ -19,6 +19,9 @@ type BackupReport struct {
 	Missing []string  `json:"missing,omitempty"` // parts that could not be read, with the reason
 	Removed []string  `json:"removed,omitempty"` // older archives
 	Noted   bool      `json:"noted"`             // the exporters know the time of the backup
+
+	// WithoutQuorum is the node from which /etc/pve was read, if that node had no quorum.
+	WithoutQuorum string `json:"withoutQuorum,omitempty"`
 }
 
 // OK reports whether the backup is complete.
@@ -28,6 +31,9 @@ func (r *BackupReport) OK() bool { return len(r.Missing) == 0 }
 func (r *BackupReport) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "created %s: %s, %s, verified\n", r.Archive, human.Count(r.Files, "file"), human.Size(r.Bytes))
+	if r.WithoutQuorum != "" {
+		fmt.Fprintf(&b, "WARNING: /etc/pve was read from %s, which has no quorum\n", plaintext.Line(r.WithoutQuorum))
+	}
 	for _, m := range r.Missing {
 		fmt.Fprintf(&b, "MISSING: %s\n", plaintext.Line(m))
 	}
