@@ -26,6 +26,8 @@ type webConfig struct {
 	certificate   *ownCertificate // nil if the configuration is the user's
 
 	file      textfile.Reloader
+	started   bool   // a configuration was returned
+	tls       bool   // of the first configuration
 	protected bool   // the last configuration had TLS or users
 	warned    bool   // about an unfinished file
 	password  string // of the pager
@@ -52,6 +54,9 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	if unfinished != nil && w.protected { // an editor is saving the file, or the disk is full
 		return nil, malformedError{unfinished.Error()}
 	}
+	if w.started && config.HasTLS() != w.tls {
+		return nil, tlsSwitchError{path: w.path, on: config.HasTLS()}
+	}
 	if unfinished != nil && !w.warned {
 		w.warned = true
 		w.log.Warn("the exporter requires no login", "reason", unfinished)
@@ -72,9 +77,29 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	if err != nil {
 		return nil, err
 	}
+	w.started = true
+	w.tls = config.HasTLS()
 	w.protected = config.HasUsers() || unfinished == nil && config.HasTLS()
 	return text, nil
 }
+
+// A tlsSwitchError refuses to turn TLS on or off. exporter-toolkit chooses between HTTP and HTTPS only when it starts to listen.
+type tlsSwitchError struct {
+	path string
+	on   bool
+}
+
+func (e tlsSwitchError) Error() string {
+	state := "off"
+	if e.on {
+		state = "on"
+	}
+	return fmt.Sprintf("web configuration %s turns TLS %s, which needs a restart: run `systemctl restart quorate`; "+
+		"until then, changed logins are not loaded either", e.path, state)
+}
+
+// Reason differs from that of a mistake in the file, so that this error is also logged after such a mistake.
+func (tlsSwitchError) Reason() string { return "restart" }
 
 // hashPassword sets the hash of the pager's password. A node can have none.
 func (w *webConfig) hashPassword() error {

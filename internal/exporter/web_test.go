@@ -50,3 +50,34 @@ func TestAnInvalidWebConfigurationDoesNotReplaceTheActiveOne(t *testing.T) {
 		t.Errorf("active: %q, %v", got, err)
 	}
 }
+
+func TestAReloadDoesNotTurnTLSOnOrOff(t *testing.T) {
+	const withTLS = "tls_server_config: {cert: a, key: b}\n"
+	for _, c := range []struct{ first, second, want string }{
+		{"{}", withTLS, "turns TLS on, which needs a restart"},
+		{withTLS, oneUser, "turns TLS off, which needs a restart"},
+		{withTLS, "tls_server_config: {min_version: TLS13, cert_file: null}", "turns TLS off"},
+		{withTLS, "tls_server_config: {cert_file: empty.pem, key_file: empty.pem}", "empty.pem is empty"},
+	} {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, "empty.pem"), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		w := webConfig{path: filepath.Join(dir, "web.yml")}
+		load := func(text string) error {
+			if err := os.WriteFile(w.path, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			_, err := w.read()
+			return err
+		}
+		for range 2 { // the first configuration is still accepted after a refusal
+			if err := load(c.first); err != nil {
+				t.Fatal(err)
+			}
+			if err := load(c.second); err == nil || !strings.Contains(err.Error(), c.want) {
+				t.Errorf("%q after %q: %v", c.second, c.first, err)
+			}
+		}
+	}
+}

@@ -43,6 +43,9 @@ func (f *File) Inline(more map[string]string) ([]byte, error) {
 		if err != nil {
 			return nil, f.errorAt(f.tlsLine(field+"_file"), field+"_file: "+err.Error())
 		}
+		if field == "cert" && len(text) == 0 { // with an empty key too, exporter-toolkit would turn TLS off
+			return nil, f.errorAt(f.tlsLine("cert_file"), "cert_file: "+path+" is empty: write the certificate into it")
+		}
 		delete(tls, field+"_file")
 		tls[field] = string(text)
 	}

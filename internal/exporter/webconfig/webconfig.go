@@ -93,10 +93,15 @@ func entry(mapping *yaml.Node, name string) (key, value *yaml.Node) {
 	return nil, nil
 }
 
-// HasTLS returns whether the exporter uses HTTPS.
+// HasTLS returns whether the exporter uses HTTPS. With only settings such as min_version, exporter-toolkit uses HTTP.
 func (f *File) HasTLS() bool {
 	_, section := entry(f.root, tlsSection)
-	return section != nil && len(section.Content) > 0
+	for _, name := range []string{"cert", "cert_file", "key", "key_file", "client_ca", "client_ca_file", "client_auth_type"} {
+		if _, value := entry(section, name); value != nil && !yamlfile.IsNull(value) && value.Value != "" {
+			return true
+		}
+	}
+	return false
 }
 
 // HasUsers returns whether the exporter requires a login.
