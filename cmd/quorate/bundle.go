@@ -111,5 +111,6 @@ func beginCompose(stdout io.Writer, dir string, hasNodes bool) error {
 	} else {
 		say(stdout, "To load changes, run `docker compose up -d --force-recreate` in %s.\n", dir)
 	}
+	say(stdout, "Grafana listens on port 3000 of all addresses. After its first start, log in as admin with the password admin, and change the password.\n")
 	return nil
 }

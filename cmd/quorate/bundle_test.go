@@ -35,6 +35,8 @@ func TestBundleWriteExitsWithWhatHappened(t *testing.T) {
 	}
 	if code, out, errs := write("--compose", dir); code != 0 || !strings.Contains(out, "prometheus.yml: complete this file") {
 		t.Errorf("exit %d, %q, %q with --compose", code, out, errs)
+	} else if !strings.Contains(out, "Grafana listens on port 3000 of all addresses") {
+		t.Errorf("no warning about Grafana in %q", out)
 	}
 	yours := filepath.Join(dir, "alertmanager.yml")
 	if err := os.WriteFile(yours, []byte("mine"), 0o644); err != nil {

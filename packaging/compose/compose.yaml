@@ -3,7 +3,8 @@
 # 1. Unless you gave --nodes to `quorate bundle write`, write the host names of your nodes into prometheus.yml.
 # 2. Add your receivers at the end of alertmanager.yml.
 # 3. Start the containers: docker compose up -d
-# Then open Grafana at http://HOST:3000 (user admin, password admin). Prometheus and Alertmanager listen on 127.0.0.1 only.
+# 4. Open Grafana at http://HOST:3000 (user admin, password admin), and change the password at once.
+# Grafana listens on all addresses, without TLS. Prometheus and Alertmanager listen on 127.0.0.1 only.
 services:
   prometheus:
     image: prom/prometheus:v3.5.0
