@@ -16,12 +16,13 @@ import (
 
 // backups is what this node and its pager have about backups and storage replication.
 type backups struct {
-	state      cluster.State
-	guests     []cluster.GuestCondition
-	jobsKnown  bool
-	ofAllNodes bool // else tasks and replication jobs are only those of this node
-	taskFailed bool // on this node
-	alerts     []cluster.Alert
+	state       cluster.State
+	guests      []cluster.GuestCondition
+	jobsKnown   bool
+	allTasks    bool // else only those of this node were read
+	allReplicas bool // the same for replication jobs
+	taskFailed  bool // on this node
+	alerts      []cluster.Alert
 
 	withoutJob, failed, saved map[string]float64            // by the label of a guest
 	replicas                  map[int][]history.Replication // by VMID
@@ -29,14 +30,15 @@ type backups struct {
 
 func newBackups(f collector.Facts, s cluster.State, guests []cluster.GuestCondition, latest history.Latest) backups {
 	b := backups{
-		state:      s,
-		guests:     guests,
-		ofAllNodes: latest.Replication != nil,
-		taskFailed: f.Is("quorate_node_backup_failed", 1),
-		withoutJob: f.By("pve_not_backed_up_info", "id"),
-		failed:     f.By("quorate_guest_backup_failed", "id"),
-		saved:      ownBackups(f, s),
-		replicas:   replicasByGuest(f, latest),
+		state:       s,
+		guests:      guests,
+		allTasks:    latest.Backup != nil && latest.BackupFailed != nil,
+		allReplicas: latest.Replication != nil,
+		taskFailed:  f.Is("quorate_node_backup_failed", 1),
+		withoutJob:  f.By("pve_not_backed_up_info", "id"),
+		failed:      f.By("quorate_guest_backup_failed", "id"),
+		saved:       ownBackups(f, s),
+		replicas:    replicasByGuest(f, latest),
 	}
 	_, b.jobsKnown = f.One("pve_not_backed_up_total")
 	maps.Copy(b.failed, latest.BackupFailed)
@@ -161,8 +163,13 @@ func (b backups) table() table {
 		return t
 	}
 	t.Note = "The times are from the nodes that answer. Quorate does not check that a backup still exists."
-	if !b.ofAllNodes {
+	switch {
+	case !b.allTasks && !b.allReplicas:
 		t.Note = "Only the backup tasks and replication jobs of this node were read. Those of other nodes need the pager on this node."
+	case !b.allTasks:
+		t.Note = "A query to the pager failed, so backup tasks of other nodes can be missing."
+	case !b.allReplicas:
+		t.Note += " A query to the pager failed, so the replication jobs of other nodes are missing."
 	}
 	for _, g := range b.guests {
 		t.Rows = append(t.Rows, []cell{guestCell(b.state, g, backupTab), plain(g.Node), b.job(g), b.lastTask(g), b.replication(g)})
@@ -242,7 +249,7 @@ func (b backups) replication(g cluster.GuestCondition) (c cell) {
 		texts = append(texts, "alert "+string(cluster.ReplicationFailed))
 	}
 	node, _ := b.state.Node(g.Node)
-	readByPager := b.ofAllNodes && node.Online
+	readByPager := b.allReplicas && node.Online
 	if texts == nil && g.Node != b.state.Reader && !readByPager {
 		return notKnown()
 	}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -56,6 +57,20 @@ func TestTheTableOfBackupsHasOtherNodesOnlyFromThePager(t *testing.T) {
 		v := viewOf(facts, time.Unix(10000, 0), remembered{latest: c.latest})
 		if d := cmp.Diff(c.want, linesOf(listOf(t, v, "Backups"))[1:]); d != "" {
 			t.Error(d)
+		}
+	}
+}
+
+func TestTheTableOfBackupsNamesWhatWasNotRead(t *testing.T) {
+	facts := told(t, sample{nodes: 3, guests: 3}.metrics())
+	read := map[string]float64{}
+	for want, latest := range map[string]history.Latest{
+		"need the pager on this node.":                     {},
+		"the replication jobs of other nodes are missing.": {Backup: read, BackupFailed: read},
+		"backup tasks of other nodes can be missing.":      {Backup: read, Replication: map[string]history.Replication{}},
+	} {
+		if got := listOf(t, viewOf(facts, time.Now(), remembered{latest: latest}), "Backups").Note; !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want the end %q", got, want)
 		}
 	}
 }

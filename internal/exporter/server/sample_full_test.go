@@ -47,6 +47,7 @@ node_hwmon_temp_celsius{chip="coretemp",sensor="temp1"} 52`)
 	known.failover.Guests = map[int]pve.GuestNeeds{}
 	known.failover.DisksOn = map[pve.GuestID][]string{}
 	known.latest.Backup = map[string]float64{}
+	known.latest.BackupFailed = map[string]float64{}
 	known.latest.Replication = map[string]history.Replication{"101-0": {Target: "pve1", Synced: float64(now.Unix() - 300)}}
 	for i, m := range regexp.MustCompile(`pve_guest_info\{id="(.*?)".*node="(.*?)"`).FindAllStringSubmatch(b.String(), -1) {
 		id, _ := pve.ParseGuestID(m[1])

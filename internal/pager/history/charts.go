@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -44,10 +45,9 @@ func percent(v float64) string { return fmt.Sprintf("%.0f %%", 100*v) }
 
 func byteRate(v float64) string { return human.Size(v) + "/s" }
 
-// charts reads the charts of the status page. A chart without data is left out.
-func (r reader) charts(ctx context.Context) ([]Chart, error) {
+// charts reads the charts of the status page. A chart without data is left out. After an error, it still reads the others.
+func (r reader) charts(ctx context.Context) (all []Chart, failed error) {
 	r.step = chartStep
-	var all []Chart
 	for _, q := range []chartQuery{
 		{"CPU of the busiest node", `max(pve_cpu_usage_ratio{id=~"node/.+"})`, percent, 1},
 		{"Memory of the fullest node", `max(pve_memory_usage_bytes{id=~"node/.+"} / pve_memory_size_bytes)`, percent, 1},
@@ -57,7 +57,8 @@ func (r reader) charts(ctx context.Context) ([]Chart, error) {
 		var values []model.SamplePair // of the only series
 		err := r.each(ctx, q.expr, func(s *model.SampleStream) { values = append(values, s.Values...) })
 		if err != nil {
-			return all, err
+			failed = cmp.Or(failed, err)
+			continue
 		}
 		values = slices.DeleteFunc(values, func(v model.SamplePair) bool {
 			return math.IsNaN(float64(v.Value)) || math.IsInf(float64(v.Value), 0)
@@ -66,7 +67,7 @@ func (r reader) charts(ctx context.Context) ([]Chart, error) {
 			all = append(all, q.draw(values, r.from, r.to))
 		}
 	}
-	return all, nil
+	return all, failed
 }
 
 // draw makes the chart of values that are oldest first.

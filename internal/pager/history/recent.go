@@ -1,8 +1,10 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -37,7 +39,7 @@ type Recent struct {
 // A Day is what Prometheus knows about the last 24 hours.
 type Day struct {
 	Events []Event
-	Note   string // says why events can be missing
+	Note   string // says why events or values can be missing
 	Charts []Chart
 	Latest Latest
 }
@@ -65,26 +67,36 @@ func (r *Recent) starting() bool {
 }
 
 func (r *Recent) read(ctx context.Context, now time.Time) (Day, error) {
+	d, valuesErr := r.readValues(ctx, now)
+	var err error
+	d.Events, d.Note, err = r.readEvents(ctx, now)
+	noPager := errors.Is(valuesErr, syscall.ECONNREFUSED)
+	if err != nil && noPager {
+		return d, valuesErr
+	}
+	if valuesErr != nil && !noPager {
+		d.Note = strings.TrimSpace(d.Note + " Some values or charts of this page are missing: " + valuesErr.Error() + ".")
+	}
+	return d, err
+}
+
+// readEvents reads the events from all pagers, or else from that of this node. The note says why some can be missing.
+func (r *Recent) readEvents(ctx context.Context, now time.Time) (events []Event, note string, err error) {
 	from := now.Add(-recentFor)
-	d, localErr := r.readValues(ctx, now)
 	report, err := r.readCluster(ctx, from, now)
-	switch {
-	case report != nil:
-		d.Events = report.Events
-		d.Note = report.Note()
-		return d, nil
-	case localErr != nil:
-		return d, localErr
-	case err != nil:
-		d.Note = "Only the pager of this node was read: " + err.Error() + ". `quorate history` reads all pagers."
+	if report != nil {
+		return report.Events, report.Note(), nil
+	}
+	if err != nil {
+		note = "Only the pager of this node was read: " + err.Error() + ". `quorate history` reads all pagers."
 	}
 	if deadline, _ := ctx.Deadline(); err != nil && time.Until(deadline) < aloneLimit {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), aloneLimit)
 		defer cancel()
 	}
-	d.Events, err = Read(ctx, r.Pager, from, now)
-	return d, err
+	events, err = Read(ctx, r.Pager, from, now)
+	return events, note, err
 }
 
 // readCluster reads the events from all pagers. The result is nil if there are no other nodes.
@@ -103,21 +115,20 @@ func (r *Recent) readCluster(ctx context.Context, from, to time.Time) (*Report, 
 	return &report, nil
 }
 
-// readValues reads all but the events, from the pager of this node.
-func (r *Recent) readValues(ctx context.Context, now time.Time) (d Day, err error) {
+// readValues reads all but the events, from the pager of this node. A failed query costs only its own values; the error is the first one.
+func (r *Recent) readValues(ctx context.Context, now time.Time) (Day, error) {
 	api, err := r.Pager.Unlimited()
 	if err != nil {
-		return d, err
+		return Day{}, err
 	}
 	prometheus := newReader(api, now.Add(-recentFor), now)
-	if d.Latest, err = prometheus.latest(ctx); err != nil {
-		return d, err
-	}
-	d.Charts, err = prometheus.charts(ctx)
-	return d, err
+	latest, latestErr := prometheus.latest(ctx)
+	charts, chartsErr := prometheus.charts(ctx)
+	return Day{Latest: latest, Charts: charts}, cmp.Or(latestErr, chartsErr)
 }
 
 // Latest has the last values that the exporter of a single node does not know, by the label that names the subject.
+// A map is nil if it was not read.
 type Latest struct {
 	Temperature map[string]float64 // of the hottest sensor of a node, in °C
 	Updates     map[string]float64 // packages with an update, by node
@@ -125,10 +136,10 @@ type Latest struct {
 	Full        map[string]float64 // seconds until a storage is full, by node/storage; a shared one has no node
 
 	BackupFailed map[string]float64     // 1 for each guest that a failed task has left without a backup, by its ID
-	Replication  map[string]Replication // by the ID of the job; nil if it was not read
+	Replication  map[string]Replication // by the ID of the job
 }
 
-func (r reader) latest(ctx context.Context) (l Latest, err error) {
+func (r reader) latest(ctx context.Context) (l Latest, failed error) {
 	const byNode = ` * on (cluster, instance) group_left (node) quorate:instance_node)`
 	const backup = `max by (id) (quorate_guest_backup_timestamp_seconds)`
 	for _, one := range []struct {
@@ -143,7 +154,8 @@ func (r reader) latest(ctx context.Context) (l Latest, err error) {
 	} {
 		v, err := r.vector(ctx, one.expr, r.to)
 		if err != nil {
-			return l, err
+			failed = cmp.Or(failed, err)
+			continue
 		}
 		*one.to = map[string]float64{}
 		for _, s := range v {
@@ -154,6 +166,7 @@ func (r reader) latest(ctx context.Context) (l Latest, err error) {
 			(*one.to)[key] = float64(s.Value)
 		}
 	}
-	l.Replication, err = r.replications(ctx)
-	return l, err
+	jobs, err := r.replications(ctx)
+	l.Replication = jobs
+	return l, cmp.Or(failed, err)
 }
