@@ -13,13 +13,16 @@ func (b *builder) boots() {
 		cluster, node string
 		number        float64
 	}
-	const labels = "max by (cluster, node, reason, before, journal) "
-	b.bootTimes = b.queryEach(b.whileRunning(labels + "(quorate_boot_timestamp_seconds unless on (cluster, job, instance) (up == 0))"))
+	read := func(metric string) []span {
+		return b.queryEach(b.whileRunning("max by (cluster, node, reason, before, journal) (" + metric + " unless on (cluster, job, instance) (up == 0))"))
+	}
+	times := read("quorate_boot_timestamp_seconds")
+	b.bootIDs = read("quorate_boot_id")
 	reported := map[boot]int{} // index in b.events
-	for _, s := range b.queryEach(labels + "(quorate_boot_id)") {
+	for _, s := range b.bootIDs {
 		// The time changes if the clock is set, so the last one is the best.
 		var at time.Time
-		for _, t := range b.bootTimes {
+		for _, t := range times {
 			if t.pager == s.pager && t.labels.Equal(s.labels) && t.overlaps(s) {
 				at = time.Unix(int64(t.value), 0)
 			}
@@ -37,47 +40,6 @@ func (b *builder) boots() {
 			b.events[i] = e
 		}
 	}
-}
-
-// A power is what happened to a node during its outage.
-type power int
-
-const (
-	wasOff power = iota
-	keptRunning
-	powerUnknown
-)
-
-// powerDuring compares an outage with the boots of its node. Without any recorded boot, a node that is back counts as having been off.
-func (b *builder) powerDuring(outage span) power {
-	result := wasOff
-	if outage.lasts {
-		result = powerUnknown
-	}
-	for _, s := range b.bootTimes {
-		if !sameNode(s, outage) {
-			continue
-		}
-		switch boot := time.Unix(int64(s.value), 0); {
-		case boot.After(outage.from.Add(-b.step)) && boot.Before(outage.to):
-			if s.label("reason") == string(bootreason.Watchdog) || b.ranAfterLoss(outage) {
-				return powerUnknown // it was off only for a part of the time
-			}
-			return wasOff
-		case boot.Before(outage.from) && !s.to.Before(outage.to):
-			result = keptRunning
-		case result == wasOff:
-			result = powerUnknown
-		}
-	}
-	return result
-}
-
-// ranAfterLoss reports whether a node still answered, without a new boot, after the cluster had lost it.
-func (b *builder) ranAfterLoss(outage span) bool {
-	return slices.ContainsFunc(b.bootTimes, func(s span) bool {
-		return sameNode(s, outage) && s.from.Before(outage.from) && s.to.Sub(outage.from) > skewSteps*b.step
-	})
 }
 
 // incidents reports near resets by the watchdog, and guests that the kernel has killed.

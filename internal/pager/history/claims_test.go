@@ -158,7 +158,7 @@ func TestAlertsThatEndDuringARestartAreNotJoined(t *testing.T) {
 func TestGuestsOfANodeThatRanUntilItsResetWereNotOffAtOnce(t *testing.T) {
 	n := newNight(t)
 	n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(10, 0), at(15, 1))
-	n.add(`quorate_boot_timestamp_seconds{node="pve2"}`, at(0, 1000), at(11.25, float64(n.begin.Unix()+11*60)))
+	n.add(`quorate_boot_id{node="pve2"}`, at(0, 1000), at(11.25, 7))
 	n.guest(104, "db", "pve2", "", 0, at(0, 1))
 	n.expect(t, `
 02:10  5m 0s        pve2 lost contact with the cluster

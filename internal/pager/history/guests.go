@@ -182,13 +182,9 @@ func (b *builder) stopped(a absence, facts *guestFacts, silent []span) (reported
 	nodeWentOff := slices.ContainsFunc(slices.Concat(b.outages, silent), func(o span) bool {
 		return o.label("node") == a.before && during([]span{o}, a.span, 2*together)
 	})
-	// Proxmox VE has no status of the guests of a node that is cut off.
-	nodeMayRun := slices.ContainsFunc(b.outages, func(o span) bool {
-		return o.label("node") == a.before && during([]span{o}, a.span, 0) && b.powerDuring(o) != wasOff
-	})
 	text := "%s on %s did not run, and no task had stopped it"
 	switch {
-	case nodeMayRun:
+	case b.mayHaveRunApart(a.before, a.span):
 		text = "%s on %s was off or unreachable"
 	case short, locked, nodeWentOff, during(b.withoutQuorum, a.span, b.step), a.from.Sub(ran) > together:
 		text = "%s on %s did not run"
@@ -208,9 +204,27 @@ func (b *builder) otherAbsences(told []absence) {
 		if known || !s.lasts && s.to.Sub(s.from) < time.Minute || during(b.switchedOff, s, together) {
 			continue
 		}
-		b.add("guest", s, "%s did not run", b.nameOf(guestOf(s), s))
+		name := b.nameOf(guestOf(s), s)
+		if node := b.nodeOfOffGuest(s); b.mayHaveRunApart(node, s) {
+			b.add("guest", s, "%s on %s was off or unreachable", name, node)
+		} else {
+			b.add("guest", s, "%s did not run", name)
+		}
 		b.events[len(b.events)-1].alone = true
 	}
+}
+
+// nodeOfOffGuest returns the node that the rule quorate:guest_off names at the start of a span.
+func (b *builder) nodeOfOffGuest(s span) string {
+	if b.err != nil {
+		return ""
+	}
+	found, err := b.vector(b.ctx, fmt.Sprintf(`quorate:guest_off{cluster=%q, id=%q}`, s.label("cluster"), s.label("id")), s.from)
+	b.err = err
+	if len(found) == 0 {
+		return ""
+	}
+	return string(found[0].Metric["node"])
 }
 
 // halted reports VMs that QEMU did not run, while Proxmox VE showed them as running.

@@ -171,6 +171,7 @@ type builder struct {
 	ctx           context.Context
 	err           error
 	events        []Event
+	online        []span // in which a node was in the cluster
 	outages       []span // of nodes
 	missed        []span // the parts of them that nodes with quorum have seen
 	withoutQuorum []span
@@ -181,7 +182,7 @@ type builder struct {
 	unseen        []span // in which Prometheus did not run
 	steadyNodes   []period
 	pagers        []reader // each for the whole period, with its own steadyNodes
-	bootTimes     []span   // the value is the last boot of a node
+	bootIDs       []span   // of each pager; the value is the boot ID of a node
 }
 
 // query returns the runs of an expression in the whole period.

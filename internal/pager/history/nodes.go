@@ -22,12 +22,12 @@ func current(series string) string {
 }
 
 func (b *builder) nodes() {
-	online := b.readHealthy("quorate:node_up")
+	b.online = b.readHealthy("quorate:node_up")
 	b.missed = b.readNodes("quorate:node_up == 0")
 	maintenance := b.read(current("quorate:node_maintenance"))
 	corosyncDown := b.read(current("quorate:node_corosync_down"))
 	left := b.read(current("quorate:node_left"))
-	for _, l := range b.withExactStarts(b.readNodes(outagesQuery), seenLoss, online) {
+	for _, l := range b.withExactStarts(b.readNodes(outagesQuery), seenLoss, b.online) {
 		s := l.seen
 		// The rules need a moment to find the reason, and to drop a wrong one.
 		settled := s
@@ -37,7 +37,7 @@ func (b *builder) nodes() {
 		}
 		text := "%s lost contact with the cluster"
 		switch {
-		case b.isJoining(s, online):
+		case b.isJoining(s):
 			b.add("node", s, "%s was added to the cluster, and was not online yet", s.label("node"))
 			continue
 		case during(b.switchedOff, s, 0):
@@ -56,7 +56,7 @@ func (b *builder) nodes() {
 			text = "%s did not answer"
 		case during(b.withoutQuorum, s, 0) && during(b.quorumLosses, l.span, scrapeInterval): // either side can be the one that left
 			text = "%s lost contact with other nodes, and later did not answer"
-		case !b.follows(l, online):
+		case !b.follows(l, b.online):
 			text = "%s was not in the cluster (it may have left earlier)"
 		}
 		b.outages = append(b.outages, l.span)
@@ -89,11 +89,11 @@ func (b *builder) answeredAnyPager(outage span) bool {
 }
 
 // isJoining reports whether a node appeared in a running cluster, without having been online before.
-func (b *builder) isJoining(outage span, online []span) bool {
+func (b *builder) isJoining(outage span) bool {
 	before := span{labels: outage.labels, from: outage.from.Add(-2 * b.step)}
-	wasOnline := slices.ContainsFunc(online, func(o span) bool { return sameNode(o, outage) && o.from.Before(outage.from) })
+	wasOnline := slices.ContainsFunc(b.online, func(o span) bool { return sameNode(o, outage) && o.from.Before(outage.from) })
 	wasOff := slices.ContainsFunc(b.outages, func(o span) bool { return sameNode(o, outage) })
-	return !wasOnline && !wasOff && during(online, before, 0)
+	return !wasOnline && !wasOff && during(b.online, before, 0)
 }
 
 // maintenance reports the times in maintenance mode. At a shutdown, HA can set this mode by itself.

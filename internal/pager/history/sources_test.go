@@ -88,7 +88,7 @@ func TestStartsAreThoseThatTheExportersRecorded(t *testing.T) {
 func TestGuestsWereOffOnlyIfTheirNodeBooted(t *testing.T) {
 	n := newNight(t)
 	n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(10, 0), at(15, 1), at(30, 0), at(35, 1), at(50, 0))
-	n.add(`quorate_boot_timestamp_seconds{instance="pve2:9921",node="pve2"}`, at(0, 1000), at(35, float64(n.begin.Unix()+34*60)), at(50, nan))
+	n.add(`quorate_boot_id{instance="pve2:9921",node="pve2"}`, at(0, 1000), at(35, 7), at(50, nan))
 	n.add(`up{instance="pve2:9921"}`, at(0, 1), at(30, 0), at(35, 1))
 	n.guest(104, "db", "pve2", "", 0, at(0, 1))
 	n.expect(t, `

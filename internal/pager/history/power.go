@@ -1,0 +1,110 @@
+package history
+
+import (
+	"slices"
+	"time"
+
+	"github.com/quorate/quorate/internal/source/boot/bootreason"
+)
+
+// A power is what happened to a node during its outage.
+type power int
+
+const (
+	wasOff power = iota
+	keptRunning
+	powerUnknown
+)
+
+// A seenBoot is the time in which a node reported one boot ID, by the clock of Prometheus.
+type seenBoot struct {
+	id          float64
+	first, last time.Time
+	byWatchdog  bool
+}
+
+// bootsOf returns the boots of the node of a span, oldest first.
+func (b *builder) bootsOf(node span) (all []seenBoot) {
+	for _, s := range b.bootIDs {
+		if !sameNode(s, node) {
+			continue
+		}
+		i := slices.IndexFunc(all, func(o seenBoot) bool { return o.id == s.value })
+		if i < 0 {
+			i = len(all)
+			all = append(all, seenBoot{id: s.value, first: s.from})
+		}
+		if s.to.After(all[i].last) {
+			all[i].last = s.to
+		}
+		if s.label("reason") == string(bootreason.Watchdog) {
+			all[i].byWatchdog = true
+		}
+	}
+	return all
+}
+
+// powerDuring compares the boot ID with which a node was last in the cluster with that at the end of its outage. The time of a boot
+// proves nothing, because it is from another clock. Without any recorded boot, a node that is back counts as having been off.
+func (b *builder) powerDuring(outage span) power {
+	boots := b.bootsOf(outage)
+	if len(boots) == 0 && !outage.lasts {
+		return wasOff
+	}
+	online := b.lastOnline(outage)
+	next := 0
+	for next < len(boots) && boots[next].first.Before(online) {
+		next++
+	}
+	if next == 0 {
+		return powerUnknown
+	}
+	old := boots[next-1]
+	// A new ID comes first, because Prometheus can repeat the old one after its own restart.
+	if next < len(boots) && boots[next].first.Sub(outage.to) <= together+b.step {
+		return b.powerBetween(old, boots[next], outage)
+	}
+	if !old.last.Before(outage.to) && old.last.Sub(outage.from) > skewSteps*b.step {
+		return keptRunning
+	}
+	return powerUnknown
+}
+
+// powerBetween is powerDuring for a node that has booted since it was last in the cluster.
+func (b *builder) powerBetween(old, next seenBoot, outage span) power {
+	lostAgain := slices.ContainsFunc(b.outages, func(o span) bool {
+		return sameNode(o, outage) && o.from.After(outage.from) && o.from.Before(next.first)
+	})
+	switch {
+	case next.first.Before(outage.from), outage.from.Sub(old.last) > together+b.step, lostAgain:
+		return powerUnknown // it can have booted outside of this outage
+	case next.byWatchdog, b.ranAfterLoss(outage):
+		return powerUnknown // it was off only for a part of the time
+	}
+	return wasOff
+}
+
+// lastOnline returns the last step before an outage at which its node was in the cluster. It is zero if there was none.
+func (b *builder) lastOnline(outage span) (last time.Time) {
+	for _, s := range b.online {
+		if sameNode(s, outage) && s.from.Before(outage.from) {
+			last = earlier(s.to, outage.from).Add(-b.step)
+		}
+	}
+	return last
+}
+
+// ranAfterLoss reports whether a node still answered, without a new boot, after the cluster had lost it.
+func (b *builder) ranAfterLoss(outage span) bool {
+	return slices.ContainsFunc(b.bootIDs, func(s span) bool {
+		return sameNode(s, outage) && s.from.Before(outage.from) && s.to.Sub(outage.from) > skewSteps*b.step
+	})
+}
+
+// mayHaveRunApart reports whether a node was out of the cluster at the start of a span, and is not known to have been off.
+// Proxmox VE has no status of the guests of such a node.
+func (b *builder) mayHaveRunApart(node string, s span) bool {
+	return slices.ContainsFunc(b.outages, func(o span) bool {
+		return o.label("node") == node && during([]span{o}, s, 0) && b.powerDuring(o) != wasOff
+	})
+}

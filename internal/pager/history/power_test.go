@@ -1,0 +1,51 @@
+package history
+
+import "testing"
+
+// boot adds a boot of pve2 at a minute of its own clock. Prometheus sees it from one minute until another.
+func (n *night) boot(reason string, booted, from, to float64) {
+	labels := `{node="pve2",instance="` + reason + `",reason="` + reason + `"}`
+	n.add("quorate_boot_id"+labels, at(from, 1000+booted), at(to, nan))
+	n.add("quorate_boot_timestamp_seconds"+labels, at(from, float64(n.begin.Unix())+60*booted), at(to, nan))
+	n.add(`up{instance="`+reason+`"}`, at(from, 1), at(to, 0)) // ends both series
+}
+
+func TestAWrongClockDoesNotHideABoot(t *testing.T) {
+	for _, booted := range []float64{4, 24} { // 10 minutes behind, and ahead
+		n := newNight(t)
+		n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(10, 0), at(15, 1))
+		n.boot("orderly", -100, 0, 10)
+		n.boot("panic", booted, 15, 60)
+		n.guest(104, "db", "pve2", "", 0, at(0, 1))
+		n.expect(t, `
+02:10  5m 0s        pve2 lost contact with the cluster
+02:10  5m 0s          guests off: vm:104 (db) (not under HA)
+`)
+	}
+}
+
+func TestPowerIsUnknownIfTheNodeMayHaveBootedBeforeItsOutage(t *testing.T) {
+	for _, seen := range []float64{18, 25} { // before the outage, and only after it
+		n := newNight(t)
+		n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(10, nan), at(20, 0), at(25, 1))
+		n.boot("orderly", -100, 0, 10)
+		n.boot("panic", 17, seen, 60)
+		n.guest(104, "db", "pve2", "", 0, at(0, 1))
+		n.expect(t, `
+02:20  5m 0s        pve2 was not in the cluster (it may have left earlier)
+02:20  5m 0s          guests off or unreachable: vm:104 (db) (not under HA)
+`)
+	}
+}
+
+func TestAGuestOfASilentNodeMayHaveRun(t *testing.T) {
+	n := newNight(t)
+	n.add(`quorate:node_up{node="pve2"}`, at(0, 1), at(10, 0))
+	n.add(`quorate:guest_off{id="qemu/104",node="pve2"}`, at(20, 1))
+	n.add(`quorate:guest_off{id="qemu/105",node="pve1"}`, at(30, 1))
+	n.expect(t, `
+02:10  50m 0s …     pve2 lost contact with the cluster
+02:20  40m 0s …     vm:104 on pve2 was off or unreachable
+02:30  30m 0s …     vm:105 did not run
+`)
+}
