@@ -30,7 +30,8 @@ type ShutdownReport struct {
 	Warnings  []string           `json:"warnings,omitempty"`
 	Duration  *operation.Seconds `json:"durationSeconds,omitempty"`
 
-	usesHA bool
+	usesHA   bool
+	taskTime time.Duration // until Tasks are cancelled
 }
 
 // fill adds what will be done.
@@ -44,7 +45,11 @@ func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
 	for _, t := range v.busyTasks() {
 		r.Tasks = append(r.Tasks, t.String())
 	}
-	r.AtMost = operation.SecondsOf(guestTime(r.Guests) + disarmTimeout + powerOffTimeout)
+	r.taskTime = taskTimeout
+	if wanted.Within > 0 {
+		r.taskTime = v.taskTime(wanted.Within - nodeTime(wanted.Within))
+	}
+	r.AtMost = operation.SecondsOf(r.sumOfLimits())
 	if wanted.Within == 0 {
 		return
 	}
@@ -57,6 +62,15 @@ func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
 		r.Share = min(1, float64(left)/float64(guestTime(r.Guests)))
 	}
 	r.AtOnce = firstGroup(r.Guests) < len(r.Guests) && left <= killTime+lastCall(wanted.Within)
+}
+
+// sumOfLimits is the time of a shutdown in which each step reaches its time limit.
+func (r *ShutdownReport) sumOfLimits() time.Duration {
+	sum := haTimeout + guestTime(r.Guests) + powerOffTimeout
+	if len(r.Tasks) > 0 {
+		sum += r.taskTime + killTime
+	}
+	return sum
 }
 
 // OK is always true: a shutdown that fails returns an error.
@@ -89,14 +103,22 @@ func (r *ShutdownReport) Text() string {
 		list("Warnings:", r.Warnings)
 		return b.String()
 	}
-	line("Shutdown of %s, which takes at most %s:", r.Cluster, r.AtMost)
+	atMost := r.AtMost
+	if r.Within != nil && atMost != nil && r.Within.Duration() < atMost.Duration() {
+		atMost = r.Within
+	}
+	line("Shutdown of %s, which takes at most %s:", r.Cluster, atMost)
 	step := 0
 	next := func(format string, args ...any) {
 		step++
 		line("%d. "+format, append([]any{step}, args...)...)
 	}
-	if len(r.Tasks) > 0 {
-		next("wait for running tasks, or cancel them: %s", strings.Join(r.Tasks, "; "))
+	switch tasks := strings.Join(r.Tasks, "; "); {
+	case tasks == "":
+	case r.taskTime == 0:
+		next("cancel running tasks: %s", tasks)
+	default:
+		next("wait up to %s for running tasks, then cancel them: %s", r.taskTime, tasks)
 	}
 	if r.usesHA {
 		next("disarm HA")

@@ -346,3 +346,24 @@ func (s withoutHeartbeats) Shell(node string) nodes.Shell {
 type shellFunc func(context.Context, nodes.Command) (nodes.Output, error)
 
 func (f shellFunc) Run(ctx context.Context, c nodes.Command) (nodes.Output, error) { return f(ctx, c) }
+
+func TestTimeOfThePlanCoversATaskThatNeverEnds(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V92)
+	l.Fake.AddTask(1, "vzdump", "100", "root@pam", "", time.Minute, 0)
+	for within, want := range map[time.Duration]string{
+		0:                "at most 20m30s:\n1. wait up to 10m0s for running tasks, then cancel them: vzdump 100",
+		10 * time.Minute: "at most 10m0s:\n1. wait up to 1m45s for running tasks",
+		3 * time.Minute:  "at most 3m0s:\n1. cancel running tasks: vzdump 100",
+	} {
+		plan, err := Plan(t.Context(), l.Cluster, Shutdown{Within: within, Here: "pve1"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(plan.Text(), want) {
+			t.Errorf("%q is missing in\n%s", want, plan.Text())
+		}
+	}
+	if r := l.switchOff(); r.Duration.Duration() > r.AtMost.Duration() {
+		t.Errorf("took %s, planned at most %s", r.Duration, r.AtMost)
+	}
+}

@@ -27,6 +27,11 @@ func (v *shutdownRun) busyTasks() (busy []pve.Task) {
 	return busy
 }
 
+// taskTime is the part of the remaining time that running tasks get. HA and the guests have priority.
+func (v *shutdownRun) taskTime(left time.Duration) time.Duration {
+	return min(taskTimeout, max(left-guestTime(v.running)-disarmTimeout, 0))
+}
+
 // endTasks waits for backups, migrations and other tasks as long as there is time, and then cancels them. It also stops the
 // scheduler, which would start new ones.
 func (v *shutdownRun) endTasks(ctx context.Context) error {
@@ -35,8 +40,8 @@ func (v *shutdownRun) endTasks(ctx context.Context) error {
 			v.warn(v.cancel(ctx, t))
 		}
 	}
-	spare := func() time.Duration { return v.timeLeft() - guestTime(v.running) - disarmTimeout }
-	err := v.awaitTasks(ctx, min(taskTimeout, spare()), func() bool { return spare() <= 0 })
+	spare := func() time.Duration { return v.taskTime(v.timeLeft()) }
+	err := v.awaitTasks(ctx, spare(), func() bool { return spare() <= 0 })
 	if err != nil && !errors.Is(err, wait.ErrTimeout) {
 		return err
 	}
