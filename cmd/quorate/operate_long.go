@@ -75,27 +75,23 @@ type longRequest[O any] struct {
 	options O
 	// prepare returns command and options if they depend on the cluster. It may be nil.
 	prepare  func(context.Context, *operate.Cluster) (command string, options O, err error)
-	confirm  func(context.Context, *operate.Cluster) error // shows the plan and asks; may be nil
-	attached bool                                          // run it in this process
-	avoid    string                                        // a node that should not run it
+	confirm  func(context.Context, *operate.Cluster, *O) error // shows the plan, asks, and can restrict the options to it; may be nil
+	attached bool                                              // run it in this process
+	avoid    string                                            // a node that should not run it
 }
 
 // run asks for the confirmation, starts the operation, shows its progress and writes its report.
 func (o longOperation[O]) run(f *connectionFlags, stdout, stderr io.Writer, call longRequest[O]) (int, error) {
 	return withDisplay(f, stdout, stderr, func(ctx context.Context, d *display) (int, error) {
 		command, options := call.command, call.options
+		var err error
 		if call.prepare != nil {
-			var err error
 			if command, options, err = call.prepare(d.interruptible, d.cluster); err != nil {
 				return d.fail(err)
 			}
 		}
-		encoded, err := json.Marshal(options)
-		if err != nil {
-			return d.fail(err)
-		}
 		r := runner.Request{
-			ID: runner.NewID(time.Now()), Kind: o.kind, Name: o.name, Command: command, Options: encoded,
+			ID: runner.NewID(time.Now()), Kind: o.kind, Name: o.name, Command: command,
 			Nodes: d.cluster.Names, Transport: *f.via, Who: caller(), Wait: d.cluster.Wait, AtBoot: o.atBoot,
 		}
 		var host runner.Host
@@ -106,9 +102,12 @@ func (o longOperation[O]) run(f *connectionFlags, stdout, stderr io.Writer, call
 			planned := *d.cluster
 			planned.Here = cmp.Or(host.Node, planned.Here)
 			planned.Job.AtBoot = o.atBoot && host.Node != ""
-			if err := call.confirm(d.interruptible, &planned); err != nil {
+			if err := call.confirm(d.interruptible, &planned, &options); err != nil {
 				return d.fail(err)
 			}
+		}
+		if r.Options, err = json.Marshal(options); err != nil {
+			return d.fail(err)
 		}
 		if result, ran := d.runUnit(ctx, host, r, d.cluster.OnEvent); ran {
 			return d.write(result)

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/command/rolling"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/ui/progress"
 	"github.com/quorate/quorate/operate"
@@ -48,16 +50,26 @@ func newRollingUpdateCommand(app *kingpin.Application) subcommand {
 			return o.command(), o, err
 		}
 		if !*yes {
-			call.confirm = func(ctx context.Context, cluster *operate.Cluster) error {
-				plan, err := cluster.PlanRollingUpdate(ctx, o.update())
-				if err != nil {
-					return err
-				}
-				return confirm(stderr, plan, "Update these nodes?")
+			call.confirm = func(ctx context.Context, cluster *operate.Cluster, o *rollingOptions) error {
+				return confirmRollingUpdate(ctx, cluster, o, stderr)
 			}
 		}
 		return rollingOperation().run(f, stdout, stderr, call)
 	}}
+}
+
+// confirmRollingUpdate shows the plan and asks. It restricts the options to the reboots of this plan.
+func confirmRollingUpdate(ctx context.Context, cluster *operate.Cluster, o *rollingOptions, stderr io.Writer) error {
+	makePlan := rolling.RefreshAndPlan
+	if !provision.IsTerminal(os.Stdin) { // the command cannot ask, so it changes nothing
+		makePlan = rolling.Plan
+	}
+	plan, err := makePlan(ctx, operationOf(cluster), o.update())
+	if err != nil {
+		return err
+	}
+	o.NoReboot = plan.WithoutReboot()
+	return confirm(stderr, plan, "Update these nodes?")
 }
 
 // rollingOptions are the flags of a rolling update.
@@ -66,10 +78,12 @@ type rollingOptions struct {
 	Reboot string   `json:"reboot"`
 	Leave  []int    `json:"leave,omitempty"`
 	Accept []string `json:"accept,omitempty"`
+
+	NoReboot []string `json:"noReboot,omitempty"` // from the confirmed plan
 }
 
 func (o rollingOptions) update() operate.RollingUpdate {
-	return operate.RollingUpdate{Nodes: o.Nodes, Reboot: o.Reboot, Leave: o.Leave, Accept: o.Accept}
+	return operate.RollingUpdate{Nodes: o.Nodes, Reboot: o.Reboot, Leave: o.Leave, Accept: o.Accept, NoReboot: o.NoReboot}
 }
 
 // command returns the command that a person types to continue.

@@ -62,7 +62,7 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 				return reportOf(cluster.Shutdown(ctx, d))
 			}
 			if !*yes {
-				call.confirm = func(ctx context.Context, cluster *operate.Cluster) error {
+				call.confirm = func(ctx context.Context, cluster *operate.Cluster, _ *struct{}) error {
 					plan, err := cluster.PlanShutdown(ctx, d)
 					if err != nil {
 						return err

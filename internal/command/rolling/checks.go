@@ -23,16 +23,7 @@ func (r *rollingRun) checkAll(ctx context.Context) error {
 		return err
 	}
 	log := r.c.Log("rolling-update")
-	log.Progress("", "refresh the package lists of "+strings.Join(r.left, ", ")+", and check the nodes")
-	done := r.c.Waiting(progress.Wait{For: "the package lists of all nodes", Until: r.c.Clock.Now().Add(operation.TaskLimit)})
-	report := onlyProgress(log)
-	failures, _ := parallel.Map(r.left, func(node string) (error, error) {
-		if n, _ := s.Node(node); !n.Online {
-			return nil, nil // the plan has this reason
-		}
-		return refreshLists(ctx, r.c, node, report), nil
-	})
-	done()
+	failures := refreshAll(ctx, r.c, s, r.left)
 	var refused operation.RefusedError
 	var blocked []string
 	for i, err := range failures {
@@ -68,6 +59,21 @@ func (r *rollingRun) checkAll(ctx context.Context) error {
 	refused.What = "update " + strings.Join(slices.Compact(blocked), ", ")
 	refused.Reasons = append(refused.Reasons, r.plan.obstacles()...)
 	return &refused
+}
+
+// refreshAll refreshes the package lists of the nodes that are online. It returns an error or nil for each name.
+func refreshAll(ctx context.Context, c *operation.Cluster, s cluster.State, names []string) []error {
+	log := c.Log("rolling-update")
+	log.Progress("", "refresh the package lists of "+strings.Join(names, ", ")+", and check the nodes")
+	defer c.Waiting(progress.Wait{For: "the package lists of all nodes", Until: c.Clock.Now().Add(operation.TaskLimit)})()
+	report := onlyProgress(log)
+	failures, _ := parallel.Map(names, func(node string) (error, error) {
+		if n, _ := s.Node(node); !n.Online {
+			return nil, nil // the plan has this reason
+		}
+		return refreshLists(ctx, c, node, report), nil
+	})
+	return failures
 }
 
 // onlyProgress passes on the progress of tasks that run at the same time, one event after the other.
@@ -113,7 +119,7 @@ func (v *nodeRun) planNode(ctx context.Context, s cluster.State, first, continue
 			return err
 		}
 	}
-	v.Reboot = v.update.willReboot(v.Host, v.Resumed)
+	v.Reboot = v.update.willReboot(v.Node, v.Host, v.Resumed)
 	v.Skipped = n.Online && !v.Resumed && !v.hasUpdates() && !v.Reboot
 	if v.Skipped {
 		return nil

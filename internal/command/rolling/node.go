@@ -50,7 +50,7 @@ func (v *nodeRun) run(ctx context.Context) error {
 	if err := v.begin(ctx); err != nil {
 		return v.failed(ctx, err)
 	}
-	work := v.hasUpdates() || v.update.reboots(v.Host, v.Resumed) || v.started != "" && !v.Resumed
+	work := v.hasUpdates() || v.update.reboots(v.Node, v.Host, v.Resumed) || v.started != "" && !v.Resumed
 	work = work && !v.rebooted
 	if !work && !v.Resumed {
 		v.log.Progress(v.Node, "nothing to do")
@@ -61,7 +61,7 @@ func (v *nodeRun) run(ctx context.Context) error {
 	steps := []func(context.Context, cluster.State) error{v.adoptNoout}
 	switch {
 	case !work:
-	case v.Resumed || v.update.willReboot(v.Host, false):
+	case v.Resumed || v.update.willReboot(v.Node, v.Host, false):
 		steps = append(steps, v.check, v.remember, v.enterMaintenance, v.setNoout, v.check, v.upgrade, v.reboot)
 	default: // the guests can stay
 		steps = []func(context.Context, cluster.State) error{v.check, v.remember, v.upgrade, v.reboot}
@@ -287,7 +287,7 @@ func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
 	if len(h.Updates) > 0 {
 		v.Notes = append(v.Notes, human.Count(len(h.Updates), "update")+" still available")
 	}
-	if v.Reboot = v.update.reboots(h, v.Resumed); !v.Reboot {
+	if v.Reboot = v.update.reboots(v.Node, h, v.Resumed); !v.Reboot {
 		v.noteOldVersions(h)
 		return nil
 	}
@@ -366,6 +366,9 @@ func (v *nodeRun) startLeftGuests(ctx context.Context, s cluster.State) error {
 func (v *nodeRun) noteOldVersions(h Host) {
 	if h.Kernel != h.Boots {
 		v.Notes = append(v.Notes, fmt.Sprintf("kernel %s runs until you reboot the node into %s", h.Kernel, h.Boots))
+		if v.update.Reboot != RebootNever {
+			v.Notes = append(v.Notes, "the confirmed plan had no reboot of this node; run this command again to reboot it")
+		}
 	}
 	if slices.ContainsFunc(v.Updates, func(p Package) bool { return p.Name == "ceph" || strings.HasPrefix(p.Name, "ceph-") }) {
 		v.Notes = append(v.Notes,

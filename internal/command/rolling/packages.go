@@ -25,6 +25,7 @@ type Host struct {
 	Removes []string  `json:"removes,omitempty"` // packages that the update would remove
 	Kernel  string    `json:"kernel"`            // that runs
 	Boots   string    `json:"boots"`             // that runs after the next reboot, without the updates
+	pinned  bool      // updates do not change Boots
 	bootID  string
 	started string // boot ID at the start of an update that has not ended, "" if there is none
 }
@@ -59,16 +60,20 @@ func readHost(ctx context.Context, c *operation.Cluster, node string) (h Host, e
 		*r.into = strings.TrimSpace(out)
 	}
 	h.Updates, h.Removes = parseUpgrade(upgrade)
+	h.pinned = pinned != ""
 	h.Boots = cmp.Or(pinned, newestKernel(boot), h.Kernel)
 	return h, nil
 }
 
+// unread reports whether the node was not read, because it is offline.
+func (h Host) unread() bool { return h.Kernel == "" }
+
 // hasUpdates reports whether apt would change packages.
 func (h Host) hasUpdates() bool { return len(h.Updates)+len(h.Removes) > 0 }
 
-// newKernel reports whether the update installs a kernel.
+// newKernel reports whether the update installs a kernel that the next boot starts.
 func (h Host) newKernel() bool {
-	return slices.ContainsFunc(h.Updates, func(p Package) bool {
+	return !h.pinned && slices.ContainsFunc(h.Updates, func(p Package) bool {
 		return strings.HasSuffix(p.Name, "-pve-signed") || strings.HasSuffix(p.Name, "-pve") && p.From == ""
 	})
 }

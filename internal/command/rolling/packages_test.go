@@ -17,7 +17,7 @@ func TestPinnedKernel(t *testing.T) {
 		t.Fatal(stderr)
 	}
 	h, err := readHost(t.Context(), l.Cluster, "pve1")
-	if err != nil || h.Boots != "6.14.8-2-pve" || (Update{}).reboots(h, false) {
+	if err != nil || h.Boots != "6.14.8-2-pve" || (Update{}).reboots("pve1", h, false) {
 		t.Errorf("%+v, %v", h, err)
 	}
 }

@@ -20,6 +20,9 @@ type Report struct {
 	NotRunning []string `json:"notRunning,omitempty"`
 	// Warnings has a sentence for each node whose earlier maintenance could not be checked.
 	Warnings []string `json:"warnings,omitempty"`
+
+	refreshed  bool  // in a plan: the package lists of the online nodes were just refreshed
+	refreshErr error // why that has failed
 }
 
 // A NodeUpdate is the result or the plan for one node.
@@ -91,12 +94,30 @@ func (r *Report) Text() string {
 			fmt.Fprintf(&b, "     cannot start now: %s\n", plaintext.Line(t))
 		}
 	}
+	if r.Planned {
+		b.WriteString(r.listsText())
+	}
 	return b.String()
+}
+
+// listsText says how current the packages of a plan are.
+func (r *Report) listsText() string {
+	if r.refreshed && !slices.ContainsFunc(r.Nodes, NodeUpdate.unread) {
+		return "The package lists are up to date. The update also installs packages that are published while it runs.\n"
+	}
+	text := "The package lists may be outdated. The update refreshes them, and can find more packages, including a new kernel.\n"
+	if r.refreshErr != nil {
+		text += plaintext.Lines(r.refreshErr.Error()) + "\n"
+	}
+	return text
 }
 
 func (n NodeUpdate) text(planned bool) string {
 	if n.Skipped {
 		return "nothing to do"
+	}
+	if planned && n.unread() {
+		return "offline, so its updates and its reboot are unknown"
 	}
 	words := []string{human.Count(len(n.Updates), "update")}
 	if n.Resumed {
@@ -105,7 +126,7 @@ func (n NodeUpdate) text(planned bool) string {
 	switch {
 	case !planned && !n.Done:
 		return strings.Join(append(words, "not finished"), ", ")
-	case n.Reboot && planned && n.Kernel == n.Boots && n.newKernel():
+	case n.Reboot && planned && n.newKernel():
 		words = append(words, "reboot into the new kernel")
 	case n.Reboot && n.Kernel != n.Boots:
 		words = append(words, fmt.Sprintf("reboot from %s into %s", n.Kernel, n.Boots))

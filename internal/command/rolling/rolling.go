@@ -27,6 +27,8 @@ type Update struct {
 	Reboot string   // RebootAuto, RebootAlways or RebootNever
 	Leave  []int    // VMIDs of guests without HA that stay on their node, and stop when it reboots
 	Accept []string // risks, see operation.Acceptable
+	// NoReboot are the nodes that had no reboot in the confirmed plan. They do not reboot, even if apt finds a new kernel later.
+	NoReboot []string
 	// Confirm gets the plan before anything is changed. With nil, the update starts without confirmation.
 	Confirm func(*Report) (bool, error)
 }
@@ -41,18 +43,26 @@ func (u Update) nodes(c *operation.Cluster) ([]string, error) {
 	return slices.DeleteFunc(slices.Clone(c.Names), func(n string) bool { return len(u.Nodes) > 0 && !slices.Contains(u.Nodes, n) }), nil
 }
 
+// mayReboot reports whether the user allows a reboot of a node.
+func (u Update) mayReboot(node string) bool {
+	return u.Reboot != RebootNever && !slices.Contains(u.NoReboot, node)
+}
+
 // reboots reports whether a node with these kernels reboots. An interrupted run can have rebooted it already.
-func (u Update) reboots(h Host, resumed bool) bool {
+func (u Update) reboots(node string, h Host, resumed bool) bool {
+	if !u.mayReboot(node) {
+		return false
+	}
 	if u.Reboot == RebootAlways {
 		rebooted := resumed && h.started != "" && h.started != h.bootID
 		return !rebooted || h.Kernel != h.Boots
 	}
-	return u.Reboot != RebootNever && h.Kernel != h.Boots
+	return h.Kernel != h.Boots
 }
 
 // willReboot reports whether a node probably reboots. Only the installation shows it for certain.
-func (u Update) willReboot(h Host, resumed bool) bool {
-	return u.reboots(h, resumed) || u.Reboot != RebootNever && h.newKernel()
+func (u Update) willReboot(node string, h Host, resumed bool) bool {
+	return u.reboots(node, h, resumed) || u.mayReboot(node) && h.newKernel()
 }
 
 // nextNode is the next node to update. The first one is a node that an interrupted run has left unfinished or in maintenance mode. The
@@ -116,6 +126,7 @@ func Run(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 		if yes, err := u.Confirm(plan); err != nil || !yes {
 			return nil, cmp.Or(err, operation.ErrNotConfirmed)
 		}
+		u.NoReboot = plan.WithoutReboot()
 	}
 	c, _, unlock, err := maintenance.Begin(ctx, c, "rolling-update", "update "+strings.Join(left, ", "))
 	if err != nil {
