@@ -42,6 +42,7 @@ func disableMaintenanceOperation() longOperation[operate.Maintenance] {
 
 func newMaintenance(c *kingpin.CmdClause, o longOperation[operate.Maintenance], accept, leave *string) subcommand {
 	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON, provision.FormatJSONL)
+	c.GetFlag("timeout").Default("5h") // the guests get 4 hours to move
 	node := c.Arg("node", "Name of the node.").Required().String()
 	f.wait = new(bool)
 	wait := c.Flag("wait", "Wait until the guests have moved. If you give --wait, the command also waits for another run that is changing the cluster.").Default("true").IsSetByUser(f.wait).Bool()

@@ -11,7 +11,7 @@ import (
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
-// livingFile is the home lab's file for a fake of a cluster that runs. Its time passes with the wall clock.
+// livingFile is the home lab's file for a fake of a cluster that runs. Its time passes only with Advance.
 func livingFile(t *testing.T) (file string, fake *pvesim.Cluster) {
 	t.Helper()
 	fake, err := pvesim.New(pvesim.Options{
@@ -104,5 +104,14 @@ func TestStatusInJSONHasWhatTheTextSays(t *testing.T) {
 	}
 	if s.Cluster != "homelab-cluster" || s.Votes.Present != 3 || s.Votes.Majority != 2 || s.Ceph.Health != "HEALTH_OK" || len(s.Losses) != 3 || !s.Losses[0].Bearable {
 		t.Errorf("%+v", s)
+	}
+}
+
+// The guests get 4 hours to move.
+func TestDefaultTimeoutOfMaintenanceCoversItsMoves(t *testing.T) {
+	for _, verb := range []string{"enable", "disable"} {
+		if _, out, errs := quorate("maintenance", verb, "--help"); !strings.Contains(out+errs, "--timeout=5h") {
+			t.Errorf("%s%s", out, errs)
+		}
 	}
 }

@@ -33,6 +33,7 @@ func (a Attached) Run(ctx context.Context, r Request, work Work) Result {
 		p.observe(e)
 		a.OnEvent(e)
 	})
+	err = explainTimeout(ctx, err)
 	endPublishing()
 	after, cancelAfter := context.WithTimeout(context.WithoutCancel(ctx), finishLimit)
 	defer cancelAfter()

@@ -483,3 +483,20 @@ func TestTheAdviceForALostNodeEndsWithItsBoot(t *testing.T) {
 		wantResult(t, m.follow(t.Context(), m.follower(r)), 0, "a < b")
 	})
 }
+
+func TestAnOperationThatRunsOutOfTimeNamesTheFlag(t *testing.T) {
+	const want = "the operation has reached its --timeout: interrupted\n  Current state: pve2"
+	inBubble(t, tenMinutes, func(t *testing.T, m *machine) {
+		r := request("a")
+		r.Timeout = 5 * time.Minute
+		m.start(r)
+		wantResult(t, m.follow(t.Context(), m.follower(r)), 5, want)
+
+		ctx, cancel := context.WithTimeout(t.Context(), r.Timeout)
+		defer cancel()
+		attached := Attached{Cluster: m, Redact: &ui.Redactor{}, OnEvent: func(ui.Event) {}}
+		if got := attached.Run(ctx, request("b"), tenMinutes); got.Exit != 5 || !strings.Contains(got.Error, want) {
+			t.Errorf("without a unit: %+v", got)
+		}
+	})
+}

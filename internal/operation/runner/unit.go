@@ -193,7 +193,7 @@ func (v *unitRun) attempts(ctx context.Context) (Report, error) {
 		case err == nil:
 			return report, nil
 		case ctx.Err() != nil, errors.Is(err, errReplaced), errors.Is(err, context.Canceled):
-			return report, v.unfinishedIf(resumed, err)
+			return report, explainTimeout(ctx, v.unfinishedIf(resumed, err))
 		case v.request.AtBoot && errors.Is(err, nodes.ErrLockLost):
 			limit = time.Now().Add(resumeLimit)
 		case !resumed || locked || time.Now().After(limit):
