@@ -15,6 +15,15 @@ groups:
       - record: quorate:ceph_unreachable:began
         expr: time() * (quorate:ceph_unreachable == 1 unless quorate:ceph_unreachable offset 15s == 1)
         labels: {alertname: CephMonitorsUnreachable}
+      # The exporters fail only because of their own key, ceph.conf or librados, so Ceph itself may work.
+      - record: quorate:ceph_no_login
+        expr: |
+          group by (cluster) (
+            increase(quorate_source_request_errors_total{source="ceph", reason=~"conf|keyring|no_library|refused|wrong_cluster"}[2m]) > 0
+          )
+          unless group by (cluster) (
+            irate(quorate_source_request_errors_total{source="ceph", reason=~"no_quorum|not_connected|stuck|timeout"}[2m]) > 0
+          )
       - alert: CephMonitorsUnreachable
         expr: |
           quorate:ceph_unreachable == 1 unless max_over_time(quorate:outage:ceph[2m])
@@ -22,8 +31,14 @@ groups:
         for: 1m # the election after the loss of a leader takes up to 30 s; after an outage the monitors start first
         labels: {severity: critical, subject: ceph}
         annotations:
-          summary: "Ceph monitors do not answer or have no quorum{{ with $labels.cluster }} ({{ . }}){{ end }}"
+          summary: >-
+            {{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}}
+            The exporters cannot log in to Ceph
+            {{- else }}Ceph monitors do not answer or have no quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: >-
+            {{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}}
+            On most nodes, the exporter has no working Ceph key, ceph.conf or librados. Ceph itself may work. Run quorate check --all.
+            {{- else -}}
             {{ with printf "avg(quorate_source_up{cluster=%q, source='ceph'}) > 0" (or $labels.cluster "") | query -}}
             Only {{ . | first | value | humanizePercentage }} of the nodes{{ else }}No node{{ end }} can reach
             Ceph monitors that have quorum. No guest can start or migrate.
@@ -33,6 +48,7 @@ groups:
             Nodes with OSDs that do not answer: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}.
             If one of them is down, all guests with disks in Ceph hang.
             {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }} The values in Ceph's own dashboard are old.
+            {{- end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md
 
       # 1 if the exporter of a node reaches the monitors.

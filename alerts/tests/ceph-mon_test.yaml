@@ -24,6 +24,23 @@ tests:
               summary: 'Ceph monitors do not answer or have no quorum (east)'
               description: 'No node can reach Ceph monitors that have quorum. No guest can start or migrate. Running guests hang if an OSD is lost, and Ceph cannot report that now. The values in Ceph''s own dashboard are old.'
               runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md'
+  - name: 'the monitors refuse the key, and later they fail'
+    interval: 1m
+    input_series:
+      - {series: 'quorate_source_up{job="proxmox",instance="pve1:9221",source="ceph"}', values: '0x20'}
+      - {series: 'quorate_source_request_errors_total{job="proxmox",instance="pve1:9221",source="ceph",reason="refused"}', values: '1+1x9 10x10'}
+      - {series: 'quorate_source_request_errors_total{job="proxmox",instance="pve1:9221",source="ceph",reason="timeout"}', values: '0x9 1+1x10'}
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: CephMonitorsUnreachable
+        exp_alerts:
+          - exp_labels: {severity: critical, subject: ceph}
+            exp_annotations:
+              summary: 'The exporters cannot log in to Ceph'
+              description: 'On most nodes, the exporter has no working Ceph key, ceph.conf or librados. Ceph itself may work. Run quorate check --all.'
+              runbook_url: 'https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md'
+    promql_expr_test:
+      - {expr: 'quorate:ceph_no_login', eval_time: 10m, exp_samples: []}
   - name: 'two of three exporters do not reach the monitors'
     interval: 1m
     input_series:

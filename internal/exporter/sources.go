@@ -91,7 +91,7 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 				return status
 			})
 		}
-		s.Loop(c.Run)
+		s.Loop(func(ctx context.Context) error { return c.Run(ctx, f.cephFlagErrors()...) })
 	}
 	if on("network") && (m.Node || Exists(f.CorosyncConf)) && Exists(netClass) {
 		f.openNetwork(s, root, m, log.With("component", "network"))
@@ -129,6 +129,19 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 		f.openFaults(ctx, s, root, log.With("component", "faults"))
 	}
 	return s, nil
+}
+
+// cephFlagErrors returns the errors of Ceph that show a wrong flag, and so end the exporter at its start. All others, such as a
+// refused key, can appear at any boot, and must not end the monitoring of quorum and HA.
+func (f *Config) cephFlagErrors() []ceph.Kind {
+	kinds := []ceph.Kind{ceph.ErrNotBuilt} // without cgo, only a flag turns the collector on
+	if f.Ceph.ConfGiven {
+		kinds = append(kinds, ceph.ErrConf)
+	}
+	if f.Ceph.Keyring != "" {
+		kinds = append(kinds, ceph.ErrKeyring)
+	}
+	return kinds
 }
 
 func (f *Config) openLinks(s *Sources, root *privsep.Client, log *slog.Logger) {

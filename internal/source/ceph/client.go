@@ -65,21 +65,22 @@ func New(access func(context.Context) (Access, error), log *slog.Logger) *Client
 func (c *Client) Stats() []*source.Stats { return []*source.Stats{c.mon, c.mgr} }
 
 // Run keeps a connection until ctx ends. It connects again if the monitors do not answer: a connection of librados
-// never uses a new key or new addresses of monitors. If the first attempt shows that the configuration is wrong, Run
-// returns the error.
-func (c *Client) Run(ctx context.Context) error {
-	firstAttempt := sync.OnceFunc(func() { close(c.tried) })
+// never uses a new key or new addresses of monitors. If the first attempt fails with one of the fatal kinds, Run
+// returns the error. After all other errors, it tries again.
+func (c *Client) Run(ctx context.Context, fatal ...Kind) error {
 	logged := ""
-	for ctx.Err() == nil {
+	for first := true; ctx.Err() == nil; first = false {
 		conn, err := c.connect(ctx)
 		c.mu.Lock()
 		c.conn, c.err = conn, err
 		c.mu.Unlock()
-		firstAttempt()
-		if text := fmt.Sprint(err); text != logged && !errors.Is(err, ErrNotConfigured) {
-			if logged == "" && fatal(err) {
+		if first {
+			close(c.tried)
+			if isAny(err, fatal) {
 				return err
 			}
+		}
+		if text := fmt.Sprint(err); text != logged && !errors.Is(err, ErrNotConfigured) {
 			logged = text
 			if err != nil {
 				c.log.Warn("cannot connect to Ceph", "reason", source.Reason(err), "err", err, "retry_after", retryPause)

@@ -303,7 +303,7 @@ func TestAnOutageFailsScrapesAtOnceAndEndsByItself(t *testing.T) {
 	})
 }
 
-func TestAWrongConfigurationAtTheStartEndsTheProgram(t *testing.T) {
+func TestOnlyAFatalKindInTheFirstAttemptEndsTheProgram(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
 		edit  func(*Client)
@@ -312,10 +312,22 @@ func TestAWrongConfigurationAtTheStartEndsTheProgram(t *testing.T) {
 	}{
 		{"refused", func(c *Client) {
 			c.dial = func(Access) (conn, error) { return nil, newError(ErrRefused, nil, "refused") }
-		}, ErrRefused, true},
+		}, ErrRefused, false},
+		{"no key", func(c *Client) {
+			c.access = func(context.Context) (Access, error) { return Access{}, ErrKeyring }
+		}, ErrKeyring, true},
+		{"no key for a Ceph that is installed later", func(c *Client) {
+			start := time.Now()
+			c.access = func(context.Context) (Access, error) {
+				if time.Since(start) < retryPause {
+					return Access{}, ErrNotConfigured
+				}
+				return Access{}, ErrKeyring
+			}
+		}, ErrKeyring, false},
 		{"wrong cluster", func(c *Client) {
 			c.access = func(context.Context) (Access, error) { return Access{FSID: "another"}, nil }
-		}, ErrWrongCluster, true},
+		}, ErrWrongCluster, false},
 		{"timeout", func(c *Client) {
 			c.dial = func(Access) (conn, error) { return nil, newError(ErrTimeout, nil, "no answer") }
 		}, ErrTimeout, false},
@@ -327,7 +339,7 @@ func TestAWrongConfigurationAtTheStartEndsTheProgram(t *testing.T) {
 				tt.edit(c)
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
-				if err := c.Run(ctx); errors.Is(err, tt.want) != tt.fatal {
+				if err := c.Run(ctx, ErrKeyring); errors.Is(err, tt.want) != tt.fatal {
 					t.Errorf("Run returned %v", err)
 				}
 				if _, err := read(t, c); !errors.Is(err, tt.want) {
@@ -336,6 +348,27 @@ func TestAWrongConfigurationAtTheStartEndsTheProgram(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAKeyThatIsRepairedAfterTheStartIsUsed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var repaired atomic.Bool
+		f := healthy()
+		c := connected(t, f, func(c *Client) {
+			c.dial = func(Access) (conn, error) {
+				if !repaired.Load() {
+					return nil, ErrRefused
+				}
+				return f, nil
+			}
+		})
+		if _, err := read(t, c); !errors.Is(err, ErrRefused) {
+			t.Fatalf("a scrape returns %v", err)
+		}
+		repaired.Store(true)
+		time.Sleep(2 * retryPause)
+		mustRead(t, c)
+	})
 }
 
 func TestCephThatAppearsLaterIsRead(t *testing.T) {

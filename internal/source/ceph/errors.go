@@ -57,10 +57,9 @@ func newError(k Kind, cause error, format string, args ...any) *Error {
 	return &Error{Kind: k, Msg: fmt.Sprintf(format, args...), Err: cause}
 }
 
-// fatal returns whether err stays until the configuration is changed.
-func fatal(err error) bool {
-	return slices.ContainsFunc([]Kind{ErrNotBuilt, ErrConf, ErrKeyring, ErrRefused, ErrWrongCluster},
-		func(k Kind) bool { return errors.Is(err, k) })
+// isAny returns whether err has one of the kinds.
+func isAny(err error, kinds []Kind) bool {
+	return slices.ContainsFunc(kinds, func(k Kind) bool { return errors.Is(err, k) })
 }
 
 // commandError is the error of a command that the cluster did not execute. info is its message.
