@@ -98,7 +98,7 @@ type mgrReader struct {
 	state     clusterState
 	usage     recent[Usage]
 	latencies recent[osdPerf]
-	osdUsage  recent[struct{ Nodes []OSDUsage }]
+	osdUsage  settling[struct{ Nodes []OSDUsage }]
 	rates     recent[[]PoolRates]
 	repairs   recent[poolDump]
 }
@@ -151,7 +151,7 @@ func (m *mgrReader) statistics(r *reading) (p MgrPart) {
 	if perf := m.latencies.get(r, Command{Prefix: "osd perf"}, shareTime); perf != nil {
 		p.Latencies = perf.Stats.OSDs
 	}
-	if df := m.osdUsage.get(r, Command{Prefix: "osd df"}, shareTime); df != nil {
+	if df := m.osdUsage.get(r, Command{Prefix: "osd df"}); df != nil {
 		p.OSDUsage = df.Nodes
 	}
 	maxAge := idleTime

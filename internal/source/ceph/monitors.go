@@ -155,7 +155,7 @@ type MDS struct {
 type monReader struct {
 	severities map[string]string // of all health checks since the start, by name
 	state      mapState
-	mgrStat    recent[mgrStat]
+	mgrStat    settling[mgrStat]
 	monMap     cached[MonMap]
 	mgrMap     cached[MgrMap]
 	osdMap     cached[OSDMap]
@@ -207,10 +207,10 @@ func (m *monReader) read(c Commander) (MonPart, error) {
 	})
 	if state := status.mapState(); state != m.state {
 		m.state = state
-		m.mgrStat = recent[mgrStat]{}
+		m.mgrStat = settling[mgrStat]{}
 	}
 	// `mgr dump` is large, because it has the options of all modules.
-	if current := m.mgrStat.get(r, Command{Prefix: "mgr stat"}, shareTime); current != nil {
+	if current := m.mgrStat.get(r, Command{Prefix: "mgr stat"}); current != nil {
 		p.MgrMap = m.mgrMap.get(r, [2]measured.Number{current.Epoch}, func() *MgrMap {
 			v := get[MgrMap](r, Command{Prefix: "mgr dump"})
 			if v != nil {

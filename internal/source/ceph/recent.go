@@ -9,7 +9,7 @@ const (
 	// shareTime is below the scrape interval of 15 s, so one pager never gets an answer twice. It is above two thirds of the
 	// interval, so three pagers need one answer in each interval, whatever their phases.
 	shareTime = 12 * time.Second
-	// idleTime is for the numbers of recovery and repair, which seldom change without a change in `pg stat`.
+	// idleTime is for answers that change seldom or slowly while `status` and `pg stat` stay the same.
 	idleTime = 57 * time.Second
 	// mapTime is for the maps. A monitor can report a new election before it has stored the new metadata of the monitors.
 	mapTime = 15 * time.Minute
@@ -28,4 +28,22 @@ func (a *recent[T]) get(r *reading, c Command, maxAge time.Duration) *T {
 		a.answer = get[T](r, c)
 	}
 	return a.answer
+}
+
+// A settling is the last answer to a command whose result changes quickly only after a change of the cluster: a new OSD, for
+// example, reports its size some seconds after it is up. Its owner resets it at each such change.
+type settling[T any] struct {
+	firstAt time.Time
+	last    recent[T]
+}
+
+// get shares an answer for shareTime at first, and for idleTime after the cluster has not changed for that long.
+func (a *settling[T]) get(r *reading, c Command) *T {
+	if a.firstAt.IsZero() {
+		a.firstAt = time.Now()
+	}
+	if time.Since(a.firstAt) < idleTime {
+		return a.last.get(r, c, shareTime)
+	}
+	return a.last.get(r, c, idleTime)
 }

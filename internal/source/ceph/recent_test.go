@@ -20,8 +20,8 @@ func mustRead(t *testing.T, c *Client) Snapshot {
 func TestThreePagersShareStatisticsAtAnyPhase(t *testing.T) {
 	want := map[string]int{
 		"status": 12, "pg stat": 12,
-		"mgr stat": 4, "df": 4, "osd perf": 4, "osd df": 4,
-		"osd pool stats": 1, "pg dump pools": 1,
+		"df": 4, "osd perf": 4,
+		"mgr stat": 1, "osd df": 1, "osd pool stats": 1, "pg dump pools": 1,
 	}
 	for first := range 15 {
 		for second := range 15 - first {
@@ -67,6 +67,23 @@ func TestAChangeOfTheClusterEndsTheSharing(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestTheSizeOfANewOSDIsSeenInTheNextInterval(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := healthy()
+		c := connected(t, f)
+		mustRead(t, c)
+		time.Sleep(time.Hour)
+		f.edit(t, "status", `"osdmap":{"epoch":27`, `"osdmap":{"epoch":28`)
+		f.text("osd df", `{"nodes":[{"id":0,"kb":0,"status":"up"}]}`)
+		mustRead(t, c)
+		f.text("osd df", `{"nodes":[{"id":0,"kb":4,"status":"up"}]}`)
+		time.Sleep(shareTime)
+		if size := mustRead(t, c).Mgr.OSDUsage[0].KB; size != 4 {
+			t.Errorf("the size is %v kB", size)
+		}
+	})
 }
 
 func TestNothingIsSharedAfterItsSourceHasFailed(t *testing.T) {
