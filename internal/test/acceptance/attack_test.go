@@ -373,7 +373,10 @@ func (x *exporter) wholePage(t *testing.T, page string) {
 }
 
 // memoryMiB is what both processes of the exporter take, with their part of what they share.
-func (x *exporter) memoryMiB(t *testing.T) (sum float64) {
+func (x *exporter) memoryMiB(t *testing.T) float64 { return x.rollupMiB(t, "Pss") }
+
+// rollupMiB adds a field of smaps_rollup for both processes.
+func (x *exporter) rollupMiB(t *testing.T, field string) (sum float64) {
 	for _, pid := range x.pids(t) {
 		text, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "smaps_rollup"))
 		if err != nil {
@@ -381,7 +384,7 @@ func (x *exporter) memoryMiB(t *testing.T) (sum float64) {
 			return 0
 		}
 		for line := range strings.Lines(string(text)) {
-			if rest, is := strings.CutPrefix(line, "Pss:"); is {
+			if rest, is := strings.CutPrefix(line, field+":"); is {
 				kib, _ := strconv.ParseFloat(strings.Fields(rest)[0], 64)
 				sum += kib / 1024
 			}

@@ -18,12 +18,15 @@ import (
 type cephCost struct {
 	logMB, logLines float64 // a day, on each monitor
 	pss, private    float64 // MiB of one exporter
+	files           float64 // the part of pss that is mapped from files
 }
 
 const (
-	auditLimit = `An exporter causes 16 lines in 15 s, and the goal allows 5. 9 are for the status and the totals of the PGs in each
-scrape: only a new answer shows that the monitors and the manager work. One reading for all pagers would still cause 10.`
-	memoryLimit = `Half of it is pages of the program and its libraries, which the kernel can drop. The next row has the rest.`
+	auditLimit = `An exporter causes 55 lines in a minute, and the goal allows 19. Ceph logs each command, and one for the manager twice.
+36 are for "status" and "pg stat" in each of 12 scrapes: only a new answer shows that the monitors and the manager work.
+12 are for the I/O of pools and the latencies, every 15 s. 7 are for four commands that are sent once a minute.`
+	memoryLimit = `The next row is page cache, which the kernel can drop. It maps about three quarters of the program, which has all commands.
+Of the rest, the two Go heaps take 13 MiB, the two Go runtimes 6, librados 4 and the buffers of corosync 1.`
 )
 
 // ceph measures a cluster of three nodes with real Ceph, 30 guests and three pagers.
@@ -39,6 +42,7 @@ func (b *bench) ceph(t *testing.T) {
 	costRow{"Ceph's audit log, three pagers", "%.1f MB/day", c.last.logMB, c.now.logMB}.limitedBy(auditLimit).printFraction(8)
 	costRow{"  lines a day", "%.0f", c.last.logLines, c.now.logLines}.print()
 	costRow{"one exporter with Ceph, PSS", "%.1f MiB", c.last.pss, c.now.pss}.limitedBy(memoryLimit).printAtMost(39)
+	costRow{"  of it, pages of the program and its libraries", "%.1f MiB", c.last.files, c.now.files}.print()
 	costRow{"  private memory", "%.1f MiB", c.last.private, c.now.private}.print()
 }
 
@@ -75,7 +79,7 @@ func measureWithCeph(t *testing.T, l *lab.Lab, r release, guests int, span time.
 			x.mustScrape(t, "/ceph?"+copies, ofCeph)
 		}
 	}
-	asPagers(betweenPagers, scrape) // the commands of the start reach the log
+	asPagers(time.Minute, scrape) // an exporter sends more commands in its first minute
 	connections := corosyncConnections(t, all[0])
 	linesBefore, bytesBefore := auditLog(t, l)
 	asPagers(span, scrape)
@@ -93,6 +97,7 @@ func measureWithCeph(t *testing.T, l *lab.Lab, r release, guests int, span time.
 	stop(all[1:]) // a node has one exporter, which shares the pages of its program with no other
 	held := all[0].footprint(t)
 	cost.pss = held.memoryMiB
+	cost.files = all[0].rollupMiB(t, "Pss_File")
 	cost.private = held.privateMiB
 	return cost
 }
