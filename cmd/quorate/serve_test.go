@@ -127,6 +127,21 @@ func TestItStartsAnswersAndEndsWhileEveryFileHangs(t *testing.T) {
 	}
 }
 
+func TestItKeepsRunningWithoutACephKey(t *testing.T) {
+	if !withCgo {
+		t.Skip("the collector of Ceph needs cgo")
+	}
+	dir := t.TempDir()
+	if err := os.WriteFile(dir+"/ceph.conf", []byte("[global]\nkeyfile = "+dir+"/none\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p := start(t, "--ceph.config="+dir+"/ceph.conf", "--pve.etc="+dir+"/none", "--corosync.config="+dir+"/none")
+	if text := p.get(t, "/metrics"); !strings.Contains(text, `quorate_source_up{source="ceph"} 0`) {
+		t.Errorf("the source ceph is not down:\n%s", text)
+	}
+	p.end(t)
+}
+
 func TestItEndsWhileItStarts(t *testing.T) {
 	dir := t.TempDir()
 	web := hanging(t, dir+"/web.yml") // without which it may not listen
