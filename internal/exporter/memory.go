@@ -43,9 +43,9 @@ func limitGrowth(percent int) {
 	}
 }
 
-// mostCores limits the cores that run Go code at the same time. The runtime keeps caches and threads for each of them, which take
-// 10 MiB on a node with 64 cores. A call that hangs in the kernel or in a C library does not count.
-const mostCores = 4
+// mostCores limits the cores that run Go code at the same time. The runtime keeps caches and threads for each of them, so 4 cores
+// take 2 MiB more than 2. A call that hangs in the kernel or in a C library does not count.
+const mostCores = 2
 
 // limitCores sets the limit for this process and for those that it starts, unless the user has set one.
 func limitCores() {

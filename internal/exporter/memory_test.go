@@ -38,13 +38,13 @@ func TestTheMemoryLimitFollowsTheSizeOfTheCluster(t *testing.T) {
 	}
 }
 
-func TestTheExporterUsesFourCoresUnlessTheUserSetsANumber(t *testing.T) {
+func TestTheExporterUsesTwoCoresUnlessTheUserSetsANumber(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
 	for _, c := range []struct {
 		cores, want  int
 		env, wantEnv string
 	}{
-		{cores: 64, want: 4, wantEnv: "4"},
+		{cores: 64, want: 2, wantEnv: "2"},
 		{cores: 2, want: 2},
 		{cores: 16, env: "16", want: 16, wantEnv: "16"},
 	} {

@@ -47,6 +47,11 @@ func connectHandle(h handle, a Access) error {
 		{"mon_client_ping_timeout", "2"},
 		{"mon_client_hunt_interval", "1"},
 		{"mon_client_hunt_interval_max_multiple", "1"},
+		{"ms_async_op_threads", "1"}, // instead of three, each with its own buffers
+		// librados keeps the last debug lines in memory, also without a log file.
+		{"debug_auth", "0/0"},
+		{"debug_monc", "0/0"},
+		{"debug_rados", "0/0"},
 		{"log_to_stderr", "false"},
 		{"err_to_stderr", "false"},
 		{"admin_socket", ""},
