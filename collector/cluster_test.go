@@ -9,6 +9,8 @@ import (
 
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/cluster"
 )
 
 func TestGuestsThatCrashed(t *testing.T) {
@@ -46,6 +48,31 @@ pve_up{id="qemu/100"} 0
 		}
 		if s := NewFacts(slices.Collect(maps.Values(families))).ClusterState(now); len(s.Crashed) != tt.want {
 			t.Errorf("%s: %v, nodes %+v", tt.name, s.Crashed, s.Nodes)
+		}
+	}
+}
+
+func TestARefusedCephKeyIsNoOutageOfTheMonitors(t *testing.T) {
+	const (
+		down     = `quorate_source_up{source="ceph"} 0` + "\n"
+		refused  = `quorate_source_request_errors_total{source="ceph",reason="refused"} 3` + "\n"
+		timeouts = `quorate_source_request_errors_total{source="ceph",reason="timeout"} `
+	)
+	for text, outage := range map[string]bool{
+		down:                              true,
+		down + refused + timeouts + "0\n": false,
+		down + refused + timeouts + "1\n": true,
+	} {
+		parser := expfmt.NewTextParser(model.LegacyValidation)
+		families, err := parser.TextToMetricFamilies(strings.NewReader(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := NewFacts(slices.Collect(maps.Values(families))).ClusterState(time.Unix(0, 0))
+		silent := s.Ceph != nil && s.Ceph.Silent
+		unknown := s.Unread[cluster.PartCeph] != nil
+		if silent != outage || unknown == outage {
+			t.Errorf("%sgot %+v and %v", text, s.Ceph, s.Unread)
 		}
 	}
 }
