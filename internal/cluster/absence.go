@@ -104,12 +104,12 @@ const (
 	reportsLag = time.Minute
 )
 
-// PrecedesLoss reports whether an answer of a node can be from before its loss. It is false if one of the times is zero.
+// PrecedesLoss reports whether an answer of a node can be from before its loss. It can if one of the times is unknown.
 func PrecedesLoss(answer, loss time.Time) bool {
-	return !answer.IsZero() && answer.Before(loss.Add(lossPrecision))
+	return answer.IsZero() || loss.IsZero() || answer.Before(loss.Add(lossPrecision))
 }
 
-// hasOldAnswer reports whether a lost node counts as reachable only because of answers from before its loss.
+// hasOldAnswer reports whether a lost node counts as reachable only because of answers that can be from before its loss.
 func (s State) hasOldAnswer(p NetworkPeer) bool {
 	node, _ := s.Node(p.Node)
 	return !node.Online && !p.Unreachable && PrecedesLoss(p.Answered, cmp.Or(s.absence(p.Node).Since, s.RingChanged))

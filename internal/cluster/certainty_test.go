@@ -149,3 +149,18 @@ func TestTheCephLinkOfALostNodeIsUpOnlyAfterANewAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestTheCephLinkOfALostNodeIsUnknownWithoutBothTimes(t *testing.T) {
+	s := named()
+	powerOff(&s, "pve3", 13*time.Second)
+	for name, tt := range map[string]struct{ answer, loss time.Time }{
+		"the answer": {loss: s.At.Add(-13 * time.Second)},
+		"the loss":   {answer: s.At.Add(-14 * time.Second)},
+	} {
+		s.Absences = []Absence{{Node: "pve3", Since: tt.loss}}
+		own := Network{Node: "pve1", Name: CephPublicNetwork, Peers: []NetworkPeer{{Node: "pve3", Answered: tt.answer}}}
+		if got := s.CephNetworkCondition(own, "pve3", nil).Text; got != "unknown" {
+			t.Errorf("without the time of %s: got %q", name, got)
+		}
+	}
+}

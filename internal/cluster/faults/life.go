@@ -69,11 +69,33 @@ func (r Reading) lifeOnCephNetwork(node string) cluster.Life {
 	return inCeph
 }
 
+// noteOffline notes when each node was first read as offline.
+func (t *Tracker) noteOffline(s cluster.State) {
+	if s.Nodes == nil {
+		return
+	}
+	at := map[string]time.Time{}
+	for _, n := range s.Nodes {
+		if !n.Online {
+			at[n.Name] = cmp.Or(t.offlineAt[n.Name], s.At)
+		}
+	}
+	t.offlineAt = at
+}
+
+// leftBy returns when a node has left the cluster. If that was not seen, it returns a time at which the node was already gone.
+func (t *Tracker) leftBy(a cluster.Absence, now time.Time) time.Time {
+	if !t.watchesRing(now) { // the last known change of the ring can be older than the loss
+		return t.offlineAt[a.Node]
+	}
+	return cmp.Or(a.Since, t.memory.RingChanged, t.offlineAt[a.Node])
+}
+
 // lifeOf returns whether a node outside of the cluster still runs. It counts as dead only if it fell silent on all networks together.
 // One that has lost them one after the other can have two broken networks.
 func (t *Tracker) lifeOf(a cluster.Absence, r Reading) cluster.Life {
 	life := r.lifeOnCephNetwork(a.Node)
-	left := cmp.Or(a.Since, t.memory.RingChanged)
+	left := t.leftBy(a, r.State.At)
 	silentAfter := t.memory.Silent[a.Node].Sub(a.Since)
 	switch {
 	case life == cluster.Alive && r.Probes[a.Node] && !cluster.PrecedesLoss(r.Answered[a.Node], left):

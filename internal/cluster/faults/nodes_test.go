@@ -98,7 +98,7 @@ func TestProbesAndCephShowWhetherANodeRuns(t *testing.T) {
 		steps
 		want cluster.Life
 	}{
-		"it is cut off":                     {steps{probes(true, true), osd(true), leave}, cluster.Alive},
+		"its answer has no time":            {steps{probes(true, true), osd(true), leave}, ""},
 		"it answered before its loss":       {steps{probes(true, true), osd(true), answer, leave}, ""},
 		"it answered after its loss":        {steps{probes(true, true), leave, wait, answer}, cluster.Alive},
 		"Ceph has not noticed its death":    {steps{probes(true, false), osd(true), leave}, cluster.Dead},
@@ -121,6 +121,27 @@ func TestProbesAndCephShowWhetherANodeRuns(t *testing.T) {
 		n.run(time.Second)
 		if got := n.facts.Absences[0].Life; got != tt.want {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}
+
+func TestWithoutCorosyncASignOfLifeMustBeNewerThanTheLoss(t *testing.T) {
+	for _, sign := range []string{"probes", "Ceph"} {
+		n := newNode(t)
+		lifeAfter := func(d time.Duration) cluster.Life {
+			now := n.now.Add(time.Hour + d)
+			nodes := []cluster.Node{{Name: "pve1", Online: true}, {Name: "pve2", Online: true}, {Name: "pve3"}}
+			r := Reading{State: cluster.State{At: now, Reader: "pve1", Quorate: new(true), Nodes: nodes}}
+			if sign == "Ceph" {
+				r.State.Ceph = &cluster.Ceph{OSDs: []pve.OSD{{Node: "pve3", Up: true}}}
+			} else {
+				r.Probes = map[string]bool{"pve3": true}
+				r.Answered = map[string]time.Time{"pve3": now.Add(-10 * time.Second)}
+			}
+			return n.tracker.Observe(r).Absences[0].Life
+		}
+		if first, later := lifeAfter(0), lifeAfter(90*time.Second); first != "" || later != cluster.Alive {
+			t.Errorf("%s: got %q at the loss, and %q later", sign, first, later)
 		}
 	}
 }

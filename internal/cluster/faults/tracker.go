@@ -32,6 +32,7 @@ type Tracker struct {
 	tokenLostAt time.Time                 // the last sign of a lost token
 	stalledAt   time.Time                 // the last token before that loss
 	onlineSince map[string]time.Time      // of the nodes with quorum, while this one has it
+	offlineAt   map[string]time.Time      // the first reading in which a node was offline
 	backupAt    map[pve.GuestID]time.Time // of the guests that have the lock of a backup, or have just had it
 	parts       partWatch
 }
@@ -125,6 +126,7 @@ func (t *Tracker) Observe(r Reading) Facts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.noteOnline(r.State)
+	t.noteOffline(r.State)
 	t.noteSilence(r)
 	t.observeGuests(r)
 	t.correctDepartures(r.Agents)

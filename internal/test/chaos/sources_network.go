@@ -21,7 +21,11 @@ func (v viewpoint) networkState(context.Context) (collector.NetworkState, error)
 	v.addCephPorts(&s.Ports)
 	for _, peer := range v.members() {
 		if peer != v.self && peer.id <= v.shape.nodes { // a node that is added gets no daemons
-			s.Peers = append(s.Peers, linkprobe.Reached{Network: cluster.CephPublicNetwork, Peer: peer.name, Reach: v.reach(peer)})
+			path := linkprobe.Reached{Network: cluster.CephPublicNetwork, Peer: peer.name, Reach: v.reach(peer)}
+			if path.Reach != linkprobe.Unreachable {
+				path.Answered = v.clock(v.now)
+			}
+			s.Peers = append(s.Peers, path)
 		}
 	}
 	return s, nil
