@@ -172,6 +172,7 @@ func (t *truth) observe() {
 	for _, c := range w.conditions {
 		t.addIf(c.kind != migrationStalls || c.guest.lock == "migrate", c)
 	}
+	t.observeManager()
 	t.observeCluster()
 	t.observeNetwork()
 	for _, n := range w.members() {
@@ -251,6 +252,12 @@ func (n *node) lost() string {
 }
 
 func (n *node) missing() bool { return n.lost() != "" || n.overdue }
+
+// observeManager continues the trouble of a dead HA manager after its repair, until a node has quorum and the lock of the master.
+func (t *truth) observeManager() {
+	w := t.world
+	t.addIf(t.has(tick, managerDead) && !w.has(managerDead) && !w.masterWorks, subject{kind: managerDead})
+}
 
 func (t *truth) observeCluster() {
 	w := t.world
