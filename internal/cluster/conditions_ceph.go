@@ -22,7 +22,7 @@ func (s State) PoolCondition(pgs PoolPGs) Condition {
 		return Condition{Critical, "an OSD in Ceph is full"}
 	case pgs.Degraded > 0:
 		return Condition{Warning, "too few copies"}
-	case pgs.Unknown > 0 || s.hasUnreachedOSD():
+	case pgs.Unknown > 0 || s.HasUnreachedOSD():
 		return Condition{Unknown, "unknown"}
 	case k.raises("POOL_FULL"):
 		return Condition{Unknown, "may be full"}
@@ -36,9 +36,9 @@ func (s State) PoolCondition(pgs PoolPGs) Condition {
 	return Condition{OK, "active"}
 }
 
-// hasUnreachedOSD reports whether Ceph counts an OSD of an offline node as up, as in the first seconds after the loss.
-func (s State) hasUnreachedOSD() bool {
-	return slices.ContainsFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.Up && s.isOffline(o.Node) })
+// HasUnreachedOSD reports whether Ceph counts an OSD of an offline node as up, as in the first seconds after the loss.
+func (s State) HasUnreachedOSD() bool {
+	return s.Ceph.Runs() && slices.ContainsFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.Up && s.isOffline(o.Node) })
 }
 
 // CephNetworkCondition returns the state of a node on a network of Ceph. own is that network on Reader, and problems are those of the

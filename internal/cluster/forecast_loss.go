@@ -70,10 +70,6 @@ func (c *Ceph) RebuildsAfter(f Failure) []Rebuild {
 func (f *forecaster) loss(failure Failure) Loss {
 	l := Loss{Node: failure.String(), Guests: f.guests(failure.Nodes)}
 	l.Reasons, l.Unknown = f.clusterLoss(failure, slices.ContainsFunc(l.Guests, func(g GuestForecast) bool { return g.HA }))
-	// Ceph needs about 20 s to notice a lost node. Until then, its answer relies on copies that may be gone.
-	if l.Unknown == "" && len(l.Reasons) == 0 && f.Ceph.Runs() && f.hasUnreachedOSD() {
-		l.Unknown = "Ceph still counts the OSDs of an offline node as up"
-	}
 	for i := range l.Reasons {
 		l.Reasons[i].Subject = l.Node
 		l.Reasons[i].Accepted = f.accepts(l.Reasons[i].Code, l.Node)

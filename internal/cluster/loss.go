@@ -73,6 +73,10 @@ func (s State) clusterLoss(f Failure, hasHAGuests bool) (reasons []Problem, unkn
 	if n, silent := s.silentNode(); silent && unknown == "" && len(s.HA.Services) > 0 {
 		unknown = n.silence()
 	}
+	// Ceph needs about 20 s to notice a lost node. Until then, its answer relies on copies that may be gone.
+	if unknown == "" && s.HasUnreachedOSD() {
+		unknown = "Ceph still counts the OSDs of an offline node as up"
+	}
 	return reasons, unknown
 }
 

@@ -154,7 +154,7 @@ func (s State) cephTile(problems []Problem) Tile {
 	if k.NoPGs || k.UnknownPGs > 0 {
 		t.Severity = Worst(t.Severity, Unknown)
 	}
-	if s.hasUnreachedOSD() {
+	if s.HasUnreachedOSD() {
 		t.Severity = Worst(t.Severity, Unknown)
 		t.Lines = append(t.Lines, Line{Unknown, "OSDs", "some are up for Ceph, but their node is not reached"})
 	}

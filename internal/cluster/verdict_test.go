@@ -465,6 +465,13 @@ func TestASecondLossIsUnknownUntilCephHasNoticedTheFirst(t *testing.T) {
 	if got, want := s.Loss("pve2").Unknown, "Ceph still counts the OSDs of an offline node as up"; got != want {
 		t.Errorf("just after the loss of pve5: got %q, want %q", got, want)
 	}
+	if planned, all := s.PlannedLoss("pve2").Unknown, s.ClusterUnknown("pve2"); planned != s.Loss("pve2").Unknown || all != planned {
+		t.Errorf("PlannedLoss has %q, and ClusterUnknown %q", planned, all)
+	}
+	s.Ceph.Needed["pve1"] = true
+	if got := s.Loss("pve1"); got.AlsoUnknown == "" {
+		t.Errorf("a reason that users can accept hides what is unknown: %+v", got)
+	}
 	s.Ceph.OSDs[3].Up = false
 	if got := s.Loss("pve2"); got.Unknown != "" || len(got.Reasons) > 0 {
 		t.Errorf("Ceph has noticed the loss, and does not need pve2: got %+v", got)

@@ -8,10 +8,12 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
 )
 
 // ReadNeeded asks Ceph whether all OSDs of a node can stop.
@@ -27,6 +29,26 @@ func (c *Cluster) ReadNeeded(ctx context.Context, ceph *cluster.Ceph, node strin
 		ceph.Needed[node] = needed != ""
 	}
 	return err
+}
+
+// osdDownLimit is the time in which Ceph marks the OSDs of a dead node down.
+const osdDownLimit = time.Minute
+
+// WaitLostOSDs waits until Ceph has marked the OSDs of offline nodes down, and returns the newest state. It waits only if offline nodes
+// are accepted. If the OSDs stay up, that is no error: LossReasons reports it.
+func (c *Cluster) WaitLostOSDs(ctx context.Context, s cluster.State, accept []string) (cluster.State, error) {
+	if !s.HasUnreachedOSD() || !slices.Contains(accept, cluster.AcceptNodes) {
+		return s, nil
+	}
+	areDown := func(_ context.Context, now cluster.State) (bool, string, error) {
+		s = now
+		return !s.HasUnreachedOSD(), "they still count as up", nil
+	}
+	err := c.WaitState(ctx, "Ceph to mark the OSDs of an offline node down", PollEvery, osdDownLimit, areDown)
+	if errors.Is(err, wait.ErrTimeout) {
+		return s, nil
+	}
+	return s, err
 }
 
 // Exit codes of `ceph osd ok-to-stop` if the OSDs cannot stop.

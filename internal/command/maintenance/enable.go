@@ -23,6 +23,8 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 	defer unlock()
 	if m.Force {
 		m.Accept = operation.Acceptable()
+	} else if s, err = c.WaitLostOSDs(ctx, s, m.Accept); err != nil {
+		return nil, err
 	}
 	began := c.Clock.Now()
 	e := &enableRun{c: c, s: s, m: m, log: c.Log("maintenance"), report: &Report{Cluster: c.Name, Node: m.Node, On: true, guests: s.Guests}}

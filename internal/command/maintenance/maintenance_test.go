@@ -8,7 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 )
@@ -222,5 +224,29 @@ func TestMaintenanceNoWait(t *testing.T) {
 	}
 	if !strings.Contains(strings.Join(r.Stay, ""), "not under HA: vm:200 (build) with 2.0 GiB") {
 		t.Errorf("%q", r.Stay)
+	}
+}
+
+func TestMaintenanceWaitsUntilCephHasNoticedALostNode(t *testing.T) {
+	for _, notices := range []bool{true, false} {
+		l := operatelab.New(t, pvesim.V92, func(o *pvesim.Options) { o.Machines = make([]pvesim.Machine, 5) })
+		l.SetOSDFlags("nodown")
+		l.LoseNode(5)
+		if notices {
+			if err := l.Cluster.Nodes.API("pve1").Do(t.Context(), "PUT", "/cluster/ceph/flags/nodown", pve.Params{"value": false}, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if !l.State().HasUnreachedOSD() {
+			t.Fatal("Ceph has noticed the loss already")
+		}
+		_, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2", Accept: []string{cluster.AcceptNodes}})
+		want := "Ceph still counts the OSDs of an offline node as up"
+		if notices {
+			want = "OSD_DOWN"
+		}
+		if _, refused := errors.AsType[*operation.RefusedError](err); !refused || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want a refusal with %q", err, want)
+		}
 	}
 }

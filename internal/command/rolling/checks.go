@@ -23,6 +23,9 @@ func (r *rollingRun) checkAll(ctx context.Context) error {
 		return err
 	}
 	log := r.c.Log("rolling-update")
+	if s, err = r.c.ShownIn(log, "").WaitLostOSDs(ctx, s, r.update.Accept); err != nil {
+		return err
+	}
 	failures := refreshAll(ctx, r.c, s, r.left)
 	var refused operation.RefusedError
 	var blocked []string
