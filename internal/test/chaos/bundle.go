@@ -104,7 +104,7 @@ func (b *bundle) pagerFiles(guests int) (map[string][]byte, error) {
 	return all, err
 }
 
-// read takes flags from the units, or from the comment of the example. Other flags have the defaults of the programs.
+// read takes flags from the units. Other flags have the defaults of the programs, as do all flags of a user's own Prometheus.
 func (s *settings) read(files map[string][]byte) (err error) {
 	if s.jobs, err = readJobs(files["prometheus.yml"]); err != nil {
 		return err
@@ -112,7 +112,7 @@ func (s *settings) read(files map[string][]byte) (err error) {
 	if err := yaml.Unmarshal(files["alertmanager.yml"], &s.routing); err != nil {
 		return fmt.Errorf("alertmanager.yml: %w", err)
 	}
-	units := string(files[pager.PrometheusUnit]) + string(files[pager.AlertmanagerUnit]) + string(files["prometheus.yml"])
+	units := string(files[pager.PrometheusUnit]) + string(files[pager.AlertmanagerUnit])
 	option := func(to *time.Duration, name, text string) (err error) {
 		if found := regexp.MustCompile("--" + name + `=(\w+)`).FindStringSubmatch(units); found != nil {
 			text = found[1]
