@@ -88,15 +88,15 @@ func HASpec() Spec {
 			m.addCounts(haFences, v.Counts.Fences)
 			m.addCounts(haFailovers, v.Counts.Failovers)
 			m.addCounts(haFailoversFailed, v.Counts.Failed)
-			for id, d := range v.Counts.InProgress {
-				m.Add(haInProgress, d.Seconds(), id)
-			}
 			for _, l := range v.Counts.Late {
 				m.Add(haLate, float64(l.End.Unix()), l.ID, l.Node)
 			}
 			durations.add(m, v.Counts.Durations)
 			if err != nil {
 				return fmt.Errorf("HA: %w", err)
+			}
+			for id, d := range v.Counts.InProgress {
+				m.Add(haInProgress, d.Seconds(), id)
 			}
 			for _, c := range v.Counts.Conditions {
 				m.Add(haCondition, c.Lasted.Round(time.Second).Seconds(), string(c.Kind), c.ID, c.Node)

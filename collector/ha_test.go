@@ -175,7 +175,6 @@ func haLines(t *testing.T, s scraped) []string {
 func TestHAWithoutAnAnswerShowsCountersOnly(t *testing.T) {
 	gone := errors.New("pmxcfs does not answer")
 	counts := haExample().Counts
-	counts.InProgress = nil
 	got := haLines(t, scraped{t: t, collect: newHACollector(t, &haSource{watch.HAView{Counts: counts}, gone}), wantErr: gone})
 	for _, l := range got {
 		if !strings.Contains(l, "_total{") && !strings.HasPrefix(l, "pve_ha_failover_duration_seconds") {

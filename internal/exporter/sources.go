@@ -57,11 +57,12 @@ func call[T any](ctx context.Context, root *privsep.Client, r privsep.Request) (
 	return v, err
 }
 
-// remote returns the function that reads a source in the root process. The collector exports the status of the source.
+// remote returns the function that reads a source in the root process. The collector exports the status of the source,
+// and beside an error only counters and past events.
 func remote[T any](s *Sources, root *privsep.Client, collector, name string, r privsep.Request) func(context.Context) (T, error) {
 	source := privsep.NewRemote[T](root, name, r)
 	s.Statuses[collector] = append(s.Statuses[collector], source.Status)
-	return source.Read
+	return source.ReadOrLast
 }
 
 // hwmon has a folder for each chip with sensors.
@@ -103,7 +104,7 @@ func (f *Config) Open(ctx context.Context, root *privsep.Client, on func(collect
 		s.Disks = privsep.NewRemote[[]hardware.Disk](root, "smartctl", readDisks).Read
 	}
 	if m.Boot {
-		s.Boot = privsep.NewRemote[bootwatch.View](root, "journal", readBoot).Read
+		s.Boot = privsep.NewRemote[bootwatch.View](root, "journal", readBoot).ReadOrLast
 	}
 	if m.Node { // also without TLS: only a 0 ends the alert
 		s.Certificate = privsep.NewRemote[collector.CertificateState](root, "certificate", readCertificate).Read

@@ -209,9 +209,9 @@ func NewRemote[T any](c *Client, name string, r Request) *Remote[T] {
 }
 
 // Read returns the current value of the source. Calls at the same time share the value, so it must not be changed. If
-// the root process does not answer, it returns an error and the last value, in which only counters are still valid.
+// the root process does not answer, it returns an error and the zero value.
 func (r *Remote[T]) Read(ctx context.Context) (T, error) {
-	v, err := r.calls.Do(ctx, func() (T, error) {
+	return r.calls.Do(ctx, func() (T, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), responseTime)
 		defer cancel()
 		v, s, err := Call[T](ctx, r.client, r.request)
@@ -222,6 +222,12 @@ func (r *Remote[T]) Read(ctx context.Context) (T, error) {
 		}
 		return v, err
 	})
+}
+
+// ReadOrLast is Read for a source with counters or past events. If the root process does not answer, it returns an error
+// and the last value, in which only those are still valid.
+func (r *Remote[T]) ReadOrLast(ctx context.Context) (T, error) {
+	v, err := r.Read(ctx)
 	if err != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()

@@ -202,7 +202,7 @@ func TestTheRootProcessEndsWithTheOther(t *testing.T) {
 	}
 }
 
-func TestARemoteKeepsItsLastValue(t *testing.T) {
+func TestARemoteReturnsItsLastValueOnlyOnRequest(t *testing.T) {
 	hang := make(chan struct{}, 1)
 	a, _ := halves(t, map[Request]Handler{1: {
 		Read: func(ctx context.Context) (any, error) {
@@ -221,7 +221,10 @@ func TestARemoteKeepsItsLastValue(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if v, err := r.Read(ctx); v != 42 || !errors.Is(err, context.DeadlineExceeded) {
+	if v, err := r.Read(ctx); v != 0 || !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("without a response: got %d, %v", v, err)
+	}
+	if v, err := r.ReadOrLast(ctx); v != 42 || !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("%d, %v", v, err)
 	}
 }
