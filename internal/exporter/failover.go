@@ -18,7 +18,7 @@ func (f *PVEConfig) failoverHandlers(all map[privsep.Request]privsep.Handler, no
 	files := &pve.FailoverFiles{}
 	config := handler("pmxcfs", pve.FromFiles(f.Etc, files.Read)) // never called concurrently
 	local := source.NewFlight[map[string]bool](source.NewStats("the needs of guests", nil), 0)
-	all[readFailoverStamp] = handler("pmxcfs", pve.FromFiles(f.Etc, pve.FailoverStamp()))
+	all[readFailoverStamp] = handler("pmxcfs", pve.FromFiles(f.Etc, pve.ReadFailoverStamp))
 	all[readFailoverConfig] = config
 	all[readLocalNeeds] = privsep.Handler{Read: func(ctx context.Context) (any, error) {
 		c, err := config.Read(ctx)

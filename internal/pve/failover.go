@@ -36,6 +36,8 @@ type FailoverConfig struct {
 	Complete bool
 	Accepted Accepted
 	Drills   Drills // nil if they are unknown
+	// Stamp is the result of ReadFailoverStamp for the files that were read. Only FailoverFiles sets it.
+	Stamp uint64
 }
 
 // IsShared reports whether all nodes that have the storage see the same content (PVE::Storage::Plugin).

@@ -3,7 +3,7 @@ package pve
 import (
 	"errors"
 	"fmt"
-	"hash/maphash"
+	"hash/fnv"
 	"io/fs"
 	"path"
 	"strings"
@@ -126,44 +126,59 @@ type listedGuest struct {
 
 const guestList = ".vmlist"
 
-// FailoverStamp returns a function whose result changes if the FailoverConfig in /etc/pve may have changed. It reads a fixed number of files.
-func FailoverStamp() func(etcPVE fs.FS) (uint64, error) {
-	seed := maphash.MakeSeed()
-	return func(etcPVE fs.FS) (uint64, error) {
-		var h maphash.Hash
-		h.SetSeed(seed)
-		for _, name := range append(FailoverFileNames(), guestList) {
-			text, err := ReadFileIfExists(etcPVE, name)
-			if err != nil {
-				return 0, err
-			}
-			_, _ = h.Write(text) // it never fails
-			_ = h.WriteByte(0)
+// failoverTexts are the files of FailoverFileNames, and the list of guests with the versions of their configurations.
+type failoverTexts struct {
+	started Int // of pmxcfs
+	files   map[string][]byte
+	guests  []byte
+}
+
+func readFailoverTexts(etcPVE fs.FS) (t failoverTexts, err error) {
+	t.started = readGuestsVersion(etcPVE).Started // first, so that a restart during the read causes another one
+	t.files = map[string][]byte{}
+	for _, name := range FailoverFileNames() {
+		if t.files[name], err = ReadFileIfExists(etcPVE, name); err != nil {
+			return t, err
 		}
-		maphash.WriteComparable(&h, readGuestsVersion(etcPVE).Started)
-		return h.Sum64(), nil
 	}
+	t.guests, err = ReadFile(etcPVE, guestList) // last, because without pmxcfs the other files only seem to be missing
+	return t, err
+}
+
+func (t failoverTexts) stamp() uint64 {
+	h := fnv.New64a() // its writes never fail
+	_, _ = fmt.Fprintln(h, t.started)
+	for _, name := range FailoverFileNames() {
+		_, _ = h.Write(t.files[name])
+		_, _ = h.Write([]byte{0})
+	}
+	_, _ = h.Write(t.guests)
+	return h.Sum64()
+}
+
+// ReadFailoverStamp returns a number that changes if the FailoverConfig in /etc/pve may have changed. It reads a fixed number of files.
+func ReadFailoverStamp(etcPVE fs.FS) (uint64, error) {
+	texts, err := readFailoverTexts(etcPVE)
+	if err != nil {
+		return 0, err
+	}
+	return texts.stamp(), nil
 }
 
 // Read reads the configuration. A guest that has just moved to another node can be missing.
 func (f *FailoverFiles) Read(etcPVE fs.FS) (FailoverConfig, error) {
-	started := readGuestsVersion(etcPVE).Started // first, so that a restart during the read causes another one
-	files := map[string]string{}
-	for _, name := range FailoverFileNames() {
-		text, err := ReadFileIfExists(etcPVE, name)
-		if err != nil {
-			return FailoverConfig{}, err
-		}
-		files[name] = string(text)
-	}
-	listed, err := readGuestList(etcPVE) // last, because without pmxcfs the other files only seem to be missing
+	texts, err := readFailoverTexts(etcPVE)
 	if err != nil {
 		return FailoverConfig{}, err
 	}
-	if started != f.started { // pmxcfs has restarted, and uses the same versions again
+	listed, err := parseGuestList(texts.guests)
+	if err != nil {
+		return FailoverConfig{}, err
+	}
+	if texts.started != f.started { // pmxcfs has restarted, and uses the same versions again
 		f.guests = nil
 	}
-	f.started = started
+	f.started = texts.started
 	current := make(map[listedGuest]GuestNeeds, len(listed))
 	needs := make(map[GuestID]GuestNeeds, len(listed))
 	for _, l := range listed {
@@ -182,14 +197,24 @@ func (f *FailoverFiles) Read(etcPVE fs.FS) (FailoverConfig, error) {
 		needs[GuestID{l.Type, int(l.VMID)}] = g
 	}
 	f.guests = current
-	return ParseFailoverConfig(files, needs), nil
+	files := map[string]string{}
+	for name, text := range texts.files {
+		files[name] = string(text)
+	}
+	config := ParseFailoverConfig(files, needs)
+	config.Stamp = texts.stamp()
+	return config, nil
 }
 
-func readGuestList(etcPVE fs.FS) (all []listedGuest, err error) {
+func readGuestList(etcPVE fs.FS) ([]listedGuest, error) {
 	text, err := ReadFile(etcPVE, guestList)
 	if err != nil {
 		return nil, err
 	}
+	return parseGuestList(text)
+}
+
+func parseGuestList(text []byte) (all []listedGuest, err error) {
 	var list struct {
 		IDs map[int64]listedGuest `json:"ids"`
 	}

@@ -68,7 +68,6 @@ func TestGuestFilesAreReadIfTheyMayHaveChanged(t *testing.T) {
 func TestTheForecastReadsAllGuestsAfterARestartOfPmxcfs(t *testing.T) {
 	files := fstest.MapFS{".vmlist": {Data: []byte(`{"version":2,"ids":{"100":{"node":"pve2","type":"qemu","version":2}}}`)}}
 	var cache FailoverFiles
-	stampOf := FailoverStamp()
 	var last uint64
 	for _, step := range []struct {
 		name, version, storage, want string
@@ -80,7 +79,7 @@ func TestTheForecastReadsAllGuestsAfterARestartOfPmxcfs(t *testing.T) {
 	} {
 		files[".version"] = &fstest.MapFile{Data: []byte(step.version)}
 		files["nodes/pve2/qemu-server/100.conf"] = &fstest.MapFile{Data: []byte("scsi0: " + step.storage + ":vm-100-disk-0\n")}
-		stamp, err := stampOf(files)
+		stamp, err := ReadFailoverStamp(files)
 		if err != nil || (stamp != last) != step.newStamp {
 			t.Errorf("%s: the stamp was %d and is %d, %v", step.name, last, stamp, err)
 		}

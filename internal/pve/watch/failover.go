@@ -18,14 +18,14 @@ const (
 	offersLimit    = 40 * time.Second
 	localLimit     = 5 * time.Second // a path can be on a mount that hangs
 	offersMaxAge   = offersInterval + 2*time.Minute
-	configInterval = 4 * time.Minute         // also with the same stamp: scrapes share a read, which can be older than the stamp
+	configInterval = 4 * time.Minute         // also with the same stamp: a read can miss a guest
 	offersPatience = 1500 * time.Millisecond // of a scrape that has no offers to its questions
 )
 
 // FailoverSources are the reads of a FailoverWatch.
 type FailoverSources struct {
 	Members func(context.Context) (pve.Members, error)
-	Stamp   func(context.Context) (uint64, error) // changes with the result of Config
+	Stamp   func(context.Context) (uint64, error) // the Stamp that a new Config would have
 	Config  func(context.Context) (pve.FailoverConfig, error)
 	// Local returns which needs this node has, of those that the API does not show, by their names.
 	Local func(context.Context) (map[string]bool, error)
@@ -41,7 +41,6 @@ type FailoverWatch struct {
 	asks chan offersRequest
 
 	mu        sync.Mutex
-	stamp     uint64
 	config    *pve.FailoverConfig // nil before the first read
 	configAt  time.Time
 	questions pve.Questions // of config
@@ -114,14 +113,15 @@ func (w *FailoverWatch) Failover(ctx context.Context) (*pve.Failover, error) {
 	return w.current(), nil
 }
 
-// readConfig reads the configuration if it may have changed.
+// readConfig reads the configuration if it may have changed. Scrapes share a read, which can be older than the stamp of one
+// of them. So the stamp in the configuration counts.
 func (w *FailoverWatch) readConfig(ctx context.Context) error {
 	stamp, err := w.src.Stamp(ctx)
 	if err != nil {
 		return err
 	}
 	w.mu.Lock()
-	same := w.config != nil && w.stamp == stamp && w.src.Now().Sub(w.configAt) < configInterval
+	same := w.config != nil && w.config.Stamp == stamp && w.src.Now().Sub(w.configAt) < configInterval
 	w.mu.Unlock()
 	if same {
 		return nil
@@ -132,7 +132,6 @@ func (w *FailoverWatch) readConfig(ctx context.Context) error {
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.stamp = stamp
 	w.config = &config
 	w.configAt = w.src.Now()
 	w.questions = config.Questions(nil)

@@ -56,11 +56,10 @@ func newFailoverWorld(t *testing.T, guests int) *failoverWorld {
 	w.bridges.Store(new(`[{"iface":"vmbr0","active":1}]`))
 	online := pve.Bool{V: true}
 	members := pve.Members{Node: "pve1", Quorate: true, Nodes: []pve.Member{{Name: "pve1", Online: online}, {Name: "pve2", Online: online}}}
-	stamp := pve.FailoverStamp()
 	var files pve.FailoverFiles
 	w.watch = NewFailoverWatch(FailoverSources{
 		Members: func(context.Context) (pve.Members, error) { return members, nil },
-		Stamp:   func(context.Context) (uint64, error) { return stamp(w) },
+		Stamp:   func(context.Context) (uint64, error) { return pve.ReadFailoverStamp(w) },
 		Config:  func(context.Context) (pve.FailoverConfig, error) { return files.Read(w) },
 		Local:   func(context.Context) (map[string]bool, error) { return nil, nil },
 		API:     w,
@@ -125,5 +124,22 @@ func TestOffersAreCurrentOrAbsent(t *testing.T) {
 		if f, err := w.watch.Failover(t.Context()); f != nil || err == nil {
 			t.Errorf("without pmxcfs: got %v, %v", f, err)
 		}
+	})
+}
+
+func TestASharedReadFromBeforeAChangeIsNotKept(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newFailoverWorld(t, 2)
+		read := w.watch.src.Config
+		before, err := read(t.Context())
+		w.files["ha/resources.cfg"].Data = []byte("vm: 100\n")
+		w.watch.src.Config = func(context.Context) (pve.FailoverConfig, error) { return before, err }
+		w.scrape(t)
+		w.watch.src.Config = read
+		if f := w.scrape(t); len(f.Resources) != 1 {
+			t.Errorf("the next scrape has %d HA resources, want 1", len(f.Resources))
+		}
+		w.watch.src.Config = func(context.Context) (pve.FailoverConfig, error) { return before, errors.New("read without a change") }
+		w.scrape(t)
 	})
 }

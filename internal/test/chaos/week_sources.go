@@ -74,7 +74,6 @@ func (s siteSources) trackBackups(all *collector.Sources) error {
 
 // watchFailover starts a watch that ends with the exporter.
 func (s siteSources) watchFailover(api pve.API) *watch.FailoverWatch {
-	stamp := pve.FailoverStamp()
 	var files pve.FailoverFiles
 	var reading sync.Mutex
 	config := func(context.Context) (pve.FailoverConfig, error) {
@@ -84,7 +83,7 @@ func (s siteSources) watchFailover(api pve.API) *watch.FailoverWatch {
 	}
 	w := watch.NewFailoverWatch(watch.FailoverSources{
 		Members: s.exporter.membersFile,
-		Stamp:   func(context.Context) (uint64, error) { return stamp(s.files()) },
+		Stamp:   func(context.Context) (uint64, error) { return pve.ReadFailoverStamp(s.files()) },
 		Config:  config,
 		Local: func(ctx context.Context) (map[string]bool, error) {
 			c, err := config(ctx)
