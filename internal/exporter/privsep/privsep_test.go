@@ -228,3 +228,13 @@ func TestARemoteReturnsItsLastValueOnlyOnRequest(t *testing.T) {
 		t.Errorf("%d, %v", v, err)
 	}
 }
+
+func TestAResponseCanBeLargerThanTheSocket(t *testing.T) {
+	large := strings.Repeat("0123456", 1<<19)
+	a, _ := halves(t, map[Request]Handler{1: {Read: func(context.Context) (any, error) { return large, nil }}})
+	for range 2 {
+		if got, _, err := Call[string](t.Context(), a, 1); got != large || err != nil {
+			t.Fatalf("got %d of %d bytes, error %v", len(got), len(large), err)
+		}
+	}
+}

@@ -87,13 +87,13 @@ type sender struct {
 	conn *net.UnixConn
 
 	mu      sync.Mutex
-	body    bytes.Buffer
-	encoder *gob.Encoder // writes to body
+	message bytes.Buffer
+	encoder *gob.Encoder // writes to message
 }
 
 func newSender(conn *net.UnixConn) *sender {
 	s := &sender{conn: conn}
-	s.encoder = gob.NewEncoder(&s.body)
+	s.encoder = gob.NewEncoder(&s.message)
 	return s
 }
 
@@ -104,7 +104,8 @@ func (s *sender) send(id uint32, r response) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.body.Reset()
+	s.message.Reset()
+	s.message.Write(make([]byte, headSize))
 	r.header.HasValue = r.value != nil
 	if err := s.encoder.Encode(r.header); err != nil {
 		panic(err) // a plain struct
@@ -112,21 +113,20 @@ func (s *sender) send(id uint32, r response) error {
 	if r.value != nil {
 		_ = s.encoder.Encode(r.value) // the client reports a value that is missing
 	}
-	return writeMessage(s.conn, id, s.body.Bytes(), r.file)
+	return writeMessage(s.conn, id, s.message.Bytes(), r.file)
 }
 
-func writeMessage(conn *net.UnixConn, id uint32, body []byte, file *os.File) error {
-	var head [headSize]byte
-	binary.BigEndian.PutUint32(head[:], id)
-	binary.BigEndian.PutUint32(head[4:], uint32(len(body)))
+// writeMessage fills in the head at the start of message, and sends both at once: each write wakes the other process.
+func writeMessage(conn *net.UnixConn, id uint32, message []byte, file *os.File) error {
+	binary.BigEndian.PutUint32(message, id)
+	binary.BigEndian.PutUint32(message[4:], uint32(len(message)-headSize))
 	var rights []byte
 	if file != nil {
-		rights = unix.UnixRights(int(file.Fd()))
+		rights = unix.UnixRights(int(file.Fd())) // the receiver gets it with the first byte
 	}
-	// The file is sent with the head, so the receiver has it before the body.
-	if _, _, err := conn.WriteMsgUnix(head[:], rights, nil); err != nil {
-		return err
+	n, _, err := conn.WriteMsgUnix(message, rights, nil)
+	if err == nil && n < len(message) { // the socket was full
+		_, err = conn.Write(message[n:])
 	}
-	_, err := conn.Write(body)
 	return err
 }
