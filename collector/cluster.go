@@ -32,6 +32,10 @@ func (f Facts) ClusterState(at time.Time) cluster.State {
 func (f Facts) readLossState(at time.Time) *stateReader {
 	r := &stateReader{Facts: f, up: f.By("pve_up", "id"), sources: f.By("quorate_source_up", "source")}
 	r.State = cluster.State{At: at, Unread: map[cluster.Part]error{}}
+	r.uptime = f.By("pve_uptime_seconds", "id")
+	r.memory = f.By("pve_memory_size_bytes", "id")
+	r.memoryUsed = f.By("pve_memory_usage_bytes", "id")
+	r.haStates = f.States("pve_ha_state")
 	for c := range f.Each("pve_cluster_info") {
 		r.Name = strings.TrimPrefix(c.Label("id"), "cluster/")
 	}
@@ -56,9 +60,11 @@ func (f Facts) readLossState(at time.Time) *stateReader {
 
 type stateReader struct {
 	Facts
-	up      map[string]float64 // nodes, guests and the cluster for the API, by ID
-	sources map[string]float64
-	uptime  map[string]float64 // of the nodes and guests that pvestatd reports, by ID
+	up                 map[string]float64 // nodes, guests and the cluster for the API, by ID
+	sources            map[string]float64
+	uptime             map[string]float64 // of the nodes and guests that pvestatd reports, by ID
+	memory, memoryUsed map[string]float64 // of the same
+	haStates           map[string]string  // of nodes and guests, by ID
 	cluster.State
 }
 
@@ -95,9 +101,6 @@ func (r *stateReader) readNodes() {
 		}
 	}
 	r.Votes = r.votes(online)
-	ha := r.States("pve_ha_state")
-	uptime, size, used := r.By("pve_uptime_seconds", "id"), r.By("pve_memory_size_bytes", "id"), r.By("pve_memory_usage_bytes", "id")
-	r.uptime = uptime
 	cpus := map[string]int{}
 	for m, n := range r.Each("pve_cpu_usage_limit") {
 		if name, isNode := strings.CutPrefix(m.Label("id"), "node/"); isNode {
@@ -106,11 +109,11 @@ func (r *stateReader) readNodes() {
 	}
 	for _, name := range slices.Sorted(maps.Keys(online)) {
 		id := "node/" + name
-		reports := lookUp(uptime, id).Known || lookUp(used, id).Known
-		memory, memoryUsed := cluster.Usage(lookUp(size, id), lookUp(used, id))
+		reports := lookUp(r.uptime, id).Known || lookUp(r.memoryUsed, id).Known
+		memory, memoryUsed := cluster.Usage(lookUp(r.memory, id), lookUp(r.memoryUsed, id))
 		r.Nodes = append(r.Nodes, cluster.Node{
-			Name: name, Online: online[name], HA: ha[id], Uptime: int64(uptime[id]), Memory: memory, MemoryUsed: memoryUsed,
-			Silent: online[name] && !reports && (len(uptime) > 0 || r.listsWithoutStatus(name)), CPUs: cpus[name],
+			Name: name, Online: online[name], HA: r.haStates[id], Uptime: int64(r.uptime[id]), Memory: memory, MemoryUsed: memoryUsed,
+			Silent: online[name] && !reports && (len(r.uptime) > 0 || r.listsWithoutStatus(name)), CPUs: cpus[name],
 		})
 	}
 	for l, v := range r.Each("corosync_link_connected") {
@@ -151,7 +154,8 @@ func (r *stateReader) readHA() {
 	for m := range r.Each("pve_ha_manager_info") {
 		r.HA.Master = m.Label("node")
 	}
-	requested, states, nodes := r.States("pve_ha_requested_state"), r.States("pve_ha_state"), map[string]string{}
+	requested := r.States("pve_ha_requested_state")
+	nodes := make(map[string]string, len(requested))
 	for m := range r.Each("pve_ha_service_node_info") {
 		nodes[m.Label("id")] = m.Label("node")
 	}
@@ -160,8 +164,8 @@ func (r *stateReader) readHA() {
 	for _, id := range slices.Sorted(maps.Keys(requested)) {
 		r.HA.Services = append(r.HA.Services, pve.HAService{
 			SID:         pve.SIDOfLabel(id),
-			Known:       states[id] != "",
-			State:       states[id],
+			Known:       r.haStates[id] != "",
+			State:       r.haStates[id],
 			Node:        nodes[id],
 			Requested:   requested[id],
 			FailedNodes: int(failed[id]),
@@ -182,8 +186,7 @@ func (r *stateReader) readGuests() {
 			forgotten[strings.TrimPrefix(id, "node/")] = true
 		}
 	}
-	size, locks := r.By("pve_memory_size_bytes", "id"), r.States("pve_lock_state")
-	used := r.By("pve_memory_usage_bytes", "id")
+	locks := r.States("pve_lock_state")
 	for g := range r.Each("pve_guest_info") {
 		id := g.Label("id")
 		guestID, _ := pve.ParseGuestID(id)
@@ -192,8 +195,8 @@ func (r *stateReader) readGuests() {
 			Kind:       guestID.Kind,
 			Name:       g.Label("name"),
 			Node:       g.Label("node"),
-			Memory:     int64(size[id]),
-			MemoryUsed: int64(used[id]),
+			Memory:     int64(r.memory[id]),
+			MemoryUsed: int64(r.memoryUsed[id]),
 			Status:     "stopped",
 			Template:   g.Label("template") == "1",
 			Lock:       locks[id],

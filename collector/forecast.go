@@ -1,7 +1,10 @@
 package collector
 
 import (
+	"cmp"
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
@@ -56,8 +59,11 @@ func ForecastSpec() Spec {
 }
 
 func (m *Metrics) addGuestStorages(disksOn map[pve.GuestID][]string) {
-	for guest, storages := range disksOn {
-		for _, name := range storages {
+	guests := slices.SortedFunc(maps.Keys(disksOn), func(a, b pve.GuestID) int { // it saves most of the sorting of the series
+		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.VMID, b.VMID))
+	})
+	for _, guest := range guests {
+		for _, name := range disksOn[guest] {
 			m.Add(guestStorage, 1, guest.Label(), name)
 		}
 	}

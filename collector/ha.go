@@ -133,10 +133,10 @@ func addHAStates(m *Metrics, h pve.HA, d demand) {
 
 // addHAState also adds a state that is new in Proxmox VE.
 func addHAState(m *Metrics, f *Family, id, current string, states []string) {
-	m.addStates(f, id, current, states)
 	if current != "" && !slices.Contains(states, current) {
-		m.Add(f, 1, id, current)
+		states = append(slices.Clip(states), current)
 	}
+	m.addStates(f, id, current, states)
 }
 
 func addHAManagers(m *Metrics, h pve.HA) {

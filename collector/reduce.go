@@ -132,7 +132,11 @@ func (f Facts) omit(family *Family, unwanted func(Series) bool) {
 	}
 }
 
-func (f Facts) omitAll(family *Family) { f.omit(family, func(Series) bool { return true }) }
+func (f Facts) omitAll(family *Family) {
+	if all := f[family.Name]; all != nil {
+		all.Metric = nil
+	}
+}
 
 // seenStates remembers the states that each guest and each daemon has had in a scrape. A state that has ended must get the value 0:
 // if its series only ended during a restart of Prometheus, the old state would stay for 5 minutes.

@@ -320,7 +320,7 @@ func (f *PVEConfig) modules(d dropin) (server.Modules, error) {
 
 // handlers adds the handlers for the files of a Proxmox VE node.
 func (f *PVEConfig) handlers(all map[privsep.Request]privsep.Handler, s *Sources, m machine, on func(string) bool, log *slog.Logger) {
-	all[readMembers] = handler("pmxcfs", pve.FromFiles(f.Etc, pve.ReadMembersFile), pve.FileKinds()...)
+	all[readMembers] = handler("pmxcfs", pve.FromFiles(f.Etc, new(pve.MembersFile).Read), pve.FileKinds()...)
 	all[readGuests] = handler("pmxcfs", pve.FromFiles(f.Etc, new(pve.GuestFiles).Read)) // never called concurrently
 	all[readBackup] = handler("pmxcfs", pve.FromFiles(f.Etc, pve.ReadLastBackup))
 	if on("forecast") {

@@ -13,7 +13,7 @@ import (
 func TestEachChangeAndFailureOfAnHAFileComesThrough(t *testing.T) {
 	const missing = "missing"
 	texts := map[string][]string{ // the valid ones of a file have the same size and time
-		".members": {`{"nodename":"pve1"}`, `{"nodename":"pve1"}`, `{"nodename":"pve2"}`, missing},
+		".members": {`{"nodename":"pve1"}`, `{"nodename":"pve1"}`, `{"nodename":"pve2"}`, "{", "", missing},
 		"ha/manager_status": {
 			`{"service_status":{"vm:1":{"state":"error"}}}`, `{"service_status":{"vm:2":{"state":"fence"}}}`, "{", "null", "", missing,
 		},

@@ -239,9 +239,13 @@ func (m haManager) snapshot(config map[string]HAResource, lrms map[string]haLRM,
 		}
 	}
 	// A service can be missing in the configuration.
-	all := slices.AppendSeq(slices.Collect(maps.Keys(m.Services)), maps.Keys(config))
+	all := slices.AppendSeq(make([]string, 0, len(config)), maps.Keys(config))
+	for sid := range m.Services {
+		if _, configured := config[sid]; !configured {
+			all = append(all, sid)
+		}
+	}
 	slices.Sort(all)
-	all = slices.Compact(all)
 	h.Services = slices.Grow(h.Services, len(all))
 	for _, sid := range all {
 		s, known := m.Services[sid]

@@ -29,13 +29,14 @@ func HAFromFiles(etcPVE fs.FS, now func() time.Time) HAReadFunc {
 
 // parsedHAFiles has the files of the last read.
 type parsedHAFiles struct {
+	members   MembersFile
 	manager   parsedFile[haManager]
 	resources parsedFile[map[string]HAResource]
 	lrms      map[string]parsedFile[haLRM] // by node
 }
 
 func (f *parsedHAFiles) read(etcPVE fs.FS, now func() time.Time) (HA, error) {
-	members, err := ReadMembersFile(etcPVE)
+	members, err := f.members.Read(etcPVE)
 	if err != nil {
 		return HA{}, err
 	}
@@ -60,8 +61,8 @@ func (f *parsedHAFiles) readLRMs(etcPVE fs.FS, members Members) map[string]haLRM
 	if len(nodes) == 0 {
 		nodes = []Member{{Name: members.Node}}
 	}
-	lrms := map[string]haLRM{}
-	files := map[string]parsedFile[haLRM]{}
+	lrms := make(map[string]haLRM, len(nodes))
+	files := make(map[string]parsedFile[haLRM], len(nodes))
 	for _, n := range nodes {
 		file := f.lrms[n.Name]
 		if l, err := file.read(etcPVE, path.Join("nodes", n.Name, "lrm_status"), parseHAStatus); err == nil {

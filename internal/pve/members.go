@@ -1,6 +1,7 @@
 package pve
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io/fs"
@@ -77,16 +78,27 @@ func membersOf(rows []statusRow) (m Members) {
 	return m
 }
 
-func ReadMembersFile(fsys fs.FS) (Members, error) {
+// ReadMembersFile reads the file .members once.
+func ReadMembersFile(fsys fs.FS) (Members, error) { return new(MembersFile).Read(fsys) }
+
+// A MembersFile is read each time, but parsed only if its text has changed. It is not safe for concurrent use.
+type MembersFile struct{ last parsedFile[Members] }
+
+// Read returns the members. The caller must not change them.
+func (f *MembersFile) Read(fsys fs.FS) (Members, error) {
 	const name = ".members"
 	b, err := ReadFile(fsys, name)
 	if err != nil {
 		return Members{}, err
 	}
+	if len(b) > 0 && bytes.Equal(b, f.last.text) {
+		return f.last.value, nil
+	}
 	m, err := ParseMembers(b)
 	if err != nil {
 		return m, fileError(Type, name, err)
 	}
+	f.last = parsedFile[Members]{b, m}
 	return m, nil
 }
 

@@ -105,8 +105,9 @@ func scalar(b []byte) (s string, ok bool) {
 		if q := b[1 : len(b)-1]; bytes.IndexByte(q, '\\') < 0 {
 			return string(q), true
 		}
-		err := json.Unmarshal(b, &s)
-		return s, err == nil
+		var unescaped string // not s, which would then be on the heap in each call
+		err := json.Unmarshal(b, &unescaped)
+		return unescaped, err == nil
 	case string(b) == "null":
 		return "", true
 	case string(b) == "true":

@@ -60,8 +60,9 @@ func (t *Tracker) observeGuests(r Reading) {
 	before := t.memory.Guests
 	all, listed := t.listGuests(r)
 	t.noteBackups(r)
-	services := map[string]pve.HAService{}
+	var services map[string]pve.HAService
 	if r.HA != nil {
+		services = make(map[string]pve.HAService, len(r.HA.Services))
 		for _, v := range r.HA.Services {
 			if v.Requested != "ignored" {
 				services[v.SID] = v

@@ -68,7 +68,7 @@ func (s haSnapshot) localTime(written time.Time) time.Time {
 }
 
 func (s haSnapshot) observeServices() {
-	seen := map[string]bool{}
+	seen := make(map[string]bool, len(s.h.Services))
 	for _, now := range s.h.Services {
 		seen[now.SID] = true
 		v := s.services[now.SID]

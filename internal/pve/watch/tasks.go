@@ -2,6 +2,7 @@ package watch
 
 import (
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"path"
@@ -92,7 +93,11 @@ func (l *TaskList) Read(files TaskFiles) (tasks []NodeTask, changed bool, err er
 	texts := l.texts
 	// This is the order in which a task passes the files, so a task that moves during the read is not missed.
 	for i, name := range []string{"active", "index", "index.1"} {
-		text, err := pve.ReadFileIfExists(files.Root, path.Join(taskFolder, name))
+		name = path.Join(taskFolder, name)
+		if texts[i] != "" && hasText(files.Root, name, texts[i]) {
+			continue
+		}
+		text, err := pve.ReadFileIfExists(files.Root, name)
 		if err != nil {
 			return nil, false, fmt.Errorf("read the task list: %w", err)
 		}
@@ -112,6 +117,26 @@ func (l *TaskList) Read(files TaskFiles) (tasks []NodeTask, changed bool, err er
 		l.tasks = slices.Concat(ParseTasks(active), ParseTasks(rotated), ParseTasks(index))
 	}
 	return l.tasks, changed, nil
+}
+
+// hasText reports whether a file can be read and has this text. It compares in parts, which saves a copy of the file.
+func hasText(fsys fs.FS, name, text string) bool {
+	file, err := fsys.Open(name)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	part := make([]byte, 8<<10)
+	for {
+		n, err := file.Read(part)
+		if n > len(text) || string(part[:n]) != text[:n] {
+			return false
+		}
+		text = text[n:]
+		if err != nil {
+			return err == io.EOF && text == ""
+		}
+	}
 }
 
 // Log reads the log of a task, which Proxmox VE removes after a while.

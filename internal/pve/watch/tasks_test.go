@@ -326,3 +326,22 @@ func TestTaskWatchReadsStartsStopsAndBackupsOfGuests(t *testing.T) {
 		t.Errorf("stopped after the boot: %v", c.Stopped)
 	}
 }
+
+func TestEachChangeOfALongTaskListComesThrough(t *testing.T) {
+	long := strings.Repeat("a line\n", 4000)
+	texts := []string{long, long + "a", long + "b", "b" + long[1:], long[:8<<10], ""}
+	for i, before := range texts {
+		for j, after := range texts {
+			file := &fstest.MapFile{Data: []byte(before)}
+			files := TaskFiles{Root: fstest.MapFS{taskFolder + "/index": file}}
+			var list TaskList
+			if _, _, err := list.Read(files); err != nil {
+				t.Fatal(err)
+			}
+			file.Data = []byte(after)
+			if _, changed, err := list.Read(files); changed != (i != j) || err != nil {
+				t.Errorf("from text %d to %d: changed is %v, error %v", i, j, changed, err)
+			}
+		}
+	}
+}
