@@ -270,10 +270,14 @@ func (s *State) SetGuests(all []pve.Guest) {
 	slices.SortFunc(s.Guests, func(a, b pve.Guest) int { return a.VMID - b.VMID })
 	for i := range s.Nodes {
 		n := &s.Nodes[i]
-		n.Running = len(s.Running(n.Name))
+		n.Running = 0
 		for _, g := range all {
-			if g.Node == n.Name {
-				n.Guests++
+			if g.Node != n.Name {
+				continue
+			}
+			n.Guests++
+			if g.Status == "running" {
+				n.Running++
 			}
 		}
 	}

@@ -96,13 +96,10 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	var runs []BackupRun
+	runs := endedBefore(own.Runs, now.Add(time.Minute)) // for the others, the clock was wrong
 	var last NodeTask
-	for _, r := range own.Runs {
-		if r.Task.End.Before(now.Add(time.Minute)) { // else the clock was wrong
-			runs = append(runs, r)
-			last = r.Task
-		}
+	if len(runs) > 0 {
+		last = runs[len(runs)-1].Task
 	}
 	fresh := t.newFailedRuns(runs, now)
 	if fresh == nil && last.UPID == t.checkedRun && now.Sub(t.checkedAt).Abs() < recheckEvery {
@@ -128,6 +125,15 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	t.checkedRun = last.UPID
 	t.publish(false)
 	return t.othersErr
+}
+
+// endedBefore returns the runs that ended before a time. Usually these are all, which it does not copy.
+func endedBefore(runs []BackupRun, limit time.Time) []BackupRun {
+	isLater := func(r BackupRun) bool { return !r.Task.End.Before(limit) }
+	if !slices.ContainsFunc(runs, isLater) {
+		return runs
+	}
+	return slices.DeleteFunc(slices.Clone(runs), isLater)
 }
 
 // endSavedElsewhere ends the failures whose guests another node has saved. That can happen before the failed task ends.
