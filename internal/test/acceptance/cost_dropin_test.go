@@ -12,7 +12,8 @@ import (
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-const dropInLimit = `The requests to the API take half, Go's runtime a third, and the response 14 %. Fewer requests would give old values.`
+const dropInLimit = `The requests to the API take 43 %, Go's runtime 32 %, series and the response 20 %.
+Fewer requests would give old values.`
 
 // dropIn measures /pve for 3 nodes and 4 guests. QUORATE_PVE_EXPORTER can name the program of prometheus-pve-exporter.
 func (b *bench) dropIn(t *testing.T) {

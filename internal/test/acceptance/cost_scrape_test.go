@@ -85,14 +85,15 @@ func collected(name string) string {
 	return fmt.Sprintf("quorate_scrape_collector_success{collector=%q}", name)
 }
 
-// What the profiles of both processes show.
+// What the profiles of both processes show. The shares of a scraped exporter include its work in the background.
 const (
-	wholeScrapeLimit = `No part is large: garbage collection 14 %, scheduling 14 %, text and gzip 10 %, corosync 9 %, series 8 %,
-the API's list 7 %, HA 6 %, faults and forecast 6 %. The numbers of the guests change between two scrapes.`
+	wholeScrapeLimit = `No part is large: garbage collection 18 %, the API with TLS 14 %, scheduling 13 %, series 11 %, text and gzip 11 %,
+corosync 8 %, messages between the two processes 6 %, HA 5 %, faults and forecast 5 %.`
 	ownScrapeLimit = `Each node reads all guests and HA, because it must know which guests ran if the nodes with the copies fail.
-The API's list takes 9 %, series and faults 9 %, HA 7 %. corosync takes 12 %, garbage collection 15 %, scheduling 14 %.`
-	idleLimit = `The exporter reads corosync each second and HA every 5 s, to see short faults. Waking the two processes
-takes 26 %, HA 18 %, garbage collection 15 %. The files of HA have a new time in each round, so they are parsed again.`
+The API with TLS takes 17 %, series and faults 14 %, HA 7 %. corosync takes 11 %, garbage collection 18 %, scheduling 15 %.`
+	idleLimit = `The exporter reads corosync each second and HA every 5 s, to see short faults. Scheduling takes 29 %, HA 20 %,
+garbage collection 13 %, messages between the two processes 12 %, corosync 7 %.
+The status files of HA contain a new time after each round, so they are parsed again.`
 )
 
 // scrapes runs three exporters of each release on one node of a large cluster. One is not scraped: its CPU time is subtracted
