@@ -12,36 +12,44 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/corosync"
 )
 
 // A clusterCopy is /etc/pve of one node. A node without quorum does not get the changes of the others.
 type clusterCopy struct {
 	node    string
 	members pve.Members
+	current bool // the node has quorum, or is standalone
 	files   []archiveEntry
 }
 
-// readClusterFiles reads /etc/pve from the first node with quorum, or else from all nodes.
+// readClusterFiles reads /etc/pve from the first node with quorum, or else from all nodes. It saves a doubtful copy rather than none.
 func readClusterFiles(ctx context.Context, c *operation.Cluster, p *collection) {
-	var withoutQuorum []clusterCopy
+	var withoutQuorum, foreign []clusterCopy
 	var errs []error
 	for _, node := range c.Names {
 		found, err := readClusterCopy(ctx, c, node)
 		switch {
 		case err != nil:
 			errs = append(errs, err)
-		case found.members.Serves():
+		case !found.belongsTo(c):
+			foreign = append(foreign, found)
+		case found.current:
 			p.add(found.files)
 			return
 		default:
 			withoutQuorum = append(withoutQuorum, found)
 		}
 	}
-	if len(withoutQuorum) == 0 {
+	switch {
+	case len(withoutQuorum) > 0:
+		addCopiesWithoutQuorum(p, withoutQuorum)
+	case len(foreign) > 0:
+		p.add(foreign[0].files, fmt.Sprintf("/etc/pve of a node with quorum: the copy of %s is saved, but this node is not known to be in cluster %q",
+			foreign[0].node, c.Name))
+	default:
 		p.add(nil, fmt.Sprintf("/etc/pve: %v", errors.Join(errs...)))
-		return
 	}
-	addCopiesWithoutQuorum(p, withoutQuorum)
 }
 
 // readClusterCopy reads the quorum before the files, so a copy with quorum is not older than the start of the backup.
@@ -55,11 +63,34 @@ func readClusterCopy(ctx context.Context, c *operation.Cluster, node string) (cl
 	if err != nil {
 		return clusterCopy{}, fmt.Errorf("%s: %s: %w", node, membersFile, err)
 	}
-	if members.Name != c.Name && len(c.Names) > 1 { // for example, it was installed again
-		return clusterCopy{}, fmt.Errorf("%s is not in cluster %q", node, c.Name)
-	}
 	files, err := readTar(ctx, c, node, "", nodes.PackClusterFiles())
-	return clusterCopy{node: node, members: members, files: files}, err
+	if err != nil {
+		return clusterCopy{}, err
+	}
+	return newClusterCopy(node, members, files), nil
+}
+
+// newClusterCopy takes the members from corosync.conf if pmxcfs lists none. Until pmxcfs has reached corosync for the first time,
+// .members looks like that of a standalone node.
+func newClusterCopy(node string, members pve.Members, files []archiveEntry) clusterCopy {
+	c := clusterCopy{node: node, members: members, current: members.Quorate, files: files}
+	if members.Name != "" {
+		return c
+	}
+	conf, clustered := c.contents()["etc/pve/corosync.conf"]
+	c.current = !clustered
+	for _, n := range corosync.ParseConfig([]byte(conf), "corosync.conf").Nodes {
+		c.members.Nodes = append(c.members.Nodes, pve.Member{Name: n.Name})
+	}
+	return c
+}
+
+// belongsTo reports whether the node is in a cluster, by the name of that or by another member. A node that was installed again is not.
+func (c clusterCopy) belongsTo(cluster *operation.Cluster) bool {
+	if c.members.Name == cluster.Name || len(cluster.Names) == 1 {
+		return true
+	}
+	return slices.ContainsFunc(c.members.Nodes, func(m pve.Member) bool { return m.Name != c.node && slices.Contains(cluster.Names, m.Name) })
 }
 
 // addCopiesWithoutQuorum adds the first copy, and those that differ from it. The first is known to be current only if all
@@ -69,6 +100,9 @@ func addCopiesWithoutQuorum(p *collection, copies []clusterCopy) {
 	p.add(first.files)
 	p.withoutQuorum = first.node
 	var doubts []string
+	if len(first.members.Nodes) == 0 {
+		doubts = append(doubts, "its corosync.conf lists no nodes")
+	}
 	for _, m := range first.members.Nodes {
 		if !slices.ContainsFunc(copies, func(c clusterCopy) bool { return c.members.Node == m.Name }) {
 			doubts = append(doubts, "the copy of "+m.Name+" could not be read")
