@@ -26,7 +26,8 @@ type webConfig struct {
 	certificate   *ownCertificate // nil if the configuration is the user's
 
 	file      textfile.Reloader
-	started   bool   // a configuration was returned
+	last      []byte // the configuration that was returned last
+	switching bool   // it turns TLS on or off, which was logged
 	tls       bool   // of the first configuration
 	protected bool   // the last configuration had TLS or users
 	warned    bool   // about an unfinished file
@@ -54,8 +55,11 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	if unfinished != nil && w.protected { // an editor is saving the file, or the disk is full
 		return nil, malformedError{unfinished.Error()}
 	}
-	if w.started && config.HasTLS() != w.tls {
-		return nil, tlsSwitchError{path: w.path, on: config.HasTLS()}
+	if w.last == nil {
+		w.tls = config.HasTLS()
+	}
+	if err := w.postponeTLSSwitch(config); err != nil {
+		return nil, err
 	}
 	if unfinished != nil && !w.warned {
 		w.warned = true
@@ -77,13 +81,38 @@ func (w *webConfig) read() ([]byte, error) { // never called concurrently
 	if err != nil {
 		return nil, err
 	}
-	w.started = true
-	w.tls = config.HasTLS()
+	w.last = text
 	w.protected = config.HasUsers() || unfinished == nil && config.HasTLS()
 	return text, nil
 }
 
-// A tlsSwitchError refuses to turn TLS on or off. exporter-toolkit chooses between HTTP and HTTPS only when it starts to listen.
+// postponeTLSSwitch handles a configuration that turns TLS on or off. Its logins must not wait for the restart. One without logins
+// is refused, because it can rely on client certificates.
+func (w *webConfig) postponeTLSSwitch(config *webconfig.File) error {
+	if config.HasTLS() == w.tls {
+		w.switching = false
+		return nil
+	}
+	reason := tlsSwitchError{path: w.path, on: config.HasTLS()}
+	if !config.HasUsers() {
+		return reason
+	}
+	if !w.switching {
+		w.switching = true
+		w.log.Warn("the change of TLS is not active yet", "err", reason)
+	}
+	if !w.tls { // an HTTP listener ignores the section
+		return nil
+	}
+	last, err := webconfig.Parse(w.path, w.last)
+	if err != nil {
+		return err
+	}
+	config.UseTLSOf(last)
+	return nil
+}
+
+// A tlsSwitchError reports that TLS cannot change. exporter-toolkit chooses between HTTP and HTTPS only when it starts to listen.
 type tlsSwitchError struct {
 	path string
 	on   bool
@@ -94,8 +123,7 @@ func (e tlsSwitchError) Error() string {
 	if e.on {
 		state = "on"
 	}
-	return fmt.Sprintf("web configuration %s turns TLS %s, which needs a restart: run `systemctl restart quorate`; "+
-		"until then, changed logins are not loaded either", e.path, state)
+	return fmt.Sprintf("web configuration %s turns TLS %s, which needs a restart: run `systemctl restart quorate`", e.path, state)
 }
 
 // Reason differs from that of a mistake in the file, so that this error is also logged after such a mistake.

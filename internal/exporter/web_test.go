@@ -55,7 +55,8 @@ func TestAReloadDoesNotTurnTLSOnOrOff(t *testing.T) {
 	const withTLS = "tls_server_config: {cert: a, key: b}\n"
 	for _, c := range []struct{ first, second, want string }{
 		{"{}", withTLS, "turns TLS on, which needs a restart"},
-		{withTLS, oneUser, "turns TLS off, which needs a restart"},
+		{oneUser, withTLS, "turns TLS on, which needs a restart"},
+		{withTLS, "{}", "turns TLS off, which needs a restart"},
 		{withTLS, "tls_server_config: {min_version: TLS13, cert_file: null}", "turns TLS off"},
 		{withTLS, "tls_server_config: {cert_file: empty.pem, key_file: empty.pem}", "empty.pem is empty"},
 	} {
@@ -78,6 +79,30 @@ func TestAReloadDoesNotTurnTLSOnOrOff(t *testing.T) {
 			if err := load(c.second); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%q after %q: %v", c.second, c.first, err)
 			}
+		}
+	}
+}
+
+func TestLoginsAreLoadedWhileTLSWaitsForARestart(t *testing.T) {
+	const withTLS = "tls_server_config: {cert: a, key: b}\n"
+	for _, steps := range [][]string{{"{}", withTLS + oneUser}, {withTLS, oneUser}} {
+		var log strings.Builder
+		w := webConfig{path: filepath.Join(t.TempDir(), "web.yml"), log: slog.New(slog.NewTextHandler(&log, nil))}
+		var active []byte
+		for _, text := range append(steps, steps[1]) {
+			err := os.WriteFile(w.path, []byte(text), 0o600)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if active, err = w.read(); err != nil {
+				t.Fatalf("%q: %v", steps, err)
+			}
+		}
+		if got := string(active); !strings.Contains(got, "me: $2b$") || !strings.Contains(got, "cert: a") {
+			t.Errorf("%q: active:\n%s", steps, got)
+		}
+		if strings.Count(log.String(), "needs a restart") != 1 {
+			t.Errorf("%q: log: %s", steps, &log)
 		}
 	}
 }

@@ -104,6 +104,17 @@ func (f *File) HasTLS() bool {
 	return false
 }
 
+// UseTLSOf replaces the TLS section by that of another file.
+func (f *File) UseTLSOf(other *File) {
+	if key, _ := entry(f.root, tlsSection); key != nil {
+		i := slices.Index(f.root.Content, key)
+		f.root.Content = slices.Delete(f.root.Content, i, i+2)
+	}
+	if key, section := entry(other.root, tlsSection); key != nil {
+		f.root.Content = append(f.root.Content, key, section)
+	}
+}
+
 // HasUsers returns whether the exporter requires a login.
 func (f *File) HasUsers() bool {
 	_, section := entry(f.root, usersSection)
