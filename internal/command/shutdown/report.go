@@ -64,9 +64,13 @@ func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {
 	r.AtOnce = firstGroup(r.Guests) < len(r.Guests) && left <= killTime+lastCall(wanted.Within)
 }
 
+// shortestLimit is the shortest time that a plan promises. Guests get shortestTime and killTime even after the time limit.
+const shortestLimit = time.Minute
+
 // sumOfLimits is the time of a shutdown in which each step reaches its time limit.
 func (r *ShutdownReport) sumOfLimits() time.Duration {
-	sum := haTimeout + guestTime(r.Guests) + powerOffTimeout
+	guests := max(guestTime(r.Guests), guestTimeout) // a node that does not answer gets guestTimeout
+	sum := haTimeout + guests + powerOffTimeout
 	if len(r.Tasks) > 0 {
 		sum += r.taskTime + killTime
 	}
@@ -105,7 +109,7 @@ func (r *ShutdownReport) Text() string {
 	}
 	atMost := r.AtMost
 	if r.Within != nil && atMost != nil && r.Within.Duration() < atMost.Duration() {
-		atMost = r.Within
+		atMost = operation.SecondsOf(max(r.Within.Duration(), shortestLimit))
 	}
 	line("Shutdown of %s, which takes at most %s:", r.Cluster, atMost)
 	step := 0

@@ -353,6 +353,7 @@ func TestTimeOfThePlanCoversATaskThatNeverEnds(t *testing.T) {
 	for within, want := range map[time.Duration]string{
 		0:                "at most 20m30s:\n1. wait up to 10m0s for running tasks, then cancel them: vzdump 100",
 		10 * time.Minute: "at most 10m0s:\n1. wait up to 1m45s for running tasks",
+		10 * time.Second: "at most 1m0s:",
 		3 * time.Minute:  "at most 3m0s:\n1. cancel running tasks: vzdump 100",
 	} {
 		plan, err := Plan(t.Context(), l.Cluster, Shutdown{Within: within, Here: "pve1"})
@@ -365,5 +366,12 @@ func TestTimeOfThePlanCoversATaskThatNeverEnds(t *testing.T) {
 	}
 	if r := l.switchOff(); r.Duration.Duration() > r.AtMost.Duration() {
 		t.Errorf("took %s, planned at most %s", r.Duration, r.AtMost)
+	}
+}
+
+func TestTimeOfThePlanCoversTheWaitForASilentNode(t *testing.T) {
+	r := ShutdownReport{Guests: []Guest{{Down: 20}}}
+	if got, want := r.sumOfLimits(), 7*time.Minute+30*time.Second; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
