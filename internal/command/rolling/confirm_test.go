@@ -1,6 +1,8 @@
 package rolling
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"testing"
 
@@ -88,5 +90,24 @@ func TestRefreshAndPlan(t *testing.T) {
 			}
 			operatelab.WantWords(t, plan.Text(), tt.want...)
 		})
+	}
+}
+
+func TestTheRefreshForAPlanReleasesTheLock(t *testing.T) {
+	for _, interrupted := range []bool{false, true} {
+		l := newRollingLab(t, pvesim.V92)
+		ctx, cancel := context.WithCancel(t.Context())
+		t.Cleanup(cancel)
+		if interrupted {
+			l.OnEvent("refresh the package lists", cancel)
+		}
+		if _, err := RefreshAndPlan(ctx, l.Cluster, Update{}); errors.Is(err, context.Canceled) != interrupted {
+			t.Errorf("interrupted %t: %v", interrupted, err)
+		}
+		_, unlock, err := l.Cluster.Lock(t.Context(), "update", nodes.LockRequest{For: "rolling-update"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		unlock()
 	}
 }
