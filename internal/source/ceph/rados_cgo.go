@@ -47,11 +47,6 @@ func connectHandle(h handle, a Access) error {
 		{"mon_client_ping_timeout", "2"},
 		{"mon_client_hunt_interval", "1"},
 		{"mon_client_hunt_interval_max_multiple", "1"},
-		{"ms_async_op_threads", "1"}, // instead of three, each with its own buffers
-		// librados keeps the last debug lines in memory, also without a log file.
-		{"debug_auth", "0/0"},
-		{"debug_monc", "0/0"},
-		{"debug_rados", "0/0"},
 		{"log_to_stderr", "false"},
 		{"err_to_stderr", "false"},
 		{"admin_socket", ""},
@@ -62,6 +57,7 @@ func connectHandle(h handle, a Access) error {
 			return newError(ErrConf, err, "librados: set %s to %s", option[0], option[1])
 		}
 	}
+	saveMemory(h)
 	if a.Key != "" {
 		if err := h.setOption("key", a.Key); err != nil {
 			return newError(ErrKeyring, nil, "librados rejects the key of client.%s", a.User)
@@ -77,6 +73,15 @@ func connectHandle(h handle, a Access) error {
 		return newError(ErrNotConnected, err, "connect to the monitors")
 	}
 	return nil
+}
+
+// saveMemory sets options that only save memory, so a librados that lacks one of them is no error.
+func saveMemory(h handle) {
+	_ = h.setOption("ms_async_op_threads", "1") // instead of three, each with its own buffers
+	// librados keeps the last debug lines in memory, also without a log file.
+	for _, option := range []string{"debug_auth", "debug_monc", "debug_rados"} {
+		_ = h.setOption(option, "0/0")
+	}
 }
 
 // readConf passes ceph.conf to librados as a file in memory, because this process may not be able to read the file.
