@@ -11,7 +11,6 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
-	"github.com/quorate/quorate/internal/source/ceph"
 )
 
 // ClusterState returns the state that the metrics show. If a collector is off, the cluster counts as one without its subject.
@@ -352,30 +351,13 @@ func lookUp(values map[string]float64, id string) pve.Int {
 	return pve.Int{V: int64(v), Known: known}
 }
 
-// onlyCephLoginFailed returns whether all errors since the start come from the exporter's own key, ceph.conf or librados. They
-// are no evidence that the monitors are down.
-func (r *stateReader) onlyCephLoginFailed() (failed bool) {
-	for s, count := range r.Each(sourceErrors.Name) {
-		if s.Label("source") != "ceph" || count == 0 {
-			continue
-		}
-		switch ceph.Kind(s.Label("reason")) {
-		case ceph.ErrConf, ceph.ErrKeyring, ceph.ErrNoLibrary, ceph.ErrRefused, ceph.ErrWrongCluster:
-			failed = true
-		default:
-			return false
-		}
-	}
-	return failed
-}
-
 func (r *stateReader) readCeph() {
 	_, has := r.sources["ceph"]
 	health, known := r.One("ceph_health_status")
 	switch {
 	case known:
 		r.Ceph = &cluster.Ceph{Health: []string{"HEALTH_OK", "HEALTH_WARN", "HEALTH_ERR"}[min(int(health), 2)]}
-	case r.down("ceph") && r.onlyCephLoginFailed():
+	case r.By(sourceLoginFailed.Name, "source")["ceph"] == 1:
 		r.Unread[cluster.PartCeph] = errors.New("the exporter cannot log in; run `quorate check` on this node")
 		return
 	case has && r.down("ceph"):

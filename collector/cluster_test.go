@@ -54,14 +54,13 @@ pve_up{id="qemu/100"} 0
 
 func TestARefusedCephKeyIsNoOutageOfTheMonitors(t *testing.T) {
 	const (
-		down     = `quorate_source_up{source="ceph"} 0` + "\n"
-		refused  = `quorate_source_request_errors_total{source="ceph",reason="refused"} 3` + "\n"
-		timeouts = `quorate_source_request_errors_total{source="ceph",reason="timeout"} `
+		down  = `quorate_source_up{source="ceph"} 0` + "\n"
+		login = `quorate_source_login_failed{source="ceph"} `
 	)
 	for text, outage := range map[string]bool{
-		down:                              true,
-		down + refused + timeouts + "0\n": false,
-		down + refused + timeouts + "1\n": true,
+		down:                 true,
+		down + login + "0\n": true,
+		down + login + "1\n": false,
 	} {
 		parser := expfmt.NewTextParser(model.LegacyValidation)
 		families, err := parser.TextToMetricFamilies(strings.NewReader(text))

@@ -16,6 +16,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/cluster/faults"
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/ceph"
 )
 
 // A ClusterScope selects the nodes that export metrics of the whole cluster.
@@ -339,13 +340,15 @@ var (
 		"Requests to the source.", "source")
 	sourceErrors = newCounter("quorate_source_request_errors_total",
 		"Failed requests to the source, by reason. Reason stuck: the request was not made, because an earlier one has not returned.", "source", "reason")
+	sourceLoginFailed = NewGauge("quorate_source_login_failed",
+		"1 if the source is down because the exporter has no working key, ceph.conf or librados, else 0. Only for the source ceph.", "source")
 	nodeLossTolerated = NewGauge("quorate_node_loss_tolerated",
 		"1 if the cluster continues to work if the node fails now: it keeps quorum, data in Ceph stays available, and each HA guest starts on another node, unless its risk is accepted. Else 0. Only for online nodes. Absent if unknown.", "node")
 )
 
 // SelfFamilies returns the metrics that the Exporter adds to those of the collectors.
 func SelfFamilies() []*Family {
-	return []*Family{collectorSuccess, collectorDuration, sourceUp, sourceStuck, sourceRequests, sourceErrors, nodeLossTolerated, copiesOmitted}
+	return []*Family{collectorSuccess, collectorDuration, sourceUp, sourceStuck, sourceRequests, sourceErrors, sourceLoginFailed, nodeLossTolerated, copiesOmitted}
 }
 
 // addStatus adds nothing for a source that this machine does not have. Else it would look like a source that is down.
@@ -358,5 +361,8 @@ func (m *Metrics) addStatus(s source.Status) {
 	m.Add(sourceRequests, float64(s.Requests), s.Name)
 	for reason, n := range s.Errors {
 		m.Add(sourceErrors, float64(n), s.Name, reason)
+	}
+	if s.Name == "ceph" {
+		m.Add(sourceLoginFailed, boolean(!s.Up && ceph.Kind(s.LastReason).IsLogin()), s.Name)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/source/ceph"
 	"github.com/quorate/quorate/internal/source/corosync"
 )
 
@@ -262,6 +263,21 @@ func TestASourceThisMachineDoesNotHaveIsNotDown(t *testing.T) {
 	stats.Record(context.DeadlineExceeded)
 	if v, there := e.scrape(t, Filter{})["quorate_source_up{ceph}"]; !there || v != 0 {
 		t.Errorf("quorate_source_up is %v (%t) for a source that does not answer", v, there)
+	}
+}
+
+func TestOnlyTheLastRequestShowsWhetherTheLoginFails(t *testing.T) {
+	stats := source.NewStats("ceph", nil)
+	o := Options{Statuses: map[string][]func() source.Status{"ceph": {stats.Status}}}
+	e := newTestExporter(t, o, Sources{}, spec("ceph", Cluster, sends()))
+	for i, step := range []struct {
+		err  error
+		want float64
+	}{{ceph.ErrTimeout, 0}, {ceph.ErrRefused, 1}, {nil, 0}, {ceph.ErrKeyring, 1}, {ceph.ErrNoQuorum, 0}} {
+		stats.Record(step.err)
+		if got, there := e.scrape(t, Filter{})["quorate_source_login_failed{ceph}"]; !there || got != step.want {
+			t.Errorf("step %d, %v: got %v (%t)", i, step.err, got, there)
+		}
 	}
 }
 

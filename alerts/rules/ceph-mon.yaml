@@ -18,12 +18,8 @@ groups:
       # The exporters fail only because of their own key, ceph.conf or librados, so Ceph itself may work.
       - record: quorate:ceph_no_login
         expr: |
-          group by (cluster) (
-            increase(quorate_source_request_errors_total{source="ceph", reason=~"conf|keyring|no_library|refused|wrong_cluster"}[2m]) > 0
-          )
-          unless group by (cluster) (
-            irate(quorate_source_request_errors_total{source="ceph", reason=~"no_quorum|not_connected|stuck|timeout"}[2m]) > 0
-          )
+          group by (cluster) (quorate_source_login_failed{source="ceph"} == 1)
+          unless on (cluster) (quorate_source_up{source="ceph"} == 0 unless quorate_source_login_failed == 1)
       - alert: CephMonitorsUnreachable
         expr: |
           quorate:ceph_unreachable == 1 unless max_over_time(quorate:outage:ceph[2m])

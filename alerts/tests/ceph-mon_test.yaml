@@ -28,8 +28,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'quorate_source_up{job="proxmox",instance="pve1:9221",source="ceph"}', values: '0x20'}
-      - {series: 'quorate_source_request_errors_total{job="proxmox",instance="pve1:9221",source="ceph",reason="refused"}', values: '1+1x9 10x10'}
-      - {series: 'quorate_source_request_errors_total{job="proxmox",instance="pve1:9221",source="ceph",reason="timeout"}', values: '0x9 1+1x10'}
+      - {series: 'quorate_source_login_failed{job="proxmox",instance="pve1:9221",source="ceph"}', values: '1x20'}
+      - {series: 'quorate_source_up{job="proxmox",instance="pve2:9221",source="ceph"}', values: '0x20'}
+      - {series: 'quorate_source_login_failed{job="proxmox",instance="pve2:9221",source="ceph"}', values: '0 1x8 0x10'}
     alert_rule_test:
       - eval_time: 5m
         alertname: CephMonitorsUnreachable

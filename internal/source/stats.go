@@ -15,6 +15,7 @@ type Status struct {
 	Stuck      time.Duration     // age of a call that does not return, else 0
 	Requests   uint64            // calls since the start
 	Errors     map[string]uint64 // failed calls since the start by Reason
+	LastReason string            // of the last call that failed
 }
 
 // Stats counts the calls to one source. It is safe for concurrent use.
@@ -58,8 +59,14 @@ func (s *Stats) Fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.checkStuck()
+	s.fail(Reason(err))
+}
+
+// fail counts an error. s.mu must be locked.
+func (s *Stats) fail(reason string) {
 	s.status.Up = false
-	s.status.Errors[Reason(err)]++
+	s.status.Errors[reason]++
+	s.status.LastReason = reason
 }
 
 func (s *Stats) Status() Status {
@@ -88,7 +95,7 @@ func (s *Stats) end(err error) {
 	s.began = time.Time{}
 	s.status.Up = err == nil && !stuck
 	if err != nil && !stuck {
-		s.status.Errors[Reason(err)]++
+		s.fail(Reason(err))
 	}
 }
 
@@ -98,8 +105,8 @@ func (s *Stats) checkStuck() bool {
 		return false
 	}
 	if !s.counted {
-		s.counted, s.status.Up = true, false
-		s.status.Errors["timeout"]++
+		s.counted = true
+		s.fail("timeout")
 	}
 	return true
 }

@@ -31,6 +31,11 @@ func (k Kind) Error() string { return string(k) }
 
 func (k Kind) Reason() string { return string(k) }
 
+// IsLogin returns whether the cause is the client's own key, ceph.conf or librados. That is no evidence that the monitors are down.
+func (k Kind) IsLogin() bool {
+	return slices.Contains([]Kind{ErrConf, ErrKeyring, ErrNoLibrary, ErrRefused, ErrWrongCluster}, k)
+}
+
 // An Error is an error of this package. It never contains a key.
 type Error struct {
 	Kind Kind
