@@ -55,7 +55,7 @@ func ceph() Dashboard {
 
 func cephTiles() []Panel {
 	return append([]Panel{
-		tile("Ceph", "Health of Ceph. NO QUORUM means that the monitors do not answer or have no quorum.", cephNow).words(cephWords()...).none("no Ceph data").detail(uidCeph),
+		tile("Ceph", "Health of Ceph. NO QUORUM means that the monitors do not answer or have no quorum, NO LOGIN that the exporters cannot log in.", cephNow).words(cephWords()...).none("no Ceph data").detail(uidCeph),
 		tile("Monitors down", "Monitors that are not in quorum.", `sum(ceph_daemon:ceph_mon_quorum_status:max{CLUSTER} == bool 0)`).
 			steps(first(orange, "CephMonDown")).runbooks("CephMonQuorumAtRisk").unknownWhile(cephIsSilent),
 		tile("Manager", "Shows whether a manager answers. Without one, the numbers of PGs and used space are old.", `min(max by (cluster) (quorate_source_up{CLUSTER, source="ceph_mgr"}))`).

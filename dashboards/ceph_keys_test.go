@@ -16,3 +16,16 @@ func TestErrorsAboutKeyTypesShowCephAsAWarning(t *testing.T) {
 		{of(cephNow, "more"), "1m", []sample{{"{}", 2}}},
 	})
 }
+
+func TestARefusedKeyIsNotShownAsLostQuorum(t *testing.T) {
+	inputs := []input{
+		{`quorate_source_up{cluster="key",source="ceph"}`, "0x100"},
+		{`quorate_source_login_failed{cluster="key",source="ceph"}`, "1x100"},
+		{`quorate_source_up{cluster="down",source="ceph"}`, "0x100"},
+		{`quorate_source_login_failed{cluster="down",source="ceph"}`, "0x100"},
+	}
+	promtool(t, inputs, []exprTest{
+		{of(cephNow, "key"), "1m", []sample{{"{}", 3}}},
+		{of(cephNow, "down"), "1m", []sample{{"{}", 4}}},
+	})
+}

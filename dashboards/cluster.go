@@ -117,7 +117,7 @@ func clusterTiles() []Panel {
 			steps(first(red, "GuestDown")).unknownWhile(quorumIsLost).detail(uidGuests),
 		tile("HA guests", "The worst state of all HA guests.", haNow).
 			words(haWords()...).none("no HA data").unknownWhile(quorumIsLost).detail(uidHA),
-		tile("Ceph", "Health of Ceph. NO QUORUM means that the monitors do not answer or have no quorum.", cephNow).
+		tile("Ceph", "Health of Ceph. NO QUORUM means that the monitors do not answer or have no quorum, NO LOGIN that the exporters cannot log in.", cephNow).
 			words(cephWords()...).none("no Ceph data").detail(uidCeph),
 	)
 }

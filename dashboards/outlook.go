@@ -26,7 +26,7 @@ func outlooks() []outlook {
 		{"NodeDown|NodeNotBack", "", "no change until the node is back", orange},
 		{"ClusterQuorumLost", "", "no change until more nodes are back", orange},
 		{"CephPGsInactive", "", "guests hang until OSDs are back", orange},
-		{"CephMonitorsUnreachable", "", "no guest starts until monitors are back", orange},
+		{"CephMonitorsUnreachable", `unless on (cluster) quorate:ceph_no_login`, "no guest starts until monitors are back", orange},
 		{osd, `and on (cluster) (cluster:ceph_pg_degraded:sum + cluster:ceph_pg_undersized:sum == 0)`, "no copy is missing; repair the OSD", orange},
 		{osd, `and on (cluster) (` + hosts + ` < 3) and on (cluster) ceph_pool_metadata{description="replica:3"}`, "Ceph has no place for a third copy", orange},
 		{osd, `and on (cluster) (cluster:quorate_ceph_recovery_bytes_per_second:max > 0)`, "Ceph restores the copies now", blue},

@@ -22,7 +22,7 @@ func problemTexts() map[string]string {
 		"CephMonDiskLow":               "A monitor needs more disk space",
 		"CephMonDown":                  "A Ceph monitor is not in quorum",
 		"CephMonQuorumAtRisk":          "Ceph cannot lose another monitor",
-		"CephMonitorsUnreachable":      "Ceph monitors are not available",
+		"CephMonitorsUnreachable":      "No access to the Ceph monitors",
 		"CephNetworkDown":              "The node lost a Ceph network",
 		"CephNetworkLossy":             "A Ceph network loses packets",
 		"CephNetworkMTUWrong":          "Wrong MTU on a Ceph network",

@@ -53,9 +53,11 @@ or on (cluster, node) 3 * group by (cluster, node) (
 	// cephNow is a value of cephWords for the worst cluster. Ceph itself is HEALTH_OK again when a dead OSD is out, and only
 	// HEALTH_WARN with inactive placement groups. Its errors about key types count as a warning.
 	cephNow = `max(
-  (avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5) * 0 + 3
+  (avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5) * 0 + 3 and on (cluster) quorate:ceph_no_login{CLUSTER}
   or on (cluster)
-  max by (cluster) (quorate:problem{CLUSTER, alertname=~"CephPGsInactive|CephIOPaused"}) * 0 + 4
+  (avg by (cluster) (quorate_source_up{CLUSTER, source="ceph"}) < 0.5) * 0 + 4
+  or on (cluster)
+  max by (cluster) (quorate:problem{CLUSTER, alertname=~"CephPGsInactive|CephIOPaused"}) * 0 + 5
   or on (cluster)
   (
     max by (cluster) (cluster_name:ceph_health_detail:key_types{CLUSTER, severity="HEALTH_ERR"}) == 1

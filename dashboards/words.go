@@ -42,7 +42,7 @@ func nodeWords() []Word {
 func cephWords() []Word {
 	return []Word{
 		{0, "OK", green, ""}, {1, "WARN", orange, "CephHealthWarning"}, {2, "ERROR", red, "CephHealthError"},
-		{3, "NO QUORUM", red, "CephMonitorsUnreachable"}, {4, "I/O BLOCKED", red, "CephPGsInactive"},
+		{3, "NO LOGIN", red, "CephMonitorsUnreachable"}, {4, "NO QUORUM", red, "CephMonitorsUnreachable"}, {5, "I/O BLOCKED", red, "CephPGsInactive"},
 	}
 }
 
