@@ -103,7 +103,7 @@ func TestNodesThatDoNotAnswerWithoutQuorumAndNormalWork(t *testing.T) {
 	n.expect(t, `
 02:05  4m 0s        no node that answered had quorum: pve1
 02:05  4m 0s        pve2 did not answer
-02:05  4m 0s          guests off: vm:104 (db) (not under HA)
+02:05  4m 0s          guests off or unreachable: vm:104 (db) (not under HA)
 02:15  1m 0s        pve4 was added to the cluster, and was not online yet
 02:25  1m 45s       corosync link 1 of pve2 went down 5 times
 02:30  3m 0s        QEMU had stopped vm:104 (db) with the status io-error
@@ -139,7 +139,7 @@ func TestTheLostGuestsAreThoseThatTheExportersReport(t *testing.T) {
 	n.add(`quorate:cluster_quorate`, at(0, 1), at(12, 0), at(30, 1))
 	n.expect(t, `
 02:10  20m 0s       pve3 lost contact with the cluster
-02:10  20m 0s         guests off: vm:100 (web) (not under HA)
+02:10  20m 0s         guests off or unreachable: vm:100 (web) (not under HA)
 02:11  1m 0s          HA waited to fence pve3 until quorum was lost
 02:12  18m 0s       no node had quorum
 `)
@@ -175,6 +175,16 @@ func TestAGuestStaysOffAfterItsNodeIsBack(t *testing.T) {
 	n.guest(104, "db", "pve2", "", 0, at(0, 1), at(12, 0), at(20, 1))
 	n.expect(t, `
 02:10  2m 0s        pve2 lost contact with the cluster
-02:10  10m 0s         guests off: vm:104 (db) (not under HA)
+02:10  10m 0s         guests off or unreachable: vm:104 (db) (not under HA)
+`)
+}
+
+func TestARefusedKeyIsNoOutageOfCeph(t *testing.T) {
+	n := newNight(t)
+	n.add(`quorate_source_up{source="ceph"}`, at(0, 1), at(10, 0), at(30, 1))
+	n.add(`quorate:ceph_no_login`, at(15, 1), at(30, nan))
+	n.expect(t, `
+02:10  5m 0s        Ceph did not answer
+02:15  15m 0s       the exporters could not log in to Ceph
 `)
 }

@@ -357,18 +357,32 @@ func (b *builder) shutdowns() {
 	}
 }
 
+// cephUnreadQuery has a value while no exporter can read Ceph.
+const cephUnreadQuery = `max by (cluster) (quorate_source_up{source="ceph"}) == 0`
+
+// cephUnread reports why no exporter could read Ceph.
+func (b *builder) cephUnread() {
+	report := func(expr, text string) {
+		for _, s := range b.readNodes(expr) {
+			if s.to.Sub(s.from) > 2*b.step { // the monitors do not answer during an election
+				b.add("ceph", s, "%s", text)
+			}
+		}
+	}
+	report(cephUnreadQuery+" unless quorate:ceph_no_login", "Ceph did not answer")
+	report(cephUnreadQuery+" and quorate:ceph_no_login", "the exporters could not log in to Ceph")
+}
+
 func (b *builder) ceph() {
-	silent := b.readNodes(`max by (cluster) (quorate_source_up{source="ceph"}) == 0`)
+	silent := b.readNodes(cephUnreadQuery)
 	// A state that exists only while Ceph is silent is from before a restart of Prometheus. The rules lag by a step.
 	down := func(rule string) []span {
 		return slices.DeleteFunc(b.readNodes(rule+" == 0"), func(s span) bool {
 			return slices.ContainsFunc(overlapping(silent, s), func(o span) bool { return !s.from.Before(o.from) && s.to.Sub(o.to) <= b.step })
 		})
 	}
-	for _, s := range silent {
-		if s.to.Sub(s.from) > 2*b.step { // the monitors do not answer during an election
-			b.add("ceph", s, "Ceph did not answer")
-		}
+	if len(silent) > 0 {
+		b.cephUnread()
 	}
 	for _, group := range groups(down("ceph_daemon:ceph_mon_quorum_status:max"), "cluster") {
 		b.add("ceph", whole(group), "Ceph: %s not in quorum", names(group, "ceph_daemon"))

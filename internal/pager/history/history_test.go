@@ -91,6 +91,7 @@ func TestEventsOfANight(t *testing.T) {
 	n := night{begin: from}
 	one, end := [2]float64{0, 1}, func(minute float64) [2]float64 { return [2]float64{minute, nan} }
 	// Prometheus did not run from 02:50 to 02:55.
+	n.add(`quorate_boot_id{cluster="home",node="pve3"}`, at(0, 1000), at(13.25, 7))
 	n.add(`up{job="proxmox",cluster="home",instance="pve1:9921"}`, one, end(50), [2]float64{55, 1})
 	n.add(`quorate:node_up{cluster="home",node="pve1"}`, one, end(50), [2]float64{55, 1})
 	n.add(`quorate:instance_node{cluster="home",instance="pve1:9921",node="pve1"}`, one)

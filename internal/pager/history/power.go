@@ -45,12 +45,9 @@ func (b *builder) bootsOf(node span) (all []seenBoot) {
 }
 
 // powerDuring compares the boot ID with which a node was last in the cluster with that at the end of its outage. The time of a boot
-// proves nothing, because it is from another clock. Without any recorded boot, a node that is back counts as having been off.
+// proves nothing, because it is from another clock.
 func (b *builder) powerDuring(outage span) power {
 	boots := b.bootsOf(outage)
-	if len(boots) == 0 && !outage.lasts {
-		return wasOff
-	}
 	online := b.lastOnline(outage)
 	next := 0
 	for next < len(boots) && boots[next].first.Before(online) {

@@ -110,7 +110,7 @@ func TestGuestThatLeftRightBeforeAnOutageWasNotOff(t *testing.T) {
 	n.expect(t, `
 02:10               vm:104 (db) moved from pve2 to pve1
 02:10  5m 0s        pve2 lost contact with the cluster
-02:10  5m 0s          guests off: vm:105 (mail) (not under HA)
+02:10  5m 0s          guests off or unreachable: vm:105 (mail) (not under HA)
 `)
 }
 
