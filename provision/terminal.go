@@ -30,6 +30,8 @@ func IsTerminal(f interface{ Fd() uintptr }) bool { return ui.IsTerminal(f) }
 type Terminal struct {
 	In  *os.File
 	Out io.Writer
+	// Stop ends Confirm and Ask with an empty answer when it is closed. In must not be read after that. It may be nil.
+	Stop <-chan struct{}
 
 	mu    sync.Mutex
 	asked map[string]string
@@ -41,7 +43,7 @@ func (t *Terminal) Confirm(question string) (bool, error) {
 		return false, errors.New("no terminal to ask for confirmation: use --yes")
 	}
 	fmt.Fprintf(t.Out, "%s Type yes to continue: ", question)
-	line, err := bufio.NewReader(t.In).ReadString('\n')
+	line, err := t.readLine()
 	if notice, ok := t.Out.(*ui.WaitNotice); ok {
 		notice.Answered()
 	}
@@ -54,8 +56,28 @@ func (t *Terminal) Ask(question string) (string, error) {
 		return "", errors.New("no terminal to ask for confirmation: use --yes")
 	}
 	fmt.Fprintf(t.Out, "%s: ", question)
-	line, err := bufio.NewReader(t.In).ReadString('\n')
+	line, err := t.readLine()
 	return strings.TrimSpace(line), err
+}
+
+// readLine returns the next line, or "" after Stop. A read of a terminal cannot be canceled, so it then ends with the program.
+func (t *Terminal) readLine() (string, error) {
+	type answer struct {
+		line string
+		err  error
+	}
+	answered := make(chan answer, 1)
+	go func() {
+		line, err := bufio.NewReader(t.In).ReadString('\n')
+		answered <- answer{line, err}
+	}()
+	select {
+	case a := <-answered:
+		return a.line, a.err
+	case <-t.Stop:
+		fmt.Fprintln(t.Out)
+		return "", nil
+	}
 }
 
 // HostKeys returns a function that asks the user about unknown host keys. With accept, it accepts all of them.

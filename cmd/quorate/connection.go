@@ -104,7 +104,7 @@ func (f *connectionFlags) withConnection(stderr io.Writer, do func(context.Conte
 	if err != nil {
 		return exitFailed, err
 	}
-	redact, terminal := &engine.Redactor{}, &provision.Terminal{In: os.Stdin, Out: stderr}
+	redact, terminal := &engine.Redactor{}, &provision.Terminal{In: os.Stdin, Out: stderr, Stop: stop.Done()}
 	level := slog.LevelWarn
 	if *f.verbose {
 		level = slog.LevelInfo

@@ -162,20 +162,14 @@ func (f *connectionFlags) writeResult(w io.Writer, r operate.Report) error {
 	return engine.WriteJSON(w, r)
 }
 
-// confirmation returns a function that shows a plan and asks.
-func confirmation[R operate.Report](stderr io.Writer, question string) func(R) (bool, error) {
-	return func(plan R) (bool, error) {
-		fmt.Fprint(stderr, plaintext.Lines(plan.Text()))
-		if !provision.IsTerminal(os.Stdin) {
-			return false, errors.New("cannot ask for confirmation without a terminal; add --yes")
-		}
-		return (&provision.Terminal{In: os.Stdin, Out: stderr}).Confirm(question)
+// confirm shows a plan and asks. The error is operate.ErrNotConfirmed if the answer is not yes, or if ctx ends first.
+func confirm(ctx context.Context, stderr io.Writer, plan operate.Report, question string) error {
+	fmt.Fprint(stderr, plaintext.Lines(plan.Text()))
+	if !provision.IsTerminal(os.Stdin) {
+		return errors.New("cannot ask for confirmation without a terminal; add --yes")
 	}
-}
-
-// confirm shows a plan and asks. The error is operate.ErrNotConfirmed if the answer is not yes.
-func confirm(stderr io.Writer, plan operate.Report, question string) error {
-	if yes, err := confirmation[operate.Report](stderr, question)(plan); err != nil || !yes {
+	terminal := &provision.Terminal{In: os.Stdin, Out: stderr, Stop: ctx.Done()}
+	if yes, err := terminal.Confirm(question); err != nil || !yes {
 		return cmp.Or(err, operate.ErrNotConfirmed)
 	}
 	return nil

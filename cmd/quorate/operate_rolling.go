@@ -69,7 +69,7 @@ func confirmRollingUpdate(ctx context.Context, cluster *operate.Cluster, o *roll
 		return err
 	}
 	o.NoReboot = plan.WithoutReboot()
-	return confirm(stderr, plan, "Update these nodes?")
+	return confirm(ctx, stderr, plan, "Update these nodes?")
 }
 
 // rollingOptions are the flags of a rolling update.

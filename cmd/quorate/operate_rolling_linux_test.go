@@ -56,9 +56,8 @@ func (w *questionWatcher) Write(p []byte) (int, error) {
 	return w.text.Write(p)
 }
 
-func TestRollingUpdateKeepsToTheConfirmedPlan(t *testing.T) {
-	testkit.Slow(t)
-	file, fake := livingFile(t)
+// advanceInRealTime runs the clock of the simulator until the test ends.
+func advanceInRealTime(t *testing.T, fake *pvesim.Cluster) {
 	var clock sync.WaitGroup
 	clock.Go(func() {
 		for wait.Sleep(t.Context(), time.Second) == nil {
@@ -66,6 +65,12 @@ func TestRollingUpdateKeepsToTheConfirmedPlan(t *testing.T) {
 		}
 	})
 	t.Cleanup(clock.Wait)
+}
+
+func TestRollingUpdateKeepsToTheConfirmedPlan(t *testing.T) {
+	testkit.Slow(t)
+	file, fake := livingFile(t)
+	advanceInRealTime(t, fake)
 	typeOnTerminal(t, "yes\n")
 	stderr := &questionWatcher{do: func() {
 		fake.SetUpdates(2, pvesim.Update{Package: "proxmox-kernel-6.14.11-3-pve-signed", To: "6.14.11-3"})
@@ -76,4 +81,20 @@ func TestRollingUpdateKeepsToTheConfirmedPlan(t *testing.T) {
 	}
 	operatelab.WantWords(t, stderr.text.String(), "(plan)\nPlan of", "1. pve2: 1 update, no reboot", "The package lists are up to date")
 	operatelab.WantWords(t, stdout.String(), "1. pve2: 1 update, no reboot", "the confirmed plan had no reboot")
+}
+
+func TestTheFirstInterruptEndsAConfirmation(t *testing.T) {
+	testkit.Slow(t)
+	file, fake := livingFile(t)
+	advanceInRealTime(t, fake)
+	typeOnTerminal(t, "yes") // without Enter
+	stderr := &questionWatcher{do: func() {
+		if err := unix.Kill(os.Getpid(), unix.SIGINT); err != nil {
+			t.Error(err)
+		}
+	}}
+	if code := run([]string{"rolling-update", "-f", file, "--nodes=pve2"}, new(bytes.Buffer), stderr); code == 0 {
+		t.Error("the exit code is 0")
+	}
+	operatelab.WantWords(t, stderr.text.String(), "not confirmed")
 }

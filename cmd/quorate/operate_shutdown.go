@@ -67,7 +67,7 @@ func newShutdownCommand(app *kingpin.Application) subcommand {
 					if err != nil {
 						return err
 					}
-					return confirm(stderr, plan, "Switch the cluster off?")
+					return confirm(ctx, stderr, plan, "Switch the cluster off?")
 				}
 			}
 		}
