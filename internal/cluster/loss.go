@@ -42,6 +42,12 @@ func (s State) Losses() (all []Loss) {
 // Loss is that of one node. If a reason is known, unknown values do not matter.
 func (s State) Loss(node string) Loss { return s.Forecast(s.NodeFailure(node)) }
 
+// OfflineOSDsAreUp is the Unknown of a Loss if the answer of Ceph relies on OSDs that may be dead.
+const OfflineOSDsAreUp = "Ceph still counts the OSDs of an offline node as up"
+
+// TrustOfflineOSDs makes each Loss count on all OSDs that are up, also on those of offline nodes.
+func (s *State) TrustOfflineOSDs() { s.trustsOfflineOSDs = true }
+
 // clusterLoss says what a failure does to quorum, Ceph and the HA manager, and what is unknown.
 func (s State) clusterLoss(f Failure, hasHAGuests bool) (reasons []Problem, unknown string) {
 	for _, part := range []struct {
@@ -74,8 +80,8 @@ func (s State) clusterLoss(f Failure, hasHAGuests bool) (reasons []Problem, unkn
 		unknown = n.silence()
 	}
 	// Ceph needs about 20 s to notice a lost node. Until then, its answer relies on copies that may be gone.
-	if unknown == "" && s.HasUnreachedOSD() {
-		unknown = "Ceph still counts the OSDs of an offline node as up"
+	if unknown == "" && !s.trustsOfflineOSDs && s.HasUnreachedOSD() {
+		unknown = OfflineOSDsAreUp
 	}
 	return reasons, unknown
 }

@@ -61,6 +61,8 @@ type State struct {
 	Growth      Growth
 	Unchecked   []string // failed reads of disks, local pools and growth, whose risks are then unknown
 	Blind       []BlindExporter
+
+	trustsOfflineOSDs bool
 }
 
 // A BlindExporter is an exporter that should report something about its node, and does not.

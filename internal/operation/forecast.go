@@ -103,7 +103,7 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 	if reasons := OfflineReasons(s, node); reasons != nil {
 		return reasons, cluster.Loss{}, nil
 	}
-	if err := c.readLoss(ctx, &s, node); err != nil {
+	if err := c.readLoss(ctx, &s, node, accept); err != nil {
 		return nil, cluster.Loss{}, err
 	}
 	loss := s.Loss(node)
@@ -112,7 +112,7 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 	reasons = append(reasons, c.qdeviceReasons(ctx, s, node)...)
 	// A known reason hides what is unknown, also if that reason is accepted.
 	if unknown := s.ClusterUnknown(node); unknown != "" && (len(reasons) == 0 || len(loss.Reasons) == 0) {
-		reasons.Add(LossUnknown, "it is unknown whether the cluster survives the loss of %s: %s", node, unknown)
+		reasons = append(reasons, unknownLoss(node, unknown))
 	} else if unknown := cmp.Or(loss.Unknown, loss.AlsoUnknown); loss.Unknown != "" || unknown != "" && len(reasons) == 0 {
 		reasons = append(reasons, UnlessAccepted(accept, cluster.AcceptFailover, LossUnknown,
 			"it is unknown whether the HA guests of %s start on other nodes: %s", node, unknown)...)
@@ -121,7 +121,10 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 }
 
 // readLoss adds what the forecast for a node needs.
-func (c *Cluster) readLoss(ctx context.Context, s *cluster.State, node string) error {
+func (c *Cluster) readLoss(ctx context.Context, s *cluster.State, node string, accept []string) error {
+	if slices.Contains(accept, AcceptOfflineOSDs) {
+		s.TrustOfflineOSDs()
+	}
 	if err := c.ReadNeeded(ctx, s.Ceph, node); err != nil {
 		return err
 	}

@@ -15,6 +15,9 @@ const (
 	AcceptCPU        = "cpu"         // a running VM gets another CPU
 	AcceptDevices    = "devices"     // an HA guest uses a device of its node, which other nodes may not have
 	AcceptTasks      = "tasks"       // tasks run, or guests are locked
+
+	// AcceptOfflineOSDs confirms that the OSDs of an offline node still run, as Ceph reports.
+	AcceptOfflineOSDs = "offline-osds"
 )
 
 // Acceptable returns the names of all risks that people can accept.
@@ -29,6 +32,7 @@ func Acceptable() []string {
 		cluster.AcceptHA,
 		AcceptTasks,
 		cluster.AcceptFailover,
+		AcceptOfflineOSDs,
 	}
 }
 
@@ -38,7 +42,7 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 	if reasons := OfflineReasons(s, node); reasons != nil {
 		return reasons, nil
 	}
-	if err := c.readLoss(ctx, &s, node); err != nil {
+	if err := c.readLoss(ctx, &s, node, accept); err != nil {
 		return nil, err
 	}
 	loss := s.PlannedLoss(node)
@@ -49,9 +53,19 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 		loss.Unknown = s.ClusterUnknown(node)
 	}
 	if loss.Unknown != "" {
-		reasons.Add(LossUnknown, "it is unknown whether the cluster survives the loss of %s: %s", node, loss.Unknown)
+		reasons = append(reasons, unknownLoss(node, loss.Unknown))
 	}
 	return reasons, nil
+}
+
+// unknownLoss is the reason if it is unknown whether the cluster survives the loss of a node.
+func unknownLoss(node, why string) Reason {
+	p := cluster.Problem{Text: fmt.Sprintf("it is unknown whether the cluster survives the loss of %s: %s", node, why)}
+	if why == cluster.OfflineOSDsAreUp {
+		p.Fix = "bring that node back, or check that its OSDs answer `ceph tell osd.ID version`"
+		p.Accept = AcceptOfflineOSDs
+	}
+	return Reason{Code: LossUnknown, Text: p.Reason()}
 }
 
 // OfflineReasons is a reason if a node does not exist or is offline.
