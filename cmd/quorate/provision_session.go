@@ -56,7 +56,7 @@ func yesFlag(c *kingpin.CmdClause) *bool {
 }
 
 func pruneFlag(c *kingpin.CmdClause) *bool {
-	return c.Flag("prune", "Remove list entries that are not in the cluster file: members of HA rules, ports of bridges, nodes of storages.").Bool()
+	return c.Flag("prune", "Remove list entries that are not in the cluster file: members of HA rules, ports of bridges, nodes of storages, retention options of backups.").Bool()
 }
 
 // withSession creates a session from the flags, and calls do. The first interrupt ends the session before its next change,
