@@ -99,9 +99,11 @@ bin/.writer-checked: $(WRITER) Makefile
 APITEST     := GOGC=400 $(GO) test -vet=off -count=1 ./internal/test/goapi -run '^TestTheReleasedAPIStillWorks$$'
 
 api: ## check that no exported Go name of a release was removed or changed
+	@.ci/deps build
 	$(APITEST)
 
 api-snapshot: ## add the current exported Go names to those that `make api` checks
+	@.ci/deps build
 	$(APITEST) -update
 
 short:
