@@ -67,6 +67,7 @@ type Sources struct {
 	Schedules  func(context.Context) ([]watch.GuestSchedule, error)
 	Backup     func(context.Context) (time.Time, error) // time of the last backup, zero if there is none
 	Pager      func(context.Context) ([]PagerMessage, error)
+	PagerFiles func(context.Context) ([]PagerFile, error) // only with Pager
 	Migrations func(context.Context) (Migrations, error)
 	Disks      func(context.Context) ([]hardware.Disk, error)
 	Pools      func(context.Context) (hardware.Pools, error)

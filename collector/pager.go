@@ -23,6 +23,24 @@ var pagerAlertSince = NewGauge("quorate_pager_alert_since_timestamp_seconds",
 	"Time that the pager of this node has named in its message about an alert that has not ended. Label kind is start, or seen if the fault can be older.",
 	"alertname", "fingerprint", "to", "kind")
 
+var pagerFileUnsaved = NewGauge("quorate_pager_file_unsaved",
+	"1 if the pager of this node cannot save a file, else 0. A reset of the node can then lose a message.", "node", "file")
+
+var pagerFileLost = NewGauge("quorate_pager_file_lost_timestamp_seconds",
+	"Time when the pager of this node started without a file that it could not read. With outbox.json, unsent messages are lost. "+
+		"Present until its next start.", "node", "file")
+
+// PagerFilesPath lists PagerFiles as JSON, on PagerPort of a node with the pager.
+const PagerFilesPath = "/files"
+
+// A PagerFile is the state of a file in which a pager keeps its messages.
+type PagerFile struct {
+	Node    string    `json:"node"`
+	Name    string    `json:"name"`
+	Unsaved bool      `json:"unsaved"`         // the last save has failed, or hangs
+	LostAt  time.Time `json:"lostAt,omitzero"` // when it could not be read
+}
+
 // PagerAlertsParameter in the query of PagerMessagesPath also asks for the PagerMessages about single alerts.
 const PagerAlertsParameter = "alerts"
 
@@ -74,14 +92,23 @@ type SentBoot struct {
 func PagerSpec() Spec {
 	return Spec{
 		Name: "pager", Scope: Node, On: true,
-		Help:     "Messages that the pager of this node has sent. Without a pager, there are no metrics.",
-		Families: []*Family{pagerSent, pagerBootSent, pagerAlertSent, pagerAlertStart, pagerAlertSince},
+		Help:     "Messages that the pager of this node has sent, and the state of its files. Without a pager, there are no metrics.",
+		Families: []*Family{pagerSent, pagerBootSent, pagerAlertSent, pagerAlertStart, pagerAlertSince, pagerFileUnsaved, pagerFileLost},
 		Has:      func(s Sources) bool { return s.Pager != nil },
 		Lacks:    "no Proxmox VE on this machine: run the exporter on a node",
 		Collect: func(ctx context.Context, s Sources, m *Metrics) error {
 			all, err := s.Pager(ctx)
 			for _, p := range all {
 				addPagerMessage(m, p)
+			}
+			if err != nil || s.PagerFiles == nil {
+				return err
+			}
+
+			files, err := s.PagerFiles(ctx)
+			for _, f := range files {
+				m.Add(pagerFileUnsaved, boolean(f.Unsaved), f.Node, f.Name)
+				m.addKnownTime(pagerFileLost, f.LostAt, f.Node, f.Name)
 			}
 			return err
 		},

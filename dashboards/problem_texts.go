@@ -121,7 +121,7 @@ func problemTexts() map[string]string {
 		"QuorateDown":                  "The exporter does not answer",
 		"QuorateExporterTooOld":        "The exporter lacks a collector",
 		"QuorateFactsOld":              "The exporter has old values",
-		"QuorateFaultsNotSaved":        "The exporter cannot save its state",
+		"QuorateFaultsNotSaved":        "Quorate cannot save its state",
 		"QuorateLinksNotMeasured":      "Some links are not measured",
 		"QuorateNoTargets":             "Prometheus monitors no cluster",
 		"QuorateScrapeIntervalTooLong": "The scrape interval is too long",

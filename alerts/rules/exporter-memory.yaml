@@ -23,7 +23,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
 
       - record: quorate:faults_unsaved
-        expr: max by (cluster, node) (quorate_faults_unsaved)
+        expr: max by (cluster, node) (quorate_faults_unsaved or quorate_pager_file_unsaved)
 
       - alert: QuorateFaultsNotSaved
         expr: last_over_time(quorate:faults_unsaved[1d]) == 1 and on (cluster) up{job="proxmox"}
@@ -32,6 +32,6 @@ groups:
           severity: warning
           subject: exporter
         annotations:
-          summary: 'The exporter{{ with $labels.node }} on node {{ . }}{{ end }} cannot save what it has seen{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'Alerts still work. After its next restart, it can lack the time and the guests of a lost node, and which guests were stopped on purpose.'
+          summary: 'Quorate{{ with $labels.node }} on node {{ . }}{{ end }} cannot save its state{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          description: 'Alerts still work. After a restart, the exporter can lack the time and the guests of a lost node, and which guests were stopped on purpose. A pager on this node can lose the messages that it has not sent yet.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md

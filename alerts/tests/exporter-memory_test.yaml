@@ -32,7 +32,25 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: a, node: pve1, severity: warning, subject: exporter}
             exp_annotations:
-              summary: 'The exporter on node pve1 cannot save what it has seen (a)'
-              description: 'Alerts still work. After its next restart, it can lack the time and the guests of a lost node, and which guests were stopped on purpose.'
+              summary: 'Quorate on node pve1 cannot save its state (a)'
+              description: 'Alerts still work. After a restart, the exporter can lack the time and the guests of a lost node, and which guests were stopped on purpose. A pager on this node can lose the messages that it has not sent yet.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
+      - {eval_time: 40m, alertname: QuorateFaultsNotSaved}
+
+  - name: only the relay cannot save
+    interval: 1m
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x60'}
+      - {series: 'quorate_faults_unsaved{cluster="a",job="proxmox",instance="pve1:9921",node="pve1"}', values: '0x60'}
+      - {series: 'quorate_pager_file_unsaved{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",file="sent.json"}', values: '0x60'}
+      - {series: 'quorate_pager_file_unsaved{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",file="outbox.json"}', values: '1x39 0x20'}
+    alert_rule_test:
+      - eval_time: 39m
+        alertname: QuorateFaultsNotSaved
+        exp_alerts:
+          - exp_labels: {cluster: a, node: pve1, severity: warning, subject: exporter}
+            exp_annotations:
+              summary: 'Quorate on node pve1 cannot save its state (a)'
+              description: 'Alerts still work. After a restart, the exporter can lack the time and the guests of a lost node, and which guests were stopped on purpose. A pager on this node can lose the messages that it has not sent yet.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
       - {eval_time: 40m, alertname: QuorateFaultsNotSaved}

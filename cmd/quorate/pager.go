@@ -194,7 +194,7 @@ func newPagerRelay(parent *kingpin.CmdClause) subcommand {
 		host, _ := os.Hostname() // a message is right without it
 		r.Node, _, _ = strings.Cut(host, ".")
 		if *stateDir != "" {
-			r.Storage = relay.StateDir(*stateDir)
+			r.Storage = relay.OpenStateDir(*stateDir)
 		} else {
 			log.Warn("the service has no state directory, so a reset can lose a message: run `quorate setup`")
 		}

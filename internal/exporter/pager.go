@@ -13,7 +13,16 @@ const pagerLimit = 2 * time.Second
 
 // readPager reads the messages from the relay of the pager on this node. Without a pager, there are none.
 func readPager(ctx context.Context) ([]collector.PagerMessage, error) {
+	return ownPager().SentMessages(context.WithoutCancel(ctx))
+}
+
+// readPagerFiles reads the state of the files of that relay.
+func readPagerFiles(ctx context.Context) ([]collector.PagerFile, error) {
+	return ownPager().RelayFiles(context.WithoutCancel(ctx))
+}
+
+func ownPager() client.Pager {
 	own := client.Local(&http.Transport{DisableKeepAlives: true})
 	own.Timeout = pagerLimit
-	return own.SentMessages(context.WithoutCancel(ctx))
+	return own
 }

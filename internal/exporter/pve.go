@@ -55,6 +55,7 @@ func (f *PVEConfig) open(ctx context.Context, s *Sources, root *privsep.Client, 
 		}
 		if on("pager") {
 			s.Pager = readPager
+			s.PagerFiles = readPagerFiles
 		}
 		if on("updates") {
 			s.Updates = func(context.Context) (int, bool, error) { return countUpdates(updatesFile, packagesFile) }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/atomicfile"
 )
 
 // Certificates are the known certificates of the nodes of a cluster: their CAs, and certificates that replace those of
@@ -62,11 +63,7 @@ func (c *Certificates) add(certs ...*x509.Certificate) error {
 	if err := os.MkdirAll(filepath.Dir(c.path), 0o700); err != nil {
 		return err
 	}
-	tmp := c.path + ".new" // renamed, so that nobody reads half a file
-	if err := os.WriteFile(tmp, b.Bytes(), 0o600); err != nil {
-		return err
-	}
-	return os.Rename(tmp, c.path)
+	return atomicfile.Write(c.path, b.Bytes(), 0o600)
 }
 
 // verify accepts a known certificate of a node, and one that a known CA has issued for the node's name. The address is not

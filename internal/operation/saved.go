@@ -10,11 +10,13 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/text/jsonfile"
 	"github.com/quorate/quorate/internal/wait"
 )
 
-// ReadSaved reads what an operation has saved in the cluster file system. Without a file, the value is zero.
-func ReadSaved[T any](ctx context.Context, c *Cluster, file string) (value T, err error) {
+// ReadSaved reads what an operation has saved in the cluster file system. Without a file, the value is zero. A file that
+// lacks one of the keys is damaged.
+func ReadSaved[T any](ctx context.Context, c *Cluster, file string, keys ...string) (value T, err error) {
 	err = onNodeWithQuorum(ctx, c, "read "+file, func(ctx context.Context, node string) error {
 		text, err := nodes.Read(ctx, c.Nodes.Shell(node), file)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -23,7 +25,7 @@ func ReadSaved[T any](ctx context.Context, c *Cluster, file string) (value T, er
 		if err != nil {
 			return err
 		}
-		if err := json.Unmarshal([]byte(text), &value); err != nil {
+		if err := jsonfile.Unmarshal([]byte(text), &value, keys...); err != nil {
 			return fmt.Errorf("the file is damaged; remove it: %w", err)
 		}
 		return nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/jsonfile"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -44,14 +45,14 @@ func (o *Op) quorateMember() (pve.Members, error) {
 	return m, nil
 }
 
-// readRecord returns the record of a job, or nil if there is none.
-func readRecord[T any](o *Op, member, name string) (*T, error) {
+// readRecord returns the record of a job, or nil if there is none. A record that lacks one of the keys is damaged.
+func readRecord[T any](o *Op, member, name string, keys ...string) (*T, error) {
 	text, err := o.readFile(member, recordPath(name))
 	if err != nil || text == "" {
 		return nil, err
 	}
 	record := new(T)
-	if err := json.Unmarshal([]byte(text), record); err != nil {
+	if err := jsonfile.Unmarshal([]byte(text), record, keys...); err != nil {
 		return nil, fmt.Errorf("%s is damaged: %w (correct the file; docs/08-recover.md describes it)", recordPath(name), err)
 	}
 	return record, nil

@@ -126,7 +126,7 @@ func (r *OSDReplacement) read(o *Op) (v osdView, err error) {
 	if ceph.node, err = o.findCeph(m, ""); err != nil || ceph.node == "" {
 		return v, cmp.Or(err, errNoCeph)
 	}
-	record, err := readRecord[osdRecord](o, m.Node, osdRecordName(r.ID))
+	record, err := readRecord[osdRecord](o, m.Node, osdRecordName(r.ID), "uuid")
 	if err != nil {
 		return v, err
 	}

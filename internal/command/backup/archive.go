@@ -9,13 +9,13 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"filippo.io/age"
 
+	"github.com/quorate/quorate/internal/text/atomicfile"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
@@ -33,17 +33,11 @@ func textFile(name string, at time.Time, text string) archiveEntry {
 
 // writeArchive writes an encrypted archive into a temporary file, reads it back, and then renames it. So an archive with the
 // right name is complete and can be decrypted.
-func writeArchive(path string, files []archiveEntry, recipients []age.Recipient) (err error) {
-	f, err := os.CreateTemp(filepath.Dir(path), ".quorate-backup-*") // only its owner can read it
-	if err != nil {
-		return err
-	}
-	defer func() {
-		err = errors.Join(err, f.Close())
-		if err != nil {
-			_ = os.Remove(f.Name())
-		}
-	}()
+func writeArchive(path string, files []archiveEntry, recipients []age.Recipient) error {
+	return atomicfile.Replace(path, func(f *os.File) error { return fillArchive(f, files, recipients) })
+}
+
+func fillArchive(f *os.File, files []archiveEntry, recipients []age.Recipient) error {
 	// The keys of the recipients are not here, so a temporary one shows that the archive can be decrypted.
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
@@ -73,7 +67,7 @@ func writeArchive(path string, files []archiveEntry, recipients []age.Recipient)
 	if err := readArchive(f, []age.Identity{key}, func(*tar.Header, io.Reader) error { return nil }); err != nil {
 		return fmt.Errorf("the new archive cannot be read back: %w", err)
 	}
-	return os.Rename(f.Name(), path)
+	return nil
 }
 
 // readArchive calls do for each file. It fails if any byte of the archive has changed, or if its end is missing: age and gzip

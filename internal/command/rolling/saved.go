@@ -32,7 +32,7 @@ type savedNode struct {
 
 // readSavedUpdate returns the saved state of this job, or a new one that has what an unfinished update has left.
 func readSavedUpdate(ctx context.Context, c *operation.Cluster) (s *savedUpdate, sameJob bool, err error) {
-	old, err := operation.ReadSaved[savedUpdate](ctx, c, rollingFile)
+	old, err := operation.ReadSaved[savedUpdate](ctx, c, rollingFile, "began")
 	if err != nil {
 		return nil, false, err
 	}

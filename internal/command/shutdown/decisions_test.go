@@ -95,3 +95,11 @@ func TestWhyAWorkerEnds(t *testing.T) {
 		}
 	}
 }
+
+func TestAStateWithoutItsContentIsDamaged(t *testing.T) {
+	for _, text := range []string{"{}", "null", `{"version":1}`} {
+		if _, err := parseState("pve1", stateFile, text); !errors.Is(err, errDamaged) {
+			t.Errorf("%s: error %v", text, err)
+		}
+	}
+}

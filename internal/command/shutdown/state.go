@@ -15,6 +15,7 @@ import (
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/jsonfile"
 )
 
 // A savedState is what the start needs. It is in the cluster file system from before the first change until everything
@@ -101,7 +102,7 @@ func readNodeState(ctx context.Context, c *operation.Cluster, node string) (save
 }
 
 func parseState(node, file, text string) (s savedState, err error) {
-	if err := json.Unmarshal([]byte(text), &s); err != nil {
+	if err := jsonfile.Unmarshal([]byte(text), &s, "began"); err != nil {
 		return savedState{}, fmt.Errorf("%s: %s is %w: %w", node, file, errDamaged, err)
 	}
 	return s, nil

@@ -12,6 +12,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/text/jsonfile"
 	"github.com/quorate/quorate/internal/ui/progress"
 )
 
@@ -61,7 +62,8 @@ func (d directory) create(ctx context.Context, name string) error {
 	return err
 }
 
-func (d directory) read(ctx context.Context, name string, into any) (found bool, err error) {
+// readFile reads a JSON file, which must have a key.
+func readFile[T any](ctx context.Context, d directory, name, key string, into *T) (found bool, err error) {
 	text, err := nodes.Read(ctx, nodes.WithTimeout(d.shell, commandLimit), d.path(name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return false, nil
@@ -69,7 +71,7 @@ func (d directory) read(ctx context.Context, name string, into any) (found bool,
 	if err != nil {
 		return false, err
 	}
-	if err := json.Unmarshal([]byte(text), into); err != nil {
+	if err := jsonfile.Unmarshal([]byte(text), into, key); err != nil {
 		return false, fmt.Errorf("%s: %w", d.path(name), err)
 	}
 	return true, nil

@@ -118,7 +118,7 @@ func (v *following) poll(ctx context.Context) (result Result, ended bool, err er
 			return result, false, err
 		}
 	}
-	if ended, err = v.dir.read(ctx, resultFile, &result); err != nil {
+	if ended, err = readFile(ctx, v.dir, resultFile, "exit", &result); err != nil {
 		return result, false, err
 	}
 	return result, ended, v.readEvents(ctx)

@@ -114,7 +114,7 @@ func (u Unit) Serve(ctx context.Context) error {
 
 // load reads the request, and counts this start.
 func (v *unitRun) load(ctx context.Context) (ended bool, err error) {
-	found, err := v.dir.read(ctx, requestFile, &v.request)
+	found, err := readFile(ctx, v.dir, requestFile, "id", &v.request)
 	if err != nil {
 		return false, err
 	}
@@ -125,7 +125,7 @@ func (v *unitRun) load(ctx context.Context) (ended bool, err error) {
 	if !found || hasResult {
 		return true, v.dir.removeUnit(ctx, Request{AtBoot: v.request.AtBoot || !found})
 	}
-	if _, err := v.dir.read(ctx, startsFile, &v.starts); err != nil {
+	if _, err := readFile(ctx, v.dir, startsFile, "count", &v.starts); err != nil {
 		return false, err
 	}
 	v.starts.Count++

@@ -27,7 +27,17 @@ func askRelay[T any](ctx context.Context, p Pager, r request) (answer T, err err
 // SentMessages returns the last messages that the relay has sent. There are none if no relay runs, or one of an earlier version.
 func (p Pager) SentMessages(ctx context.Context) ([]collector.PagerMessage, error) {
 	r := request{path: collector.PagerMessagesPath, query: url.Values{collector.PagerAlertsParameter: {"1"}}}
-	all, err := askRelay[[]collector.PagerMessage](ctx, p, r)
+	return relayList[collector.PagerMessage](ctx, p, r)
+}
+
+// RelayFiles returns the state of the files of the relay. There are none if no relay runs, or one of an earlier version.
+func (p Pager) RelayFiles(ctx context.Context) ([]collector.PagerFile, error) {
+	return relayList[collector.PagerFile](ctx, p, request{path: collector.PagerFilesPath})
+}
+
+// relayList returns an empty list if no relay runs, or if it does not have the path.
+func relayList[T any](ctx context.Context, p Pager, r request) ([]T, error) {
+	all, err := askRelay[[]T](ctx, p, r)
 	status, answered := errors.AsType[*statusError](err)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED), answered && status.code == http.StatusNotFound:

@@ -12,12 +12,12 @@ import (
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 )
 
-// readByCommands are the metrics that `quorate history`, the relay and the status page read, but no rule and no dashboard.
+// readByCommands are the metrics that `quorate history`, the relay, the status page and the runbooks read, but no rule and no dashboard.
 func readByCommands() []string {
 	return []string{
 		"quorate_pager_sent_timestamp_seconds", "quorate_pager_boot_sent_timestamp_seconds",
 		"quorate_pager_alert_sent_timestamp_seconds", "quorate_pager_alert_start_timestamp_seconds", "quorate_updates_pending",
-		"quorate_pager_alert_since_timestamp_seconds", "quorate_ring_change_timestamp_seconds",
+		"quorate_pager_alert_since_timestamp_seconds", "quorate_ring_change_timestamp_seconds", "quorate_pager_file_lost_timestamp_seconds",
 		"quorate_guest_stop_timestamp_seconds", "qemu_migration_ram_transferred_bytes",
 	}
 }

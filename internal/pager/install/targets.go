@@ -17,6 +17,7 @@ import (
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source"
+	"github.com/quorate/quorate/internal/text/atomicfile"
 	"github.com/quorate/quorate/internal/wait"
 )
 
@@ -145,6 +146,9 @@ func (f Follower) update(m pve.Members) error {
 	if err := json.Unmarshal(text, &old); err != nil {
 		return fmt.Errorf("%s is damaged (%w): run `quorate setup`", f.File, err)
 	}
+	if len(old) == 0 {
+		return fmt.Errorf("%s lists no node: run `quorate setup`", f.File)
+	}
 	now := old.follow(m)
 	if slices.Equal(now.text(), old.text()) {
 		return nil
@@ -155,5 +159,5 @@ func (f Follower) update(m pve.Members) error {
 		names = append(names, name)
 	}
 	f.Log.Info("the nodes of the cluster have changed", "nodes", names)
-	return pager.ReplaceFile(f.File, now.text())
+	return atomicfile.Write(f.File, now.text(), 0o644)
 }

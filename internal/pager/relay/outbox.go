@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/quorate/quorate/internal/text/jsonfile"
 )
 
 const (
@@ -50,7 +52,7 @@ func (o *outbox) load(from Storage, receivers []string, now time.Time) error {
 		return err
 	}
 	var file outboxFile
-	if err := json.Unmarshal(data, &file); err != nil {
+	if err := jsonfile.Unmarshal(data, &file, "entries"); err != nil {
 		return err
 	}
 	if file.Version != outboxVersion {
@@ -67,13 +69,14 @@ func (o *outbox) load(from Storage, receivers []string, now time.Time) error {
 	return nil
 }
 
-// save writes the entries if they have changed. It must not run twice at the same time.
-func (o *outbox) save(to Storage) error {
+// save writes the entries if they have changed. Only the watch calls it, so an older list never replaces a newer one.
+func (o *outbox) save(write saveFunc) error {
 	data, err := json.Marshal(outboxFile{Version: outboxVersion, Entries: o.list()})
 	if err != nil || bytes.Equal(data, o.saved) {
 		return err
 	}
-	if err := to.Save(outboxName, data); err != nil {
+	if err := write(outboxName, data); err != nil {
+		o.saved = nil // the file can have the old or the new content
 		return err
 	}
 	o.saved = data

@@ -22,6 +22,7 @@ import (
 	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/pager"
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/text/atomicfile"
 )
 
 // A Config has the settings of a Relay.
@@ -67,6 +68,7 @@ type Relay struct {
 	sharedLog  sharedLog
 	firing     firingAlerts
 	outbox     outbox
+	files      fileStates
 	turns      sendTurns
 }
 
@@ -79,6 +81,7 @@ func New(c Config) *Relay {
 		tokens:     map[string]string{},
 		sent:       map[message]time.Time{},
 		sentLog:    sentLog{records: map[recordKey]sentRecord{}},
+		files:      fileStates{byName: map[string]fileState{}},
 	}
 }
 
@@ -181,10 +184,13 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	case "GET /metrics":
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
 		shutdown, _ := os.ReadFile(r.Shutdown)
-		fmt.Fprint(w, r.testMetric(), r.reportFailures(), string(shutdown))
+		fmt.Fprint(w, r.testMetric(), r.reportFailures(), r.fileMetrics(), string(shutdown))
 		return
 	case "GET " + collector.PagerMessagesPath:
 		r.writeSent(w, req.URL.Query().Has(collector.PagerAlertsParameter))
+		return
+	case "GET " + collector.PagerFilesPath:
+		_ = json.NewEncoder(w).Encode(r.listFiles()) // the client may have closed the connection
 		return
 	case "POST /test":
 		r.beginTest()
@@ -224,7 +230,7 @@ func (r *Relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		r.logFailure(t, err)
 	}
 	if r.Storage != nil {
-		_ = r.sentLog.save(r.Storage) // the watch tries again, and reports a failure
+		_ = r.sentLog.save(r.saveFile) // the watch tries again, and reports a failure
 	}
 	if failed != nil {
 		http.Error(w, strings.Join(failed, "; "), http.StatusUnprocessableEntity)
@@ -347,7 +353,7 @@ func (r *Relay) reportFailures() string {
 		text += fmt.Sprintf("%s (%s): %s\n", f.receiver, f.to.Kind(), f.to.clean(f.err))
 	}
 	if r.State != "" {
-		if err := os.WriteFile(r.State, []byte(text), 0o600); err != nil {
+		if err := atomicfile.Write(r.State, []byte(text), 0o600); err != nil {
 			r.Log.Error("cannot write the state file", "err", err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/text/jsonfile"
 )
 
 const (
@@ -184,7 +185,7 @@ func readSentLog(from Storage) (sentLogFile, error) {
 		return sentLogFile{}, err
 	}
 	var file sentLogFile
-	if err := json.Unmarshal(data, &file); err != nil {
+	if err := jsonfile.Unmarshal(data, &file, "records"); err != nil {
 		return sentLogFile{}, err
 	}
 	if file.Version != sentLogVersion {
@@ -193,8 +194,9 @@ func readSentLog(from Storage) (sentLogFile, error) {
 	return file, nil
 }
 
-// save writes the records if they have changed. It does nothing while another call waits for the disk.
-func (l *sentLog) save(to Storage) error {
+// save writes the records if they have changed. It does nothing while another call waits for the disk, so an older list never
+// replaces a newer one.
+func (l *sentLog) save(write saveFunc) error {
 	if !l.saving.TryLock() {
 		return nil
 	}
@@ -209,7 +211,7 @@ func (l *sentLog) save(to Storage) error {
 	if err != nil {
 		return err
 	}
-	if err := to.Save(sentLogName, data); err != nil {
+	if err := write(sentLogName, data); err != nil {
 		return err
 	}
 	l.saved = changes

@@ -2,14 +2,19 @@ package relay
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
+	"sync"
+	"time"
 
-	"github.com/quorate/quorate/internal/pager"
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/text/atomicfile"
 )
 
-// A Storage keeps the files of a relay across a reset of its node.
+// A Storage keeps the files of a relay across a reset of its node. Saves of different files can run at the same time.
 type Storage interface {
 	// Load returns the data of the last Save, or nil if there was none.
 	Load(name string) ([]byte, error)
@@ -18,6 +23,12 @@ type Storage interface {
 
 // A StateDir is a Storage in a directory.
 type StateDir string
+
+// OpenStateDir removes the temporary files that a reset has left. No other relay may use the directory.
+func OpenStateDir(dir string) StateDir {
+	atomicfile.RemoveLeftovers(dir)
+	return StateDir(dir)
+}
 
 func (d StateDir) file(name string) string { return filepath.Join(string(d), name) }
 
@@ -32,12 +43,90 @@ func (d StateDir) Load(name string) ([]byte, error) {
 
 // Save implements Storage. The data is on the disk when it returns: a watchdog does not wait for the kernel to write it.
 func (d StateDir) Save(name string, data []byte) error {
-	if err := pager.ReplaceFile(d.file(name), data); err != nil {
-		return err
-	}
-	dir, err := os.Open(string(d))
+	return atomicfile.Write(d.file(name), data, 0o644)
+}
+
+// saveLimit is the time after which a save that has not returned counts as failed.
+const saveLimit = time.Minute
+
+// A fileState is the state of one file of the Storage.
+type fileState struct {
+	lostAt      time.Time // when it could not be read; zero if it could, or did not exist
+	savingSince time.Time // zero between saves
+	saveErr     error     // of the last save that has returned
+}
+
+// fileStates are kept in memory, so they can be reported when the disk fails. They are safe for concurrent use.
+type fileStates struct {
+	mu     sync.Mutex
+	byName map[string]fileState
+}
+
+func (s *fileStates) get(name string) fileState {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.byName[name]
+}
+
+func (s *fileStates) update(name string, change func(*fileState)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	state := s.byName[name]
+	change(&state)
+	s.byName[name] = state
+}
+
+// A saveFunc replaces a file of the Storage.
+type saveFunc func(name string, data []byte) error
+
+// saveFile is a saveFunc that notes the result.
+func (r *Relay) saveFile(name string, data []byte) error {
+	r.files.update(name, func(s *fileState) { s.savingSince = r.Now() })
+	err := r.Storage.Save(name, data)
 	if err != nil {
-		return err
+		err = fmt.Errorf("save %s: %w", name, err)
 	}
-	return errors.Join(dir.Sync(), dir.Close())
+
+	r.files.update(name, func(s *fileState) {
+		s.savingSince = time.Time{}
+		s.saveErr = err
+	})
+	return err
+}
+
+// noteLost reports a file that cannot be read. The relay continues without its content, and replaces it.
+func (r *Relay) noteLost(name, message string, err error) {
+	r.Log.Error(message, "file", name, "err", err)
+	r.files.update(name, func(s *fileState) { s.lostAt = r.Now() })
+}
+
+// listFiles returns the state of each file. Without a Storage, there are none.
+func (r *Relay) listFiles() []collector.PagerFile {
+	all := []collector.PagerFile{}
+	if r.Storage == nil {
+		return all
+	}
+
+	for _, name := range []string{outboxName, sentLogName} {
+		s := r.files.get(name)
+		hangs := !s.savingSince.IsZero() && r.Now().Sub(s.savingSince) >= saveLimit
+		all = append(all, collector.PagerFile{Node: r.Node, Name: name, Unsaved: s.saveErr != nil || hangs, LostAt: s.lostAt})
+	}
+	return all
+}
+
+// fileMetrics returns listFiles as metrics. The exporter has them too, because the Prometheus on a full disk stores nothing.
+func (r *Relay) fileMetrics() string {
+	var unsaved, lost strings.Builder
+	for _, f := range r.listFiles() {
+		value := 0
+		if f.Unsaved {
+			value = 1
+		}
+		fmt.Fprintf(&unsaved, "quorate_pager_file_unsaved{node=%q,file=%q} %d\n", f.Node, f.Name, value)
+		if !f.LostAt.IsZero() {
+			fmt.Fprintf(&lost, "quorate_pager_file_lost_timestamp_seconds{node=%q,file=%q} %d\n", f.Node, f.Name, f.LostAt.Unix())
+		}
+	}
+	return unsaved.String() + lost.String()
 }

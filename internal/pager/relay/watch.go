@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,10 +60,10 @@ func newWatch(r *Relay) *watch {
 	}
 	if r.Storage != nil {
 		if err := r.outbox.load(r.Storage, paths, r.Now()); err != nil {
-			r.Log.Error("cannot read the outbox, so messages from before the restart are lost", "err", err)
+			r.noteLost(outboxName, "cannot read the outbox, so messages from before the restart are lost", err)
 		}
 		if err := r.sentLog.load(r.Storage, receiversOf(r.Notify), r.Now()); err != nil {
-			r.Log.Error("cannot read the log of sent alerts, so some ends can be missing", "file", sentLogName, "err", err)
+			r.noteLost(sentLogName, "cannot read the log of sent alerts, so some ends can be missing", err)
 		}
 	}
 	return w
@@ -104,9 +105,13 @@ func (r *Relay) Stepper() func(context.Context) {
 }
 
 func (w *watch) save() {
-	if r := w.relay; r.Storage != nil {
-		w.saveProblems.Report(errors.Join(r.outbox.save(r.Storage), r.sentLog.save(r.Storage)))
+	r := w.relay
+	if r.Storage == nil {
+		return
 	}
+
+	err := errors.Join(r.outbox.save(r.saveFile), r.sentLog.save(r.saveFile))
+	w.saveProblems.Report(cmp.Or(err, r.files.get(sentLogName).saveErr)) // a webhook can be in the next attempt
 }
 
 func (w *watch) read(ctx context.Context) {

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/text/atomicfile"
+	"github.com/quorate/quorate/internal/text/jsonfile"
 	"github.com/quorate/quorate/internal/text/lazyregexp"
 )
 
@@ -71,7 +73,7 @@ func readEntry(name string) (*entry, error) {
 	if info.ModTime().Unix() > 0 {
 		e.readAt = info.ModTime()
 	}
-	return e, json.Unmarshal(text, e)
+	return e, jsonfile.Unmarshal(text, e, "permanent")
 }
 
 // fileWasRemoved returns whether the user has removed the file of a disk.
@@ -126,26 +128,13 @@ func (inv *inventory) writeFile(e *entry) error {
 	}
 	name := filepath.Join(inv.dir, e.fileName())
 	if !bytes.Equal(text, e.file.text) || inv.fileWasRemoved(e) {
-		if err := replaceFile(name, text); err != nil {
+		if err := os.MkdirAll(inv.dir, 0o700); err != nil {
+			return err
+		}
+		if err := atomicfile.Write(name, text, 0o644); err != nil {
 			return err
 		}
 		e.file = savedFile{name: e.fileName(), text: text}
 	}
 	return os.Chtimes(name, time.Time{}, cmp.Or(e.readAt, time.Unix(0, 0)))
-}
-
-// replaceFile writes a file so that a reset of the node leaves the old or the new content.
-func replaceFile(name string, text []byte) error {
-	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
-		return err
-	}
-	f, err := os.Create(filepath.Join(filepath.Dir(name), ".new"))
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), name)
 }

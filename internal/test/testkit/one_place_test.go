@@ -37,6 +37,7 @@ func TestEachJobHasOnePlace(t *testing.T) {
 	}{
 		{"the package pager/client", `^"/api/v[12]/|^api\.NewClient\(\)$`, []string{"internal/pager/client"}},
 		{"promtext.Parse", `^expfmt\.NewTextParser\(\)$`, []string{"internal/text/promtext"}},
+		{"text/atomicfile", `^(os|syscall|unix)\.Rename(at2?)?\(\)$`, []string{"internal/text/atomicfile"}},
 		{"operation.NewCluster", `^operation\.Cluster\{\}$`, nil},
 		{"Tasks.Failure, which reads the cause", `^(\w+\.)?TaskError\{\}$`, []string{"internal/operation"}},
 		{"nodes.Read or nodes.IsMissing", `^"No such file`, []string{"internal/nodes", "internal/pve"}}, // pve: errors of the API

@@ -2,11 +2,11 @@ package bootwatch
 
 import (
 	"encoding/json"
-	"errors"
 	"os"
 	"time"
 
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
+	"github.com/quorate/quorate/internal/text/atomicfile"
 )
 
 // A state is the last boot in which the exporter has run. journald removes old entries, so the reason must be kept.
@@ -34,10 +34,5 @@ func (w *Watch) saveState(s state) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.OpenFile(w.config.StateFile, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	return errors.Join(err, f.Sync(), f.Close())
+	return atomicfile.Write(w.config.StateFile, text, 0o600)
 }
