@@ -21,7 +21,7 @@ func newBundleCommand(app *kingpin.Application) subcommand {
 	force := c.Flag("force", "Also overwrite files that you have changed.").Bool()
 	compose := c.Flag("compose", "Also write a compose.yaml, which runs Prometheus, Alertmanager and Grafana in containers. Use it with --cluster and --nodes. Then enter your receivers in alertmanager.yml beside it.").Bool()
 	flags := newBundleFlags(c)
-	return subcommand{c, func(stdout, _ io.Writer) (int, error) {
+	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		settings, err := bundle.ReadSettings(*dir)
 		if err != nil {
 			return exitFailed, err
@@ -29,11 +29,11 @@ func newBundleCommand(app *kingpin.Application) subcommand {
 		if settings, err = flags.apply(settings); err != nil {
 			return exitSyntax, err
 		}
-		return 0, writeBundle(stdout, *dir, settings, *force, *compose)
+		return 0, writeBundle(stdout, stderr, *dir, settings, *force, *compose)
 	}}
 }
 
-func writeBundle(stdout io.Writer, dir string, settings bundle.Settings, force, compose bool) error {
+func writeBundle(stdout, stderr io.Writer, dir string, settings bundle.Settings, force, compose bool) error {
 	if _, err := os.Stat(filepath.Join(dir, "compose.yaml")); err == nil {
 		compose = true
 	}
@@ -70,6 +70,9 @@ func writeBundle(stdout io.Writer, dir string, settings bundle.Settings, force, 
 	}
 	if content.Changes != "" {
 		say(stdout, "%s %s\n", settings.AlertsFile, content.Changes)
+	}
+	for _, warning := range content.Warnings {
+		say(stderr, "warning: %s\n", warning)
 	}
 	hasNodes := len(settings.Clusters) > 0
 	switch {

@@ -117,3 +117,18 @@ func TestBundleIsReadableWithAStrictUmask(t *testing.T) {
 		}
 	}
 }
+
+func TestBundleWriteWarnsAboutAnOwnRuleThatReadsARemovedOne(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const rules = "groups:\n  - name: own\n    rules:\n      - {record: mine, expr: 'quorate:guest_stopped or quorate:node_up or node_load1'}\n"
+	if err := os.WriteFile("mine.yaml", []byte(rules), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	var stdout, stderr strings.Builder
+	code := run(strings.Fields("bundle write quorate --alerts mine.yaml"), &stdout, &stderr)
+	const want = "mine.yaml, line 4: Quorate has no metric quorate:guest_stopped, so the rule gets no data from it"
+	if code != 0 || !strings.Contains(stderr.String(), want) || strings.Count(stderr.String(), "warning: ") != 1 {
+		t.Errorf("exit %d, %s", code, &stderr)
+	}
+}

@@ -22,7 +22,8 @@ type Content struct {
 	Rules      map[string][]byte // by file name, such as quorum.yaml
 	Dashboards map[string][]byte // by file name
 	Jobs       []Job
-	Changes    string // what Settings.AlertsFile changes, or ""
+	Changes    string   // what Settings.AlertsFile changes, or ""
+	Warnings   []string // about the rules in that file
 }
 
 // Render returns the content for s. It reads s.AlertsFile.
@@ -91,5 +92,18 @@ func (c *Content) changeAlerts(text []byte, file string) error {
 		c.Rules[name] = bytes.Replace(rules, []byte(alertconfig.Header), header, 1)
 	}
 	c.Changes = config.Summary()
-	return nil
+	c.Warnings, err = ownRuleWarnings(config, file)
+	return err
+}
+
+// ownRuleWarnings names the unknown metrics that look like ours. The user's Prometheus can have any other from another exporter.
+func ownRuleWarnings(config alertconfig.Config, file string) (warnings []string, err error) {
+	unknown, err := install.Config{Alerts: config}.ListUnknownMetrics()
+	for _, m := range unknown {
+		if strings.HasPrefix(m.Name, "quorate:") || strings.HasPrefix(m.Name, "quorate_") {
+			warnings = append(warnings, fmt.Sprintf("%s, line %d: Quorate has no metric %.100s%s, so the rule gets no data from it; "+
+				"docs/reference/metrics.md lists the names", file, m.Line, m.Name, m.Suggestion))
+		}
+	}
+	return warnings, err
 }

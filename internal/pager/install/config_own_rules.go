@@ -41,6 +41,22 @@ func MetricsIn(expr string) (names []string) {
 
 // UnknownMetrics returns a warning for each metric that a rule of the user reads, and that no pager has.
 func (c Config) UnknownMetrics() (warnings []string, err error) {
+	all, err := c.ListUnknownMetrics()
+	for _, m := range all {
+		warnings = append(warnings, fmt.Sprintf("%s, line %d: the pagers have no metric %.100s%s", alertconfig.Path, m.Line, m.Name, m.Suggestion))
+	}
+	return warnings, err
+}
+
+// An UnknownMetric is one that a rule of the user reads, and that neither the exporter nor a rule makes.
+type UnknownMetric struct {
+	Name       string
+	Line       int    // of the rule
+	Suggestion string // a space and a similar name in brackets, or ""
+}
+
+// ListUnknownMetrics returns them in the order of the user's rules.
+func (c Config) ListUnknownMetrics() (unknown []UnknownMetric, err error) {
 	own := c.Alerts.OwnRules()
 	if len(own) == 0 {
 		return nil, nil
@@ -71,11 +87,11 @@ func (c Config) UnknownMetrics() (warnings []string, err error) {
 	for _, r := range own {
 		for _, name := range MetricsIn(r.Expr) {
 			if !slices.Contains(known, name) && !unlisted.MatchString(name) {
-				warnings = append(warnings, fmt.Sprintf("%s, line %d: the pagers have no metric %.100s%s", alertconfig.Path, r.Line, name, similarMetric(name, known)))
+				unknown = append(unknown, UnknownMetric{Name: name, Line: r.Line, Suggestion: similarMetric(name, known)})
 			}
 		}
 	}
-	return warnings, nil
+	return unknown, nil
 }
 
 // similarMetric returns a suggestion in brackets, or "".
