@@ -27,8 +27,20 @@ func (f *Config) stateFile(name string) privsep.Handler {
 		if err := os.MkdirAll(f.StateDir, 0o700); err != nil {
 			return nil, err
 		}
-		return os.OpenFile(filepath.Join(f.StateDir, name), os.O_RDWR|os.O_CREATE, 0o600)
+		return openStateFile(filepath.Join(f.StateDir, name))
 	}}
+}
+
+// openStateFile opens a file only for reading if it cannot be written, as on a read-only file system. Then each save fails.
+func openStateFile(path string) (*os.File, error) {
+	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	if err == nil {
+		return file, nil
+	}
+	if readable, readErr := os.Open(path); readErr == nil {
+		return readable, nil
+	}
+	return nil, err
 }
 
 // openFaults starts the tracker. It also works if its files do not.

@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"io"
 	"os"
+	"syscall"
 )
 
 // twinFiles keep data across a reset, for a process that gets open files and cannot rename them. Each save overwrites the older file.
@@ -67,14 +68,24 @@ func (t *twinFiles) save(ctx context.Context, data []byte) error {
 		return err
 	}
 	text := fmt.Appendf(nil, "%d %08x\n%s", next, crc32.ChecksumIEEE(data), data)
-	if _, err := f.WriteAt(text, 0); err != nil {
-		return err
-	}
-	if err := errors.Join(f.Truncate(int64(len(text))), f.Sync()); err != nil {
+	if err := overwrite(f, text); err != nil {
+		_ = f.Close() // the next save opens it again, because the file system may be writable by then
+		t.files[next%2] = nil
 		return err
 	}
 	t.saves = next
 	return nil
+}
+
+func overwrite(f *os.File, text []byte) error {
+	_, err := f.WriteAt(text, 0)
+	if errors.Is(err, syscall.EBADF) {
+		return errors.New("the file can only be read: check whether its file system is read-only")
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Truncate(int64(len(text))), f.Sync())
 }
 
 func (t *twinFiles) close() {

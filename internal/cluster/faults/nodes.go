@@ -123,10 +123,13 @@ func latest(all ...time.Time) time.Time { return slices.MaxFunc(all, time.Time.C
 
 // correctDepartures compares them with the last status of each HA agent. In a shutdown, that changes its mode first, also in a cluster
 // without HA guests (shutdown_request in LRM.pm). If it has not, only corosync was stopped.
-func (t *Tracker) correctDepartures(agents []pve.HALRM) {
+func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 	for _, lrm := range agents {
 		d := t.memory.Absent[lrm.Node]
-		if !d.At.IsZero() && lrm.Updated.Sub(d.At) > 2*time.Minute { // the node was back while this one did not watch
+		if d.At.IsZero() || isAhead(lrm.Updated, now) {
+			continue
+		}
+		if lrm.Updated.Sub(d.At) > 2*time.Minute { // the node was back while this one did not watch
 			t.memory.Absent[lrm.Node] = departure{At: lrm.Updated}
 			t.changes++
 			continue

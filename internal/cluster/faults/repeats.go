@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -18,6 +19,8 @@ const (
 	causeNear = 3 * time.Minute
 	// A node that is absent for a time between these two probably reboots.
 	shortestReboot, longestReboot = 20 * time.Second, 20 * time.Minute
+	// oldOSDStateLasts is the time after which the monitors mark an OSD down that no other OSD has reported (mon_osd_report_timeout).
+	oldOSDStateLasts = 15 * time.Minute
 	// longestRepair is the time after which a node or a part that is still away counts as removed.
 	longestRepair = 24 * time.Hour
 )
@@ -71,6 +74,7 @@ type FailureSeries struct {
 
 // partWatch finds failures. It is not saved, so a restart of the exporter or of its node never looks like one.
 type partWatch struct {
+	began    time.Time // the first scrape
 	at       time.Time // of the last scrape
 	last     map[Part]seenPart
 	stopped  map[Part]time.Time
@@ -86,13 +90,37 @@ func newPartWatch() partWatch {
 
 type seenPart struct {
 	PartState
-	at time.Time
+	at      time.Time
+	firstAt time.Time // of the first scrape that had the part
+	changed bool      // since then
+}
+
+// next returns the part after a further scrape. p is zero before the first one.
+func (p seenPart) next(s PartState, now time.Time) seenPart {
+	if p.at.IsZero() {
+		return seenPart{PartState: s, at: now, firstAt: now}
+	}
+	return seenPart{PartState: s, at: now, firstAt: p.firstAt, changed: p.changed || s.Up != p.Up || s.Changes != p.Changes}
+}
+
+// isEarly reports whether the state of a Ceph daemon is one of the first that were read. After a boot, these can be from before it: the
+// monitors begin with the maps that they had, in which each daemon is up, until they notice its restart.
+func (p seenPart) isEarly() bool {
+	age := p.at.Sub(p.firstAt)
+	switch {
+	case p.Kind != CephDaemon:
+		return false
+	case p.isOSD() && !p.changed:
+		return age < oldOSDStateLasts+causeNear
+	}
+	return age < causeNear
 }
 
 // A partFailure has happened between two scrapes.
 type partFailure struct {
 	PartState
 	after, before time.Time
+	early         bool // see seenPart.isEarly, of the scrape before it
 }
 
 // ObserveParts takes the parts that a scrape has read, which need not be all.
@@ -111,12 +139,12 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 	for _, s := range states {
 		s.Direct = s.Direct || s.Kind == Port && len(t.ring.Members) == 2 // nothing shows where the cables of two nodes end
 		if last, seen := w.last[s.Part]; seen && s.hasFailedSince(last.PartState) {
-			w.pending = append(w.pending, partFailure{PartState: s, after: last.at, before: now})
+			w.pending = append(w.pending, partFailure{PartState: s, after: last.at, before: now, early: last.isEarly()})
 			if s.CephNeeds {
 				w.cutOffAt = now
 			}
 		}
-		w.last[s.Part] = seenPart{s, now}
+		w.last[s.Part] = w.last[s.Part].next(s, now)
 	}
 	for w.hasDue(now) {
 		if f := w.pending[0]; !t.explains(f) {
@@ -126,19 +154,14 @@ func (t *Tracker) ObserveParts(now time.Time, states []PartState, logs []PartLog
 	}
 }
 
-// followClock removes the times that are in the future after the clock was set back. They would hide all failures until then.
+// followClock forgets the last scrapes after the clock was set back. Their times would hide all failures until then.
 func (t *Tracker) followClock(now time.Time) {
-	if t.parts.at.Sub(now) > causeNear {
+	if t.parts.at.Sub(now) > maxAhead {
 		t.parts = newPartWatch()
 	}
 	t.parts.at = now
-	for i, s := range t.memory.Failures {
-		if ahead := s.Last.Round(0).Sub(now); ahead > causeNear {
-			t.memory.Failures[i].First = s.First.Round(0).Add(-ahead)
-			t.memory.Failures[i].Last = now
-			t.changes++
-		}
-	}
+	t.parts.began = cmp.Or(t.parts.began, now)
+	t.dropFutureTimes(now)
 }
 
 func (s PartState) hasFailedSince(last PartState) bool {
@@ -155,6 +178,8 @@ func (t *Tracker) explains(f partFailure) bool {
 	switch {
 	case w.stopped[f.Part].After(from), f.Kind == CephDaemon && w.cutOffAt.After(from):
 		return true
+	case f.early && t.beganWithBoot():
+		return true
 	case f.Kind == Port:
 		return f.Direct && w.repairAt.After(from)
 	case f.isOSD():
@@ -164,6 +189,9 @@ func (t *Tracker) explains(f partFailure) bool {
 	}
 	return w.rebootAt.After(from)
 }
+
+// beganWithBoot reports whether the scrapes began soon after the boot of this node, and not with a restart of the exporter alone.
+func (t *Tracker) beganWithBoot() bool { return t.parts.began.Sub(t.memory.Boot) < longestReboot }
 
 // noteReboot notes that another node may reboot. That affects direct cables, the elections of Ceph and the quorum device.
 // Without quorum, this node can be the one that is away.

@@ -231,3 +231,51 @@ func TestFailuresOfNoPortCountDuringWorkOnTheOnlyOtherNode(t *testing.T) {
 	port := n.failEvery20Minutes(4, PartState{Part: Part{Kind: Port, Name: "eno2"}, Up: true})
 	n.wantPeriods(port.Part, 0)
 }
+
+func TestCephsMapsFromBeforeABootShowNoFailure(t *testing.T) {
+	osd := Part{Kind: CephDaemon, Name: "osd.4"}
+	mgr := Part{Kind: CephDaemon, Name: "mgr.pve1"}
+	oldOSD := PartState{Part: osd, Up: true, Changes: 40}
+	newOSD := PartState{Part: osd, Up: true, Changes: 55}
+	downOSD := PartState{Part: osd, Changes: 40}
+	upMgr := PartState{Part: mgr, Up: true}
+	type step struct {
+		minutes int
+		states  []PartState
+	}
+	show := func(minutes int, states ...PartState) step { return step{minutes, states} }
+	for name, tt := range map[string]struct {
+		start            func(*node)
+		steps            []step
+		wantOSD, wantMgr int
+	}{
+		"a cold start":                  {(*node).boot, []step{show(1, oldOSD, upMgr), show(1, downOSD, PartState{Part: mgr}), show(1, newOSD, upMgr)}, 0, 0},
+		"only the epoch changes":        {(*node).boot, []step{show(1, oldOSD), show(1, newOSD)}, 0, 0},
+		"the other nodes come late":     {(*node).boot, []step{show(45), show(1, oldOSD, upMgr), show(1, newOSD, PartState{Part: mgr})}, 0, 0},
+		"the OSD starts slowly":         {(*node).boot, []step{show(15, oldOSD), show(3, downOSD), show(1, newOSD)}, 0, 0},
+		"failures after the start":      {(*node).boot, []step{show(1, oldOSD, upMgr), show(4, newOSD, upMgr), show(1, downOSD, PartState{Part: mgr})}, 1, 1},
+		"the first failure comes later": {(*node).boot, []step{show(20, newOSD), show(1, downOSD)}, 1, 0},
+		"only the exporter restarts":    {(*node).restart, []step{show(1, oldOSD, upMgr), show(1, newOSD, PartState{Part: mgr})}, 1, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newNode(t)
+			n.scrapeParts(1, oldOSD, upMgr)
+			tt.start(n)
+			for _, s := range tt.steps {
+				n.scrapeParts(s.minutes, s.states...)
+			}
+			n.scrapeParts(5)
+			n.wantPeriods(osd, tt.wantOSD)
+			n.wantPeriods(mgr, tt.wantMgr)
+		})
+	}
+}
+
+func TestACrashJustAfterABootCounts(t *testing.T) {
+	n := newNode(t)
+	n.boot()
+	osd := Part{Kind: CephDaemon, Name: "osd.4"}
+	n.tracker.ObserveParts(n.now, []PartState{{Part: osd, Up: true}}, []PartLog{{Part: osd, Crashed: n.now}})
+	n.scrapeParts(1)
+	n.wantPeriods(osd, 1)
+}

@@ -71,6 +71,7 @@ func New(saved []byte, now time.Time) (*Tracker, error) {
 		return t, fmt.Errorf("the saved faults are incomplete, or their format %d is not %d", m.Version, memoryVersion)
 	}
 	t.memory = m
+	t.dropFutureTimes(now)
 	return t, nil
 }
 
@@ -125,11 +126,12 @@ type Facts struct {
 func (t *Tracker) Observe(r Reading) Facts {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.dropFutureTimes(r.State.At)
 	t.noteOnline(r.State)
 	t.noteOffline(r.State)
 	t.noteSilence(r)
 	t.observeGuests(r)
-	t.correctDepartures(r.Agents)
+	t.correctDepartures(r.Agents, r.State.At)
 	t.noteJoin(r)
 	t.endFailures(r)
 

@@ -15,6 +15,28 @@ type backupFailure struct {
 	Start   time.Time `json:"start"`             // of the task
 	End     time.Time `json:"end"`
 	Noticed time.Time `json:"noticed"` // after End, if the task was killed
+	// AheadAt is when End was first seen to be in the future. It is zero while End is in the past.
+	AheadAt time.Time `json:"aheadAt,omitzero"`
+}
+
+// followClock sets AheadAt. The other times stay, because it can be the present clock that is wrong.
+func (f *backupFailure) followClock(now time.Time) {
+	switch {
+	case f.End.Before(now.Add(time.Minute)):
+		f.AheadAt = time.Time{}
+	case f.AheadAt.IsZero(), f.AheadAt.After(now):
+		f.AheadAt = now
+	}
+}
+
+// inPast returns the failure without times in the future, which no later backup would end.
+func (f backupFailure) inPast() backupFailure {
+	if !f.AheadAt.IsZero() {
+		f.Start = f.AheadAt
+		f.End = f.AheadAt
+		f.Noticed = f.AheadAt
+	}
+	return f
 }
 
 // unscheduledFor is the time for which a failure counts if no job will repeat the backup, such as one that was started by hand and
@@ -65,7 +87,8 @@ func failuresOf(r BackupRun, s BackupSetup, zone *time.Location) (all []backupFa
 // isObsolete reports whether the backup is no longer needed.
 func (f backupFailure) isObsolete(s BackupSetup, replaced map[string]time.Time, now time.Time) bool {
 	g, exists := s.Guests[f.VMID]
-	sameGuest := exists && g.ID == f.ID && !replaced[f.ID].After(f.Start)
+	isReplaced := replaced[f.ID].After(f.Start) && replaced[f.ID].Before(now.Add(time.Minute))
+	sameGuest := exists && g.ID == f.ID && !isReplaced
 	if f.VMID != 0 && !sameGuest {
 		return true
 	}

@@ -29,7 +29,7 @@ func (o *otherNodes) read(ctx context.Context, failures []backupFailure, s Backu
 	if len(failures) == 0 {
 		return nil, nil
 	}
-	since := slices.MinFunc(failures, func(a, b backupFailure) int { return a.Start.Compare(b.Start) }).Start
+	since := slices.MinFunc(failures, func(a, b backupFailure) int { return a.inPast().Start.Compare(b.inPast().Start) }).inPast().Start
 	var errs []error
 	for _, n := range s.Members.Nodes {
 		hasGuest := slices.ContainsFunc(failures, func(f backupFailure) bool { return s.Guests[f.VMID].Node == n.Name })

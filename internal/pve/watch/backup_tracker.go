@@ -97,6 +97,9 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 		return err
 	}
 	runs := endedBefore(own.Runs, now.Add(time.Minute)) // for the others, the clock was wrong
+	for i := range t.memory.Open {
+		t.memory.Open[i].followClock(now)
+	}
 	var last NodeTask
 	if len(runs) > 0 {
 		last = runs[len(runs)-1].Task
@@ -143,6 +146,7 @@ func (t *BackupTracker) endSavedElsewhere(ctx context.Context, s BackupSetup, no
 		return nil
 	}
 	runs, err := t.others.read(ctx, t.memory.Open, s)
+	runs = endedBefore(runs, now.Add(time.Minute))
 	t.end(func(f backupFailure) bool { return f.VMID != 0 && f.isMadeBy(runs, f.Start, s) })
 	return err
 }
@@ -178,7 +182,7 @@ func (t *BackupTracker) add(r BackupRun, s BackupSetup, zone *time.Location) {
 }
 
 func (t *BackupTracker) end(isOver func(backupFailure) bool) {
-	t.memory.Open = slices.DeleteFunc(t.memory.Open, isOver)
+	t.memory.Open = slices.DeleteFunc(t.memory.Open, func(f backupFailure) bool { return isOver(f.inPast()) })
 }
 
 // publish sets the result of Failed. more is true if there is a failure that is not in the memory yet.

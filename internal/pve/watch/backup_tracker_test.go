@@ -323,3 +323,39 @@ func TestAJobWithOneGuestIsNotMadeByTheJobThatHadTheLock(t *testing.T) {
 	n.run("vzdump", byHand("nas", "OK", saved100))
 	n.expect("")
 }
+
+func TestAFailedBackupInTheFutureLastsUntilTheNextBackup(t *testing.T) {
+	for name, save := range map[string]func(*backupNode){
+		"on this node":    func(n *backupNode) { n.run("vzdump", goodJob()) },
+		"on another node": func(n *backupNode) { n.place100("pve2"); n.runOnPVE2(goodJob()) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newBackupNode(t)
+			n.second += 400 * 86400
+			n.run("vzdump", oneFails())
+			n.expect("qemu/100@pbs")
+
+			n.second -= 400 * 86400
+			n.restart()
+			n.expect("qemu/100@pbs")
+			n.second += 600
+			save(n)
+			n.expect("")
+		})
+	}
+}
+
+func TestAClockThatIsBehindEndsNoFailedBackup(t *testing.T) {
+	n := newBackupNode(t)
+	n.run("vzdump", goodJob())
+	n.runOnPVE2(goodJob())
+	n.second += 600
+	n.run("vzdump", oneFails())
+	n.expect("qemu/100@pbs")
+
+	for _, step := range []int{-400 * 86400, 400 * 86400} {
+		n.second += step
+		n.restart()
+		n.expect("qemu/100@pbs")
+	}
+}

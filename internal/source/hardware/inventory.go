@@ -47,6 +47,7 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 	for _, e := range inv.entries {
 		e.state = DiskMissing
 		e.denied = false
+		e.dropFutureTimes(now)
 	}
 	// Disks that have given their serial number come first. The others can then be only those that are left.
 	slices.SortStableFunc(probes, func(a, b probe) int { return cmp.Compare(a.certainty(), b.certainty()) })
@@ -75,6 +76,21 @@ func (inv *inventory) update(probes []probe, now time.Time) ([]Disk, error) {
 	}
 	inv.entries = kept
 	return disks, errors.Join(loadErr, inv.save(forgotten))
+}
+
+// dropFutureTimes corrects the times of a clock that was ahead. Until then, the disk would count as the replacement of each other one
+// that fails, and could not be replaced itself.
+func (e *entry) dropFutureTimes(now time.Time) {
+	isAhead := func(at time.Time) bool { return at.Round(0).Sub(now) > time.Minute }
+	if isAhead(e.Added) {
+		e.Added = time.Time{}
+	}
+	if isAhead(e.WorkedWith) {
+		e.WorkedWith = now
+	}
+	if isAhead(e.readAt) {
+		e.readAt = now
+	}
 }
 
 // noteSignsOfLife sets WorkedWith. A disk can sleep for months, and a disk that was added meanwhile has not replaced it.

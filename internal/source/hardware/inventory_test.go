@@ -217,7 +217,7 @@ func TestTroubleWithTheFilesOfTheInventoryIsAnError(t *testing.T) {
 			t.Errorf("with a damaged file: %q, %v", got, err)
 		}
 	}
-	m = newMachine(t, map[string]string{"state/.new/x": ""})
+	m = newMachine(t, map[string]string{"state": "-> nowhere"})
 	for _, want := range []string{"sda A ok", "sda A missing"} {
 		var answers []string
 		if want == "sda A ok" {
@@ -324,5 +324,27 @@ func TestOnlyAChangeOfDisksOrOSDsIsAReasonToReadEarly(t *testing.T) {
 		if got := !slices.Equal(before, m.reader.disksAndOSDs()); got != want {
 			t.Errorf("without %s: %t, want %t", dir, got, want)
 		}
+	}
+}
+
+func TestADiskThatWasAddedInTheFutureReplacesNoOther(t *testing.T) {
+	const member = "E:ID_FS_TYPE=zfs_member\nE:ID_FS_LABEL=tank\n"
+	m := newMachine(t, nil)
+	m.udev("sda", member)
+	m.udev("sdb", member)
+	m.expect("sda A ok", "sda", healthy("A"))
+	m.now = m.now.AddDate(1, 0, 0)
+	m.expect("sda A ok, sdb B ok", "sda", healthy("A"), "sdb", healthy("B"))
+
+	m.now = m.now.AddDate(-1, 0, 0)
+	m.restart()
+	m.expect("sda A ok, sdb B ok", "sda", healthy("A"), "sdb", healthy("B"))
+	m.expect("sda A missing, sdb B ok", "sdb", healthy("B"))
+}
+
+func TestAFileWithoutADiskIsAnError(t *testing.T) {
+	m := newMachine(t, map[string]string{"state/M_1_A": "{}"})
+	if _, err := m.read("sdb", healthy("B")); err == nil || !strings.Contains(err.Error(), "M_1_A") {
+		t.Errorf("error %v", err)
 	}
 }

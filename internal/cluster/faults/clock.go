@@ -1,0 +1,76 @@
+package faults
+
+import "time"
+
+// maxAhead is how far a right time can be after that of a reading: a scrape takes time, and the clocks of two nodes differ.
+const maxAhead = 3 * time.Minute
+
+// isAhead reports whether a time is from a clock that has been set back since. It compares the times that people see, and not those of
+// the monotonic clock.
+func isAhead(at, now time.Time) bool { return at.Round(0).Sub(now) > maxAhead }
+
+// dropFutureTimes corrects the times of a clock that was ahead. The faults stay.
+//
+// A time becomes unknown if the facts can say that. The others become the present: zero would mean that a fault is over, or would end
+// a wait at once. The times of boots stay, because they only identify a boot.
+func (t *Tracker) dropFutureTimes(now time.Time) {
+	changed := false
+	replace := func(at, with time.Time) time.Time {
+		if !isAhead(at, now) {
+			return at
+		}
+		changed = true
+		return with
+	}
+
+	m := &t.memory
+	m.Began = replace(m.Began, now)
+	m.RingChanged = replace(m.RingChanged, time.Time{})
+	m.QuorumLost = replace(m.QuorumLost, time.Time{})
+	for node, d := range m.Absent {
+		d.At = replace(d.At, time.Time{})
+		m.Absent[node] = d
+	}
+
+	for id, g := range m.Guests {
+		before := g
+		g.Off.Since = replace(g.Off.Since, now)
+		g.Off.Until = replace(g.Off.Until, now)
+		g.Off.Due = replace(g.Off.Due, now)
+
+		// The tasks of the last minute still count, and a start after the end stays after it.
+		startedAgain := g.Own.Since.After(g.Own.EndedAt)
+		g.Own.Since = replace(g.Own.Since, now.Add(-time.Minute))
+		if startedAgain {
+			g.Own.EndedAt = replace(g.Own.EndedAt, g.Own.Since.Add(-time.Second))
+		} else {
+			g.Own.EndedAt = replace(g.Own.EndedAt, latest(now, g.Own.Since))
+		}
+		if g != before {
+			m.Guests[id] = g
+		}
+	}
+
+	for i, s := range m.Failures {
+		if isAhead(s.Last, now) { // the periods count from First
+			m.Failures[i].First = now.Add(-s.Last.Sub(s.First))
+		}
+		m.Failures[i].Last = replace(s.Last, now)
+	}
+
+	for _, times := range []map[string]time.Time{m.Silent, t.onlineSince, t.offlineAt} {
+		for node, at := range times {
+			times[node] = replace(at, now)
+		}
+	}
+	for id, at := range t.backupAt {
+		t.backupAt[id] = replace(at, now)
+	}
+	for _, at := range []*time.Time{&t.ringAt, &t.ownReadAt, &t.newRingAt, &t.tokenLostAt, &t.stalledAt} {
+		*at = replace(*at, now)
+	}
+
+	if changed {
+		t.changes++
+	}
+}
