@@ -56,11 +56,11 @@ func (s *scenario) managed(sid string, t int64) bool {
 	}
 	return i > 0 && slices.ContainsFunc(s.steps[i-1].rows, func(r haRow) bool {
 		switch r.CRMState {
-		case "", pve.HAServiceStopped:
+		case "", string(pve.HAServiceStopped):
 			return false
-		case pve.HAServiceFreeze:
-			return r.SID == sid && r.Requested == pve.HAServiceStarted
-		case pve.HAServiceStarted:
+		case string(pve.HAServiceFreeze):
+			return r.SID == sid && r.Requested == string(pve.HARequestStarted)
+		case string(pve.HAServiceStarted):
 			armed := at(s.Armed, s.steps[i-1].T)
 			return r.SID == sid && armed != pve.HADisarming && armed != pve.HADisarmed
 		}
@@ -89,7 +89,9 @@ func (s *scenario) runsElsewhere(r recovery) (runs int64) {
 	} else if i := slices.IndexFunc(s.Running[r.SID], func(i interval) bool { return i.From >= r.Recovered && i.Value != "" && i.Value != r.From }); i >= 0 {
 		runs = s.Running[r.SID][i].From
 	}
-	if slices.ContainsFunc(s.Services[r.SID], func(i interval) bool { return i.Value == pve.HAServiceStopped && r.Recovered < i.From && i.From < runs }) {
+	if slices.ContainsFunc(s.Services[r.SID], func(i interval) bool {
+		return i.Value == string(pve.HAServiceStopped) && r.Recovered < i.From && i.From < runs
+	}) {
 		return 0
 	}
 	return runs
@@ -116,10 +118,10 @@ func (s *scenario) failures() (all []int64) {
 		longer(180, s.deserted(sid, pve.HANodeUnknown))
 		before := ""
 		for _, i := range states {
-			if i.Value == pve.HAServiceError && before != pve.HAServiceError {
+			if i.Value == string(pve.HAServiceError) && before != string(pve.HAServiceError) {
 				all = append(all, i.From)
 			}
-			if i.Value != pve.HAServiceFreeze { // a frozen guest in error is still in error
+			if i.Value != string(pve.HAServiceFreeze) { // a frozen guest in error is still in error
 				before = i.Value
 			}
 		}
@@ -149,11 +151,11 @@ func (c *haCounts) compare(t int64, now watch.HACounts, differ func(string, ...a
 	for _, sid := range slices.Sorted(maps.Keys(c.Services)) {
 		duration, running := now.InProgress[pve.HAService{SID: sid}.ID()]
 		switch state := at(c.Services[sid], t); state {
-		case pve.HAServiceFence, pve.HAServiceRecovery:
+		case string(pve.HAServiceFence), string(pve.HAServiceRecovery):
 			if duration <= 0 {
 				differ("%s is in %s and has no failover in progress", sid, state)
 			}
-		case pve.HAServiceStopped, pve.HAServiceError:
+		case string(pve.HAServiceStopped), string(pve.HAServiceError):
 			if running {
 				differ("%s is in %s and has a failover in progress", sid, state)
 			}
@@ -205,7 +207,7 @@ func (s *scenario) deserted(sid string, states ...string) (all []interval) {
 			}
 		}
 		lost := overlap(in(s.Nodes[home], states...), []interval{off})
-		for _, i := range overlap(lost, in(s.Services[sid], pve.HAServiceStarted, pve.HAServiceFreeze)) {
+		for _, i := range overlap(lost, in(s.Services[sid], string(pve.HAServiceStarted), string(pve.HAServiceFreeze))) {
 			if !slices.ContainsFunc(s.Commands, func(c interval) bool {
 				return c.From <= i.From && (strings.HasPrefix(c.Value, "reboot "+home) || strings.HasPrefix(c.Value, "shutdown "+home))
 			}) {

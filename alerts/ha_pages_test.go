@@ -141,9 +141,9 @@ func (s *scenario) lost() (all []lostGuest) {
 				}
 			}
 		}
-		add("error", 0, in(held.Services[sid], pve.HAServiceError))
-		add("recovery", 60, in(held.Services[sid], pve.HAServiceRecovery))
-		add("fence", 180, in(held.Services[sid], pve.HAServiceFence))
+		add("error", 0, in(held.Services[sid], string(pve.HAServiceError)))
+		add("recovery", 60, in(held.Services[sid], string(pve.HAServiceRecovery)))
+		add("fence", 180, in(held.Services[sid], string(pve.HAServiceFence)))
 		add("started or freeze on a lost node", 180, held.deserted(sid, pve.HANodeUnknown, pve.HANodeGone))
 	}
 	return all

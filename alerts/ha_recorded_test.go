@@ -229,7 +229,7 @@ func (s *scenario) compare(t *testing.T) (differences []string) {
 		for _, r := range step.rows {
 			// In the index is where a guest really runs. Two nodes at once is a mistake of the simulator.
 			truth, state := at(s.Running[r.SID], step.T), at(s.Services[r.SID], step.T)
-			settled := truth == at(s.Running[r.SID], step.T-resolution) && state == pve.HAServiceStarted && state == at(s.Services[r.SID], step.T-resolution)
+			settled := truth == at(s.Running[r.SID], step.T-resolution) && state == string(pve.HAServiceStarted) && state == at(s.Services[r.SID], step.T-resolution)
 			if r.Type == "service" && r.CRMState != "" && settled && truth != "" && !strings.Contains(truth, ",") && truth != r.Node {
 				differ("%s runs on %s, pve_ha_service_node_info has %s", r.SID, truth, r.Node)
 			}

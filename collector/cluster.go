@@ -164,9 +164,9 @@ func (r *stateReader) readHA() {
 		r.HA.Services = append(r.HA.Services, pve.HAService{
 			SID:         pve.SIDOfLabel(id),
 			Known:       r.haStates[id] != "",
-			State:       r.haStates[id],
+			State:       pve.HAState(r.haStates[id]),
 			Node:        nodes[id],
-			Requested:   requested[id],
+			Requested:   pve.HARequest(requested[id]),
 			FailedNodes: int(failed[id]),
 		})
 	}
@@ -186,6 +186,10 @@ func (r *stateReader) readGuests() {
 		}
 	}
 	locks := r.States("pve_lock_state")
+	others := map[string]pve.GuestStatus{}
+	for g := range r.Each(guestStatus.Name) {
+		others[g.Label("id")] = pve.GuestStatus(g.Label("status"))
+	}
 	for g := range r.Each("pve_guest_info") {
 		id := g.Label("id")
 		guestID, _ := pve.ParseGuestID(id)
@@ -196,16 +200,20 @@ func (r *stateReader) readGuests() {
 			Node:       g.Label("node"),
 			Memory:     int64(r.memory[id]),
 			MemoryUsed: int64(r.memoryUsed[id]),
-			Status:     "stopped",
+			Status:     pve.StatusStopped,
 			Template:   g.Label("template") == "1",
-			Lock:       locks[id],
+			Lock:       pve.GuestLock(locks[id]),
 			Tags:       g.Label("tags"),
 		}
 		_, reports := r.uptime[id]
-		if up, known := r.up[id]; !known || up == 0 && !reports && forgotten[guest.Node] {
-			guest.Status = "unknown"
-		} else if up == 1 {
-			guest.Status = "running"
+		up, known := r.up[id]
+		switch {
+		case others[id] != "":
+			guest.Status = others[id]
+		case !known, up == 0 && !reports && forgotten[guest.Node]:
+			guest.Status = pve.StatusUnknown
+		case up == 1:
+			guest.Status = pve.StatusRunning
 		}
 		all = append(all, guest)
 	}
@@ -241,7 +249,7 @@ func (r *stateReader) readStoppedGuests() {
 		r.Locking[m.Label("node")] = tasks
 	}
 	for _, g := range r.Guests {
-		if g.Status == "stopped" {
+		if g.IsOff() {
 			id := g.ID().Label()
 			r.AddCrashed(g, onBoot[id] == 1, time.Unix(int64(started[id]), 0), time.Unix(int64(stopped[id]), 0))
 		}
@@ -254,7 +262,7 @@ func (f Facts) HaltedVMs() (all []cluster.HaltedVM) {
 	paused := f.By("qemu_paused_after_migration_seconds", "vmid")
 	for vm := range f.Each("qemu_vm_halted") {
 		vmid := vm.Label("vmid")
-		all = append(all, cluster.HaltedVM{VMID: vmid, Status: vm.Label("status"), AfterMigration: time.Duration(paused[vmid]) * time.Second})
+		all = append(all, cluster.HaltedVM{VMID: vmid, Status: pve.GuestStatus(vm.Label("status")), AfterMigration: time.Duration(paused[vmid]) * time.Second})
 	}
 	for vm, seconds := range f.Each("qemu_vm_silent_seconds") {
 		if seconds > 0 {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	dto "github.com/prometheus/client_model/go"
+	"github.com/quorate/quorate/internal/cluster"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -150,4 +151,13 @@ func (m copiedMetric) Desc() *prometheus.Desc {
 func (m copiedMetric) Write(to *dto.Metric) error {
 	proto.Merge(to, m.values)
 	return nil
+}
+
+// ClusterGuestEnds returns the guests that have ended without a task, and do not start at boot.
+//
+// Deprecated: use AddGuestEnds.
+func (f Facts) ClusterGuestEnds() []cluster.GuestEnd {
+	var s cluster.State
+	f.AddGuestEnds(&s)
+	return s.Ended
 }

@@ -115,12 +115,14 @@ func (s *Scrape) ownGuests(f Facts) *faults.OwnGuests {
 		return nil
 	}
 	own := &faults.OwnGuests{Boot: tasks.Boot, ShutDown: tasks.ShutDown, Guests: map[pve.GuestID]faults.OwnGuest{}}
-	others, counted := f.By(tasksRunning.Name, "kind")["other"]
-	own.Idle = counted && others == 0
+	if _, counted := f.By(tasksRunning.Name, "kind")["other"]; counted {
+		own.Tasks = &tasks.Running
+	}
 	kills, interruptions := f.By(guestKilled.Name, "id"), f.By(guestInterrupted.Name, "id")
 	for id, onBoot := range s.metrics.onBoot {
 		label := id.Label()
 		g := faults.OwnGuest{OnBoot: onBoot, Started: tasks.Started[label], Stopped: tasks.Stopped[label]}
+		g.MayStopLater = tasks.LastStop[label].MayStopLater()
 		if at, killed := kills[label]; killed {
 			g.Killed = time.Unix(int64(at), 0)
 		}
@@ -173,12 +175,11 @@ func (m *Metrics) addGuestFaults(f faults.Facts, node string) {
 	}
 }
 
-// ClusterGuestEnds returns the guests of the exporter's node that have ended without a task, and do not start at boot.
-func (f Facts) ClusterGuestEnds() (all []cluster.GuestEnd) {
-	for s, at := range f.Each(guestOffAt.Name) {
-		if id, ok := pve.ParseGuestID(s.Label("id")); ok && at > 0 && faults.Cause(s.Label("cause")) == faults.Ended {
-			all = append(all, cluster.GuestEnd{VMID: id.VMID, At: time.Unix(int64(at), 0)})
+// AddGuestEnds adds to a state the guests that have ended without a task, as the tracker of an exporter reports them.
+func (f Facts) AddGuestEnds(s *cluster.State) {
+	for series, at := range f.Each(guestOffAt.Name) {
+		if id, ok := pve.ParseGuestID(series.Label("id")); ok && at > 0 {
+			faults.OffGuest{ID: id, Cause: faults.Cause(series.Label("cause")), Since: time.Unix(int64(at), 0)}.AddTo(s)
 		}
 	}
-	return all
 }

@@ -54,9 +54,9 @@ var (
 
 // The states in the order of the response, which saves sorting their series.
 var (
-	haNodeStates      = slices.Sorted(slices.Values(pve.HANodeStates()))
-	haServiceStates   = slices.Sorted(slices.Values(pve.HAServiceStates()))
-	haRequestedStates = slices.Sorted(slices.Values(pve.HARequestedStates()))
+	haNodeStates      = pve.HANodeStates()
+	haServiceStates   = pve.HAServiceStates()
+	haRequestedStates = pve.HARequestedStates()
 )
 
 var haServiceNumbers = newFields([]string{"id"}, []field[pve.HAService]{
@@ -120,9 +120,10 @@ func addHAStates(m *Metrics, h pve.HA, d demand) {
 	}
 	for _, s := range h.Services {
 		id := s.ID()
-		addHAState(m, haState, id, s.State, d.statesOf(haState, id, s.State, haServiceStates))
-		if s.Requested != "" {
-			addHAState(m, haRequestedState, id, s.Requested, d.statesOf(haRequestedState, id, s.Requested, haRequestedStates))
+		state := string(s.State)
+		addHAState(m, haState, id, state, d.statesOf(haState, id, state, haServiceStates))
+		if requested := string(s.Requested); requested != "" {
+			addHAState(m, haRequestedState, id, requested, d.statesOf(haRequestedState, id, requested, haRequestedStates))
 		}
 		numbers.add(m, s, id)
 		if s.Known && s.Node != "" {
@@ -151,7 +152,7 @@ func addHAManagers(m *Metrics, h pve.HA) {
 	}
 	for _, l := range h.LRMs {
 		if l.State != "" {
-			m.Add(haLRMState, 1, l.Node, l.State)
+			m.Add(haLRMState, 1, l.Node, string(l.State))
 		}
 		if !l.Updated.IsZero() {
 			m.Add(haLRMUpdate, float64(l.Updated.Unix()), l.Node)

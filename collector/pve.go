@@ -147,8 +147,9 @@ type pveData struct {
 	replication  []pve.ReplicationJob
 	subscription pve.Subscription
 
-	allLocks bool // also guests without a lock have pve_lock_state
-	haStates bool // pve_ha_state, which the collector ha has too
+	allLocks        bool // also guests without a lock have pve_lock_state
+	haStates        bool // pve_ha_state, which the collector ha has too
+	onlyRunningIsUp bool // pve_up is 0 for a paused VM, as in prometheus-pve-exporter
 }
 
 // readFacts reads what seldom changes about the cluster.

@@ -14,7 +14,7 @@ import (
 // it work. Some names do not follow the rules of Prometheus.
 var (
 	pveUp = NewGauge("pve_up",
-		"1 if the node is online, the guest is running or the storage is available. For the ID of a cluster: 1 if the node that answered has quorum. Absent for guests and storages of an online node whose pvestatd reports nothing.", "id")
+		"1 if the node is online, the guest is running or the storage is available. A VM that is paused or was stopped by an error has 1, except on /pve. For the ID of a cluster: 1 if the node that answered has quorum. Absent for guests and storages of an online node whose pvestatd reports nothing.", "id")
 	pveVersionInfo = NewGauge("pve_version_info",
 		"Proxmox VE version of the node that answered.", "release", "repoid", "version")
 	pveNodeInfo = NewGauge("pve_node_info",
@@ -35,6 +35,8 @@ var (
 		"Time when the API token of the exporter expires. Absent if it does not expire.")
 	pveGuestInfo = NewGauge("pve_guest_info",
 		"Node, name, type and tags of the guest, as labels.", "id", "node", "name", "type", "template", "tags")
+	guestStatus = NewGauge("quorate_guest_status",
+		"1 for a VM whose status in Proxmox VE is neither running nor stopped, such as paused, prelaunch or io-error.", "id", "status")
 	pveStorageInfo = NewGauge("pve_storage_info",
 		"1 for each storage on each node. Label content is sorted.", "id", "node", "storage", "plugintype", "content")
 	pveStorageShared = NewGauge("pve_storage_shared",
@@ -106,7 +108,7 @@ var pveReplication = newFields([]string{"id"}, []field[pve.ReplicationJob]{
 func pveClusterFamilies() []*Family {
 	return append([]*Family{
 		pveUp, pveNodeInfo, pveClusterInfo, pveVersionInfo, pveQDeviceUp, pveQDeviceInfo,
-		pveNotBackedUp, pveNotBackedUpInfo, pveFactsRead, pveTokenExpiry, pveGuestInfo, pveStorageInfo, pveStorageShared, pveLockState,
+		pveNotBackedUp, pveNotBackedUpInfo, pveFactsRead, pveTokenExpiry, pveGuestInfo, guestStatus, pveStorageInfo, pveStorageShared, pveLockState,
 	}, pveNumbers.families...)
 }
 
@@ -140,8 +142,14 @@ func (m *Metrics) addPVE(d pveData) {
 	m.addOnDemand(func(m *Metrics, d demand) { m.addPVENumbers(resources, d) })
 	for _, r := range resources {
 		// The cluster status has the status of the nodes.
-		if (isGuest(r) || r.Type == "storage") && !(r.Status == "unknown" && silent[r.Node]) {
-			m.Add(pveUp, boolean(r.Status == "running" || r.Status == "available"), r.ID)
+		switch {
+		case r.Status == "unknown" && silent[r.Node]:
+		case r.Type == "storage":
+			m.Add(pveUp, boolean(r.Status == "available"), r.ID)
+		case isGuest(r) && d.onlyRunningIsUp:
+			m.Add(pveUp, boolean(r.Guest().Status == pve.StatusRunning), r.ID)
+		case isGuest(r):
+			m.addGuestStatus(r.ID, r.Guest())
 		}
 		m.addPVEResource(r, &d)
 	}
@@ -161,6 +169,22 @@ func (m *Metrics) addPVE(d pveData) {
 		if cluster != "" {
 			m.Add(pveNotBackedUp, float64(len(*d.notBackedUp)), cluster)
 		}
+	}
+}
+
+// addGuestStatus adds pve_up as the rules need it. It is 0 if a guest does not run, and no other alert or request explains that.
+func (m *Metrics) addGuestStatus(id string, g pve.Guest) {
+	switch g.Activity() {
+	case pve.Running, pve.Paused, pve.NotBooted, pve.Faulted:
+		m.Add(pveUp, 1, id)
+	case pve.Off, pve.Unreported, pve.Arriving, pve.Departed:
+		m.Add(pveUp, 0, id)
+	}
+
+	switch g.Status {
+	case pve.StatusRunning, pve.StatusStopped, pve.StatusUnknown:
+	default:
+		m.Add(guestStatus, 1, id, string(g.Status))
 	}
 }
 

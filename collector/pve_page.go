@@ -26,7 +26,7 @@ type PVEPage struct {
 // ReadPVEPage reads the values about the cluster, and about the node that answers. With an error, it returns what could be
 // read.
 func ReadPVEPage(ctx context.Context, api PVEPageAPI, ofCluster, ofNode bool) (*PVEPage, error) {
-	d := &PVEPage{pveData: pveData{allLocks: true, haStates: true}, ofCluster: ofCluster}
+	d := &PVEPage{pveData: pveData{allLocks: true, haStates: true, onlyRunningIsUp: true}, ofCluster: ofCluster}
 	reads := map[string]func() error{}
 	if ofCluster {
 		reads["cluster resources"] = func() (err error) { d.resources, err = api.Resources(ctx); return err }

@@ -47,8 +47,8 @@ func (c *changingCluster) change(random *rand.Rand, resources []pve.Resource) {
 			r.Status = pick("running", "stopped", "unknown")
 			c.services = append(c.services, pve.HAService{
 				SID: pve.SIDOfLabel(r.ID), Known: true, Node: r.Node,
-				State:     pick(append(pve.HAServiceStates(), "", "new")...),
-				Requested: pick(append(pve.HARequestedStates(), "")...),
+				State:     pve.HAState(pick(append(pve.HAServiceStates(), "", "new")...)),
+				Requested: pve.HARequest(pick(append(pve.HARequestedStates(), "")...)),
 			})
 		}
 		c.resources = append(c.resources, r)

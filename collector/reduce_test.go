@@ -68,7 +68,7 @@ func (c *sixNodes) ceph(context.Context) (ceph.Snapshot, error) {
 func (c *sixNodes) exporter(t *testing.T) func(Filter, Reduction) Facts {
 	t.Helper()
 	ha := func(context.Context) (watch.HAView, error) {
-		return watch.HAView{HA: pve.HA{Quorate: true, Services: []pve.HAService{{SID: "vm:101", State: c.haState}}}}, nil
+		return watch.HAView{HA: pve.HA{Quorate: true, Services: []pve.HAService{{SID: "vm:101", State: pve.HAState(c.haState)}}}}, nil
 	}
 	now := time.Now()
 	e, err := NewExporter([]Spec{CorosyncSpec(), PVESpec(), HASpec(), CephSpec()}, Sources{Corosync: c.corosync, PVE: &PVESource{API: c}, HA: ha, Ceph: c.ceph},

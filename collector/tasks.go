@@ -49,7 +49,7 @@ var (
 	tasksRunning = NewGauge("quorate_guest_tasks_running",
 		"Tasks that run on this node and can lock a guest. kind is backup or other. A lock without such a task is left over.", "node", "kind")
 	guestStopped = NewGauge("quorate_guest_stop_timestamp_seconds",
-		"Time of the last task of this node that stopped the guest. Absent if it was part of the last shutdown of the node.", "id")
+		"Time of the last task of this node that stopped the guest, asked it in vain to shut down, or migrated it away. Absent if it was part of the last shutdown of the node.", "id")
 )
 
 func TasksSpec() Spec {

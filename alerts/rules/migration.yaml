@@ -110,7 +110,7 @@ groups:
             vm:{{ $labels.vmid }}
             {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }}
             ({{ . | first | label "name" }}){{ end }} has been paused since its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: 'vm:{{ $labels.vmid }} has not answered for {{ $value | humanizeDuration }}, although Proxmox VE shows it as running. Do not stop it: you can resume it without data loss.'
+          description: 'vm:{{ $labels.vmid }} has not answered for {{ $value | humanizeDuration }}. Do not stop it: you can resume it without data loss.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
 
       # Without a fault, QEMU stops a VM only on request. Then the status is paused or suspended.
@@ -152,7 +152,7 @@ groups:
             vm:{{ $labels.vmid }}
             {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }}
             ({{ . | first | label "name" }}){{ end }} {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: '{{ if eq $labels.status "no-answer" }}The QEMU monitor of vm:{{ $labels.vmid }} has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.{{ else }}QEMU has stopped vm:{{ $labels.vmid }} with the status {{ $labels.status }}{{ if eq $labels.status "io-error" }}, because it could not write to a disk. Usually the storage is full{{ end }}. The VM does not answer, although Proxmox VE shows it as running.{{ end }}'
+          description: '{{ if eq $labels.status "no-answer" }}The QEMU monitor of vm:{{ $labels.vmid }} has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.{{ else }}QEMU has stopped vm:{{ $labels.vmid }} with the status {{ $labels.status }}{{ if eq $labels.status "io-error" }}, because it could not write to a disk. Usually the storage is full{{ end }}. The VM does not answer.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
 
       # An average, because such a migration looks good for some seconds now and then.

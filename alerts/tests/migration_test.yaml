@@ -96,7 +96,7 @@ tests:
           - exp_labels: {severity: critical, subject: migration, cluster: east, vmid: '100', status: io-error}
             exp_annotations:
               summary: 'vm:100 was stopped by an error (east)'
-              description: 'QEMU has stopped vm:100 with the status io-error, because it could not write to a disk. Usually the storage is full. The VM does not answer, although Proxmox VE shows it as running.'
+              description: 'QEMU has stopped vm:100 with the status io-error, because it could not write to a disk. Usually the storage is full. The VM does not answer.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
       - {eval_time: 18m, alertname: VMStoppedByError, exp_alerts: []}
 
@@ -114,7 +114,7 @@ tests:
           - exp_labels: {severity: critical, subject: migration, cluster: east, vmid: '100'}
             exp_annotations:
               summary: 'vm:100 has been paused since its migration (east)'
-              description: 'vm:100 has not answered for 45s, although Proxmox VE shows it as running. Do not stop it: you can resume it without data loss.'
+              description: 'vm:100 has not answered for 45s. Do not stop it: you can resume it without data loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
       - eval_time: 10m
         alertname: VMPausedAfterMigration
@@ -122,7 +122,7 @@ tests:
           - exp_labels: {severity: critical, subject: migration, cluster: east, vmid: '100'}
             exp_annotations:
               summary: 'vm:100 has been paused since its migration (east)'
-              description: 'vm:100 has not answered for 9m 15s, although Proxmox VE shows it as running. Do not stop it: you can resume it without data loss.'
+              description: 'vm:100 has not answered for 9m 15s. Do not stop it: you can resume it without data loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
 
   - name: a guest that stood still for as long as the end of a migration takes, and a source that ends late

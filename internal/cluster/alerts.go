@@ -172,7 +172,7 @@ func (s State) unnamedGuestProblems(told []Problem) (all []Problem) {
 	}
 	for _, seen := range s.Pager.Lost {
 		g, known := s.Guest(seen.VMID)
-		if !known || named[g.SID()] || g.Status == "running" && !s.isOffline(g.Node) || !s.Shutdown.IsZero() {
+		if !known || named[g.SID()] || g.IsOn() && !s.isOffline(g.Node) || !s.Shutdown.IsZero() {
 			continue
 		}
 		p := Problem{Code: GuestDown, Severity: Warning, Subject: g.SID(), Guests: []Guest{guestOf(g)}}

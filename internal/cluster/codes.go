@@ -86,6 +86,7 @@ const (
 	HAGuestNotAsRequested Code = "HAGuestNotAsRequested"
 	NodeLossNotTolerated  Code = "NodeLossNotTolerated"
 	GuestsWithoutHA       Code = "GuestsWithoutHA"
+	GuestLockLeftOver     Code = "GuestLockLeftOver"
 	GuestEnded            Code = "GuestEnded"
 	PoolHasFewCopies      Code = "PoolHasFewCopies"
 	AlertsNotDelivered    Code = "AlertsNotDelivered"

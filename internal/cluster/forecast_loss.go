@@ -152,7 +152,7 @@ func (f *forecaster) withMemory(l Loss, failure Failure, guests []Problem) []Pro
 	}
 	var moving []pve.Guest
 	for _, g := range l.Guests {
-		if v := f.services[g.ID]; v != nil && v.guest.Status == "running" && !g.staysOffAnyway() {
+		if v := f.services[g.ID]; v != nil && v.guest.IsOn() && !g.staysOffAnyway() {
 			moving = append(moving, v.guest)
 		}
 	}

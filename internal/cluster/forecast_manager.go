@@ -44,7 +44,7 @@ func (f *forecaster) guests(lost []string) (all []GuestForecast) {
 	slices.SortFunc(services, bySID)
 	all = make([]GuestForecast, 0, len(services)+len(others))
 	for _, v := range services {
-		if g := run.recover(v); v.Requested == pve.HAServiceStarted && v.State != pve.HAServiceError {
+		if g := run.recover(v); !v.Requested.KeepsOff() && v.State != pve.HAServiceError {
 			all = append(all, g)
 		}
 	}
@@ -70,7 +70,7 @@ func (r *failover) recover(v *service) GuestForecast {
 	first.load++
 	r.moved[v.SID] = first
 	g.Target = first.Name
-	if v.Requested != pve.HAServiceStarted {
+	if v.Requested != pve.HARequestStarted {
 		return g
 	}
 	needs, known := r.Failover.Guests[v.guest.VMID]
@@ -109,6 +109,8 @@ func (r *failover) play(v *service, needs pve.GuestNeeds, first *target) attempt
 // wouldRecover reports whether the failover of a service can be played. If not, it adds the reason.
 func (r *failover) wouldRecover(v *service, g *GuestForecast) bool {
 	switch {
+	case v.IsUnlisted():
+		g.add(unknownIssue(r.unlistedHAState(v.HAService)))
 	case v.State == pve.HAServiceFreeze && !r.isDisarmed():
 		g.add(FailoverIssue{Code: HAServiceFrozen, Text: "its HA state is freeze, and HA does not move it", outcome: StaysOff,
 			Fix: "start pve-ha-lrm on " + v.Node})

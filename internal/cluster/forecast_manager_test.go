@@ -51,7 +51,7 @@ func (r managerRun) state() State {
 		guests = append(guests, guest)
 		needs[pve.GuestID{Kind: kind, VMID: vmid}] = pve.GuestNeeds{}
 		if g.Requested != "" {
-			s.HA.Services = append(s.HA.Services, pve.HAService{SID: g.SID, Node: g.Node, State: g.State, Requested: g.Requested})
+			s.HA.Services = append(s.HA.Services, pve.HAService{SID: g.SID, Node: g.Node, State: pve.HAState(g.State), Requested: pve.HARequest(g.Requested)})
 		}
 	}
 	s.SetGuests(guests)

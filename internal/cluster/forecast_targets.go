@@ -26,19 +26,19 @@ type service struct {
 
 // isActive reports whether the scheduler counts the service on its node (PVE::HA::Usage).
 func (v *service) isActive() bool {
-	switch v.State {
-	case pve.HAServiceStopped, "request_start", "request_start_balance":
+	switch v.State.Phase() {
+	case pve.HAOff, pve.HAStarting:
 		return false
-	case "":
-		return v.Requested == pve.HAServiceStarted
+	case pve.HAUnmanaged:
+		return v.Requested == pve.HARequestStarted
 	}
 	return true
 }
 
 // isRecovered reports whether the HA manager moves the service away from a lost node. It also moves those that are stopped.
 func (v *service) isRecovered() bool {
-	isDisabled := v.Requested == "disabled" && (v.State == pve.HAServiceStopped || v.State == "")
-	return !isDisabled && v.State != pve.HAServiceError && v.State != pve.HAServiceFreeze
+	isDisabled := v.Requested == pve.HARequestDisabled && (v.State == pve.HAServiceStopped || v.State == "")
+	return !isDisabled && v.State.Phase() != pve.HAHalted
 }
 
 type storageKey struct{ name, node string }
@@ -89,7 +89,7 @@ func (f *forecaster) addBalloons() {
 func (f *forecaster) indexGuests() {
 	all := make([]service, len(f.HA.Services))
 	for i, v := range f.HA.Services {
-		if v.Requested != "ignored" && v.Requested != "" {
+		if v.Requested.IsManaged() {
 			all[i].HAService = v
 			f.services[v.SID] = &all[i]
 		}
@@ -99,7 +99,7 @@ func (f *forecaster) indexGuests() {
 			v.guest = g
 			v.Node = cmp.Or(v.Node, g.Node)
 			f.onNode[v.Node] = append(f.onNode[v.Node], v)
-		} else if g.Status == "running" {
+		} else if g.IsOn() {
 			f.withoutHA[g.Node] = append(f.withoutHA[g.Node], g)
 		}
 	}
@@ -181,7 +181,7 @@ func (f *forecaster) countDevices() {
 	}
 	for _, g := range f.Guests {
 		i := slices.IndexFunc(f.targets, func(t target) bool { return t.Name == g.Node })
-		if g.Status == "running" && i >= 0 {
+		if g.IsOn() && i >= 0 {
 			f.targets[i].useDevices(f.Failover.Guests[g.VMID])
 		}
 	}

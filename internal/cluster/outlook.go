@@ -34,7 +34,7 @@ func (s State) Outlooks() map[string]Outlook {
 	for i, n := range s.Nodes {
 		if !n.Online {
 			lost = append(lost, n.Name)
-		} else if n.HA == "unknown" { // the master changes that in its next round, before it moves a guest
+		} else if n.HA == pve.HANodeUnknown { // the master changes that in its next round, before it moves a guest
 			s.Nodes[i].HA = pve.HANodeOnline
 		}
 	}
@@ -61,6 +61,8 @@ func (f *forecaster) outlook(v pve.HAService, forecast GuestForecast) Outlook {
 	switch {
 	case f.isDisarmed():
 		return Outlook{Outcome: Disarmed, code: HAFailoverDisarmed, next: "nothing restarts %s while HA is disarmed"}
+	case v.IsUnlisted():
+		return Outlook{Outcome: OutcomeUnknown, code: NodeDown, next: "it is unknown whether HA restarts %s: check `ha-manager status`"}
 	case v.State == pve.HAServiceFreeze:
 		return Outlook{Outcome: StaysOff, code: HAServiceFrozenOnDeadNode, next: "HA has frozen %s until the node is back"}
 	case v.State == pve.HAServiceRecovery:

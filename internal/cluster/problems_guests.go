@@ -20,7 +20,7 @@ type LastSeen struct {
 }
 
 // notSeenRunning is the status of a guest of an offline node that no exporter remembers as running. But none has seen the loss.
-const notSeenRunning = "not seen running"
+const notSeenRunning = pve.StatusForgotten
 
 // withLostGuests returns the state in which guests have the names and, on nodes that are offline, the status of LastSeen.
 func (s State) withLostGuests() State {
@@ -49,11 +49,11 @@ func (s State) withLostGuests() State {
 			wasOff = !ran[g.VMID]
 		}
 		switch {
-		case g.Status != "unknown" || !s.isOffline(g.Node):
+		case g.Activity() != pve.Unreported || !s.isOffline(g.Node):
 		case !witnessed[g.Node] && !last.Ran && s.missedLossOf(g.Node):
 			g.Status = notSeenRunning
 		case wasOff:
-			g.Status = "stopped"
+			g.Status = pve.StatusStopped
 		case !known && s.Pager != nil:
 			g.Status = notSeenRunning
 		}
@@ -88,48 +88,12 @@ func (s State) NamedGuest(sid string) string {
 
 // NamedTask returns the type and the object of a task as people see them: qmstart vm:100 (mail).
 func (s State) NamedTask(taskType, object string) string {
-	// The number of another type of task can be that of an OSD.
-	ofGuest := strings.HasPrefix(taskType, "qm") || strings.HasPrefix(taskType, "vz") || strings.HasPrefix(taskType, "ha")
-	if id, ok := pve.ParseGuestID(object); ok && ofGuest {
+	if id, ok := pve.ParseGuestID(object); ok && pve.TaskType(taskType).IsAboutGuest() {
 		if g, exists := s.Guest(id.VMID); exists {
 			object = g.String()
 		}
 	}
 	return strings.TrimSpace(taskType + " " + object)
-}
-
-// haltProblems are VMs that QEMU has stopped after an error, or that were not resumed after a migration. Others were paused or
-// suspended on purpose.
-func (s State) haltProblems() (all []Problem) {
-	for _, vm := range s.Halted {
-		g := Guest{ID: vm.id().String()}
-		if known, ok := s.guestByID(g.ID); ok {
-			g.Name = known.Name
-		}
-		p := Problem{Severity: Critical, Subject: g.ID, Guests: []Guest{g}}
-		switch {
-		case vm.Status == NoAnswer && vm.Silent <= maxSilence:
-			continue
-		case vm.Status == NoAnswer:
-			p.Code = VMStoppedByError
-			p.Since = s.At.Add(-vm.Silent)
-			p.OnlySeen = true
-			p.Text = fmt.Sprintf("%s seems to hang: its QEMU does not answer, but Proxmox VE shows it as running", g)
-		case vm.Status != "paused" && vm.Status != "suspended":
-			p.Code = VMStoppedByError
-			p.Text = fmt.Sprintf("QEMU has stopped %s with the status %s, but Proxmox VE shows it as running", g, vm.Status)
-			p.Next = "it does not continue by itself"
-		case vm.AfterMigration > maxResumeTime && s.Pager == nil: // only the rules know whether it ran before
-			p.Code = VMPausedAfterMigration
-			p.Since = s.At.Add(-vm.AfterMigration)
-			p.Text = fmt.Sprintf("%s has been paused since its migration, but Proxmox VE shows it as running", g)
-			p.Next = "it stays paused until you resume it"
-		default:
-			continue
-		}
-		all = append(all, p)
-	}
-	return all
 }
 
 func (s State) guestProblems() (all []Problem) {
@@ -141,12 +105,12 @@ func (s State) guestProblems() (all []Problem) {
 	if s.Unread[PartStopped] != nil {
 		all = append(all, s.unread(PartStopped)...)
 	}
-	for _, g := range s.Crashed {
+	for _, g := range s.crashedGuests() {
 		p := Problem{Code: GuestDown, Severity: Critical, Subject: g.SID(), Guests: []Guest{guestOf(g)}, also: []Code{GuestStillDown}}
 		p.Text = g.String() + " does not run, although no task has stopped it"
 		p.Next = "it stays off until you start it"
-		if g.Lock != "" {
-			p.Next = fmt.Sprintf("it has the lock %q, although no task runs, and stays off until you unlock and start it", g.Lock)
+		if g.Lock.IsSet() {
+			p.Next = fmt.Sprintf("it has the lock %q, although no task runs; %s", g.Lock, g.LockAdvice())
 		}
 		if s.Shutdown.IsZero() { // else the task is from before the boot
 			all = append(all, p)
@@ -155,11 +119,33 @@ func (s State) guestProblems() (all []Problem) {
 	return all
 }
 
+// taskEnds is the time after the stop of a guest in which the task that has stopped it ends, and appears in the lists.
+const taskEnds = 30 * time.Second
+
+// crashedGuests adds to Crashed the guests that only the tracker knows: their last task was a stop, but they have run since.
+func (s State) crashedGuests() []pve.Guest {
+	all := slices.Clone(s.Crashed)
+	listed := map[int]bool{}
+	for _, g := range all {
+		listed[g.VMID] = true
+	}
+
+	for _, end := range s.Missing {
+		g, _ := s.Guest(end.VMID)
+		if !listed[g.VMID] && s.IsOff(g) && s.At.Sub(end.At) > taskEnds {
+			listed[g.VMID] = true
+			all = append(all, g)
+		}
+	}
+
+	return all
+}
+
 // lostGuestProblems are the guests without HA on a node that is offline, except those that are known to have been off before.
 func (s State) lostGuestProblems(node string) []Problem {
 	p := Problem{Code: NodeDown, Severity: Critical, Subject: node, Cause: nodeDown(node), also: []Code{GuestDown, GuestStillDown}}
 	for _, g := range s.Guests {
-		if g.Node == node && g.Status != notSeenRunning && !g.Template && g.Status != "stopped" && !s.UnderHA(g) {
+		if g.Node == node && g.Status != notSeenRunning && !g.Template && !g.IsOff() && !s.UnderHA(g) {
 			p.Guests = append(p.Guests, guestOf(g))
 		}
 	}
@@ -212,22 +198,21 @@ func (s State) areOff(guests int, node string) string {
 	return human.Plural(guests, " is", " are") + " probably off"
 }
 
-// A GuestEnd is the end of a guest without a task. The guest does not start at boot, so that can be on purpose.
+// A GuestEnd is the end of a guest without a task. If the guest does not start at boot, that can be on purpose.
 type GuestEnd struct {
 	VMID int       `json:"vmid"`
 	At   time.Time `json:"at"`
 }
 
-// endedGuests returns the time of each GuestEnd, by VMID. A task that has stopped a guest is in the lists only at its own end.
+// endedGuests returns the time of each GuestEnd of Ended, by VMID.
 func (s State) endedGuests() map[int]time.Time {
-	const taskEnds = 30 * time.Second
 	all := s.Ended
 	if s.Pager != nil {
 		all = slices.Concat(all, s.Pager.Ended)
 	}
 	ends := map[int]time.Time{}
 	for _, end := range all {
-		if g, _ := s.Guest(end.VMID); g.Status == "stopped" && !hasNoAlertTag(g) && s.At.Sub(end.At) > taskEnds {
+		if g, _ := s.Guest(end.VMID); g.IsOff() && !hasNoAlertTag(g) && s.At.Sub(end.At) > taskEnds {
 			ends[end.VMID] = end.At
 		}
 	}
@@ -311,17 +296,18 @@ func (s State) guestCondition(g pve.Guest, p Problem) Condition {
 		return Condition{Unknown, "unknown"}
 	case p.Code == HAServiceError:
 		return Condition{Critical, "HA error"}
-	case s.isOffline(g.Node) && g.Status == "stopped" && p.Code == "":
+	case s.isOffline(g.Node) && g.IsOff() && p.Code == "":
 		return Condition{Text: "stopped"}
 	case s.isOffline(g.Node):
 		return Condition{Critical, "node is offline"}
-	case g.Status == "stopped" || p.Code == GuestDown || p.Code == GuestStillDown:
+	case g.IsOff() || p.Code == GuestDown || p.Code == GuestStillDown:
 		return Condition{p.Severity, "stopped"}
-	case g.Status != "running":
+	case g.Activity() == pve.Unreported, g.Activity() == pve.Unlisted:
 		return Condition{Unknown, "unknown"}
-	}
-	if halted {
-		return Condition{Text: vm.Status}
+	case halted:
+		return Condition{Text: string(vm.Status)}
+	case g.Activity() != pve.Running:
+		return Condition{Text: string(g.Status)}
 	}
 	return Condition{OK, "running"}
 }

@@ -25,6 +25,10 @@ func (s State) haProblems() []Problem {
 	all := s.failoverProblems()
 	all = append(all, s.managerProblems()...)
 	for _, v := range s.HA.Services {
+		if v.IsUnlisted() {
+			all = append(all, Problem{Code: NotRead, Severity: Unknown, Subject: v.SID, Guests: []Guest{s.haGuest(v)}, Text: s.unlistedHAState(v)})
+			continue
+		}
 		what := s.notAsRequested(v)
 		if what == "" || s.waitsForFailover(v) {
 			continue
@@ -50,6 +54,15 @@ func (s State) haProblems() []Problem {
 		all = append(all, p)
 	}
 	return all
+}
+
+// unlistedHAState says what is unknown about a resource with a state or a request that is not in our tables.
+func (s State) unlistedHAState(v pve.HAService) string {
+	word := string(v.State)
+	if v.Requested.IsUnlisted() {
+		word = string(v.Requested)
+	}
+	return fmt.Sprintf("what HA does with %s: Quorate does not know the HA state %q", s.NamedGuest(v.SID), word)
 }
 
 func (s State) isDisarmed() bool {
@@ -98,7 +111,7 @@ func (s State) managerProblems() []Problem {
 
 // waitsForFailover reports whether a guest should run, and its node is offline.
 func (s State) waitsForFailover(v pve.HAService) bool {
-	return v.Requested == pve.HAServiceStarted && v.State != pve.HAServiceError && s.isOffline(v.Node)
+	return v.Requested == pve.HARequestStarted && v.State != pve.HAServiceError && s.isOffline(v.Node)
 }
 
 // failoverProblems are the HA guests of nodes that are offline. Guests with the same future are one problem.
@@ -136,25 +149,25 @@ func (s State) haGuest(v pve.HAService) Guest {
 
 // isStarting reports whether HA should keep a guest running on a node that is online, but the guest does not run.
 func (s State) isStarting(v pve.HAService) bool {
-	if v.Requested != pve.HAServiceStarted || v.State != pve.HAServiceStarted && v.FailedNodes == 0 {
+	if v.Requested != pve.HARequestStarted || v.State != pve.HAServiceStarted && v.FailedNodes == 0 {
 		return false
 	}
 	g, _ := s.guestByID(v.SID)
-	isBusy := g.Lock != "" && v.FailedNodes == 0 // after a failed start, the lock is from the move to the next node
-	return g.Status == "stopped" && !isBusy && !s.isOffline(g.Node)
+	isBusy := g.Lock.IsSet() && v.FailedNodes == 0 // after a failed start, the lock is from the move to the next node
+	return g.IsOff() && !isBusy && !s.isOffline(g.Node)
 }
 
 // notAsRequested says why an HA guest is not in the requested state, or is "". That the HA manager stops or moves a guest is no
 // reason: it ends that without help, or changes the state.
 func (s State) notAsRequested(v pve.HAService) string {
 	switch {
-	case v.Requested == "" || v.Requested == "ignored":
+	case !v.Requested.IsManaged():
 		return ""
 	case !v.Known:
 		return fmt.Sprintf("should be %s, but the HA manager has not started to manage it", v.Requested)
-	case v.Requested == pve.HAServiceStarted && s.isOffline(v.Node):
+	case v.Requested == pve.HARequestStarted && s.isOffline(v.Node):
 		return fmt.Sprintf("should be started, but its node %s is offline (HA state %s)", v.Node, v.State)
-	case slices.Contains([]string{pve.HAServiceError, pve.HAServiceFence, pve.HAServiceRecovery, pve.HAServiceFreeze}, v.State):
+	case v.State.Phase() == pve.HAHalted, v.State.Phase() == pve.HAFailingOver:
 		return fmt.Sprintf("should be %s, but its HA state is %s on %s", v.Requested, v.State, v.Node)
 	case s.isStarting(v):
 		return "should be started, but does not run on " + cmp.Or(v.Node, "its node")

@@ -188,7 +188,7 @@ func (s State) unreachedProblems() (all []Problem) {
 // withUnknownGuests adds the guests that ran on the node that is the subject of a problem.
 func (s State) withUnknownGuests(p Problem) Problem {
 	for _, g := range s.Guests {
-		if g.Node == p.Subject && !g.Template && g.Status != "stopped" {
+		if g.Node == p.Subject && !g.Template && !g.IsOff() {
 			p.Guests = append(p.Guests, guestOf(g))
 		}
 	}

@@ -78,7 +78,7 @@ func (s State) addGuestReasons(problems []Problem) {
 		g, _ := s.guestByID(p.Subject)
 		var last GuestFailure
 		for _, f := range all {
-			if f.Guest == p.Subject && f.Node == g.Node && g.Status != "running" && f.At.After(last.At) {
+			if f.Guest == p.Subject && f.Node == g.Node && !g.IsOn() && f.At.After(last.At) {
 				last = f
 			}
 		}

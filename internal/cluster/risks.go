@@ -64,7 +64,7 @@ func (d Disk) Risks() (all []Problem) {
 // risks are all except that of the loss of a node. Those of the severity Info follow from how the cluster was built.
 func (s State) risks() (all []Problem) {
 	if s.HasQuorum() {
-		all = s.guestRisks()
+		all = append(s.guestRisks(), s.lockRisks()...)
 		for _, p := range s.storageFindings() {
 			if p.Code == StorageNearFull {
 				all = append(all, p)
@@ -94,13 +94,13 @@ func (s State) guestRisks() (all []Problem) {
 	}
 	underHA := map[string]bool{}
 	for _, v := range s.HA.Services {
-		underHA[v.SID] = v.Requested != "ignored"
+		underHA[v.SID] = v.Requested != pve.HARequestIgnored
 	}
 	for _, n := range s.Nodes {
 		alone := Problem{Code: GuestsWithoutHA, Severity: Info, Subject: n.Name}
 		alone.Text = fmt.Sprintf("if %s fails, guests without HA stay off until it is back", n.Name)
 		for _, g := range s.Guests {
-			if g.Node == n.Name && n.Online && !underHA[g.SID()] && g.Status == "running" {
+			if g.Node == n.Name && n.Online && !underHA[g.SID()] && g.IsOn() {
 				alone.Guests = append(alone.Guests, guestOf(g))
 			}
 		}

@@ -48,8 +48,9 @@ type State struct {
 
 	// The tracker of the exporter knows these.
 	Absences    []Absence
-	RingChanged time.Time // when a node last joined or left
-	Ended       []GuestEnd
+	RingChanged time.Time  // when a node last joined or left
+	Ended       []GuestEnd // of guests that do not start at boot
+	Missing     []GuestEnd // of guests that start at boot
 
 	Boots         []Boot // the exporter only knows that of Reader, as of GuestFailures
 	GuestFailures []GuestFailure
@@ -102,24 +103,6 @@ type Node struct {
 	// Silent is true if the node is online, but Proxmox VE has had no values of it for five minutes: pvestatd hangs there.
 	Silent bool `json:"silent,omitempty"`
 }
-
-// A HaltedVM is a VM that QEMU does not run. Proxmox VE shows it as running.
-type HaltedVM struct {
-	VMID, Status   string
-	AfterMigration time.Duration // for which it has been paused since its migration, 0 if it was not paused by one
-	Silent         time.Duration // for which its QEMU has not answered, with the Status NoAnswer
-}
-
-func (vm HaltedVM) id() pve.GuestID { return pve.GuestIDOfKind(pve.KindVM, vm.VMID) }
-
-// NoAnswer is the Status of a HaltedVM whose QEMU does not answer.
-const NoAnswer = "no-answer"
-
-// maxSilence is the time after which such a VM is a problem, as in the alert VMStoppedByError.
-const maxSilence = 10 * time.Minute
-
-// maxResumeTime is the time in which Proxmox VE resumes a VM after its migration, as in the alert VMPausedAfterMigration.
-const maxResumeTime = 30 * time.Second
 
 // An Answer is what a node reports about itself.
 type Answer struct {
@@ -278,7 +261,7 @@ func (s *State) SetGuests(all []pve.Guest) {
 				continue
 			}
 			n.Guests++
-			if g.Status == "running" {
+			if g.IsOn() {
 				n.Running++
 			}
 		}
@@ -321,7 +304,7 @@ func find[T any](all []T, is func(T) bool) (found T, ok bool) {
 // UnderHA reports whether the HA manager decides where a guest runs.
 func (s State) UnderHA(g pve.Guest) bool {
 	v, ok := s.HA.Service(g.SID())
-	return ok && v.Requested != "ignored"
+	return ok && v.Requested != pve.HARequestIgnored
 }
 
 // AddCrashed adds a guest to Crashed if it starts at boot, but does not run although no task has stopped it since its last start.
@@ -352,19 +335,14 @@ func (s State) Answering() (names []string) {
 func (s State) IsOff(g pve.Guest) bool {
 	const booted = 15 * 60 // seconds after which all guests of a node have started
 	n, _ := find(s.Nodes, func(n Node) bool { return n.Name == g.Node })
-	return g.Status == "stopped" && !g.Template && !s.isLocked(g) && n.Online && !s.Unreachable(g.Node) && n.Uptime > booted && s.HA != nil && !s.UnderHA(g) &&
+	return g.IsOff() && !g.Template && !s.hasReasonForLock(g) && n.Online && !s.Unreachable(g.Node) && n.Uptime > booted && s.HA != nil && !s.UnderHA(g) &&
 		!hasNoAlertTag(g)
 }
 
-// isLocked reports whether a guest is suspended, or is locked while a task may run. A task that dies leaves its lock behind.
-func (s State) isLocked(g pve.Guest) bool {
-	tasks, known := s.Locking[g.Node]
-	return g.Lock == "suspended" || g.Lock != "" && (!known || tasks.CanHold(g.Lock))
-}
-
+// Running are the guests that are on, see pve.Guest.IsOn.
 func (s State) Running(node string) (out []pve.Guest) {
 	for _, g := range s.Guests {
-		if g.Node == node && g.Status == "running" {
+		if g.Node == node && g.IsOn() {
 			out = append(out, g)
 		}
 	}
@@ -378,7 +356,7 @@ func (s State) HAGuests(node string) []pve.Guest {
 	}
 	started := map[string]bool{}
 	for _, v := range s.HA.Services {
-		started[v.SID] = v.Requested == pve.HAServiceStarted
+		started[v.SID] = v.Requested == pve.HARequestStarted
 	}
 	return slices.DeleteFunc(s.Running(node), func(g pve.Guest) bool { return !started[g.SID()] })
 }
@@ -393,7 +371,7 @@ func (s State) Room(n Node) int64 { return s.rooms()[n.Name] }
 func (s State) rooms() map[string]int64 {
 	promised, osds := map[string]int64{}, map[string]int{}
 	for _, g := range s.Guests {
-		if g.Status == "running" {
+		if g.IsOn() {
 			promised[g.Node] += g.MemoryNeeded()
 			if g.MemoryNeeded() == 0 { // unknown, so it may use all
 				n, _ := s.Node(g.Node)

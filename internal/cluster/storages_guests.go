@@ -23,7 +23,7 @@ func (s State) guestsWithDisks(v Storage, nodes []string) (all []Guest) {
 		return nil
 	}
 	for _, g := range s.Guests {
-		if g.Status != "running" || !slices.Contains(nodes, g.Node) {
+		if !g.IsOn() || !slices.Contains(nodes, g.Node) {
 			continue
 		}
 		if storages, known := s.disksOn(g); slices.Contains(storages, v.Name) || !known && v.Type == "rbd" {
@@ -57,7 +57,7 @@ func (s State) brokenPoolOf(v Storage) (LocalPool, bool) {
 func (s State) guestsInPool(p LocalPool) (all []Guest) {
 	for _, g := range s.Guests {
 		storages, _ := s.disksOn(g)
-		if g.Node == p.Node && g.Status == "running" && slices.ContainsFunc(storages, func(name string) bool { return s.isInPool(name, p) }) {
+		if g.Node == p.Node && g.IsOn() && slices.ContainsFunc(storages, func(name string) bool { return s.isInPool(name, p) }) {
 			all = append(all, guestOf(g))
 		}
 	}

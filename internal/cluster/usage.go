@@ -20,7 +20,7 @@ func (v Storage) WithUsage(size, used pve.Int) Storage {
 // UnknownMemory says which value is missing to decide whether guests fit on nodes. It returns "" if none is.
 func UnknownMemory(guests []pve.Guest, nodes ...Node) string {
 	for _, g := range guests {
-		if g.Status == "running" && g.MemoryNeeded() == 0 {
+		if g.IsOn() && g.MemoryNeeded() == 0 {
 			return "the memory of " + g.String() + " is not known"
 		}
 	}

@@ -59,7 +59,7 @@ func (s State) ownProblems() []Problem {
 	if !s.HasQuorum() {
 		return slices.Concat(all, s.unreachedProblems(), s.answerProblems(), s.cephProblems())
 	}
-	return slices.Concat(all, s.nodeProblems(), s.answerProblems(), s.haProblems(), s.guestProblems(),
+	return slices.Concat(all, s.nodeProblems(), s.answerProblems(), s.haProblems(), s.guestProblems(), s.statusProblems(),
 		s.cephProblems(), s.storageProblems(), s.linkProblems())
 }
 

@@ -218,7 +218,7 @@ unknown CephNoActiveMgr: the placement groups of Ceph: its manager does not answ
 		{"a VM stays paused after its migration", func(s *State) {
 			s.Halted = []HaltedVM{{VMID: "100", Status: "paused", AfterMigration: time.Minute}, {VMID: "104", Status: "paused"}}
 		}, `
-critical VMPausedAfterMigration: vm:100 (web) has been paused since its migration, but Proxmox VE shows it as running; ` +
+critical VMPausedAfterMigration: vm:100 (web) has been paused since its migration; ` +
 			`it stays paused until you resume it [for 1m 0s since 11:59:00]
 `},
 		{"storages and disks", func(s *State) {

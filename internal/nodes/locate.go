@@ -109,7 +109,7 @@ func GuestAt(ctx context.Context, shell Shell, guests []pve.Guest, address netip
 	}
 	for _, g := range guests {
 		config := files[fmt.Sprintf("%s/%d.conf", pve.GuestDir(g.Node, g.Kind), g.VMID)]
-		if g.Status == "running" && hasNetworkSetting(config, sign) {
+		if g.IsOn() && hasNetworkSetting(config, sign) {
 			return &g, nil
 		}
 	}

@@ -103,7 +103,7 @@ func (c *Cluster) TaskReasons(ctx context.Context, s cluster.State, node string,
 	tasks, err := c.ClusterTasks(ctx, s.Reader)
 	for _, t := range tasks {
 		if t.Runs() && (t.Node == node || IsMigration(t)) && !IsHarmless(t) {
-			task := s.NamedTask(t.Type, string(t.ID)) + " on " + t.Node
+			task := s.NamedTask(string(t.Type), string(t.ID)) + " on " + t.Node
 			reasons = append(reasons, UnlessAccepted(accept, AcceptTasks, TaskRunning, "a task is running: %s; wait until it ends", task)...)
 		}
 	}

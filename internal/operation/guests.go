@@ -17,28 +17,34 @@ import (
 // RunningOn are the guests that run on a node. Unlike /cluster/resources, which is up to 10 s old, the list is current.
 func (c *Cluster) RunningOn(ctx context.Context, reader, node string) ([]pve.Guest, error) {
 	all, err := pve.ReadNodeGuests(ctx, c.Nodes.API(reader), node)
-	return slices.DeleteFunc(all, func(g pve.Guest) bool { return g.Status != "running" }), err
+	return slices.DeleteFunc(all, func(g pve.Guest) bool { return !g.IsOn() }), err
 }
 
 // A GuestStatus is the current status of a guest, as its node reports it.
 type GuestStatus struct {
 	pve.Guest
-	QEMU string // running, paused, postmigrate, …; "" for containers
+	QEMU pve.GuestStatus // "" for containers
 }
 
-// Paused reports whether QEMU does not run a VM that Proxmox VE shows as running.
+// Paused reports whether a VM has a process that does not run the guest now, for any reason.
 func (g GuestStatus) Paused() bool {
-	return g.QEMU != "" && g.Status == "running" && g.QEMU != "running"
+	return g.QEMU != "" && g.IsOn() && g.QEMU != pve.StatusRunning
+}
+
+// Exact returns the guest with the status of its QEMU, as the list of all guests has it.
+func (g GuestStatus) Exact() pve.Guest {
+	g.Status = cmp.Or(g.QEMU, g.Status)
+	return g.Guest
 }
 
 // String describes the guest in a sentence.
 func (g GuestStatus) String() string {
 	text := fmt.Sprintf("%s is %s on %s", g.Guest, g.Status, g.Node)
 	if g.Paused() {
-		text += ", but its QEMU state is " + g.QEMU
+		text += ", but its QEMU state is " + string(g.QEMU)
 	}
-	if g.Lock != "" {
-		text += ", locked (" + g.Lock + ")"
+	if g.Lock.IsSet() {
+		text += ", locked (" + string(g.Lock) + ")"
 	}
 	return text
 }
@@ -47,9 +53,9 @@ func (g GuestStatus) String() string {
 func (c *Cluster) GuestStatus(ctx context.Context, g pve.Guest) (GuestStatus, error) {
 	now, err := pve.ReadStrict[struct {
 		Name   string          `json:"name" allow:"wrong"`
-		Status string          `json:"status"`
-		QEMU   string          `json:"qmpstatus" allow:"null"`
-		Lock   string          `json:"lock" allow:"null"`
+		Status pve.GuestStatus `json:"status"`
+		QEMU   pve.GuestStatus `json:"qmpstatus" allow:"null"`
+		Lock   pve.GuestLock   `json:"lock" allow:"null"`
 		Memory measured.Number `json:"maxmem"`
 	}](ctx, c.Nodes.API(g.Node), fmt.Sprintf("/nodes/%s/%s/%d/status/current", g.Node, g.Kind, g.VMID))
 	if err == nil {

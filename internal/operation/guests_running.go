@@ -35,12 +35,12 @@ func RunningGuests(ctx context.Context, c *Cluster, s cluster.State) ([]pve.Gues
 func InUse(ctx context.Context, c *Cluster, running []pve.Guest) ([]int, error) {
 	var ids []int
 	for _, g := range running {
-		if g.Lock == "backup" {
+		if g.Lock.IsOfBackup() {
 			now, err := c.GuestStatus(ctx, g)
 			if err != nil {
 				return nil, err
 			}
-			if now.QEMU == "prelaunch" {
+			if now.Exact().IsOff() {
 				continue
 			}
 		}

@@ -8,8 +8,8 @@ import (
 )
 
 // RequestHAState changes the requested state of an HA resource.
-func RequestHAState(ctx context.Context, api pve.API, sid, state string) error {
-	return api.Do(ctx, "PUT", "/cluster/ha/resources/"+sid, pve.Params{"state": state}, nil)
+func RequestHAState(ctx context.Context, api pve.API, sid string, state pve.HARequest) error {
+	return api.Do(ctx, "PUT", "/cluster/ha/resources/"+sid, pve.Params{"state": string(state)}, nil)
 }
 
 // HAServiceOf returns the HA service of a guest, or the zero value. It does not need the list of guests, which can be incomplete.
@@ -33,7 +33,7 @@ type HAReset struct {
 
 // BeginHAReset disables a resource. HAReset.Finish must follow, in this run or a later one.
 func BeginHAReset(ctx context.Context, api pve.API, sid string) error {
-	return RequestHAState(ctx, api, sid, "disabled")
+	return RequestHAState(ctx, api, sid, pve.HARequestDisabled)
 }
 
 // Finish requests the start if that is possible now. Call it with each new reading of the service until done is true. v is the
@@ -45,11 +45,11 @@ func (r *HAReset) Finish(ctx context.Context, api pve.API, v pve.HAService, name
 	}
 	r.misses = 0
 	switch {
-	case v.Requested != "disabled":
+	case v.Requested != pve.HARequestDisabled:
 		return true, "", nil
 	case v.State == pve.HAServiceError:
 		return false, fmt.Sprintf("%s is disabled in HA, and still has the state error", name), nil
 	}
-	err = RequestHAState(ctx, api, v.SID, "started")
+	err = RequestHAState(ctx, api, v.SID, pve.HARequestStarted)
 	return err == nil, name + " is disabled in HA", err
 }

@@ -48,7 +48,7 @@ func (m *MigrationReporter) Report(ctx context.Context, tasks []pve.Task, s clus
 // ReportTask is Report for one task of a guest. It ignores a task that only asks the HA manager.
 func (m *MigrationReporter) ReportTask(ctx context.Context, upid string, status TaskStatus, g pve.Guest) {
 	id, err := pve.ParseUPID(upid)
-	if err != nil || !pve.MigratesGuest(id.Type) {
+	if err != nil || !id.Type.MigratesGuest() {
 		return
 	}
 	task := pve.Task{

@@ -28,6 +28,15 @@ type TaskStatus struct {
 	Exit   string `json:"exitstatus"`
 }
 
+// Ended reports whether the task has ended.
+func (s TaskStatus) Ended() bool { return s.Status == "stopped" }
+
+// Result returns what the status of the task means.
+func (s TaskStatus) Result() pve.TaskResult { return pve.ResultOf(s.Exit) }
+
+// Failed reports whether the task has ended without success.
+func (s TaskStatus) Failed() bool { return s.Ended() && !s.Result().Succeeded() }
+
 // NodeOf returns the node of a task, UPID:NODE:…, or "".
 func NodeOf(upid string) string {
 	if f := strings.SplitN(upid, ":", 3); len(f) == 3 && f[0] == "UPID" {
@@ -70,7 +79,7 @@ func (t Tasks) Wait(ctx context.Context, upid string, report Reporter) error {
 	log := t.Log(upid, 1)
 	began := t.Clock.Now()
 	return t.WaitWith(ctx, upid, report, func(ctx context.Context, status TaskStatus) string {
-		if status.Status == "running" && t.Clock.Now().Sub(began) > 3*time.Second {
+		if status.Status != "" && !status.Ended() && t.Clock.Now().Sub(began) > 3*time.Second {
 			if lines, err := log.Read(ctx); err == nil && len(lines) > 0 {
 				return pve.LogText(lines[0])
 			}
@@ -92,7 +101,7 @@ func (t Tasks) WaitWith(ctx context.Context, upid string, report Reporter, descr
 	err := p.Until(ctx, func(ctx context.Context) (done bool, state string, err error) {
 		last, err = t.Status(ctx, upid)
 		state = describe(ctx, last)
-		if err != nil || last.Status == "stopped" {
+		if err != nil || last.Ended() {
 			return err == nil, "", err
 		}
 		answered = t.Clock.Now()
@@ -103,7 +112,7 @@ func (t Tasks) WaitWith(ctx context.Context, upid string, report Reporter, descr
 		return fmt.Errorf("task %s is still running on %s: %w", upid, node, ctx.Err())
 	case err != nil:
 		return &Advice{Node: node, Err: fmt.Errorf("task %s: %w", upid, err), Do: "the task may still be running: check its log, then run the same command again"}
-	case pve.DidWork(last.Exit):
+	case last.Result().Succeeded():
 		t.Warn(ctx, upid, last.Exit, report)
 		return nil
 	}
@@ -115,7 +124,7 @@ const logLines = 20
 
 // Warn reports the warnings in the log of a task that was successful.
 func (t Tasks) Warn(ctx context.Context, upid, exit string, report Reporter) {
-	if !strings.HasPrefix(exit, "WARNINGS:") {
+	if pve.ResultOf(exit) != pve.TaskWarned {
 		return
 	}
 	log, _ := t.Log(upid, 1000).Read(ctx) // without the log, the report still says that there are warnings
@@ -163,7 +172,7 @@ func (t Tasks) resumeOn(ctx context.Context, node string, report Reporter, types
 		return err
 	}
 	for _, r := range running {
-		if !slices.Contains(types, r.Type) {
+		if !slices.Contains(types, string(r.Type)) {
 			continue
 		}
 		report.Task(node, r.UPID)

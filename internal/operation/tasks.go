@@ -21,10 +21,10 @@ func (c *Cluster) Tasks(limit time.Duration) Tasks {
 const TaskLimit = 15 * time.Minute
 
 // IsHarmless reports whether a task does not keep its node from going down.
-func IsHarmless(t pve.Task) bool { return pve.IsHarmlessTask(t.Type) }
+func IsHarmless(t pve.Task) bool { return t.Type.Effect() == pve.Harmless }
 
 // IsMigration reports whether a task migrates a VM or a container.
-func IsMigration(t pve.Task) bool { return pve.MigratesGuest(t.Type) }
+func IsMigration(t pve.Task) bool { return t.Type.MigratesGuest() }
 
 // ClusterTasks are the tasks of all nodes, the newest first.
 func (c *Cluster) ClusterTasks(ctx context.Context, reader string) ([]pve.Task, error) {

@@ -40,7 +40,7 @@ type Resource struct {
 	Type   string `json:"type"`
 	Node   string `json:"node"`
 	Name   Text   `json:"name"`
-	Status string `json:"status"` // online, running, available, …
+	Status string `json:"status"` // of a node or a storage: online, available, …; for a guest, see Guest
 
 	VMID     Int    `json:"vmid"`
 	Template Bool   `json:"template"`
@@ -100,14 +100,14 @@ func (c *Client) Resources(ctx context.Context) ([]Resource, error) {
 
 // A Task is a row of a task list. Times are in seconds since 1970.
 type Task struct {
-	UPID      string `json:"upid"`
-	Node      string `json:"node" allow:"wrong"`
-	Type      string `json:"type" allow:"wrong"` // qmigrate, vzdump, …
-	ID        Text   `json:"id" allow:"wrong"`   // usually a VMID; may be empty
-	User      string `json:"user" allow:"wrong"`
-	StartTime Int    `json:"starttime" allow:"wrong"`
-	EndTime   Int    `json:"endtime" allow:"wrong"` // not known for a running task
-	Status    Text   `json:"status" allow:"null"`   // "" for a running task; OK, "WARNINGS: 2" or an error
+	UPID      string   `json:"upid"`
+	Node      string   `json:"node" allow:"wrong"`
+	Type      TaskType `json:"type" allow:"wrong"`
+	ID        Text     `json:"id" allow:"wrong"` // usually a VMID; may be empty
+	User      string   `json:"user" allow:"wrong"`
+	StartTime Int      `json:"starttime" allow:"wrong"`
+	EndTime   Int      `json:"endtime" allow:"wrong"` // not known for a running task
+	Status    Text     `json:"status" allow:"null"`   // "" for a running task; OK, "WARNINGS: 2" or an error
 }
 
 // UnmarshalJSON takes what is wrong or missing from the UPID.
@@ -130,21 +130,21 @@ func (t *Task) UnmarshalJSON(text []byte) error {
 	return UnmarshalStrict(text, &ended)
 }
 
-// Runs reports whether the task has neither an end nor a result. The list of a node has the status RUNNING then.
-func (t Task) Runs() bool {
-	return !t.EndTime.Known && (t.Status == "" || strings.EqualFold(string(t.Status), "running"))
-}
+// Result returns what the status of the task means.
+func (t Task) Result() TaskResult { return ResultOf(string(t.Status)) }
+
+// Runs reports whether the task has neither an end nor a result.
+func (t Task) Runs() bool { return !t.EndTime.Known && t.Result() == TaskRuns }
 
 // End returns when the task has ended. If that is unreadable, it returns the start, which keeps the tasks of a guest in order.
 func (t Task) End() time.Time { return UnixTime(cmp.Or(t.EndTime, t.StartTime)) }
 
 // Failed returns whether the task has ended with an error.
-func (t Task) Failed() bool { return !t.Runs() && !DidWork(string(t.Status)) }
+func (t Task) Failed() bool { return !t.Runs() && !t.Result().Succeeded() }
 
-func (t Task) String() string { return strings.TrimSpace(t.Type+" "+string(t.ID)) + " on " + t.Node }
-
-// DidWork returns whether the final status of a task means success. Warnings are a success.
-func DidWork(status string) bool { return status == "OK" || strings.HasPrefix(status, "WARNINGS:") }
+func (t Task) String() string {
+	return strings.TrimSpace(string(t.Type)+" "+string(t.ID)) + " on " + t.Node
+}
 
 func RunningTasks(ctx context.Context, api API, node string) ([]Task, error) {
 	all, err := Read[[]Task](ctx, api, NodePath(node, "tasks?source=active"))

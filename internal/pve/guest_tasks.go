@@ -5,76 +5,97 @@ import (
 	"context"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 )
 
-// The types of tasks that start and stop guests. HA uses the same. A rollback and a restore leave the guest off, without another task.
-var (
-	startTypes = regexp.MustCompile(`^(qm|vz)(start|resume|reboot)$`)
-	stopTypes  = regexp.MustCompile(`^(qm|vz)(stop|shutdown|suspend|rollback|restore)$`)
-)
-
-// StartsGuest reports whether a task of this type starts its guest.
-func StartsGuest(taskType string) bool { return startTypes.MatchString(taskType) }
-
-// StopsGuest reports whether a task of this type stops its guest.
-func StopsGuest(taskType string) bool { return stopTypes.MatchString(taskType) }
-
-// IsHarmlessTask reports whether a task of this type neither locks a guest nor keeps its node from going down.
-func IsHarmlessTask(taskType string) bool {
-	return slices.Contains([]string{"vncproxy", "vncshell", "spiceproxy", "spiceshell", "termproxy", "aptupdate"}, taskType)
-}
-
-// LockingTasks counts the running tasks of a node that can lock a guest.
-type LockingTasks struct{ Backups, Others int }
-
-// Add counts a task that runs.
-func (l *LockingTasks) Add(taskType string) {
-	switch {
-	case IsHarmlessTask(taskType):
-	case taskType == "vzdump":
-		l.Backups++
-	default:
-		l.Others++
-	}
-}
-
-// CanHold reports whether one of the tasks can be the reason for a lock.
-func (l LockingTasks) CanHold(lock string) bool {
-	return l.Others > 0 || l.Backups > 0 && lock == "backup"
-}
-
-// MigratesGuest reports whether a task of this type migrates a VM or a container.
-func MigratesGuest(taskType string) bool { return taskType == "qmigrate" || taskType == "vzmigrate" }
-
-// A GuestTask is a task that has started or stopped a guest. A start can have failed, a stop has not.
+// A GuestTask is a task of one guest that has ended.
 type GuestTask struct {
-	Type       string
+	Type       TaskType
+	Result     TaskResult
 	Start, End time.Time
+}
+
+// OfGuest returns a task that has ended as one of its guest.
+func (t Task) OfGuest() GuestTask {
+	return GuestTask{Type: t.Type, Result: t.Result(), Start: UnixTime(t.StartTime), End: t.End()}
+}
+
+// Starts reports whether the task shows that its guest should run. That includes a start that has failed.
+func (t GuestTask) Starts() bool { return t.Type.StartsGuest() }
+
+// Stops reports whether the task shows that its guest should not run on this node. If a guest is still here after its migration, it
+// has moved to another cluster, and this is the old copy.
+func (t GuestTask) Stops() bool {
+	if t.Type.StopsGuest() || t.Type.MigratesGuest() {
+		return t.Result.Succeeded() || t.MayStopLater()
+	}
+
+	return false
+}
+
+// MayStopLater reports whether the task is a shutdown that has ended while its guest still ran.
+func (t GuestTask) MayStopLater() bool {
+	return t.Type.Effect() == ShutsDown && t.Result == TaskGaveUpWaiting
+}
+
+// IsRefusedAfter reports whether the task is a start of the old copy that an earlier migration has left. Each boot of the node tries
+// that if the guest has "Start at boot".
+func (t GuestTask) IsRefusedAfter(earlier GuestTask) bool {
+	return t.Starts() && t.Result == TaskFoundMigrationLock && earlier.Type.MigratesGuest() && earlier.Result.Succeeded()
+}
+
+// isVMShutdown reports whether the task is of the type that a backup in mode "stop" makes.
+func (t GuestTask) isVMShutdown() bool {
+	return t.Type.Effect() == ShutsDown && t.Type.GuestKind() == KindVM
 }
 
 // GuestTasks are the starts and stops of one guest, oldest first.
 type GuestTasks []GuestTask
 
-// Add adds a task that has ended, if it is a start or a successful stop.
-func (all GuestTasks) Add(t GuestTask, ok bool) GuestTasks {
-	if !StartsGuest(t.Type) && !(StopsGuest(t.Type) && ok) || slices.Contains(all, t) {
-		return all
+// StartsAndStops returns those tasks of one guest that show whether it should run. They can be in any order, and repeated.
+func StartsAndStops(tasks []GuestTask) GuestTasks {
+	var all GuestTasks
+	for _, t := range slices.SortedStableFunc(slices.Values(tasks), func(a, b GuestTask) int { return a.End.Compare(b.End) }) {
+		if !t.Starts() && !t.Stops() || all.hasAtEnd(t) {
+			continue
+		}
+		if !t.IsRefusedAfter(all.Newest()) {
+			all = append(all, t)
+		}
 	}
-	i := len(all)
-	for i > 0 && all[i-1].End.After(t.End) {
-		i--
+
+	return all
+}
+
+// hasAtEnd reports whether a task is among those that have ended last.
+func (all GuestTasks) hasAtEnd(t GuestTask) bool {
+	for _, known := range slices.Backward(all) {
+		if known == t {
+			return true
+		}
+		if known.End.Before(t.End) {
+			break
+		}
 	}
-	return slices.Insert(all, i, t)
+
+	return false
+}
+
+// Newest returns the last task. It is zero if there is none.
+func (all GuestTasks) Newest() GuestTask {
+	if len(all) == 0 {
+		return GuestTask{}
+	}
+
+	return all[len(all)-1]
 }
 
 // Last returns the ends of the last start and of the last stop. A time is zero if there is no such task.
 func (all GuestTasks) Last() (started, stopped time.Time) {
 	for _, t := range all {
-		if StartsGuest(t.Type) {
+		if t.Starts() {
 			started = t.End
 		} else {
 			stopped = t.End
@@ -84,9 +105,7 @@ func (all GuestTasks) Last() (started, stopped time.Time) {
 }
 
 // EndsWithShutdown reports whether the last task is the shutdown of a VM, which a backup can have made.
-func (all GuestTasks) EndsWithShutdown() bool {
-	return len(all) > 0 && all[len(all)-1].Type == "qmshutdown"
-}
+func (all GuestTasks) EndsWithShutdown() bool { return all.Newest().isVMShutdown() }
 
 // EndsWithShutdownDuring reports whether the last task can be the shutdown that a backup task has made. end is zero while
 // the backup runs. The backup makes one shutdown, and no start task follows it. So a later shutdown is that of a user.
@@ -99,7 +118,7 @@ func (all GuestTasks) EndsWithShutdownDuring(start, end time.Time) bool {
 		return false
 	}
 	for i, t := range all[:last] {
-		if t.Type == "qmshutdown" && !t.Start.Before(start) && all[i+1].Type != "qmstart" {
+		if t.isVMShutdown() && !t.Start.Before(start) && all[i+1].Type != TaskStartVM {
 			return false
 		}
 	}
@@ -110,7 +129,7 @@ func (all GuestTasks) EndsWithShutdownDuring(start, end time.Time) bool {
 // which is a task, and starts the VM again without a task.
 func (all GuestTasks) WithBackupRestart() GuestTasks {
 	at := all[len(all)-1].End.Add(time.Second)
-	return append(slices.Clip(all), GuestTask{Type: "qmstart", Start: at, End: at})
+	return append(slices.Clip(all), GuestTask{Type: TaskStartVM, Result: TaskOK, Start: at, End: at})
 }
 
 // BackupShutsDown reports whether the log of a backup task shows that it shuts a VM down. Proxmox VE also writes the mode
@@ -128,17 +147,18 @@ func ReadGuestTasks(ctx context.Context, api API, g Guest) (GuestTasks, error) {
 	if err != nil {
 		return nil, err
 	}
-	var all GuestTasks
+	var ended []GuestTask
 	for _, t := range slices.Backward(rows) { // the API lists the newest first
 		if !t.Runs() {
-			all = all.Add(GuestTask{Type: t.Type, Start: UnixTime(t.StartTime), End: t.End()}, !t.Failed())
+			ended = append(ended, t.OfGuest())
 		}
 	}
+	all := StartsAndStops(ended)
 	if !all.EndsWithShutdown() {
 		return all, nil
 	}
 	// The task of a backup job with several guests has no VMID.
-	query := fmt.Sprintf("tasks?typefilter=vzdump&source=all&until=%d", all[len(all)-1].Start.Unix())
+	query := fmt.Sprintf("tasks?typefilter=%s&source=all&until=%d", TaskBackup, all.Newest().Start.Unix())
 	backups, err := Read[[]Task](ctx, api, NodePath(g.Node, query))
 	if err != nil {
 		return nil, err

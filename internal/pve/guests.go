@@ -12,9 +12,9 @@ type Guest struct {
 	Kind     string // KindVM or KindContainer
 	Name     string
 	Node     string
-	Status   string // running, stopped, paused …
-	Memory   int64  // bytes that it may use; 0 if that is unknown
-	Lock     string
+	Status   GuestStatus
+	Memory   int64 // bytes that it may use; 0 if that is unknown
+	Lock     GuestLock
 	Template bool
 	Tags     string
 
@@ -40,26 +40,39 @@ func (g Guest) ID() GuestID { return GuestID{Kind: g.Kind, VMID: g.VMID} }
 // SID returns the ID of the guest as an HA resource: vm:100, ct:101.
 func (g Guest) SID() string { return g.ID().String() }
 
+// Program returns the program of Proxmox VE that manages the guest.
+func (g Guest) Program() string {
+	if g.Kind == KindContainer {
+		return "pct"
+	}
+	return "qm"
+}
+
 // String returns the guest as people see it: vm:100 (mail).
 func (g Guest) String() string { return g.ID().Named(g.Name) }
+
+// Guest returns the guest of a row that has the type KindVM or KindContainer.
+func (r *Resource) Guest() Guest {
+	return Guest{
+		VMID:       int(r.VMID.V),
+		Kind:       r.Type,
+		Name:       string(r.Name),
+		Node:       r.Node,
+		Status:     GuestStatus(r.Status),
+		Memory:     r.MaxMem.V,
+		MemoryUsed: r.Mem.V,
+		Lock:       GuestLock(r.Lock),
+		Template:   r.Template.V,
+		Tags:       string(r.Tags),
+	}
+}
 
 // Guests returns the guests among the rows, ordered by VMID.
 func Guests(rows []Resource) []Guest {
 	var out []Guest
 	for _, r := range rows {
 		if r.Type == KindVM || r.Type == KindContainer {
-			out = append(out, Guest{
-				VMID:       int(r.VMID.V),
-				Kind:       r.Type,
-				Name:       string(r.Name),
-				Node:       r.Node,
-				Status:     r.Status,
-				Memory:     r.MaxMem.V,
-				MemoryUsed: r.Mem.V,
-				Lock:       r.Lock,
-				Template:   r.Template.V,
-				Tags:       string(r.Tags),
-			})
+			out = append(out, r.Guest())
 		}
 	}
 	slices.SortFunc(out, func(a, b Guest) int { return a.VMID - b.VMID })

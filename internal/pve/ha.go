@@ -35,67 +35,36 @@ const (
 	HADisarmed  = "disarmed"
 )
 
-const (
-	HANodeOnline      = "online"
-	HANodeMaintenance = "maintenance"
-	HANodeUnknown     = "unknown" // not a member of the partition
-	HANodeFence       = "fence"   // to be fenced, not yet confirmed
-	HANodeGone        = "gone"    // no longer configured; forgotten an hour later
-)
-
-// HANodeStates are all states of a node (PVE::HA::NodeStatus).
-func HANodeStates() []string {
-	return []string{HANodeOnline, HANodeMaintenance, HANodeUnknown, HANodeFence, HANodeGone}
-}
-
-// The states of a service that this program treats differently.
-const (
-	HAServiceStarted  = "started"
-	HAServiceStopped  = "stopped"
-	HAServiceFence    = "fence"    // its node is to be fenced
-	HAServiceRecovery = "recovery" // its node is fenced, and the manager searches a new one
-	HAServiceFreeze   = "freeze"   // not managed: its LRM restarts, or HA is disarmed
-	HAServiceMigrate  = "migrate"
-	HAServiceRelocate = "relocate"
-	HAServiceError    = "error"
-)
-
-// HAServiceStates are all states of a service in the CRM (PVE::HA::Manager).
-func HAServiceStates() []string {
-	return []string{
-		HAServiceStopped, "request_stop", "request_start", "request_start_balance", HAServiceStarted,
-		HAServiceFence, HAServiceRecovery, HAServiceMigrate, HAServiceRelocate, HAServiceFreeze, HAServiceError,
-	}
-}
-
-// HARequestedStates are the states that a user can request. "enabled" is an old word for started.
-func HARequestedStates() []string { return []string{"started", "stopped", "disabled", "ignored"} }
-
 type HANode struct{ Name, State string }
 
 // An HALRM is the last status of the local resource manager of a node.
 type HALRM struct {
 	Node    string
-	State   string    // wait_for_agent_lock, active, maintenance, lost_agent_lock
-	Mode    string    // active, restart, shutdown, maintenance, disarm
+	State   LRMState
+	Mode    LRMMode
 	Updated time.Time // zero if never
 	Started []string  // sorted IDs of the services whose last command there was a successful start
 }
 
 // An HAService is a resource under HA.
 type HAService struct {
-	SID         string // vm:100, ct:101
-	Known       bool   // to the manager, unlike an ignored or just configured service
-	State       string // of HAServiceStates; "" if not Known
-	Node        string // "" if not Known
-	Target      string // of a migration or relocation, else ""
-	Running     bool   // the manager has noticed the start, which takes one of its rounds
-	Confirmed   bool   // the LRM of its node reports that the current command to start it succeeded
-	FailedNodes int    // nodes on which its start failed since it last ran
+	SID         string  // vm:100, ct:101
+	Known       bool    // to the manager, unlike an ignored or just configured service
+	State       HAState // "" if not Known
+	Node        string  // "" if not Known
+	Target      string  // of a migration or relocation, else ""
+	Running     bool    // the manager has noticed the start, which takes one of its rounds
+	Confirmed   bool    // the LRM of its node reports that the current command to start it succeeded
+	FailedNodes int     // nodes on which its start failed since it last ran
 
-	Requested   string // of HARequestedStates, "" if not configured
+	Requested   HARequest
 	MaxRestart  Int
 	MaxRelocate Int
+}
+
+// IsUnlisted reports whether the state or the request is not in our tables, so that it is unknown what HA does.
+func (s HAService) IsUnlisted() bool {
+	return s.State.Phase() == HAUnlisted || s.Requested.IsUnlisted()
 }
 
 // Service returns a service by its SID. h may be nil.
@@ -208,7 +177,7 @@ func ParseHAReplies(current, manager []byte, at time.Time) (HA, error) {
 			quorate = quorate || e.Quorate.V
 		case "service":
 			sid := cmp.Or(string(e.SID), strings.TrimPrefix(string(e.ID), "service:")) // SID is missing in old versions
-			config[sid] = HAResource{State: haRequested(string(e.Requested)), MaxRestart: e.MaxRestart, MaxRelocate: e.MaxRelocate}
+			config[sid] = HAResource{State: string(e.Requested), MaxRestart: e.MaxRestart, MaxRelocate: e.MaxRelocate}
 		}
 	}
 	h := status.Manager.snapshot(config, status.LRMs, at)
@@ -217,14 +186,6 @@ func ParseHAReplies(current, manager []byte, at time.Time) (HA, error) {
 		h.Arming = arming
 	}
 	return h, nil
-}
-
-// haRequested replaces the old word for started.
-func haRequested(s string) string {
-	if s == "enabled" {
-		return HAServiceStarted
-	}
-	return s
 }
 
 func (m haManager) snapshot(config map[string]HAResource, lrms map[string]haLRM, at time.Time) HA {
@@ -251,9 +212,9 @@ func (m haManager) snapshot(config map[string]HAResource, lrms map[string]haLRM,
 		s, known := m.Services[sid]
 		c := config[sid]
 		h.Services = append(h.Services, HAService{
-			SID: sid, Known: known, State: string(s.State), Node: string(s.Node), Target: string(s.Target),
+			SID: sid, Known: known, State: HAState(s.State), Node: string(s.Node), Target: string(s.Target),
 			Running: s.Running.V, Confirmed: s.confirmed(lrms[string(s.Node)]), FailedNodes: len(s.FailedNodes),
-			Requested: c.State, MaxRestart: c.MaxRestart, MaxRelocate: c.MaxRelocate,
+			Requested: ParseHARequest(c.State), MaxRestart: c.MaxRestart, MaxRelocate: c.MaxRelocate,
 		})
 	}
 	return h
@@ -279,11 +240,13 @@ func (m haManager) arming(at time.Time) string {
 // an ID, so the result of an older one does not match.
 func (s haServiceStatus) confirmed(l haLRM) bool {
 	r, ok := l.Results[string(s.UID)]
-	return ok && s.State == HAServiceStarted && r.ok()
+	return ok && HAState(s.State) == HAServiceStarted && r.ok()
 }
 
 // ok returns whether the command was a successful start.
-func (r haResult) ok() bool { return r.State == HAServiceStarted && r.Exit.Known && r.Exit.V == 0 }
+func (r haResult) ok() bool {
+	return HAState(r.State) == HAServiceStarted && r.Exit.Known && r.Exit.V == 0
+}
 
 func (l haLRM) lrm(node string) HALRM {
 	var started []string
@@ -294,7 +257,7 @@ func (l haLRM) lrm(node string) HALRM {
 	}
 	slices.Sort(started)
 	return HALRM{
-		Node: node, State: string(l.State), Mode: string(l.Mode), Updated: UnixTime(l.Timestamp),
+		Node: node, State: LRMState(l.State), Mode: LRMMode(l.Mode), Updated: UnixTime(l.Timestamp),
 		Started: slices.Compact(started),
 	}
 }
@@ -344,7 +307,7 @@ func HAGroups() Objects[HAGroup] {
 
 type HAResource struct {
 	SID         string `pve:"sid"`                   // vm:100
-	State       string `pve:"state" unset:"started"` // the requested state
+	State       string `pve:"state" unset:"started"` // the requested state; see ParseHARequest
 	Group       string `pve:"group"`                 // of Proxmox VE 8
 	MaxRestart  Int    `pve:"max_restart" unset:"1"`
 	MaxRelocate Int    `pve:"max_relocate" unset:"1"`

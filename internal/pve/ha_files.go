@@ -109,7 +109,7 @@ var haSection = regexp.MustCompile(`(?m)^(\w+): *(\S+).*\n?((?:[ \t#].*\n?)*)`)
 func parseHAResources(text string) map[string]HAResource {
 	all := map[string]HAResource{}
 	for _, section := range haSection.FindAllStringSubmatch(text, -1) {
-		settings := Settings{"state": HAServiceStarted, "max_restart": "1", "max_relocate": "1"} // the defaults of Proxmox VE
+		settings := Settings{"state": string(HARequestStarted), "max_restart": "1", "max_relocate": "1"} // the defaults of Proxmox VE
 		for line := range strings.Lines(section[3]) {
 			key, value, _ := strings.Cut(strings.TrimSpace(line), " ")
 			settings[key] = strings.TrimSpace(value)
@@ -117,7 +117,6 @@ func parseHAResources(text string) map[string]HAResource {
 		var r HAResource
 		readObject(settings, &r)
 		forgetNegative(&r.MaxRestart, &r.MaxRelocate)
-		r.State = haRequested(r.State)
 		all[section[1]+":"+section[2]] = r
 	}
 	return all

@@ -46,17 +46,17 @@ func ClassOfStartError(text string) string {
 	return OtherStartError
 }
 
-// IsFailedStart reports whether a task with this type and status has tried to start a guest that did not run, and has failed.
-func IsFailedStart(taskType, status string) bool {
-	return (taskType == "qmstart" || taskType == "vzstart") && status != "" && !DidWork(status) && !strings.Contains(status, "already running")
+// IsFailedStart reports whether the task has tried to start a guest that did not run, and has failed.
+func (t GuestTask) IsFailedStart() bool {
+	return t.Type.Effect() == Starts && !t.Result.Succeeded() && t.Result != TaskRuns && t.Result != TaskFoundRunning
 }
 
 // ReadFailedStart returns the last task that started or stopped a guest on its node, and whether that is a start that has failed.
 func ReadFailedStart(ctx context.Context, api API, g Guest) (task Task, failed bool, err error) {
 	rows, err := Read[[]Task](ctx, api, NodePath(g.Node, fmt.Sprintf("tasks?vmid=%d", g.VMID)))
 	for _, t := range rows { // the API lists the newest first
-		if !t.Runs() && (StartsGuest(t.Type) || StopsGuest(t.Type) && !t.Failed()) {
-			return t, IsFailedStart(t.Type, string(t.Status)), err
+		if !t.Runs() && (t.OfGuest().Starts() || t.OfGuest().Stops()) {
+			return t, t.OfGuest().IsFailedStart(), err
 		}
 	}
 	return Task{}, false, err

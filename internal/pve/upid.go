@@ -10,7 +10,7 @@ import (
 // A UPID has the parts of the ID of a task.
 type UPID struct {
 	Node  string
-	Type  string // qmigrate, vzdump, …
+	Type  TaskType
 	ID    string // of the guest, or ""
 	Start time.Time
 }
@@ -25,5 +25,5 @@ func ParseUPID(s string) (UPID, error) {
 	if err != nil {
 		return UPID{}, fmt.Errorf("%.120q is not a task ID (UPID): start time: %w", s, err)
 	}
-	return UPID{Node: f[1], Type: f[5], ID: f[6], Start: time.Unix(int64(start), 0)}, nil
+	return UPID{Node: f[1], Type: TaskType(f[5]), ID: f[6], Start: time.Unix(int64(start), 0)}, nil
 }

@@ -144,7 +144,7 @@ func (p *Printer) line(e Event) (text string, temporary bool) {
 	case EventTask:
 		what := e.UPID
 		if t, err := pve.ParseUPID(what); err == nil && !p.Verbose {
-			what = strings.TrimSpace(t.Type + " " + t.ID)
+			what = strings.TrimSpace(string(t.Type) + " " + t.ID)
 		}
 		return fmt.Sprintf("%s %s: task %s", head, took, what), true
 	case EventProgress:

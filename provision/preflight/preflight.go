@@ -197,7 +197,7 @@ type node struct {
 
 // runs returns whether a task of one of these types runs on the node. apply waits for it, so an unfinished state is no problem.
 func (n node) runs(types ...string) bool {
-	return slices.ContainsFunc(n.facts.Running.Or(nil), func(t pve.Task) bool { return slices.Contains(types, t.Type) })
+	return slices.ContainsFunc(n.facts.Running.Or(nil), func(t pve.Task) bool { return slices.Contains(types, string(t.Type)) })
 }
 
 // nodes returns the nodes that answer. The check Reachable reports the others.

@@ -100,7 +100,7 @@ func (e *Env) planGuest(g spec.Guest, is guest, at string) []engine.Change {
 		c.Action = engine.Create
 		c.Risk = engine.Safe
 		c.Do = e.do(func(o *Op) error { return o.createGuest(g, at) })
-	case is.vm.Lock == "create":
+	case pve.GuestLock(is.vm.Lock).IsOfCreation():
 		// A task creates the VM. Its name and tags are set at the end. Resume has waited for this task, so a VM that is still
 		// locked when Do runs has no task any more.
 		c.From = "being created"

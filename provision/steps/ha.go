@@ -81,7 +81,7 @@ func (e *Env) editHAResource(r *pve.HAResource, g spec.Guest, at string, rules b
 	r.SID = sid(g)
 	set(given(g.HA.MaxRestart, "maxRestart"), &r.MaxRestart, number(g.HA.MaxRestart))
 	set(given(g.HA.MaxRelocate, "maxRelocate"), &r.MaxRelocate, number(g.HA.MaxRelocate))
-	oldName := r.State == "enabled" && g.HA.State == "started" // of the same state
+	oldName := pve.ParseHARequest(r.State) == pve.HARequest(g.HA.State) // of the same state
 	set(given(g.HA.State, "state") && !oldName, &r.State, g.HA.State)
 	set(g.HA.Group != "" && !rules, &r.Group, g.HA.Group)
 	for j, h := range e.want().HA.Groups {
@@ -94,7 +94,7 @@ func (e *Env) editHAResource(r *pve.HAResource, g spec.Guest, at string, rules b
 // An unstartedGuest is a guest that the HA manager should have started.
 type unstartedGuest struct {
 	spec.Guest
-	state string // of its HA service; "" if it has none
+	state pve.HAState // of its HA service; "" if it has none
 }
 
 // unstartedTexts describes each guest with its state.
@@ -142,7 +142,7 @@ func (o *Op) lastFailedStart(vmid int) string {
 	tasks, _ := read[[]pve.Task](o, "", "/cluster/tasks") // the error of the caller does not depend on them
 	var last pve.Task
 	for _, t := range tasks {
-		if pve.IsFailedStart(t.Type, string(t.Status)) && string(t.ID) == strconv.Itoa(vmid) && t.StartTime.V > last.StartTime.V {
+		if t.OfGuest().IsFailedStart() && string(t.ID) == strconv.Itoa(vmid) && t.StartTime.V > last.StartTime.V {
 			last = t
 		}
 	}
@@ -162,10 +162,10 @@ func (o *Op) unstartedGuests() ([]unstartedGuest, error) {
 	if err != nil {
 		return nil, err
 	}
-	state := map[string]string{}
+	state := map[string]pve.HAState{}
 	for _, r := range status {
 		if r["type"] == "service" {
-			state[r["sid"]] = r["state"]
+			state[r["sid"]] = pve.HAState(r["state"])
 		}
 	}
 	var unstarted []unstartedGuest
@@ -184,8 +184,8 @@ func (o *Op) unstartedGuests() ([]unstartedGuest, error) {
 		if !exists {
 			wanted = g.HA.State
 		}
-		shouldRun := slices.Contains([]string{"", "started", "enabled"}, wanted)
-		if is := state[sid(g)]; shouldRun && is != "started" {
+		shouldRun := wanted == "" || pve.ParseHARequest(wanted) == pve.HARequestStarted
+		if is := state[sid(g)]; shouldRun && is != pve.HAServiceStarted {
 			unstarted = append(unstarted, unstartedGuest{Guest: g, state: is})
 		}
 	}
@@ -196,5 +196,5 @@ func (o *Op) unstartedGuests() ([]unstartedGuest, error) {
 // guestRuns returns whether the cluster reports a guest as running.
 func (o *Op) guestRuns(vmid int) (bool, error) {
 	all, err := from(o, "", pve.ReadGuests)
-	return slices.ContainsFunc(all, func(g pve.Guest) bool { return g.VMID == vmid && g.Status == "running" }), err
+	return slices.ContainsFunc(all, func(g pve.Guest) bool { return g.VMID == vmid && g.IsOn() }), err
 }

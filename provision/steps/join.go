@@ -232,7 +232,7 @@ func (o *Op) waitForJoin(member, name, upid string) error {
 		state := joinState(m, name)
 		if _, online := m.Has(name); !online || !m.Quorate {
 			// A task that fails after the node is online can be repaired.
-			if t := o.taskStatus(upid); t.Status == "stopped" && !pve.DidWork(t.Exit) {
+			if t := o.taskStatus(upid); t.Failed() {
 				failed = o.tasks().Failure(o.ctx, upid, t.Exit)
 			}
 			return failed != nil, state, nil

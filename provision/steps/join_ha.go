@@ -76,8 +76,8 @@ func usesWatchdogs(h pve.HA) bool {
 	if h.Arming == pve.HADisarmed {
 		return false
 	}
-	managed := slices.ContainsFunc(h.Services, func(s pve.HAService) bool { return s.Requested != "ignored" })
-	hasLock := slices.ContainsFunc(h.LRMs, func(l pve.HALRM) bool { return l.State != "wait_for_agent_lock" })
+	managed := slices.ContainsFunc(h.Services, func(s pve.HAService) bool { return s.Requested != pve.HARequestIgnored })
+	hasLock := slices.ContainsFunc(h.LRMs, func(l pve.HALRM) bool { return l.State.MayHaveWatchdog() })
 	return managed || hasLock || h.Arming != pve.HAStandby
 }
 

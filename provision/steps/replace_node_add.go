@@ -292,7 +292,7 @@ func (a *NodeAddition) remarkRecoveries(o *Op) error {
 		return err
 	}
 	for _, g := range s.Guests {
-		if service, _ := s.HA.Service(g.SID()); service.State == pve.HAServiceFence || service.State == pve.HAServiceRecovery {
+		if service, _ := s.HA.Service(g.SID()); service.State.Phase() == pve.HAFailingOver {
 			a.remark(fmt.Sprintf("check that HA starts %s: it is in the state %q; see `ha-manager status`", g, service.State))
 		}
 	}

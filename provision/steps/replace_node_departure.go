@@ -35,13 +35,13 @@ type departure struct {
 
 // A nodeRecord is what is needed of a node when the cluster does not know it any more.
 type nodeRecord struct {
-	Addresses []netip.Addr        `json:"addresses,omitempty"`
-	Daemons   map[string][]string `json:"daemons,omitempty"` // names on the node, by kind: mon, mgr, mds
-	Counts    map[string]int      `json:"counts,omitempty"`  // daemons in the cluster, by kind
-	QDevice   string              `json:"qdevice,omitempty"`
-	Backup    string              `json:"backup,omitempty"`    // NODE:DIRECTORY
-	Start     []int               `json:"start,omitempty"`     // guests that are still to be started
-	Suspended map[string]string   `json:"suspended,omitempty"` // the HA states to request again, by SID
+	Addresses []netip.Addr             `json:"addresses,omitempty"`
+	Daemons   map[string][]string      `json:"daemons,omitempty"` // names on the node, by kind: mon, mgr, mds
+	Counts    map[string]int           `json:"counts,omitempty"`  // daemons in the cluster, by kind
+	QDevice   string                   `json:"qdevice,omitempty"`
+	Backup    string                   `json:"backup,omitempty"`    // NODE:DIRECTORY
+	Start     []int                    `json:"start,omitempty"`     // guests that are still to be started
+	Suspended map[string]pve.HARequest `json:"suspended,omitempty"` // the HA states to request again, by SID
 
 	Replicated map[int][]string `json:"replicated,omitempty"` // by VMID: the nodes to which the removed jobs of a guest have copied it
 

@@ -49,14 +49,14 @@ func guestChange(g pve.Guest) engine.Change {
 // isMoving returns whether a migration of an interrupted run, or of the HA manager, has begun.
 func isMoving(s cluster.State, g pve.Guest) bool {
 	service, _ := s.HA.Service(g.SID())
-	return g.Lock == "migrate" || service.Target != ""
+	return g.Lock.IsOfMigration() || service.Target != ""
 }
 
 func (r *NodeRemoval) planMigration(o *Op, v nodeView, g pve.Guest) (engine.Change, error) {
 	c := guestChange(g)
 	c.Text = "migrate " + g.String() + " to another node"
 	c.Do = o.do(func(o *Op) error { return r.migrate(o, g) })
-	if g.Kind == "lxc" && g.Status == "running" {
+	if g.Kind == "lxc" && g.IsOn() {
 		c.Note = "the container restarts"
 	}
 	if service, _ := v.state.HA.Service(g.SID()); service.State == pve.HAServiceError { // it may still run, so the user decides
@@ -224,10 +224,10 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	case len(s.devices) > 0:
 		c.Note = "it stays off: it uses " + strings.Join(s.devices, ", ") + " of the dead node"
 		r.remark("correct the paths and devices of " + g.String() + ", then start it")
-	case haState == "started":
+	case haState == pve.HARequestStarted:
 		c.Note = "HA starts it there"
 	case haState != "":
-		c.Note = "it stays off, in the HA state " + strconv.Quote(haState)
+		c.Note = "it stays off, in the HA state " + strconv.Quote(string(haState))
 		r.remark("run `ha-manager set " + g.SID() + " --state started` if " + g.String() + " should run")
 	case start:
 		c.Text += ", and start it"
@@ -347,7 +347,7 @@ func (d *departure) startGuest(o *Op, g pve.Guest) error {
 		return err
 	}
 	status, err := o.operation().GuestStatus(o.ctx, g)
-	if err == nil && status.Status != "running" {
+	if err == nil && !status.IsOn() {
 		d.fault(fmt.Sprintf("%s did not start on %s; see its tasks", g, g.Node))
 	}
 	return err

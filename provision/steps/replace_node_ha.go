@@ -20,33 +20,33 @@ func haLeaves(s cluster.State, g pve.Guest) string {
 	switch {
 	case !s.UnderHA(g):
 		return ""
-	case service.State == pve.HAServiceError, service.State == pve.HAServiceFreeze: // freeze: it did not return from a reboot
-		return service.State
-	case service.Requested == "disabled":
-		return service.Requested
-	case service.State == pve.HAServiceStopped && slices.Contains(s.HA.Nodes, pve.HANode{Name: g.Node, State: "maintenance"}):
-		return service.State
+	case service.State.Phase() == pve.HAHalted: // freeze: it did not return from a reboot
+		return string(service.State)
+	case service.Requested == pve.HARequestDisabled:
+		return string(service.Requested)
+	case service.State == pve.HAServiceStopped && slices.Contains(s.HA.Nodes, pve.HANode{Name: g.Node, State: pve.HANodeMaintenance}):
+		return string(service.State)
 	}
 	return ""
 }
 
 // haStateAfterMove returns the state to request for a guest when its configuration has moved. complete says that another node has
 // all that it needs.
-func haStateAfterMove(service pve.HAService, complete bool) string {
+func haStateAfterMove(service pve.HAService, complete bool) pve.HARequest {
 	switch {
 	case service.State == pve.HAServiceError: // the only way out of this state
-		return "disabled"
-	case service.Requested == "started" && !complete:
-		return "stopped"
+		return pve.HARequestDisabled
+	case service.Requested == pve.HARequestStarted && !complete:
+		return pve.HARequestStopped
 	}
 	return service.Requested
 }
 
 // suspendHA returns when the HA manager does not manage a guest any more. planHAResume requests the state after.
-func (r *NodeRemoval) suspendHA(o *Op, g pve.Guest, after string) error {
+func (r *NodeRemoval) suspendHA(o *Op, g pve.Guest, after pve.HARequest) error {
 	err := r.editRecord(o, func(record *nodeRecord) {
 		if record.Suspended == nil {
-			record.Suspended = map[string]string{}
+			record.Suspended = map[string]pve.HARequest{}
 		}
 		record.Suspended[g.SID()] = after
 	})
@@ -62,19 +62,19 @@ func (r *NodeRemoval) suspendHA(o *Op, g pve.Guest, after string) error {
 			return false, "the state of HA is unknown", nil
 		}
 		service, _ := s.HA.Service(g.SID())
-		next := "ignored"
+		next := pve.HARequestIgnored
 		if service.State == pve.HAServiceError {
-			next = "disabled" // Proxmox VE refuses all others
+			next = pve.HARequestDisabled // Proxmox VE refuses all others
 		}
 		if service.Requested != next && service.Requested != "" {
-			return false, "the state " + strconv.Quote(next) + " is requested", o.requestHAState(g.SID(), next)
+			return false, "the state " + strconv.Quote(string(next)) + " is requested", o.requestHAState(g.SID(), next)
 		}
 		return !service.Known, fmt.Sprintf("its HA state is %q", service.State), nil
 	})
 }
 
-func (o *Op) requestHAState(sid, state string) error {
-	return o.send("", "PUT", pve.HAResources().Path+"/"+sid, pve.Params{"state": state})
+func (o *Op) requestHAState(sid string, state pve.HARequest) error {
+	return o.send("", "PUT", pve.HAResources().Path+"/"+sid, pve.Params{"state": string(state)})
 }
 
 // planHAResume gives the guests in the record back to HA.
@@ -83,14 +83,14 @@ func (d *departure) planHAResume(o *Op, v nodeView) ([]engine.Change, error) {
 	for _, sid := range slices.Sorted(maps.Keys(v.Suspended)) {
 		state := v.Suspended[sid]
 		changes = append(changes, engine.Change{
-			Text: "set the HA state of " + v.state.NamedGuest(sid) + " to " + state,
-			Path: "ha/" + sid, From: "ignored", To: state, Action: engine.Update, Risk: engine.Low,
+			Text: "set the HA state of " + v.state.NamedGuest(sid) + " to " + string(state),
+			Path: "ha/" + sid, From: string(pve.HARequestIgnored), To: string(state), Action: engine.Update, Risk: engine.Low,
 			Do: o.do(func(o *Op) error {
 				resources, err := from(o, v.state.Reader, pve.HAResources().ByName)
 				if err != nil {
 					return err
 				}
-				if resources[sid].State == "ignored" { // else the user has changed or removed it
+				if pve.ParseHARequest(resources[sid].State) == pve.HARequestIgnored { // else the user has changed or removed it
 					if err := o.requestHAState(sid, state); err != nil {
 						return err
 					}

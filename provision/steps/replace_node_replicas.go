@@ -211,7 +211,7 @@ func (a *NodeAddition) remarkLocalDisks(o *Op, v nodeView, g pve.Guest, s strand
 // remarkLocalDisksAgain repeats that advice after an interruption, for the guests that are still off.
 func (a *NodeAddition) remarkLocalDisksAgain(o *Op, v nodeView) error {
 	for _, g := range v.guests(a.node) {
-		if g.Status == "running" {
+		if g.IsOn() {
 			continue
 		}
 		s, err := o.readStranded(v.state.Reader, g)

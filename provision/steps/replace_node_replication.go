@@ -140,7 +140,7 @@ func (r *NodeRemoval) remarkReplicas(o *Op) error {
 		case replicas.found[0].node != g.Node:
 			r.remark("check the data of " + g.String() + ": it has moved to " + g.Node +
 				", which does not have its best replica: " + replicas.String())
-		case g.Status != "running":
+		case !g.IsOn():
 			r.remark(replicas.startAdvice(g))
 		}
 	}

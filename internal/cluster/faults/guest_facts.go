@@ -23,6 +23,18 @@ type OffGuest struct {
 	Since      time.Time // zero in the first minutes after the end of that
 }
 
+// AddTo adds the end of the guest to a state, unless the verdict sees its cause without the tracker.
+func (g OffGuest) AddTo(s *cluster.State) {
+	end := cluster.GuestEnd{VMID: g.ID.VMID, At: g.Since}
+	switch {
+	case g.Since.IsZero():
+	case g.Cause == Ended:
+		s.Ended = append(s.Ended, end)
+	case g.Cause == StartsAtBoot:
+		s.Missing = append(s.Missing, end)
+	}
+}
+
 // addGuests adds the facts about guests. f has the absences.
 func (t *Tracker) addGuests(f *Facts, r Reading) {
 	s := r.State
@@ -61,7 +73,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 func (t *Tracker) lostGuests(s cluster.State, agents []pve.HALRM) (all []LostGuest) {
 	reboots := map[string]bool{}
 	for _, l := range agents {
-		reboots[l.Node] = l.Mode == "restart"
+		reboots[l.Node] = l.Mode == pve.LRMModeRestart
 	}
 	outlooks := s.Outlooks()
 	for id, g := range t.memory.Guests {
@@ -71,7 +83,7 @@ func (t *Tracker) lostGuests(s cluster.State, agents []pve.HALRM) (all []LostGue
 		case !isAbsent:
 			continue
 		case waitsForHA && (g.Ran || !reboots[g.Node] || outlook.Outcome != cluster.StaysOff): // else HA has stopped and frozen it for a reboot
-		case !g.Ran, g.HA != "" && g.HA != pve.HAServiceStarted:
+		case !g.Ran, g.HA != "" && g.HA != pve.HARequestStarted:
 			continue
 		case g.HA == "":
 			outlook.Outcome = cluster.WithoutHA

@@ -12,12 +12,12 @@ import (
 
 // A guest is what is known about a guest of any node.
 type guest struct {
-	Name string `json:"name,omitempty"`
-	Node string `json:"node"`
-	Ran  bool   `json:"ran,omitempty"` // in its last status
-	HA   string `json:"ha,omitempty"`  // the requested state
-	Off  outage `json:"off,omitzero"`
-	Own  intent `json:"own,omitzero"` // only of a guest of this node
+	Name string        `json:"name,omitempty"`
+	Node string        `json:"node"`
+	Ran  bool          `json:"ran,omitempty"` // in its last status
+	HA   pve.HARequest `json:"ha,omitempty"`
+	Off  outage        `json:"off,omitzero"`
+	Own  intent        `json:"own,omitzero"` // only of a guest of this node
 }
 
 // staysOn reports whether a guest is on a node, and HA does not move it. That node knows its state also without quorum.
@@ -64,7 +64,7 @@ func (t *Tracker) observeGuests(r Reading) {
 	if r.HA != nil {
 		services = make(map[string]pve.HAService, len(r.HA.Services))
 		for _, v := range r.HA.Services {
-			if v.Requested != "ignored" {
+			if v.Requested != pve.HARequestIgnored {
 				services[v.SID] = v
 			}
 		}
@@ -83,8 +83,8 @@ func (t *Tracker) observeGuests(r Reading) {
 		} else if r.Own != nil {
 			g.Own = t.intentOf(id, status, r)
 		}
-		wasDisabled := before[id].HA != "" && before[id].HA != pve.HAServiceStarted
-		if wasDisabled && g.HA == pve.HAServiceStarted && g.Own.Wish == wishStop { // a request to HA is not a task of this node
+		wasDisabled := before[id].HA != "" && before[id].HA != pve.HARequestStarted
+		if wasDisabled && g.HA == pve.HARequestStarted && g.Own.Wish == wishStop { // a request to HA is not a task of this node
 			g.Own.Wish = wishRun
 		}
 		g.Off = t.outageOf(g, before[id], status, service, r)
@@ -115,8 +115,8 @@ func (t *Tracker) listGuests(r Reading) (all map[pve.GuestID]guest, listed map[p
 		maps.Copy(all, t.memory.Guests)
 	}
 	for _, shown := range r.State.Guests {
-		if r.Own != nil && r.Own.Idle && shown.Node == r.State.Reader && shown.Lock != "suspended" && shown.Lock != "backup" {
-			shown.Lock = "" // of a task that has died
+		if shown.Node == r.State.Reader && r.Own.hasNoReasonFor(shown.Lock) {
+			shown.Lock = ""
 		}
 		listed[shown.ID()] = shown
 		if shown.Template {
@@ -155,11 +155,13 @@ func (t *Tracker) statusOf(g guest, shown pve.Guest, s cluster.State) status {
 	switch {
 	case !online && !g.staysOn(s.Reader):
 		return unknown
-	case shown.Status == "stopped" && shown.Lock == "":
+	case shown.IsOff() && !shown.Lock.IsSet():
 		return stopped
-	case shown.Status == "stopped", t.runsForBackup(g, shown):
+	case shown.IsOff(), t.runsForBackup(g, shown):
 		return locked
-	case shown.Status == "running" && (!g.Ran || online && s.At.Sub(since) >= statusSettles): // a status that has changed is not old
+	case shown.Activity() == pve.Unlisted, shown.Activity().WaitsForMigration():
+		return unknown
+	case shown.IsOn() && (!g.Ran || online && s.At.Sub(since) >= statusSettles): // a status that has changed is not old
 		return running
 	}
 	return unknown
@@ -169,7 +171,7 @@ func (t *Tracker) noteBackups(r Reading) {
 	now := r.State.At
 	maps.DeleteFunc(t.backupAt, func(_ pve.GuestID, at time.Time) bool { return now.Sub(at) > 2*statusSettles })
 	for _, g := range r.State.Guests {
-		if g.Lock == "backup" {
+		if g.Lock.IsOfBackup() {
 			t.backupAt[g.ID()] = now
 		}
 	}
@@ -185,9 +187,9 @@ func (t *Tracker) runsForBackup(g guest, shown pve.Guest) bool {
 func (t *Tracker) hasRun(g guest, shown pve.Guest) bool {
 	_, known := t.memory.Guests[shown.ID()]
 	switch {
-	case shown.Status == "running":
+	case shown.IsOn():
 		return !known || !t.runsForBackup(g, shown)
-	case shown.Status == "stopped" && shown.Lock != "backup":
+	case shown.IsOff() && !shown.Lock.IsOfBackup():
 		return false
 	}
 	return g.Ran
@@ -198,7 +200,7 @@ func (t *Tracker) causeOf(g guest, r Reading) Cause {
 	switch {
 	case r.isDisarmed() && g.Own.Wish == wishStop: // then people stop HA guests with tasks
 		return ""
-	case g.HA == pve.HAServiceStarted:
+	case g.HA == pve.HARequestStarted:
 		return UnderHA
 	case g.HA != "":
 		return ""
@@ -219,7 +221,7 @@ func (r Reading) mayBeStopped(g guest, service pve.HAService) bool {
 		return service.State == pve.HAServiceStopped
 	}
 	// HA freezes its guests for a reboot of their node. That is over when its agent is active again.
-	return !slices.ContainsFunc(r.HA.LRMs, func(l pve.HALRM) bool { return l.Node == g.Node && l.Mode == "active" })
+	return !slices.ContainsFunc(r.HA.LRMs, func(l pve.HALRM) bool { return l.Node == g.Node && l.Mode == pve.LRMModeActive })
 }
 
 // outageOf returns the outage of a guest after a reading.

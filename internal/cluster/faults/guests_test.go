@@ -28,7 +28,7 @@ func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 		lose      = func(n *node) { n.waitForToken(); n.setMembers("pve1", "pve3") }
 		take      = func(n *node) { arrive(n); crash(n) }
 		lock      = func(n *node) { n.guests[0].Lock = "snapshot" }
-		idle      = func(n *node) { n.own.Idle = true }
+		idle      = func(n *node) { n.own.Tasks = &pve.LockingTasks{} }
 		cutOff    = func(n *node) { n.setMembers("pve1") }
 		failStart = func(n *node) { n.mail.Started = n.now }
 		backup    = func(n *node) {
@@ -140,9 +140,9 @@ func TestAnHAGuestGetsTimeToStartAfterAReboot(t *testing.T) {
 		n.run(2 * time.Minute)
 		n.boot()
 		n.mail = OwnGuest{}
-		n.ha.Services[0].State = after.state
+		n.ha.Services[0].State = pve.HAState(after.state)
 		n.ha.Arming = after.arming
-		n.ha.LRMs[0].Mode = after.mode
+		n.ha.LRMs[0].Mode = pve.LRMMode(after.mode)
 		due := n.now.Add(time.Second)
 		n.run(time.Minute)
 		if n.facts.Off != nil {

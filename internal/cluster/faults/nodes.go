@@ -135,7 +135,7 @@ func (t *Tracker) correctDepartures(agents []pve.HALRM, now time.Time) {
 			continue
 		}
 		couldWrite := t.memory.QuorumLost.IsZero() || !d.At.After(t.memory.QuorumLost)
-		if d.How == cluster.ShutDown && couldWrite && lrm.Mode == "active" && d.At.Sub(lrm.Updated) < pve.HADeadAfter {
+		if d.How == cluster.ShutDown && couldWrite && lrm.Mode == pve.LRMModeActive && d.At.Sub(lrm.Updated) < pve.HADeadAfter {
 			d.How = cluster.Failed
 			t.memory.Absent[lrm.Node] = d
 			t.changes++

@@ -12,7 +12,9 @@ import (
 
 func TestOnlyASeenShutdownCountsAsOne(t *testing.T) {
 	agent := func(mode string, age time.Duration) func(*node) {
-		return func(n *node) { n.ha = &pve.HA{LRMs: []pve.HALRM{{Node: "pve3", Mode: mode, Updated: n.now.Add(-age)}}} }
+		return func(n *node) {
+			n.ha = &pve.HA{LRMs: []pve.HALRM{{Node: "pve3", Mode: pve.LRMMode(mode), Updated: n.now.Add(-age)}}}
+		}
 	}
 	waitForDevice := func(n *node) {
 		n.ring.QDevice.Configured = true

@@ -9,15 +9,22 @@ import (
 // OwnGuests is what only this node knows about its guests: from their files, its tasks and its journal.
 type OwnGuests struct {
 	Boot     time.Time
-	ShutDown time.Time // the last shutdown of all guests before the boot; can be zero
-	Idle     bool      // no task runs that can lock a guest
+	ShutDown time.Time         // the last shutdown of all guests before the boot; can be zero
+	Tasks    *pve.LockingTasks // that run; nil if they are unknown
 	Guests   map[pve.GuestID]OwnGuest
+}
+
+// hasNoReasonFor reports whether it is known that no task explains a lock. own can be nil.
+func (own *OwnGuests) hasNoReasonFor(lock pve.GuestLock) bool {
+	return own != nil && own.Tasks != nil && !own.Tasks.Explain(lock)
 }
 
 // An OwnGuest has the times of the last events of a guest. They are zero once the task lists have rotated.
 type OwnGuest struct {
 	OnBoot                   bool
 	Started, Stopped, Killed time.Time
+	// MayStopLater is true if Stopped is the end of a shutdown that has given up waiting for the guest.
+	MayStopLater bool
 	// Interrupted is true if the tasks show that it ran until the node failed, and StoppedBeforeBoot if they show the opposite.
 	Interrupted, StoppedBeforeBoot bool
 }
@@ -45,6 +52,8 @@ const (
 	endCounts = 24 * time.Hour
 	// statusExpires is longer than Proxmox VE repeats the last status of a guest if pvestatd hangs.
 	statusExpires = 6 * time.Minute
+	// slowShutdownTime is the time after a shutdown that has timed out in which the end of the guest counts as its result.
+	slowShutdownTime = 15 * time.Minute
 )
 
 // cause returns why the guest counts if it is off, or "".
@@ -89,12 +98,15 @@ func (t *Tracker) intentOf(id pve.GuestID, s status, r Reading) intent {
 	}
 	if t.ownReadAt.IsZero() && t.bootDiffers(r.Own) { // later, only the clock can have changed
 		wasShutDown := r.Own.ShutDown.After(latest(i.Since, t.memory.Boot))
-		restarts := own.OnBoot || t.memory.Guests[id].HA == pve.HAServiceStarted
+		restarts := own.OnBoot || t.memory.Guests[id].HA == pve.HARequestStarted
 		i = i.afterBoot(own, r.Own.Boot, restarts, ran || own.Interrupted && unseenStart, wasShutDown)
 		ran = false
 	}
 	if i.Wish == wishRun && isNew(own.Killed) { // a container can survive that
 		i = intent{Wish: wishRun, Since: own.Killed, EndedBy: Killed, EndedAt: own.Killed}
+	}
+	if s == running && i.awaitsShutdown(own, now) {
+		s = unknown
 	}
 	i = i.withStatus(s, ran, now)
 	i.OnBoot = own.OnBoot
@@ -121,6 +133,11 @@ func (t *Tracker) intentBefore(id pve.GuestID, self string) intent {
 		return intent{Wish: wishRun, Since: arrived}
 	}
 	return intent{Since: arrived, SeenOff: true}
+}
+
+// awaitsShutdown reports whether a guest that still runs can be on its way down, for example because it installs updates first.
+func (i intent) awaitsShutdown(g OwnGuest, now time.Time) bool {
+	return g.MayStopLater && i.Wish == wishStop && !i.SeenOff && now.Sub(g.Stopped) <= slowShutdownTime
 }
 
 // withStatus returns the intent of a guest that has a status now. ran is its last one.

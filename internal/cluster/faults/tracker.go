@@ -149,8 +149,6 @@ func (f Facts) AddTo(s *cluster.State) {
 	s.RingChanged = f.RingChanged
 	s.LastSeen = f.Guests
 	for _, g := range f.Off {
-		if g.Cause == Ended && !g.Since.IsZero() {
-			s.Ended = append(s.Ended, cluster.GuestEnd{VMID: g.ID.VMID, At: g.Since})
-		}
+		g.AddTo(s)
 	}
 }

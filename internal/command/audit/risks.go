@@ -80,6 +80,7 @@ func verdictRisks() []Risk {
 	)
 	all := []Risk{
 		{Name: cluster.ReplicaOld, ofGuests: true, Consequence: "if its node fails, the guest loses all newer data"},
+		{Name: cluster.GuestLockLeftOver, ofGuests: true, Consequence: "its backups fail, and its node cannot go into maintenance"},
 		{Name: cluster.CephRebuildImpossible, Consequence: "copies stay missing after a failure, so the next one stops guests or loses data"},
 		{Name: cluster.CopiesShareHost, Consequence: "the loss of one host takes two copies, and the pool stops"},
 		{Name: cluster.PoolHasFewCopies, Consequence: "one failure stops the pool, or a second one loses data", Repair: "set size 3 and min_size 2"},

@@ -64,9 +64,9 @@ func (n NodeDown) guestReasons(s cluster.State) (reasons operation.Reasons) {
 			"no HA guest runs on %s, so no failover can be tested; use --vm to create a test VM, or --any to continue without one", n.Node)
 	}
 	for _, g := range s.Guests {
-		if leftover := isDrillVM(g) && g.Lock == migrationLock; g.Node == n.Node && g.Lock != "" && !leftover {
+		if leftover := isDrillVM(g) && g.Lock.IsOfMigration(); g.Node == n.Node && g.Lock.IsSet() && !leftover {
 			reasons = append(reasons, operation.UnlessAccepted(n.Accept, operation.AcceptTasks,
-				operation.GuestLocked, "%s is locked (%s); wait until its task ends", g, g.Lock)...)
+				operation.GuestLocked, "%s", operation.LockedText(g))...)
 		}
 	}
 	return reasons

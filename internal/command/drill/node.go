@@ -151,7 +151,7 @@ func (d *nodeDrill) run(ctx context.Context, s cluster.State) (*DrillReport, err
 			d.log.Warning(now.Node, "", "HA has given up on "+g.String()+d.c.WhyNotStarted(ctx, g.VMID, now.Node), nil)
 		}
 		s.name = g.Name
-		s.State = now.State
+		s.State = string(now.State)
 		s.Now = now.Node
 		s.mayStayOff = d.mayStayOff(s.SID) || d.freezes()
 		r.Services = append(r.Services, s)

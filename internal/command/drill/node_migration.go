@@ -1,7 +1,6 @@
 package drill
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,7 +17,6 @@ import (
 )
 
 const (
-	migrationLock       = "migrate"
 	migrationStartLimit = 2 * time.Minute
 	migrationPoll       = 200 * time.Millisecond // the test VM has only some MiB to send
 )
@@ -56,7 +54,7 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 		return err
 	}
 	g := d.vm.guest
-	g.Status = "running"
+	g.Status = pve.StatusRunning
 	target, why, err := migrate.FindTarget(ctx, d.c, s, g, d.Accept)
 	if err != nil {
 		return err
@@ -107,7 +105,7 @@ func (d *nodeDrill) beginMigration(ctx context.Context) error {
 func (d *nodeDrill) endedEarly(ctx context.Context, upid string) error {
 	const text = "the migration of the test VM has ended before the node could be reset"
 	tasks := d.c.Tasks(operation.TaskLimit)
-	if s, err := tasks.Status(ctx, upid); err == nil && s.Status == "stopped" && !pve.DidWork(s.Exit) {
+	if s, err := tasks.Status(ctx, upid); err == nil && s.Failed() {
 		return fmt.Errorf("%s: %w", text, tasks.Failure(ctx, upid, s.Exit))
 	}
 	return fmt.Errorf("%s; see the task %s", text, upid)
@@ -176,8 +174,8 @@ func (d *nodeDrill) readMigratedVM(ctx context.Context, cut *CutMigration) error
 		cut.Stray = strings.Join(strings.Fields(out), " ")
 	}
 	cut.Node = g.Node
-	cut.Status = cmp.Or(g.QEMU, g.Status)
-	cut.Lock = &g.Lock
+	cut.Status = string(g.Exact().Status)
+	cut.Lock = new(string(g.Lock))
 	return nil
 }
 
@@ -195,7 +193,7 @@ func (m *CutMigration) rows() (rows []Row) {
 		add(false, "migration", "it is unknown whether the loss interrupted the migration of %s; run the drill again", guest)
 	case !*m.Interrupted:
 		add(false, "migration", "%s had arrived on %s before the loss, so no migration was interrupted; run the drill again", guest, m.Target)
-	case m.Lock != nil && m.Status == "running":
+	case m.Lock != nil && pve.GuestStatus(m.Status).Activity() == pve.Running:
 		add(true, "migration", "the loss interrupted the migration of %s to %s; the VM has booted again on %s", guest, m.Target, m.Node)
 	case m.Lock != nil:
 		add(false, "migration", "the loss interrupted the migration of %s to %s; the VM does not run, its state on %s is %s", guest, m.Target, m.Node, m.Status)

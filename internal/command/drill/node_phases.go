@@ -138,10 +138,10 @@ func (d *drill) observeGuests(ctx context.Context) {
 // fenced starts its guests itself, and their HA state is "started" all the time.
 func (d *drill) restartedThere(ctx context.Context, g pve.Guest) bool {
 	now, err := pve.Read[struct {
-		Status string  `json:"status"`
-		Uptime pve.Int `json:"uptime"`
+		Status pve.GuestStatus `json:"status"`
+		Uptime pve.Int         `json:"uptime"`
 	}](ctx, d.c.Nodes.API(d.report.Observer), fmt.Sprintf("/nodes/%s/%s/%d/status/current", d.node, g.Kind, g.VMID))
-	return err == nil && now.Status == "running" && now.Uptime.Known && time.Duration(now.Uptime.V)*time.Second <= d.observed.Sub(d.began)
+	return err == nil && now.Status.Activity() == pve.Running && now.Uptime.Known && time.Duration(now.Uptime.V)*time.Second <= d.observed.Sub(d.began)
 }
 
 // offlineTime is how long corosync takes to notice that a node is lost: token and consensus timeout, see corosync.conf(5).

@@ -161,7 +161,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 	log.Change(g.Node, "remove the test VM "+g.String())
 	if _, ha := s.HA.Service(sid); ha {
 		// The request "disabled" stops the VM, and also ends its HA state "error".
-		if err := operation.RequestHAState(ctx, api, sid, "disabled"); err != nil {
+		if err := operation.RequestHAState(ctx, api, sid, pve.HARequestDisabled); err != nil {
 			return nil, err
 		}
 		stopped := func(_ context.Context, v pve.HAService) (bool, string, error) {
@@ -173,7 +173,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 		if err := api.Do(ctx, "DELETE", "/cluster/ha/resources/"+sid, nil, nil); err != nil {
 			return nil, err
 		}
-	} else if g.Status == "running" {
+	} else if g.IsOn() {
 		path := fmt.Sprintf("/nodes/%s/qemu/%d/status/stop", g.Node, g.VMID)
 		if err := c.Tasks(operation.TaskLimit).Start(ctx, s.Reader, "POST", path, nil, log.Reporter); err != nil {
 			return nil, err
@@ -194,7 +194,7 @@ func removeVM(ctx context.Context, c *operation.Cluster, vm *drillVM, log *opera
 	if err != nil {
 		return same, err
 	}
-	if now.Lock == migrationLock { // the VM is off, so no migration runs
+	if now.Lock.IsOfMigration() { // the VM is off, so no migration runs
 		if err := c.Run(ctx, now.Node, operation.UnlockGuest(g)); err != nil {
 			return same, err
 		}

@@ -47,7 +47,7 @@ func evacuate(
 		for _, g := range guests {
 			switch {
 			case s.UnderHA(g):
-			case g.Lock == "migrate": // an interrupted run has started this migration
+			case g.Lock.IsOfMigration(): // an interrupted run has started this migration
 				left = append(left, g.String()+" is locked for a migration")
 			default:
 				err := moveAway(ctx, c, s, g, m.Accept, watch)

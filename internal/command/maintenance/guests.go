@@ -143,7 +143,7 @@ func (l *GuestList) rememberReturn(ctx context.Context, s cluster.State, guests 
 	var readable []pve.Guest
 	for _, g := range guests {
 		l.Moving = operation.Union(l.Moving, []int{g.VMID})
-		if n, _ := s.Node(g.Node); n.Online && g.Lock != "migrate" {
+		if n, _ := s.Node(g.Node); n.Online && !g.Lock.IsOfMigration() {
 			readable = append(readable, g)
 		}
 	}
@@ -173,7 +173,7 @@ func (l *GuestList) startStopped(ctx context.Context, log *operation.EventLog) e
 	var off, names []string
 	afterBoot := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		tasks, err := l.c.ClusterTasks(ctx, s.Reader)
-		if err != nil || slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Node == l.node && t.Type == "startall" && t.Runs() }) {
+		if err != nil || slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Node == l.node && t.Type == pve.TaskStartAll && t.Runs() }) {
 			return false, "its task startall runs", err
 		}
 		running, err := l.c.RunningOn(ctx, s.Reader, l.node)

@@ -102,7 +102,7 @@ func TestGuestsToLeaveAreFoundByEachForm(t *testing.T) {
 
 func TestAContainerThatAPersonCanHaveStoppedIsNotStranded(t *testing.T) {
 	task := func(kind string, status pve.Text) pve.Task {
-		return pve.Task{Type: kind, ID: "110", Status: status, EndTime: pve.Int{V: 1, Known: true}}
+		return pve.Task{Type: pve.TaskType(kind), ID: "110", Status: status, EndTime: pve.Int{V: 1, Known: true}}
 	}
 	failed := task("vzmigrate", "migration problems")
 	for newer, want := range map[pve.Task]bool{

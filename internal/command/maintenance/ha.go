@@ -73,7 +73,7 @@ func waitReturn(ctx context.Context, c *operation.Cluster, limit time.Duration, 
 		var moving, away []string
 		for _, v := range s.HA.Services {
 			starts := v.State == pve.HAServiceStarted && !v.Running
-			if starts || slices.Contains([]string{pve.HAServiceMigrate, pve.HAServiceRelocate, "request_start_balance"}, v.State) {
+			if starts || v.State.Phase() == pve.HAMoving || v.State == pve.HAServiceRequestStartBalance {
 				moving = append(moving, named(s.Guests, v.SID))
 			}
 			home := m.Services[v.SID].Home
@@ -104,9 +104,9 @@ func busyServices(s cluster.State, m Request) (out []string) {
 	for _, v := range s.HA.Services {
 		id, _ := pve.ParseGuestID(v.SID)
 		stays := slices.Contains(m.Leave, id.VMID)
-		idle := slices.Contains([]string{"", pve.HAServiceStopped, pve.HAServiceError, pve.HAServiceFreeze}, v.State)
+		idle := slices.Contains([]pve.HAPhase{pve.HAUnmanaged, pve.HAOff, pve.HAHalted}, v.State.Phase())
 		if v.Node == m.Node && !stays && !idle {
-			out = append(out, named(s.Guests, v.SID)+" has the HA state "+v.State)
+			out = append(out, named(s.Guests, v.SID)+" has the HA state "+string(v.State))
 		}
 	}
 	return out

@@ -66,7 +66,7 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 			guests = append(guests, g)
 		}
 	}
-	guests = slices.DeleteFunc(guests, func(g pve.Guest) bool { return g.Lock != "migrate" || !slices.Contains(l.Moving, g.VMID) })
+	guests = slices.DeleteFunc(guests, func(g pve.Guest) bool { return !g.Lock.IsOfMigration() || !slices.Contains(l.Moving, g.VMID) })
 	if len(guests) == 0 {
 		return nil, nil
 	}
@@ -95,7 +95,7 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 		if err != nil {
 			return nil, err
 		}
-		if now.Lock == "migrate" && !now.Paused() { // the memory of a paused VM can be on both nodes, and a person has to decide
+		if now.Lock.IsOfMigration() && !now.Paused() { // the memory of a paused VM can be on both nodes, and a person has to decide
 			stale = append(stale, now.Guest)
 		}
 	}
@@ -121,7 +121,7 @@ func (l *GuestList) removeStaleLocks(ctx context.Context, s cluster.State, log *
 		return nil, err
 	}
 	for _, g := range stale {
-		if g.Status != "running" && !s.UnderHA(g) {
+		if !g.IsOn() && !s.UnderHA(g) {
 			l.Off = operation.Union(l.Off, []int{g.VMID})
 		}
 	}

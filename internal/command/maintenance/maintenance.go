@@ -127,7 +127,7 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 		}
 	}
 	for _, g := range s.Guests {
-		if g.Status == "running" && slices.Contains(away, g.SID()) {
+		if g.IsOn() && slices.Contains(away, g.SID()) {
 			started = append(started, g)
 		}
 	}

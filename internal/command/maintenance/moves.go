@@ -65,7 +65,7 @@ func (w *moveWatch) newFailures(ctx context.Context, reader string) (failed []pv
 	}
 	w.follow(tasks, first)
 	for _, t := range tasks {
-		if t.Runs() && (operation.IsMigration(t) || t.Type == "vzdump") {
+		if t.Runs() && (operation.IsMigration(t) || t.Type == pve.TaskBackup) {
 			w.active = w.c.Clock.Now()
 		}
 		if t.Failed() && operation.IsMigration(t) && w.concerns(t) && !w.known[t.UPID] {
@@ -114,7 +114,7 @@ func (w *moveWatch) check(ctx context.Context, s cluster.State, state string) er
 		vmid, _ := strconv.Atoi(string(t.ID))
 		g, _ := s.Guest(vmid)
 		w.log.Warning(t.Node, t.UPID, fmt.Sprintf("migration of %s failed: %s", namedList(s, []int{vmid}), why), nil)
-		if g.Lock == "backup" { // that ends by itself
+		if g.Lock.IsOfBackup() { // that ends by itself
 			continue
 		}
 		if w.failures[string(t.ID)]++; w.failures[string(t.ID)] >= maxFailures {

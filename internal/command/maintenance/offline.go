@@ -68,7 +68,7 @@ func (l *GuestList) dropStarted(ctx context.Context, s cluster.State) (sentences
 		}
 		l.Left = withoutID(l.Left, g.VMID)
 		l.Off = withoutID(l.Off, g.VMID)
-		if g.Status != "running" {
+		if !g.IsOn() {
 			sentences = append(sentences, fmt.Sprintf("%s stays off: a person can have stopped it since the last maintenance; "+
 				"start it if it should run", g))
 		}
@@ -84,6 +84,6 @@ func (l *GuestList) canHaveRun(ctx context.Context, s cluster.State, g pve.Guest
 	query := fmt.Sprintf("tasks?vmid=%d&source=all&since=%d&limit=1000", g.VMID, since)
 	tasks, err := pve.Read[[]pve.Task](ctx, l.c.Nodes.API(s.Reader), pve.NodePath(g.Node, query))
 	return slices.ContainsFunc(tasks, func(t pve.Task) bool {
-		return pve.StartsGuest(t.Type) && !t.Failed() && string(t.ID) == strconv.Itoa(g.VMID) && int64(t.StartTime.V) >= since
+		return t.Type.StartsGuest() && !t.Failed() && string(t.ID) == strconv.Itoa(g.VMID) && int64(t.StartTime.V) >= since
 	}), err
 }

@@ -43,7 +43,7 @@ func offWithBoot(ctx context.Context, c *operation.Cluster, s cluster.State, nod
 		return nil, err
 	}
 	for _, g := range all {
-		if v, _ := s.HA.Service(g.SID()); g.Status != "stopped" || g.Template || v.Requested == "started" {
+		if v, _ := s.HA.Service(g.SID()); !g.IsOff() || g.Template || v.Requested == pve.HARequestStarted {
 			continue
 		}
 		config, err := pve.Read[struct {
@@ -72,7 +72,7 @@ func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *ope
 	var stop []pve.Guest
 	for _, g := range s.Guests {
 		v, _ := s.HA.Service(g.SID())
-		if g.Node == l.node && s.UnderHA(g) && v.Requested == "started" && slices.Contains(slices.Concat(l.Left, l.Off), g.VMID) {
+		if g.Node == l.node && s.UnderHA(g) && v.Requested == pve.HARequestStarted && slices.Contains(slices.Concat(l.Left, l.Off), g.VMID) {
 			stop = append(stop, g)
 			l.HAStopped = operation.Union(l.HAStopped, []int{g.VMID})
 		}
@@ -89,7 +89,7 @@ func (l *GuestList) PrepareReboot(ctx context.Context, s cluster.State, log *ope
 	}
 	for _, g := range stop {
 		log.Change(l.node, fmt.Sprintf("stop %s, which HA rules allow on no other node", g))
-		if err := l.requestHAState(ctx, s, g, "stopped"); err != nil {
+		if err := l.requestHAState(ctx, s, g, pve.HARequestStopped); err != nil {
 			return err
 		}
 	}
@@ -116,12 +116,12 @@ func (l *GuestList) waitHAStopped(ctx context.Context) error {
 // mayRunOn reports whether an HA guest may still run on a node. If the list of guests has no status for it, its HA state decides.
 func mayRunOn(s cluster.State, vmid int, node string) bool {
 	g, _ := s.Guest(vmid)
-	if g.Status == "running" || g.Status == "stopped" {
-		return g.Node == node && g.Status == "running"
+	if g.IsOn() || g.IsOff() {
+		return g.Node == node && g.IsOn()
 	}
 	v := operation.HAServiceOf(s.HA, vmid)
 	if v.Known {
-		return v.Node == node && v.State != "stopped"
+		return v.Node == node && v.State != pve.HAServiceStopped
 	}
 	return g.Node == node || v.Requested != ""
 }
@@ -132,7 +132,7 @@ func (l *GuestList) setOnBoot(ctx context.Context, g pve.Guest, on bool, log *op
 	if on {
 		value = "1"
 	}
-	err := l.c.Run(ctx, g.Node, nodes.Change(operation.GuestProgram(g), "set", strconv.Itoa(g.VMID), "--onboot", value))
+	err := l.c.Run(ctx, g.Node, nodes.Change(g.Program(), "set", strconv.Itoa(g.VMID), "--onboot", value))
 	if _, refused := errors.AsType[*nodes.CommandError](err); refused && !on {
 		log.Warning(l.node, "", fmt.Sprintf("the reboot may start %s: %v", g, err), nil)
 		l.NoBoot = withoutID(l.NoBoot, g.VMID)
@@ -141,16 +141,16 @@ func (l *GuestList) setOnBoot(ctx context.Context, g pve.Guest, on bool, log *op
 	return err
 }
 
-func (l *GuestList) requestHAState(ctx context.Context, s cluster.State, g pve.Guest, state string) error {
+func (l *GuestList) requestHAState(ctx context.Context, s cluster.State, g pve.Guest, state pve.HARequest) error {
 	return operation.RequestHAState(ctx, l.c.Nodes.API(s.Reader), g.SID(), state)
 }
 
 // restoreHAStates lets HA start the guests that PrepareReboot has stopped. The node can be offline.
 func (l *GuestList) restoreHAStates(ctx context.Context, s cluster.State, log *operation.EventLog) error {
 	for _, g := range s.Guests {
-		if v, _ := s.HA.Service(g.SID()); slices.Contains(l.HAStopped, g.VMID) && v.Requested == "stopped" {
+		if v, _ := s.HA.Service(g.SID()); slices.Contains(l.HAStopped, g.VMID) && v.Requested == pve.HARequestStopped {
 			log.Change(l.node, fmt.Sprintf("let HA start %s again", g))
-			if err := l.requestHAState(ctx, s, g, "started"); err != nil {
+			if err := l.requestHAState(ctx, s, g, pve.HARequestStarted); err != nil {
 				return err
 			}
 		}

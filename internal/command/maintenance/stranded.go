@@ -58,11 +58,11 @@ func (l *GuestList) waitRunning(ctx context.Context, vmids []int) ([]string, err
 
 // backupLocks reports whether a guest has the lock of a backup that may still run.
 func (l *GuestList) backupLocks(ctx context.Context, s cluster.State, g pve.Guest) bool {
-	if n, _ := s.Node(g.Node); !n.Online || g.Lock != "backup" {
+	if n, _ := s.Node(g.Node); !n.Online || !g.Lock.IsOfBackup() {
 		return false
 	}
 	tasks, err := l.c.ClusterTasks(ctx, s.Reader)
-	return err != nil || slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Node == g.Node && t.Type == "vzdump" && t.Runs() })
+	return err != nil || slices.ContainsFunc(tasks, func(t pve.Task) bool { return t.Node == g.Node && t.Type == pve.TaskBackup && t.Runs() })
 }
 
 // StrandedGuests returns the guests that are still off because the maintenance of any node has failed to move them.
@@ -121,7 +121,7 @@ func (l *GuestList) stranded(ctx context.Context) (s cluster.State, vmids []int,
 func (l *GuestList) isStranded(ctx context.Context, s cluster.State, tasks []pve.Task, g pve.Guest) (bool, error) {
 	if s.UnderHA(g) {
 		v, _ := s.HA.Service(g.SID())
-		return v.State == pve.HAServiceError && v.Requested == "started", nil
+		return v.State == pve.HAServiceError && v.Requested == pve.HARequestStarted, nil
 	}
 	if g.Kind != "lxc" { // the memory of a VM can be on the other node
 		return false, nil
@@ -145,7 +145,7 @@ func offSinceFailedMigration(tasks []pve.Task, vmid int) (migration pve.Task, of
 		case string(t.ID) != strconv.Itoa(vmid):
 		case operation.IsMigration(t):
 			return t, t.Failed()
-		case pve.StopsGuest(t.Type), pve.StartsGuest(t.Type) && !t.Failed():
+		case t.Type.StopsGuest(), t.Type.StartsGuest() && !t.Failed():
 			return pve.Task{}, false
 		}
 	}
@@ -200,11 +200,11 @@ func (l *GuestList) restartContainer(ctx context.Context, g pve.Guest, log *oper
 	switch {
 	case err != nil:
 		return err
-	case now.Lock == "migrate" && g.Node != l.node:
+	case now.Lock.IsOfMigration() && g.Node != l.node:
 		if err := l.unlock(ctx, g, log); err != nil {
 			return err
 		}
-	case now.Lock != "":
+	case now.Lock.IsSet():
 		return nil
 	}
 	l.repaired = true
@@ -220,7 +220,7 @@ func (l *GuestList) endHAReset(ctx context.Context) error {
 	var reset operation.HAReset
 	requested := func(ctx context.Context, s cluster.State) (bool, string, error) {
 		v := operation.HAServiceOf(s.HA, l.HADisabled)
-		if v.Requested == "disabled" && v.State != pve.HAServiceError {
+		if v.Requested == pve.HARequestDisabled && v.State != pve.HAServiceError {
 			g, listed := s.Guest(l.HADisabled)
 			if !listed {
 				g = pve.Guest{VMID: l.HADisabled, Node: v.Node}

@@ -117,7 +117,7 @@ func benchReasons(
 	switch {
 	case notFound != nil:
 		reasons.Add(operation.NoSuchGuest, "%v", notFound)
-	case g.Kind != "qemu" || g.Status != "running":
+	case g.Kind != "qemu" || g.Activity() != pve.Running:
 		reasons.Add(operation.GuestNotRunning,
 			"%s is not a running VM, and only running VMs can move live; choose another guest, or start it", g.Guest)
 	case !slices.Contains(b.Nodes[:], g.Node):

@@ -40,7 +40,7 @@ func (v *runningMove) runningTask(ctx context.Context) (string, error) {
 			continue
 		}
 		// The list can contain a task that has just ended.
-		if s, err := v.c.Tasks(moveLimit).Status(ctx, t.UPID); err == nil && s.Status != "stopped" {
+		if s, err := v.c.Tasks(moveLimit).Status(ctx, t.UPID); err == nil && !s.Ended() {
 			return t.UPID, nil
 		}
 	}
@@ -50,23 +50,23 @@ func (v *runningMove) runningTask(ctx context.Context) (string, error) {
 // nextStep says what to do after a failed migration.
 func (v *runningMove) nextStep(ctx context.Context, now operation.GuestStatus) string {
 	command := func(verb string) string {
-		return fmt.Sprintf("`%s %s %d` on %s", operation.GuestProgram(now.Guest), verb, now.VMID, now.Node)
+		return fmt.Sprintf("`%s %s %d` on %s", now.Program(), verb, now.VMID, now.Node)
 	}
 	task, err := v.runningTask(ctx)
 	unlock := ""
 	switch {
 	case task != "":
 		return "wait for the end of task " + task + ", which still works on the guest"
-	case now.Lock != "" && err != nil:
+	case now.Lock.IsSet() && err != nil:
 		return fmt.Sprintf("do not remove the lock before %s answers again: a task may still work on the guest", v.guest.Node)
-	case now.Lock != "":
+	case now.Lock.IsSet():
 		unlock = "remove the lock with " + command("unlock") + ", because no task works on the guest any more; "
 	}
 	start := ""
 	switch {
 	case now.Paused():
 		start = command("resume")
-	case now.Status != v.guest.Status && v.guest.Status == "running" && !v.report.HA:
+	case !now.IsOn() && v.guest.IsOn() && !v.report.HA:
 		start = command("start")
 	case now.Node == v.guest.Node:
 		return unlock + operation.RunAgain
@@ -76,5 +76,5 @@ func (v *runningMove) nextStep(ctx context.Context, now operation.GuestStatus) s
 		return unlock + "see `ha-manager status`"
 	}
 	return unlock + fmt.Sprintf("check with `%s list` on %s and %s that the guest runs on no other node, then run %s",
-		operation.GuestProgram(now.Guest), v.guest.Node, v.report.Target, start)
+		now.Program(), v.guest.Node, v.report.Target, start)
 }

@@ -32,18 +32,12 @@ func moveReasons(ctx context.Context, c *operation.Cluster, s cluster.State, g p
 	if !source.Online {
 		reasons.Add(cluster.NodeOffline, "%s is on %s, which is offline; start that node first", g, g.Node)
 	}
-	switch g.Lock {
-	case "":
-	case "suspended": // without the lock, its memory would be lost
-		reasons.Add(operation.GuestLocked, "%s is hibernated; start it first with `qm start %d` on %s", g, g.VMID, g.Node)
-	default:
-		reasons.Add(operation.GuestLocked,
-			"%s is locked (%s); wait until its task ends, or, if no task runs, remove the lock with `%s unlock %d` on %s",
-			g, g.Lock, operation.GuestProgram(g), g.VMID, g.Node)
+	if g.Lock.IsSet() {
+		reasons.Add(operation.GuestLocked, "%s", operation.LockedText(g))
 	}
-	if unknown := cluster.UnknownMemory([]pve.Guest{g}, target); unknown != "" && target.Online && g.Status == "running" {
+	if unknown := cluster.UnknownMemory([]pve.Guest{g}, target); unknown != "" && target.Online && g.IsOn() {
 		reasons = append(reasons, operation.UnlessAccepted(m.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory, "%s; try again in a minute", unknown)...)
-	} else if free := s.Room(target); target.Online && g.Status == "running" && g.MemoryNeeded() > free {
+	} else if free := s.Room(target); target.Online && g.IsOn() && g.MemoryNeeded() > free {
 		reasons = append(reasons, operation.UnlessAccepted(m.Accept, cluster.AcceptMemory, cluster.NotEnoughMemory,
 			"%s can use %s of memory, but %s has only %s free", g, human.Size(g.MemoryNeeded()), m.Target, human.Size(free))...)
 	}

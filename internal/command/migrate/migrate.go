@@ -83,7 +83,7 @@ func RunWithProgress(ctx context.Context, c *operation.Cluster, m Move, show Sho
 	}
 	r.Moved = true
 	r.Way = MoveLive
-	if g.Status == "stopped" {
+	if g.IsOff() {
 		r.Way = MoveOffline
 	} else if g.Kind == "lxc" {
 		r.Way = MoveRestart
@@ -180,11 +180,11 @@ func (v *runningMove) start(ctx context.Context) error {
 }
 
 // taskType is the type of the task that moves the guest.
-func (v *runningMove) taskType() string {
+func (v *runningMove) taskType() pve.TaskType {
 	if v.guest.Kind == "lxc" {
-		return "vzmigrate"
+		return pve.TaskMigrateContainer
 	}
-	return "qmigrate"
+	return pve.TaskMigrateVM
 }
 
 // taskIDs are the UPIDs of the migrations of the guest from its node. They identify a new one without a comparison of
@@ -232,12 +232,12 @@ func (v *runningMove) waitHA(ctx context.Context) error {
 			// If the source has failed, its task cannot be read, and only the HA manager knows the result.
 			status, err := v.c.Tasks(moveLimit).Status(ctx, task)
 			v.show(ctx, task, status, v.guest)
-			ended = err == nil && status.Status == "stopped"
-			if ended && !pve.DidWork(status.Exit) {
+			ended = err == nil && status.Ended()
+			if ended && status.Failed() {
 				return false, "", v.c.Tasks(moveLimit).Failure(ctx, task, status.Exit)
 			}
 		}
-		moved = moved || s.State == pve.HAServiceMigrate || s.State == pve.HAServiceRelocate || s.Node == v.report.Target
+		moved = moved || s.State.Phase() == pve.HAMoving || s.Node == v.report.Target
 		if leavesTarget := s.Node != v.report.Target || s.Target != ""; ended && arrived && leavesTarget {
 			if why := c.WhyNotStarted(ctx, v.guest.VMID, v.report.Target); why != "" {
 				return false, "", fmt.Errorf("the HA manager moves %s away from %s again%s", v.guest, v.report.Target, why)

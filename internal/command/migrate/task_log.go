@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/migration"
 )
 
@@ -19,7 +20,7 @@ func (v *runningMove) readTaskLog(ctx context.Context) {
 	result := migration.Parse(log)
 	r.Downtime = (*operation.Seconds)(result.Downtime)
 	r.Transferred = result.Sent
-	if status, err := v.c.Tasks(moveLimit).Status(ctx, r.UPID); err == nil && strings.HasPrefix(status.Exit, "WARNINGS:") {
+	if status, err := v.c.Tasks(moveLimit).Status(ctx, r.UPID); err == nil && status.Result() == pve.TaskWarned {
 		r.Warnings = append(r.Warnings, "the task ended with "+status.Exit)
 		for _, l := range log {
 			if _, warning, ok := strings.Cut(l, "WARN: "); ok {

@@ -185,7 +185,7 @@ func (v *nodeRun) guestReasons(ctx context.Context, s cluster.State, m maintenan
 // noteReboot notes what the reboot of the node does beside the update.
 func (v *nodeRun) noteReboot(s cluster.State, stay []int) {
 	for _, g := range s.Guests {
-		if g.Node == v.Node && slices.Contains(stay, g.VMID) && g.Status == "running" {
+		if g.Node == v.Node && slices.Contains(stay, g.VMID) && g.IsOn() {
 			v.Notes = append(v.Notes, fmt.Sprintf("%s is off during the reboot, and is started afterwards", g))
 		}
 	}

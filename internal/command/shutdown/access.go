@@ -197,9 +197,14 @@ func (s *session) readNodes(ctx context.Context, names []string) map[string]node
 }
 
 // task returns a running task of one of the types. With the VMID 0, it can be about any guest or none.
-func (n nodeState) task(vmid int, types ...string) (pve.Task, bool) {
+func (n nodeState) task(vmid int, types ...pve.TaskType) (pve.Task, bool) {
+	return n.findTask(vmid, func(t pve.TaskType) bool { return slices.Contains(types, t) })
+}
+
+// findTask is task with a function that selects the types.
+func (n nodeState) findTask(vmid int, selects func(pve.TaskType) bool) (pve.Task, bool) {
 	for _, t := range n.tasks {
-		if slices.Contains(types, t.Type) && (vmid == 0 || string(t.ID) == strconv.Itoa(vmid)) {
+		if selects(t.Type) && (vmid == 0 || string(t.ID) == strconv.Itoa(vmid)) {
 			return t, true
 		}
 	}
@@ -208,7 +213,7 @@ func (n nodeState) task(vmid int, types ...string) (pve.Task, bool) {
 
 // stopTask returns the running task that shuts a guest down or stops it.
 func (n nodeState) stopTask(vmid int) (pve.Task, bool) {
-	return n.task(vmid, "qmshutdown", "vzshutdown", "qmstop", "vzstop")
+	return n.findTask(vmid, pve.TaskType.PowersOff)
 }
 
 // guest returns a guest of the node. It is zero if the node does not have it.
@@ -219,17 +224,6 @@ func (n nodeState) guest(vmid int) pve.Guest {
 		}
 	}
 	return pve.Guest{}
-}
-
-// startedByBackup reports whether a VM that was off has a paused QEMU, which a backup has started to read its disks.
-func (s *session) startedByBackup(ctx context.Context, g pve.Guest) (bool, error) {
-	if g.Kind != "qemu" || g.Lock != "backup" {
-		return false, nil
-	}
-	status, err := pve.Read[struct {
-		QEMU string `json:"qmpstatus"`
-	}](ctx, s.api(g.Node), guestPath(g.Node, g.Kind, g.VMID, "status/current"))
-	return status.QEMU == "prelaunch", err
 }
 
 func guestPath(node, kind string, vmid int, below string) string {

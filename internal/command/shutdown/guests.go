@@ -39,7 +39,7 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 			v.nodes[name] = n
 		}
 		for _, g := range n.guests {
-			if g.Status == "running" {
+			if g.IsOn() {
 				running = append(running, g)
 			}
 		}
@@ -59,7 +59,7 @@ func (v *shutdownRun) readGuests(ctx context.Context) (err error) {
 			return found{Guest: s, unread: true}, nil
 		}
 		idle, err := v.startedByBackup(ctx, g)
-		mayStillBeIdle := v.idle[g.VMID] && (err != nil || g.Lock != "")
+		mayStillBeIdle := v.idle[g.VMID] && (err != nil || g.Lock.IsSet())
 		if idle || mayStillBeIdle {
 			return found{Guest: s, idle: true}, nil
 		}
@@ -88,11 +88,11 @@ func (v *shutdownRun) addMovingHAGuests(ctx context.Context) {
 	if v.seen.HA == nil || v.state.Disarm != "" {
 		return
 	}
-	states := []string{pve.HAServiceMigrate, pve.HAServiceRelocate, pve.HAServiceStarted, "request_start", "request_start_balance"}
+	phases := []pve.HAPhase{pve.HAMoving, pve.HAOn, pve.HAStarting}
 	for _, node := range v.up {
 		for _, g := range v.nodes[node].guests {
 			s, _ := v.seen.HA.Service(g.SID())
-			if s.Requested != "started" || !slices.Contains(states, s.State) || v.state.index(g.VMID) >= 0 {
+			if s.Requested != pve.HARequestStarted || !slices.Contains(phases, s.State.Phase()) || v.state.index(g.VMID) >= 0 {
 				continue
 			}
 			guest := newGuest(g)

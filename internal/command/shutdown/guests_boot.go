@@ -67,7 +67,7 @@ func (v *shutdownRun) decideBoots(ctx context.Context, names []string) {
 	ctx, cancel := context.WithTimeout(ctx, readLimit(v.wanted()))
 	defer cancel()
 	boots, _ := parallel.Map(names, func(n string) (bootState, error) {
-		if _, starts := v.nodes[n].task(0, "startall"); starts {
+		if _, starts := v.nodes[n].task(0, pve.TaskStartAll); starts {
 			return bootInterrupted, nil
 		}
 		switch booted, known := v.bootedAt(ctx, n); {
@@ -176,7 +176,7 @@ func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, n
 	var guests []Guest
 	for _, g := range n.guests {
 		service, _ := ha.Service(g.SID())
-		managed := service.Requested != "" && service.Requested != "ignored"
+		managed := service.Requested.IsManaged()
 		ofHA := state.HA[g.SID()] != "" || managed
 		if g.Template || ofHA || state.index(g.VMID) >= 0 {
 			continue
@@ -193,7 +193,7 @@ func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, n
 			if err != nil {
 				return nil, err
 			}
-			if pve.StopsGuest(last.Type) && last.End().After(state.Began) {
+			if last.OfGuest().Stops() && last.End().After(state.Began) {
 				continue
 			}
 		}

@@ -35,7 +35,9 @@ type guestStop struct {
 	asked  time.Time // last
 	killed time.Time
 
-	stopped bool
+	resumes  int  // requests to a paused VM to continue
+	isPaused bool // it is stopped at once, because it cannot be resumed
+	stopped  bool
 }
 
 // stopGuests shuts down one group of the startup order after the other. Near the time limit, it no longer waits for a group.
@@ -152,6 +154,19 @@ func (v *shutdownRun) stopNext(ctx context.Context, left []Guest, stops map[int]
 	if err := parallel.Each(todo, func(do func() error) error { return do() }); ctx.Err() == nil {
 		v.warn(err)
 	}
+	for _, g := range left {
+		if s := stops[g.VMID]; s != nil && s.isPaused {
+			v.reportForced(g, "is paused")
+		}
+	}
+}
+
+// reportForced notes once that a guest is stopped without its shutdown.
+func (v *shutdownRun) reportForced(g Guest, why string) {
+	if !slices.Contains(v.report.Forced, g.String()) {
+		v.report.Forced = append(v.report.Forced, g.String())
+		v.log.Change(g.Node, "stop "+g.String()+", which "+why)
+	}
 }
 
 // A stopAction is the next thing to do for a guest that shuts down.
@@ -191,9 +206,8 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 	waited := now.Sub(s.began)
 	task, hasTask := node.stopTask(g.VMID)
 	overdue := s.overdue(now, g.timeout(), v.timeLeft())
-	if (overdue || waited >= g.timeout()) && node.err == nil && !v.idle[g.VMID] && !slices.Contains(v.report.Forced, g.String()) {
-		v.report.Forced = append(v.report.Forced, g.String())
-		v.log.Change(g.Node, "stop "+g.String()+", which does not react")
+	if (overdue || waited >= g.timeout()) && node.err == nil && !v.idle[g.VMID] {
+		v.reportForced(g, "does not react")
 	}
 	switch action := s.next(now, g.timeout(), overdue, hasTask); {
 	case action == stopKill:
@@ -215,8 +229,12 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 		return func() error { return v.pressAgain(ctx, g) }
 	}
 	return func() error {
+		if v.resumeFirst(ctx, node.guest(g.VMID), s) {
+			s.asked = time.Time{}
+			return nil
+		}
 		err := v.askGuest(ctx, g, max(g.timeout()-waited, time.Second))
-		unconfirmed := g.Kind == "qemu" && node.guest(g.VMID).Lock != "" // that request has no reply
+		unconfirmed := g.Kind == "qemu" && node.guest(g.VMID).Lock.IsSet() // that request has no reply
 		if nodes.Passing(err) || unconfirmed {
 			s.asked = now.Add(2*pollInterval - askAgain)
 		}
@@ -226,15 +244,11 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 
 // askGuest asks a guest to shut down. Proxmox VE gets the timeout of the guest, and not the time limit: the power can return.
 func (v *shutdownRun) askGuest(ctx context.Context, g Guest, timeout time.Duration) error {
-	api := v.api(g.Node)
-	p := pve.Params{"timeout": int(timeout.Seconds()), "forceStop": true}
-	if v.nodes[g.Node].guest(g.VMID).Lock != "" { // Proxmox VE would refuse the request
-		if g.Kind == "lxc" {
-			return v.run(ctx, g.Node, nodes.Change("lxc-stop", "--name", strconv.Itoa(g.VMID), "--nokill", "--nowait"))
-		}
-		p["skiplock"] = true
-		api = nodes.DetachedAPI(v.Nodes.Shell(g.Node)) // only root may do that
+	current := v.nodes[g.Node].guest(g.VMID)
+	if current.Kind == pve.KindContainer && current.Lock.IsSet() { // Proxmox VE would refuse the request
+		return v.run(ctx, g.Node, nodes.Change("lxc-stop", "--name", strconv.Itoa(g.VMID), "--nokill", "--nowait"))
 	}
+	api, p := v.apiPastLock(current, pve.Params{"timeout": int(timeout.Seconds()), "forceStop": true})
 	return operation.Within(ctx, timeout+2*killTime, func(ctx context.Context) error {
 		return api.Do(ctx, "POST", guestPath(g.Node, g.Kind, g.VMID, "status/shutdown"), p, nil)
 	})

@@ -126,9 +126,9 @@ func (v *shutdownRun) askToDisarm(ctx context.Context) (old bool, err error) {
 	if err = v.commandHA(ctx, "ignore"); !pve.IsKind(err, pve.NotImplemented) {
 		return false, err
 	}
-	ignored := map[string]string{}
+	ignored := map[string]pve.HARequest{}
 	for sid := range v.state.HA {
-		ignored[sid] = "ignored"
+		ignored[sid] = pve.HARequestIgnored
 	}
 	return true, v.setHAStates(ctx, ignored)
 }
@@ -141,11 +141,11 @@ func (v *shutdownRun) releaseMaintenanceLRMs(ctx context.Context) error {
 	if err != nil { // HA must be disarmed in any case
 		h = *v.seen.HA
 	}
-	ignored := map[string]string{}
+	ignored := map[string]pve.HARequest{}
 	for _, s := range h.Services {
-		held := slices.ContainsFunc(h.LRMs, func(l pve.HALRM) bool { return l.Node == s.Node && l.State == "maintenance" })
+		held := slices.ContainsFunc(h.LRMs, func(l pve.HALRM) bool { return l.Node == s.Node && l.State == pve.LRMInMaintenance })
 		if held && s.State == pve.HAServiceStarted && v.online(s.Node) && v.state.HA[s.SID] != "" && v.state.Disarm == "" {
-			ignored[s.SID] = "ignored"
+			ignored[s.SID] = pve.HARequestIgnored
 		}
 	}
 	return v.setHAStates(ctx, ignored)
@@ -165,7 +165,7 @@ func (v *shutdownRun) stillManaged(h pve.HA, old bool) string {
 		return "it is " + h.Arming
 	}
 	for _, l := range h.LRMs {
-		if v.online(l.Node) && l.State != "wait_for_agent_lock" {
+		if v.online(l.Node) && l.State.MayHaveWatchdog() {
 			return fmt.Sprintf("the LRM of %s is %s", l.Node, l.State)
 		}
 	}
@@ -184,7 +184,7 @@ func (v *shutdownRun) endIdleLRMs(ctx context.Context) {
 		return
 	}
 	v.warn(parallel.Each(h.LRMs, func(l pve.HALRM) error {
-		if l.State != "wait_for_agent_lock" || !v.peer(l.Node).answers { // in all other states, it has the watchdog
+		if l.State.MayHaveWatchdog() || !v.peer(l.Node).answers {
 			return nil
 		}
 		err := v.run(ctx, l.Node, nodes.Change("systemctl", "kill", "--signal=KILL", "pve-ha-lrm"))
@@ -199,7 +199,7 @@ func (v *shutdownRun) endIdleLRMs(ctx context.Context) {
 // the mode "restart", in which the manager freezes its guests until the node is back.
 func (v *startRun) unfreeze(ctx context.Context, h pve.HA) error {
 	for _, l := range h.LRMs {
-		if l.Mode != "restart" || v.online(l.Node) || !slices.Contains(v.state.Nodes, l.Node) {
+		if l.Mode != pve.LRMModeRestart || v.online(l.Node) || !slices.Contains(v.state.Nodes, l.Node) {
 			continue
 		}
 		err := operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
@@ -219,7 +219,7 @@ func (v *startRun) unfreeze(ctx context.Context, h pve.HA) error {
 }
 
 // setHAStates changes the requested states of HA resources.
-func (s *session) setHAStates(ctx context.Context, want map[string]string) (err error) {
+func (s *session) setHAStates(ctx context.Context, want map[string]pve.HARequest) (err error) {
 	for _, sid := range slices.Sorted(maps.Keys(want)) {
 		err = errors.Join(err, operation.Within(ctx, answerTimeout, func(ctx context.Context) error {
 			return operation.RequestHAState(ctx, s.api(s.reader()), sid, want[sid])
@@ -248,7 +248,7 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 		v.state.adoptHARequests(h)
 		for _, s := range h.Services {
 			needsReset := v.hasNewHAError(s) || slices.Contains(v.state.HAResets, s.SID)
-			if needsReset && v.state.HA[s.SID] == "started" && resets[s.SID] == nil {
+			if needsReset && v.state.HA[s.SID] == pve.HARequestStarted && resets[s.SID] == nil {
 				resets[s.SID] = &operation.HAReset{}
 			}
 		}
@@ -267,8 +267,8 @@ func (v *startRun) clearHAErrors(ctx context.Context) error {
 }
 
 func (v *startRun) hasNewHAError(s pve.HAService) bool {
-	failedToStart := s.Requested == "started" && v.waitsForHA(s.SID)
-	return s.State == pve.HAServiceError && (s.Requested == "stopped" || failedToStart)
+	failedToStart := s.Requested == pve.HARequestStarted && v.waitsForHA(s.SID)
+	return s.State == pve.HAServiceError && (s.Requested == pve.HARequestStopped || failedToStart)
 }
 
 // continueHAReset makes the next request of the reset of one resource.
@@ -329,7 +329,7 @@ func (v *startRun) askToArm(ctx context.Context, except []string) error {
 		return err
 	}
 	v.state.adoptHARequests(ha)
-	changed := map[string]string{}
+	changed := map[string]pve.HARequest{}
 	for _, s := range ha.Services {
 		if slices.Contains(except, s.SID) {
 			continue

@@ -66,7 +66,7 @@ func script(state savedState, node string) ([]byte, error) {
 		}
 	}
 	for _, sid := range slices.Sorted(maps.Keys(state.HA)) {
-		restore = append(restore, nodes.Change("ha-manager", "set", sid, "--state", state.HA[sid]).String())
+		restore = append(restore, nodes.Change("ha-manager", "set", sid, "--state", string(state.HA[sid])).String())
 	}
 	if len(state.HA) > 0 && state.Disarm != "ignore" {
 		restore = append(restore, "pvesh create /cluster/ha/status/arm-ha")

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // Plan returns what Run would do. It changes nothing.
@@ -136,7 +137,7 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 	v.state.Missing = ""
 	v.state.Reported = time.Time{}
 	if v.state.HA == nil {
-		v.state.HA = map[string]string{}
+		v.state.HA = map[string]pve.HARequest{}
 	}
 	if v.seen.HA != nil {
 		v.state.addHA(*v.seen.HA)

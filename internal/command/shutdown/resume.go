@@ -337,6 +337,6 @@ func (u *unit) startAsUsual(ctx context.Context) (over bool, err error) {
 // runsStartAll reports whether a task startall runs on this node.
 func (u *unit) runsStartAll(ctx context.Context) (bool, error) {
 	tasks, err := pve.RunningTasks(ctx, u.api(u.here), u.here)
-	_, runs := nodeState{tasks: tasks}.task(0, "startall")
+	_, runs := nodeState{tasks: tasks}.task(0, pve.TaskStartAll)
 	return runs, err
 }

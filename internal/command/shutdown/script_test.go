@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // The script runs in a directory that stands for /, with programs that only note their arguments.
@@ -13,7 +15,7 @@ func TestScriptStartsTheClusterWithoutQuorate(t *testing.T) {
 	state := savedState{
 		Nodes:  []string{"pve1", "pve2", "pve3"},
 		Guests: []Guest{{VMID: 100, Kind: "qemu", Node: "pve1"}, {VMID: 101, Node: "pve2"}, {VMID: 110, Node: "pve1"}},
-		HA:     map[string]string{"vm:100": "started"},
+		HA:     map[string]pve.HARequest{"vm:100": "started"},
 		Flags:  []string{noout},
 	}
 	const guests = "pvesh --nooutput create /nodes/localhost/startall --force 1 --vms 100,110\n"

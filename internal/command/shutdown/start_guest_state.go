@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // whyBackup is what a guest waits for while a backup uses it.
@@ -17,15 +19,15 @@ func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now 
 	}
 	node := now.nodes[g.Node]
 	current := node.guest(g.VMID)
-	if current.Status != "running" {
-		_, backsUp := node.task(0, "vzdump")
-		s.locked = backsUp && current.Lock == "backup"
+	if !current.IsOn() {
+		_, backsUp := node.task(0, pve.TaskBackup)
+		s.locked = backsUp && current.Lock.IsOfBackup()
 		s.state, s.why = v.stateOfStopped(g, *s, now)
 		return
 	}
 
 	idle, _ := v.startedByBackup(ctx, current)
-	_, begins := node.task(g.VMID, "qmstart", "vzstart")
+	_, begins := node.task(g.VMID, pve.TaskStartVM, pve.TaskStartContainer)
 	switch {
 	case idle:
 		s.state = guestBlocked
@@ -34,7 +36,7 @@ func (v *startRun) updateGuest(ctx context.Context, g Guest, s *guestStart, now 
 		s.state = guestStarting
 	default:
 		s.state = guestDone
-		if requested, managed := now.managed[g.sid()]; !managed || v.state.OnlyLateNodesLeft || requested == "started" {
+		if requested, managed := now.managed[g.sid()]; !managed || v.state.OnlyLateNodesLeft || requested == pve.HARequestStarted {
 			v.state.Started[g.VMID] = v.bootOf(g.Node)
 		}
 	}
@@ -47,12 +49,12 @@ func (v *startRun) stateBeforeStatus(g Guest, s guestStart, now clusterNow) (sta
 	listed := slices.Contains(v.state.Nodes, g.Node)
 	requested, managed := now.managed[g.sid()]
 	_, stopping := node.stopTask(g.VMID)
-	_, startsAll := node.task(0, "startall")
+	_, startsAll := node.task(0, pve.TaskStartAll)
 	requestedStart := s.state == guestStarting && s.tries > 0 && v.Clock.Now().Sub(s.tried) < guestStartTimeout
 	switch {
 	case v.state.OnlyLateNodesLeft && ran && !listed:
 		return guestDone, true
-	case v.state.OnlyLateNodesLeft && managed && requested != "started":
+	case v.state.OnlyLateNodesLeft && managed && requested != pve.HARequestStarted:
 		return guestDone, true
 	case v.ready[g.Node] == "" && managed:
 		return guestOfHA, true

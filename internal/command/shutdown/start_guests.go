@@ -148,8 +148,8 @@ func (v *startRun) finishStops(ctx context.Context) {
 type clusterNow struct {
 	guests   map[int]pve.Guest // up to 10 s old, except for their nodes
 	nodes    map[string]nodeState
-	managed  map[string]string // requested states of the guests that HA manages now
-	ha       pve.HA            // zero while HA ignores all guests
+	managed  map[string]pve.HARequest // requested states of the guests that HA manages now
+	ha       pve.HA                   // zero while HA ignores all guests
 	storages map[string]pve.Storage
 }
 
@@ -194,7 +194,7 @@ func (v *startRun) readCluster(ctx context.Context) (now clusterNow, err error) 
 
 // managed returns the requested states of the guests that HA manages now, and the state of HA. It notes the requests that a
 // person has changed.
-func (v *startRun) managed(ctx context.Context) (map[string]string, pve.HA, error) {
+func (v *startRun) managed(ctx context.Context) (map[string]pve.HARequest, pve.HA, error) {
 	mode, err := v.disarmMode(ctx)
 	if err != nil {
 		return nil, pve.HA{}, err
@@ -204,9 +204,9 @@ func (v *startRun) managed(ctx context.Context) (map[string]string, pve.HA, erro
 	if mode == "ignore" { // the guests can start even if HA was not read
 		return nil, pve.HA{}, nil
 	}
-	all := map[string]string{}
+	all := map[string]pve.HARequest{}
 	for _, s := range ha.Services {
-		if s.Requested != "" && s.Requested != "ignored" {
+		if s.Requested.IsManaged() {
 			all[s.SID] = s.Requested
 		}
 	}

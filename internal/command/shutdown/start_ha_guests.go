@@ -5,16 +5,20 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // shouldRunInHA reports whether HA had to keep a guest running when the shutdown began. It is false once the cluster runs again.
-func (s savedState) shouldRunInHA(sid string) bool { return s.HA[sid] == "started" && s.Disarm == "" }
+func (s savedState) shouldRunInHA(sid string) bool {
+	return s.HA[sid] == pve.HARequestStarted && s.Disarm == ""
+}
 
 // addHAGuests adds the guests that HA has to start, and that the shutdown has not seen running, as after a crash of their node.
 func (v *startRun) addHAGuests(now clusterNow) {
 	for _, vmid := range slices.Sorted(maps.Keys(now.guests)) {
 		g := now.guests[vmid]
-		if v.state.shouldRunInHA(g.SID()) && now.managed[g.SID()] == "started" && v.state.index(vmid) < 0 {
+		if v.state.shouldRunInHA(g.SID()) && now.managed[g.SID()] == pve.HARequestStarted && v.state.index(vmid) < 0 {
 			v.state.put(newGuest(g))
 		}
 	}

@@ -57,7 +57,7 @@ func TestAPendingStartKeepsNewHARequests(t *testing.T) {
 			l.powerOn(1, 2, 3)
 		}
 		r, _ := l.timedStart(nil)
-		if s, _ := l.State().HA.Service(c.sid); s.Requested != c.request || !r.OK() {
+		if s, _ := l.State().HA.Service(c.sid); string(s.Requested) != c.request || !r.OK() {
 			t.Errorf("%+v: the request is %q; missing: %q", c, s.Requested, r.Missing)
 		}
 		l.WantRunning(100, c.sid != "vm:100")

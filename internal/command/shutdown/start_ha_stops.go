@@ -63,16 +63,16 @@ func (v *startRun) cancelHAStops(ctx context.Context) (left []string, err error)
 		return nil, err
 	}
 	v.state.adoptHARequests(h)
-	ignored := map[string]string{}
+	ignored := map[string]pve.HARequest{}
 	for _, s := range h.Services {
 		changeable := s.Requested != "" && s.State != pve.HAServiceError // the end of an error drops the command too
-		if !changeable || v.state.HA[s.SID] != "started" || !slices.Contains(sids, s.SID) {
+		if !changeable || v.state.HA[s.SID] != pve.HARequestStarted || !slices.Contains(sids, s.SID) {
 			continue
 		}
 		left = append(left, s.SID)
-		if s.Requested != "ignored" {
+		if s.Requested != pve.HARequestIgnored {
 			v.log.Change(s.Node, "take "+s.SID+" out of HA, which still has a command to stop it")
-			ignored[s.SID] = "ignored"
+			ignored[s.SID] = pve.HARequestIgnored
 		}
 	}
 	return left, v.setHAStates(ctx, ignored)
@@ -107,5 +107,5 @@ func (v *startRun) awaitHAStops(ctx context.Context) error {
 // stoppedByHA reports whether HA is carrying out a stop of a guest that has to run. HA starts it again only after that.
 func (v *startRun) stoppedByHA(g Guest, now clusterNow) bool {
 	s, _ := now.ha.Service(g.sid())
-	return s.State == "request_stop" && now.managed[s.SID] != "" && v.state.shouldRunInHA(s.SID)
+	return s.State == pve.HAServiceRequestStop && now.managed[s.SID] != "" && v.state.shouldRunInHA(s.SID)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
 )
 
 // removeBackupLocks unlocks the guests whose backup has ended and has left its lock, as one does that is cancelled while /etc/pve
@@ -15,11 +16,11 @@ func (v *startRun) removeBackupLocks(ctx context.Context, now clusterNow) {
 	failed := v.stillLocked
 	v.stillLocked = nil
 	for _, node := range v.readyNodes() {
-		if _, backsUp := now.nodes[node].task(0, "vzdump"); backsUp {
+		if _, backsUp := now.nodes[node].task(0, pve.TaskBackup); backsUp {
 			continue
 		}
 		for _, g := range now.nodes[node].guests {
-			if g.Lock != "backup" {
+			if !g.Lock.IsOfBackup() {
 				continue
 			}
 			unlock := operation.UnlockGuest(g)

@@ -21,14 +21,14 @@ import (
 // A savedState is what the start needs. It is in the cluster file system from before the first change until everything
 // runs again, so a command that was killed at any point can be repeated or taken back.
 type savedState struct {
-	Began             time.Time         `json:"began"`
-	Nodes             []string          `json:"nodes"`            // that were on
-	Guests            []Guest           `json:"guests"`           // that ran
-	Disarm            string            `json:"disarm,omitempty"` // resource mode in which HA was already disarmed, "" if it was armed
-	HA                map[string]string `json:"ha,omitempty"`     // requested states of the HA resources
-	Ceph              bool              `json:"ceph,omitempty"`   // it ran at the shutdown
-	Flags             []string          `json:"flags,omitempty"`  // OSD flags that were not set before; the start removes them
-	OnlyLateNodesLeft bool              `json:"late,omitempty"`   // the cluster runs again, and Nodes are those that still have to start guests
+	Began             time.Time                `json:"began"`
+	Nodes             []string                 `json:"nodes"`            // that were on
+	Guests            []Guest                  `json:"guests"`           // that ran
+	Disarm            string                   `json:"disarm,omitempty"` // resource mode in which HA was already disarmed, "" if it was armed
+	HA                map[string]pve.HARequest `json:"ha,omitempty"`     // requested states of the HA resources
+	Ceph              bool                     `json:"ceph,omitempty"`   // it ran at the shutdown
+	Flags             []string                 `json:"flags,omitempty"`  // OSD flags that were not set before; the start removes them
+	OnlyLateNodesLeft bool                     `json:"late,omitempty"`   // the cluster runs again, and Nodes are those that still have to start guests
 
 	// HARestored is true while the start waits for a storage, and has restored the requests that the shutdown has changed.
 	HARestored bool `json:"haRestored,omitempty"`
@@ -122,7 +122,7 @@ func (s *session) writeState(ctx context.Context, state savedState) error {
 // addHA adds the requested states of the resources that HA manages.
 func (s *savedState) addHA(h pve.HA) {
 	for _, v := range h.Services {
-		if s.HA[v.SID] == "" && v.Requested != "" && v.Requested != "ignored" && v.State != pve.HAServiceError {
+		if s.HA[v.SID] == "" && v.Requested.IsManaged() && v.State != pve.HAServiceError {
 			s.HA[v.SID] = v.Requested
 		}
 	}
@@ -131,9 +131,9 @@ func (s *savedState) addHA(h pve.HA) {
 // mayHaveRequested reports whether the shutdown or the start can be the cause of the requested state of a resource.
 func (s savedState) mayHaveRequested(v pve.HAService) bool {
 	switch v.Requested {
-	case "disabled":
+	case pve.HARequestDisabled:
 		return slices.Contains(s.HAResets, v.SID)
-	case "ignored", "stopped":
+	case pve.HARequestIgnored, pve.HARequestStopped:
 		return !s.HARestored
 	}
 	return false
@@ -145,11 +145,11 @@ func (s *savedState) adoptHARequests(h pve.HA) {
 		s.noteDisabled(v)
 		switch saved := s.HA[v.SID]; {
 		case saved == "" || v.Requested == "" || v.Requested == saved || s.mayHaveRequested(v):
-		case v.Requested == "ignored":
+		case v.Requested == pve.HARequestIgnored:
 			delete(s.HA, v.SID)
 		default:
 			s.HA[v.SID] = v.Requested
-			s.Guests = slices.DeleteFunc(slices.Clone(s.Guests), func(g Guest) bool { return g.sid() == v.SID && v.Requested != "started" })
+			s.Guests = slices.DeleteFunc(slices.Clone(s.Guests), func(g Guest) bool { return g.sid() == v.SID && v.Requested != pve.HARequestStarted })
 		}
 	}
 }
@@ -157,9 +157,9 @@ func (s *savedState) adoptHARequests(h pve.HA) {
 // noteDisabled adds a resource to Disabled, or removes it.
 func (s *savedState) noteDisabled(v pve.HAService) {
 	switch v.Requested {
-	case "", "ignored": // a further shutdown can have set ignored
-	case "disabled":
-		if s.HA[v.SID] == "started" && !s.mayHaveRequested(v) {
+	case "", pve.HARequestIgnored: // a further shutdown can have set ignored
+	case pve.HARequestDisabled:
+		if s.HA[v.SID] == pve.HARequestStarted && !s.mayHaveRequested(v) {
 			s.Disabled = union(s.Disabled, []string{v.SID})
 		}
 	default:
@@ -211,7 +211,7 @@ func (s *savedState) merge(node string, o savedState) {
 	if !s.OnlyLateNodesLeft {
 		s.Nodes = union(s.Nodes, o.Nodes)
 		s.Ceph = s.Ceph || o.Ceph
-		states := map[string]string{}
+		states := map[string]pve.HARequest{}
 		maps.Copy(states, o.HA)
 		maps.Copy(states, s.HA)
 		s.HA = states

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
@@ -18,7 +17,7 @@ import (
 func (v *shutdownRun) busyTasks() (busy []pve.Task) {
 	for _, node := range v.up {
 		for _, t := range v.nodes[node].tasks {
-			stops := strings.HasSuffix(t.Type, "shutdown") || strings.HasSuffix(t.Type, "stop") || t.Type == "stopall"
+			stops := t.Type.PowersOff() || t.Type.Effect() == pve.StopsOthers
 			if !operation.IsHarmless(t) && !stops {
 				busy = append(busy, t)
 			}
@@ -36,7 +35,7 @@ func (v *shutdownRun) taskTime(left time.Duration) time.Duration {
 // scheduler, which would start new ones.
 func (v *shutdownRun) endTasks(ctx context.Context) error {
 	for _, t := range v.busyTasks() {
-		if t.Type == "startall" { // of a start that this shutdown has ended
+		if t.Type == pve.TaskStartAll { // of a start that this shutdown has ended
 			v.warn(v.cancel(ctx, t))
 		}
 	}
@@ -74,7 +73,7 @@ func (v *shutdownRun) cancelAll(ctx context.Context, tasks []pve.Task) {
 // starting if the power returns.
 func (v *shutdownRun) cancelLateBackups(ctx context.Context) {
 	v.cancelAll(ctx, slices.DeleteFunc(v.busyTasks(), func(t pve.Task) bool {
-		return t.Type != "vzdump" || slices.Contains(v.cancelled, t.UPID)
+		return t.Type != pve.TaskBackup || slices.Contains(v.cancelled, t.UPID)
 	}))
 }
 

@@ -66,7 +66,7 @@ func readStopped(ctx context.Context, api pve.API, g pve.Guest) stoppedGuest {
 func readNames(ctx context.Context, c *operation.Cluster, s *cluster.State, from string) error {
 	var nameless []*pve.Guest
 	for i, g := range s.Guests {
-		if g.Name == "" && g.Status == "unknown" {
+		if g.Name == "" && g.Activity() == pve.Unreported {
 			nameless = append(nameless, &s.Guests[i])
 		}
 	}

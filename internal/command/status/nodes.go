@@ -61,7 +61,7 @@ func readFromNodes(ctx context.Context, c *operation.Cluster, r *Report) {
 	})
 	s := &r.state
 	if !slices.ContainsFunc(reports, func(n nodeReport) bool { return n.pager != nil }) {
-		s.Ended = readEnded(ctx, *s, names, reports)
+		readEnded(ctx, s, names, reports)
 	}
 	var pagers []*cluster.Pager
 	var errs []error

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
@@ -16,7 +17,7 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 	var off []pve.Guest
 	for _, g := range s.Guests {
 		n, _ := s.Node(g.Node)
-		if g.Status == "stopped" && !g.Template && n.Online && !s.Unreachable(g.Node) && isMissed(s, g) {
+		if g.IsOff() && !g.Template && n.Online && !s.Unreachable(g.Node) && isMissed(s, g) {
 			off = append(off, g)
 		}
 	}
@@ -51,7 +52,7 @@ func readFailedStarts(ctx context.Context, c *operation.Cluster, s *cluster.Stat
 // isMissed reports whether HA, the option to start at boot or an alert shows that a guest should run.
 func isMissed(s *cluster.State, g pve.Guest) bool {
 	service, _ := s.HA.Service(g.SID())
-	return service.Requested == pve.HAServiceStarted || service.State == pve.HAServiceError ||
+	return service.Requested == pve.HARequestStarted || service.State == pve.HAServiceError ||
 		slices.ContainsFunc(s.Crashed, func(crashed pve.Guest) bool { return crashed.VMID == g.VMID }) ||
 		s.Pager != nil && (slices.ContainsFunc(s.Pager.Lost, func(lost cluster.LastSeen) bool { return lost.VMID == g.VMID }) ||
 			slices.ContainsFunc(s.Pager.Alerts, func(a cluster.Alert) bool { return a.Guest.ID == g.SID() }))
@@ -68,7 +69,7 @@ func (n *nodeReport) readReasons(ctx context.Context, exporter nodes.Exporter) {
 
 // readEnded asks the exporters of the nodes with a stopped guest which guests have ended without a task. That needs all their
 // collectors. The health does not depend on it, so a failure only leaves them out.
-func readEnded(ctx context.Context, s cluster.State, names []string, reports []nodeReport) []cluster.GuestEnd {
+func readEnded(ctx context.Context, s *cluster.State, names []string, reports []nodeReport) {
 	var exporters []*nodes.Exporter
 	for i, report := range reports {
 		isOffThere := func(g pve.Guest) bool { return g.Node == names[i] && s.IsOff(g) }
@@ -76,10 +77,12 @@ func readEnded(ctx context.Context, s cluster.State, names []string, reports []n
 			exporters = append(exporters, report.exporter)
 		}
 	}
-	ends, _ := parallel.Map(exporters, func(e *nodes.Exporter) ([]cluster.GuestEnd, error) {
+	all, _ := parallel.Map(exporters, func(e *nodes.Exporter) (collector.Facts, error) {
 		out, err := e.ReadAll(ctx)
 		facts, _ := parseCollector(out.Stdout, err)
-		return facts.ClusterGuestEnds(), nil
+		return facts, nil
 	})
-	return slices.Concat(ends...)
+	for _, facts := range all {
+		facts.AddGuestEnds(s)
+	}
 }

@@ -118,7 +118,7 @@ func (r *Report) fill(accept []string) {
 		r.Ceph = s.Ceph
 	}
 	for _, g := range s.Guests {
-		if g.Lock != "" {
+		if g.Lock.IsSet() {
 			r.Locked = append(r.Locked, fmt.Sprintf("%s (%s)", g.SID(), g.Lock))
 		}
 	}

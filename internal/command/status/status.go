@@ -189,7 +189,7 @@ func readTasks(ctx context.Context, c *operation.Cluster, r *Report) error {
 		row := Task{
 			UPID:   t.UPID,
 			Node:   t.Node,
-			Type:   t.Type,
+			Type:   string(t.Type),
 			ID:     string(t.ID),
 			Start:  time.Unix(t.StartTime.V, 0),
 			Status: string(t.Status),
@@ -213,7 +213,7 @@ func readTasks(ctx context.Context, c *operation.Cluster, r *Report) error {
 		var tasks pve.LockingTasks
 		for _, t := range r.Running {
 			if t.Node == n.Name {
-				tasks.Add(t.Type)
+				tasks.Add(pve.TaskType(t.Type))
 			}
 		}
 		r.state.Locking[n.Name] = tasks

@@ -32,7 +32,7 @@ func (r *Report) headline() ui.Highlight {
 	if !r.OK() {
 		but = append(but, "the loss of a node is a risk")
 	}
-	if r.Pager == nil && slices.ContainsFunc(r.Failed, func(t Task) bool { return t.Type == "vzdump" }) {
+	if r.Pager == nil && slices.ContainsFunc(r.Failed, func(t Task) bool { return pve.TaskType(t.Type) == pve.TaskBackup }) {
 		// It is not counted as a problem, because a later backup may have saved the guests. The alert BackupFailed checks that.
 		but = append(but, "a backup failed in the last 24 hours")
 	}
@@ -92,8 +92,8 @@ func (r *Report) taskSection() (s cluster.Section) {
 	if r.Locked != nil {
 		var locked []string
 		for _, g := range r.state.Guests {
-			if g.Lock != "" {
-				locked = append(locked, g.String()+": "+g.Lock)
+			if g.Lock.IsSet() {
+				locked = append(locked, g.String()+": "+string(g.Lock))
 			}
 		}
 		add("locked guests", strings.Join(locked, ", "))

@@ -125,7 +125,7 @@ func guestTable(s cluster.State, guests []cluster.GuestCondition, ha map[string]
 		}
 		var cpu, memory, uptime cell
 		disk := size(load.diskSize[id])
-		if g.Status == "running" && load.areCurrent(id, g.Condition) {
+		if g.IsOn() && load.areCurrent(id, g.Condition) {
 			cpu = load.cpuCell(id)
 			memory = amount(load.memory[id], load.memorySize[id])
 			uptime = lasted(load.uptime[id])

@@ -40,7 +40,7 @@ func TestAThirdNodeShowsAMigrationAndAsksOnlyDuringIt(t *testing.T) {
 	wantPage := func(lock string, requests int, texts ...string) {
 		t.Helper()
 		api.requests = 0
-		state := cluster.State{Reader: "pve3", Guests: []pve.Guest{{VMID: 100, Name: "<b>", Lock: lock}}}
+		state := cluster.State{Reader: "pve3", Guests: []pve.Guest{{VMID: 100, Name: "<b>", Lock: pve.GuestLock(lock)}}}
 		page := httptest.NewRecorder()
 		h.write(page, view{Migrations: reader.read(t.Context(), state, nil)})
 		for _, text := range texts {

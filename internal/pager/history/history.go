@@ -18,6 +18,7 @@ import (
 	"github.com/prometheus/common/model"
 
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -417,16 +418,16 @@ func (b *builder) tasks() {
 	for _, r := range failed {
 		node, kind := string(r.labels["node"]), string(r.labels["type"])
 		text := fmt.Sprintf("the task %s failed on %s", kind, node)
-		switch kind {
-		case "qmstart", "vzstart":
+		switch pve.TaskType(kind) {
+		case pve.TaskStartVM, pve.TaskStartContainer:
 			if guests := b.notStarted(r); guests != nil {
 				text = fmt.Sprintf("the start of %s failed on %s", human.ShortList(guests), node)
 			}
-		case "vzdump":
+		case pve.TaskBackup:
 			text = "a backup failed on " + node
 		case "replication":
 			text = "a replication from " + node + " failed"
-		case "hamigrate":
+		case pve.TaskHAMigrate:
 			continue // it only starts one of the next kind
 		case "migrate":
 			text = "a migration from " + node + " failed or was cancelled"

@@ -28,7 +28,7 @@ func Current(tasks []pve.Task, now time.Time) []pve.Task {
 	var running, ended []pve.Task
 	for _, t := range tasks {
 		switch {
-		case !pve.MigratesGuest(t.Type):
+		case !t.Type.MigratesGuest():
 		case t.Runs():
 			running = append(running, t)
 		case now.Sub(t.End()).Abs() < endedFor && !migratedAgain(t, tasks):
@@ -104,7 +104,7 @@ func (f *Follower) Read(ctx context.Context, tasks []pve.Task, c Cluster) []Prog
 }
 
 func guestOf(t pve.Task) pve.GuestID {
-	if t.Type == "vzmigrate" {
+	if t.Type == pve.TaskMigrateContainer {
 		return pve.GuestIDOfKind(pve.KindContainer, string(t.ID))
 	}
 	return pve.GuestIDOfKind(pve.KindVM, string(t.ID))

@@ -189,7 +189,7 @@ func (p *parser) finish(phase Phase) {
 
 // end takes the final status of the task.
 func (p *parser) end(status string) {
-	if pve.DidWork(status) {
+	if pve.ResultOf(status).Succeeded() {
 		p.finish(Done)
 	} else {
 		p.progress = p.progress.withoutNumbers(Failed, status)

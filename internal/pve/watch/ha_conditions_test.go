@@ -38,7 +38,7 @@ func agent2Stops(h *pve.HA)  { h.LRMs[1].Updated = haEpoch }
 func disarmedWithAgent3(mode string) func(*pve.HA) {
 	return func(h *pve.HA) {
 		h.Arming = pve.HADisarmed
-		h.LRMs[2].Mode = mode
+		h.LRMs[2].Mode = pve.LRMMode(mode)
 	}
 }
 

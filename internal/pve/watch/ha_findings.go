@@ -9,7 +9,7 @@ import (
 // find returns the conditions of a snapshot. While the manager does not work, only the time of that condition runs.
 func (c *haConditions) find(s haSnapshot) haFindings {
 	found := haFindings{}
-	needed := slices.ContainsFunc(s.h.Services, func(v pve.HAService) bool { return v.Requested == pve.HAServiceStarted })
+	needed := slices.ContainsFunc(s.h.Services, func(v pve.HAService) bool { return v.Requested == pve.HARequestStarted })
 	if needed && s.h.Master == "" {
 		for subject := range c.timers { // without the status of a master, only the return of a node can be seen
 			if c.holds(subject) && !c.agents[subject.Node].alive {
@@ -24,7 +24,7 @@ func (c *haConditions) find(s haSnapshot) haFindings {
 	}
 	lost := map[string]bool{}
 	for _, n := range s.h.Nodes {
-		lost[n.Name] = away(n.State)
+		lost[n.Name] = pve.IsLostForHA(n.State)
 		if n.State == pve.HANodeFence {
 			found[HASubject{Kind: HAFence, Node: n.Name}] = c.manager.alive
 		}
@@ -62,7 +62,7 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, v pve.HASer
 		found[failover] = runs
 		if s.disarmed {
 			// An LRM that was lost before the command keeps the mode "active". The manager recovers its services when HA is armed.
-			lostWhileArmed := tracked || s.lrms[v.Node].Mode == "active"
+			lostWhileArmed := tracked || s.lrms[v.Node].Mode == pve.LRMModeActive
 			found[HASubject{Kind: HADisarmed, ID: id}] = lostWhileArmed && managerWorks
 		}
 	case c.holds(failover), c.at.IsZero(): // it can be the rest of a failover
@@ -74,6 +74,6 @@ func (c *haConditions) findOfService(found haFindings, s haSnapshot, v pve.HASer
 
 // awaitsStart returns whether a service must run, and its start has not succeeded.
 func awaitsStart(v pve.HAService) bool {
-	starts := slices.Contains([]string{pve.HAServiceStarted, pve.HAServiceRelocate, pve.HAServiceError}, v.State)
-	return starts && v.Requested == pve.HAServiceStarted && !v.Running && !v.Confirmed
+	starts := slices.Contains([]pve.HAState{pve.HAServiceStarted, pve.HAServiceRelocate, pve.HAServiceError}, v.State)
+	return starts && v.Requested == pve.HARequestStarted && !v.Running && !v.Confirmed
 }

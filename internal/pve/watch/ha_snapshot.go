@@ -17,11 +17,6 @@ type haSnapshot struct {
 	disarmed bool
 }
 
-// away returns whether a node in this state is lost.
-func away(state string) bool {
-	return state == pve.HANodeUnknown || state == pve.HANodeFence || state == pve.HANodeGone
-}
-
 func (s haSnapshot) observeNodes() {
 	seen := map[string]bool{}
 	for _, now := range s.h.Nodes {
@@ -36,7 +31,7 @@ func (s haSnapshot) observeNodes() {
 			s.countFence(now.Name, n)
 		}
 		switch {
-		case !away(now.State):
+		case !pve.IsLostForHA(now.State):
 			n.lost = time.Time{}
 		case n.lost.IsZero():
 			n.lost = s.lostAt(now.Name, known)
@@ -119,30 +114,33 @@ func (s haSnapshot) lostBeforeDisarm(node string) bool {
 // needsFailover returns whether the manager must recover a service.
 func (s haSnapshot) needsFailover(now pve.HAService) bool {
 	n := s.nodes[now.Node]
-	if n == nil || !away(n.state) {
+	if n == nil || !pve.IsLostForHA(n.state) {
 		// A node can return before its service has a new one. The service then stays there.
-		return now.State == pve.HAServiceFence || now.State == pve.HAServiceRecovery
+		return now.State.Phase() == pve.HAFailingOver
 	}
 	return s.mustBeRecovered(now)
 }
 
 // mustBeRecovered returns whether a service on a lost node needs another one.
 func (s haSnapshot) mustBeRecovered(now pve.HAService) bool {
-	wanted := now.Requested != "stopped" && now.Requested != "disabled"
+	wanted := !now.Requested.KeepsOff()
 	return (mayRun(now.State) || now.State == pve.HAServiceFreeze && wanted) && !s.restarting(now)
 }
 
 // mayRun returns whether a service in this state is managed and may run on its node.
-func mayRun(state string) bool {
-	notRunning := []string{"", pve.HAServiceStopped, pve.HAServiceError, pve.HAServiceFreeze, "request_start", "request_start_balance"}
-	return !slices.Contains(notRunning, state)
+func mayRun(state pve.HAState) bool {
+	switch state.Phase() {
+	case pve.HAUnmanaged, pve.HAOff, pve.HAStarting, pve.HAHalted:
+		return false
+	}
+	return true
 }
 
 // restarting returns whether a service is frozen because its node or LRM restarts. In all other cases, a frozen service on a
 // lost node is left over from a command that the node did not carry out, and nothing recovers it.
 func (s haSnapshot) restarting(now pve.HAService) bool {
 	mode := s.lrms[now.Node].Mode
-	return now.State == pve.HAServiceFreeze && (mode == "restart" || mode == "shutdown" || s.isBack(now.Node))
+	return now.State == pve.HAServiceFreeze && (mode == pve.LRMModeRestart || mode == pve.LRMModeShutdown || s.isBack(now.Node))
 }
 
 // isBack returns whether the LRM of a lost node writes its status again. A manager that does not work has not noticed that.
@@ -174,7 +172,7 @@ func (s haSnapshot) newFailover(before *haFailover, now pve.HAService) *haFailov
 func (s haSnapshot) missedFailover(v *haService, now pve.HAService) *haFailover {
 	n := s.nodes[v.node]
 	switch {
-	case n == nil, !away(n.state), now.Node == v.node, now.Node == "",
+	case n == nil, !pve.IsLostForHA(n.state), now.Node == v.node, now.Node == "",
 		now.State != pve.HAServiceStarted,
 		!mayRun(v.state) && v.state != pve.HAServiceFreeze, v.target == now.Node,
 		s.wasDisarmed && v.state == pve.HAServiceStarted, // a user may have moved it, which the manager notices only now
@@ -224,7 +222,7 @@ func (s haSnapshot) observeFailover(v *haService, now pve.HAService) {
 	case moved && now.State == pve.HAServiceStarted && (now.Running || now.Confirmed):
 		s.countFailover(f, now)
 		v.failover = nil
-	case now.State == pve.HAServiceStopped, moved && now.State == "request_stop":
+	case now.State == pve.HAServiceStopped, moved && now.State == pve.HAServiceRequestStop:
 		v.failover = nil // a user has stopped it
 	case limit > 0 && !f.partly && s.h.At.Sub(f.since) > limit:
 		s.countFailure(f)
@@ -238,12 +236,12 @@ func (s haSnapshot) notNeeded(v *haService, now pve.HAService) bool {
 	switch {
 	case moved && f.phase < haFencing && v.target == now.Node:
 		return true // the node has finished the migration before the loss
-	case n != nil && away(n.state):
+	case n != nil && pve.IsLostForHA(n.state):
 		return s.restarting(now)
 	case moved:
 		return f.phase < haFencing
 	}
-	return now.State != pve.HAServiceFence && now.State != pve.HAServiceRecovery
+	return now.State.Phase() != pve.HAFailingOver
 }
 
 func (s haSnapshot) countFence(node string, n *haNode) {

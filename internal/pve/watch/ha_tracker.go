@@ -58,9 +58,10 @@ type haNode struct {
 }
 
 type haService struct {
-	node, state, target string
-	errored             bool        // the error has counted, or is older than the tracker
-	failover            *haFailover // nil if there is none
+	node, target string
+	state        pve.HAState
+	errored      bool        // the error has counted, or is older than the tracker
+	failover     *haFailover // nil if there is none
 }
 
 type haFailover struct {

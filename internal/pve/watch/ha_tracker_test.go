@@ -41,7 +41,7 @@ func (s *haStory) see(d time.Duration, change func(*pve.HA)) *haStory {
 	h.At = h.At.Add(d)
 	h.Updated = h.At
 	for i := range h.LRMs {
-		if !away(h.Nodes[i].State) {
+		if !pve.IsLostForHA(h.Nodes[i].State) {
 			h.LRMs[i].Updated = h.At
 		}
 	}
@@ -64,7 +64,7 @@ func (s *haStory) hold(d time.Duration) *haStory {
 func node3(state string) func(*pve.HA) { return func(h *pve.HA) { h.Nodes[2].State = state } }
 func guest(state, node string) func(*pve.HA) {
 	return func(h *pve.HA) {
-		h.Services[0].State, h.Services[0].Node = state, node
+		h.Services[0].State, h.Services[0].Node = pve.HAState(state), node
 		h.Services[0].Running, h.Services[0].Confirmed, h.Services[0].Target = false, false, ""
 	}
 }
@@ -342,7 +342,7 @@ func FuzzHATrackerNeverCountsBackwards(f *testing.F) {
 			case 0:
 				h.Nodes[i%3].State = nodes[v%len(nodes)]
 			case 1, 2:
-				h.Services[0].State = states[v%len(states)]
+				h.Services[0].State = pve.HAState(states[v%len(states)])
 			case 3:
 				h.Services[0].Node = names[v%len(names)]
 			case 4:
@@ -350,7 +350,7 @@ func FuzzHATrackerNeverCountsBackwards(f *testing.F) {
 			case 5:
 				h.Quorate, h.Arming = v%4 != 0, []string{pve.HAArmed, pve.HADisarmed}[v%2]
 			case 6:
-				h.Services[0].Target, h.LRMs[i%3].Mode = names[v%len(names)], []string{"active", "restart"}[v%2]
+				h.Services[0].Target, h.LRMs[i%3].Mode = names[v%len(names)], []pve.LRMMode{"active", "restart"}[v%2]
 			}
 			h.At = h.At.Add(time.Duration(v*v) * time.Second)
 			h.Updated = h.At.Add(-time.Duration(v) * time.Second)

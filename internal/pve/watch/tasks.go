@@ -18,7 +18,7 @@ import (
 type NodeTask struct {
 	UPID   string
 	Node   string
-	Type   string // qmigrate, vzdump, …
+	Type   pve.TaskType
 	ID     string // of the guest, or ""
 	Start  time.Time
 	End    time.Time // zero while it runs
@@ -26,13 +26,18 @@ type NodeTask struct {
 }
 
 // OK returns whether the task was successful. Warnings are no failure.
-func (t NodeTask) OK() bool { return pve.DidWork(t.Status) }
+func (t NodeTask) OK() bool { return pve.ResultOf(t.Status).Succeeded() }
+
+// ofGuest returns a task that has ended as one of its guest.
+func (t NodeTask) ofGuest() pve.GuestTask {
+	return pve.GuestTask{Type: t.Type, Result: pve.ResultOf(t.Status), Start: t.Start, End: t.End}
+}
 
 // ParseTasks reads a task list of /var/log/pve/tasks: the files index and index.1 with lines "UPID ENDTIME STATUS", or the file
-// active with lines "UPID SAVED [ENDTIME STATUS]". It skips incomplete lines.
+// active with lines "UPID SAVED [ENDTIME STATUS]". It skips incomplete lines. A task that is kept does not keep text in memory.
 func ParseTasks(text string) (tasks []NodeTask) {
 	for line := range strings.Lines(text) {
-		line, complete := strings.CutSuffix(line, "\n")
+		line, complete := strings.CutSuffix(strings.Clone(line), "\n")
 		upid, rest, _ := strings.Cut(line, " ")
 		id, err := pve.ParseUPID(upid)
 		if err != nil || !complete {
@@ -82,7 +87,7 @@ const TaskDir = "/" + taskFolder
 // A TaskList reads the tasks of a node, and parses the files only if one has changed. It is not safe for concurrent use.
 type TaskList struct {
 	texts taskTexts
-	tasks []NodeTask // in texts
+	tasks []NodeTask // of texts
 }
 
 // taskTexts has the files active, index and index.1.

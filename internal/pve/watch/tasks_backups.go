@@ -43,8 +43,8 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 		if _, repeated := read[t.UPID]; repeated || t.End.IsZero() {
 			continue
 		}
-		switch t.Type {
-		case "vzdump":
+		switch t.Type.Effect() {
+		case pve.BacksUp:
 			run, known := w.backups[t.UPID]
 			if !known {
 				log, err := w.files.backupLog(t)
@@ -58,7 +58,7 @@ func (w *TaskWatch) addBackups(c *TaskCounts, tasks []NodeTask) error {
 			}
 			read[t.UPID] = run
 			runs = append(runs, run)
-		case "qmdestroy", "qmcreate", "vzdestroy", "vzcreate":
+		case pve.Destroys, pve.Creates:
 			if t.OK() {
 				c.Replaced[guestOfTask(t).Label()] = t.End
 			}
@@ -118,22 +118,16 @@ func (f TaskFiles) backupLog(t NodeTask) (string, error) {
 // longestBackupLine allows for a command line with thousands of VMIDs.
 const longestBackupLine = 128 << 10
 
-// savedAt returns the time of the backups of a task. A task that was killed, for example by a power failure, gets its end only when
-// Proxmox VE notices this, which can be weeks later (active_workers in PVE::RESTEnvironment).
+// savedAt returns the time of the backups of a task. The end of a task that was killed can be weeks later.
 func savedAt(t NodeTask) time.Time {
-	if t.Status == "unexpected status" {
+	if pve.ResultOf(t.Status) == pve.TaskKilled {
 		return t.Start
 	}
 	return t.End
 }
 
-// guestOfTask returns the ID of the guest of a task.
-func guestOfTask(t NodeTask) pve.GuestID {
-	if strings.HasPrefix(t.Type, "vz") {
-		return pve.GuestIDOfKind(pve.KindContainer, t.ID)
-	}
-	return pve.GuestIDOfKind(pve.KindVM, t.ID)
-}
+// guestOfTask returns the ID of the guest of a task whose type has a GuestKind.
+func guestOfTask(t NodeTask) pve.GuestID { return pve.GuestIDOfKind(t.Type.GuestKind(), t.ID) }
 
 // addBackup adds the guests that a backup task has saved.
 func (c *TaskCounts) addBackup(t NodeTask, log string) {

@@ -1,7 +1,6 @@
 package watch
 
 import (
-	"maps"
 	"strconv"
 	"time"
 
@@ -17,21 +16,22 @@ type shutdown struct {
 
 // addGuests notes the last start and stop of each guest. final is false if the log of a backup must be read again.
 func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) (final bool) {
-	guests := map[pve.GuestID]pve.GuestTasks{}
+	guests := map[pve.GuestID][]pve.GuestTask{}
 	var backups []NodeTask
 	for _, t := range tasks {
 		switch {
-		case t.Type == "vzdump":
+		case t.Type == pve.TaskBackup:
 			backups = append(backups, t)
-		case t.ID != "" && !t.End.IsZero():
+		case t.Type.GuestKind() != "" && t.ID != "" && !t.End.IsZero():
 			id := guestOfTask(t)
-			guests[id] = guests[id].Add(pve.GuestTask{Type: t.Type, Start: t.Start, End: t.End}, t.OK())
+			guests[id] = append(guests[id], t.ofGuest())
 		}
 	}
+
 	known := map[shutdown]bool{}
 	final = true
-	for guest, all := range guests {
-		id := guest.Label()
+	for guest, own := range guests {
+		all := pve.StartsAndStops(own)
 		if guest.Kind == pve.KindVM {
 			made, certain := w.shutDownByBackup(strconv.Itoa(guest.VMID), all, backups, known)
 			if made {
@@ -39,18 +39,47 @@ func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) (
 			}
 			final = final && certain
 		}
-		started, stopped := all.Last()
-		if started.After(c.Started[id]) {
-			c.Started[id] = started
-		}
-		if stopped.After(c.Stopped[id]) {
-			c.Stopped[id] = stopped
-		}
+		c.addLastTasks(guest.Label(), all)
+		c.forgetDestroyed(guest.Label(), own)
 	}
 	w.shutdowns = known
+
+	// The guests that the last shutdown of the node has stopped must run again. That does not hold for the old copy of a guest.
 	began := shutdownStart(tasks, boot)
-	maps.DeleteFunc(c.Stopped, func(_ string, at time.Time) bool { return !at.Before(began) && !at.After(boot) })
+	for id, at := range c.Stopped {
+		if !at.Before(began) && !at.After(boot) && !c.LastStop[id].Type.MigratesGuest() {
+			delete(c.Stopped, id)
+			delete(c.LastStop, id)
+		}
+	}
+
 	return final
+}
+
+// addLastTasks notes the last start and stop of a guest, unless later ones are known from before the lists have rotated.
+func (c *TaskCounts) addLastTasks(id string, all pve.GuestTasks) {
+	for _, t := range all {
+		switch {
+		case t.Stops() && !t.End.Before(c.Stopped[id]):
+			c.Stopped[id] = t.End
+			c.LastStop[id] = t
+		case t.IsRefusedAfter(c.LastStop[id]) && c.Stopped[id].After(c.Started[id]):
+		case t.Starts() && t.End.After(c.Started[id]):
+			c.Started[id] = t.End
+		}
+	}
+}
+
+// forgetDestroyed removes the starts and stops of a guest that no longer exists.
+func (c *TaskCounts) forgetDestroyed(id string, tasks []pve.GuestTask) {
+	for _, t := range tasks {
+		isLast := !t.End.Before(c.Started[id]) && !t.End.Before(c.Stopped[id])
+		if t.Type.Effect() == pve.Destroys && t.Result.Succeeded() && isLast {
+			delete(c.Started, id)
+			delete(c.Stopped, id)
+			delete(c.LastStop, id)
+		}
+	}
 }
 
 // shutdownTime is longer than the shutdown of all guests of a node takes.

@@ -16,14 +16,14 @@ type FailedStart struct {
 func (w *TaskWatch) addFailedStarts(c *TaskCounts, tasks []NodeTask) {
 	before := c.FailedStarts
 	c.FailedStarts = map[string]FailedStart{}
-	isLast := func(id string, end time.Time) bool { return !end.Before(c.Started[id]) && !end.Before(c.Stopped[id]) }
+	isLast := func(id string, end time.Time) bool { return end.Equal(c.Started[id]) && !end.Before(c.Stopped[id]) }
 	for id, f := range before {
 		if isLast(id, f.End) {
 			c.FailedStarts[id] = f
 		}
 	}
 	for _, t := range tasks {
-		if !pve.IsFailedStart(t.Type, t.Status) {
+		if !t.ofGuest().IsFailedStart() {
 			continue
 		}
 		id := guestOfTask(t).Label()

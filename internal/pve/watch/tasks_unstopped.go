@@ -32,9 +32,9 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
 	c.Restarted = map[string]time.Time{}
 	for _, t := range inOrder(ended) {
 		switch {
-		case t.Type == "stopall" && t.Start.Before(boot):
+		case t.Type == pve.TaskStopAll && t.Start.Before(boot):
 			shutDown = t.End
-		case pve.StartsGuest(t.Type), t.OK() && (pve.StopsGuest(t.Type) || pve.MigratesGuest(t.Type)):
+		case t.ofGuest().Starts(), t.ofGuest().Stops():
 			id := guestOfTask(t).Label()
 			if before := last[id]; isGoodStart(before) && isGoodStart(t) && before.End.After(boot) {
 				c.Restarted[id] = t.End
@@ -49,13 +49,13 @@ func (c *TaskCounts) addUnstopped(tasks []NodeTask, boot time.Time) {
 	c.StoppedBeforeBoot = nil
 	var backups []NodeTask
 	for _, t := range tasks {
-		if t.Type == "vzdump" {
+		if t.Type == pve.TaskBackup {
 			backups = append(backups, t)
 		}
 	}
 	for id, t := range last {
 		started := c.Started[id]
-		ran := pve.StartsGuest(t.Type) && t.OK() || started.After(t.End) // a backup starts a VM without a task
+		ran := t.Type.StartsGuest() && t.OK() || started.After(t.End) // a backup starts a VM without a task
 		if ran && started.After(shutDown) && started.Before(boot) {
 			c.Interrupted = append(c.Interrupted, id)
 		}
@@ -73,12 +73,12 @@ func inOrder(tasks map[string]NodeTask) []NodeTask {
 	})
 }
 
-func isGoodStart(t NodeTask) bool { return (t.Type == "qmstart" || t.Type == "vzstart") && t.OK() }
+func isGoodStart(t NodeTask) bool { return t.Type.Effect() == pve.Starts && t.OK() }
 
 // leavesOff reports whether a guest is certainly off after a task. A rollback, a restore and a backup can start it without a task.
 func leavesOff(t NodeTask, backups []NodeTask) bool {
 	duringBackup := slices.ContainsFunc(backups, func(b NodeTask) bool {
 		return !b.Start.After(t.Start) && (b.End.IsZero() || !b.End.Before(t.Start))
 	})
-	return slices.Contains([]string{"qmstop", "qmshutdown", "vzstop", "vzshutdown"}, t.Type) && !duringBackup
+	return t.Type.PowersOff() && t.OK() && !duringBackup
 }

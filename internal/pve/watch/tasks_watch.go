@@ -28,7 +28,10 @@ type TaskCounts struct {
 
 	// Ends of the last tasks that started or stopped a guest, by its ID such as qemu/100. Stops of the node's last shutdown are
 	// left out: guests that start at boot run again after it. A start can have failed. A start follows the shutdown of a backup.
+	// A migration stops the guest on this node. See pve.GuestTask.Stops.
 	Started, Stopped map[string]time.Time
+	// LastStop has the task of each time in Stopped.
+	LastStop map[string]pve.GuestTask
 
 	Backups map[string]Backups        // by the same IDs
 	Stored  map[StoredGuest]time.Time // end of the last task that saved the guest there
@@ -65,7 +68,9 @@ const failedMigrationsFor = time.Hour
 const replicationType = "replication"
 
 // taskTypes are the types in TaskCounts.Total: backups, starts of guests (also by the LRM), HA requests, and replication runs.
-var taskTypes = []string{"vzdump", "qmstart", "vzstart", "hastart", "hastop", "hamigrate", replicationType}
+var taskTypes = []pve.TaskType{
+	pve.TaskBackup, pve.TaskStartVM, pve.TaskStartContainer, pve.TaskHAStart, pve.TaskHAStop, pve.TaskHAMigrate, replicationType,
+}
 
 // taskEvery is the time between two reads in the background.
 const taskEvery = 30 * time.Second
@@ -99,10 +104,10 @@ func NewTaskWatch(node string, files TaskFiles, now func() time.Time, stats *sou
 	c := TaskCounts{
 		Node: node, Total: map[string]uint64{}, Failed: map[string]uint64{}, Started: map[string]time.Time{}, Stopped: map[string]time.Time{},
 		Backups: map[string]Backups{}, Stored: map[StoredGuest]time.Time{}, NotMoved: map[string]time.Time{},
-		FailedMigrations: map[string]time.Time{},
+		FailedMigrations: map[string]time.Time{}, LastStop: map[string]pve.GuestTask{},
 	}
 	for _, kind := range taskTypes {
-		c.Total[kind], c.Failed[kind] = 0, 0
+		c.Total[string(kind)], c.Failed[string(kind)] = 0, 0
 	}
 	w.last.Store(&c)
 	return w
@@ -164,6 +169,7 @@ const bootAccuracy = 100 * time.Millisecond
 // evaluate adds what follows from the tasks and the boot, whatever the time is. final is false if a log must be read again.
 func (w *TaskWatch) evaluate(c *TaskCounts, tasks []NodeTask, boot time.Time) (final bool, err error) {
 	c.Started, c.Stopped = maps.Clone(c.Started), maps.Clone(c.Stopped)
+	c.LastStop = maps.Clone(c.LastStop)
 	c.Backups, c.Stored = maps.Clone(c.Backups), maps.Clone(c.Stored)
 	final = w.addGuests(c, tasks, boot)
 	w.addFailedStarts(c, tasks)
@@ -173,7 +179,7 @@ func (w *TaskWatch) evaluate(c *TaskCounts, tasks []NodeTask, boot time.Time) (f
 }
 
 func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
-	if t.Type == "qmigrate" || t.Type == "vzmigrate" { // not hamigrate, which only starts one of them
+	if t.Type.MigratesGuest() { // not hamigrate, which only starts one of them
 		c.Migrations++
 		if !t.OK() {
 			c.MigrationsFail++
@@ -193,7 +199,7 @@ func (w *TaskWatch) count(c *TaskCounts, t NodeTask) {
 		}
 	}
 	if slices.Contains(taskTypes, t.Type) {
-		c.add(t.Type, t.OK())
+		c.add(string(t.Type), t.OK())
 	}
 }
 

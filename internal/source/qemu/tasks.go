@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/pve/watch"
 )
 
@@ -68,7 +69,7 @@ func (l *TaskLog) Read() (running map[int]time.Time, ended []Task, err error) {
 // migrated returns the VM that a task migrates.
 func migrated(t watch.NodeTask) (vmid int, ok bool) {
 	vmid, err := strconv.Atoi(t.ID)
-	return vmid, err == nil && t.Type == "qmigrate"
+	return vmid, err == nil && t.Type == pve.TaskMigrateVM
 }
 
 func newTask(vmid int, ok bool, log string) Task {

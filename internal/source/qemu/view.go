@@ -74,8 +74,11 @@ type View struct {
 	LongestPause map[int]time.Duration
 }
 
-// haltedStates are the statuses of QEMU in which a guest stays stopped until it is resumed or restarted.
-var haltedStates = []string{"io-error", "internal-error", "guest-panicked", "watchdog", statePaused, "suspended"}
+// isHalted reports whether a guest that has run stays stopped in this status of QEMU until it is resumed or restarted.
+func isHalted(status string) bool {
+	activity := pve.GuestStatus(status).Activity()
+	return activity == pve.Paused || activity == pve.Faulted
+}
 
 // maxSampleAge is the age up to which the numbers of a sample are shown.
 const maxSampleAge = 5 * time.Second
@@ -102,7 +105,7 @@ func (t *Tracker) View(at time.Time) View {
 			v.Silent[id] = 0
 			continue
 		}
-		if slices.Contains(haltedStates, p.last.VMState) {
+		if isHalted(p.last.VMState) {
 			v.Halted[id] = p.last.VMState
 		}
 		if p.last.VMState == stateInmigrate {

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -186,7 +187,7 @@ func (v viewpoint) resources() (all []pve.Resource) {
 			row.Status = "stopped"
 			row.Uptime = known(0)
 			if home == g.node && v.knowsRunning(g) {
-				row.Status = "running"
+				row.Status = v.qemuStatus(g)
 				row.Uptime = v.uptime(g.node, g.startedAt)
 			}
 		}
@@ -201,6 +202,19 @@ func (v viewpoint) knowsRunning(g *guest) bool {
 		return g.running
 	}
 	return g.reported
+}
+
+// qemuStatus returns the last status that this node has of a guest with a process. pvestatd sends that of QEMU.
+func (v viewpoint) qemuStatus(g *guest) string {
+	halted := g.reportedHalt
+	if g.node == v.self || v.sharesIsland(g.node) {
+		halted = g.halted
+	}
+	if halted == pausedByMigration {
+		return "paused"
+	}
+
+	return cmp.Or(halted, "running")
 }
 
 // uptime returns the time since start in the last status of a node.

@@ -56,7 +56,7 @@ func (v viewpoint) haStatus() pve.HA {
 	}
 	h := pve.HA{At: v.clock(v.now), Quorate: v.quorate(), Arming: pve.HAStandby}
 	for _, n := range v.members() {
-		lrm := pve.HALRM{Node: n.name, State: "wait_for_agent_lock", Mode: n.lrmMode, Updated: v.clock(n.lrmWroteAt)}
+		lrm := pve.HALRM{Node: n.name, State: "wait_for_agent_lock", Mode: pve.LRMMode(n.lrmMode), Updated: v.clock(n.lrmWroteAt)}
 		if n.lrmLock {
 			lrm.State = "active"
 		}
@@ -64,7 +64,7 @@ func (v viewpoint) haStatus() pve.HA {
 	}
 	if v.master == nil || v.has(noMaster) { // the manager has no status file
 		for _, g := range where(v.guests, func(g *guest) bool { return g.ha }) {
-			h.Services = append(h.Services, pve.HAService{SID: g.haID, Requested: g.haRequested})
+			h.Services = append(h.Services, pve.HAService{SID: g.haID, Requested: pve.HARequest(g.haRequested)})
 		}
 		return h
 	}
@@ -85,7 +85,7 @@ func (v viewpoint) haStatus() pve.HA {
 		if !g.ha {
 			continue
 		}
-		s := pve.HAService{SID: g.haID, Known: true, State: g.haState, Node: g.node.name, Requested: g.haRequested, FailedNodes: g.failedNodes}
+		s := pve.HAService{SID: g.haID, Known: true, State: pve.HAState(g.haState), Node: g.node.name, Requested: pve.HARequest(g.haRequested), FailedNodes: g.failedNodes}
 		s.Running = g.haState == "started" && g.reported
 		if g.haTarget != nil {
 			s.Target = g.haTarget.name

@@ -145,17 +145,18 @@ type guest struct {
 }
 
 type guestState struct {
-	node      *node
-	wanted    bool // nobody has asked for it to be off
-	excused   bool // it is off for a while because of normal work
-	running   bool
-	reported  bool // running, in the last status of its node
-	startedAt time.Duration
-	halted    string // status of a QEMU process that does not run the guest
-	haltedAt  time.Duration
-	lock      string
-	broken    bool // each start fails
-	waits     bool // for its start after the boot of its node
+	node         *node
+	wanted       bool // nobody has asked for it to be off
+	excused      bool // it is off for a while because of normal work
+	running      bool
+	reported     bool // running, in the last status of its node
+	startedAt    time.Duration
+	halted       string // status of a QEMU process that does not run the guest
+	haltedAt     time.Duration
+	reportedHalt string // halted, when its node last sent its status
+	lock         string
+	broken       bool // each start fails
+	waits        bool // for its start after the boot of its node
 
 	haState     string
 	haRequested string
@@ -402,6 +403,7 @@ func (w *world) stepNode(n *node) {
 	for _, g := range w.guests {
 		if g.node == n && n.inRing && n.reachable() {
 			g.reported = g.running
+			g.reportedHalt = g.halted
 		}
 		if g.node == n && !n.planned && g.haState == "freeze" && !g.busy && g.lock == "" { // a reboot is over, and HA does not start it
 			g.excused = false

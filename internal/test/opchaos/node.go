@@ -202,7 +202,7 @@ func (w *world) tickNode(n *node) {
 		n.reportedAt = w.now
 		for _, g := range w.guests {
 			if g.node == n {
-				g.reported = g.status()
+				g.reported = g.qemuStatus()
 			}
 		}
 	}

@@ -40,6 +40,7 @@ type Cluster struct {
 	failing         map[string]bool       // services whose start fails, by sid
 	deaf            map[int]bool          // guests of IgnoreShutdown
 	slow            map[int]time.Duration // guests of ShutDownAfter
+	powerCuts       []int                 // paused VMs that a shutdown has stopped
 	tasks           []*task               // oldest first
 	held            map[string]bool       // types of tasks that do not end by themselves
 	nextPID         int

@@ -66,7 +66,7 @@ func (c *Cluster) sampleNode(n *node) {
 	s := &sample{at: c.now, node: n.numbers(), guests: map[int]obj{}, spaces: map[string]space{}}
 	for _, g := range n.view().guests {
 		if g.node == n {
-			status := choose(c.runsOn(g, n), "running", "stopped")
+			status := c.qemuStatus(g, n)
 			s.guests[g.vmid] = with(obj{"name": g.name(), "status": status, "maxcpu": g.cores(), "maxmem": g.maxMem(), "maxdisk": g.disk}, c.usage(g))
 		}
 	}

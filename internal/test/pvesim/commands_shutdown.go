@@ -81,37 +81,14 @@ func (c *Cluster) WakeOnLAN(i int) { c.update(func() { c.node(i).wakes = true })
 // ShutDownAfter makes a guest need this time to shut down.
 func (c *Cluster) ShutDownAfter(vmid int, d time.Duration) { c.update(func() { c.slow[vmid] = d }) }
 
-// StartForBackup starts a paused QEMU for a VM that is off, and locks it, as vzdump does (PVE::VZDump::QemuServer).
-func (c *Cluster) StartForBackup(vmid int) {
-	c.update(func() {
-		g := c.guest(vmid)
-		c.startProcess(g)
-		c.running[vmid].paused = true
-		g.change("lock", "backup")
-	})
-}
-
-// qemuState is the state of a guest as QEMU reports it.
-func (q *call) qemuState(g *guestConf) string {
-	if !q.c.runsOn(g, q.n) {
-		return "stopped"
-	}
-	return choose(q.c.running[g.vmid].paused, "prelaunch", "running")
-}
-
 // guestMonitor knows only the power button; other commands print nothing. A VM that reacts to it does so without a task.
 func guestMonitor(q *call) any {
 	g := q.findGuest()
 	if q.str("command") != "system_powerdown" {
 		return ""
 	}
-	if _, slow := q.c.slow[g.vmid]; q.c.runsOn(g, q.n) && !slow && !q.c.deaf[g.vmid] {
-		p := q.c.running[g.vmid]
-		q.c.later(4*time.Second, func() {
-			if q.c.running[g.vmid] == p {
-				delete(q.c.running, g.vmid)
-			}
-		})
+	if _, slow := q.c.slow[g.vmid]; q.c.runsOn(g, q.n) && !slow && !q.c.deaf[g.vmid] && !q.c.isHalted(g) {
+		q.c.endLater(g, 4*time.Second)
 	}
 	return ""
 }

@@ -48,8 +48,8 @@ type process struct {
 	node    *node
 	pid     int
 	started time.Time
-	real    bool // SetGuestProcess: it is not simulated
-	paused  bool // StartForBackup
+	real    bool   // SetGuestProcess: it is not simulated
+	halted  string // the status of QEMU, unless it is running
 }
 
 func (g *guestConf) typ() string        { return choose(g.lxc, "lxc", "qemu") }
@@ -213,7 +213,7 @@ func guestCalls() map[string]handler {
 	const vm = "/nodes/{node}/qemu/{vmid}"
 	all := map[string]handler{
 		"GET " + vm + "/migrate": migrateCheck, "POST /nodes/{node}/qemu": guestCreate, "DELETE " + vm: guestDelete, "PUT " + vm + "/config": guestConfigure,
-		"PUT " + vm + "/resize": guestResize, "POST " + vm + "/status/stop": guestStop, "GET /cluster/nextid": nextID,
+		"PUT " + vm + "/resize": guestResize, "POST " + vm + "/status/stop": guestStop, "POST " + vm + "/status/resume": guestResume, "GET /cluster/nextid": nextID,
 		"POST /nodes/{node}/startall": guestsStart, "POST " + vm + "/monitor": guestMonitor,
 	}
 	for _, typ := range []string{"qemu", "lxc"} {
@@ -284,7 +284,7 @@ func guestCurrent(q *call) any {
 	if r := q.view().find(haResources, g.sid()); r != nil {
 		ha = obj{"managed": 1, "state": r.set["state"]}
 	}
-	return with(row, obj{"ha": ha, "qmpstatus": q.qemuState(g)})
+	return with(row, obj{"ha": ha, "qmpstatus": q.c.qemuStatus(g, q.n)})
 }
 
 func nextID(q *call) any {
@@ -320,7 +320,8 @@ func guestStop(q *call) any {
 // IgnoreShutdown makes a guest not react to a request to shut down.
 func (c *Cluster) IgnoreShutdown(vmid int) { c.update(func() { c.deaf[vmid] = true }) }
 
-// guestShutdown waits for the guest. With forceStop, it stops a guest that does not react. A lock ends the task at once.
+// guestShutdown waits for the guest. With forceStop, it stops a guest that does not react, and a paused VM at once. Without it,
+// a slow guest goes off after the task has failed. A lock ends the task at once.
 func guestShutdown(q *call) any {
 	g, limit := q.findGuest(), time.Duration(q.num("timeout", 60))*time.Second
 	invalidIf(q.flag("skiplock") && q.id.name() != rootUser, "skiplock", "Only root may use this option.")
@@ -328,9 +329,15 @@ func guestShutdown(q *call) any {
 	if !slow {
 		needs = 4 * time.Second
 	}
+	paused := q.c.isPaused(g, q.n)
+	refuseIf(paused && !q.flag("forceStop"), 500, "VM is paused - cannot shutdown")
 	lasts := min(limit, needs)
-	deaf := q.c.deaf[g.vmid] || slow && needs > limit
-	if deaf {
+	deaf := q.c.deaf[g.vmid] || q.c.isHalted(g)
+	late := deaf || needs > limit && slow
+	switch {
+	case paused:
+		lasts = time.Second
+	case late:
 		lasts = limit + time.Second
 	}
 	locked := g.conf["lock"] != "" && !q.flag("skiplock")
@@ -345,10 +352,28 @@ func guestShutdown(q *call) any {
 		if locked {
 			g.refuseLocked()
 		}
-		refuseIf(deaf && !q.flag("forceStop"), 500, "VM quit/powerdown failed - got timeout")
+		if late && !q.flag("forceStop") {
+			if !deaf {
+				q.c.endLater(g, needs-lasts)
+			}
+			refuseIf(true, 500, "%s", choose(g.lxc, "container did not stop", "VM quit/powerdown failed - got timeout"))
+		}
+		if paused {
+			q.c.powerCuts = append(q.c.powerCuts, g.vmid)
+		}
 		delete(q.c.running, g.vmid)
 	})
 	return t.upid()
+}
+
+// endLater ends the present process of a guest after some time, without a task.
+func (c *Cluster) endLater(g *guestConf, after time.Duration) {
+	p := c.running[g.vmid]
+	c.later(after, func() {
+		if c.running[g.vmid] == p {
+			delete(c.running, g.vmid)
+		}
+	})
 }
 
 // guestsStart starts guests of a node with a task for each. A guest that does not start is no failure of this task.

@@ -1,0 +1,119 @@
+package pve
+
+import "fmt"
+
+// A GuestLock is the lock in the configuration of a guest, or "". A locked guest cannot be migrated or backed up.
+type GuestLock string
+
+// A lockHolder is what sets a lock, and removes it again.
+type lockHolder int
+
+const (
+	unknownHolder   lockHolder = iota
+	heldByTask                 // a task that works on the guest
+	heldByCreation             // the task that creates the guest
+	heldByBackup               // the task vzdump
+	heldByMigration            // its task; after a migration to another cluster, the lock stays on the old copy
+	heldByCommand              // pct, which runs without a task
+	heldUntilStart             // the guest is hibernated
+)
+
+// A lockRow says what a lock means.
+type lockRow struct {
+	holder lockHolder
+	// advice says what to do if no task holds the lock. Its arguments are the program of the guest, its VMID and its node.
+	advice string
+}
+
+const (
+	unlockCommand    = "`%[1]s unlock %[2]d` on %[3]s"
+	adviceUnlock     = "remove the lock with " + unlockCommand
+	adviceIncomplete = "the guest can be incomplete: check its disks before you run " + unlockCommand
+)
+
+// guestLocks has the values of the option "lock" in qemu-server, src/PVE/QemuServer.pm, and in pve-container, src/PVE/LXC/Config.pm.
+// qemu-server also writes restore there, and destroyed and import in src/PVE/API2/Qemu.pm.
+var guestLocks = map[GuestLock]lockRow{
+	"backup":          {heldByBackup, adviceUnlock},
+	"snapshot":        {heldByTask, adviceUnlock + ", and delete the unfinished snapshot"},
+	"snapshot-delete": {heldByTask, adviceUnlock + ", and delete the snapshot again"},
+	"rollback":        {heldByTask, "its disks can be from different times: run " + unlockCommand + ", and repeat the rollback"},
+	"disk":            {heldByTask, adviceUnlock},
+	"suspending":      {heldByTask, adviceUnlock},
+	"destroyed":       {heldByTask, "its removal is not complete: run " + unlockCommand + ", and remove it again"},
+
+	"create":  {heldByCreation, adviceIncomplete},
+	"clone":   {heldByTask, adviceIncomplete},
+	"import":  {heldByTask, adviceIncomplete},
+	"restore": {heldByTask, adviceIncomplete},
+
+	"migrate": {heldByMigration, "it can have moved to another node or cluster, and must not run twice: " +
+		"read the log of its last migration on %[3]s before you remove the lock"},
+
+	"mounted": {heldByCommand, "its file system is mounted on the node: end that with `%[1]s unmount %[2]d` on %[3]s"},
+	"fstrim":  {heldByCommand, "wait for the end of `%[1]s fstrim`, or, if it does not run, " + adviceUnlock},
+
+	"suspended": {heldUntilStart, "it is hibernated: start it with `%[1]s start %[2]d` on %[3]s"},
+}
+
+// IsSet reports whether there is a lock.
+func (l GuestLock) IsSet() bool { return l != "" }
+
+// IsOfBackup reports whether a backup has set the lock.
+func (l GuestLock) IsOfBackup() bool { return guestLocks[l].holder == heldByBackup }
+
+// IsOfCreation reports whether the task that creates the guest has set the lock.
+func (l GuestLock) IsOfCreation() bool { return guestLocks[l].holder == heldByCreation }
+
+// IsOfMigration reports whether a migration has set the lock.
+func (l GuestLock) IsOfMigration() bool { return guestLocks[l].holder == heldByMigration }
+
+// IsOfHibernation reports whether the guest is off on purpose, with its memory on a disk. Without the lock, that memory is lost.
+func (l GuestLock) IsOfHibernation() bool { return guestLocks[l].holder == heldUntilStart }
+
+// EndsWithTask reports whether the lock is known to belong to a task, so that it is left over if no task runs.
+func (l GuestLock) EndsWithTask() bool {
+	switch guestLocks[l].holder {
+	case heldByTask, heldByCreation, heldByBackup, heldByMigration:
+		return true
+	}
+
+	return false
+}
+
+// LockAdvice says what to do about the lock of the guest if no task holds it.
+func (g Guest) LockAdvice() string {
+	row, listed := guestLocks[g.Lock]
+	if !listed {
+		return "Quorate does not know this lock: find out what has set it before you remove it"
+	}
+
+	return fmt.Sprintf(row.advice, g.Program(), g.VMID, g.Node)
+}
+
+// LockingTasks counts the running tasks of a node that can lock a guest.
+type LockingTasks struct{ Backups, Others int }
+
+// Add counts a task that runs.
+func (l *LockingTasks) Add(t TaskType) {
+	switch {
+	case t.Effect() == BacksUp:
+		l.Backups++
+	case t.CanLockGuest():
+		l.Others++
+	}
+}
+
+// Explain reports whether a lock has a reason that ends by itself or is on purpose: one of the tasks, or a hibernation.
+func (l LockingTasks) Explain(lock GuestLock) bool {
+	switch {
+	case !lock.IsSet():
+		return false
+	case lock.IsOfHibernation():
+		return true
+	case lock.IsOfBackup() && l.Backups > 0:
+		return true
+	}
+
+	return l.Others > 0
+}
