@@ -149,6 +149,9 @@ func TestASlowSaveDoesNotReplaceANewerOne(t *testing.T) {
 		}
 		if saves++; saves == 1 {
 			l.webhook(l.fire("NodeDown", "active"), "firing")
+			if saves > 1 {
+				t.Error("the newer list is saved before the older one")
+			}
 		}
 		return nil
 	}}
