@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
 // The metrics have the names, types and labels of Ceph's manager module, so published rules and dashboards work.
@@ -37,6 +38,7 @@ func addCeph(m *Metrics, s ceph.Snapshot) {
 		addCephHealth(m, s.Mon)
 		addCephDaemons(m, s.Mon)
 		addCephOSDs(m, s.Mon.OSDMap)
+		addOtherCephFlags(m, s.Mon)
 		addCephPoolMetadata(m, s.Mon)
 	}
 	if s.HasMgr {
@@ -85,7 +87,7 @@ func addCephHealth(m *Metrics, mon ceph.MonPart) {
 	m.Add(cephSlowOps, float64(slow.Ops))
 	addSlow := func(daemon string) {
 		if slow.Daemons[daemon] || slow.Complete {
-			m.Add(cephDaemonHealth, boolean(slow.Daemons[daemon]), "SLOW_OPS", daemon)
+			m.Add(cephDaemonHealth, boolean(slow.Daemons[daemon]), cephhealth.SlowOps, daemon)
 		}
 	}
 	if mon.MonMap != nil {
@@ -96,14 +98,14 @@ func addCephHealth(m *Metrics, mon ceph.MonPart) {
 		}
 	}
 	if mon.OSDMap != nil {
-		_, pending := health.Checks["PENDING_CREATING_PGS"]
+		_, pending := health.Checks[cephhealth.PendingPGs]
 		for _, o := range mon.OSDMap.OSDs {
 			if !o.Up {
 				continue
 			}
 			addSlow(pve.OSDID(o.ID).String())
 			if !pending { // else it is unknown which OSDs are late
-				m.Add(cephDaemonHealth, 0, "PENDING_CREATING_PGS", pve.OSDID(o.ID).String())
+				m.Add(cephDaemonHealth, 0, cephhealth.PendingPGs, pve.OSDID(o.ID).String())
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
 var (
@@ -39,6 +40,9 @@ var (
 		"Number of entries in the OSD blocklist.")
 	cephPaused = NewGauge("quorate_ceph_paused",
 		"1 if the flag pause is set in the OSD map, so that Ceph serves no reads or writes.")
+	cephOtherFlag = NewGauge("quorate_ceph_osd_flag",
+		"1 for each OSD flag that is set and has no metric of its own. Label group is the OSD, CRUSH bucket or device class for which it is set, and ceph_daemon is an OSD in that group. Both are empty for a flag of the whole cluster.",
+		"flag", "group", "ceph_daemon")
 
 	diskLabels = []string{"ceph_daemon", "device", "db_device", "wal_device", "instance", "devices", "device_ids"}
 )
@@ -46,8 +50,10 @@ var (
 // cephFlags are the flags of the OSD map that the mgr module exports.
 var cephFlags = func() map[string]*Family {
 	flags := map[string]*Family{}
-	for _, f := range []string{"noup", "nodown", "noout", "noin", "nobackfill", "norebalance", "norecover", "noscrub", "nodeep-scrub"} {
-		flags[f] = newUntyped("ceph_osd_flag_"+strings.ReplaceAll(f, "-", "_"), "1 if the flag "+f+" is set in the OSD map.")
+	for _, f := range cephhealth.Flags() {
+		if f.HasMetric {
+			flags[f.Name] = newUntyped("ceph_osd_flag_"+strings.ReplaceAll(f.Name, "-", "_"), "1 if the flag "+f.Name+" is set in the OSD map.")
+		}
 	}
 	return flags
 }()
@@ -55,7 +61,7 @@ var cephFlags = func() map[string]*Family {
 func cephOSDFamilies() []*Family {
 	return append([]*Family{
 		cephOSDUp, cephOSDIn, cephOSDWeight, cephOSDMeta, cephDisk, cephDiskHuman, cephOSDApply, cephOSDCommit,
-		cephOSDBytes, cephOSDBytesUsed, cephOSDNumPG, cephFullRatio, cephNearfullRatio, cephBlocklist, cephPaused,
+		cephOSDBytes, cephOSDBytesUsed, cephOSDNumPG, cephFullRatio, cephNearfullRatio, cephBlocklist, cephPaused, cephOtherFlag,
 	}, sortedFamilies(cephFlags)...)
 }
 
@@ -71,7 +77,7 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 	for flag, f := range cephFlags {
 		m.Add(f, boolean(slices.Contains(osds.Flags, flag)))
 	}
-	m.Add(cephPaused, boolean(slices.Contains(osds.Flags, "pauserd") || slices.Contains(osds.Flags, "pausewr")))
+	m.Add(cephPaused, boolean(slices.Contains(cephhealth.Shown(osds.Flags), cephhealth.Pause)))
 	m.addMeasured(cephFullRatio, osds.FullRatio)
 	m.addMeasured(cephNearfullRatio, osds.NearfullRatio)
 	m.Add(cephBlocklist, float64(len(osds.Blocklist)))
@@ -101,6 +107,31 @@ func addCephOSDs(m *Metrics, osds *ceph.OSDMap) {
 	}
 	for disk, names := range onDisk {
 		m.Add(cephDiskHuman, 1, strings.Join(names, ", "), disk[0], disk[1])
+	}
+}
+
+// addOtherCephFlags adds the flags that the mgr module does not export.
+func addOtherCephFlags(m *Metrics, mon ceph.MonPart) {
+	for _, name := range cephhealth.FlagsInSummary(mon.Status.Health.Checks[cephhealth.ClusterFlags].Summary.Message) {
+		if cephFlags[name] == nil && name != cephhealth.Pause {
+			m.Add(cephOtherFlag, 1, name, "", "")
+		}
+	}
+	if mon.OSDMap == nil {
+		return
+	}
+
+	added := map[[3]string]bool{} // a bucket and a device class can have the same name
+	for _, g := range mon.OSDMap.GroupFlags() {
+		if len(g.OSDs) == 0 {
+			added[[3]string{g.Name, g.Group, ""}] = true
+		}
+		for _, id := range g.OSDs {
+			added[[3]string{g.Name, g.Group, pve.OSDID(id).String()}] = true
+		}
+	}
+	for labels := range added {
+		m.Add(cephOtherFlag, 1, labels[:]...)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
 // ClusterState returns the state that the metrics show. If a collector is off, the cluster counts as one without its subject.
@@ -393,17 +394,45 @@ func (r *stateReader) readCeph() {
 		}
 	}
 	slices.SortFunc(c.Checks, func(a, b cluster.Check) int { return cmp.Compare(a.Code, b.Code) })
-	for name := range r.Facts {
-		if flag, is := strings.CutPrefix(name, "ceph_osd_flag_"); is && r.Is(name, 1) {
-			c.Flags = append(c.Flags, strings.ReplaceAll(flag, "_", "-"))
+	r.readFlags(c)
+	r.readDaemons(c)
+	r.readRebuilds(c)
+}
+
+// readFlags reads the OSD flags of the cluster and of groups. The health checks must have been read.
+func (r *stateReader) readFlags(c *cluster.Ceph) {
+	for name, family := range cephFlags {
+		if r.Is(family.Name, 1) {
+			c.Flags = append(c.Flags, name)
 		}
 	}
 	if r.Is(cephPaused.Name, 1) {
-		c.Flags = append(c.Flags, "pause")
+		c.Flags = append(c.Flags, cephhealth.Pause)
 	}
+
+	osds := map[[2]string][]int{} // by group and flag
+	for f := range r.Each(cephOtherFlag.Name) {
+		if f.Label("group") == "" {
+			c.Flags = append(c.Flags, f.Label("flag"))
+			continue
+		}
+		key := [2]string{f.Label("group"), f.Label("flag")}
+		ids := osds[key]
+		if id, err := pve.ParseOSDID(f.Label("ceph_daemon")); err == nil {
+			ids = append(ids, int(id))
+		}
+		osds[key] = ids
+	}
+	for key, ids := range osds {
+		c.GroupFlags = append(c.GroupFlags, cephhealth.GroupFlag{Group: key[0], Name: key[1], OSDs: ids})
+	}
+
 	slices.Sort(c.Flags)
-	r.readDaemons(c)
-	r.readRebuilds(c)
+	slices.SortFunc(c.GroupFlags, func(a, b cephhealth.GroupFlag) int {
+		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Name, b.Name))
+	})
+	raised := slices.ContainsFunc(c.Checks, func(k cluster.Check) bool { return k.Code == cephhealth.GroupFlags })
+	c.GroupFlagsUnread = raised && len(c.GroupFlags) == 0
 }
 
 // readPGs reads the pools, and counts the placement groups by what is wrong with them. The metrics count each word of a state

@@ -10,6 +10,7 @@ import (
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 	"github.com/quorate/quorate/provision/steps"
@@ -91,10 +92,10 @@ func verify(ctx context.Context, e *steps.Env, accept []string, changed bool) (R
 	ceph("ceph-health", health, func(v *cluster.Ceph) (bool, string) {
 		accept := accept
 		if changed && onlyMoves(v, changed) {
-			accept = append(slices.Clone(accept), "PG_DEGRADED")
+			accept = append(slices.Clone(accept), cephhealth.PGDegraded)
 		}
 		found := strings.TrimSpace(v.Health + " " + strings.Join(v.Codes(), ", "))
-		if slices.ContainsFunc(v.Checks, func(k cluster.Check) bool { return !k.Muted && pve.IsKeyTypeCheck(k.Code) }) {
+		if slices.ContainsFunc(v.Checks, func(k cluster.Check) bool { return !k.Muted && cephhealth.CheckNamed(k.Code).KeyType }) {
 			found += " (the checks about key types do not count here; see `quorate runbook CephKeysInsecure`)"
 		}
 		return len(s.Accept(accept).Ceph.Codes()) == 0, found

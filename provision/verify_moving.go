@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/steps"
 )
@@ -39,7 +40,7 @@ func peers(c *cluster.Ceph) bool {
 			}
 		}
 	}
-	return slices.Contains(c.Codes(), "PG_AVAILABILITY") || c.Unclean == 0 && slices.Contains(c.Codes(), "PG_DEGRADED")
+	return slices.Contains(c.Codes(), cephhealth.PGAvailability) || c.Unclean == 0 && slices.Contains(c.Codes(), cephhealth.PGDegraded)
 }
 
 // onlyMoves returns whether all OSDs run, and the placement groups that are not clean are on their way to other OSDs. Only after a

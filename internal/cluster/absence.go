@@ -44,7 +44,7 @@ func (c *Ceph) LifeOf(node string) Life {
 		return ""
 	case slices.Contains(c.MonNodes, node):
 		return Alive
-	case c.UpOSDs(node) != nil && slices.Contains(c.Flags, "nodown"),
+	case c.keepsUp(c.UpOSDs(node)),
 		c.UpOSDs(node) != nil && slices.ContainsFunc(c.MonsDown, func(m Monitor) bool { return m.Node == node }):
 		return ""
 	case c.UpOSDs(node) != nil:

@@ -1,56 +1,70 @@
 package cluster
 
-import "github.com/quorate/quorate/internal/pve"
+import (
+	"cmp"
+	"slices"
 
-// explanation returns Ceph's own sentence about a health check. Metrics have only the code, so the usual ones are explained here.
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+)
+
+func (k Check) row() cephhealth.Check { return cephhealth.CheckNamed(k.Code) }
+
+// counts reports whether the check is a problem of its own: it is not muted, and not only about the types of keys.
+func (k Check) counts() bool { return !k.Muted && !k.row().KeyType }
+
+// Blocks reports whether the check stops operations.
+func (k Check) Blocks() bool { return !k.Muted && k.row().Blocks(k.Error) }
+
+// explanation returns Ceph's own sentence about a health check, or ours: metrics have only the code.
 func (k Check) explanation() string {
-	if k.Message != "" {
-		return k.Message
+	row := k.row()
+	if row.CephFS && k.Message != "" {
+		return row.Text + " (" + k.Message + ")"
 	}
-	if pve.IsKeyTypeCheck(k.Code) {
-		return "keys of an insecure type are used or allowed"
+	return cmp.Or(k.Message, row.Text)
+}
+
+// checkAlert returns the alert that reports a health check, and its severity.
+func checkAlert(k Check) (Code, Severity) {
+	switch row := k.row(); {
+	case row.KeyType:
+		return Code(row.Alert), Warning
+	case row.Critical || k.Error:
+		return cmp.Or(Code(row.Alert), CephHealthError), Critical
+	default:
+		return cmp.Or(Code(row.Alert), CephHealthWarning), Warning
 	}
-	switch k.Code {
-	case "MON_DOWN":
-		return "a monitor is not in quorum"
-	case "MON_CLOCK_SKEW":
-		return "the clocks of the monitors differ"
-	case "MON_DISK_LOW", "MON_DISK_CRIT":
-		return "the disk of a monitor is nearly full"
-	case "MGR_DOWN":
-		return "no manager is active"
-	case "OSD_DOWN":
-		return "an OSD is down"
-	case "OSD_HOST_DOWN":
-		return "all OSDs of a node are down"
-	case "OSD_NEARFULL":
-		return "an OSD is nearly full"
-	case "OSD_BACKFILLFULL":
-		return "an OSD is too full to take more copies"
-	case "OSD_FULL":
-		return "an OSD is full, and writes stop"
-	case "POOL_NEARFULL":
-		return "a pool is nearly full"
-	case "POOL_FULL":
-		return "a pool is full, and writes stop"
-	case "OSD_SLOW_PING_TIME_FRONT", "OSD_SLOW_PING_TIME_BACK":
-		return "OSDs answer each other slowly"
-	case "PG_DEGRADED":
-		return "some data has too few copies"
-	case "PG_AVAILABILITY":
-		return "some data cannot be read or written"
-	case "PG_DAMAGED", "OSD_SCRUB_ERRORS":
-		return "copies of some data are damaged"
-	case "PG_NOT_SCRUBBED", "PG_NOT_DEEP_SCRUBBED":
-		return "some data was not checked in time"
-	case "OBJECT_UNFOUND":
-		return "no running OSD has the newest version of some data"
-	case "SLOW_OPS":
-		return "requests are slow or blocked"
-	case "RECENT_CRASH":
-		return "a daemon has crashed"
-	case FlagsCheck:
-		return "a flag such as noout is set"
+}
+
+// raises reports whether one of some health checks is raised. A muted one has the same effect on guests.
+func (c *Ceph) raises(codes ...string) bool {
+	return c.Runs() && slices.ContainsFunc(c.Checks, func(k Check) bool { return slices.Contains(codes, k.Code) })
+}
+
+// Codes are the health checks that make Ceph unhealthy. Those that are muted or about the types of keys do not.
+func (c *Ceph) Codes() []string { return c.codesWhere(Check.counts) }
+
+// BlockingCodes are the health checks that stop operations.
+func (c *Ceph) BlockingCodes() []string { return c.codesWhere(Check.Blocks) }
+
+func (c *Ceph) codesWhere(is func(Check) bool) (codes []string) {
+	for _, k := range c.Checks {
+		if is(k) {
+			codes = append(codes, k.Code)
+		}
 	}
-	return "see `ceph health detail`"
+	return codes
+}
+
+// HarmlessWarnings has a sentence for each health check that makes Ceph unhealthy, but stops no operation.
+func (c *Ceph) HarmlessWarnings() (all []string) {
+	if !c.Runs() {
+		return nil
+	}
+	for _, k := range c.Checks {
+		if k.counts() && !k.Blocks() {
+			all = append(all, "Ceph reports "+k.Code+": "+k.explanation()+"; this does not stop the operation")
+		}
+	}
+	return all
 }

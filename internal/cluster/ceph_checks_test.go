@@ -9,19 +9,11 @@ func TestAHealthCheckIsExplained(t *testing.T) {
 	}{
 		{Check{Code: "MON_DOWN", Message: "1/3 mons down, quorum pve1,pve2"}, "1/3 mons down, quorum pve1,pve2"},
 		{Check{Code: "MON_DOWN"}, "a monitor is not in quorum"},
+		{Check{Code: "MDS_ALL_DOWN", Message: "1 filesystem is offline"}, "CephFS is offline: no metadata server is active (1 filesystem is offline)"},
 		{Check{Code: "A_NEW_CHECK"}, "see `ceph health detail`"},
 	} {
 		if got := c.check.explanation(); got != c.want {
 			t.Errorf("%+v: got %q, want %q", c.check, got, c.want)
-		}
-	}
-}
-
-func TestEachHealthCheckWithAnAlertHasASentence(t *testing.T) {
-	unknown := Check{}.explanation()
-	for code := range warningChecks {
-		if (Check{Code: code}).explanation() == unknown {
-			t.Errorf("%s has no sentence", code)
 		}
 	}
 }

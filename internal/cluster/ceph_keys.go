@@ -2,18 +2,13 @@ package cluster
 
 import (
 	"strings"
-
-	"github.com/quorate/quorate/internal/pve"
 )
-
-// Blocks reports whether the check stops operations: it is not muted, and not only about the types of keys.
-func (k Check) Blocks() bool { return !k.Muted && !pve.IsKeyTypeCheck(k.Code) }
 
 // keyTypeProblems is one problem for all checks about the types of keys.
 func (c *Ceph) keyTypeProblems() []Problem {
 	var codes []string
 	for _, k := range c.Checks {
-		if !k.Muted && pve.IsKeyTypeCheck(k.Code) {
+		if !k.Muted && k.row().KeyType {
 			codes = append(codes, k.Code)
 		}
 	}
@@ -28,10 +23,10 @@ func (c *Ceph) keyTypeProblems() []Problem {
 func (c *Ceph) onlyKeyTypeErrors() bool {
 	found := false
 	for _, k := range c.Checks {
-		if k.Error && k.Blocks() {
+		if k.Error && k.counts() {
 			return false
 		}
-		if k.Error && pve.IsKeyTypeCheck(k.Code) {
+		if k.Error && k.row().KeyType {
 			found = true
 		}
 	}

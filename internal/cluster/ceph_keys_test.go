@@ -55,9 +55,7 @@ func TestChecksAboutKeyTypesHideNoOtherCheck(t *testing.T) {
 		code     Code
 		severity Severity
 	}{
-		{Check{Code: "NEW_CHECK", Error: true}, CephHealthError, Critical},
-		{Check{Code: "AUTH_INSECURE_GLOBAL_ID_RECLAIM"}, CephHealthWarning, Warning},
-		{Check{Code: "AUTH_INSECURE_GLOBAL_ID_RECLAIM_ALLOWED"}, CephHealthWarning, Warning},
+		{Check{Code: "AUTH_BAD_CAPS", Error: true}, CephHealthError, Critical},
 		{Check{Code: "AUTH_EMERGENCY_CIPHERS_SET"}, CephHealthWarning, Warning},
 	} {
 		s := withKeyChecks(tt.check)

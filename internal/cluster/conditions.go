@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
 // OSDCondition returns the state of an OSD.
@@ -21,7 +22,7 @@ func (s State) OSDCondition(o pve.OSD) Condition {
 		return c
 	case !o.In:
 		return Condition{Info, "up and out"}
-	case s.Ceph.raises("OSD_FULL") || s.Ceph.raises("OSD_BACKFILLFULL") || s.Ceph.raises("OSD_NEARFULL"):
+	case s.Ceph.raises(cephhealth.OSDFull, cephhealth.OSDBackfillFull, cephhealth.OSDNearFull):
 		return Condition{Info, "up"} // the checks do not say which OSD is full
 	}
 	return c

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
 // PoolPGs counts the placement groups of a pool of Ceph by the words in their states. It is zero if they were not read.
@@ -16,21 +17,21 @@ func (s State) PoolCondition(pgs PoolPGs) Condition {
 	switch {
 	case !k.Runs() || pgs.Total == 0:
 		return Condition{Unknown, "unknown"}
-	case slices.Contains(k.Flags, "pause"), inactive && k.BlockedPGs() > 0:
+	case k.stopsIO(), inactive && k.BlockedPGs() > 0:
 		return Condition{Critical, "I/O is blocked"}
-	case k.raises("OSD_FULL"):
+	case k.raises(cephhealth.OSDFull):
 		return Condition{Critical, "an OSD in Ceph is full"}
 	case pgs.Degraded > 0:
 		return Condition{Warning, "too few copies"}
 	case pgs.Unknown > 0 || s.HasUnreachedOSD():
 		return Condition{Unknown, "unknown"}
-	case k.raises("POOL_FULL"):
+	case k.raises(cephhealth.PoolFull):
 		return Condition{Unknown, "may be full"}
 	case inactive:
 		return Condition{Info, "peering"}
 	case pgs.Clean < pgs.Total:
 		return Condition{Info, "data moves"}
-	case slices.ContainsFunc([]string{"POOL_NEARFULL", "POOL_BACKFILLFULL", "OBJECT_UNFOUND", "PG_DAMAGED", "SLOW_OPS"}, k.raises):
+	case k.raises(cephhealth.PoolNearFull, cephhealth.PoolBackfillFull, cephhealth.ObjectUnfound, cephhealth.PGDamaged, cephhealth.SlowOps):
 		return Condition{Info, "active"} // the checks do not say which pool they are about
 	}
 	return Condition{OK, "active"}

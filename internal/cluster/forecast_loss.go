@@ -174,7 +174,8 @@ func (g GuestForecast) staysOffAnyway() bool {
 func (f *forecaster) clusterIssues(l Loss) (all []FailoverIssue) {
 	for _, p := range l.Reasons {
 		issue := FailoverIssue{Code: p.Code, Text: p.Text, Fix: p.Fix, Accepted: p.Accepted, outcome: StaysOff, clusterWide: true}
-		if p.Code == PGsWouldGoOffline { // perhaps not those of its pool
+		switch p.Code {
+		case PGsWouldGoOffline, HarmfulOSDFlag, CephNotHealthy: // it depends on where its data is, or on when the cause ends
 			issue.outcome = MayNotStart
 		}
 		all = append(all, issue)
@@ -188,7 +189,7 @@ func (f *forecaster) clusterIssues(l Loss) (all []FailoverIssue) {
 func (f *forecaster) addClusterIssues(g *GuestForecast, issues []FailoverIssue) {
 	for _, issue := range issues {
 		switch issue.Code {
-		case CephSilent, MonitorQuorumWouldBeLost, PGsWouldGoOffline:
+		case CephSilent, MonitorQuorumWouldBeLost, PGsWouldGoOffline, HarmfulOSDFlag, CephNotHealthy:
 			if !f.mayUseCeph(f.services[g.ID].guest) {
 				continue
 			}

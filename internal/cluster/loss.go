@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -42,12 +41,6 @@ func (s State) Losses() (all []Loss) {
 // Loss is that of one node. If a reason is known, unknown values do not matter.
 func (s State) Loss(node string) Loss { return s.Forecast(s.NodeFailure(node)) }
 
-// OfflineOSDsAreUp is the Unknown of a Loss if the answer of Ceph relies on OSDs that may be dead.
-const OfflineOSDsAreUp = "Ceph still counts the OSDs of an offline node as up"
-
-// TrustOfflineOSDs makes each Loss count on all OSDs that are up, also on those of offline nodes.
-func (s *State) TrustOfflineOSDs() { s.trustsOfflineOSDs = true }
-
 // clusterLoss says what a failure does to quorum, Ceph and the HA manager, and what is unknown.
 func (s State) clusterLoss(f Failure, hasHAGuests bool) (reasons []Problem, unknown string) {
 	for _, part := range []struct {
@@ -64,56 +57,22 @@ func (s State) clusterLoss(f Failure, hasHAGuests bool) (reasons []Problem, unkn
 		}
 	}
 	if s.Votes != nil {
-		reasons = s.quorumLoss(f.Nodes...)
-		unknown = cmp.Or(unknown, s.Votes.UnsureWithout(f.Nodes...))
+		lost, unsure := s.QuorumLoss(f.Nodes...)
+		reasons = lost
+		unknown = cmp.Or(unknown, unsure)
 	}
 	if s.Ceph != nil {
-		reasons = append(reasons, s.cephLeft(f)...)
+		lost, unsure := s.CephLoss(f)
+		reasons = append(reasons, lost...)
+		unknown = cmp.Or(unknown, unsure)
 	}
 	if hasHAGuests {
 		reasons = append(reasons, s.haLeft(f)...)
 	}
-	if unknown == "" && !f.Needed.Known && len(s.Ceph.LostOSDs(f))+len(s.Ceph.UpOSDs("")) > 0 { // the node of an OSD may be unknown
-		unknown = cmp.Or(f.Unsure, "Ceph was not asked whether its OSDs can stop")
-	}
 	if n, silent := s.silentNode(); silent && unknown == "" && len(s.HA.Services) > 0 {
 		unknown = n.silence()
 	}
-	// Ceph needs about 20 s to notice a lost node. Until then, its answer relies on copies that may be gone.
-	if unknown == "" && !s.trustsOfflineOSDs && s.HasUnreachedOSD() {
-		unknown = OfflineOSDsAreUp
-	}
 	return reasons, unknown
-}
-
-func (s State) cephLeft(f Failure) (all []Problem) {
-	c := s.Ceph
-	if c.Silent {
-		return []Problem{{Text: "Ceph does not answer", Fix: "start its monitors", Code: CephSilent}}
-	}
-	left := len(c.Quorum)
-	for _, node := range c.MonNodes {
-		if slices.Contains(f.Nodes, node) {
-			left--
-		}
-	}
-	if need := c.Monitors/2 + 1; left < len(c.Quorum) && left < need {
-		all = append(all, Problem{Text: fmt.Sprintf("the Ceph monitors would lose quorum: %d of %d would remain, and %d are needed", left, c.Monitors, need),
-			Fix: "start the other monitors, or create monitors on more nodes", Code: MonitorQuorumWouldBeLost})
-	}
-	if f.Needed.V {
-		var ids []string
-		for _, id := range c.LostOSDs(f) {
-			ids = append(ids, strconv.Itoa(id))
-		}
-		what := fmt.Sprintf("the OSDs of %s (%s)", f, strings.Join(ids, ", "))
-		if f.OSDs != nil {
-			what = f.String()
-		}
-		all = append(all, Problem{Text: "Ceph cannot lose " + what + ": placement groups would go offline",
-			Fix: "start the OSDs that are down, or give the pools more copies", Code: PGsWouldGoOffline})
-	}
-	return all
 }
 
 func (s State) haLeft(f Failure) []Problem {
@@ -196,7 +155,7 @@ func (s State) lossRisks(losses []Loss) []Problem {
 		p.Text = "the cluster does not survive the loss of " + human.Either(no)
 		p.also = []Code{ClusterQuorumAtRisk, CephMonQuorumAtRisk, CephNextHostLossInactive}
 		p.Accepted = !slices.ContainsFunc(losses, Loss.isOpen)
-	case unknown != nil && s.HA != nil && s.Ceph != nil && s.Guests != nil: // else that is reported already
+	case unknown != nil && s.HA != nil && s.Ceph != nil && s.Guests != nil && why != s.Ceph.checkUnknown(): // else that is reported already
 		p.Code = NotRead
 		p.Severity = Unknown
 		p.Text = fmt.Sprintf("whether the cluster survives the loss of %s: %s", human.Either(unknown), why)

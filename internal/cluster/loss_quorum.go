@@ -8,17 +8,23 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// quorumLoss is a problem if a remaining node would have no quorum without some nodes. The votes must be known.
-func (s State) quorumLoss(lost ...string) []Problem {
+// QuorumLoss says why a remaining node would have no quorum without some nodes, and what is unknown. The votes must have been read.
+func (s State) QuorumLoss(lost ...string) (reasons []Problem, unknown string) {
 	v := s.Votes
 	o := v.Without(lost...)
+	unknown = v.UnsureWithout(lost...)
 	if o.Quorate {
-		return nil
+		return nil, unknown
+	}
+
+	start := ""
+	if len(v.Members) < len(v.Of) {
+		start = "start the nodes that are offline, or "
 	}
 	p := Problem{
 		Code: QuorumWouldBeLost,
 		Text: fmt.Sprintf("quorum would be lost: %d of %d votes would remain, and %d are needed", o.Votes, v.Expected, o.Needed),
-		Fix:  "start the nodes that are offline, or add a node or a quorum device",
+		Fix:  start + "add a node or a quorum device",
 	}
 	switch {
 	case slices.Contains(lost, v.Server.Node) && v.Server.VMID != 0:
@@ -31,14 +37,19 @@ func (s State) quorumLoss(lost ...string) []Problem {
 		p.Text += "; the quorum device does not vote for " + strings.Join(o.NoDevice, ", ")
 		p.Fix = "check `corosync-qdevice-tool -s` there"
 	case v.QDevice:
-		p.Fix = "start the nodes that are offline, or add nodes"
+		p.Fix = start + "add nodes"
 	case o.Tie && slices.Contains(lost, v.TieBreaker):
 		p.Text += " without the tie breaker " + v.TieBreaker
-		p.Fix = "start the nodes that are offline, or replace auto_tie_breaker with a quorum device"
+		p.Fix = start + "replace auto_tie_breaker with a quorum device"
 	case o.Tie && v.Estimated && o.Votes > 0:
 		p.Text += ", unless corosync has an option that the API does not show, such as two_node or auto_tie_breaker"
+	case slices.ContainsFunc(lost, func(node string) bool { return v.Of[node] > 1 }):
+		p.Fix = start + "give each node one vote (quorum_votes in corosync.conf)"
+		if len(v.Of) < 3 {
+			p.Fix += ", and add a node or a quorum device"
+		}
 	}
-	return []Problem{p}
+	return []Problem{p}, unknown
 }
 
 // votesAfterMoving returns the votes after guests have left their node. One of them can be the server of the quorum device.

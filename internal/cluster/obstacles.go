@@ -2,10 +2,10 @@ package cluster
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
 // Names under which an operation can accept a problem. Health checks of Ceph have their codes.
@@ -18,13 +18,10 @@ const (
 )
 
 // FlagsCheck is the health check of Ceph for OSD flags.
-const FlagsCheck = "OSDMAP_FLAGS"
-
-// harmfulFlags prevent Ceph from noticing that a node is down, or from recovering afterwards.
-var harmfulFlags = []string{"nodown", "noup", "norecover", "nobackfill", "pause"}
+const FlagsCheck = cephhealth.ClusterFlags
 
 // Obstacles are the reasons why no operation starts. They are stricter than the Verdict: a cluster that moves data is healthy, but
-// no node may go down.
+// no node may go down. Whether a certain node can go down is a question for the forecast.
 func (s State) Obstacles() (all []Problem) {
 	for _, n := range s.Nodes {
 		if s.HasQuorum() && !n.Usable() {
@@ -35,7 +32,7 @@ func (s State) Obstacles() (all []Problem) {
 		return all
 	}
 	c := s.Ceph
-	codes := c.Codes()
+	codes := c.BlockingCodes()
 	if len(codes) > 0 {
 		all = append(all, Problem{
 			Code:    CephNotHealthy,
@@ -54,25 +51,7 @@ func (s State) Obstacles() (all []Problem) {
 			Accept:  AcceptRecovery,
 		})
 	}
-	for _, flag := range c.unreportedFlags() {
-		all = append(all, Problem{
-			Code:    HarmfulOSDFlag,
-			Subject: "Ceph",
-			Text:    "the OSD flag " + flag + " is set",
-			Fix:     "remove it first with `ceph osd unset " + flag + "`",
-		})
-	}
-	return all
-}
-
-// unreportedFlags are the harmful flags while FlagsCheck is muted or accepted, which does not include them.
-func (c *Ceph) unreportedFlags() (flags []string) {
-	for _, flag := range c.Flags {
-		if slices.Contains(harmfulFlags, flag) && !slices.Contains(c.Codes(), FlagsCheck) {
-			flags = append(flags, flag)
-		}
-	}
-	return flags
+	return append(all, c.ioRefusals()...)
 }
 
 // Problem says why the node is not usable.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
 // Outcomes that only a guest of a lost node has.
@@ -139,7 +140,7 @@ func (f *forecaster) cephStops(v pve.HAService) bool {
 	}
 	last := cmp.Or(f.Ceph.LastAnswer, f.Ceph)
 	switch {
-	case last.Silent, last.raises("OSD_FULL"), last.raises("POOL_FULL"), slices.Contains(last.Flags, "pause"):
+	case last.Silent, last.raises(cephhealth.OSDFull, cephhealth.PoolFull), last.stopsIO():
 		return true
 	case isBlocked && slices.ContainsFunc(last.OSDs, func(o pve.OSD) bool { return !o.Up && o.In && o.Node != v.Node }):
 		return true
@@ -147,21 +148,19 @@ func (f *forecaster) cephStops(v pve.HAService) bool {
 	return f.needsLostNodes(last, v.Node)
 }
 
-// needsLostNodes reports whether Ceph will stop when it notices the loss of the nodes that are offline. Those that still run keep
+// needsLostNodes reports whether Ceph stops because of the loss of the nodes that are offline. Those that still run keep
 // their daemons, except the one that HA fences.
 func (s State) needsLostNodes(c *Ceph, fenced string) bool {
-	monitors := len(c.Quorum)
+	var lost Failure
 	for _, n := range s.Nodes {
 		runsOn := n.Name != fenced && s.absence(n.Name).Life == Alive
 		if n.Online || runsOn {
 			continue
 		}
-		if c.Needed[n.Name] && c.UpOSDs(n.Name) != nil {
+		if osds := c.UpOSDs(n.Name); osds != nil && (c.Needed[n.Name] || c.keepsUp(osds)) {
 			return true
 		}
-		if slices.Contains(c.MonNodes, n.Name) {
-			monitors--
-		}
+		lost.Nodes = append(lost.Nodes, n.Name)
 	}
-	return monitors < len(c.Quorum) && monitors <= c.Monitors/2
+	return c.monitorLoss(lost) != nil
 }

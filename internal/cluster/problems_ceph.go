@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -27,16 +28,7 @@ func (s State) cephProblems() []Problem {
 	daemons := slices.Concat(s.monitorProblems(), s.osdProblems())
 	all := slices.Concat(daemons, s.pgProblems(daemons))
 	all = append(all, s.checkProblems(all)...)
-	if slices.Contains(c.Flags, "pause") {
-		text := "guests cannot read or write: the OSD flag pause is set"
-		all = append(all, Problem{Code: CephIOPaused, Severity: Critical, Subject: "Ceph", Cause: s.afterShutdown(), Text: text})
-	}
-	for _, flag := range c.unreportedFlags() {
-		if flag != "pause" {
-			all = append(all, Problem{Code: CephFlagsLeftSet, Severity: Warning, Subject: "Ceph", Text: "the OSD flag " + flag + " is set"})
-		}
-	}
-	return all
+	return append(all, s.flagProblems()...)
 }
 
 func (s State) silentCephProblem() Problem {
@@ -65,7 +57,7 @@ func (s State) silentCephProblem() Problem {
 
 // monitorProblems are the monitors that are not in quorum.
 func (s State) monitorProblems() (all []Problem) {
-	if slices.ContainsFunc(s.Ceph.Checks, func(k Check) bool { return k.Code == "MON_DOWN" && k.Muted }) {
+	if slices.ContainsFunc(s.Ceph.Checks, func(k Check) bool { return k.Code == cephhealth.MonDown && k.Muted }) {
 		return nil
 	}
 	for _, m := range s.Ceph.MonsDown {
@@ -123,15 +115,10 @@ func (c *Ceph) BlockedPGs() int {
 	if !c.Runs() {
 		return 0
 	}
-	if c.raises("PG_AVAILABILITY") {
+	if c.raises(cephhealth.PGAvailability) {
 		return min(c.Inactive+c.UnknownPGs, c.PGs)
 	}
 	return max(c.Inactive-c.Peering, 0)
-}
-
-// raises reports whether a health check is raised. A muted one has the same effect on guests.
-func (c *Ceph) raises(code string) bool {
-	return c.Runs() && slices.ContainsFunc(c.Checks, func(k Check) bool { return k.Code == code })
 }
 
 // hasTooFewOSDs reports whether no manager counts the placement groups, but the OSD map shows that some have fewer copies than their
@@ -206,13 +193,26 @@ func (s State) pgProblems(daemons []Problem) (all []Problem) {
 
 // recoveryOutlook says what Ceph does about missing copies, or is "" if that is unknown.
 func (c *Ceph) recoveryOutlook() string {
-	waits := slices.ContainsFunc(c.OSDs, func(o pve.OSD) bool { return o.In && !o.Up })
-	stopping, stopped := find(c.Flags, func(flag string) bool { return flag == "norecover" || flag == "noout" && waits })
+	var down []int // and not yet out
+	for _, o := range c.OSDs {
+		if o.In && !o.Up {
+			down = append(down, o.ID)
+		}
+	}
+	waits := len(down) > 0
+
+	stopping, stopped := find(c.allFlags(), func(f setFlag) bool { return f.Effect == cephhealth.StopsRecovery })
+	if !stopped {
+		stopping, stopped = find(c.flagsOf(down), func(f setFlag) bool {
+			return f.Effect == cephhealth.KeepsOSDsIn || f.Effect == cephhealth.StopsBackfill
+		})
+	}
+
 	switch places := c.places(); {
 	case places < c.copies():
 		return "Ceph has no place for " + nthCopy(places+1) + " until OSDs are back"
 	case stopped:
-		return "Ceph makes no new copies while the OSD flag " + stopping + " is set"
+		return "Ceph makes no new copies while the OSD flag " + stopping.String() + " is set"
 	case c.RecoveryRate > 0 && c.ToRecover > 0:
 		return "Ceph restores them in about " + human.Duration(c.recoveryTime())
 	case waits && c.copies() > 0:
@@ -261,53 +261,6 @@ func nthCopy(n int) string {
 	return "all copies"
 }
 
-// checkAlert returns the alert that reports a health check, and its severity.
-func checkAlert(k Check) (Code, Severity) {
-	if pve.IsKeyTypeCheck(k.Code) {
-		return CephKeysInsecure, Warning
-	}
-	switch k.Code {
-	case "PG_AVAILABILITY":
-		return CephPGsInactive, Critical
-	case "OSD_FULL":
-		return CephOSDFull, Critical
-	case "POOL_FULL":
-		return CephPoolFull, Critical
-	case "OBJECT_UNFOUND":
-		return CephObjectsUnfound, Critical
-	case "MON_DISK_CRIT":
-		return CephMonDiskCritical, Critical
-	case "MGR_DOWN":
-		return CephNoActiveMgr, Critical
-	}
-	code, known := warningChecks[k.Code]
-	switch {
-	case known && k.Error:
-		return code, Critical
-	case known:
-		return code, Warning
-	case k.Error:
-		return CephHealthError, Critical
-	}
-	return CephHealthWarning, Warning
-}
-
-// warningChecks are the health checks with an own alert of the severity warning.
-var warningChecks = map[string]Code{
-	"MON_CLOCK_SKEW":   CephMonClockSkew,
-	"MON_DISK_LOW":     CephMonDiskLow,
-	"MON_DOWN":         CephMonDown,
-	"OSD_BACKFILLFULL": CephOSDBackfillFull,
-	"OSD_DOWN":         CephOSDDown,
-	"OSD_HOST_DOWN":    CephOSDDown,
-	"OSD_NEARFULL":     CephOSDNearFull,
-	"PG_DAMAGED":       CephPGsDamaged,
-	"PG_DEGRADED":      CephPGsDegraded,
-	"RECENT_CRASH":     CephDaemonCrash,
-	"SLOW_OPS":         CephSlowOps,
-	FlagsCheck:         CephFlagsLeftSet,
-}
-
 // checkProblems are the health checks that the problems in told do not report in better words.
 func (s State) checkProblems(told []Problem) (all []Problem) {
 	c := s.Ceph
@@ -317,13 +270,14 @@ func (s State) checkProblems(told []Problem) (all []Problem) {
 		if p.Code == CephHealthWarning || p.Code == CephHealthError {
 			p.detail = k.Code
 		}
-		if !k.Blocks() || slices.ContainsFunc(told, func(t Problem) bool { return t.Code == p.Code && t.Severity != Unknown }) {
+		if !k.counts() || slices.ContainsFunc(told, func(t Problem) bool { return t.Code == p.Code && t.Severity != Unknown }) {
 			continue
 		}
-		if k.Message != "" {
-			p.Text += ": " + k.Message
-		} else if k.Code == FlagsCheck && c.Flags != nil {
-			p.Text += ": " + strings.Join(c.Flags, ", ")
+		switch flags := c.flagsOfCheck(k.Code); {
+		case len(flags) > 0 && (k.Message == "" || k.Code == cephhealth.GroupFlags): // the summary of that check names no flag
+			p.Text += ": " + flagList(flags)
+		case k.Message != "" || k.row().CephFS:
+			p.Text += ": " + k.explanation()
 		}
 		if k.Code == FlagsCheck {
 			p.Cause = s.afterShutdown()

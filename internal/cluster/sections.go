@@ -199,8 +199,8 @@ func (s State) cephSection() Section {
 	if k.ToRecover > 0 {
 		c.Lines = append(c.Lines, k.recoveryLine())
 	}
-	if len(k.Flags) > 0 {
-		c.Lines = append(c.Lines, Line{Warning, "flags", strings.Join(k.Flags, ", ")})
+	if flags := k.allFlags(); len(flags) > 0 {
+		c.Lines = append(c.Lines, Line{Warning, "flags", flagList(flags)})
 	}
 	return c
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
 
@@ -149,6 +150,9 @@ type Ceph struct {
 	RecoveryRate float64  `json:"objectsRecoveredPerSecond,omitempty"`
 	Flags        []string `json:"flags,omitempty"` // of the OSD map: noout, norebalance, …
 
+	GroupFlags       []cephhealth.GroupFlag `json:"-"`
+	GroupFlagsUnread bool                   `json:"-"` // Ceph reports that there are some, but GroupFlags may lack them
+
 	Node     string     `json:"-"` // that was asked; not every node needs to have Ceph's programs
 	MonNodes []string   `json:"-"` // nodes with a monitor in quorum
 	MonsDown []Monitor  `json:"-"` // not in quorum
@@ -211,16 +215,6 @@ func (c *Ceph) SetOSDs(all []pve.OSD) {
 
 // Runs reports whether there is a Ceph that answers.
 func (c *Ceph) Runs() bool { return c != nil && !c.Absent && !c.Silent }
-
-// Codes are the health checks that stop operations; see Check.Blocks.
-func (c *Ceph) Codes() (codes []string) {
-	for _, k := range c.Checks {
-		if k.Blocks() {
-			codes = append(codes, k.Code)
-		}
-	}
-	return codes
-}
 
 // UpOSDs are the OSDs of a node that are up.
 func (c *Ceph) UpOSDs(node string) (ids []int) {

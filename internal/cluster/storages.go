@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -109,9 +110,9 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 		c.Condition = Condition{Critical, "pool " + pool.Name + " does not work"}
 	case c.inCeph() && s.Ceph != nil && s.Ceph.Silent:
 		c.Condition = Condition{Critical, "Ceph does not answer"}
-	case c.inCeph() && (s.Ceph.BlockedPGs() > 0 || s.Ceph.hasTooFewOSDs() || s.Ceph.Runs() && slices.Contains(s.Ceph.Flags, "pause")):
+	case c.inCeph() && (s.Ceph.BlockedPGs() > 0 || s.Ceph.hasTooFewOSDs() || s.Ceph.stopsIO()):
 		c.Condition = Condition{Critical, "I/O is blocked"}
-	case c.inCeph() && s.Ceph.raises("OSD_FULL"):
+	case c.inCeph() && s.Ceph.raises(cephhealth.OSDFull):
 		c.Condition = Condition{Critical, "writes are blocked"}
 	case !s.HasQuorum():
 		c.Condition = Condition{Unknown, "unknown"}
@@ -130,7 +131,7 @@ func (s State) storageCondition(reports []Storage) StorageCondition {
 		if c.Available {
 			c.Text += " on " + human.ShortList(c.missing)
 		}
-	case c.inCeph() && s.Ceph.raises("POOL_FULL"): // the check does not say which
+	case c.inCeph() && s.Ceph.raises(cephhealth.PoolFull): // the check does not say which
 		c.Condition = Condition{Warning, "a pool in Ceph is full"}
 	case !c.Available || c.inCeph() && (s.Ceph == nil || s.Ceph.NoPGs):
 		c.Condition = Condition{Unknown, "unknown"}

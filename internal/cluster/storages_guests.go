@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
 // disksOn returns the storages with disks of a guest, and whether they are known.
@@ -83,7 +84,7 @@ func (s State) diskCondition(g pve.Guest, critical []StorageCondition) (Conditio
 	}
 	onBrokenNode := slices.ContainsFunc(s.LocalPools, func(p LocalPool) bool { return p.Node == g.Node && p.isBroken() })
 	inCeph := func(name string) bool { return s.Failover.Storages[name].InOwnCeph() }
-	if !known && onBrokenNode || s.Ceph.raises("POOL_FULL") && slices.ContainsFunc(storages, inCeph) {
+	if !known && onBrokenNode || s.Ceph.raises(cephhealth.PoolFull) && slices.ContainsFunc(storages, inCeph) {
 		return Condition{Unknown, "may hang"}, true
 	}
 	return Condition{}, false

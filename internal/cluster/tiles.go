@@ -179,8 +179,8 @@ func (s State) cephTile(problems []Problem) Tile {
 	if k.ToRecover > 0 && k.Degraded == 0 { // else the problem of the missing copies has the time
 		t.Lines = append(t.Lines, k.recoveryLine())
 	}
-	if len(k.Flags) > 0 {
-		t.Lines = append(t.Lines, Line{Warning, "flags", strings.Join(k.Flags, ", ")})
+	if flags := k.allFlags(); len(flags) > 0 {
+		t.Lines = append(t.Lines, Line{Warning, "flags", flagList(flags)})
 	}
 	return t
 }

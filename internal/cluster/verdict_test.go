@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
 // named is a healthy cluster at noon, with guests that have names: vm:100 under HA on pve1, and two without HA on pve3.
@@ -392,6 +393,9 @@ func usedNames(t *testing.T) map[string]bool {
 func TestEachCriticalAlertHasAProblem(t *testing.T) {
 	severities := alertSeverities(t)
 	used := usedNames(t)
+	for _, check := range cephhealth.Checks() {
+		used[check.Alert] = true
+	}
 	for alert, severity := range severities {
 		if exempt := onlyByPager[alert] != ""; severity == "critical" && used[alert] == exempt {
 			t.Errorf("%s: a problem has this code: %v; it is in onlyByPager: %v", alert, used[alert], exempt)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -13,8 +14,10 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// LocateQDevice adds to the votes of a state whether the server of the quorum device is a node or a guest.
+// LocateQDevice adds to the votes of a state whether the server of the quorum device is a node or a guest, and which nodes get
+// its vote.
 func LocateQDevice(ctx context.Context, set Set, s *cluster.State) {
+	readDeviceVotes(ctx, set, s)
 	if s.Votes == nil || s.Votes.Server.Host == "" {
 		return
 	}
@@ -41,6 +44,28 @@ func LocateQDevice(ctx context.Context, set Set, s *cluster.State) {
 	}
 	if err := cmp.Or(err, unread); err != nil && node == "" {
 		v.Server.Unsure = fmt.Sprintf("cannot read where the quorum device %s runs: %v", v.Server.Host, err)
+	}
+	s.Votes = &v
+}
+
+// readDeviceVotes corrects estimated votes. Each node has its own connection to the quorum device, and they have only that of the reader.
+func readDeviceVotes(ctx context.Context, set Set, s *cluster.State) {
+	if s.Votes == nil || !s.Votes.Estimated || s.Votes.Device == 0 {
+		return
+	}
+
+	v := *s.Votes // copies of the state share them
+	v.Members = maps.Clone(v.Members)
+	for _, n := range s.Nodes {
+		if !n.Online || n.Name == s.Reader {
+			continue
+		}
+		switch device, err := pve.ReadQDevice(ctx, set.API(n.Name)); {
+		case err != nil:
+			v.Server.Unsure = fmt.Sprintf("cannot read whether %s is connected to the quorum device: %v", n.Name, err)
+		case device["State"] != "Connected":
+			v.Members[n.Name] = 0
+		}
 	}
 	s.Votes = &v
 }

@@ -153,10 +153,11 @@ func (r StateReader) ReadCeph(ctx context.Context, s *cluster.State) error {
 // readDaemons adds what is not in the status: flags, and the nodes of monitors and OSDs.
 func (r StateReader) readDaemons(ctx context.Context, node string, status pve.CephStatus) (*cluster.Ceph, error) {
 	api := r.Nodes.API(node)
-	flags, err := pve.ReadStrict[[]struct {
-		Name  string   `json:"name"`
-		Value pve.Bool `json:"value"`
-	}](ctx, api, "/cluster/ceph/flags")
+	flags, err := pve.ReadCephFlags(ctx, api, status)
+	if err != nil {
+		return nil, err
+	}
+	groupFlags, complete, err := pve.ReadGroupFlags(ctx, api, node, status)
 	if err != nil {
 		return nil, err
 	}
@@ -188,10 +189,8 @@ func (r StateReader) readDaemons(ctx context.Context, node string, status pve.Ce
 			v.MonsDown = append(v.MonsDown, cluster.Monitor{Name: m.Name, Node: m.Host})
 		}
 	}
-	for _, f := range flags {
-		if f.Value.V {
-			v.Flags = append(v.Flags, f.Name)
-		}
-	}
+	v.Flags = flags
+	v.GroupFlags = groupFlags
+	v.GroupFlagsUnread = !complete
 	return v, nil
 }

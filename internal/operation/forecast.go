@@ -106,10 +106,9 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 	if err := c.readLoss(ctx, &s, node, accept); err != nil {
 		return nil, cluster.Loss{}, err
 	}
+	reasons, s := obstacleReasons(s, s.NodeFailure(node), accept, func(subject string) bool { return subject != node })
 	loss := s.Loss(node)
-	reasons := ProblemReasons(s, accept, func(subject string) bool { return subject != node })
-	reasons = append(reasons, Unaccepted(loss.Reasons, accept)...)
-	reasons = append(reasons, c.qdeviceReasons(ctx, s, node)...)
+	reasons = reasons.with(Unaccepted(loss.Reasons, accept))
 	// A known reason hides what is unknown, also if that reason is accepted.
 	if unknown := s.ClusterUnknown(node); unknown != "" && (len(reasons) == 0 || len(loss.Reasons) == 0) {
 		reasons = append(reasons, unknownLoss(node, unknown))
@@ -118,6 +117,29 @@ func (c *Cluster) CrashReasons(ctx context.Context, s cluster.State, node string
 			"it is unknown whether the HA guests of %s start on other nodes: %s", node, unknown)...)
 	}
 	return reasons, loss, nil
+}
+
+// OSDLossReasons are the reasons why an OSD that is up must not stop now.
+func (c *Cluster) OSDLossReasons(ctx context.Context, s cluster.State, id int, accept ...string) (Reasons, error) {
+	if slices.Contains(accept, AcceptOfflineOSDs) {
+		s.TrustOfflineOSDs()
+	}
+	needed, unsure, err := c.OKToStop(ctx, s.Ceph.Node, []int{id})
+	if err != nil {
+		return nil, err
+	}
+	f := cluster.Failure{OSDs: []int{id}, Needed: pve.Bool{V: needed != "", Known: unsure == ""}, Unsure: unsure}
+
+	reasons, s := obstacleReasons(s, f, accept, IsCeph)
+	lost, unknown := s.CephLoss(f)
+	reasons = reasons.with(Unaccepted(lost, accept))
+	switch {
+	case unsure != "":
+		reasons.Add(cluster.PGsWouldGoOffline, "Ceph cannot lose this OSD: %s", unsure)
+	case unknown != "":
+		reasons = append(reasons, unknownLoss(f.String(), unknown))
+	}
+	return reasons, nil
 }
 
 // readLoss adds what the forecast for a node needs.

@@ -45,10 +45,9 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 	if err := c.readLoss(ctx, &s, node, accept); err != nil {
 		return nil, err
 	}
+	reasons, s := obstacleReasons(s, s.NodeFailure(node), accept, func(subject string) bool { return subject != node })
 	loss := s.PlannedLoss(node)
-	reasons := ProblemReasons(s, accept, func(subject string) bool { return subject != node })
-	reasons = append(reasons, Unaccepted(loss.Reasons, accept)...)
-	reasons = append(reasons, c.qdeviceReasons(ctx, s, node)...)
+	reasons = reasons.with(Unaccepted(loss.Reasons, accept))
 	if len(reasons) == 0 { // a known reason hides what is unknown, also if it is accepted
 		loss.Unknown = s.ClusterUnknown(node)
 	}
@@ -56,6 +55,16 @@ func (c *Cluster) LossReasons(ctx context.Context, s cluster.State, node string,
 		reasons = append(reasons, unknownLoss(node, loss.Unknown))
 	}
 	return reasons, nil
+}
+
+// obstacleReasons are the reasons against a failure on purpose, beside those of the forecast. Each health check that stops operations is
+// one of them or is accepted. So these are muted in the state that it returns, and the forecast does not repeat them.
+func obstacleReasons(s cluster.State, f cluster.Failure, accept []string, concerns func(subject string) bool) (Reasons, cluster.State) {
+	reasons := ProblemReasons(s, accept, concerns)
+	if !s.Ceph.Runs() {
+		return reasons, s
+	}
+	return append(reasons, Unaccepted(s.RecoveryObstacles(f), accept)...), s.Accept(s.Ceph.BlockingCodes())
 }
 
 // unknownLoss is the reason if it is unknown whether the cluster survives the loss of a node.

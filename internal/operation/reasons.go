@@ -71,6 +71,16 @@ func (all *Reasons) Add(code cluster.Code, format string, args ...any) {
 	*all = append(*all, Because(code, format, args...)...)
 }
 
+// with returns the reasons, and those of more that they do not have yet.
+func (all Reasons) with(more Reasons) Reasons {
+	for _, r := range more {
+		if !slices.Contains(all, r) {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
 // Codes returns the code of each reason.
 func (all Reasons) Codes() []cluster.Code {
 	var codes []cluster.Code

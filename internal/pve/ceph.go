@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -91,6 +90,9 @@ type CephCheck struct {
 	Summary  struct {
 		Message string `json:"message"`
 	} `json:"summary"`
+	Details []struct {
+		Message string `json:"message"`
+	} `json:"detail" allow:"null"`
 }
 
 // ReadCephStatus reads the status from a node. Without Ceph, it fails with an error that is CephAbsent.
@@ -134,12 +136,6 @@ func DataMoves(states []string) bool {
 		}
 	}
 	return true
-}
-
-// Codes returns the active health checks that are not muted, sorted. It leaves out those of IsKeyTypeCheck.
-func (s CephStatus) Codes() []string {
-	ignored := func(code string) bool { return s.Health.Checks[code].Muted.V || IsKeyTypeCheck(code) }
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.Health.Checks)), ignored)
 }
 
 // A CephDaemon is a monitor, a manager or a metadata server.

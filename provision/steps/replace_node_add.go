@@ -8,6 +8,7 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/provision/engine"
 	"github.com/quorate/quorate/provision/spec"
 )
@@ -246,11 +247,11 @@ func (a *NodeAddition) osdsDown(o *Op) ([]string, error) {
 
 // planNoout removes the flag with which the user has kept the OSDs in while the node was installed.
 func (a *NodeAddition) planNoout(o *Op, v nodeView) ([]engine.Change, error) {
-	if !a.joins(v) || !slices.Contains(v.ceph.data.HostFlags[a.node], "noout") {
+	if !a.joins(v) || !slices.Contains(v.ceph.data.HostFlags[a.node], cephhealth.NoOut) {
 		return nil, nil
 	}
 	return []engine.Change{o.remove("", "crush/"+a.node+"/noout", "the flag noout of the host "+a.node, func(o *Op) error {
-		return cephShell{o, v.ceph.via}.change("osd", "unset-group", "noout", a.node)
+		return cephShell{o, v.ceph.via}.change("osd", "unset-group", cephhealth.NoOut, a.node)
 	})}, nil
 }
 

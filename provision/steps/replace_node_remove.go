@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/human"
@@ -173,20 +172,11 @@ func (r *NodeRemoval) refusal(o *Op, v nodeView) (operation.Reasons, error) {
 
 // whyVoteIsNeeded returns why the cluster would lose its quorum when the node is switched off.
 func (r *NodeRemoval) whyVoteIsNeeded(v nodeView) operation.Reasons {
-	votes := v.state.Votes
-	if unsure := votes.UnsureWithout(r.Node); unsure != "" {
-		return operation.Because(operation.LossUnknown, "%s", unsure)
+	reasons, unknown := v.state.QuorumLoss(r.Node)
+	if unknown != "" {
+		return operation.Because(operation.LossUnknown, "%s", unknown)
 	}
-	switch left := votes.Without(r.Node); {
-	case left.Quorate:
-	case votes.Server.Node == r.Node:
-		return operation.Because(cluster.QuorumWouldBeLost, "the quorum device runs on it; first run corosync-qnetd outside the cluster")
-	default:
-		return operation.Because(cluster.QuorumWouldBeLost,
-			"without it the cluster has %d of the %d votes for quorum; start the nodes that are offline, or add a quorum device",
-			left.Votes, left.Needed)
-	}
-	return nil
+	return operation.Unaccepted(reasons, nil)
 }
 
 // backupDir is also the default directory of `quorate backup`.

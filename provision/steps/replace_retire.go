@@ -115,8 +115,7 @@ func (r retirement) stillIn(m ceph.OSDMap) []int {
 // refusal returns why the OSDs must stay, and what to do. With moves, their data gets new copies first.
 func (r retirement) refusal(data copies.Cluster, moves bool) operation.Reasons {
 	if flags := data.Hindrances(); len(flags) > 0 {
-		return operation.Because(cluster.HarmfulOSDFlag, "Ceph has the flag %s; remove it with `ceph osd unset %s`",
-			strings.Join(flags, ", "), flags[0])
+		return operation.Because(cluster.HarmfulOSDFlag, "Ceph has the flag %s; remove it with `%s`", flagNames(flags), flags[0].Unset)
 	}
 	v := data.Without(r.ids, data.Up())
 	switch {
@@ -126,6 +125,14 @@ func (r retirement) refusal(data copies.Cluster, moves bool) operation.Reasons {
 		return operation.Because(tooFewCopies, "%s; %s", v.Lacking, lackAdvice)
 	}
 	return nil
+}
+
+func flagNames(flags []ceph.Hindrance) string {
+	var names []string
+	for _, f := range flags {
+		names = append(names, f.Flag)
+	}
+	return strings.Join(names, ", ")
 }
 
 const lackAdvice = "start the OSDs that are down and still work (`ceph osd tree down`), or add an OSD, and wait for the recovery"
@@ -160,7 +167,7 @@ func (r retirement) waitForData(o *Op, what string, done func(copies.Cluster) (b
 		}
 		state := progress.String()
 		if flags := data.Hindrances(); len(flags) > 0 { // placement groups that a flag holds back still count as moving
-			state += "; Ceph has the flag " + strings.Join(flags, ", ")
+			state += "; Ceph has the flag " + flagNames(flags)
 		}
 		if progress.Moving > 0 {
 			moved = o.Clock.Now()

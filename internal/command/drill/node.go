@@ -345,7 +345,7 @@ func (d *nodeDrill) recovered() bool {
 		expect(staysOff || runs, "the HA state of %s is %q on %s", d.named(s.SID), s.State, s.Node)
 	}
 	if s := d.last.ceph; s != nil {
-		expect(s.StatusWithoutKeyTypes() == "HEALTH_OK", "Ceph is %s (%s)", s.Health.Status, strings.Join(s.Codes(), ", "))
+		expect(s.BlockingStatus() == "HEALTH_OK", "Ceph is %s (%s)", s.Health.Status, strings.Join(s.Codes(), ", "))
 	} else {
 		expect(!slices.ContainsFunc(d.report.Phases, func(p Phase) bool { return p.Name == phaseClean }), "Ceph does not answer")
 	}

@@ -70,14 +70,10 @@ func checkOSDDown(ctx context.Context, c *operation.Cluster, s cluster.State, id
 		reasons = operation.Because(operation.OSDDown, "%s is not up and in; start it first", pve.OSDID(id))
 	default:
 		node = s.Ceph.OSDs[i].Node
-		reasons = append(operation.ProblemReasons(s, accept, operation.IsCeph), needSSH(ctx, c, node)...)
-		needed, unsure, err := c.OKToStop(ctx, s.Ceph.Node, []int{id})
-		if err != nil {
+		if reasons, err = c.OSDLossReasons(ctx, s, id, accept...); err != nil {
 			return "", err
 		}
-		if needed+unsure != "" {
-			reasons.Add(cluster.PGsWouldGoOffline, "Ceph cannot lose this OSD: %s", needed+unsure)
-		}
+		reasons = append(reasons, needSSH(ctx, c, node)...)
 	}
 	return node, operation.Refuse(what, reasons)
 }

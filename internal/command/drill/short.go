@@ -52,7 +52,7 @@ func (d *drill) isOver() (done bool, missing []string) {
 			missing = append(missing, "not seen yet: "+p.Text)
 		}
 	}
-	if s := d.last.ceph; s != nil && s.StatusWithoutKeyTypes() != "HEALTH_OK" {
+	if s := d.last.ceph; s != nil && s.BlockingStatus() != "HEALTH_OK" {
 		missing = append(missing, fmt.Sprintf("Ceph is %s (%s)", s.Health.Status, strings.Join(s.Codes(), ", ")))
 	}
 	return missing == nil, missing

@@ -13,6 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/command/drill/rbdwriter"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/wait"
 )
 
@@ -250,6 +251,11 @@ func (d *storageDrill) watch(ctx context.Context, order rbdwriter.Order, done fu
 	})
 }
 
+func hasCrash(s *pve.CephStatus) bool {
+	check, raised := s.Health.Checks[cephhealth.RecentCrash]
+	return raised && !check.Muted.V
+}
+
 // worse says how the cluster has become less healthy, "" if it has not. Problems from before were accepted.
 func worse(before, now view) string {
 	for _, n := range before.Nodes {
@@ -258,9 +264,11 @@ func worse(before, now view) string {
 		}
 	}
 	added := slices.DeleteFunc(now.ceph.Codes(), func(code string) bool { return slices.Contains(before.ceph.Codes(), code) })
-	switch status := now.ceph.StatusWithoutKeyTypes(); {
-	case len(added) > 0 || status == "HEALTH_ERR" && before.ceph.StatusWithoutKeyTypes() != status:
+	switch status := now.ceph.BlockingStatus(); {
+	case len(added) > 0 || status == "HEALTH_ERR" && before.ceph.BlockingStatus() != status:
 		return "Ceph is " + now.ceph.Health.Status + operation.Brackets(strings.Join(added, ", "))
+	case hasCrash(now.ceph) && !hasCrash(before.ceph):
+		return "a daemon of Ceph has crashed"
 	case now.ceph.OSDMap.Up < before.ceph.OSDMap.Up:
 		return "an OSD is down"
 	case inactive(now.ceph) && !inactive(before.ceph):

@@ -241,7 +241,7 @@ func TestMaintenanceWaitsUntilCephHasNoticedALostNode(t *testing.T) {
 			t.Fatal("Ceph has noticed the loss already")
 		}
 		_, err := Enable(t.Context(), l.Cluster, Request{Node: "pve2", Accept: []string{cluster.AcceptNodes}})
-		want := "Ceph still counts the OSDs of an offline node as up"
+		want := "ceph osd unset nodown"
 		if notices {
 			want = "OSD_DOWN"
 		}

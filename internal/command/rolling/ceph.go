@@ -13,9 +13,9 @@ import (
 // setNoout keeps Ceph from copying the data of the node to other nodes during the reboot.
 func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
 	switch {
-	case v.noout && slices.Contains(s.Ceph.Flags, "noout"):
+	case v.noout && s.Ceph.HasNoout():
 		return nil
-	case slices.Contains(s.Ceph.Flags, "noout"):
+	case s.Ceph.HasNoout():
 		return v.adoptNoout(ctx, s)
 	case !slices.ContainsFunc(s.Ceph.OSDs, func(o pve.OSD) bool { return o.Node == v.Node }):
 		return nil
@@ -31,7 +31,7 @@ func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
 // adoptNoout decides whether a flag that is set belongs to this update. An interrupted run has saved that. An earlier
 // release has not: then it does if the node is also in maintenance mode.
 func (v *nodeRun) adoptNoout(_ context.Context, s cluster.State) error {
-	set := slices.Contains(s.Ceph.Flags, "noout")
+	set := s.Ceph.HasNoout()
 	v.noout = set && (v.noout || v.Resumed && v.earlier == nil)
 	const note = "the OSD flag noout was already set before the update, and stays set"
 	if set && !v.noout && !slices.Contains(v.Notes, note) {
@@ -63,9 +63,21 @@ func (v *nodeRun) waitCeph(ctx context.Context, _ cluster.State) error {
 		missing := notRecovered(s, v.Node, v.accept()).String()
 		before := recovered
 		recovered = missing == ""
+		if before && recovered {
+			v.noteCephWarnings(s)
+		}
 		return before && recovered, missing, nil
 	}
 	return v.shown().WaitState(ctx, "Ceph to recover after the update of "+v.Node, recoveryEvery, recoveryLimit, recoveredTwice)
+}
+
+// noteCephWarnings notes the health checks of Ceph that the update does not wait for.
+func (v *nodeRun) noteCephWarnings(s cluster.State) {
+	for _, note := range s.Ceph.HarmlessWarnings() {
+		if !slices.Contains(v.Notes, note) {
+			v.Notes = append(v.Notes, note)
+		}
+	}
 }
 
 // notRecovered returns what the node and Ceph still lack.

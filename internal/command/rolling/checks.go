@@ -127,6 +127,9 @@ func (v *nodeRun) planNode(ctx context.Context, s cluster.State, first, continue
 	if v.Skipped {
 		return nil
 	}
+	if first {
+		v.noteCephWarnings(s)
+	}
 	reasons, err := v.reasons(ctx, s)
 	if err != nil {
 		return err

@@ -446,7 +446,7 @@ func (v *nodeRun) failed(ctx context.Context, err error) error {
 		if !n.Online {
 			state = append(state, v.Node+" is offline")
 		}
-		if slices.Contains(s.Ceph.Flags, "noout") {
+		if s.Ceph.HasNoout() {
 			state = append(state, "the OSD flag noout is set")
 			if v.noout || v.Resumed && v.earlier == nil {
 				undo = append(undo, "`ceph osd unset noout`")

@@ -7,10 +7,11 @@ import (
 
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
 // noout is the only OSD flag that a shutdown sets. It keeps Ceph from copying the data of nodes that are off.
-const noout = "noout"
+const noout = cephhealth.NoOut
 
 // flagsToSet is noout, unless it was set before. A state of an earlier release has more flags, which are only removed.
 func (v *shutdownRun) flagsToSet() []string {

@@ -102,7 +102,7 @@ func (c *Ceph) lines() (lines []string) {
 	case *c.Available:
 		lines = append(lines, "all data stays available")
 	default:
-		return []string{"data is NOT available until OSDs or monitors are back"}
+		return []string{"data is NOT available until the cause above is corrected"}
 	}
 	if c.Rebuilds == nil {
 		lines = append(lines, "it is unknown whether a rebuild fits")

@@ -155,9 +155,8 @@ func newForecast(s cluster.State, failure cluster.Failure, l cluster.Loss) Forec
 	if s.Ceph.Layout != nil {
 		f.Ceph.Rebuilds = append([]cluster.Rebuild{}, s.Ceph.RebuildsAfter(failure)...)
 	}
-	noMonitors := slices.ContainsFunc(l.Reasons, func(p cluster.Problem) bool { return p.Code == cluster.MonitorQuorumWouldBeLost })
-	if failure.Needed.Known || noMonitors {
-		f.Ceph.Available = new(!failure.Needed.V && !noMonitors)
+	if reasons, unknown := s.CephLoss(failure); len(reasons) > 0 || unknown == "" {
+		f.Ceph.Available = new(len(reasons) == 0)
 	}
 	return f
 }

@@ -82,7 +82,7 @@ func (s Snapshot) Listening() (all []netip.AddrPort) {
 		}
 	}
 	// The last OSDs stay up in the map when they end (mon_osd_min_up_ratio), and with nodown all do.
-	if 2*len(up) <= len(s.Mon.OSDMap.OSDs) || slices.Contains(s.Mon.OSDMap.Flags, "nodown") {
+	if 2*len(up) <= len(s.Mon.OSDMap.OSDs) || s.Mon.OSDMap.keepsOSDsUp() {
 		return all
 	}
 	for _, o := range up {

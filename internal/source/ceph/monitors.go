@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/text/measured"
 )
 
@@ -80,7 +81,7 @@ var daemonName = regexp.MustCompile(`\b(osd|mon|mds|mgr)\.[^] ,]+`)
 // [osd.0,osd.1] have slow ops." Monitors report the numbers nowhere else. ok is false if the message has another format.
 func (h Health) SlowOps() (s SlowOps, ok bool) {
 	s = SlowOps{Daemons: map[string]bool{}, Complete: true}
-	check, raised := h.Checks["SLOW_OPS"]
+	check, raised := h.Checks[cephhealth.SlowOps]
 	if !raised {
 		return s, true
 	}

@@ -13,6 +13,7 @@ import (
 type OSDMap struct {
 	Flags             []string                     `json:"flags_set"`
 	HostFlags         map[string][]string          `json:"crush_node_flags"`
+	ClassFlags        map[string][]string          `json:"device_class_flags"`
 	FullRatio         measured.Number              `json:"full_ratio"`
 	NearfullRatio     measured.Number              `json:"nearfull_ratio"`
 	BackfillFullRatio measured.Number              `json:"backfillfull_ratio"`
@@ -120,15 +121,4 @@ func (m OSDMap) Up() []int {
 		}
 	}
 	return ids
-}
-
-// Hindrances returns the flags with which Ceph moves no data, or with which the map does not show which OSDs run.
-func (m OSDMap) Hindrances() []string {
-	var found []string
-	for _, flag := range []string{"nobackfill", "norebalance", "norecover", "nodown", "noup", "noin"} {
-		if slices.Contains(m.Flags, flag) {
-			found = append(found, flag)
-		}
-	}
-	return found
 }

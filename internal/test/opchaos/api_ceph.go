@@ -49,7 +49,7 @@ func (c *ceph) setFlag(name string, on bool) {
 
 func cephFlags(q request) any {
 	var rows []object
-	for _, name := range []string{"nobackfill", "nodown", "noout", "norebalance", "norecover", "pause"} {
+	for _, name := range strings.Fields("nobackfill nodeep-scrub nodown noin noout norebalance norecover noscrub notieragent noup pause") {
 		rows = append(rows, object{"name": name, "value": bit(q.ceph.flags[name])})
 	}
 	return rows
@@ -73,9 +73,10 @@ func cephStatus(q request) any {
 			checks[code] = object{"severity": "HEALTH_WARN", "summary": object{"message": text}}
 		}
 	}
+	flags := strings.Join(slices.Sorted(maps.Keys(c.flags)), ",")
 	warn(len(quorum) < 3, "MON_DOWN", "1/3 mons down")
 	warn(up < in, "OSD_DOWN", fmt.Sprintf("%d osds down", in-up))
-	warn(len(c.flags) > 0, "OSDMAP_FLAGS", strings.Join(slices.Sorted(maps.Keys(c.flags)), ",")+" flag(s) set")
+	warn(len(c.flags) > 0, "OSDMAP_FLAGS", strings.Replace(flags, "pause", "pauserd,pausewr", 1)+" flag(s) set")
 	warn(strings.Contains(c.stored, "degraded"), "PG_DEGRADED", "Degraded data redundancy")
 	warn(!strings.Contains(c.stored, "active"), "PG_AVAILABILITY", "Reduced data availability")
 	health := "HEALTH_OK"

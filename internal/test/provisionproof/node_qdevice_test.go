@@ -47,5 +47,5 @@ func TestANodeWithTheQuorumDeviceIsNotRemoved(t *testing.T) {
 	w := busyCluster(t, pvesim.V92, 4, 4, withQDevice)
 	w.Fake.SetQDevice("10.0.10.13")
 	powerOff(t, w, 4) // pve1 and pve2 have 2 of 5 votes
-	refused(t, w, removeNode("pve3", ""), "the quorum device runs on it; first run corosync-qnetd outside the cluster")
+	refused(t, w, removeNode("pve3", ""), "the quorum device runs on pve3; run corosync-qnetd outside the cluster")
 }

@@ -52,9 +52,7 @@ func unwell(t *testing.T, w *World, s *provision.Session) {
 	if code, err := s.Apply(t.Context(), nil); code != 0 {
 		t.Fatal(code, err)
 	}
-	if err := w.Fake.SetCephHealth("HEALTH_WARN", map[string]string{"OSD_FLAGS": "noout"}); err != nil {
-		t.Fatal(err)
-	}
+	output(t, w, 1, "ceph osd set-group noout pve1")
 }
 
 func TestARunEndsWithTheDocumentedExitCode(t *testing.T) {

@@ -30,12 +30,12 @@ type cephState struct {
 	ciphers     []string                     // allowed types of keys; nil before Ceph 19.2.6
 	health      string                       // of SetCephHealth; "": as it is
 	checks      map[string]string
-	fill        float64           // used share of each OSD
-	fillTime    time.Duration     // of a new OSD, if there is data
-	racks       map[string]string // by host
-	hostFlags   map[string][]string
-	confMons    []cephDaemon    // in ceph.conf
-	emptyHosts  map[string]bool // they stay in the CRUSH map without OSDs
+	fill        float64             // used share of each OSD
+	fillTime    time.Duration       // of a new OSD, if there is data
+	racks       map[string]string   // by host
+	groupFlags  map[string][]string // by OSD, host or device class
+	confMons    []cephDaemon        // in ceph.conf
+	emptyHosts  map[string]bool     // they stay in the CRUSH map without OSDs
 }
 
 type cephDaemon struct {
@@ -64,7 +64,6 @@ type cephOSD struct {
 	adopted   bool // uuid is that of a real OSD
 	metadata  obj
 	encrypted bool
-	noout     bool
 	broken    bool // it cannot start
 	destroyed bool
 	moved     time.Time // until then, data moves to it or away from it
@@ -112,7 +111,7 @@ func (c *Cluster) newCeph() *cephState {
 	return &cephState{
 		fsid: c.newUUID(), conf: map[string]string{}, daemons: map[string][]cephDaemon{}, nextPool: 1, rules: []string{"replicated_rule"},
 		db: map[string]map[string]string{}, flags: map[string]bool{}, clients: map[string]cephClient{},
-		fillTime: moveTime, racks: map[string]string{}, emptyHosts: map[string]bool{}, hostFlags: map[string][]string{},
+		fillTime: moveTime, racks: map[string]string{}, emptyHosts: map[string]bool{}, groupFlags: map[string][]string{},
 	}
 }
 
@@ -278,7 +277,8 @@ func (s *cephState) currentHealth(now time.Time) (string, map[string]string) {
 	warn(down > 0, "OSD_DOWN", "%d osds down", down)
 	warn(len(s.quorum()) < mons, "MON_DOWN", "%d/%d mons down", mons-len(s.quorum()), mons)
 	warn(s.activeMgr() == "", "MGR_DOWN", "no active mgr")
-	warn(len(s.flags) > 0, "OSDMAP_FLAGS", "%s flag(s) set", strings.Join(sortedKeys(s.flags), ","))
+	warn(len(s.flags) > 0, "OSDMAP_FLAGS", "%s flag(s) set", strings.Join(s.warnedFlags(), ","))
+	warn(len(s.groupFlags) > 0, "OSD_FLAGS", "%d OSDs or CRUSH {nodes, device-classes} have {NOUP,NODOWN,NOIN,NOOUT} flags set", len(s.groupFlags))
 	warn(degraded > 0, "PG_DEGRADED", "Degraded data redundancy: %d pgs undersized", degraded)
 	return choose(len(checks) > 0, "HEALTH_WARN", "HEALTH_OK"), checks
 }
@@ -340,10 +340,7 @@ func (c *Cluster) followCeph() {
 			own.stopped, own.in = o.Up == 0, o.In == 1
 		}
 	}
-	clear(s.flags)
-	for _, f := range real.Flags {
-		s.flags[f] = true
-	}
+	s.followFlags(real.Flags)
 	s.pools = nil
 	for _, p := range real.Pools {
 		own := &cephPool{id: p.ID, name: p.Name, size: p.Size, minSize: p.MinSize, pgs: p.PGs, autoscale: p.Autoscale, erasure: p.Type == 3, images: map[string]int64{}}

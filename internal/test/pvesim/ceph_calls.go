@@ -119,7 +119,7 @@ func cephSetFlag(q *call) any {
 		s.flags[flag] = true
 	}
 	if flag == "nodown" && q.c.opt.AskCeph == nil { // a real Ceph does this itself
-		s.setNodown(s.flags[flag], q.c.now)
+		s.applyNodown(q.c.now)
 	}
 	q.c.askCeph(choose(s.flags[flag], "osd set ", "osd unset ")+flag, nil)
 	return nil
@@ -320,7 +320,11 @@ func cephStatus(q *call) any {
 	}
 	status, checks, severities := s.withKeyChecks(s.currentHealth(c.now))
 	for code, text := range checks {
-		found[code] = obj{"severity": severities[code], "muted": false, "summary": obj{"message": text, "count": 1}}
+		details := list{}
+		if code == "OSD_FLAGS" {
+			details = s.groupFlagDetails()
+		}
+		found[code] = obj{"severity": severities[code], "muted": false, "summary": obj{"message": text, "count": 1}, "detail": details}
 	}
 	out := obj{
 		"fsid": s.fsid, "quorum_names": names, "health": obj{"status": status, "checks": found, "mutes": list{}},
@@ -329,6 +333,11 @@ func cephStatus(q *call) any {
 	}
 	var real map[string]json.RawMessage
 	c.askCeph("status", &real)
+	if strings.Contains(string(real["health"]), `"OSD_FLAGS"`) { // Proxmox VE always adds the details, but only these are read
+		var health json.RawMessage
+		c.askCeph("health detail", &health)
+		real["health"] = health
+	}
 	for key, value := range real {
 		out[key] = value
 	}
@@ -359,7 +368,7 @@ func cephOSDs(q *call, s *cephState) any {
 		hosts = append(hosts, obj{"id": fmt.Sprint(-100 - i), "name": rack, "type": "rack", "leaf": 0, "children": racks[rack]})
 	}
 	root := obj{"id": "-1", "name": "default", "type": "root", "leaf": 0, "children": hosts}
-	return obj{"flags": strings.Join(sortedKeys(s.flags), ","), "root": obj{"leaf": 0, "children": list{root}}}
+	return obj{"flags": strings.Join(s.mapFlags(), ","), "root": obj{"leaf": 0, "children": list{root}}}
 }
 
 func cephDaemons(kind string) func(*call, *cephState) any {

@@ -66,7 +66,7 @@ func osdCommands() (all []command) {
 		{`ceph osd safe-to-destroy ([\d ]+)`, askRealCeph(do(cephSafeToDestroy))},
 		{`ceph tell osd\.\* version --format json`, askRealCeph(cephTellOSDs)},
 		{`ceph osd out ([\d ]+)`, viaCeph(do(cephOut))},
-		{`ceph osd add-noout osd\.(\d+)`, viaCeph(do(func(s *shell) { s.needOSD(s.args[1]).noout = true }))},
+		{`ceph osd add-noout osd\.(\d+)`, viaCeph(do(func(s *shell) { s.c.ceph.setGroupFlag(s.needOSD(s.args[1]).name(), "noout", true) }))},
 		{`ceph osd (destroy|purge) (\d+) --yes-i-really-mean-it`, viaCeph(do(cephDestroy))},
 		{`ceph osd crush move (\S+) root=default rack=(\S+)`, viaCeph(do(cephMoveHost))},
 	} {
@@ -331,7 +331,7 @@ type OSD struct {
 func (c *Cluster) OSDs() (all []OSD) {
 	c.update(func() {
 		for _, o := range c.ceph.osds {
-			osd := OSD{ID: o.id, Node: o.n.name, Class: o.class, Up: o.up(), In: o.in, Noout: o.noout, Encrypted: o.encrypted, Destroyed: o.destroyed}
+			osd := OSD{ID: o.id, Node: o.n.name, Class: o.class, Up: o.up(), In: o.in, Noout: slices.Contains(c.ceph.groupFlags[o.name()], "noout"), Encrypted: o.encrypted, Destroyed: o.destroyed}
 			if d := o.n.diskWith(o.uuid, "block"); d != nil {
 				osd.Serial = d.Serial
 			}
@@ -346,10 +346,13 @@ func (c *Cluster) OSDs() (all []OSD) {
 
 func (o *cephOSD) dump() obj {
 	state := list{"exists"}
-	for flag, set := range map[string]bool{"up": o.listedUp(), "destroyed": o.destroyed, "noout": o.noout} {
+	for flag, set := range map[string]bool{"up": o.listedUp(), "destroyed": o.destroyed} {
 		if set {
 			state = append(state, flag)
 		}
+	}
+	for _, flag := range o.n.c.ceph.groupFlags[o.name()] {
+		state = append(state, flag)
 	}
 	uuid := choose(o.destroyed, "00000000-0000-0000-0000-000000000000", o.uuid)
 	return obj{
@@ -440,6 +443,7 @@ func cephDestroy(s *shell) {
 	if s.args[1] == "purge" {
 		ceph.osds = slices.DeleteFunc(ceph.osds, func(other *cephOSD) bool { return other == o })
 		ceph.emptyHosts[o.n.name] = true
+		delete(ceph.groupFlags, o.name())
 	}
 }
 

@@ -20,9 +20,10 @@ func (o *cephOSD) listedUp() bool {
 	return o.up() || o.heldUp || o.n.c.now.Before(o.heldUntil)
 }
 
-// setNodown gives the flag nodown its effect: an OSD that stops is not marked down.
-func (s *cephState) setNodown(set bool, now time.Time) {
+// applyNodown gives the flag nodown its effect: an OSD that stops is not marked down.
+func (s *cephState) applyNodown(now time.Time) {
 	for _, o := range s.osds {
+		set := o.hasFlag("nodown")
 		if o.heldUp && !set && !o.up() {
 			o.heldUntil = now.Add(heartbeatGrace)
 		}

@@ -164,8 +164,9 @@ func cephLayout(s *shell) string {
 	case "osd dump":
 		answer = obj{
 			"backfillfull_ratio": 0.9,
-			"crush_node_flags":   ceph.hostFlags,
-			"flags_set":          sortedKeys(ceph.flags),
+			"crush_node_flags":   ceph.flagsOfKind(hostGroup),
+			"device_class_flags": ceph.flagsOfKind(classGroup),
+			"flags_set":          ceph.mapFlags(),
 			"osds":               rows(ceph.osds, (*cephOSD).dump),
 			"pools": rows(ceph.pools, func(p *cephPool) obj {
 				return obj{"pool": p.id, "pool_name": p.name, "size": p.size, "min_size": p.minSize, "crush_rule": max(slices.Index(ceph.rules, p.rule), 0)}

@@ -34,8 +34,7 @@ func removalCommands() (all []command) {
 		{`ceph node ls osd --format json`, askRealCeph(cephOSDsByHost)},
 		{`ceph mon remove (\S+)`, viaCeph(do(cephRemoveMonitor))},
 		{`ceph osd crush rm (\S+)`, viaCeph(do(cephRemoveHost))},
-		{`ceph osd set-group noout (\S+)`, viaCeph(do(func(s *shell) { s.c.ceph.hostFlags[s.args[1]] = []string{"noout"} }))},
-		{`ceph osd unset-group noout (\S+)`, viaCeph(do(func(s *shell) { delete(s.c.ceph.hostFlags, s.args[1]) }))},
+		{`ceph osd (set|unset)-group (\S+) (\S+)`, viaCeph(do(cephSetGroup))},
 	} {
 		all = append(all, command{regexp.MustCompile(`(?s)^(?:` + c.pattern + `)$`), c.run})
 	}

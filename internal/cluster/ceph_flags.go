@@ -1,0 +1,128 @@
+package cluster
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+)
+
+// HasNoout reports whether the flag noout is set for the whole cluster.
+func (c *Ceph) HasNoout() bool { return slices.Contains(c.Flags, cephhealth.NoOut) }
+
+// stopsIO reports whether a flag keeps Ceph from serving guests.
+func (c *Ceph) stopsIO() bool {
+	return c.Runs() && cephhealth.WithEffect(c.Flags, cephhealth.StopsIO) != ""
+}
+
+// A setFlag is an OSD flag that is set.
+type setFlag struct {
+	cephhealth.Flag
+	group string // "" for the whole cluster
+}
+
+// String returns the flag for people: nodown, or nodown for pve3.
+func (f setFlag) String() string {
+	if f.group == "" {
+		return f.Name
+	}
+	return f.Name + " for " + f.group
+}
+
+func (f setFlag) sentence() string { return "the OSD flag " + f.String() + " is set" }
+
+// refusal is the flag as a reason against an operation. No name accepts it, because one command removes it.
+func (f setFlag) refusal() Problem {
+	command := "ceph osd unset " + f.Name
+	if f.group != "" {
+		command = "ceph osd unset-group " + f.Name + " " + f.group
+	}
+
+	p := Problem{Code: HarmfulOSDFlag, Subject: "Ceph", Text: f.sentence(), Fix: "remove it first with `" + command + "`"}
+	switch f.Effect {
+	case cephhealth.KeepsOSDsUp:
+		p.Text += ", so lost OSDs would count as up, and guests would hang"
+	case cephhealth.StopsIO:
+		p.Text += ", so guests with disks in Ceph hang"
+	}
+	return p
+}
+
+// flagsWhere returns the flags of the whole cluster, and those of the groups that match.
+func (c *Ceph) flagsWhere(matches func(cephhealth.GroupFlag) bool) (all []setFlag) {
+	for _, name := range c.Flags {
+		all = append(all, setFlag{Flag: cephhealth.FlagNamed(name)})
+	}
+	for _, g := range c.GroupFlags {
+		if matches(g) {
+			all = append(all, setFlag{cephhealth.FlagNamed(g.Name), g.Group})
+		}
+	}
+	return all
+}
+
+func (c *Ceph) allFlags() []setFlag {
+	return c.flagsWhere(func(cephhealth.GroupFlag) bool { return true })
+}
+
+// flagsOf returns the flags that apply to at least one of some OSDs.
+func (c *Ceph) flagsOf(osds []int) []setFlag {
+	if len(osds) == 0 {
+		return nil
+	}
+	return c.flagsWhere(func(g cephhealth.GroupFlag) bool {
+		return slices.ContainsFunc(g.OSDs, func(id int) bool { return slices.Contains(osds, id) })
+	})
+}
+
+// keepsUp reports whether one of some OSDs would still count as up after it has failed.
+func (c *Ceph) keepsUp(osds []int) bool {
+	return slices.ContainsFunc(c.flagsOf(osds), func(f setFlag) bool { return f.Effect == cephhealth.KeepsOSDsUp })
+}
+
+// ioRefusals are the flags with which Ceph serves no guest.
+func (c *Ceph) ioRefusals() (all []Problem) {
+	for _, f := range c.allFlags() {
+		if f.Effect == cephhealth.StopsIO {
+			all = append(all, f.refusal())
+		}
+	}
+	return all
+}
+
+// flagList names the flags that are set: noout, nodown for pve3.
+func flagList(flags []setFlag) string {
+	var names []string
+	for _, f := range flags {
+		names = append(names, f.String())
+	}
+	return strings.Join(names, ", ")
+}
+
+// flagsOfCheck returns the flags that a health check is about.
+func (c *Ceph) flagsOfCheck(code string) []setFlag {
+	return slices.DeleteFunc(c.allFlags(), func(f setFlag) bool { return f.check() != code })
+}
+
+// check is the health check that Ceph raises for the flag.
+func (f setFlag) check() string {
+	if f.group == "" {
+		return cephhealth.ClusterFlags
+	}
+	return cephhealth.GroupFlags
+}
+
+// flagProblems are the flags that stop guests, and the harmful ones whose health check is muted or accepted.
+func (s State) flagProblems() (all []Problem) {
+	for _, f := range s.Ceph.allFlags() {
+		harms := f.Effect.BlocksGuests() || f.Effect.PreventsRecovery() || f.Effect == cephhealth.UnknownFlag
+		switch {
+		case f.Effect == cephhealth.StopsIO:
+			text := "guests cannot read or write: " + f.sentence()
+			all = append(all, Problem{Code: CephIOPaused, Severity: Critical, Subject: "Ceph", Cause: s.afterShutdown(), Text: text})
+		case harms && !slices.Contains(s.Ceph.Codes(), f.check()):
+			all = append(all, Problem{Code: CephFlagsLeftSet, Severity: Warning, Subject: "Ceph", Text: f.sentence()})
+		}
+	}
+	return all
+}

@@ -1,0 +1,125 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+)
+
+// OfflineOSDsAreUp is the Unknown of a Loss if the answer of Ceph relies on OSDs that may be dead.
+const OfflineOSDsAreUp = "Ceph still counts the OSDs of an offline node as up"
+
+// TrustOfflineOSDs makes each Loss count on all OSDs that are up, also on those of offline nodes.
+func (s *State) TrustOfflineOSDs() { s.trustsOfflineOSDs = true }
+
+// CephLoss says why Ceph would not serve all its data after a failure, and what is unknown. Ceph must have been read.
+func (s State) CephLoss(f Failure) (reasons []Problem, unknown string) {
+	c := s.Ceph
+	if c.Silent {
+		return []Problem{{Text: "Ceph does not answer", Fix: "start its monitors", Code: CephSilent}}, ""
+	}
+
+	reasons = slices.Concat(c.monitorLoss(f), c.osdLoss(f), c.ioRefusals(), c.checkLoss())
+	for _, flag := range c.flagsOf(c.LostOSDs(f)) {
+		if flag.Effect == cephhealth.KeepsOSDsUp {
+			reasons = append(reasons, flag.refusal())
+		}
+	}
+	return reasons, s.cephUnknown(f)
+}
+
+// RecoveryObstacles are the reasons why Ceph would stay degraded when the OSDs of a failure are back. The cluster survives that, but
+// no operation may cause it.
+func (s State) RecoveryObstacles(f Failure) (all []Problem) {
+	for _, flag := range s.Ceph.flagsOf(s.Ceph.LostOSDs(f)) {
+		if flag.Effect.PreventsRecovery() {
+			all = append(all, flag.refusal())
+		}
+	}
+	return all
+}
+
+func (c *Ceph) monitorLoss(f Failure) []Problem {
+	left := len(c.Quorum)
+	for _, node := range c.MonNodes {
+		if slices.Contains(f.Nodes, node) {
+			left--
+		}
+	}
+
+	need := c.Monitors/2 + 1
+	if left == len(c.Quorum) || left >= need {
+		return nil
+	}
+	return []Problem{{
+		Code: MonitorQuorumWouldBeLost,
+		Text: fmt.Sprintf("the Ceph monitors would lose quorum: %d of %d would remain, and %d are needed", left, c.Monitors, need),
+		Fix:  "start the other monitors, or create monitors on more nodes",
+	}}
+}
+
+func (c *Ceph) osdLoss(f Failure) []Problem {
+	if !f.Needed.V {
+		return nil
+	}
+
+	var ids []string
+	for _, id := range c.LostOSDs(f) {
+		ids = append(ids, strconv.Itoa(id))
+	}
+	what := fmt.Sprintf("the OSDs of %s (%s)", f, strings.Join(ids, ", "))
+	if f.OSDs != nil {
+		what = f.String()
+	}
+	return []Problem{{
+		Code: PGsWouldGoOffline,
+		Text: "Ceph cannot lose " + what + ": placement groups would go offline",
+		Fix:  "start the OSDs that are down, or give the pools more copies",
+	}}
+}
+
+// checkLoss are the health checks with which no guest can start. Muting them does not change that.
+func (c *Ceph) checkLoss() (all []Problem) {
+	for _, k := range c.Checks {
+		if row := k.row(); row.Loss == cephhealth.LossUnsafe {
+			text := "Ceph reports " + k.Code + ": " + row.Text
+			all = append(all, Problem{Code: CephNotHealthy, Text: text, Fix: "`ceph health detail` shows more", Accept: k.Code})
+		}
+	}
+	return all
+}
+
+// cephUnknown says why it is unknown whether Ceph tolerates a failure, or is "".
+func (s State) cephUnknown(f Failure) string {
+	c := s.Ceph
+	mayBeLost := append(c.LostOSDs(f), c.UpOSDs("")...) // the node of an OSD may be unknown
+	switch {
+	case !f.Needed.Known && len(mayBeLost) > 0:
+		return cmp.Or(f.Unsure, "Ceph was not asked whether its OSDs can stop")
+	case !s.trustsOfflineOSDs && s.HasUnreachedOSD(): // Ceph needs about 20 s to notice a lost node
+		return OfflineOSDsAreUp
+	case c.GroupFlagsUnread && len(mayBeLost) > 0:
+		return "Ceph reports " + cephhealth.GroupFlags + ", and it is unknown which flags are set for which OSDs"
+	}
+
+	for _, flag := range c.flagsOf(mayBeLost) {
+		if flag.Effect == cephhealth.UnknownFlag {
+			return flag.sentence() + ", and its effect is unknown"
+		}
+	}
+	return c.checkUnknown()
+}
+
+// checkUnknown names the first health check with which the forecast is unknown, or is "".
+func (c *Ceph) checkUnknown() string {
+	for _, k := range c.Checks {
+		if row := k.row(); row.Loss == cephhealth.LossUnknown && !k.Muted {
+			return "Ceph reports " + k.Code + ": " + row.Text
+		}
+	}
+	return ""
+}

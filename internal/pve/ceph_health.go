@@ -1,0 +1,110 @@
+package pve
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/quorate/quorate/internal/source/ceph/cephconf"
+	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
+)
+
+// IsError reports whether the severity of the check is more than a warning.
+func (c CephCheck) IsError() bool { return c.Severity != "HEALTH_WARN" }
+
+// Codes returns the health checks that stop operations, sorted.
+func (s CephStatus) Codes() (codes []string) {
+	for _, code := range slices.Sorted(maps.Keys(s.Health.Checks)) {
+		if check := s.Health.Checks[code]; !check.Muted.V && cephhealth.CheckNamed(code).Blocks(check.IsError()) {
+			codes = append(codes, code)
+		}
+	}
+	return codes
+}
+
+// BlockingStatus returns the status that Ceph would have with only the checks of Codes.
+func (s CephStatus) BlockingStatus() string {
+	codes := s.Codes()
+	switch {
+	case len(s.Health.Checks) == 0:
+		return s.Health.Status
+	case len(codes) == 0:
+		return "HEALTH_OK"
+	case slices.ContainsFunc(codes, func(code string) bool { return s.Health.Checks[code].IsError() }):
+		return "HEALTH_ERR"
+	}
+	return "HEALTH_WARN"
+}
+
+// AllowsKeys reports whether the monitors list a type of keys as allowed. Those before 19.2.6 and 20.2.4 have no such list.
+func (s CephStatus) AllowsKeys(keyType cephconf.KeyType) bool {
+	for _, cipher := range s.MonMap.Ciphers {
+		if cipher.Name == keyType {
+			return true
+		}
+	}
+	return false
+}
+
+// ReadCephFlags returns the OSD flags of the whole cluster. Proxmox VE lists only those that it can set, so status adds the others.
+func ReadCephFlags(ctx context.Context, api API, status CephStatus) ([]string, error) {
+	listed, err := ReadStrict[[]struct {
+		Name  string `json:"name"`
+		Value Bool   `json:"value"`
+	}](ctx, api, "/cluster/ceph/flags")
+	if err != nil {
+		return nil, err
+	}
+
+	flags := cephhealth.FlagsInSummary(status.Health.Checks[cephhealth.ClusterFlags].Summary.Message)
+	for _, f := range listed {
+		if f.Value.V {
+			flags = append(flags, f.Name)
+		}
+	}
+	return cephhealth.Shown(flags), nil
+}
+
+// ReadGroupFlags returns the flags of OSDs, CRUSH buckets and device classes. The API has them only in the details of a health check.
+// complete is false if these are missing or have another format.
+func ReadGroupFlags(ctx context.Context, api API, node string, status CephStatus) (all []cephhealth.GroupFlag, complete bool, err error) {
+	check, raised := status.Health.Checks[cephhealth.GroupFlags]
+	if !raised {
+		return nil, true, nil
+	}
+	root, err := readCrushTree(ctx, api, node)
+	if err != nil {
+		return nil, false, err
+	}
+
+	complete = len(check.Details) > 0
+	for _, detail := range check.Details {
+		group, isClass, flags, ok := cephhealth.ParseGroupFlags(detail.Message)
+		if !ok {
+			complete = false
+		}
+		for _, name := range flags {
+			all = append(all, cephhealth.GroupFlag{Name: name, Group: group, OSDs: root.osdsOf(group, isClass)})
+		}
+	}
+	return all, complete, nil
+}
+
+// osdsOf returns the OSDs below n that are in a bucket or a device class, or the OSD with that name.
+func (n crushNode) osdsOf(group string, isClass bool) (ids []int) {
+	name := n.Name
+	if isClass {
+		name = n.Class
+	}
+	if name == group {
+		for _, o := range n.osds(nil) {
+			ids = append(ids, o.ID)
+		}
+		return ids
+	}
+
+	for _, child := range n.Children {
+		ids = append(ids, child.osdsOf(group, isClass)...)
+	}
+	return ids
+}
