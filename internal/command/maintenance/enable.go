@@ -16,6 +16,7 @@ import (
 // guests. The others are migrated one after the other.
 func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, error) {
 	what := "put " + m.Node + " into maintenance mode"
+	byPerson := c.Unguarded == nil // a rolling update has the lock already
 	c, s, unlock, err := Begin(ctx, c, "maintenance enable "+m.Node, what)
 	if err != nil {
 		return nil, err
@@ -53,6 +54,9 @@ func Enable(ctx context.Context, c *operation.Cluster, m Request) (*Report, erro
 		return nil, err
 	}
 
+	if byPerson && !e.requested {
+		takeFromUpdate(ctx, c, s, m.Node)
+	}
 	if err := e.request(ctx); err != nil {
 		return nil, err
 	}

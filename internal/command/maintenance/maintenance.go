@@ -108,6 +108,7 @@ func stillInMaintenance(ctx context.Context, c *operation.Cluster, m Request, er
 // without HA do not move back. It starts the guests that stayed on the node and that its reboot has stopped.
 func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, error) {
 	what := "end the maintenance of " + m.Node
+	byPerson := c.Unguarded == nil // a rolling update has the lock already
 	c, s, unlock, err := Begin(ctx, c, "maintenance disable "+m.Node, what)
 	if err != nil {
 		return nil, err
@@ -138,6 +139,9 @@ func Disable(ctx context.Context, c *operation.Cluster, m Request) (*Report, err
 	list, err := ReadGuestList(ctx, c, m.Node)
 	if err != nil {
 		return nil, err
+	}
+	if byPerson {
+		takeFromUpdate(ctx, c, s, m.Node)
 	}
 	if !n.Online {
 		if err := list.disableOffline(ctx, s, manager.Requested(m.Node), r); err != nil {

@@ -28,8 +28,8 @@ func (v *nodeRun) setNoout(ctx context.Context, s cluster.State) error {
 	return v.writeNoout(ctx, s, true)
 }
 
-// adoptNoout decides whether a flag that is set belongs to this update. An interrupted run has saved that. An earlier
-// release has not: then it does if the node is also in maintenance mode.
+// adoptNoout decides whether a flag that is set belongs to this update. An interrupted run has saved that. The first
+// releases have not: then it does if they have left the node in maintenance mode.
 func (v *nodeRun) adoptNoout(_ context.Context, s cluster.State) error {
 	set := s.Ceph.HasNoout()
 	v.noout = set && (v.noout || v.Resumed && v.earlier == nil)
@@ -46,9 +46,12 @@ func (v *nodeRun) unsetNoout(ctx context.Context, s cluster.State) error {
 		return nil
 	}
 	v.log.Change(v.Node, "remove the OSD flag noout")
-	err := v.writeNoout(ctx, s, false)
-	v.noout = err != nil
-	return err
+	if err := v.writeNoout(ctx, s, false); err != nil {
+		return err
+	}
+
+	v.noout = false // a person can set the flag while the guests move back
+	return v.saveOwnership(ctx)
 }
 
 func (v *nodeRun) writeNoout(ctx context.Context, s cluster.State, on bool) error {

@@ -40,7 +40,7 @@ func (r *rollingRun) checkAll(ctx context.Context) error {
 	}
 	// After a change by this update, the first node waits until the cluster has calmed down.
 	check := func(ctx context.Context, s cluster.State) (bool, string, error) {
-		r.plan, err = planNodes(ctx, r.c, r.update, s, r.left, "")
+		r.plan, err = planNodes(ctx, r.c, r.update, s, r.left, r.saved)
 		return err == nil && (r.plan.OK() || !r.changed()), strings.Join(r.plan.obstacles(), "; "), err
 	}
 	limit := steadyLimit
@@ -91,20 +91,20 @@ func onlyProgress(log *operation.EventLog) operation.Reporter {
 	}}
 }
 
-// planNodes plans the update of nodes. current is the node that an earlier run has rebooted, if there is one.
+// planNodes plans the update of nodes.
 func planNodes(
-	ctx context.Context, c *operation.Cluster, u Update, s cluster.State, left []string, current string,
+	ctx context.Context, c *operation.Cluster, u Update, s cluster.State, left []string, saved *savedUpdate,
 ) (*Report, error) {
 	r := &Report{Cluster: c.Name, Planned: true}
 	continues := false
 	for len(left) > 0 {
-		node, resumed, err := nextNode(ctx, c, s, left, current)
+		next, err := nextNode(ctx, c, s, left, saved)
 		if err != nil {
 			return r, err
 		}
-		left = without(left, node)
-		v := &nodeRun{NodeUpdate: &NodeUpdate{Node: node, Resumed: resumed}, c: c, update: u}
-		continues = continues || resumed
+		left = without(left, next.Node)
+		v := &nodeRun{NodeUpdate: next, c: c, update: u}
+		continues = continues || next.Resumed
 		if err := v.planNode(ctx, s, r.unchanged(), continues); err != nil {
 			return r, err
 		}

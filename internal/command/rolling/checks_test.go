@@ -209,10 +209,13 @@ func TestAContinuedUpdateKeepsTheNooutOfAPerson(t *testing.T) {
 	}
 }
 
-// An earlier release saved nothing in the cluster file system.
+// The first releases saved nothing in the cluster file system, only a file on the node.
 func TestRollingUpdateContinuesThatOfAnEarlierRelease(t *testing.T) {
 	l := newRollingLab(t, pvesim.V92)
 	if err := l.Cluster.Run(t.Context(), "pve1", nodes.NodeMaintenance("pve2", true)); err != nil {
+		t.Fatal(err)
+	}
+	if err := l.Cluster.Run(t.Context(), "pve2", nodes.WriteFile(startedFile, "0644", []byte("an-old-boot\n"))); err != nil {
 		t.Fatal(err)
 	}
 	flag("noout")(t, l)

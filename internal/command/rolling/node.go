@@ -103,7 +103,19 @@ func (v *nodeRun) result() NodeUpdate {
 
 // save saves the state of the node before a change.
 func (v *nodeRun) save(ctx context.Context) error {
-	v.saved.Current = &savedNode{NodeUpdate: v.result(), Began: v.began, Noout: v.noout}
+	v.saved.Current = &savedNode{NodeUpdate: v.result(), Began: v.began, Noout: v.noout, Maintenance: new(v.ownsMaintenance)}
+	return v.saved.save(ctx, v.c)
+}
+
+// saveOwnership saves what the update has to undo. It keeps what an earlier run has saved about the node.
+func (v *nodeRun) saveOwnership(ctx context.Context) error {
+	n := v.saved.node(v.Node)
+	if n == nil {
+		return v.save(ctx)
+	}
+
+	n.Noout = v.noout
+	n.Maintenance = new(v.ownsMaintenance)
 	return v.saved.save(ctx, v.c)
 }
 
@@ -149,7 +161,7 @@ func (v *nodeRun) begin(ctx context.Context) error {
 	if v.sameJob {
 		v.log.Change(v.Node, "continue the update")
 	} else {
-		v.log.Change(v.Node, "continue the update of an earlier run, which left the node in maintenance mode")
+		v.log.Change(v.Node, "continue the update of an earlier run")
 	}
 	return wait.Retry(ctx, wait.Policy{Clock: v.c.Clock, Tries: 3, Again: func(err error) bool { return !errors.Is(err, nodes.ErrLockLost) }}, func(ctx context.Context) error {
 		if err := v.waitOnline(ctx, v.Node+" to be back in the cluster", ""); err != nil {
@@ -197,8 +209,12 @@ func (v *nodeRun) reasons(ctx context.Context, s cluster.State) (operation.Reaso
 	if err != nil {
 		return nil, err
 	}
+	inMaintenance, err := v.maintenanceReasons(ctx, s)
+	if err != nil {
+		return nil, err
+	}
 	tasks, err := v.c.TaskReasons(ctx, s, v.Node, v.update.Accept)
-	return slices.Concat(reasons, tasks, v.Host.reasons(v.Node)), err
+	return slices.Concat(inMaintenance, reasons, tasks, v.Host.reasons(v.Node)), err
 }
 
 // accept are the accepted risks, and OSD flags: this update sets one itself.
@@ -215,18 +231,6 @@ func (v *nodeRun) check(ctx context.Context, _ cluster.State) error {
 	err := v.shown().WaitState(ctx, "the cluster to survive the loss of "+v.Node, recoveryEvery, v.checkLimit, tolerates)
 	if errors.Is(err, wait.ErrTimeout) && len(reasons) > 0 {
 		return operation.Refuse("update "+v.Node, reasons)
-	}
-	return err
-}
-
-// enterMaintenance moves the guests away.
-func (v *nodeRun) enterMaintenance(ctx context.Context, _ cluster.State) error {
-	_, err := maintenance.Enable(ctx, v.c, maintenance.Request{Node: v.Node, Leave: v.update.Leave, Accept: v.update.Accept})
-	var refused *operation.RefusedError
-	if !errors.As(err, &refused) {
-		v.touched = true
-		v.evacuated = true
-		v.checkLimit = checkLimit
 	}
 	return err
 }
@@ -321,16 +325,23 @@ func (v *nodeRun) reboot(ctx context.Context, _ cluster.State) error {
 
 // announceOwnReboot also says how to take the changes back, because the update cannot do that if its node never boots.
 func (v *nodeRun) announceOwnReboot() {
-	undo := "`quorate maintenance disable " + v.Node + " --force`"
-	if v.noout {
-		undo += " and `ceph osd unset noout`"
+	var undo []string
+	if v.ownsMaintenance {
+		undo = append(undo, "`quorate maintenance disable "+v.Node+" --force`")
 	}
-	v.log.Send(ui.Event{
-		Event:  ui.EventChange,
-		Node:   v.Node,
-		Text:   "this node runs the update, which continues after the boot; `quorate operation follow` then shows it",
-		IfLost: "if " + v.Node + " does not come back, run " + undo + " on another node",
-	})
+	if v.noout {
+		undo = append(undo, "`ceph osd unset noout`")
+	}
+
+	e := ui.Event{
+		Event: ui.EventChange,
+		Node:  v.Node,
+		Text:  "this node runs the update, which continues after the boot; `quorate operation follow` then shows it",
+	}
+	if undo != nil {
+		e.IfLost = "if " + v.Node + " does not come back, run " + strings.Join(undo, " and ") + " on another node"
+	}
+	v.log.Send(e)
 }
 
 func (v *nodeRun) prepareReboot(ctx context.Context, s cluster.State) error {
@@ -401,26 +412,6 @@ func (v *nodeRun) waitOnline(ctx context.Context, what, oldBootID string) error 
 	return v.shown().WaitState(ctx, what, operation.PollEvery, rebootLimit, back, v.Node)
 }
 
-// leaveMaintenance lets the HA guests return, and ends the update of the node.
-func (v *nodeRun) leaveMaintenance(ctx context.Context, _ cluster.State) error {
-	guests, err := maintenance.ReadGuestList(ctx, v.c, v.Node)
-	if err != nil && (v.evacuated || v.Resumed) {
-		return err
-	}
-	if err != nil { // the guests have stayed, so the list is not of this update; the last check reads it again and warns
-		return v.markFinished(ctx)
-	}
-	r, err := maintenance.Disable(ctx, v.c, maintenance.Request{Node: v.Node})
-	if err != nil {
-		return err
-	}
-	v.notStarted = r.NotRunning
-	if len(v.notStarted) > 0 { // the maintenance can be older than this update
-		v.saved.Ran = operation.Union(v.saved.Ran, guests.All())
-	}
-	return v.markFinished(ctx)
-}
-
 // markFinished records that the node needs no further run.
 func (v *nodeRun) markFinished(ctx context.Context) error {
 	v.touched = false
@@ -441,7 +432,9 @@ func (v *nodeRun) failed(ctx context.Context, err error) error {
 		n, _ := s.Node(v.Node)
 		if m, merr := maintenance.ReadHAManager(ctx, v.c, s.Reader); merr != nil || m.Requested(v.Node) || n.HA == pve.HANodeMaintenance {
 			state = append(state, v.Node+" is in maintenance mode")
-			undo = append(undo, "`quorate maintenance disable "+v.Node+"`")
+			if v.ownsMaintenance {
+				undo = append(undo, "`quorate maintenance disable "+v.Node+"`")
+			}
 		}
 		if !n.Online {
 			state = append(state, v.Node+" is offline")
@@ -449,7 +442,7 @@ func (v *nodeRun) failed(ctx context.Context, err error) error {
 		if s.Ceph.HasNoout() {
 			state = append(state, "the OSD flag noout is set")
 			if v.noout || v.Resumed && v.earlier == nil {
-				undo = append(undo, "`ceph osd unset noout`")
+				undo = slices.Insert(undo, 0, "`ceph osd unset noout`") // first, so that the maintenance command sees it
 			}
 		}
 		if guests, err := maintenance.ReadGuestList(ctx, v.c, v.Node); err == nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/quorate/quorate/internal/command/status"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
@@ -20,6 +21,8 @@ type Report struct {
 	NotRunning []string `json:"notRunning,omitempty"`
 	// Warnings has a sentence for each node whose earlier maintenance could not be checked.
 	Warnings []string `json:"warnings,omitempty"`
+	// Problems has a sentence for each critical problem of the cluster, as `quorate status` shows it. They do not change OK.
+	Problems []string `json:"criticalProblems,omitempty"`
 
 	refreshed  bool  // in a plan: the package lists of the online nodes were just refreshed
 	refreshErr error // why that has failed
@@ -37,6 +40,8 @@ type NodeUpdate struct {
 	Blocks   bool               `json:"blocks,omitempty"`  // in a plan: because of these reasons, no node is updated
 	Notes    []string           `json:"notes,omitempty"`
 	Duration *operation.Seconds `json:"durationSeconds,omitempty"`
+
+	ownsMaintenance bool // the update has requested the maintenance mode of the node, and has to end it
 }
 
 // OK reports whether a planned update can start. After an update, it reports whether the guests that ran before run again.
@@ -97,6 +102,7 @@ func (r *Report) Text() string {
 	if r.Planned {
 		b.WriteString(r.listsText())
 	}
+	b.WriteString(status.CriticalText(r.Problems))
 	return b.String()
 }
 
@@ -134,6 +140,9 @@ func (n NodeUpdate) text(planned bool) string {
 		words = append(words, "reboot")
 	default:
 		words = append(words, "no reboot")
+	}
+	if planned && n.Resumed && n.ownsMaintenance {
+		words = append(words, "then the end of its maintenance mode")
 	}
 	if n.Duration != nil {
 		words = append(words, "done in "+n.Duration.String())

@@ -11,6 +11,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/command/maintenance"
+	"github.com/quorate/quorate/internal/command/status"
 	"github.com/quorate/quorate/internal/operation"
 )
 
@@ -68,21 +69,31 @@ func (u Update) willReboot(node string, h Host, resumed bool) bool {
 // nextNode is the next node to update. The first one is a node that an interrupted run has left unfinished or in maintenance mode. The
 // last one is the node that runs the update. Before it comes the node with the active HA manager, because another node takes over when it
 // goes into maintenance mode.
-func nextNode(
-	ctx context.Context, c *operation.Cluster, s cluster.State, left []string, unfinished string,
-) (node string, resumed bool, err error) {
+func nextNode(ctx context.Context, c *operation.Cluster, s cluster.State, left []string, saved *savedUpdate) (*NodeUpdate, error) {
 	m, err := maintenance.ReadHAManager(ctx, c, s.Reader)
 	if err != nil {
-		return "", false, err
+		return nil, err
 	}
-	if i := slices.IndexFunc(left, func(n string) bool { return m.Requested(n) || n == unfinished }); i >= 0 {
-		return left[i], true, nil
+	for _, node := range left {
+		if !m.Requested(node) {
+			continue
+		}
+		if own, err := leftInMaintenance(ctx, c, s, saved, node); own || err != nil {
+			return &NodeUpdate{Node: node, Resumed: true, ownsMaintenance: true}, err
+		}
 	}
-	if len(left) > 1 {
-		left = without(left, c.OwnNode)
+
+	node := saved.unfinishedNode(c.Clock.Now())
+	resumed := slices.Contains(left, node)
+	if !resumed {
+		if len(left) > 1 {
+			left = without(left, c.OwnNode)
+		}
+		i := slices.IndexFunc(left, func(n string) bool { return n != s.HA.Master })
+		node = left[max(i, 0)]
 	}
-	i := slices.IndexFunc(left, func(n string) bool { return n != s.HA.Master })
-	return left[max(i, 0)], false, nil
+	// The request of an interrupted run can still be in the queue of the HA manager.
+	return &NodeUpdate{Node: node, Resumed: resumed, ownsMaintenance: saved.ownsMaintenance(node)}, nil
 }
 
 // without returns a copy of all without one.
@@ -104,10 +115,11 @@ func Plan(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) 
 	if err != nil {
 		return nil, err
 	}
-	r, err := planNodes(ctx, c, u, s, left, saved.unfinishedNode(c.Clock.Now()))
+	r, err := planNodes(ctx, c, u, s, left, saved)
 	if err != nil {
 		return nil, err
 	}
+	r.Problems = status.CriticalProblems(ctx, c)
 	return r, nil
 }
 
@@ -141,10 +153,13 @@ func Run(ctx context.Context, c *operation.Cluster, u Update) (*Report, error) {
 		r.report.Nodes = append(r.report.Nodes, n)
 		r.left = without(r.left, n.Node)
 	}
-	if err = r.run(ctx); err == nil {
-		return r.report, nil
+	if err = r.run(ctx); err != nil {
+		err = r.stopped(ctx, err)
 	}
-	return r.report, r.stopped(ctx, err)
+	if ctx.Err() == nil {
+		r.report.Problems = status.CriticalProblems(ctx, c)
+	}
+	return r.report, err
 }
 
 // A rollingRun is one call of a rolling update.
@@ -205,11 +220,12 @@ func (r *rollingRun) updateNext(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	node, resumed, err := nextNode(ctx, r.c, s, r.left, r.saved.unfinishedNode(r.c.Clock.Now()))
+	next, err := nextNode(ctx, r.c, s, r.left, r.saved)
 	if err != nil {
 		return err
 	}
-	v := &nodeRun{NodeUpdate: &NodeUpdate{Node: node, Resumed: resumed}, c: r.c, update: r.update, saved: r.saved, touched: resumed}
+	node, resumed := next.Node, next.Resumed
+	v := &nodeRun{NodeUpdate: next, c: r.c, update: r.update, saved: r.saved, touched: resumed}
 	if !resumed && r.plan == nil {
 		if err := r.checkAll(ctx); err != nil {
 			return err
@@ -221,7 +237,7 @@ func (r *rollingRun) updateNext(ctx context.Context) error {
 	if r.changed() || resumed {
 		v.checkLimit = checkLimit
 	}
-	if n := r.saved.Current; n != nil && n.Node == node {
+	if n := r.saved.node(node); n != nil {
 		v.earlier = n
 		v.sameJob = r.sameJob
 	}

@@ -529,7 +529,7 @@ func TestAnUnreadableListThatTheUpdateDoesNotNeedIsAWarning(t *testing.T) {
 
 func TestAnUnreadableListOfANodeInMaintenanceIsAnError(t *testing.T) {
 	l := newRollingLab(t, pvesim.V92)
-	v := &nodeRun{NodeUpdate: &NodeUpdate{Node: "pve2"}, c: l.Cluster}
+	v := &nodeRun{NodeUpdate: &NodeUpdate{Node: "pve2"}, c: l.Cluster, saved: &savedUpdate{}}
 	if err := v.enterMaintenance(t.Context(), l.State()); err != nil {
 		t.Fatal(err)
 	}

@@ -4,11 +4,12 @@ import (
 	"context"
 	"time"
 
+	"github.com/quorate/quorate/internal/command/maintenance"
 	"github.com/quorate/quorate/internal/operation"
 )
 
-// rollingFile has the savedUpdate.
-const rollingFile = "/etc/pve/priv/quorate-rolling-update.json"
+// rollingFile has the savedUpdate. The maintenance commands change Maintenance and Noout of its savedNode.
+const rollingFile = maintenance.UpdateFile
 
 // savedLife is how long a new command takes over the guests and the flag of an update that has not ended.
 const savedLife = 24 * time.Hour
@@ -21,6 +22,8 @@ type savedUpdate struct {
 	Ran     []int        `json:"ran,omitempty"`  // guests that have to run at the end
 	Done    []NodeUpdate `json:"done,omitempty"` // by this job
 	Current *savedNode   `json:"current,omitempty"`
+
+	exists bool // an update has saved a record, in this run or before
 }
 
 // A savedNode is the node whose update has begun.
@@ -28,6 +31,9 @@ type savedNode struct {
 	NodeUpdate
 	Began time.Time `json:"began"`
 	Noout bool      `json:"noout"` // the update has to remove this OSD flag
+	// Maintenance says whether the update has to end the maintenance mode of the node. It is nil, which counts as true, in the
+	// record of an earlier release.
+	Maintenance *bool `json:"maintenance,omitempty"`
 }
 
 // readSavedUpdate returns the saved state of this job, or a new one that has what an unfinished update has left.
@@ -36,10 +42,11 @@ func readSavedUpdate(ctx context.Context, c *operation.Cluster) (s *savedUpdate,
 	if err != nil {
 		return nil, false, err
 	}
+	old.exists = !old.Saved.IsZero() || old.Current != nil
 	if old.ID != "" && old.ID == c.Job.ID {
 		return &old, true, nil
 	}
-	s = &savedUpdate{ID: c.Job.ID, Began: c.Clock.Now(), Current: old.Current}
+	s = &savedUpdate{ID: c.Job.ID, Began: c.Clock.Now(), Current: old.Current, exists: old.exists}
 	if c.Clock.Now().Sub(old.Saved) < savedLife {
 		s.Ran = old.Ran
 	}
@@ -48,7 +55,22 @@ func readSavedUpdate(ctx context.Context, c *operation.Cluster) (s *savedUpdate,
 
 func (s *savedUpdate) save(ctx context.Context, c *operation.Cluster) error {
 	s.Saved = c.Clock.Now()
+	s.exists = true
 	return operation.WriteSaved(ctx, c, rollingFile, s)
+}
+
+// node returns what is saved about a node, or nil.
+func (s *savedUpdate) node(name string) *savedNode {
+	if s.Current != nil && s.Current.Node == name {
+		return s.Current
+	}
+	return nil
+}
+
+// ownsMaintenance reports whether the update has requested the maintenance mode of a node.
+func (s *savedUpdate) ownsMaintenance(node string) bool {
+	n := s.node(node)
+	return n != nil && (n.Maintenance == nil || *n.Maintenance)
 }
 
 // unfinishedNode returns the node that an earlier run has begun to reboot, or for which it has set noout.

@@ -10,9 +10,11 @@ import (
 	"github.com/quorate/quorate/internal/text/measured"
 )
 
+// A riskReader adds a part to the state. It returns a sentence for each part that it could not read.
+type riskReader func(context.Context, *operation.Cluster, *cluster.State) []string
+
 // readRisks adds to the state what only its risks need. It returns a sentence for each part that could not be read.
 func readRisks(ctx context.Context, c *operation.Cluster, s *cluster.State) (unread []string) {
-	type riskReader func(context.Context, *operation.Cluster, *cluster.State) []string
 	for _, read := range []riskReader{readPools, readGrowth} {
 		_ = operation.Within(ctx, nodeLimit, func(ctx context.Context) error {
 			unread = append(unread, read(ctx, c, s)...)

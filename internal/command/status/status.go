@@ -25,6 +25,11 @@ const (
 // Read reads the state of the cluster. It fails only if no node answers, or if the nodes belong to another cluster. The Ceph
 // health checks in accept are no problem.
 func Read(ctx context.Context, c *operation.Cluster, accept ...string) (*Report, error) {
+	return readReport(ctx, c, readRisks, accept)
+}
+
+// readReport is Read. readMore reads what the forecast needs, if the rest of the state is known.
+func readReport(ctx context.Context, c *operation.Cluster, readMore riskReader, accept []string) (*Report, error) {
 	r := &Report{At: c.Clock.Now(), Cluster: c.Name, Answers: make([]cluster.Answer, len(c.Names))}
 	members := make([]pve.Members, len(c.Names))
 	errs := make([]error, len(c.Names))
@@ -60,7 +65,7 @@ func Read(ctx context.Context, c *operation.Cluster, accept ...string) (*Report,
 	r.read(ctx, "why guests did not start", func(ctx context.Context) error { return readFailedStarts(ctx, c, &r.state) })
 	var unread []string
 	if r.Reader != "" && r.state.HA != nil && r.state.Guests != nil && r.state.Ceph != nil {
-		unread = readRisks(ctx, c, &r.state)
+		unread = readMore(ctx, c, &r.state)
 	}
 	r.fill(accept)
 	r.linkRunbooks(members)

@@ -17,6 +17,7 @@ func cephRoutes() map[string]route {
 		ceph + "mon":              askCeph(cephMonitors),
 		ceph + "mgr":              askCeph(cephManagers),
 		ceph + "mds":              askCeph(func(request) any { return []object{} }),
+		ceph + "pool":             askCeph(func(request) any { return []object{} }),
 		"GET /cluster/ceph/flags": askCeph(cephFlags),
 		"PUT /cluster/ceph/flags/*": askCeph(func(q request) any {
 			q.ceph.setFlag(q.name, q.flag("value"))

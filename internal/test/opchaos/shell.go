@@ -126,6 +126,10 @@ func (s *shell) dispatch(argv []string) (string, error) {
 		return s.quorumStatus(args)
 	case "corosync-cmapctl":
 		return "", nil // the default settings
+	case "corosync-cfgtool":
+		return s.linkStatus(args)
+	case "pgrep":
+		return "", exitStatus{code: 1} // no exporter runs
 	case "pvenode":
 		return s.wakeOnLAN(args)
 	case "bash", "sh":

@@ -173,3 +173,23 @@ func (s *shell) quorumStatus(args []string) (string, error) {
 	}
 	return text, nil
 }
+
+// linkStatus plays `corosync-cfgtool -s` for a cluster with one link.
+func (s *shell) linkStatus(args []string) (string, error) {
+	if !slices.Equal(args, []string{"-s"}) {
+		return "", errUnknown
+	}
+
+	text := "LINK ID 0 udp\n"
+	for _, n := range s.nodes {
+		state := "disconnected"
+		switch {
+		case n == s.n:
+			state = "localhost"
+		case s.n.sees(n):
+			state = "connected"
+		}
+		text += fmt.Sprintf("\t\tnodeid: %d:\t%s\n", n.id, state)
+	}
+	return text, nil
+}

@@ -1,0 +1,46 @@
+package maintenance
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+)
+
+// UpdateFile has the record of a rolling update. Its key "current" says what the update has changed for a node and not undone yet.
+const UpdateFile = "/etc/pve/priv/quorate-rolling-update.json"
+
+// takeFromUpdate is called when a person begins or ends the maintenance of a node. An interrupted rolling update must then leave
+// that maintenance, and each later one, alone. An error is only a warning, so that a damaged record prevents no maintenance.
+func takeFromUpdate(ctx context.Context, c *operation.Cluster, s cluster.State, node string) {
+	if err := editUpdateRecord(ctx, c, s, node); err != nil && ctx.Err() == nil {
+		c.Log("maintenance").Warning(node, "", "cannot check whether a rolling update has left this node unfinished: "+err.Error(), nil)
+	}
+}
+
+// editUpdateRecord removes the maintenance of a node from the record, and also noout if that is no longer set. All other keys stay.
+func editUpdateRecord(ctx context.Context, c *operation.Cluster, s cluster.State, node string) error {
+	record, err := operation.ReadSaved[map[string]json.RawMessage](ctx, c, UpdateFile)
+	if err != nil || record["current"] == nil {
+		return err
+	}
+	var current map[string]json.RawMessage
+	if err := json.Unmarshal(record["current"], &current); err != nil {
+		return err
+	}
+	var updated string
+	if err := json.Unmarshal(current["node"], &updated); err != nil || updated != node {
+		return err
+	}
+
+	current["maintenance"] = json.RawMessage("false")
+	if s.Ceph.Runs() && !slices.Contains(s.Ceph.Flags, "noout") {
+		current["noout"] = json.RawMessage("false")
+	}
+	if record["current"], err = json.Marshal(current); err != nil {
+		return err
+	}
+	return operation.WriteSaved(ctx, c, UpdateFile, record)
+}

@@ -1,0 +1,48 @@
+package status
+
+import (
+	"context"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/text/plaintext"
+)
+
+// CriticalProblems returns a sentence for each critical problem that Read finds, for the plan or the result of an operation. If the
+// status cannot be read, the only sentence says that.
+func CriticalProblems(ctx context.Context, c *operation.Cluster) (sentences []string) {
+	r, err := readReport(ctx, c, readForProblems, nil)
+	if err != nil {
+		return []string{"it is unknown whether the cluster has critical problems: " + err.Error()}
+	}
+
+	for _, p := range r.Details {
+		if p.Severity == cluster.Critical {
+			sentences = append(sentences, p.Sentence())
+		}
+	}
+	return sentences
+}
+
+// readForProblems is the part of readRisks that problems depend on. The growth of Ceph and its room for a rebuild are only risks.
+func readForProblems(ctx context.Context, c *operation.Cluster, s *cluster.State) []string {
+	c.LocateQDevice(ctx, s)
+	c.ReadFailover(ctx, s)
+
+	ctx, cancel := context.WithTimeout(ctx, nodeLimit)
+	defer cancel()
+	return readPools(ctx, c, s)
+}
+
+// CriticalText returns the lines for the sentences of CriticalProblems, or "" if there are none.
+func CriticalText(sentences []string) string {
+	if len(sentences) == 0 {
+		return ""
+	}
+
+	text := "Critical problems (see `quorate status`):\n"
+	for _, s := range sentences {
+		text += "  ! " + plaintext.Line(s) + "\n"
+	}
+	return text
+}
