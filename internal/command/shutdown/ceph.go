@@ -15,7 +15,8 @@ const noout = cephhealth.NoOut
 
 // flagsToSet is noout, unless it was set before. A state of an earlier release has more flags, which are only removed.
 func (v *shutdownRun) flagsToSet() []string {
-	if slices.Contains(v.state.Flags, noout) {
+	isUnset := v.seen.Ceph.Runs() && !slices.Contains(v.seen.Ceph.Flags, noout)
+	if isUnset || slices.Contains(v.state.Flags, noout) {
 		return []string{noout}
 	}
 	return nil
@@ -27,6 +28,13 @@ func (v *shutdownRun) setNoout(ctx context.Context) error {
 	if !v.seen.Ceph.Runs() || len(flags) == 0 {
 		return nil
 	}
+
+	// The flag is saved only now: a person can set it while an interrupted shutdown waits, and the start must not remove it then.
+	v.state.Flags = union(v.state.Flags, flags)
+	if err := v.save(ctx); err != nil {
+		return err
+	}
+
 	node := v.seen.Ceph.Node
 	if !slices.Contains(v.up, node) {
 		node = v.reader()

@@ -142,11 +142,8 @@ func (v *shutdownRun) renewState(ctx context.Context) {
 	if v.seen.HA != nil {
 		v.state.addHA(*v.seen.HA)
 	}
-	if ceph := v.seen.Ceph; ceph.Runs() {
+	if v.seen.Ceph.Runs() {
 		v.state.Ceph = true
-		if !slices.Contains(ceph.Flags, noout) {
-			v.state.Flags = union(v.state.Flags, []string{noout})
-		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -292,4 +293,21 @@ func (l *lab) addGuest(g pvesim.Guest, startup string) {
 func (l *lab) runs(vmid int) bool {
 	_, running := l.Fake.GuestNode(vmid)
 	return running
+}
+
+func TestUndoKeepsANooutThatWasSetDuringAnInterrupt(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V92)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "disarm HA", cancel)
+	if _, err := Run(ctx, l.Cluster, Shutdown{}); err == nil {
+		t.Fatal("the shutdown was not interrupted")
+	}
+	l.Restart()
+	l.SetOSDFlags(noout)
+
+	r, err := Undo(t.Context(), l.Cluster)
+	if got := l.Fake.CephFlags(); err != nil || !r.Started || !slices.Equal(got, []string{noout}) {
+		t.Errorf("%v, %+v, the flags are %v", err, r, got)
+	}
 }
