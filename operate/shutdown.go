@@ -2,8 +2,10 @@ package operate
 
 import (
 	"context"
+	"slices"
 
 	"github.com/quorate/quorate/internal/command/shutdown"
+	"github.com/quorate/quorate/internal/command/status"
 )
 
 // A Shutdown switches the whole cluster off. UndoShutdown starts it again.
@@ -28,7 +30,17 @@ func (c *Cluster) Shutdown(ctx context.Context, d Shutdown) (*ShutdownReport, er
 
 // PlanShutdown returns what Shutdown would do. It changes nothing.
 func (c *Cluster) PlanShutdown(ctx context.Context, d Shutdown) (*ShutdownReport, error) {
-	return shutdown.Plan(ctx, c.core(), d)
+	plan, err := shutdown.Plan(ctx, c.core(), d)
+	if err != nil || d.Within > 0 { // on battery, there is no time to read the whole status
+		return plan, err
+	}
+
+	for _, problem := range status.CriticalProblems(ctx, c.core()) {
+		if !slices.Contains(plan.Warnings, problem) {
+			plan.Warnings = append(plan.Warnings, problem)
+		}
+	}
+	return plan, nil
 }
 
 // UndoShutdown ends a running Shutdown, and starts everything that it has stopped. It waits for quorum.

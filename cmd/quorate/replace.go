@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/quorate/quorate/internal/command/status"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation/runner"
 	"github.com/quorate/quorate/internal/ui"
@@ -113,7 +114,7 @@ type replacementStarter struct {
 }
 
 // Prepare chooses the node of the unit. The node that leaves or joins gets neither the unit nor the record.
-func (s *replacementStarter) Prepare(_ context.Context, p *engine.Plan) {
+func (s *replacementStarter) Prepare(ctx context.Context, p *engine.Plan) {
 	s.cluster.Names = slices.DeleteFunc(s.session.Spec.NodeNames(), func(name string) bool { return name == s.call.Node })
 	if s.cluster.Here == s.call.Node {
 		s.cluster.Here = ""
@@ -124,6 +125,15 @@ func (s *replacementStarter) Prepare(_ context.Context, p *engine.Plan) {
 	} else if len(changes) > 0 {
 		s.host = s.chooseHost("")
 	}
+	if len(changes) > 0 {
+		s.showCriticalProblems(ctx)
+	}
+}
+
+// showCriticalProblems completes the plan or the result. It writes to stderr, so that the JSON of both stays as it is.
+func (s *replacementStarter) showCriticalProblems(ctx context.Context) {
+	text := status.CriticalText(status.CriticalProblems(ctx, operationOf(s.cluster)))
+	fmt.Fprint(s.stderr, s.redact.Clean(text))
 }
 
 // Run starts the unit and follows it. If no unit can do the work, this process does it.
@@ -145,7 +155,11 @@ func (s *replacementStarter) Run(ctx context.Context, job provision.PlannedJob) 
 	if !ran {
 		result = s.runAttached(r, job.Work(ctx, confirmed, s.machine()))
 	}
-	return s.write(result)
+	code, err := s.write(result)
+	if s.interruptible.Err() == nil {
+		s.showCriticalProblems(s.interruptible)
+	}
+	return code, err
 }
 
 // input returns the replacementInput of the unit.
