@@ -22,6 +22,13 @@
 //
 // A fault is 1, known health is 0, and unknown is absent. No rule reads itself: the exporters remember what they have seen.
 //
+// A node without quorum has old values of the cluster, and the last sample of a dead exporter can outlast a restart of Prometheus. A
+// rule in which such a value could hide, end or raise a fault drops it with
+//
+//	unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+//
+// For the series of HA, pve_ha_quorate takes the place of pve_up.
+//
 // Each group has its own interval, so that the evaluation_interval of a Prometheus does not matter.
 //
 // A runbook page has the sections Meaning, Confirm (with a command), Likely causes, What to do,

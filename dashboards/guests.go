@@ -58,7 +58,7 @@ func topGuests(expr string) Query { return line(`topk(5, `+byGuest(expr)+`)`, "{
 
 func guestTiles() []Panel {
 	return []Panel{
-		tile("Nodes online", "Nodes that are online.", `sum(max by (cluster, id) (pve_up{CLUSTER, id=~"node/.+"}))`).
+		tile("Nodes online", "Nodes that are online.", `sum(max by (cluster, id) (pve_up{CLUSTER, id=~"node/.+"}`+unlessOutvoted+`))`).
 			runbooks("NodeDown", "StandaloneNodeDown", "NodeStatusUnknown", "VMStoppedByError"),
 		tile("Guests running", "Virtual machines and containers that are running.", `sum((`+guestUp+`) unless on (cluster) quorate:cluster_quorate == 0)`),
 		tile("Guests stopped", "Guests that are not running. Templates are not counted.",
@@ -72,7 +72,8 @@ func guestTiles() []Panel {
 
 // guestFact is a fact of the chosen guests on the chosen nodes.
 func guestFact(metric string) string {
-	return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"$guest"} and on (cluster, id) pve_guest_info{template="0", node=~"$node"})`
+	return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"$guest"} and on (cluster, id) pve_guest_info{template="0", node=~"$node"}` +
+		unlessOutvoted + `)`
 }
 
 // guestLoad is a guestFact that is only true while the guest runs. Guests of lost nodes are left out, as in nodeFact.
@@ -174,7 +175,7 @@ func storageTable() Panel {
 	// Proxmox VE repeats the last state for 5 minutes.
 	const onOfflineNode = `-1 * group by (cluster, id) (pve_storage_info{CLUSTER, node=~"$node"} and on (cluster, node) ` + offlineNodes + `)`
 	storage := func(metric string) string {
-		return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"storage/$node/.+"})`
+		return `max by (cluster, id) (` + metric + `{CLUSTER, id=~"storage/$node/.+"}` + unlessOutvoted + `)`
 	}
 	return table("Storages", "All storages of each node.",
 		[]Key{{Label: "storage", Title: "Storage"}, {Label: "node", Title: "Node", Width: 90}, {Label: "id"}, {Label: "plugintype", Title: "Type", Width: 80}},

@@ -89,7 +89,7 @@ or on (cluster, node) 3 * group by (cluster, node) (
 	haGuests = `max by (cluster, id) (
      cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="started"} * 0
   or (cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="stopped"}
-       and on (cluster, id) (max by (cluster, id) (pve_ha_requested_state{state="started"}) == 1)) * 0 + 2
+       and on (cluster, id) (max by (cluster, id) (pve_ha_requested_state{state="started"}` + unlessOutvoted + `) == 1)) * 0 + 2
   or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="stopped"} * 0 + 1
   or (cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state=~"migrate|relocate|request_.+"}
        and present_over_time(cluster_id_state:pve_ha_state:max{state=~"migrate|relocate|request_.+"}[30s])) * 0 + 2
@@ -127,20 +127,24 @@ func nodeShare(used, size, nodes string) string {
 	return nodeFact(used, nodes) + " / " + nodeFact(size, nodes)
 }
 
+// unlessOutvoted drops the series of a node without quorum while other nodes have it. That node has old values of the cluster.
+const unlessOutvoted = ` unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 and on (cluster) quorate:cluster_quorate == 1)`
+
 // guests are those on the nodes that match, each on one node also while three exporters see it move
 // one by one.
 func guests(nodes string) string {
-	return fmt.Sprintf(`topk by (cluster, id) (1, max by (cluster, id, node) (pve_guest_info{CLUSTER, template="0", node=~"%s"}))`, nodes)
+	return fmt.Sprintf(`topk by (cluster, id) (1, max by (cluster, id, node) (pve_guest_info{CLUSTER, template="0", node=~"%s"}%s))`, nodes, unlessOutvoted)
 }
 
 // guestUp is 1 of a guest that runs. Proxmox VE says so of a lost node's guests for 5 more minutes.
-const guestUp = `max by (cluster, id) (pve_up{CLUSTER, id=~"(qemu|lxc)/.+"}) unless on (cluster, id) ` + onLostNode + `
+const guestUp = `max by (cluster, id) (pve_up{CLUSTER, id=~"(qemu|lxc)/.+"}` + unlessOutvoted + `) unless on (cluster, id) ` + onLostNode + `
 or on (cluster, id) max by (cluster, id) (` + onLostNode + `) * 0`
 
 // withoutQuorum has the guests of clusters without quorum. Their state is not known.
 const withoutQuorum = `(pve_guest_info{CLUSTER, template="0"} and on (cluster) (quorate:cluster_quorate == 0))`
 
-const onLostNode = `(pve_guest_info{CLUSTER, template="0"} and on (cluster, node) (quorate:node_up == 0 or quorate:node_off))`
+const onLostNode = `(pve_guest_info{CLUSTER, template="0"} and on (cluster, node) (quorate:node_up == 0 or quorate:node_off)` +
+	unlessOutvoted + `)`
 
 // guestsOn counts running guests. Only an offline node itself can report whether its guests run.
 func guestsOn(nodes string) string {

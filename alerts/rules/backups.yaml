@@ -341,7 +341,10 @@ groups:
       # not list disabled storages.
       - record: quorate:storage_not_up
         expr: |
-          group by (cluster, node, storage) (pve_storage_info unless on (cluster, id) (pve_up{id=~"storage/.+"} == 1))
+          group by (cluster, node, storage) (
+            pve_storage_info
+            unless on (cluster, id) (pve_up{id=~"storage/.+"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0))
+          )
 
       # Storages without an answer, on nodes that are online. If Ceph does not answer most nodes or this node, its own alerts fire.
       # The hour bridges a failure of the exporter.
@@ -351,8 +354,8 @@ groups:
             pve_storage_info and on (cluster, instance, id) (pve_up{id=~"storage/.+"} == 0)
             unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0) # without quorum, it has no values of other nodes
             unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="pve"} == 0)
+            unless on (cluster, instance, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")
           )
-          unless on (cluster, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")
           unless on (cluster, node, storage)
           (
             pve_storage_info{plugintype=~"rbd|cephfs"} and on (cluster) (avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5)
@@ -377,7 +380,7 @@ groups:
             unless on (cluster, node, storage) (
               quorate:storage_missed
               and on (cluster, node) (quorate:node_up == 0)
-              and on (cluster, storage) (pve_storage_info and on (cluster, id) (pve_storage_shared == 1 and on (cluster, id) pve_up{id=~"storage/.+"} == 1))
+              and on (cluster, storage) (pve_storage_info and on (cluster, id) pve_storage_shared == 1 unless on (cluster, node, storage) quorate:storage_not_up)
             )
           )
 

@@ -54,20 +54,28 @@ groups:
             (quorate_source_up{source="ceph"} unless on (cluster, job, instance) up == 0) * on (cluster, instance) group_left (node)
             topk by (cluster, instance) (1, quorate:instance_node)
           )
+      # Nodes with a storage in Ceph that is not known to be available.
+      - record: quorate:ceph_storage_not_up
+        expr: |
+          group by (cluster, node) (
+            pve_storage_info{plugintype="rbd"}
+            unless on (cluster, id) (pve_up{id=~"storage/.+"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0))
+          )
       # The exporter of a node reaches no monitor although others do, and Proxmox VE on this node has no access to a storage in Ceph
       # either. The alert ends when one of them has access again, or the node is removed.
       - record: quorate:ceph_cut_off:seen
         expr: |
-          group by (cluster, node) (pve_storage_info{plugintype="rbd"} unless on (cluster, id) pve_up{id=~"storage/.+"} == 1)
+          quorate:ceph_storage_not_up
           unless quorate:node_up == 0
           and quorate:ceph_reached == 0
           and on (cluster) quorate:ceph_reached == 1
       - record: quorate:ceph_cut_off:lasting
         expr: |
-          0 * last_over_time(quorate:ceph_cut_off:seen[7d]) and quorate:ceph_reached == 1
-          or quorate:ceph_cut_off:seen and quorate:ceph_cut_off:seen offset 90s
-          or 0 * last_over_time(quorate:ceph_cut_off:seen[7d]) and on (cluster) pve_storage_info
-          unless on (cluster, node) (pve_storage_info{plugintype="rbd"} unless on (cluster, id) pve_up{id=~"storage/.+"} == 1)
+          quorate:ceph_cut_off:seen and quorate:ceph_cut_off:seen offset 90s
+          or 0 * last_over_time(quorate:ceph_cut_off:seen[7d]) and (
+            quorate:ceph_reached == 1
+            or last_over_time(quorate:ceph_cut_off:seen[7d]) and on (cluster) pve_storage_info unless quorate:ceph_storage_not_up
+          )
       # It ends 45 s late, so that the alerts about the daemons of the node end first.
       - alert: CephNodeCutOff
         expr: |
@@ -275,9 +283,8 @@ groups:
       - record: quorate:ceph_daemons_away:seen
         expr: |
           min by (cluster, daemon) (
-            quorate:ceph_daemon_missing and on (cluster, node) min_over_time(quorate:node_up[2m]) == 0
+            quorate:ceph_daemon_missing and on (cluster, node) (min_over_time(quorate:node_up[2m]) == 0 or max_over_time(quorate:ceph_cut_off:lasting[2m]) == 1)
             or quorate:ceph_daemon_missing and quorate:ceph_daemons_cut_off
-            or quorate:ceph_daemon_missing and on (cluster, node) max_over_time(quorate:ceph_cut_off:lasting[2m]) == 1
             or 0 * quorate:ceph_daemon_missing unless on (cluster) max_over_time(quorate:outage[2m])
           )
       # Also 0 if none is missing, but for OSDs only when recovery has brought their copies back.

@@ -27,7 +27,10 @@ groups:
             quorate:guest_up == 1
             unless on (cluster, node) (min_over_time(quorate:node_up[45s]) == 0)
             unless on (cluster) max_over_time(quorate:outage[45s])
-            unless on (cluster, id) (max_over_time(pve_lock_state{state="backup"}[2m]) == 1)
+            unless on (cluster, id) (
+              max_over_time(pve_lock_state{state="backup"}[2m]) == 1
+              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+            )
           )
 
       # The last status of a guest, in the first minutes without one. So no long range reads the samples of all guests.
@@ -54,7 +57,10 @@ groups:
       # 90 s bridge a restart of its exporter.
       - record: quorate:guest_should_run
         expr: |
-          0 * group by (cluster, id) (pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"})
+          0 * group by (cluster, id) (
+            pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}
+            unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+          )
           or max by (cluster, id) (
             (pve_ha_requested_state{state="started"} == 1 or 0 * (pve_ha_requested_state{state=~"stopped|disabled"} == 1))
             unless on (cluster, instance) (pve_ha_quorate == 0 or up{job="proxmox"} == 0)
@@ -66,21 +72,30 @@ groups:
       - record: quorate:guest_wanted
         expr: |
           quorate:guest_should_run == 1
-          unless on (cluster, id) (pve_ha_state{id!~"node/.+", state!~"started|freeze"} == 1 unless on (cluster, instance) (pve_ha_quorate == 0))
-          unless on (cluster, id) (pve_ha_state{state="freeze"} == 1 unless on (cluster, id) quorate_guest_off_timestamp_seconds > 0)
+          unless on (cluster, id) (
+            (
+              pve_ha_state{id!~"node/.+", state!~"started|freeze"} == 1
+              or pve_ha_state{state="freeze"} == 1 unless on (cluster, id) quorate_guest_off_timestamp_seconds > 0
+            )
+            unless on (cluster, instance) (pve_ha_quorate == 0 or up{job="proxmox"} == 0)
+          )
+
+      # The locks of guests. A node without quorum has those from the time of its loss.
+      - record: quorate:guest_lock
+        expr: group by (cluster, id, state) (pve_lock_state == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0))
 
       # Guests with a lock that has a reason. The lock of a task that has died stays, also after a boot, and prevents each start. A
       # backup can take all night, and explains only its own lock.
       - record: quorate:guest_locked
         expr: |
-          group by (cluster, id) (pve_lock_state{state!="suspended"} == 1)
+          group by (cluster, id) (quorate:guest_lock{state!="suspended"})
           unless on (cluster, id) (quorate:guest_up and on (cluster, node) (sum by (cluster, node) (quorate_guest_tasks_running) == 0))
           unless on (cluster, id)
           (
             quorate:guest_up and on (cluster, node) (quorate_guest_tasks_running{kind="other"} == 0)
-            unless on (cluster, id) (pve_lock_state{state="backup"} == 1)
+            unless on (cluster, id) quorate:guest_lock{state="backup"}
           )
-          or group by (cluster, id) (pve_lock_state{state="suspended"} == 1)
+          or group by (cluster, id) (quorate:guest_lock{state="suspended"})
 
       # Guests that should run now, and do not. Guests of a node that is off are in NodeDown. A lock means that Proxmox VE works on the guest.
       # One without a name has no status yet.
@@ -103,7 +118,7 @@ groups:
           (
             quorate:guest_boot_timestamp_seconds
             unless quorate:guest_boot_timestamp_seconds - 90 < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
-            unless on (cluster, id) pve_ha_state{state="freeze"} == 1
+            unless on (cluster, id) (pve_ha_state{state="freeze"} == 1 unless on (cluster, instance) (pve_ha_quorate == 0 or up{job="proxmox"} == 0))
           )
 
       # The shutdown of a node explains only the guests that it has stopped. One that was down before has no status now, and stays down
@@ -194,7 +209,10 @@ groups:
         expr: |
           max by (cluster, id) (changes(quorate_guest_restart_timestamp_seconds[30m])) >= 3
           and on (cluster, id) (pve_ha_requested_state{state="started"} == 1)
-          unless on (cluster, id) pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}
+          unless on (cluster, id) (
+            pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}
+            unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+          )
         for: 0s # the value already covers 30 minutes
         labels:
           severity: warning

@@ -50,7 +50,10 @@ groups:
             quorate:failover_issue{reason=~"LocalDisk|LocalPath"}
             or
             quorate:failover_issue
-            unless on (cluster) (pve_ha_state{id=~"node/.+", state=~"maintenance|unknown|fence"} == 1 or corosync_member_up == 0)
+            unless on (cluster) (
+              (pve_ha_state{id=~"node/.+", state=~"maintenance|unknown|fence"} == 1 or corosync_member_up == 0)
+              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+            )
           )
 
       # Only an issue that has lasted continues without a forecast. One of the moment in which a node fails must not.

@@ -139,8 +139,10 @@ groups:
       - record: quorate:ha_failover_disarmed
         expr: |
           0 * quorate:ha_guest_condition:seconds{condition="disarmed"}
-            and on (cluster, id) pve_up == 1
-            and on (cluster, id) (pve_guest_info and on (cluster, node) quorate:node_up == 1)
+            and on (cluster, id) (
+              pve_guest_info and on (cluster, instance, id) pve_up == 1 and on (cluster, node) quorate:node_up == 1
+              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+            )
           or quorate:ha_guest_condition:seconds{condition="disarmed"} >= 60
           or quorate:ha_guest_condition:seconds{condition="disarmed"} == 0
 

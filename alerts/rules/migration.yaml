@@ -49,6 +49,7 @@ groups:
         expr: |
           group by (cluster, vmid) (label_replace(
             pve_guest_info{id=~"qemu/.+"}
+              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
               and on (cluster) up{job="proxmox"} == 0
               and on (cluster, node) ((quorate_node_info or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1),
             "vmid", "$1", "id", "qemu/(.+)"

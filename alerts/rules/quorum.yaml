@@ -229,6 +229,7 @@ groups:
             (
               quorate_source_stuck_seconds{source="corosync"}
               and on (cluster, instance) (quorate_source_up{source="corosync"} == 0)
+              unless on (cluster, instance) up{job="proxmox"} == 0
             )
             * on (cluster, instance) group_left (node)
             quorate:instance_node
@@ -308,7 +309,8 @@ groups:
         expr: |
           max by (cluster, node) (
             label_replace(
-              pve_ha_state{id=~"node/.+", state="maintenance"} == 1 and on (cluster, instance) pve_ha_quorate == 1,
+              pve_ha_state{id=~"node/.+", state="maintenance"} == 1 and on (cluster, instance) pve_ha_quorate == 1
+              unless on (cluster, instance) up{job="proxmox"} == 0,
               "node", "$1", "id", "node/(.+)"
             )
           )
@@ -486,13 +488,15 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncExpectedVotesForced.md
 
       # The nodes with quorum for which the device does not vote. Without a majority it is correct that it votes for the other nodes.
-      - record: quorate:nodes_without_qdevice
+      - record: quorate:instance_without_qdevice
         expr: |
-          count by (cluster) (
+          group by (cluster, instance) (
             (corosync_qdevice_configured == 1) and (corosync_quorate == 1) unless (corosync_qdevice_cast_vote == 1 or up == 0)
             unless (2 * corosync_total_votes <= corosync_configured_votes and on (cluster) corosync_qdevice_cast_vote == 1)
           )
-          or quorate:votes_read
+
+      - record: quorate:nodes_without_qdevice
+        expr: count by (cluster) (quorate:instance_without_qdevice) or quorate:votes_read
 
       - alert: CorosyncQdeviceLost
         expr: last_over_time(quorate:nodes_without_qdevice[1d]) > 0 and on (cluster) up{job="proxmox"}
@@ -503,7 +507,13 @@ groups:
           subject: quorum
         annotations:
           summary: 'The quorum device does not vote{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: '{{ with $value }}Nodes without its vote: {{ . | humanize }}. {{ end }}Guests are not affected now, but the next failure of a node can end the quorum.'
+          description: >-
+            {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
+            {{- with printf "quorate:instance_node and on (cluster, instance) quorate:instance_without_qdevice{%s}" $in | query | sortByLabel "node" -}}
+            Nodes without its vote: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}.
+            {{ if printf "corosync_qdevice_cast_vote{%s} == 1 unless up == 0" $in | query -}}
+            It votes for another node, so check the service corosync-qdevice on these nodes. {{ end }}{{ end -}}
+            Guests are not affected now, but the next failure of a node can end the quorum.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md
 
       - alert: CorosyncQdeviceFlapping

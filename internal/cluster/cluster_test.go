@@ -70,6 +70,13 @@ func TestProblems(t *testing.T) {
 		{"HA is disarmed", func(s *State) { s.HA.Arming = pve.HADisarmed }, []string{"HA is disarmed: no guest fails over", ">the cluster does not survive the loss of pve1"}},
 		{"the quorum device does not vote", func(s *State) { s.Votes.Expected, s.Votes.Majority, s.Votes.QDevice = 5, 3, true },
 			[]string{"the quorum device does not vote", ">the cluster does not survive the loss of pve1, pve2 or pve3"}},
+		{"the quorum device does not vote for another node than the reader", func(s *State) {
+			s.Votes.Expected, s.Votes.Majority, s.Votes.QDevice, s.Votes.Device = 5, 3, true, 2
+			s.Votes.Members = map[string]int{"pve1": 2, "pve2": 0, "pve3": 2}
+		}, []string{
+			"the quorum device does not vote for pve2; it votes for another node, so check `systemctl status corosync-qdevice` on pve2",
+			">the cluster does not survive the loss of pve1 or pve3",
+		}},
 		{"a node was removed from the cluster", func(s *State) { s.Answers = []Answer{{Node: "pve4"}} },
 			[]string{"pve4 is not a member of the cluster, and does not answer; remove it from the cluster file"}},
 		{"the API is on the same network as a link that is down", func(s *State) { s.Answers, s.Links = []Answer{{Node: "pve3"}}, []Link{{"pve3", "0"}} },

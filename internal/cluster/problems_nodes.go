@@ -50,12 +50,8 @@ func (s State) quorumProblems() []Problem {
 	overSSH, hasQuorum := find(s.Answers, func(a Answer) bool { return a.SSH && a.Quorate != nil && *a.Quorate })
 	p := Problem{Code: ClusterQuorumLost, Severity: Critical, Subject: "quorum"}
 	switch {
-	case s.HasQuorum() && s.Votes != nil && s.Votes.QDevice && s.Votes.Device == 0:
-		p.Code = CorosyncQdeviceLost
-		p.Severity = Warning
-		p.Text = "the quorum device does not vote"
 	case s.HasQuorum():
-		return nil
+		return s.qdeviceProblems()
 	case hasQuorum:
 		p.Code = NodeDoesNotAnswer
 		p.Text = "no API answers on a node with quorum; over SSH, " + overSSH.Node + " reports quorum"
@@ -70,6 +66,24 @@ func (s State) quorumProblems() []Problem {
 		if services := s.serviceProblems(); services != nil {
 			p.Cause = services[0].asCause()
 		}
+	}
+	return []Problem{p}
+}
+
+// qdeviceProblems is a problem if a member lacks the vote of the quorum device. If another member has it, the server of the device works.
+func (s State) qdeviceProblems() []Problem {
+	v := s.Votes
+	if v == nil || !v.QDevice {
+		return nil
+	}
+
+	p := Problem{Code: CorosyncQdeviceLost, Severity: Warning, Subject: "quorum", Text: "the quorum device does not vote"}
+	switch without := v.Without().NoDevice; {
+	case len(without) > 0 && len(without) < len(v.Members):
+		p.Text += " for " + strings.Join(without, ", ") + "; it votes for another node, so check `systemctl status corosync-qdevice` on " +
+			strings.Join(without, ", ")
+	case v.Device > 0:
+		return nil
 	}
 	return []Problem{p}
 }

@@ -44,7 +44,7 @@ func parts() map[string][]part {
 		"quorate-quorum": {
 			{name: "votes", rules: []string{
 				"quorate:instance_node*", "quorate:standalone*", "quorate:votes_read", "quorate:quorum_at_risk", "quorate:quorate_partitions*",
-				"quorate:forced_votes", "quorate:nodes_without_qdevice", "quorate:config_outdated", "CorosyncQdeviceFlapping",
+				"quorate:forced_votes", "quorate:instance_without_qdevice", "quorate:nodes_without_qdevice", "quorate:config_outdated", "CorosyncQdeviceFlapping",
 			}},
 			{name: "lasting", rules: []string{
 				"quorate:node_shut_down", "quorate:node_missing*", "quorate:node_corosync_down:lasting", "quorate:node_left:lasting",
