@@ -13,6 +13,7 @@ import (
 type config struct {
 	options map[string]string // in lower case
 	rules   []rule
+	hosts   []host
 }
 
 // traffic has a macro, or a protocol with a list of ports.
@@ -33,13 +34,13 @@ func (r rule) peerOption() string {
 	return "source"
 }
 
-func (r rule) command() string {
+func (r rule) command(path string) string {
 	what := "--macro " + r.macro
 	if r.macro == "" {
 		what = "--proto " + r.proto + " --dport " + r.ports
 	}
-	return fmt.Sprintf("pvesh create /cluster/firewall/rules --type %s --action ACCEPT --enable 1 %s --%s %s",
-		r.direction, what, r.peerOption(), strings.Join(r.peers, ","))
+	return fmt.Sprintf("pvesh create %s/firewall/rules --type %s --action ACCEPT --enable 1 %s --%s %s",
+		path, r.direction, what, r.peerOption(), strings.Join(r.peers, ","))
 }
 
 func parseConfig(text string) config {

@@ -30,6 +30,14 @@ func Advice(ctx context.Context, from nodes.Target, port int) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	for _, name := range p.names {
+		text, err := nodes.ConcatClusterFiles(ctx, from.Shell, "/etc/pve/nodes/"+name+"/host.fw")
+		if err != nil {
+			return "", err
+		}
+		c.hosts = append(c.hosts, parseHost(name, text))
+	}
+
 	commands := c.missing(p, port)
 	if len(commands) == 0 {
 		return "", nil
@@ -39,7 +47,10 @@ func Advice(ctx context.Context, from nodes.Target, port int) (string, error) {
 }
 
 // peers has the addresses or networks between which the nodes communicate.
-type peers struct{ nodes, rings, ceph []string }
+type peers struct {
+	names              []string // of the nodes
+	nodes, rings, ceph []string
+}
 
 func readPeers(ctx context.Context, from nodes.Target) (p peers, err error) {
 	members, err := pve.ReadMembers(ctx, from.API)
@@ -47,6 +58,7 @@ func readPeers(ctx context.Context, from nodes.Target) (p peers, err error) {
 		return p, err
 	}
 	for _, m := range members.Nodes {
+		p.names = append(p.names, m.Name)
 		p.nodes = append(p.nodes, m.IP)
 	}
 	ring, err := pve.ReadRing(ctx, from.API)
@@ -89,8 +101,19 @@ func resolve(ctx context.Context, shell nodes.Shell, host string) (all []string,
 	return all, nil
 }
 
-// missing returns the commands for the rules that c does not have.
-func (c config) missing(p peers, port int) (commands []string) {
+// missing returns the commands for the rules that c does not have. Traffic that a node's own rules block needs a rule of that node.
+func (c config) missing(p peers, port int) []string {
+	commands := commandsFor("/cluster", c.needsClusterRule, p, port)
+	for _, h := range c.hosts {
+		if c.enabled() {
+			commands = append(commands, commandsFor("/nodes/"+h.node, h.blocks, p, port)...)
+		}
+	}
+	return commands
+}
+
+// commandsFor returns the commands that accept the blocked traffic in the firewall below a path of the API.
+func commandsFor(path string, blocks func(direction string, t traffic, peer netip.Prefix) bool, p peers, port int) (commands []string) {
 	exporter := strconv.Itoa(port)
 	gossip := strconv.Itoa(pager.GossipPort)
 	needs := []struct {
@@ -107,12 +130,12 @@ func (c config) missing(p peers, port int) (commands []string) {
 		for _, need := range needs {
 			var blocked []string
 			for _, peer := range need.peers {
-				if network(peer).IsValid() && !c.allows(direction, need.traffic, network(peer)) {
+				if network(peer).IsValid() && blocks(direction, need.traffic, network(peer)) {
 					blocked = append(blocked, peer)
 				}
 			}
 			for _, list := range addressLists(blocked) {
-				commands = append(commands, rule{direction: direction, traffic: need.traffic, peers: list}.command())
+				commands = append(commands, rule{direction: direction, traffic: need.traffic, peers: list}.command(path))
 			}
 		}
 	}
