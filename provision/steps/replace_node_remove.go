@@ -70,7 +70,7 @@ func (r *NodeRemoval) Steps(e *Env) []engine.Step {
 		view.step(e, engine.Step{Name: "guests", Title: "guests of " + r.Node, Wait: moved}, r.planGuests),
 		step("ha-resume", "guests that HA ignored during their move", r.planHAResume),
 		step("guests-start", "guests that were moved", r.planStarts),
-		step("replication", "replication jobs", r.planJobsOfLivingNode),
+		view.step(e, engine.Step{Name: "replication", Title: "replication jobs", Wait: e.do(r.waitForJobRemovals)}, r.planJobsToNode),
 		successors("ceph-before", true), // a living node helps to keep the quorum until its successor is there
 		step("ceph-daemons", "daemons of Ceph on "+r.Node, r.planDaemonRemoval),
 		successors("ceph-after", false),

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/wait"
 	"github.com/quorate/quorate/provision/engine"
 )
 
@@ -19,7 +21,7 @@ func (o *Op) replicationJobs(v nodeView) ([]pve.ReplicationJob, error) {
 	return jobs, err
 }
 
-// planJobsOfDeadNode removes the jobs from and to a dead node, before its guests move. On the new node of a guest, each of its jobs is
+// planJobsOfDeadNode removes the jobs of the guests of a dead node, before they move. On the new node of a guest, each of its jobs is
 // due at once, and rolls its target back to the newest common snapshot (PVE::Replication, `zfs recv -F`).
 func (r *NodeRemoval) planJobsOfDeadNode(o *Op, v nodeView) ([]engine.Change, error) {
 	if !r.isDead(v) {
@@ -32,18 +34,17 @@ func (r *NodeRemoval) planJobsOfDeadNode(o *Op, v nodeView) ([]engine.Change, er
 	var changes []engine.Change
 	for _, job := range jobs {
 		g, _ := v.state.Guest(int(job.Guest.V))
-		if g.Node != r.Node && job.Source != r.Node && job.Target != r.Node {
+		if g.Node != r.Node && job.Source != r.Node {
 			continue
 		}
 		c := r.jobRemoval(v, job)
+		r.remarkSnapshots(job)
 		c.Do = o.do(func(o *Op) error {
 			if _, err := r.checkGone(o); err != nil {
 				return err
 			}
-			if g.Node == r.Node || job.Source == r.Node {
-				if err := r.saveReplicaNodes(o, int(job.Guest.V), r.replicaNodes(v, int(job.Guest.V), jobs)); err != nil {
-					return err
-				}
+			if err := r.saveReplicaNodes(o, int(job.Guest.V), r.replicaNodes(v, int(job.Guest.V), jobs)); err != nil {
+				return err
 			}
 			return o.deleteJob(job)
 		})
@@ -62,11 +63,8 @@ func (r *NodeRemoval) saveReplicaNodes(o *Op, vmid int, names []string) error {
 	})
 }
 
-// planJobsOfLivingNode removes the jobs that copy to the node. Proxmox VE turns a job around when its guest migrates to its target.
-func (r *NodeRemoval) planJobsOfLivingNode(o *Op, v nodeView) ([]engine.Change, error) {
-	if r.isDead(v) {
-		return nil, nil
-	}
+// planJobsToNode removes the jobs that copy to the node. Proxmox VE turns a job around when its guest migrates to its target.
+func (r *NodeRemoval) planJobsToNode(o *Op, v nodeView) ([]engine.Change, error) {
 	jobs, err := o.replicationJobs(v)
 	if err != nil {
 		return nil, err
@@ -75,14 +73,22 @@ func (r *NodeRemoval) planJobsOfLivingNode(o *Op, v nodeView) ([]engine.Change, 
 	for _, job := range jobs {
 		g, _ := v.state.Guest(int(job.Guest.V))
 		turned := g.Node == job.Target && cmp.Or(job.Source, r.Node) == r.Node
-		if job.Target != r.Node && g.Node != r.Node && !turned {
+		isOfDeadNode := r.isDead(v) && (g.Node == r.Node || job.Source == r.Node) // planJobsOfDeadNode has it
+		if isOfDeadNode || job.Target != r.Node && g.Node != r.Node && !turned {
 			continue
 		}
+
 		c := r.jobRemoval(v, job)
 		if g.Node == r.Node {
 			c.Note = "only if its guest migrates to " + job.Target + "; " + c.Note
 		}
-		c.Do = o.do(func(o *Op) error { return o.deleteJob(job) })
+		if n, _ := v.state.Node(g.Node); n.Online {
+			c.Note += "; the snapshots of the job on the guest's node are removed"
+			c.Do = o.do(func(o *Op) error { return o.send("", "DELETE", "/cluster/replication/"+job.ID+"?keep=1", nil) })
+		} else { // no node would run the removal
+			r.remarkSnapshots(job)
+			c.Do = o.do(func(o *Op) error { return o.deleteJob(job) })
+		}
 		changes = append(changes, c)
 	}
 	return changes, nil
@@ -101,6 +107,40 @@ func (r *NodeRemoval) jobRemoval(v nodeView, job pve.ReplicationJob) engine.Chan
 	}
 }
 
+// jobRemovalLimit is the time for pvescheduler to remove jobs. It starts each minute, and runs one job after the other.
+const jobRemovalLimit = 30 * time.Minute
+
+// waitForJobRemovals returns when the nodes of the guests have removed the marked jobs to the node, with their snapshots.
+func (r *NodeRemoval) waitForJobRemovals(o *Op) error {
+	err := o.wait("the replication jobs to be removed", jobRemovalLimit, func(o *Op) (bool, string, error) {
+		jobs, err := read[[]struct {
+			ID      string   `json:"id"`
+			Source  string   `json:"source"`
+			Target  string   `json:"target"`
+			Removal pve.Text `json:"remove_job"`
+		}](o, "", "/cluster/replication")
+
+		var left []string
+		for _, job := range jobs {
+			if job.Removal != "" && (job.Target == r.Node || job.Source == r.Node) {
+				left = append(left, job.ID)
+			}
+		}
+		return len(left) == 0, strings.Join(left, ", "), cmp.Or(err, o.interrupted())
+	})
+	if errors.Is(err, wait.ErrTimeout) {
+		return advise(err, "", "see `pvesr status` on the node of the guest; `pvesr delete ID --force` removes a job, but leaves its snapshots")
+	}
+	return err
+}
+
+// remarkSnapshots names what deleteJob leaves.
+func (r *NodeRemoval) remarkSnapshots(job pve.ReplicationJob) {
+	r.remark("when the guest of the job " + job.ID + " works, remove its ZFS snapshots `@__replicate_" + job.ID +
+		"_…` on all nodes, unless a new job has this ID: they keep old data, and grow")
+}
+
+// deleteJob removes only the entry of a job, at once. All replicas and snapshots stay.
 func (o *Op) deleteJob(job pve.ReplicationJob) error {
 	return o.send("", "DELETE", "/cluster/replication/"+job.ID+"?force=1", nil)
 }

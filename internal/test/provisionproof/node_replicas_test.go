@@ -196,3 +196,25 @@ func TestTheRefusalNamesAWayOnIfAReplicaIsLostAfterItsJobWasRemoved(t *testing.T
 	const move = "mv /etc/pve/nodes/pve3/qemu-server/105.conf /etc/pve/nodes/pve2/qemu-server/105.conf"
 	refused(t, w, removeNode("pve3", "pve3"), "the replica on pve4 cannot be read", "`"+move+"`")
 }
+
+func TestAJobToARemovedNodeLeavesNoSnapshots(t *testing.T) {
+	testkit.Slow(t)
+	for _, dead := range []bool{true, false} {
+		w := busyCluster(t, pvesim.V92, 4, 4, "")
+		output(t, w, 1, "pvesh create /storage --storage tank --type zfspool --pool tank/vm --content images")
+		must(t, w.Fake.AddVM(pvesim.Guest{VMID: 105, Node: 2, Storage: "tank", DiskBytes: 1 << 30}))
+		w.Fake.AddReplication(105, 3, noon)
+		w.Fake.AddReplication(105, 4, noon)
+		replicate(w, 2, noon, 0)
+		w.Fake.AddReplicaSnapshot(2, "tank/vm/vm-105-disk-0", "105-1", noon)
+		if dead {
+			powerOff(t, w, 3)
+		}
+
+		expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK)
+		left := output(t, w, 2, "zfs list -H -r -t snapshot -o name -- tank/vm") + output(t, w, 1, "pvesh get /cluster/replication")
+		if strings.Contains(left, "105-0") || strings.Count(left, "105-1") != 2 {
+			t.Errorf("dead: %t; want only the job 105-1 and its snapshot: %s", dead, left)
+		}
+	}
+}

@@ -109,14 +109,27 @@ func removeQDevice(s *shell) {
 func replicationJobs(q *call) any {
 	return rows(q.view().objects[replications], func(job *object) obj {
 		vmid, number, _ := strings.Cut(job.id, "-")
-		return obj{"id": job.id, "type": job.kind, "guest": numberOr(vmid, 0), "jobnum": numberOr(number, 0), "source": job.set["source"], "target": job.set["target"]}
+		row := obj{"id": job.id, "type": job.kind, "guest": numberOr(vmid, 0), "jobnum": numberOr(number, 0), "source": job.set["source"], "target": job.set["target"]}
+		if mode := job.set["remove_job"]; mode != "" {
+			row["remove_job"] = mode
+		}
+		return row
 	})
 }
 
+// removeReplicationJob only marks the job, unless it has force (PVE::API2::ReplicationConfig).
 func removeReplicationJob(q *call) any {
 	q.waitForLock("file-replication_cfg")
-	refuseIf(!q.flag("force"), 501, "the removal of a replica is not simulated")
-	q.own().remove(replications, func(job *object) bool { return job.id == q.str("id") })
+	if q.flag("force") {
+		invalidIf(q.flag("keep"), "keep", "conflicts with parameter 'force'")
+		q.own().remove(replications, func(job *object) bool { return job.id == q.str("id") })
+		return nil
+	}
+
+	job := q.own().find(replications, q.str("id"))
+	refuseIf(job == nil, 500, "no such job '%s'", q.str("id"))
+	job.set["remove_job"] = choose(q.flag("keep"), "local", "full")
+	q.c.later(time.Minute, func() { q.c.runJobRemoval(job.id) })
 	return nil
 }
 
