@@ -75,7 +75,8 @@ func nodeEntry(file, found *spec.Cluster, n spec.Node) string {
 	for _, name := range file.NetworkNames() {
 		for _, own := range slices.Sorted(maps.Keys(n.NICs)) {
 			nic := n.NICs[own]
-			if !file.Spec.Networks[name].CIDR.Contains(nic.Address) {
+			cidr := file.Spec.Networks[name].CIDR
+			if hasNoSubnet := cidr.IsSingleIP() && cidr == found.Spec.Networks[own].CIDR; !hasNoSubnet && !cidr.Contains(nic.Address) {
 				continue
 			}
 			text += fmt.Sprintf("\n        %s: {address: %q", name, nic.Address)

@@ -136,7 +136,7 @@ type SSHAccess struct {
 
 // Network is one IP network of the nodes.
 type Network struct {
-	// The network, for example 10.0.10.0/24.
+	// The network, for example 10.0.10.0/24. For unmanaged addresses without a common network, one of them with /32.
 	CIDR netip.Prefix `yaml:"cidr" need:"yes"`
 	// Default gateway. Only one network can have one.
 	Gateway netip.Addr `yaml:"gateway"`

@@ -103,7 +103,7 @@ type grower struct {
 
 func (g grower) nic(name string) (NIC, error) {
 	net := g.c.Spec.Networks[name]
-	nic, _ := find(g.chosen, func(n NIC) bool { return net.CIDR.Contains(n.Address) })
+	nic, _ := find(g.chosen, func(n NIC) bool { return g.belongsTo(name, n.Address) })
 	if name == "mgmt" {
 		nic.Address = g.machine.Management
 	}
@@ -120,6 +120,15 @@ func (g grower) nic(name string) (NIC, error) {
 		return g.kept(net, nic.Address), nil
 	}
 	return g.withPort(name, nic)
+}
+
+// belongsTo reports whether a chosen address is for a network. One without a subnet gets the address that is in no other network.
+func (g grower) belongsTo(name string, a netip.Addr) bool {
+	contains := func(name string) bool { return g.c.Spec.Networks[name].CIDR.Contains(a) }
+	if g.c.Spec.Networks[name].CIDR.IsSingleIP() {
+		return !slices.ContainsFunc(g.c.NetworkNames(), contains)
+	}
+	return contains(name)
 }
 
 // present returns an address that the machine has in a network.

@@ -46,6 +46,9 @@ func (i *importer) cephNetworks() {
 	cluster := i.cephSubnets("cluster_network")
 	if len(public) == 0 { // the monitors listen on the address of the host name
 		public = []netip.Prefix{i.c.Spec.Networks["mgmt"].CIDR}
+		if public[0].IsSingleIP() { // Ceph needs a network with all monitors
+			public[0] = smallestNetwork(public[0].Addr(), monitors)
+		}
 	}
 	if len(cluster) == 0 || cluster[0] == public[0] {
 		i.network("storage", public[0], i.addressesIn(public, monitors), func(n *Network) { n.Ceph = "public+cluster" })
@@ -183,7 +186,8 @@ func (i *importer) otherNodeHas(node string, a netip.Addr) bool {
 }
 
 // enclosing returns the network of addresses: the subnet of the first node that has one. In a routed mesh, every address can be a
-// network of its own. The result is then the smallest network with all of them.
+// network of its own. The result is then the smallest network with all of them. Addresses of a hoster can be far apart, and have no
+// network in common: the result is then the address of the first node alone.
 func (i *importer) enclosing(addresses nodeAddresses) netip.Prefix {
 	for _, n := range i.c.Spec.Nodes {
 		m, _ := i.f.Node(n.Name)
@@ -197,7 +201,18 @@ func (i *importer) enclosing(addresses nodeAddresses) netip.Prefix {
 			return widest
 		}
 	}
+
 	first := addresses[i.c.Spec.Nodes[0].Name]
+	smallest := smallestNetwork(first, addresses)
+	isOneSubnet := first.Is4() && smallest.Bits() >= 24 || smallest.Bits() >= 64
+	if isOneSubnet || smallest.Addr().IsPrivate() {
+		return smallest
+	}
+	return netip.PrefixFrom(first, first.BitLen())
+}
+
+// smallestNetwork returns the smallest network with the first address, and with the others of its family.
+func smallestNetwork(first netip.Addr, addresses nodeAddresses) netip.Prefix {
 	smallest := netip.PrefixFrom(first, first.BitLen())
 	for _, a := range addresses {
 		for a.Is4() == first.Is4() && !smallest.Contains(a) && smallest.Bits() > 0 {
@@ -241,6 +256,9 @@ func (i *importer) addNetwork(name string, subnet netip.Prefix, addresses nodeAd
 			continue
 		}
 		nic, here := i.nic(node, netip.PrefixFrom(a, subnet.Bits()), subnet)
+		if subnet.IsSingleIP() && len(addresses) > 1 {
+			nic = NIC{Address: a, Unmanaged: true}
+		}
 		node.NICs[name] = nic
 		if !nic.Unmanaged {
 			found = append(found, here)

@@ -160,6 +160,15 @@ func layouts() []layout {
 			want: []string{"mgmt 198.51.100.0/27: 198.51.100.20 unmanaged", "storage 10.0.100.0/24 mtu 1400 link0 public+cluster: 10.0.100.2"},
 		},
 		{
+			name:       "hosted servers whose addresses for corosync are far apart",
+			interfaces: installerBridge + "auto eno2;iface eno2 inet static;address @9.51.100.7/32;auto eno3;iface eno3 inet static;address 10.0.100.@/24",
+			links:      []string{"@9.51.100.7"}, monitor: "10.0.100.@", public: "10.0.100.0/24",
+			want: []string{
+				"link0 19.51.100.7/32 link0: 29.51.100.7 unmanaged", "mgmt 10.0.10.0/24 via 10.0.10.1 on vmbr0 mtu 1500: 10.0.10.12 eno1",
+				"storage 10.0.100.0/24 mtu 1500 public+cluster: 10.0.100.2 eno3",
+			},
+		},
+		{
 			name: "DHCP and both families for the host name, and two addresses in one section",
 			interfaces: "auto vmbr0;iface vmbr0 inet dhcp;bridge-ports eno1;iface vmbr0 inet6 static;address fd00:10::@/64;" +
 				"auto eno2;iface eno2 inet static;address 10.0.100.@/24;address 10.0.101.@/24",
