@@ -3,6 +3,7 @@ package pve
 import (
 	"cmp"
 	_ "embed"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -46,6 +47,9 @@ func featureName(flag string) string {
 	}
 	return name
 }
+
+// CPUTypeNames returns the names of the CPU types whose features are known, in their order.
+func CPUTypeNames() []string { return slices.Sorted(maps.Keys(parseCPUTypes(""))) }
 
 // parseCPUTypes returns the usual CPU types and the models in cpu-models.conf, by name.
 func parseCPUTypes(custom string) map[string]CPUType {

@@ -6,6 +6,10 @@ func Checks() []Check {
 		// Checks of the cluster file.
 		{Name: "ClusterName", Level: Error, Help: "The name of the cluster has at most 15 characters.", run: clusterName},
 		{Name: "InvisibleText", Level: Warning, Help: "No text in quotes has an invisible character.", run: invisibleText},
+		{Name: "Spelling", Level: Warning, Help: "No CPU type, role or Ceph option looks like the misspelling of a common one.", run: spelling},
+		{Name: "ManagementAddress", Level: Warning, Help: "The management address of a node is its address in that network.", run: managementAddress},
+		{Name: "MTUUsual", Level: Warning, Help: "The MTU of each network is at least 1280.", run: mtuUsual},
+		{Name: "GuestBridges", Level: Warning, Help: "No bridge of a guest looks misspelt. With the machines: a bridge `vmbrN` is in the file or on the node.", run: guestBridges},
 		{Name: "Nodes3Plus", Level: Error, Help: "The cluster has at least three votes, so that it survives the loss of a node.", run: nodes3Plus},
 		{Name: "VotesOdd", Level: Warning, Help: "The number of votes is odd.", run: votesOdd},
 		{Name: "NodeCountMax", Level: Warning, Help: "The cluster has at most 20 nodes.", run: nodeCountMax},

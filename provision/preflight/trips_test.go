@@ -37,6 +37,17 @@ func specTrips() []trip {
 				*c = *parsed
 			}
 		}},
+		on("Spelling", "CPU type", Warning, "the CPU type x86-64-v2-ASE is not known", func(s *spec.Spec) { s.Guests[0].CPU.Type = "x86-64-v2-ASE" }),
+		on("Spelling", "role", Warning, "the role PVEAuditer is not known", func(s *spec.Spec) { s.Monitoring.Role = "PVEAuditer" }),
+		on("Spelling", "Ceph option", Warning, "the Ceph option osd_memory_traget is not known", func(s *spec.Spec) {
+			s.Ceph.Config = map[string]map[string]spec.Value{"osd": {"osd_memory_traget": "4294967296"}}
+		}),
+		on("ManagementAddress", "swapped digits", Warning, "pve2 has the management address 10.0.10.21, but the address 10.0.10.12", func(s *spec.Spec) {
+			s.Nodes[1].Management = addr("10.0.10.21")
+		}),
+		on("MTUUsual", "900", Warning, "network storage has the MTU 900", network("storage", func(n *spec.Network) { n.MTU = 900 })),
+		on("GuestBridges", "misspelt", Warning, "no network of the file has the bridge vmrb0", func(s *spec.Spec) { s.Guests[0].Net[0].Bridge = "vmrb0" }),
+		on("GuestBridges", "missing", Warning, "has no bridge vmbr7", func(s *spec.Spec) { s.Guests[0].Net[0].Bridge = "vmbr7" }),
 		on("Nodes3Plus", "two", Error, "1 of 2 votes", func(s *spec.Spec) { s.Nodes = s.Nodes[:2] }),
 		on("Nodes3Plus", "one", Warning, "one node", func(s *spec.Spec) { s.Nodes = s.Nodes[:1] }),
 		on("VotesOdd", "four", Warning, "4 votes", func(s *spec.Spec) { s.Nodes = append(s.Nodes, s.Nodes[0]) }),
