@@ -187,5 +187,14 @@ func (c *Client) NotBackedUp(ctx context.Context) ([]UncoveredGuest, error) {
 
 // QDevice reads the output of corosync-qdevice-tool on the answering node. It is empty without a quorum device.
 func (c *Client) QDevice(ctx context.Context) (map[string]Text, error) {
-	return Read[map[string]Text](ctx, c, "/cluster/config/qdevice")
+	settings, err := ReadQDevice(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+
+	device := make(map[string]Text, len(settings))
+	for key, value := range settings {
+		device[key] = Text(value)
+	}
+	return device, nil
 }

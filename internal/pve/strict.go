@@ -133,3 +133,27 @@ func decodeMap(text []byte, v reflect.Value) error {
 	}
 	return nil
 }
+
+// decodeTexts reads the used fields of an object with the rules of UnmarshalStrict. The other fields can have any form.
+func decodeTexts(text []byte, isUsed func(key string) bool) (map[string]Text, error) {
+	var values map[string]json.RawMessage
+	if err := json.Unmarshal(text, &values); err != nil {
+		return nil, err
+	}
+	if values == nil {
+		return nil, errNoData
+	}
+
+	texts := map[string]Text{}
+	for key, value := range values {
+		if !isUsed(key) {
+			continue
+		}
+		var t Text
+		if err := decodeValue(value, reflect.ValueOf(&t).Elem(), ""); err != nil {
+			return nil, fmt.Errorf("field %q: %w", key, err)
+		}
+		texts[key] = t
+	}
+	return texts, nil
+}

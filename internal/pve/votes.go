@@ -5,15 +5,28 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/source/corosync/nodelist"
 	"github.com/quorate/quorate/internal/source/corosync/votequorum"
 )
 
+// A ringRow is a node of corosync.conf. The API returns all its keys and sections.
+type ringRow map[string]Text
+
+// UnmarshalJSON reads only the keys that ReadRing uses, and refuses wrong values of them.
+func (r *ringRow) UnmarshalJSON(text []byte) (err error) {
+	*r, err = decodeTexts(text, func(key string) bool {
+		isAddress := strings.HasPrefix(key, "ring") && strings.HasSuffix(key, "_addr")
+		return isAddress || key == "name" || key == "nodeid" || key == "quorum_votes"
+	})
+	return err
+}
+
 func ReadRing(ctx context.Context, api API) (map[string]nodelist.Node, error) {
 	const path = "/cluster/config/nodes"
-	rows, err := ReadStrict[[]map[string]Text](ctx, api, path)
+	rows, err := ReadStrict[[]ringRow](ctx, api, path)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +88,11 @@ func ReadTotem(ctx context.Context, api API) (Totem, error) {
 
 // ReadQDevice reads the output of corosync-qdevice-tool on a member. It is empty without a quorum device.
 func ReadQDevice(ctx context.Context, api API) (Settings, error) {
-	return Read[Settings](ctx, api, "/cluster/config/qdevice")
+	device, err := Read[Settings](ctx, api, "/cluster/config/qdevice")
+	if cmp.Or(device["State"], device["Model"], device["Algorithm"], device["QNetd host"]) == "" { // other fields show no device
+		return Settings{}, err
+	}
+	return device, err
 }
 
 // Votes are the votes in corosync, with those of the quorum device.

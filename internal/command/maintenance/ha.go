@@ -15,14 +15,16 @@ import (
 
 // An HAManager is a part of the status of the HA manager that pve.HA does not have.
 type HAManager struct {
-	Requests map[string]map[string]pve.Int `json:"node_request"`
+	Requests map[string]struct {
+		Maintenance pve.Int `json:"maintenance"`
+	} `json:"node_request"`
 	Services map[string]struct {
 		Home string `json:"maintenance_node"` // node that the guest has left because of its maintenance
 	} `json:"service_status"`
 }
 
 // Requested reports whether the maintenance of a node was requested.
-func (m HAManager) Requested(node string) bool { return m.Requests[node]["maintenance"].V == 1 }
+func (m HAManager) Requested(node string) bool { return m.Requests[node].Maintenance.V == 1 }
 
 // ReadHAManager reads the status of the HA manager.
 func ReadHAManager(ctx context.Context, c *operation.Cluster, reader string) (HAManager, error) {

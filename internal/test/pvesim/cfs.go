@@ -98,6 +98,9 @@ func (n *node) etcPVE() map[string]string {
 	for _, g := range f.guests {
 		files[g.configPath()] = g.text()
 	}
+	if c.newFields {
+		addNewKeys(files)
+	}
 	return files
 }
 

@@ -11,6 +11,8 @@ import (
 
 // Cluster is a simulated Proxmox VE cluster. Its methods are safe for concurrent use.
 type Cluster struct {
+	newFields bool // see SendNewFields
+
 	opt      Options
 	schema   *schema
 	ca       *certificate

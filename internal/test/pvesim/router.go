@@ -142,7 +142,7 @@ func (q *call) route(name string) {
 // reply makes the answer of a result or a refusal.
 func (q *call) reply(data any, refused *refusal) reply {
 	if refused == nil {
-		return reply{status: 200, body: encode(with(obj{"data": data}, q.more))}
+		return reply{status: 200, body: encode(with(obj{"data": q.c.answerOf(data)}, q.more))}
 	}
 	r := reply{status: refused.status, after: refused.after}
 	r.reason, _, _ = strings.Cut(refused.text, "\n")
