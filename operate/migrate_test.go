@@ -281,6 +281,7 @@ func TestMaintenanceWithMountPointsOfAContainer(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newGuestLab(t, pvesim.V92)
 			w.Fake.SetConfig(300, tt.key, tt.value)
+			w.Fake.SetFile(2, "/mnt/nas/data", "")
 			before := len(w.Writes())
 			_, err := w.c.EnableMaintenance(t.Context(), Maintenance{Node: "pve1"})
 			if (err != nil) != (tt.why != "") || err != nil && !strings.Contains(err.Error(), tt.why) {

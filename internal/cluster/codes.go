@@ -93,18 +93,19 @@ const (
 
 // Codes of a FailoverIssue, beside FailoverUnknown, GuestsWithoutHA and the reasons in a Loss.
 const (
-	NoAllowedNode   Code = "NoAllowedNode"
-	LocalDisk       Code = "LocalDisk"
-	ReplicaMissing  Code = "ReplicaMissing"
-	LocalPath       Code = "LocalPath"
-	StorageMissing  Code = "StorageMissing"
-	FileMissing     Code = "FileMissing"
-	BridgeMissing   Code = "BridgeMissing"
-	DeviceMissing   Code = "DeviceMissing"
-	CPUMissing      Code = "CPUMissing"
-	QEMUTooOld      Code = "QEMUTooOld"
-	HAAgentDown     Code = "HAAgentDown"
-	HAServiceFrozen Code = "HAServiceFrozen"
+	NoAllowedNode     Code = "NoAllowedNode"
+	LocalDisk         Code = "LocalDisk"
+	ReplicaMissing    Code = "ReplicaMissing"
+	LocalPath         Code = "LocalPath"
+	StorageMissing    Code = "StorageMissing"
+	FileMissing       Code = "FileMissing"
+	BridgeMissing     Code = "BridgeMissing"
+	DeviceMissing     Code = "DeviceMissing"
+	CPUMissing        Code = "CPUMissing"
+	OtherArchitecture Code = "OtherArchitecture"
+	QEMUTooOld        Code = "QEMUTooOld"
+	HAAgentDown       Code = "HAAgentDown"
+	HAServiceFrozen   Code = "HAServiceFrozen"
 )
 
 // Codes of Obstacles.

@@ -49,6 +49,8 @@ type GuestForecast struct {
 	Replica time.Time `json:"replica,omitzero"`
 	// Here is the outcome of a start on the node of the exporter. It is "" if the other exporters see all that it depends on.
 	Here Outcome `json:"-"`
+
+	choices []string // the nodes that HA can try first
 }
 
 // A FailoverIssue is a reason why a guest does not start, or not for sure.
@@ -66,6 +68,8 @@ type FailoverIssue struct {
 	remote      bool // it is unseen, and the exporter of another node sees it
 	hidden      bool // it is unseen, and no exporter sees it
 	clusterWide bool // it is a reason of the Loss itself
+
+	unseenArchitecture bool // it is not known whether the node runs the programs of the guest
 }
 
 // IsOwn reports whether the issue is one of this guest, and not one of the whole cluster such as the loss of quorum.

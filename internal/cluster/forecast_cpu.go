@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -84,4 +85,32 @@ func featuresNotIn(features, flags []string) (absent []string) {
 		}
 	}
 	return absent
+}
+
+// tryKVM judges a VM that uses KVM. It does not start without it.
+func (a *attempt) tryKVM(needs pve.GuestNeeds) {
+	if kvm := a.on.offer.CPU.KVM; needs.AllowsKVM() && kvm.Known && !kvm.V {
+		a.add(FailoverIssue{Code: CPUMissing, outcome: StaysOff,
+			Text: "it uses KVM, which is not available on " + a.on.Name,
+			Fix:  "enable VT-x or AMD-V in the firmware of " + a.on.Name + orLimitNodes})
+	}
+}
+
+// lostFeatures names what programs can use on one CPU, and not on the other. It is "" if that is nothing, or not known.
+func lostFeatures(from, to pve.CPU) string {
+	switch {
+	case from.Model == to.Model, from.Model == "", to.Model == "":
+		return ""
+	case from.Vendor != to.Vendor:
+		return "features of " + cmp.Or(from.Vendor, from.Model)
+	}
+
+	lost := slices.DeleteFunc(featuresNotIn(from.Flags, to.Flags), func(flag string) bool { return !isInstructionSet(flag) })
+	return strings.Join(lost, ", ")
+}
+
+// isInstructionSet reports whether programs use a CPU flag. Other flags also depend on the version of the kernel.
+func isInstructionSet(flag string) bool {
+	prefixes := strings.Fields("sse ssse avx amx fma bmi f16c aes vaes pclmul vpclmul sha_ni adx movbe popcnt rdrand rdseed gfni")
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(flag, prefix) })
 }

@@ -14,7 +14,7 @@ func forecastOfFive(config string, files map[string]string, lacking int, exporte
 	for _, name := range []string{"pve4", "pve5"} {
 		s.Nodes = append(s.Nodes, Node{Name: name, Online: true, Memory: 32 << 30})
 		s.Storages = append(s.Storages, Storage{Name: "local", Node: name, Available: true})
-		s.Failover.Nodes[name] = pve.NodeOffer{Has: map[string]bool{"vmbr3": true}}
+		s.Failover.Nodes[name] = pve.NodeOffer{Has: map[string]bool{"vmbr3": true}, CPU: pve.CPU{Architecture: pve.X86}}
 	}
 	s.Failover.Self = exporter
 	for i, n := range s.Nodes[1:] {

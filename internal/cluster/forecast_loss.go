@@ -227,12 +227,9 @@ func (s State) PlannedLoss(node string) Loss {
 	l.Reasons = append(l.Reasons, s.memoryLeft(running, []string{node})...)
 	f := s.newForecaster()
 	for _, g := range f.guests([]string{node}) {
-		for _, i := range g.Reasons {
-			lacks := slices.Contains([]Code{BridgeMissing, CPUMissing, QEMUTooOld, StorageMissing, HAAgentDown}, i.Code)
-			if lacks && i.outcome == StaysOff && !s.accepts(i.Code, g.ID) {
-				l.Reasons = append(l.Reasons, Problem{Code: HAFailoverImpossible, Subject: g.ID, Accept: AcceptFailover, Fix: i.Fix,
-					Text: fmt.Sprintf("HA cannot move %s to the node that it chooses: %s", g.Guest, i.Text)})
-			}
+		for _, i := range f.failedMoves(g) {
+			l.Reasons = append(l.Reasons, Problem{Code: HAFailoverImpossible, Subject: g.ID, Accept: AcceptFailover, Fix: i.Fix,
+				Text: fmt.Sprintf("HA cannot move %s to the node that it chooses: %s", g.Guest, i.Text)})
 		}
 	}
 	if len(l.Reasons) > 0 {
@@ -250,6 +247,7 @@ func (s State) accepts(code Code, subject string) bool {
 func AcceptableRisks() []Code {
 	return []Code{
 		NoAllowedNode, LocalDisk, ReplicaMissing, LocalPath, StorageMissing, FileMissing, BridgeMissing, DeviceMissing, CPUMissing, QEMUTooOld,
+		OtherArchitecture,
 		NotEnoughMemory, FailoverUnknown, ReplicaOld, QuorumWouldBeLost, MonitorQuorumWouldBeLost, PGsWouldGoOffline,
 		HAWouldNotRestart, CephRebuildImpossible, CopiesShareHost, PoolHasFewCopies, GuestsWithoutHA, StorageGrowth,
 	}

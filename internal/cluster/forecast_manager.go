@@ -18,6 +18,8 @@ type failover struct {
 	moved  map[string]*target // by SID
 	unsure bool               // another node than the calculated one can be chosen
 
+	copiesDisks bool // the guest is migrated, so its local disks come with it
+
 	// remote has the nodes whose exporters see more of what the current guest needs. It is true if a start there has no other issue.
 	remote  map[string]bool
 	assumed []string // nodes that count as having all that only their exporters see
@@ -77,6 +79,10 @@ func (r *failover) recover(v *service) GuestForecast {
 	if !known {
 		g.add(unknownIssue("the configuration of " + r.NamedGuest(v.SID) + " was not read"))
 		return g
+	}
+	g.choices = []string{first.Name}
+	if r.unsure && len(candidates) > 1 {
+		g.choices = namesOf(candidates)
 	}
 	g.Here = r.outcomeHere(v, needs)
 	start := r.playWithConditions(v, needs, first)

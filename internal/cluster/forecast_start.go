@@ -190,7 +190,10 @@ func (r *failover) try(v *service, needs pve.GuestNeeds, t *target) attempt {
 	}
 	a.tryThreads(needs)
 	a.tryMachine(needs)
-	r.tryCPUType(&a, v, needs)
+	if r.tryArchitecture(&a, v, needs) {
+		a.tryKVM(needs)
+		r.tryCPUType(&a, v, needs)
+	}
 	r.noteRemote(a)
 	return a
 }
@@ -202,7 +205,7 @@ func (r *failover) tryStorage(a *attempt, v *service, n pve.Need) {
 	node := a.on.Name
 	storage, configured := r.Failover.Storages[name]
 	available, reported := r.available[storageKey{name, node}]
-	isLocalDisk := n.Kind == pve.NeedVolume && !storage.IsShared()
+	isLocalDisk := n.Kind == pve.NeedVolume && !storage.IsShared() && !r.copiesDisks
 	switch {
 	case !configured && !r.Failover.Complete: // the API lists only the storages for which the user has a privilege
 		a.add(unknownIssue("storage " + name + " was not read"))

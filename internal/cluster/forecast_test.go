@@ -44,7 +44,8 @@ func withGuest(config string, files map[string]string) State {
 	for i, n := range s.Nodes {
 		gpus := pve.PCIDevices{"0000:01:00.0": {ID: "10de:1"}, "0000:02:00.0": {ID: "10de:1", IOMMUGroup: "7"}}
 		s.Nodes[i].CPUs = 8
-		s.Failover.Nodes[n.Name] = pve.NodeOffer{Has: map[string]bool{"vmbr0": true, "vmbr1": i == 0, "vmbr3": i != 1}, PCI: gpus}
+		s.Failover.Nodes[n.Name] = pve.NodeOffer{Has: map[string]bool{"vmbr0": true, "vmbr1": i == 0, "vmbr3": i != 1}, PCI: gpus,
+			CPU: pve.CPU{Architecture: pve.X86}}
 		for id := range s.Failover.Storages {
 			s.Storages = append(s.Storages, Storage{Name: id, Node: n.Name, Available: true})
 		}

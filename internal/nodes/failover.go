@@ -3,11 +3,13 @@ package nodes
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/parallel"
@@ -28,25 +30,52 @@ func (r StateReader) ReadFailover(ctx context.Context, s *cluster.State) error {
 	if len(config.Resources) == 0 {
 		return nil
 	}
-	var online []string
-	for _, n := range s.Nodes {
-		if n.Online {
-			online = append(online, n.Name)
+	r.readOffers(ctx, s, config.Questions(onlineOf(*s, s.NodeNames())))
+	return nil
+}
+
+// ReadStarts adds what the forecast needs to say whether some guests, also those without HA, start on some nodes. limit is the time
+// limit for each part.
+func (r StateReader) ReadStarts(ctx context.Context, s *cluster.State, guests []pve.Guest, names []string, limit time.Duration) error {
+	overSSH, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	config, err := readFailoverFiles(overSSH, r.Nodes.Shell(s.Reader), s.NodeNames(), guests...)
+
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	if err != nil {
+		if config, err = pve.ReadStartConfig(limited, r.Nodes.API(s.Reader), guests); err != nil {
+			return err
 		}
 	}
-	q := config.Questions(online)
-	s.Failover.Offers = pve.ReadOffers(ctx, api, q)
-	offers, _ := parallel.Map(online, func(node string) (pve.NodeOffer, error) {
+
+	s.Failover = &pve.Failover{FailoverConfig: config}
+	r.readOffers(limited, s, config.StartQuestions(onlineOf(*s, names), guests))
+	return ctx.Err()
+}
+
+func onlineOf(s cluster.State, names []string) (online []string) {
+	for _, name := range names {
+		if n, _ := s.Node(name); n.Online {
+			online = append(online, name)
+		}
+	}
+	return online
+}
+
+// readOffers adds the answers of the nodes to the Failover of a state.
+func (r StateReader) readOffers(ctx context.Context, s *cluster.State, q pve.Questions) {
+	s.Failover.Offers = pve.ReadOffers(ctx, r.Nodes.API(s.Reader), q)
+	offers, _ := parallel.Map(q.Nodes, func(node string) (pve.NodeOffer, error) {
 		offer := s.Failover.Nodes[node]
 		if slices.Contains(r.Names, node) && slices.Contains(s.Answering(), node) {
-			completeOffer(ctx, r.Nodes.Shell(node), node, config, q, &offer)
+			completeOffer(ctx, r.Nodes.Shell(node), node, s.Failover.FailoverConfig, q, &offer)
 		}
 		return offer, nil
 	})
-	for i, node := range online {
+	for i, node := range q.Nodes {
 		s.Failover.Nodes[node] = offers[i]
 	}
-	return nil
 }
 
 // completeOffer reads over SSH what the API does not show. What cannot be read stays unknown.
@@ -90,8 +119,8 @@ func readUSBFiles(ctx context.Context, shell Shell) (map[string]string, error) {
 	return files, nil
 }
 
-// readFailoverFiles reads the configuration of a cluster with these nodes.
-func readFailoverFiles(ctx context.Context, shell Shell, nodes []string) (pve.FailoverConfig, error) {
+// readFailoverFiles reads the configuration of a cluster with these nodes. It has the HA guests, and those in moving.
+func readFailoverFiles(ctx context.Context, shell Shell, nodes []string, moving ...pve.Guest) (pve.FailoverConfig, error) {
 	names := pve.FailoverFileNames()
 	for _, node := range nodes {
 		names = append(names, pve.GuestDir(node, "qemu"), pve.GuestDir(node, "lxc"))
@@ -110,7 +139,16 @@ func readFailoverFiles(ctx context.Context, shell Shell, nodes []string) (pve.Fa
 			needs[pve.GuestID{Kind: kind, VMID: int(vmid)}] = pve.NeedsOf(kind, parts[1], pve.ParseGuestFile(text))
 		}
 	}
-	return pve.ParseFailoverConfig(files, needs), nil
+
+	config := pve.ParseFailoverConfig(files, needs)
+	for _, g := range moving {
+		own, exists := needs[g.ID()]
+		if !exists {
+			return config, fmt.Errorf("%s has no configuration file", g)
+		}
+		config.Guests[g.VMID] = own
+	}
+	return config, nil
 }
 
 // ReadAccepted reads the risks that users have accepted.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -298,26 +297,6 @@ func (m Machine) positive(n int64) Known[int64] {
 	return Is(n)
 }
 
-// instructions matches the CPU flags that programs use. Others also depend on the version of the kernel.
-var instructions = regexp.MustCompile(`^(sse|ssse|avx|amx|fma|bmi|f16c|aes|vaes|pclmul|vpclmul|sha_ni|adx|movbe|popcnt|rdrand|rdseed|gfni)`)
-
-// Lacking returns what programs can use on the CPU of h, and not on that of the other node.
-func (h Hardware) Lacking(other Hardware) string {
-	var missing []string
-	switch {
-	case h.CPUModel == other.CPUModel:
-	case h.Vendor != other.Vendor:
-		return "features of " + cmp.Or(h.Vendor, h.CPUModel)
-	default:
-		for _, f := range h.CPUFlags {
-			if instructions.MatchString(f) && !slices.Contains(other.CPUFlags, f) {
-				missing = append(missing, f)
-			}
-		}
-	}
-	return strings.Join(missing, ", ")
-}
-
 func ReadHardware(ctx context.Context, api pve.API, node string) (Hardware, error) {
 	r, err := pve.ReadStrict[struct {
 		CPU struct {
@@ -331,14 +310,7 @@ func ReadHardware(ctx context.Context, api pve.API, node string) (Hardware, erro
 		} `json:"memory"`
 	}](ctx, api, pve.NodePath(node, "status"))
 	h := Hardware{CPUs: int(r.CPU.CPUs.V), CPUModel: string(r.CPU.Model), Vendor: string(r.CPU.Vendor), CPUFlags: strings.Fields(string(r.CPU.Flags)), Memory: r.Memory.Total.V}
-	if h.Vendor == "" {
-		// In Proxmox VE 8, only the name of the model has the vendor.
-		for name, vendor := range map[string]string{"Intel": "GenuineIntel", "AMD": "AuthenticAMD"} {
-			if strings.Contains(h.CPUModel, name) {
-				h.Vendor = vendor
-			}
-		}
-	}
+	h.Vendor = pve.CPUVendor(h.Vendor, h.CPUModel)
 	return h, err
 }
 

@@ -124,6 +124,24 @@ func ReadFailoverConfig(ctx context.Context, api API, guests []Guest) (c Failove
 	return c, nil
 }
 
+// ReadStartConfig reads from the API the part of a FailoverConfig that decides whether some guests start on a node.
+func ReadStartConfig(ctx context.Context, api API, guests []Guest) (c FailoverConfig, err error) {
+	c.CPUTypes = parseCPUTypes("")
+	if c.Storages, err = Storages().ByName(ctx, api); err != nil {
+		return c, err
+	}
+
+	configs, err := parallel.MapLimit(guests, parallelConfigs, func(g Guest) (Settings, error) { return readGuestConfig(ctx, api, g) })
+	if err != nil {
+		return c, err
+	}
+	c.Guests = map[int]GuestNeeds{}
+	for i, g := range guests {
+		c.Guests[g.VMID] = NeedsOf(g.Kind, g.Node, configs[i])
+	}
+	return c, nil
+}
+
 // readGuestNeeds leaves out the guests whose configuration cannot be read.
 func readGuestNeeds(ctx context.Context, api API, guests []Guest) map[int]GuestNeeds {
 	configs, _ := parallel.MapLimit(guests, parallelConfigs, func(g Guest) (Settings, error) {

@@ -74,6 +74,10 @@ func (n Need) content() string {
 // GuestNeeds are all that a guest needs to start, beside memory.
 type GuestNeeds struct {
 	Node     string   // that had the guest when its configuration was read
+	Kind     string   // KindVM or KindContainer
+	Arch     string   // the option arch; a VM without it has the architecture of its node
+	KVM      Bool     // the option kvm of a VM
+	HostCPU  string   // the CPU type of a VM if it passes on the features of the node: host or max
 	Needs    []Need   // ordered by key
 	CPUs     int      // of a VM; 0 for a container, which starts with fewer cores too
 	CPUType  string   // of a VM that starts only if the CPU of the node has certain features, else ""
@@ -114,7 +118,7 @@ func ParseGuestFile(text string) Settings {
 
 // NeedsOf returns the needs in the configuration of a guest. kind is qemu or lxc.
 func NeedsOf(kind, node string, config Settings) GuestNeeds {
-	g := GuestNeeds{Node: node}
+	g := GuestNeeds{Node: node, Kind: kind, Arch: config["arch"]}
 	for _, key := range slices.Sorted(maps.Keys(config)) {
 		for _, n := range needsOfSetting(strings.TrimRight(key, "0123456789"), config[key]) {
 			if n.Kind == NeedNUMA && !On(config["numa"]) {
@@ -135,7 +139,11 @@ func NeedsOf(kind, node string, config Settings) GuestNeeds {
 	cpu := ParseProperties(config["cpu"])
 	cpuType := cmp.Or(cpu.First("cputype"), defaultCPUType)
 	isBasic := cpu["flags"] == "" && slices.Contains([]string{"max", "kvm64", "kvm32", "qemu64", "qemu32"}, cpuType)
-	if config["kvm"] != "0" && cpuType != "host" && !isBasic {
+	g.KVM = Bool{V: On(config["kvm"]), Known: config["kvm"] != ""}
+	if cpuType == "host" || cpuType == "max" {
+		g.HostCPU = cpuType
+	}
+	if g.AllowsKVM() && cpuType != "host" && !isBasic {
 		g.CPUType = cpuType
 		g.CPUFlags = ParseList(cpu["flags"])
 	}
@@ -149,6 +157,9 @@ func NeedsOf(kind, node string, config Settings) GuestNeeds {
 	}
 	return g
 }
+
+// AllowsKVM reports whether the guest is a VM that uses KVM on a node of its architecture.
+func (g GuestNeeds) AllowsKVM() bool { return g.Kind == KindVM && (g.KVM.V || !g.KVM.Known) }
 
 // needsOfSetting returns the needs of one setting. name is its key without the number.
 func needsOfSetting(name, value string) []Need {

@@ -29,12 +29,7 @@ type NodeOffer struct {
 	Replicas map[int][]Replica // of the node's guests, by VMID; nil if they were not read
 	// NoWatchdog is true if watchdog-mux is known not to run. The HA agent of the node then starts no guest.
 	NoWatchdog bool
-}
-
-// A CPU is the processor of a node.
-type CPU struct {
-	Model string
-	Flags []string // as in /proc/cpuinfo; nil if they were not read
+	Unread     error // of the requests to this node that have failed
 }
 
 // A Replica is a copy of a guest's ZFS volumes on another node.
@@ -51,21 +46,30 @@ type Questions struct {
 	Needs      []Need   // bridges, files, paths and mappings, without keys
 	Local      []string // storages of these files that are not shared
 	Replicated []string // NODE/VMID of the guests with local ZFS volumes
-	CPUs       bool
 	PCI        bool
 	Machines   bool
 }
 
-// Questions returns what has to be read from some nodes.
-func (c FailoverConfig) Questions(nodes []string) Questions {
+// Questions returns what has to be read from some nodes for the HA guests.
+func (c FailoverConfig) Questions(nodes []string) Questions { return c.questions(nodes, c.isUnderHA) }
+
+// StartQuestions returns what has to be read from some nodes for guests that move with their disks.
+func (c FailoverConfig) StartQuestions(nodes []string, guests []Guest) Questions {
+	q := c.questions(nodes, func(vmid int) bool {
+		return slices.ContainsFunc(guests, func(g Guest) bool { return g.VMID == vmid })
+	})
+	q.Replicated = nil
+	return q
+}
+
+func (c FailoverConfig) questions(nodes []string, counts func(vmid int) bool) Questions {
 	q := Questions{Nodes: nodes}
 	needs := map[Need]bool{}
 	for vmid, g := range c.Guests {
-		if !c.isUnderHA(vmid) {
+		if !counts(vmid) {
 			continue
 		}
 		q.Machines = q.Machines || g.Machine != ""
-		q.CPUs = q.CPUs || g.CPUType != ""
 		for _, n := range g.Needs {
 			storage := c.Storages[n.Storage()]
 			q.PCI = q.PCI || n.Kind == NeedPCI || n.IsPCIMapping()
@@ -96,7 +100,7 @@ func (c FailoverConfig) isUnderHA(vmid int) bool {
 
 // Equal reports whether two Questions have the same answers.
 func (q Questions) Equal(o Questions) bool {
-	return q.CPUs == o.CPUs && q.PCI == o.PCI && q.Machines == o.Machines && slices.Equal(q.Nodes, o.Nodes) && slices.Equal(q.Needs, o.Needs) &&
+	return q.PCI == o.PCI && q.Machines == o.Machines && slices.Equal(q.Nodes, o.Nodes) && slices.Equal(q.Needs, o.Needs) &&
 		slices.Equal(q.Local, o.Local) && slices.Equal(q.Replicated, o.Replicated)
 }
 
@@ -110,14 +114,14 @@ func ReadOffers(ctx context.Context, api API, q Questions) Offers {
 	o.Version = version
 	offers, nodesErr := parallel.MapLimit(q.Nodes, parallelNodes, func(node string) (NodeOffer, error) {
 		n := NodeOffer{Has: map[string]bool{}}
-		err := errors.Join(n.readBridges(ctx, api, node, q), n.readCPU(ctx, api, node, q), n.readReplicas(ctx, api, node, q),
+		n.Unread = errors.Join(n.readBridges(ctx, api, node, q), n.readCPU(ctx, api, node), n.readReplicas(ctx, api, node, q),
 			n.readPCI(ctx, api, node, q), n.readMachine(ctx, api, node, q))
-		return n, err
+		return n, n.Unread
 	})
 	for i, node := range q.Nodes {
 		o.Nodes[node] = offers[i]
 	}
-	o.Unread = errors.Join(versionErr, nodesErr, o.readFiles(ctx, api, q))
+	o.Unread = errors.Join(versionErr, nodesErr, o.readArchitectures(ctx, api, q.Nodes), o.readFiles(ctx, api, q))
 	for _, n := range q.Needs {
 		if n.Kind == NeedBridge || n.Kind == NeedFile && n.content() != "iso" {
 			o.forgetIfHidden(n.Name)
@@ -158,23 +162,6 @@ func (n *NodeOffer) readBridges(ctx context.Context, api API, node string, q Que
 		if need.Kind == NeedBridge {
 			n.Has[need.Name] = active[need.Name]
 		}
-	}
-	return nil
-}
-
-func (n *NodeOffer) readCPU(ctx context.Context, api API, node string, q Questions) error {
-	if !q.CPUs {
-		return nil
-	}
-	status, err := Read[struct {
-		CPU struct{ Model, Flags Text } `json:"cpuinfo"`
-	}](ctx, api, NodePath(node, "status"))
-	if err != nil {
-		return err
-	}
-	n.CPU.Model = string(status.CPU.Model)
-	if status.CPU.Flags != "" {
-		n.CPU.Flags = strings.Fields(string(status.CPU.Flags))
 	}
 	return nil
 }

@@ -114,12 +114,13 @@ func guestFile(node string, g pve.Guest) string {
 
 // A strandedGuest is the configuration of a guest on a dead node.
 type strandedGuest struct {
-	onBoot   bool
-	storages []pve.Storage // with its disks
-	local    []string      // those that only the dead node has
-	volumes  []localVolume // on these
-	devices  []string      // paths and devices of the dead node; another node can have something else under their names
-	movedTo  string        // the node that has got the guest since the guests were listed; nothing else is set then
+	onBoot    bool
+	storages  []pve.Storage     // with its disks
+	local     []string          // those that only the dead node has
+	volumes   []localVolume     // on these
+	devices   []string          // paths and devices of the dead node; another node can have something else under their names
+	obstacles map[string]string // by node: why the guest does not start there
+	movedTo   string            // the node that has got the guest since the guests were listed; nothing else is set then
 }
 
 // newNodeOf returns the node of a guest if that has changed, else "".
@@ -198,13 +199,16 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	if err != nil {
 		return c, err
 	}
+	if s.obstacles, err = o.startObstacles(v, g); err != nil {
+		return c, err
+	}
 	target := chooseTarget(v, s, replicas)
 	place := "another node" // it is chosen at the move, when the guests before it have taken their memory
 	if len(replicas.found) > 0 {
 		place = target
 	}
 	c.Text = "move the configuration of " + g.String() + " to " + place
-	complete := len(s.local) == 0 && len(s.devices) == 0
+	complete := len(s.local) == 0 && len(s.devices) == 0 && s.obstacles[target] == ""
 	if service, _ := v.state.HA.Service(g.SID()); haState == "" && left != "" {
 		haState = haStateAfterMove(service, complete)
 		c = withDetails(c, fmt.Sprintf("HA does not move it in the state %q", left))
@@ -224,6 +228,9 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	case len(s.devices) > 0:
 		c.Note = "it stays off: it uses " + strings.Join(s.devices, ", ") + " of the dead node"
 		r.remark("correct the paths and devices of " + g.String() + ", then start it")
+	case s.obstacles[target] != "":
+		c.Note = "it stays off: " + s.obstacles[target]
+		r.remark("start " + g.String() + " when a node has what it needs: " + s.obstacles[target])
 	case haState == pve.HARequestStarted:
 		c.Note = "HA starts it there"
 	case haState != "":
@@ -249,7 +256,28 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	return c, nil
 }
 
-// chooseTarget returns the node with the best replica of the guest, or else the one with its storages and the most free memory.
+// startObstacles returns the first reason of the forecast for each other node on which a guest does not start.
+func (o *Op) startObstacles(v nodeView, g pve.Guest) (map[string]string, error) {
+	s := v.state
+	if err := o.operation().ReadStarts(o.ctx, &s, []pve.Guest{g}, v.others); err != nil {
+		return nil, err
+	}
+
+	obstacles := map[string]string{}
+	for _, node := range v.others {
+		start, err := operation.StartOn(s, g, node)
+		if err != nil {
+			return nil, err
+		}
+		if len(start.Obstacles) > 0 {
+			obstacles[node] = start.Obstacles[0].Text
+		}
+	}
+	return obstacles, nil
+}
+
+// chooseTarget returns the node with the best replica of the guest, or else the one with its storages and the most free memory. A node
+// on which the guest does not start is the last choice.
 func chooseTarget(v nodeView, s strandedGuest, replicas guestReplicas) (target string) {
 	if len(replicas.found) > 0 {
 		return replicas.found[0].node
@@ -259,6 +287,9 @@ func chooseTarget(v nodeView, s strandedGuest, replicas guestReplicas) (target s
 		if slices.Contains(v.others, n.Name) && !slices.ContainsFunc(s.storages, func(s pve.Storage) bool { return !s.EnabledOn(n.Name) }) {
 			room[n.Name] = v.state.Room(n)
 		}
+	}
+	if slices.ContainsFunc(slices.Collect(maps.Keys(room)), func(node string) bool { return s.obstacles[node] == "" }) {
+		maps.DeleteFunc(room, func(node string, _ int64) bool { return s.obstacles[node] != "" })
 	}
 	for _, other := range v.state.Guests {
 		if _, fits := room[other.Node]; fits && slices.Contains(v.Start, other.VMID) {

@@ -55,6 +55,7 @@ func forecastRisks() []Risk {
 		{Name: cluster.BridgeMissing, Consequence: maybe},
 		{Name: cluster.DeviceMissing, Consequence: maybe},
 		{Name: cluster.CPUMissing, Consequence: maybe},
+		{Name: cluster.OtherArchitecture, Consequence: maybe},
 		{Name: cluster.QEMUTooOld, Consequence: maybe},
 		{Name: cluster.ReplicaMissing, Consequence: maybe + ", and HA moves its configuration away from its disks"},
 		{Name: cluster.NotEnoughMemory, Consequence: maybe + ", or the kernel kills a guest on the other node"},

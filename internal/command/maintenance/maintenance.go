@@ -70,8 +70,9 @@ func MemoryReasons(s cluster.State, m Request, guests []pve.Guest) operation.Rea
 func MoveReasons(
 	ctx context.Context, c *operation.Cluster, s cluster.State, m Request, guests []pve.Guest,
 ) (reasons operation.Reasons, err error) {
+	targets := migrate.NewTargetFinder(c, s, guests...)
 	for _, g := range guests {
-		_, why, err := migrate.FindTarget(ctx, c, s, g, m.Accept)
+		_, why, err := targets.Find(ctx, g, m.Accept)
 		if err != nil {
 			return nil, err
 		}

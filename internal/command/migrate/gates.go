@@ -1,9 +1,7 @@
 package migrate
 
 import (
-	"cmp"
 	"context"
-	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
@@ -13,7 +11,8 @@ import (
 
 // moveReasons are the reasons why a guest cannot move now. Proxmox VE finds most of them only in the task. Some it does not
 // find at all: it accepts an offline node as the target, and the HA manager then ignores the request.
-func moveReasons(ctx context.Context, c *operation.Cluster, s cluster.State, g pve.Guest, m Move) (reasons operation.Reasons, err error) {
+func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (reasons operation.Reasons, err error) {
+	c, s := f.c, f.s
 	target, exists := s.Node(m.Target)
 	source, _ := s.Node(g.Node)
 	ha := s.UnderHA(g)
@@ -63,26 +62,17 @@ func moveReasons(ctx context.Context, c *operation.Cluster, s cluster.State, g p
 		}
 	}
 	reasons = append(reasons, operation.ProbeReasons(ctx, m.Probe)...)
-	switch {
-	case reasons != nil: // the node of the guest may not answer
+	if reasons != nil { // the node of the guest may not answer
 		return reasons, ctx.Err()
-	case g.Kind == "lxc":
-		return containerReasons(ctx, c, g, m.Target)
 	}
-	return vmReasons(ctx, c, g, m, ha)
-}
 
-// FindTarget finds the node with the most free memory that a guest can move to. If there is none, why is the reason for the
-// first node.
-func FindTarget(ctx context.Context, c *operation.Cluster, s cluster.State, g pve.Guest, accept []string) (target, why string, err error) {
-	nodes := slices.DeleteFunc(slices.Clone(s.Nodes), func(n cluster.Node) bool { return n.Name == g.Node || !n.Usable() })
-	slices.SortStableFunc(nodes, func(a, b cluster.Node) int { return cmp.Compare(s.Room(b), s.Room(a)) })
-	for _, n := range nodes {
-		reasons, err := moveReasons(ctx, c, s, g, Move{VMID: g.VMID, Target: n.Name, Accept: accept})
-		if err != nil || len(reasons) == 0 {
-			return n.Name, "", err
-		}
-		why = cmp.Or(why, reasons.String())
+	if g.Kind == pve.KindContainer {
+		reasons, err = containerReasons(ctx, c, g, m.Target)
+	} else {
+		reasons, err = vmReasons(ctx, c, g, m, ha)
 	}
-	return "", cmp.Or(why, "no other node can take guests"), nil
+	if err != nil || reasons != nil {
+		return reasons, err
+	}
+	return f.startReasons(ctx, g, m)
 }

@@ -46,9 +46,9 @@ func containerReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, ta
 		s, known := storages[id]
 		switch {
 		case !known:
-		case s.Disabled.V, len(s.Nodes) > 0 && !slices.Contains(s.Nodes, target):
+		case !s.EnabledOn(target):
 			reasons.Add(operation.LocalVolume, "%s has no storage %s, which holds the volume %s", target, id, key)
-		case s.Shared.V, s.Type == "zfspool", s.Type == "btrfs":
+		case s.IsShared(), s.Type == "zfspool", s.Type == "btrfs":
 		case slices.Contains([]string{"dir", "lvmthin", "lvm"}, s.Type):
 			local = key + " on " + id
 		default:

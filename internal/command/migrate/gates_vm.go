@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 )
@@ -61,11 +60,6 @@ func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, h
 			reasons.Add(operation.LocalDevice, "the VM uses %s (mapped device %s) and can move only while it is stopped", device, d.Name)
 		}
 	}
-	if p.Running.V {
-		if reasons, err = cpuReasons(ctx, c, g, m, reasons); err != nil {
-			return nil, err
-		}
-	}
 	var replicas []string // nodes to which storage replication copies the disks
 	if len(p.Disks) > 0 {
 		jobs, err := pve.Read[[]pve.ReplicationJob](ctx, api, "/cluster/replication")
@@ -96,30 +90,6 @@ func vmReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, h
 			why = []string{"no reason given"}
 		}
 		reasons.Add(operation.TargetNotAllowed, "Proxmox VE does not allow %s as the target: %s", m.Target, strings.Join(why, ", "))
-	}
-	return reasons, nil
-}
-
-// cpuReasons adds a reason if a running VM uses the CPU of its node as it is, and the target has another one. Proxmox VE moves such a
-// VM, and its programs can crash.
-func cpuReasons(ctx context.Context, c *operation.Cluster, g pve.Guest, m Move, reasons operation.Reasons) (operation.Reasons, error) {
-	config, err := pve.VMConfig(g.Node, g.VMID).List(ctx, c.Nodes.API(g.Node))
-	if err != nil || len(config) == 0 || !slices.Contains([]string{"host", "max"}, config[0].CPU.First("cputype")) {
-		return reasons, err
-	}
-	from, err := nodes.ReadHardware(ctx, c.Nodes.API(g.Node), g.Node)
-	if err != nil {
-		return nil, err
-	}
-	to, err := nodes.ReadHardware(ctx, c.Nodes.API(g.Node), m.Target)
-	if err != nil {
-		return nil, err
-	}
-	if missing := from.Lacking(to); missing != "" {
-		reasons = append(reasons, operation.UnlessAccepted(m.Accept, operation.AcceptCPU, operation.OtherCPU,
-			"the VM has the CPU type host, and the CPU of %s (%s) has no %s; "+
-				"stop the VM before you move it, or give it a CPU type such as x86-64-v2-AES",
-			m.Target, to.CPUModel, missing)...)
 	}
 	return reasons, nil
 }

@@ -77,7 +77,9 @@ func RunWithProgress(ctx context.Context, c *operation.Cluster, m Move, show Sho
 	if g.Node == m.Target {
 		return r, nil
 	}
-	reasons, err := moveReasons(ctx, c, s, g.Guest, m)
+	finder := NewTargetFinder(c, s, g.Guest)
+	finder.nodes = []string{g.Node, m.Target}
+	reasons, err := finder.moveReasons(ctx, g.Guest, m)
 	if err := cmp.Or(err, operation.Refuse(what, reasons)); err != nil {
 		return nil, err
 	}

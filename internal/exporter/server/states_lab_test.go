@@ -241,5 +241,9 @@ func (x exporterReads) failover(ctx context.Context) (*pve.Failover, error) {
 		return nil, err
 	}
 	config, err := pve.ReadFailoverConfig(ctx, api, guests)
-	return &pve.Failover{FailoverConfig: config}, err
+	offers := pve.Offers{Nodes: map[string]pve.NodeOffer{}}
+	for i := range x.l.apis {
+		offers.Nodes[x.l.fake.Node(i+1).Name()] = pve.NodeOffer{CPU: pve.CPU{Architecture: pve.X86}}
+	}
+	return &pve.Failover{FailoverConfig: config, Offers: offers}, err
 }

@@ -39,6 +39,10 @@ func (w *failoverWorld) Do(_ context.Context, _, path string, _ pve.Params, out 
 		return errors.New("no answer")
 	case path == "/version":
 		return json.Unmarshal([]byte(`{"version":"9.2.11"}`), out)
+	case strings.HasSuffix(path, "/status"):
+		return json.Unmarshal([]byte(`{"current-kernel":{"machine":"x86_64"}}`), out)
+	case path == "/cluster/resources?type=node":
+		return json.Unmarshal([]byte(`[{"type":"node","node":"pve1"},{"type":"node","node":"pve3","host-arch":"aarch64"}]`), out)
 	}
 	return json.Unmarshal([]byte(*answer), out)
 }
@@ -83,7 +87,7 @@ func (w *failoverWorld) scrape(t *testing.T) *pve.Failover {
 func TestAScrapeReadsNothingForEachGuest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newFailoverWorld(t, 200)
-		if f := w.scrape(t); len(f.Guests) != 200 || !f.Nodes["pve2"].Has["vmbr0"] || w.requests.Load() != 3 {
+		if f := w.scrape(t); len(f.Guests) != 200 || !f.Nodes["pve2"].Has["vmbr0"] || w.requests.Load() != 6 {
 			t.Fatalf("the first scrape has %d guests and %+v, after %d requests", len(f.Guests), f.Nodes, w.requests.Load())
 		}
 		w.opens.Store(0)
@@ -91,8 +95,17 @@ func TestAScrapeReadsNothingForEachGuest(t *testing.T) {
 		w.files[".vmlist"].Data = []byte(strings.Replace(string(w.files[".vmlist"].Data), `"version":100`, `"version":999`, 1))
 		f := w.scrape(t)
 		fixed := len(pve.FailoverFileNames()) + 2 // with .vmlist and .version; the stamp and the configuration read them
-		if len(f.Guests[100].Needs) != 2 || int(w.opens.Load()) != 2*fixed+1 || w.requests.Load() != 3 {
+		if len(f.Guests[100].Needs) != 2 || int(w.opens.Load()) != 2*fixed+1 || w.requests.Load() != 6 {
 			t.Errorf("after a change, the guest has %+v; %d files, %d requests", f.Guests[100], w.opens.Load(), w.requests.Load())
+		}
+	})
+}
+
+func TestTheArchitectureOfAnOfflineNodeIsKnown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		nodes := newFailoverWorld(t, 1).scrape(t).Nodes
+		if nodes["pve2"].CPU.Architecture != pve.X86 || nodes["pve3"].CPU.Architecture != pve.ARM {
+			t.Errorf("got %+v", nodes)
 		}
 	})
 }

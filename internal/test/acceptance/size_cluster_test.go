@@ -247,7 +247,7 @@ func (m madeUpNode) failover() *pve.Failover {
 		}
 	}
 	for n := range m.nodes {
-		f.Nodes[nodeName(n)] = pve.NodeOffer{Has: map[string]bool{}}
+		f.Nodes[nodeName(n)] = pve.NodeOffer{Has: map[string]bool{}, CPU: pve.CPU{Architecture: pve.X86}}
 	}
 	return f
 }

@@ -117,6 +117,12 @@ func (a siteAPI) answer(path string) (any, error) {
 	switch path {
 	case "/version":
 		return object{"version": a.site.Version + ".1", "release": a.site.Version}, nil
+	case "/cluster/resources?type=node":
+		var rows []object
+		for _, n := range a.nodes {
+			rows = append(rows, object{"id": "node/" + n.name, "type": "node", "node": n.name})
+		}
+		return rows, nil
 	case "/cluster/resources?type=storage":
 		var rows []object
 		for _, n := range a.nodes {
@@ -139,7 +145,8 @@ func (a siteAPI) nodeAnswer(n *node, what string) (any, error) {
 	rows := []object{}
 	switch what {
 	case "status":
-		return object{"cpuinfo": object{"model": machine.CPU.Model, "flags": machine.CPU.Flags, "cpus": machine.CPU.Threads}}, nil
+		cpu := object{"model": machine.CPU.Model, "flags": machine.CPU.Flags, "cpus": machine.CPU.Threads}
+		return object{"cpuinfo": cpu, "current-kernel": object{"machine": "x86_64"}}, nil
 	case "network":
 		rows = append(rows, object{"iface": a.site.Networks[0].Bridge, "active": 1})
 	case "capabilities/qemu/machines":

@@ -168,7 +168,7 @@ func clusterRoutes() map[string]route {
 		"GET /nodes/NODE/storage/" + nfsStorage + "/status": constant(object{"active": 1}),
 		"GET /nodes/NODE/apt/repositories":                  constant(object{"files": []object{}, "errors": []object{}}),
 		"POST /nodes/NODE/apt/update":                       read(func(q request) any { return q.refreshPackages(q.n).upid }),
-		"GET /nodes/NODE/status":                            read(func(q request) any { return object{"uptime": int((q.now - q.n.bootedAt).Seconds())} }),
+		"GET /nodes/NODE/status":                            read(nodeStatus),
 		"POST /nodes/NODE/status": read(func(q request) any {
 			q.after(q.n, 2*time.Second, func() { q.halt(q.n, q.params["command"] == "reboot", q.by) })
 			return nil
@@ -190,6 +190,10 @@ func clusterRoutes() map[string]route {
 			return nil
 		}),
 	}
+}
+
+func nodeStatus(q request) any {
+	return object{"uptime": int((q.now - q.n.bootedAt).Seconds()), "current-kernel": object{"machine": "x86_64"}}
 }
 
 func clusterStatus(q request) any {

@@ -200,3 +200,17 @@ func TestTheCommandsWaitUntilCorosyncHasDroppedTheMember(t *testing.T) {
 		t.Errorf("pve3 is still in %q", found)
 	}
 }
+
+func TestAGuestOfADeadNodeGetsANodeOnWhichItStarts(t *testing.T) {
+	testkit.Slow(t)
+	w := busyCluster(t, pvesim.V92, 4, 4, "")
+	w.Fake.Inject(pvesim.Rule{Path: "/nodes/pve[12]/status", Method: "GET", Status: 200, Body: `{"data":{"current-kernel":{"machine":"aarch64"}}}`})
+	w.Fake.SetConfig(103, "onboot", "1")
+	w.Fake.SetConfig(101, "cores", "64")
+	powerOff(t, w, 3)
+
+	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, "start vm:101 (web) when a node has what it needs: it has 64 virtual CPUs")
+	if node, runs := w.Fake.GuestNode(103); node != "pve4" || !runs {
+		t.Errorf("guest 103 is on %s (runs: %t), want it to run on the only node of its architecture", node, runs)
+	}
+}

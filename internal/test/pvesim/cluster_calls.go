@@ -125,7 +125,11 @@ func clusterResources(q *call) any {
 		add(g.typ(), row, obj{"id": fmt.Sprintf("%s/%d", g.typ(), g.vmid), "vmid": g.vmid, "node": g.node.name, "template": numberOr(g.conf["template"], 0)})
 	}
 	for _, n := range q.n.mates() {
-		add("node", q.nodeResource(n), nil)
+		node := q.nodeResource(n)
+		if n.spec.Architecture != x86 && q.c.opt.Version != V84 { // also of a node that is offline
+			node["host-arch"] = n.spec.Architecture
+		}
+		add("node", node, nil)
 		for _, s := range all.objects[storages] {
 			if !seesStorage(q, s) || !n.enables(s) {
 				continue

@@ -56,7 +56,7 @@ func commands() []command {
 		{`find (\S+) -maxdepth 0 -mmin \+([\d.]+)`, findOldLock},
 
 		// The machine and its network.
-		{`uname -m`, text("x86_64")},
+		{`uname -m`, line(func(s *shell) string { return s.spec.Architecture })},
 		{`uname -r`, line(func(s *shell) string { return s.kernel })},
 		{`ls /boot`, line(func(s *shell) string { return "vmlinuz-" + strings.Join(s.kernels, "\nvmlinuz-") })},
 		{`date \+%s\.%N`, line(func(s *shell) string { return fmt.Sprintf("%d.000000000", s.c.now.Add(s.spec.ClockSkew).Unix()) })},
@@ -274,7 +274,7 @@ func (s *shell) callAPI(verb, path string, params map[string]string) string {
 		log = strings.Join(t.log, "\n") + "\n"
 		s.end(log, choose(t.running() || t.failed(), 255, 0), t.status)
 	}
-	return log + string(encode(data)) + "\n"
+	return log + string(encode(s.c.answerOf(data))) + "\n"
 }
 
 // runToEnd waits an hour at most until a task has ended. It moves the virtual clock, unless the clock follows the real one or

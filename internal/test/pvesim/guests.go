@@ -90,6 +90,7 @@ func (c *Cluster) addGuest(g Guest) {
 	volume, size := cmp.Or(g.Storage, "local")+":", fmt.Sprintf("vm-%d-disk-0,size=%dG", g.VMID, max(1, g.DiskBytes>>30))
 	if g.Container {
 		conf["ostype"], conf["rootfs"] = "debian", volume+size
+		conf["arch"] = n.containerArchitectures()[0]
 	} else {
 		conf["ostype"], conf["kvm"], conf["smbios1"] = "l26", "0", "uuid="+c.newUUID()
 		if g.DiskBytes > 0 {
@@ -123,7 +124,7 @@ func (c *Cluster) startProcess(g *guestConf) {
 // startGuest is the work of a task that starts a guest.
 func (c *Cluster) startGuest(g *guestConf, n *node) {
 	refuseIf(c.failing[g.sid()], 500, "start failed: QEMU exited with code 1")
-	refuseIf(n.spec.NoKVM && !g.lxc && g.conf["kvm"] != "0", 500, "KVM virtualisation configured, but not available. Either disable in VM configuration or enable in BIOS.")
+	g.refuseProcessor(n)
 	g.refuseLocked()
 	for key := range g.conf {
 		if s, _ := c.live.volume(g.conf[key]); s != nil && s.kind == "rbd" && diskKeyRE.MatchString(key) {

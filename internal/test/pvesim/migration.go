@@ -75,7 +75,16 @@ func (c *Cluster) migrate(from, to *node, g *guestConf, user string, ended func(
 		if !to.running() || to.group != from.group {
 			refuseTunnel(to)
 		}
+		if live {
+			g.refuseIncoming(from, to)
+		}
 		g.move(to)
+		if online && g.lxc {
+			stopped := c.running[g.vmid]
+			delete(c.running, g.vmid)
+			g.refuseProcessor(to) // the container then stays off on the target
+			c.running[g.vmid] = stopped
+		}
 		if online {
 			c.running[g.vmid].node = to
 		}

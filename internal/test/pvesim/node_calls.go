@@ -143,7 +143,7 @@ func nodeStatus(q *call) any {
 	m := q.n.spec
 	root := q.c.rootSpace()
 	free := root.total - root.used
-	cpu := obj{"cpus": m.CPUs, "cores": m.CPUs, "sockets": 1, "hvm": choose(m.NoKVM, "", "1"), "model": cmp.Or(m.CPUModel, "Simulated CPU")}
+	cpu := obj{"cpus": m.CPUs, "cores": m.CPUs, "sockets": 1, "hvm": choose(m.NoKVM || m.Architecture != x86, "", "1"), "model": cmp.Or(m.CPUModel, "Simulated CPU")}
 	if m.CPUFlags != "" {
 		cpu["flags"] = m.CPUFlags
 	}
@@ -152,7 +152,7 @@ func nodeStatus(q *call) any {
 		"memory":         obj{"total": m.MemoryBytes, "used": used, "free": m.MemoryBytes - used, "available": m.MemoryBytes - used},
 		"rootfs":         obj{"total": root.total, "used": root.used, "free": free, "avail": free},
 		"boot-info":      obj{"mode": "legacy-bios"},
-		"current-kernel": obj{"sysname": "Linux", "release": q.n.kernel, "version": "#1 SMP PREEMPT_DYNAMIC", "machine": "x86_64"},
+		"current-kernel": obj{"sysname": "Linux", "release": q.n.kernel, "version": "#1 SMP PREEMPT_DYNAMIC", "machine": m.Architecture},
 		"cpuinfo":        cpu,
 	}
 }

@@ -117,9 +117,10 @@ type Machine struct {
 	NoKVM     bool   // as in most machines that are VMs themselves
 	Ceph      string // release whose packages are installed already
 
-	CPUs        int    // threads; default 16
-	CPUFlags    string // as in /proc/cpuinfo
-	MemoryBytes int64  // default 64 GiB
+	Architecture string // x86_64 (default) or aarch64
+	CPUs         int    // threads; default 16
+	CPUFlags     string // as in /proc/cpuinfo
+	MemoryBytes  int64  // default 64 GiB
 	// OwnMemoryBytes is what the node uses beside its guests. With 0, it uses a third of its memory, whichever guests run.
 	OwnMemoryBytes int64
 	DropsPings     bool // its firewall does
@@ -187,6 +188,7 @@ func (m *Machine) fill(i int, listens net.IP) {
 	m.Name = cmp.Or(m.Name, fmt.Sprintf("pve%d", i))
 	m.Address = cmp.Or(m.Address, listens.String()+"/24")
 	m.MachineID = cmp.Or(m.MachineID, fmt.Sprintf("%032x", 0xfa4e0000+i))
+	m.Architecture = cmp.Or(m.Architecture, x86)
 	m.CPUs = cmp.Or(m.CPUs, 16)
 	m.MemoryBytes = cmp.Or(m.MemoryBytes, 64<<30)
 	if m.NICs == nil {

@@ -1,0 +1,87 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// tryArchitecture checks that the node runs the programs of the guest. It returns false if the other checks of the CPU do not apply.
+func (r *failover) tryArchitecture(a *attempt, v *service, needs pve.GuestNeeds) bool {
+	if needs.Kind == "" { // empty needs
+		return true
+	}
+
+	own := r.Failover.Nodes[v.Node].CPU
+	there := a.on.offer.CPU
+	if there.Architecture == "" {
+		if own.Model == "" || own.Model != there.Model {
+			a.addUnknownArchitecture(a.on.Name)
+		}
+		return true
+	}
+
+	switch {
+	case needs.Arch == "" && own.Architecture == "":
+		a.addUnknownArchitecture(v.Node)
+		return true
+	case needs.Arch == "" && own.Architecture != there.Architecture:
+		// Proxmox VE gives it the architecture of each node, but its disks have the programs for the first one.
+		a.add(a.otherArchitecture(StaysOff, string(own.Architecture), ""))
+	case needs.Arch == "":
+		return true
+	case needs.Kind == pve.KindContainer:
+		a.tryContainerArchitecture(needs.Arch, own)
+	case needs.Arch == string(there.Architecture):
+		return true
+	default:
+		a.tryEmulation(needs, own)
+	}
+	return false
+}
+
+func (a *attempt) addUnknownArchitecture(node string) {
+	issue := unknownIssue("the architecture of " + node + " is not known")
+	issue.Fix = "check that `pvesh get /nodes/" + node + "/status` works"
+	issue.unseenArchitecture = true
+	a.add(issue)
+}
+
+func (a *attempt) otherArchitecture(outcome Outcome, guest, more string) FailoverIssue {
+	return FailoverIssue{Code: OtherArchitecture, outcome: outcome,
+		Text: fmt.Sprintf("it has the architecture %s, and %s has %s%s", guest, a.on.Name, a.on.offer.CPU.Architecture, more),
+		Fix:  "keep the guest on nodes of its architecture, for example with a strict HA rule"}
+}
+
+// tryContainerArchitecture judges a container. One of a foreign architecture runs only if an administrator has installed an emulator.
+func (a *attempt) tryContainerArchitecture(arch string, own pve.CPU) {
+	there := a.on.offer.CPU
+	host, always := pve.ContainerHost(arch)
+	isEmulatedNow := own.Architecture != "" && own.Architecture != host
+	isSameCPU := own.Architecture == there.Architecture && own.Model == there.Model
+
+	switch {
+	case host == there.Architecture && (always || isSameCPU):
+	case host == there.Architecture, host == "", isEmulatedNow:
+		issue := unknownIssue(fmt.Sprintf("it is not known whether %s (%s) runs containers of the architecture %s", a.on.Name, there.Architecture, arch))
+		issue.Fix = "test it with a migration to " + a.on.Name + ", and then accept this risk"
+		issue.unseenArchitecture = own.Architecture != there.Architecture
+		a.add(issue)
+	default:
+		a.add(a.otherArchitecture(StaysOff, arch, ""))
+	}
+}
+
+// tryEmulation judges a VM whose option arch differs from the node. QEMU emulates it, unless it asks for KVM (PVE::QemuServer).
+func (a *attempt) tryEmulation(needs pve.GuestNeeds, own pve.CPU) {
+	guest := pve.Architecture(needs.Arch)
+	switch {
+	case guest != pve.X86 && guest != pve.ARM:
+		a.add(a.otherArchitecture(StaysOff, needs.Arch, ", which cannot emulate it"))
+	case needs.KVM.V || needs.HostCPU == "host":
+		a.add(a.otherArchitecture(StaysOff, needs.Arch, ", where it cannot use KVM"))
+	case cmp.Or(own.Architecture, guest) == guest && !needs.KVM.Known: // it uses KVM now
+		a.add(a.otherArchitecture(MayNotStart, needs.Arch, ", which can only emulate it"))
+	}
+}

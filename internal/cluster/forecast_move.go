@@ -1,0 +1,78 @@
+package cluster
+
+import (
+	"slices"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A StartForecast says whether a guest can start on a node after it has moved there with its local disks.
+type StartForecast struct {
+	// Obstacles are the reasons why it does not start, beside memory. An architecture that is not known to fit is one of them.
+	Obstacles []FailoverIssue
+	// Unknown is true if the answer depends on something that was not read.
+	Unknown bool
+	// LosesCPUFeatures names what a running VM with the CPU of its node does not find on the other one. Proxmox VE migrates such a
+	// VM, and its programs can crash.
+	LosesCPUFeatures string
+}
+
+// StartOn returns the forecast for a guest on another node. The Failover of the state must have the guest.
+func (s State) StartOn(g pve.Guest, node string) StartForecast {
+	return s.newForecaster().startOn(g, node)
+}
+
+func (f *forecaster) startOn(g pve.Guest, node string) StartForecast {
+	s := f.State
+	r := &failover{forecaster: f, remote: map[string]bool{}, copiesDisks: true}
+	n, _ := s.Node(node)
+	t, isUsable := find(r.targets, func(t target) bool { return t.Name == node })
+	if !isUsable { // a guest without HA can move to a node in maintenance mode
+		t = target{Node: n, offer: s.Failover.Nodes[node]}
+	}
+	if !s.UnderHA(g) {
+		t.agent = nil
+		t.offer.NoWatchdog = false
+	}
+
+	var forecast StartForecast
+	needs := s.Failover.Guests[g.VMID]
+	a := r.try(&service{HAService: pve.HAService{SID: g.SID(), Node: g.Node}, guest: g}, needs, &t)
+	for _, i := range a.issues {
+		forecast.Unknown = forecast.Unknown || i.outcome == OutcomeUnknown
+		if i.outcome == StaysOff || i.IsOfArchitecture() {
+			i.Accepted = s.accepts(i.Code, g.SID())
+			forecast.Obstacles = append(forecast.Obstacles, i)
+		}
+	}
+
+	if needs.HostCPU != "" && !slices.ContainsFunc(a.issues, FailoverIssue.IsOfArchitecture) {
+		own := s.Failover.Nodes[g.Node].CPU
+		forecast.LosesCPUFeatures = lostFeatures(own, t.offer.CPU)
+		if own.Model == "" || t.offer.CPU.Model == "" {
+			forecast.Unknown = true
+		}
+	}
+	return forecast
+}
+
+// IsOfArchitecture reports whether the issue is that the node has, or can have, another architecture than the guest.
+func (i FailoverIssue) IsOfArchitecture() bool {
+	return i.Code == OtherArchitecture || i.unseenArchitecture
+}
+
+// failedMoves returns why the migration of an HA guest fails on the node that the HA manager chooses. Unlike after a failed start,
+// it chooses the same node again and again. If its choice is not known, only another architecture counts.
+func (f *forecaster) failedMoves(g GuestForecast) (all []FailoverIssue) {
+	for _, node := range g.choices {
+		for _, i := range f.startOn(f.services[g.ID].guest, node).Obstacles {
+			lacks := slices.Contains([]Code{BridgeMissing, CPUMissing, QEMUTooOld, StorageMissing, HAAgentDown}, i.Code)
+			isSure := len(g.choices) == 1 || g.Outcome == StaysOff
+			isNew := !slices.ContainsFunc(all, func(have FailoverIssue) bool { return have.Code == i.Code })
+			if isNew && !i.Accepted && (i.Code == OtherArchitecture || lacks && isSure) {
+				all = append(all, i)
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,91 @@
+package migrate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/operation"
+	"github.com/quorate/quorate/internal/pve"
+)
+
+// A TargetFinder checks the targets of some guests in one state of the cluster. It reads what the forecast needs only once.
+type TargetFinder struct {
+	c      *operation.Cluster
+	s      cluster.State
+	guests []pve.Guest
+	nodes  []string // that can be a source or a target
+}
+
+// NewTargetFinder returns a finder for these guests.
+func NewTargetFinder(c *operation.Cluster, s cluster.State, guests ...pve.Guest) *TargetFinder {
+	s.Failover = nil // it has only the HA guests
+	return &TargetFinder{c: c, s: s, guests: guests, nodes: s.NodeNames()}
+}
+
+// Find finds the node with the most free memory that a guest can move to. If there is none, why is the reason for the first node.
+// A node on which the guest does not start is the last choice, also if that risk is accepted.
+func (f *TargetFinder) Find(ctx context.Context, g pve.Guest, accept []string) (target, why string, err error) {
+	nodes := slices.DeleteFunc(slices.Clone(f.s.Nodes), func(n cluster.Node) bool { return n.Name == g.Node || !n.Usable() })
+	slices.SortStableFunc(nodes, func(a, b cluster.Node) int { return cmp.Compare(f.s.Room(b), f.s.Room(a)) })
+
+	for _, n := range nodes {
+		reasons, err := f.moveReasons(ctx, g, Move{VMID: g.VMID, Target: n.Name, Accept: accept})
+		switch {
+		case err != nil:
+			return "", "", err
+		case len(reasons) > 0:
+			why = cmp.Or(why, reasons.String())
+		case len(f.s.StartOn(g, n.Name).Obstacles) == 0:
+			return n.Name, "", nil
+		default:
+			target = cmp.Or(target, n.Name)
+		}
+	}
+
+	if target != "" {
+		return target, "", nil
+	}
+	return "", cmp.Or(why, "no other node can take guests"), nil
+}
+
+// FindTarget is TargetFinder.Find for one guest.
+func FindTarget(ctx context.Context, c *operation.Cluster, s cluster.State, g pve.Guest, accept []string) (target, why string, err error) {
+	return NewTargetFinder(c, s, g).Find(ctx, g, accept)
+}
+
+// startReasons are the reasons of the forecast why a guest does not run on the target. A stopped guest can be changed before its next
+// start, so only its architecture counts.
+func (f *TargetFinder) startReasons(ctx context.Context, g pve.Guest, m Move) (reasons operation.Reasons, err error) {
+	if f.s.Failover == nil {
+		if err := f.c.ReadStarts(ctx, &f.s, f.guests, f.nodes); err != nil {
+			return nil, err
+		}
+	}
+	start, err := operation.StartOn(f.s, g, m.Target)
+	if err != nil {
+		return nil, err
+	}
+
+	runs := !g.IsOff()
+	for _, i := range start.Obstacles {
+		isAccepted := i.Accepted || i.Code == cluster.DeviceMissing && slices.Contains(m.Accept, operation.AcceptDevices)
+		if !isAccepted && (runs || i.IsOfArchitecture()) {
+			text := fmt.Sprintf("%s cannot run on %s: %s", g, m.Target, i.Text)
+			if i.Code == cluster.FailoverUnknown {
+				text = fmt.Sprintf("%s may not run on %s: %s", g, m.Target, i.Text)
+			}
+			reasons = append(reasons, operation.UnlessAccepted(m.Accept, cluster.AcceptFailover, i.Code, "%s; choose another node", text)...)
+		}
+	}
+
+	if runs && start.LosesCPUFeatures != "" {
+		reasons = append(reasons, operation.UnlessAccepted(m.Accept, operation.AcceptCPU, operation.OtherCPU,
+			"the VM has the CPU type host, and the CPU of %s (%s) has no %s; "+
+				"stop the VM before you move it, or give it a CPU type such as x86-64-v2-AES",
+			m.Target, f.s.Failover.Nodes[m.Target].CPU.Model, start.LosesCPUFeatures)...)
+	}
+	return reasons, nil
+}

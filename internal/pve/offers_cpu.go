@@ -1,0 +1,119 @@
+package pve
+
+import (
+	"context"
+	"slices"
+	"strings"
+)
+
+// An Architecture is a kind of processor, with the name that `uname -m` prints. It is "" if it is unknown.
+type Architecture string
+
+// The architectures of nodes and VMs (pve-qm-cpu-arch in PVE::QemuServer::CPUConfig). Unofficial ports have others.
+const (
+	X86 Architecture = "x86_64"
+	ARM Architecture = "aarch64"
+)
+
+// ContainerHost returns the architecture of the nodes that run a container with this arch (PVE::LXC::Config), "" for an unlisted one.
+// always is false for 32-bit programs that only some processors of that architecture run.
+func ContainerHost(arch string) (host Architecture, always bool) {
+	switch arch {
+	case "amd64", "i386":
+		return X86, true
+	case "arm64":
+		return ARM, true
+	case "armhf":
+		return ARM, false
+	case "riscv64":
+		return "riscv64", true
+	case "riscv32":
+		return "riscv64", false
+	}
+	return "", false
+}
+
+// A CPU is the processor of a node.
+type CPU struct {
+	Architecture Architecture
+	Model        string
+	Vendor       string
+	Flags        []string // as in /proc/cpuinfo; nil if they were not read
+	KVM          Bool     // it has VT-x or AMD-V; unknown for other architectures
+}
+
+// CPUVendor returns the vendor of a CPU. In Proxmox VE 8, only the name of the model has it.
+func CPUVendor(vendor, model string) string {
+	switch {
+	case vendor != "":
+		return vendor
+	case strings.Contains(model, "Intel"):
+		return "GenuineIntel"
+	case strings.Contains(model, "AMD"):
+		return "AuthenticAMD"
+	}
+	return ""
+}
+
+func (n *NodeOffer) readCPU(ctx context.Context, api API, node string) error {
+	status, err := Read[struct {
+		CPU struct {
+			Model, Vendor, Flags Text
+			HVM                  *Text // 1 or ""
+		} `json:"cpuinfo"`
+		Kernel struct{ Machine Text } `json:"current-kernel"` // since Proxmox VE 8.1
+	}](ctx, api, NodePath(node, "status"))
+	if err != nil {
+		return err
+	}
+
+	n.CPU.Model = string(status.CPU.Model)
+	n.CPU.Vendor = CPUVendor(string(status.CPU.Vendor), n.CPU.Model)
+	if status.CPU.Flags != "" {
+		n.CPU.Flags = strings.Fields(string(status.CPU.Flags))
+	}
+
+	n.CPU.Architecture = Architecture(status.Kernel.Machine)
+	if n.CPU.Architecture == "" && slices.Contains(n.CPU.Flags, "lm") { // long mode
+		n.CPU.Architecture = X86
+	}
+	if n.CPU.Architecture == X86 && status.CPU.HVM != nil {
+		n.CPU.KVM = Bool{V: On(string(*status.CPU.HVM)), Known: true}
+	}
+	return nil
+}
+
+// readArchitectures adds the architectures in the list of resources, which also has the nodes that do not answer.
+func (o Offers) readArchitectures(ctx context.Context, api API, asked []string) error {
+	rows, err := Read[[]struct {
+		Type string `json:"type"`
+		Node string `json:"node"`
+		Arch Text   `json:"host-arch"`
+	}](ctx, api, "/cluster/resources?type=node")
+	if err != nil {
+		return err
+	}
+
+	// Since pve-manager 9.1.10, host-arch is missing only for x86_64. Before that, only unofficial ports had another architecture.
+	major, minor := o.Version.Numbers()
+	listsOthers := major > 9 || major == 9 && minor >= 2
+	onlyX86 := !slices.ContainsFunc(asked, func(node string) bool { return o.Nodes[node].CPU.Architecture != X86 })
+
+	for _, r := range rows {
+		n := o.Nodes[r.Node]
+		switch {
+		case r.Type != "node":
+			continue
+		case r.Arch != "":
+			n.CPU.Architecture = Architecture(r.Arch)
+		case n.CPU.Architecture != "":
+		case listsOthers, onlyX86:
+			n.CPU.Architecture = X86
+		}
+		if n.Has == nil {
+			n.Has = map[string]bool{}
+		}
+		o.Nodes[r.Node] = n
+	}
+	return nil
+}

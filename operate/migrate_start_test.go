@@ -1,0 +1,96 @@
+package operate
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/quorate/quorate/internal/test/pvesim"
+)
+
+func armSecond(o *pvesim.Options) { o.Machines[1].Architecture = "aarch64" }
+
+func wantRefusal(t *testing.T, err error, why string) {
+	t.Helper()
+	if _, refused := errors.AsType[*RefusedError](err); !refused || !strings.Contains(err.Error(), why) {
+		t.Errorf("got %v, want a refusal with %q", err, why)
+	}
+}
+
+func TestMigrateRefusesAnotherArchitecture(t *testing.T) {
+	for _, v := range []pvesim.Version{pvesim.V84, pvesim.V92} {
+		w := newGuestLab(t, v, armSecond)
+		for vmid, why := range map[int]string{
+			101: "vm:101 (web) cannot run on pve2: it has the architecture x86_64, and pve2 has aarch64",
+			200: "vm:200 (mail) cannot run on pve2: it has the architecture x86_64, and pve2 has aarch64",
+			201: "vm:201 (off) cannot run on pve2: it has the architecture x86_64, and pve2 has aarch64",
+			300: "ct:300 (dns) cannot run on pve2: it has the architecture amd64, and pve2 has aarch64",
+		} {
+			_, err := w.c.Migrate(t.Context(), Move{VMID: vmid, Target: "pve2", Accept: []string{AcceptCPU}})
+			wantRefusal(t, err, why)
+			w.WantGuestOn(vmid, "pve1")
+		}
+		if _, err := w.c.Migrate(t.Context(), Move{VMID: 300, Target: "pve3"}); err != nil {
+			t.Error(err)
+		}
+
+		_, err := w.c.Migrate(t.Context(), Move{VMID: 200, Target: "pve2", Accept: []string{"failover"}})
+		if _, failed := errors.AsType[*UnfinishedError](err); !failed {
+			t.Errorf("got %v, want that Proxmox VE fails the accepted migration", err)
+		}
+	}
+}
+
+func TestMaintenanceAvoidsAnotherArchitecture(t *testing.T) {
+	w := newGuestLab(t, pvesim.V92, armSecond)
+	_, err := w.c.EnableMaintenance(t.Context(), Maintenance{Node: "pve1"})
+	wantRefusal(t, err, "HA cannot move vm:100 (dns) to the node that it chooses: it has the architecture x86_64, and pve2 has aarch64")
+
+	for _, sid := range []string{"vm:100", "vm:101"} {
+		if err := w.c.Nodes.API("pve1").Do(t.Context(), "DELETE", "/cluster/ha/resources/"+sid, nil, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := w.c.EnableMaintenance(t.Context(), Maintenance{Node: "pve1", Accept: []string{"failover"}}); err != nil {
+		t.Fatal(err)
+	}
+	for _, vmid := range []int{100, 101, 200, 300} {
+		w.WantGuestOn(vmid, "pve3")
+	}
+}
+
+func TestMigrateAsksTheForecast(t *testing.T) {
+	for _, tt := range []struct {
+		vmid            int
+		key, value, why string
+	}{
+		{300, "net0", "name=eth0,bridge=vmbr9", "the bridge vmbr9 (net0) does not exist on pve2"},
+		{300, "dev0", "/dev/ttyUSB0", "/dev/ttyUSB0 (dev0) does not exist on pve2"},
+		{200, "cores", "64", "it has 64 virtual CPUs, and pve2 has only 16 threads"},
+		{200, "machine", "pc-q35-10.1", "QEMU on pve2 is too old"},
+		{201, "net0", "virtio,bridge=vmbr9", ""}, // it is stopped
+	} {
+		w := newGuestLab(t, pvesim.V92)
+		w.Fake.SetConfig(tt.vmid, tt.key, tt.value)
+		_, err := w.c.Migrate(t.Context(), Move{VMID: tt.vmid, Target: "pve2"})
+		if tt.why != "" {
+			wantRefusal(t, err, tt.why)
+		} else if err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// Proxmox VE 8.0 has neither current-kernel nor host-arch.
+func TestMigrateWithoutTheFieldsOfTheArchitecture(t *testing.T) {
+	w := newGuestLab(t, pvesim.V84)
+	for node, cpu := range map[string]string{"pve1": `"model":"A","flags":"fpu lm"`, "pve2": `"model":"B","flags":"fpu lm"`, "pve3": `"model":"C","flags":""`} {
+		w.Fake.Inject(pvesim.Rule{Path: "/nodes/" + node + "/status", Status: 200, Body: `{"data":{"cpuinfo":{` + cpu + `}}}`})
+	}
+
+	_, err := w.c.Migrate(t.Context(), Move{VMID: 300, Target: "pve3"})
+	wantRefusal(t, err, "ct:300 (dns) may not run on pve3: the architecture of pve3 is not known")
+	if _, err := w.c.Migrate(t.Context(), Move{VMID: 300, Target: "pve2"}); err != nil {
+		t.Error(err)
+	}
+}
