@@ -159,8 +159,8 @@ func TestItEndsWhileItStarts(t *testing.T) {
 	}
 }
 
-// status is a line of /proc/PID/status.
-func status(t *testing.T, pid int, name string) string {
+// procStatus is a line of /proc/PID/status.
+func procStatus(t *testing.T, pid int, name string) string {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
@@ -254,13 +254,13 @@ func TestWhoTakesOverTheHalfWithoutRightsGetsNoFurther(t *testing.T) {
 	}
 	web := p.cmd.Process.Pid
 	root := child(t, web)
-	uid, _ := strconv.Atoi(strings.Fields(status(t, web, "Uid"))[0])
-	if uid == 0 || strings.Trim(status(t, web, "CapPrm")+status(t, web, "CapAmb")+status(t, web, "CapInh"), "0") != "" ||
-		status(t, web, "NoNewPrivs") != "1" || status(t, web, "Groups") != "" {
-		t.Errorf("the half that strangers reach has rights: uid %d, capabilities %s", uid, status(t, web, "CapPrm"))
+	uid, _ := strconv.Atoi(strings.Fields(procStatus(t, web, "Uid"))[0])
+	if uid == 0 || strings.Trim(procStatus(t, web, "CapPrm")+procStatus(t, web, "CapAmb")+procStatus(t, web, "CapInh"), "0") != "" ||
+		procStatus(t, web, "NoNewPrivs") != "1" || procStatus(t, web, "Groups") != "" {
+		t.Errorf("the half that strangers reach has rights: uid %d, capabilities %s", uid, procStatus(t, web, "CapPrm"))
 	}
-	if !strings.HasPrefix(status(t, root, "Uid"), "0\t") {
-		t.Errorf("root's half has uid %s", status(t, root, "Uid"))
+	if !strings.HasPrefix(procStatus(t, root, "Uid"), "0\t") {
+		t.Errorf("root's half has uid %s", procStatus(t, root, "Uid"))
 	}
 
 	try := func(as *syscall.Credential) map[string]bool {
