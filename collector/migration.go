@@ -34,7 +34,7 @@ var (
 	migrationStopped = NewGauge("qemu_paused_after_migration_seconds",
 		"Time for which a guest has been paused on this node since its migration. A few seconds are normal; after minutes the guest must be resumed by hand. A guest that was suspended before its migration has this series too.", "vmid")
 	vmHalted = NewGauge("qemu_vm_halted",
-		"1 for each VM that QEMU does not run, with the status: io-error after an error of a disk, internal-error, guest-panicked, watchdog, paused by a command, or suspended by the guest. Proxmox VE shows such a VM as running.", "vmid", "status")
+		"1 for each VM that QEMU does not run, with the status: io-error after an error of a disk, internal-error, guest-panicked, watchdog, paused by a command, or suspended by the guest.", "vmid", "status")
 	vmSilent = NewGauge("qemu_vm_silent_seconds",
 		"For each VM whose status is unknown: the time for which its QEMU monitor has not answered. 0 if the monitor is only busy for a few seconds.", "vmid")
 	migrationSourceStopped = NewGauge("qemu_migration_source_stopped_timestamp_seconds",

@@ -36,7 +36,7 @@ var (
 	pveGuestInfo = NewGauge("pve_guest_info",
 		"Node, name, type and tags of the guest, as labels.", "id", "node", "name", "type", "template", "tags")
 	guestStatus = NewGauge("quorate_guest_status",
-		"1 for a VM whose status in Proxmox VE is neither running nor stopped, such as paused, prelaunch or io-error.", "id", "status")
+		"1 for a VM whose status in Proxmox VE is neither running nor stopped, such as paused, prelaunch or io-error.", "id", "node", "status")
 	pveStorageInfo = NewGauge("pve_storage_info",
 		"1 for each storage on each node. Label content is sorted.", "id", "node", "storage", "plugintype", "content")
 	pveStorageShared = NewGauge("pve_storage_shared",
@@ -184,7 +184,7 @@ func (m *Metrics) addGuestStatus(id string, g pve.Guest) {
 	switch g.Status {
 	case pve.StatusRunning, pve.StatusStopped, pve.StatusUnknown:
 	default:
-		m.Add(guestStatus, 1, id, string(g.Status))
+		m.Add(guestStatus, 1, id, g.Node, string(g.Status))
 	}
 }
 

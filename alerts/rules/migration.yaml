@@ -114,17 +114,27 @@ groups:
           description: 'vm:{{ $labels.vmid }} has not answered for {{ $value | humanizeDuration }}. Do not stop it: you can resume it without data loss.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
 
-      # Without a fault, QEMU stops a VM only on request. Then the status is paused or suspended.
+      # Without a fault, QEMU stops a VM only on request. Then the status is paused, suspended or debug.
       - record: quorate:vm_halted
         expr: |
-          qemu_vm_halted{status!~"paused|suspended"}
+          qemu_vm_halted{status!~"debug|paused|suspended"}
             unless timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
-          or 0 * last_over_time(qemu_vm_halted{status!~"paused|suspended"}[1d])
+          or 0 * last_over_time(qemu_vm_halted{status!~"debug|paused|suspended"}[1d])
             unless on (cluster, instance, vmid) qemu_vm_silent_seconds
             unless (
               last_over_time(qemu_vm_halted[1d]) and on (cluster, instance) up{job="proxmox"} == 0
               unless on (cluster, vmid) quorate:vm_accounted_for
             )
+
+      # Proxmox VE lists such a status too. So the alert also comes for a node whose exporter does not answer.
+      - record: quorate:vm_halted:listed
+        expr: |
+          max by (cluster, vmid, status) (label_replace(
+            quorate_guest_status{status=~"guest-panicked|internal-error|io-error|watchdog"}
+              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+              unless on (cluster, node) (quorate:node_up == 0),
+            "vmid", "$1", "id", "qemu/(.+)"
+          ))
 
       # A QEMU that hangs has no status. The exporter asks it at least every 5 minutes, so 10 minutes are two requests.
       - record: quorate:vm_hangs:seen
@@ -143,6 +153,7 @@ groups:
       - alert: VMStoppedByError
         expr: |
           max by (cluster, vmid, status) (last_over_time(quorate:vm_halted[1d])) == 1
+          or on (cluster, vmid) quorate:vm_halted:listed
           or on (cluster, vmid) label_replace(max by (cluster, vmid) (last_over_time(quorate:vm_hangs[1d])) > 0, "status", "no-answer", "", "")
         for: 30s # two scrapes; the VM does not continue by itself
         labels:

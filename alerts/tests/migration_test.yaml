@@ -100,6 +100,26 @@ tests:
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
       - {eval_time: 18m, alertname: VMStoppedByError, exp_alerts: []}
 
+  - name: another node reports the error of a VM whose exporter does not answer, unless that report is old
+    interval: 15s
+    input_series:
+      - {series: 'quorate_guest_status{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/100",node="pve2",status="io-error"}', values: '1x12 stale'}
+      - {series: 'quorate_guest_status{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/101",node="pve2",status="paused"}', values: '1x20'}
+      - {series: 'quorate_guest_status{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/102",node="pve4",status="io-error"}', values: '1x20'}
+      - {series: 'quorate:node_up{cluster="east",node="pve4"}', values: '0x20'}
+      - {series: 'quorate_guest_status{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",node="pve1",status="io-error"}', values: '1x20'}
+      - {series: 'pve_up{cluster="east",job="proxmox",instance="pve3:9221",id="cluster/east"}', values: '0x20'}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: VMStoppedByError
+        exp_alerts:
+          - exp_labels: {severity: critical, subject: migration, cluster: east, vmid: '100', status: io-error}
+            exp_annotations:
+              summary: 'vm:100 was stopped by an error (east)'
+              description: 'QEMU has stopped vm:100 with the status io-error, because it could not write to a disk. Usually the storage is full. The VM does not answer.'
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
+      - {eval_time: 4m, alertname: VMStoppedByError, exp_alerts: []}
+
   - name: a guest that nobody resumed, though it ran there after an earlier migration
     interval: 15s
     input_series:
