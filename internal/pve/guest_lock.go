@@ -56,6 +56,9 @@ var guestLocks = map[GuestLock]lockRow{
 	"suspended": {heldUntilStart, "it is hibernated: start it with `%[1]s start %[2]d` on %[3]s"},
 }
 
+// GuestLocks returns the locks of the table, sorted.
+func GuestLocks() []string { return sortedWords(guestLocks) }
+
 // IsSet reports whether there is a lock.
 func (l GuestLock) IsSet() bool { return l != "" }
 

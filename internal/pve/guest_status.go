@@ -70,6 +70,9 @@ var guestStatuses = map[GuestStatus]Activity{
 	"postmigrate": Departed,
 }
 
+// GuestStatuses returns the statuses of the table, sorted.
+func GuestStatuses() []string { return sortedWords(guestStatuses) }
+
 // Activity returns what the status means. The empty status is Unreported.
 func (s GuestStatus) Activity() Activity {
 	if s == "" || s == StatusForgotten {

@@ -85,7 +85,7 @@ func TestReadCluster(t *testing.T) {
 
 			ha := must[pve.HA](t)(pve.ReadHA(ctx, api, time.Now))
 			service, ok := ha.Service("vm:101")
-			equal("HA service", []any{ok, service.Node, service.State}, []any{true, "pve2", "started"})
+			equal("HA service", []any{ok, service.Node, service.State}, []any{true, "pve2", pve.HAServiceStarted})
 
 			health := must[pve.CephStatus](t)(pve.ReadCephStatus(ctx, api, "pve1"))
 			dirty, _ := health.Dirty()

@@ -184,6 +184,9 @@ var taskTypes = map[TaskType]taskRow{
 	"zfsremove":            {ChangesNode, ""},
 }
 
+// TaskTypes returns the types of the table, sorted.
+func TaskTypes() []string { return sortedWords(taskTypes) }
+
 // Effect returns what a task of this type does.
 func (t TaskType) Effect() TaskEffect { return taskTypes[t].effect }
 

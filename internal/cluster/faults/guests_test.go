@@ -10,28 +10,33 @@ import (
 func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 	type steps = []func(*node)
 	var (
-		onBoot    = func(n *node) { n.mail.OnBoot = true }
-		crash     = func(n *node) { n.guests[0].Status = "stopped" }
-		runs      = func(n *node) { n.guests[0].Status = "running" }
-		stop      = func(n *node) { n.mail.Stopped = n.now; crash(n) }
-		start     = func(n *node) { n.mail.Started = n.now; runs(n) }
-		killSome  = func(n *node) { n.mail.Killed = n.now }
-		kill      = func(n *node) { killSome(n); crash(n) }
-		rotate    = func(n *node) { n.mail = OwnGuest{OnBoot: n.mail.OnBoot}; n.restart() }
-		reset     = (*node).boot
-		reboot    = func(n *node) { n.own.ShutDown = n.now; n.boot() }
-		nextDay   = func(n *node) { n.now = n.now.Add(endCounts) }
-		leave     = func(n *node) { n.guests[0].Node = "pve2" }
-		arrive    = func(n *node) { n.guests[0].Node = "pve1" }
-		stopTask  = func(n *node) { n.mail.Stopped = n.now }
-		setBack   = func(n *node) { n.now = n.now.Add(-2 * time.Hour); n.own.Boot = n.own.Boot.Add(-2 * time.Hour) }
-		lose      = func(n *node) { n.waitForToken(); n.setMembers("pve1", "pve3") }
-		take      = func(n *node) { arrive(n); crash(n) }
-		lock      = func(n *node) { n.guests[0].Lock = "snapshot" }
-		idle      = func(n *node) { n.own.Tasks = &pve.LockingTasks{} }
-		cutOff    = func(n *node) { n.setMembers("pve1") }
-		failStart = func(n *node) { n.mail.Started = n.now }
-		backup    = func(n *node) {
+		onBoot     = func(n *node) { n.mail.OnBoot = true }
+		crash      = func(n *node) { n.guests[0].Status = "stopped" }
+		runs       = func(n *node) { n.guests[0].Status = "running" }
+		stop       = func(n *node) { n.mail.Stopped = n.now; crash(n) }
+		start      = func(n *node) { n.mail.Started = n.now; runs(n) }
+		killSome   = func(n *node) { n.mail.Killed = n.now }
+		kill       = func(n *node) { killSome(n); crash(n) }
+		rotate     = func(n *node) { n.mail = OwnGuest{OnBoot: n.mail.OnBoot}; n.restart() }
+		reset      = (*node).boot
+		reboot     = func(n *node) { n.own.ShutDown = n.now; n.boot() }
+		nextDay    = func(n *node) { n.now = n.now.Add(endCounts) }
+		leave      = func(n *node) { n.guests[0].Node = "pve2" }
+		arrive     = func(n *node) { n.guests[0].Node = "pve1" }
+		stopTask   = func(n *node) { n.mail.Stopped = n.now }
+		setBack    = func(n *node) { n.now = n.now.Add(-2 * time.Hour); n.own.Boot = n.own.Boot.Add(-2 * time.Hour) }
+		lose       = func(n *node) { n.waitForToken(); n.setMembers("pve1", "pve3") }
+		take       = func(n *node) { arrive(n); crash(n) }
+		lock       = func(n *node) { n.guests[0].Lock = "snapshot" }
+		idle       = func(n *node) { n.own.Tasks = &pve.LockingTasks{} }
+		cutOff     = func(n *node) { n.setMembers("pve1") }
+		failStart  = func(n *node) { n.mail.Started = n.now }
+		timeOut    = func(n *node) { stopTask(n); n.mail.MayStopLater = true }
+		tenMinutes = func(n *node) { n.run(10 * time.Minute) }
+		pause      = func(n *node) { n.guests[0].Status = "paused" }
+		newStatus  = func(n *node) { n.guests[0].Status = "from-a-later-release" }
+		powerOff   = func(n *node) { n.guests[0].Status = "shutdown" }
+		backup     = func(n *node) {
 			n.guests[0].Lock = "backup"
 			runs(n)
 			n.run(10 * time.Minute)
@@ -47,6 +52,12 @@ func TestAGuestThatIsOffCountsUnlessItWasStopped(t *testing.T) {
 		"it crashes": {steps{onBoot, crash}, StartsAtBoot},
 		"it has the lock of a task that has died":  {steps{onBoot, lock, crash, idle}, StartsAtBoot},
 		"it crashes while its node is cut off":     {steps{onBoot, cutOff, crash}, StartsAtBoot},
+		"it is paused":                             {steps{onBoot, pause}, ""},
+		"it is paused, and its node is reset":      {steps{pause, reset}, Interrupted},
+		"its status is not in the table":           {steps{onBoot, newStatus}, ""},
+		"it powers off, and its process stays":     {steps{onBoot, powerOff}, StartsAtBoot},
+		"it goes off after its shutdown timed out": {steps{onBoot, timeOut, tenMinutes, crash}, ""},
+		"it ignores a shutdown, and crashes later": {steps{onBoot, timeOut, tenMinutes, tenMinutes, crash}, StartsAtBoot},
 		"it crashes, and is started":               {steps{onBoot, crash, start}, ""},
 		"it is stopped, and the lists rotate":      {steps{onBoot, stop, rotate}, ""},
 		"it runs again without a task, and ends":   {steps{onBoot, stop, runs, crash}, StartsAtBoot},

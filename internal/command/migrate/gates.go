@@ -48,6 +48,8 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 			"HA is %s and does not move guests; arm it first with `ha-manager crm-command arm-ha`", s.HA.Arming)
 	case s.HA.Arming == pve.HAStandby:
 		reasons.Add(operation.HANotReady, "no HA manager is active; one becomes active within a minute, see `ha-manager status`")
+	case service.Requested.IsUnlisted():
+		reasons.Add(operation.HANotReady, "the HA state of %s should be %q, which Quorate does not know; see `ha-manager status`", g, service.Requested)
 	case service.State != pve.HAServiceStarted && service.State != pve.HAServiceStopped:
 		reasons.Add(operation.HANotReady,
 			"the HA state of %s is %q; wait until it is started, or see `ha-manager status`", g, service.State)

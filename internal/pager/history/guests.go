@@ -227,7 +227,7 @@ func (b *builder) nodeOfOffGuest(s span) string {
 	return string(found[0].Metric["node"])
 }
 
-// halted reports VMs that QEMU did not run, while Proxmox VE showed them as running.
+// halted reports VMs that QEMU did not run, although they had a process.
 func (b *builder) halted() {
 	halted := fault{selector: `qemu_vm_halted{status!~"paused|suspended"}`, value: 1, by: "cluster, vmid, status"}
 	for _, s := range b.readFault(halted) {

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"slices"
 	"strconv"
 	"time"
 
@@ -31,7 +32,7 @@ func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) (
 	known := map[shutdown]bool{}
 	final = true
 	for guest, own := range guests {
-		all := pve.StartsAndStops(own)
+		all := pve.StartsAndStops(c.forgetDestroyed(guest.Label(), own))
 		if guest.Kind == pve.KindVM {
 			made, certain := w.shutDownByBackup(strconv.Itoa(guest.VMID), all, backups, known)
 			if made {
@@ -40,7 +41,6 @@ func (w *TaskWatch) addGuests(c *TaskCounts, tasks []NodeTask, boot time.Time) (
 			final = final && certain
 		}
 		c.addLastTasks(guest.Label(), all)
-		c.forgetDestroyed(guest.Label(), own)
 	}
 	w.shutdowns = known
 
@@ -70,16 +70,24 @@ func (c *TaskCounts) addLastTasks(id string, all pve.GuestTasks) {
 	}
 }
 
-// forgetDestroyed removes the starts and stops of a guest that no longer exists.
-func (c *TaskCounts) forgetDestroyed(id string, tasks []pve.GuestTask) {
+// forgetDestroyed forgets the starts and stops of the guests that had an ID before. It returns the tasks of the present one.
+func (c *TaskCounts) forgetDestroyed(id string, tasks []pve.GuestTask) []pve.GuestTask {
+	var destroyed time.Time
 	for _, t := range tasks {
-		isLast := !t.End.Before(c.Started[id]) && !t.End.Before(c.Stopped[id])
-		if t.Type.Effect() == pve.Destroys && t.Result.Succeeded() && isLast {
-			delete(c.Started, id)
-			delete(c.Stopped, id)
-			delete(c.LastStop, id)
+		if t.Type.Effect() == pve.Destroys && t.Result.Succeeded() && t.End.After(destroyed) {
+			destroyed = t.End
 		}
 	}
+
+	if !c.Started[id].After(destroyed) {
+		delete(c.Started, id)
+	}
+	if !c.Stopped[id].After(destroyed) {
+		delete(c.Stopped, id)
+		delete(c.LastStop, id)
+	}
+
+	return slices.DeleteFunc(tasks, func(t pve.GuestTask) bool { return !t.End.After(destroyed) })
 }
 
 // shutdownTime is longer than the shutdown of all guests of a node takes.

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"testing/fstest"
 	"time"
+	"unsafe"
+
+	"github.com/quorate/quorate/internal/pve"
 )
 
 func TestTheShutdownOfABackupIsNoStop(t *testing.T) {
@@ -78,9 +81,62 @@ func TestWhichGuestsAreOffOnPurposeAfterABoot(t *testing.T) {
 	var c TaskCounts
 	c.Started = map[string]time.Time{}
 	c.Stopped = map[string]time.Time{}
+	c.LastStop = map[string]pve.GuestTask{}
 	tasks := ParseTasks(index)
 	new(TaskWatch).addGuests(&c, tasks, tasks[2].End.Add(10*time.Minute))
 	if got, want := slices.Sorted(maps.Keys(c.Stopped)), []string{"lxc/103", "qemu/100", "qemu/102"}; !slices.Equal(got, want) {
 		t.Errorf("stopped are %v, want %v", got, want)
+	}
+}
+
+func TestTheOldCopyOfAMigratedGuestStaysStoppedAfterABoot(t *testing.T) {
+	moved := indexLine(upid(1, 100, "qmstart", "100"), 105, "OK") + indexLine(upid(2, 8000, "qmigrate", "100"), 8050, "OK")
+	refused := indexLine(upid(3, 9100, "qmstart", "100"), 9101, "VM is locked (migrate)")
+	index := &fstest.MapFile{}
+	w := newTaskWatch(fstest.MapFS{"proc/uptime": {Data: []byte("1000.00 100.00\n")}, "var/log/pve/tasks/index": index}, 10000)
+
+	for _, step := range []struct {
+		name, index string
+		stopped     bool
+	}{
+		{"the boot has tried to start it", moved + refused, true},
+		{"the lists have rotated", refused, true},
+		{"a person has unlocked and started it", refused + indexLine(upid(4, 9500, "qmstart", "100"), 9501, "OK"), false},
+	} {
+		index.Data = []byte(step.index)
+		c, err := w.Tasks(t.Context())
+		if got := c.Stopped["qemu/100"].After(c.Started["qemu/100"]); err != nil || got != step.stopped || len(c.FailedStarts) > 0 {
+			t.Errorf("%s: stopped is %t, failed starts: %v, %v", step.name, got, c.FailedStarts, err)
+		}
+	}
+}
+
+func TestADestroyedGuestIsForgotten(t *testing.T) {
+	index := &fstest.MapFile{}
+	w := newTaskWatch(fstest.MapFS{"var/log/pve/tasks/index": index}, 10000)
+
+	for _, step := range []struct {
+		line string
+		want int // starts and stops
+	}{
+		{indexLine(upid(1, 100, "qmstart", "100"), 105, "OK") + indexLine(upid(2, 200, "qmstop", "100"), 205, "OK"), 2},
+		{indexLine(upid(3, 300, "qmdestroy", "100"), 305, "VM is locked (backup)"), 2},
+		{indexLine(upid(4, 400, "qmdestroy", "100"), 405, "OK"), 0},
+		{indexLine(upid(5, 500, "qmcreate", "100"), 505, "OK") + indexLine(upid(6, 600, "qmstart", "100"), 605, "OK"), 1},
+	} {
+		index.Data = append(index.Data, step.line...)
+		c, err := w.Tasks(t.Context())
+		if err != nil || len(c.Started)+len(c.Stopped) != step.want || len(c.LastStop) != len(c.Stopped) {
+			t.Errorf("after %q: started %v, stopped %v, %v", step.line, c.Started, c.Stopped, err)
+		}
+	}
+}
+
+func TestATaskThatIsKeptDoesNotKeepItsList(t *testing.T) {
+	list := indexLine(upid(1, 100, "qmstart", "100"), 105, "OK")
+	task := ParseTasks(list)[0]
+
+	if unsafe.StringData(task.UPID) == unsafe.StringData(list) {
+		t.Error("the ID of the task is a part of the list, so the whole list stays in memory with it")
 	}
 }

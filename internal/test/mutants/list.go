@@ -74,7 +74,7 @@ func Faults() []Fault {
 		{
 			Name: "stopped guests count as lost",
 			File: "internal/cluster/problems_guests.go",
-			Old:  `!g.Template && g.Status != "stopped" && !s.UnderHA(g)`,
+			Old:  `!g.Template && !g.IsOff() && !s.UnderHA(g)`,
 			New:  `!g.Template && !s.UnderHA(g)`,
 		},
 		{
@@ -156,14 +156,14 @@ func Faults() []Fault {
 		{
 			Name: "the requested HA state has the value of the current one",
 			File: "collector/ha.go",
-			Old:  `addHAState(m, haRequestedState, id, s.Requested,`,
-			New:  `addHAState(m, haRequestedState, id, s.State,`,
+			Old:  `addHAState(m, haRequestedState, id, requested,`,
+			New:  `addHAState(m, haRequestedState, id, state,`,
 		},
 		{
 			Name: "a failed migration of a VM is not counted",
 			File: "internal/pve/watch/tasks_watch.go",
-			Old:  `t.Type == "qmigrate" ||`,
-			New:  `t.Type == "qmmigrate" ||`,
+			Old:  `if t.Type.MigratesGuest() {`,
+			New:  `if t.Type == pve.TaskMigrateContainer {`,
 		},
 
 		// The verdict and the views.

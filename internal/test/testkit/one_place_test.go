@@ -42,6 +42,9 @@ func TestEachJobHasOnePlace(t *testing.T) {
 		{"Tasks.Failure, which reads the cause", `^(\w+\.)?TaskError\{\}$`, []string{"internal/operation"}},
 		{"nodes.Read or nodes.IsMissing", `^"No such file`, []string{"internal/nodes", "internal/pve"}}, // pve: errors of the API
 		{"pve.GuestID", `^"(vm:|ct:|qemu/|lxc/)(%[ds])?"$`, []string{"internal/pve"}},
+		{"pve.TaskType", `^"(qm|vz)(start|stop|shutdown|migrate|igrate|destroy)"$|^"stopall"$`, []string{"internal/pve"}},
+		{"pve.GuestStatus", `^"(prelaunch|io-error|guest-panicked)"$`, []string{"internal/pve"}},
+		{"pve.HAState", `^"(request_st[a-z_]+|wait_for_agent_lock)"$`, []string{"internal/pve"}},
 		{"pve.OSDID", `^"osd\.(%[ds])?"$`, []string{"internal/pve"}},
 	} {
 		private := regexp.MustCompile(job.private)
