@@ -30,12 +30,13 @@ type failure struct {
 // A drill causes a failure, observes the cluster every second, and notes when each phase was first seen.
 type drill struct {
 	failure
-	c      *operation.Cluster
-	log    *operation.EventLog
-	report *DrillReport
-	guests []pve.Guest // HA guests that the failure affects
-	alerts *alertWatch // nil without a pager
-	writer *writer     // nil if writes are not measured
+	c        *operation.Cluster
+	log      *operation.EventLog
+	report   *DrillReport
+	guests   []pve.Guest // HA guests that the failure affects
+	alerts   *alertWatch // nil without a pager
+	writer   *writer     // nil if writes are not measured
+	accepted []string    // risks; the drill does not wait for the health checks among them
 
 	background sync.WaitGroup
 	result     chan error // of the command that causes the failure
@@ -217,11 +218,21 @@ func (d *drill) viewFrom(ctx context.Context, node string) (v view, err error) {
 	_ = operation.Within(ctx, cephViewLimit, func(ctx context.Context) error {
 		ceph, err := pve.ReadCephStatus(ctx, d.c.Nodes.API(node), node)
 		if err == nil {
+			d.muteAccepted(ceph.Health.Checks)
 			v.ceph = &ceph
 		}
 		return err
 	})
 	return v, nil
+}
+
+func (d *drill) muteAccepted(checks map[string]pve.CephCheck) {
+	for code, check := range checks {
+		if slices.Contains(d.accepted, code) {
+			check.Muted = pve.Bool{V: true, Known: true}
+			checks[code] = check
+		}
+	}
 }
 
 // seen reports whether a phase has happened.

@@ -44,7 +44,7 @@ func LinkDown(
 	if err := operation.Refuse(what, reasons); err != nil {
 		return nil, err
 	}
-	d := &drill{c: c, log: c.Log("drill")}
+	d := &drill{c: c, log: c.Log("drill"), accepted: accept}
 	d.failure = failure{
 		node:     node,
 		text:     fmt.Sprintf("block the corosync traffic on link %d, for 10 minutes at most", link),

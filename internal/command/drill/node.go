@@ -94,7 +94,7 @@ func RunNodeDown(ctx context.Context, c *operation.Cluster, n NodeDown) (*DrillR
 	d := &nodeDrill{
 		NodeDown: n,
 		way:      w,
-		drill:    drill{c: c, log: log, report: &DrillReport{Drill: "node-down", Cluster: c.Name, What: n.Node, Way: n.Way}},
+		drill:    drill{c: c, log: log, accepted: n.Accept, report: &DrillReport{Drill: "node-down", Cluster: c.Name, What: n.Node, Way: n.Way}},
 	}
 	d.failure = failure{node: n.Node, text: w.text, commands: w.commands, undo: w.undo}
 	if n.Golden {

@@ -28,7 +28,7 @@ func OSDDown(ctx context.Context, c *operation.Cluster, id int, budget operation
 	if err != nil {
 		return nil, err
 	}
-	d := &drill{c: c, log: c.Log("drill")}
+	d := &drill{c: c, log: c.Log("drill"), accepted: accept}
 	d.failure = failure{
 		node:     node,
 		text:     fmt.Sprintf("stop %s, for 10 minutes at most", pve.OSDID(id)),

@@ -41,6 +41,20 @@ func TestOSDDrill(t *testing.T) {
 	})
 }
 
+func TestADrillWaitsForNoHealthCheckThatIsHarmlessOrAccepted(t *testing.T) {
+	w := newGuestLab(t, pvesim.V92)
+	checks := map[string]string{"BLUESTORE_SLOW_OP_ALERT": "1 OSD(s) experiencing slow operations", "OSD_NEARFULL": "1 nearfull osd(s)"}
+	if err := w.Fake.SetCephHealth("HEALTH_WARN", checks); err != nil {
+		t.Fatal(err)
+	}
+
+	began := w.Cluster.Clock.Now()
+	r, err := OSDDown(t.Context(), w.Cluster, 4, nil, "OSD_NEARFULL")
+	if took := w.Cluster.Clock.Now().Sub(began); err != nil || !r.OK() || took > 3*time.Minute {
+		t.Errorf("after %s of the simulated clock: %v, %+v", took, err, r)
+	}
+}
+
 func TestOSDDrillsDoNotReachTheStartLimitOfSystemd(t *testing.T) {
 	w := newGuestLab(t, pvesim.V92)
 	for run := 1; run <= 4; run++ {
