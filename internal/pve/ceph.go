@@ -92,7 +92,7 @@ type CephCheck struct {
 	} `json:"summary"`
 	Details []struct {
 		Message string `json:"message"`
-	} `json:"detail" allow:"null"`
+	} `json:"detail"`
 }
 
 // ReadCephStatus reads the status from a node. Without Ceph, it fails with an error that is CephAbsent.

@@ -168,7 +168,7 @@ func TestTheDetailsExplainACheckOfCeph(t *testing.T) {
 
 func TestTheTileOfCephIsNoBetterThanItsProblems(t *testing.T) {
 	for change, want := range map[string]string{
-		`ceph_osd_flag_pause 1`:                  "critical: HEALTH_OK, 6 of 6 OSDs up; flags: pause",
+		`quorate_ceph_paused 1`:                  "critical: HEALTH_OK, 6 of 6 OSDs up; flags: pause",
 		`ceph_health_detail{name="POOL_FULL"} 1`: "critical: HEALTH_OK, 6 of 6 OSDs up; POOL_FULL: a pool is full, and writes stop",
 		`ceph_osd_in{ceph_daemon="osd.0"} 0`:     "ok: HEALTH_OK, 6 of 6 OSDs up; OSDs: 1 of 6 out",
 		`corosync_member_up{node="pve3"} 0`:      "unknown: HEALTH_OK, 6 of 6 OSDs up; OSDs: some are up for Ceph, but their node is not reached",
