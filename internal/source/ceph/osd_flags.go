@@ -3,8 +3,8 @@ package ceph
 import (
 	"maps"
 	"slices"
-	"strconv"
 
+	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 )
 
@@ -13,7 +13,7 @@ func (m OSDMap) GroupFlags() (all []cephhealth.GroupFlag) {
 	for _, o := range m.OSDs {
 		for _, state := range o.State {
 			if cephhealth.FlagNamed(state).ForGroups {
-				all = append(all, cephhealth.GroupFlag{Name: state, Group: "osd." + strconv.Itoa(o.ID), OSDs: []int{o.ID}})
+				all = append(all, cephhealth.GroupFlag{Name: state, Group: pve.OSDID(o.ID).String(), OSDs: []int{o.ID}})
 			}
 		}
 	}
