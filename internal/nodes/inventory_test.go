@@ -77,7 +77,7 @@ func TestInventoryOfAFreshNode(t *testing.T) {
 	diff("OSD", disks[2].OSDs(), []int64{3})
 	diff("enterprise", n.Repositories.Or(Repositories{}).On()[0].Enterprise(), true)
 	diff("guests", n.Guests.Or(nil), []pve.Guest{{VMID: 105, Kind: "qemu", Node: "pve1", Status: "stopped"}, {VMID: 200, Kind: "lxc", Node: "pve1", Status: "stopped"}})
-	diff("tasks", n.Running.Or(make([]pve.Task, 1))[0].Type, "clustercreate")
+	diff("tasks", n.Running.Or(make([]pve.Task, 1))[0].Type, pve.TaskType("clustercreate"))
 
 	diff("cluster", c.Members.Or(pve.Members{Name: "?"}).Name, "")
 	diff("corosync.conf", len(c.Ring.Or(map[string]corosync.ConfNode{"?": {}})), 0)
