@@ -28,7 +28,10 @@ func (r *failover) tryArchitecture(a *attempt, v *service, needs pve.GuestNeeds)
 		return true
 	case needs.Arch == "" && own.Architecture != there.Architecture:
 		// Proxmox VE gives it the architecture of each node, but its disks have the programs for the first one.
-		a.add(a.otherArchitecture(StaysOff, string(own.Architecture), ""))
+		// Without a CPU type of the first one, QEMU can start. HA then tries no other node, although the VM does not boot.
+		issue := a.otherArchitecture(StaysOff, string(own.Architecture), "")
+		issue.maybeStuck = needs.Kind == pve.KindVM && needs.CPUType == ""
+		a.add(issue)
 	case needs.Arch == "":
 		return true
 	case needs.Kind == pve.KindContainer:

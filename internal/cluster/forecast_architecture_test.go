@@ -89,3 +89,11 @@ func TestAPlannedLossNeedsTheNodeThatHAChoosesFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestHADoesNotRelocateAVMThatStartsAndCannotBoot(t *testing.T) {
+	const cause = "it has the architecture x86_64, and pve2 has aarch64"
+	wantResults(t, nil, offer("pve2", func(o *pve.NodeOffer) { o.CPU.Architecture = pve.ARM }), map[string]string{
+		"cpu: host":  "may not start: " + cause,
+		"cpu: kvm64": "may not start: " + cause,
+	})
+}
