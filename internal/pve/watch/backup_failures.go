@@ -29,9 +29,11 @@ func (f *backupFailure) followClock(now time.Time) {
 	}
 }
 
+func (f backupFailure) isAhead() bool { return !f.AheadAt.IsZero() }
+
 // inPast returns the failure without times in the future, which no later backup would end.
 func (f backupFailure) inPast() backupFailure {
-	if !f.AheadAt.IsZero() {
+	if f.isAhead() {
 		f.Start = f.AheadAt
 		f.End = f.AheadAt
 		f.Noticed = f.AheadAt
@@ -87,7 +89,8 @@ func failuresOf(r BackupRun, s BackupSetup, zone *time.Location) (all []backupFa
 // isObsolete reports whether the backup is no longer needed.
 func (f backupFailure) isObsolete(s BackupSetup, replaced map[string]time.Time, now time.Time) bool {
 	g, exists := s.Guests[f.VMID]
-	isReplaced := replaced[f.ID].After(f.Start) && replaced[f.ID].Before(now.Add(time.Minute))
+	// The time of a task does not show whether it came after a failure in the future.
+	isReplaced := !f.isAhead() && replaced[f.ID].After(f.Start) && replaced[f.ID].Before(now.Add(time.Minute))
 	sameGuest := exists && g.ID == f.ID && !isReplaced
 	if f.VMID != 0 && !sameGuest {
 		return true

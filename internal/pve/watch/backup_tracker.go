@@ -43,6 +43,8 @@ type backupMemory struct {
 	Since   time.Time            `json:"since"` // tasks that ended earlier do not count
 	Seen    map[string]time.Time `json:"seen"`  // ends of the failed tasks, by UPID
 	Open    []backupFailure      `json:"open"`
+	// Ahead has the ends, in Unix seconds, of the tasks that were in the future together with an open failure. The clock passes them again.
+	Ahead map[int64]bool `json:"ahead,omitempty"`
 }
 
 // A BackupTracker keeps the failed backups of this node until their guests are saved. Only Failed is safe for concurrent use.
@@ -96,10 +98,10 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	runs := endedBefore(own.Runs, now.Add(time.Minute)) // for the others, the clock was wrong
 	for i := range t.memory.Open {
 		t.memory.Open[i].followClock(now)
 	}
+	runs := t.pastRuns(own.Runs, now)
 	var last NodeTask
 	if len(runs) > 0 {
 		last = runs[len(runs)-1].Task
@@ -121,13 +123,41 @@ func (t *BackupTracker) Update(ctx context.Context, now time.Time) error {
 			t.add(r, setup, now.Location())
 		}
 		t.end(func(f backupFailure) bool { return f.isObsolete(setup, own.Replaced, now) })
-		t.end(func(f backupFailure) bool { return f.isMadeBy(runs, f.End, setup) })
+		t.end(func(f backupFailure) bool { return f.isMadeBy(t.runsFor(f, runs), f.End, setup) })
 		t.othersErr = t.endSavedElsewhere(ctx, setup, now)
 	}
 	t.checkedAt = now
 	t.checkedRun = last.UPID
 	t.publish(false)
 	return t.othersErr
+}
+
+// pastRuns returns the runs that have ended. For the others, the clock was wrong or is wrong: it notes them in Ahead.
+func (t *BackupTracker) pastRuns(runs []BackupRun, now time.Time) []BackupRun {
+	m := &t.memory
+	limit := now.Add(time.Minute)
+	if !slices.ContainsFunc(m.Open, backupFailure.isAhead) {
+		m.Ahead = nil
+		return endedBefore(runs, limit)
+	}
+
+	if m.Ahead == nil {
+		m.Ahead = map[int64]bool{}
+	}
+	for _, r := range runs {
+		if !r.Task.End.Before(limit) {
+			m.Ahead[r.Task.End.Unix()] = true
+		}
+	}
+	return endedBefore(runs, limit)
+}
+
+// runsFor returns the runs that can end a failure. For one in the future, these are only those since the clock was set back.
+func (t *BackupTracker) runsFor(f backupFailure, runs []BackupRun) []BackupRun {
+	if !f.isAhead() {
+		return runs
+	}
+	return slices.DeleteFunc(slices.Clone(runs), func(r BackupRun) bool { return t.memory.Ahead[r.Task.End.Unix()] })
 }
 
 // endedBefore returns the runs that ended before a time. Usually these are all, which it does not copy.
@@ -146,8 +176,8 @@ func (t *BackupTracker) endSavedElsewhere(ctx context.Context, s BackupSetup, no
 		return nil
 	}
 	runs, err := t.others.read(ctx, t.memory.Open, s)
-	runs = endedBefore(runs, now.Add(time.Minute))
-	t.end(func(f backupFailure) bool { return f.VMID != 0 && f.isMadeBy(runs, f.Start, s) })
+	runs = t.pastRuns(runs, now)
+	t.end(func(f backupFailure) bool { return f.VMID != 0 && f.isMadeBy(t.runsFor(f, runs), f.Start, s) })
 	return err
 }
 

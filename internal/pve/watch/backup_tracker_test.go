@@ -359,3 +359,30 @@ func TestAClockThatIsBehindEndsNoFailedBackup(t *testing.T) {
 		n.expect("qemu/100@pbs")
 	}
 }
+
+func TestATaskFromBeforeAFailedBackupDoesNotEndItWhenTheClockPassesItAgain(t *testing.T) {
+	for name, earlier := range map[string]func(*backupNode){
+		"a backup":                  func(n *backupNode) { n.run("vzdump", goodJob()) },
+		"a backup on another node":  func(n *backupNode) { n.runOnPVE2(goodJob()) },
+		"the creation of the guest": func(n *backupNode) { n.run("qmcreate", loggedBackup{id: "100", status: "OK"}) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newBackupNode(t)
+			earlier(n)
+			n.second += 3600
+			n.run("vzdump", oneFails())
+			n.expect("qemu/100@pbs")
+
+			n.second -= 2 * 3600
+			n.place100("pve2")
+			n.expect("qemu/100@pbs")
+			n.restart()
+			n.second += 3600
+			n.expect("qemu/100@pbs")
+
+			n.place100("pve1")
+			n.run("vzdump", goodJob())
+			n.expect("")
+		})
+	}
+}
