@@ -84,6 +84,7 @@ func (e *entry) dropFutureTimes(now time.Time) {
 	isAhead := func(at time.Time) bool { return at.Round(0).Sub(now) > time.Minute }
 	if isAhead(e.Added) {
 		e.Added = time.Time{}
+		e.WorkedWith = now // an older disk has not replaced it
 	}
 	if isAhead(e.WorkedWith) {
 		e.WorkedWith = now

@@ -131,7 +131,7 @@ func (inv *inventory) writeFile(e *entry) error {
 		if err := os.MkdirAll(inv.dir, 0o700); err != nil {
 			return err
 		}
-		if err := atomicfile.Write(name, text, 0o644); err != nil {
+		if err := atomicfile.Write(name, text, 0o600); err != nil {
 			return err
 		}
 		e.file = savedFile{name: e.fileName(), text: text}

@@ -348,3 +348,29 @@ func TestAFileWithoutADiskIsAnError(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 }
+
+func TestAnOlderDiskDoesNotReplaceOneThatWasAddedInTheFuture(t *testing.T) {
+	const member = "E:ID_FS_TYPE=zfs_member\nE:ID_FS_LABEL=tank\n"
+	m := newMachine(t, nil)
+	m.udev("sda", member)
+	m.udev("sdb", member)
+	m.expect("sda A ok", "sda", healthy("A"))
+	m.now = m.now.Add(24 * time.Hour)
+	m.expect("sda A ok, sdb  unreadable", "sda", healthy("A"), "sdb", noDevice)
+
+	m.now = m.now.Add(-2 * time.Hour)
+	m.expect("sda A ok, sdb  missing", "sda", healthy("A"))
+}
+
+func TestOnlyItsOwnerCanReadTheFileOfADisk(t *testing.T) {
+	m := newMachine(t, nil)
+	m.expect("sda A ok", "sda", healthy("A"))
+
+	info, err := os.Stat(filepath.Join(m.root, "state", "M_1_A"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info.Mode() != 0o600 {
+		t.Errorf("mode %v", info.Mode())
+	}
+}
