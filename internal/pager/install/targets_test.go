@@ -66,3 +66,16 @@ func TestTargetsFollowTheMembers(t *testing.T) {
 		}
 	}
 }
+
+func TestAFileWithoutTargetsIsAnError(t *testing.T) {
+	for _, text := range []string{"", "null", "[]", "{}"} {
+		f := Follower{File: filepath.Join(t.TempDir(), "nodes.json"), Log: slog.New(slog.DiscardHandler)}
+		if err := os.WriteFile(f.File, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+
+		if err := f.update(pve.Members{}); err == nil || !strings.Contains(err.Error(), "run `quorate setup`") {
+			t.Errorf("%q: error %v", text, err)
+		}
+	}
+}

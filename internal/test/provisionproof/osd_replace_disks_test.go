@@ -175,3 +175,14 @@ func recordPartition(t *testing.T, w *World) {
 		t.Fatal(stderr)
 	}
 }
+
+func TestARecordWithoutAnOSDIsRefused(t *testing.T) {
+	w := smallCluster(t, 3, twoOSDs)
+	const path = "/etc/pve/priv/quorate-osd-0.json"
+	for _, record := range []string{"null", "{}", `{"start":[100]}`} {
+		if code, _, stderr := w.Fake.RunCommand(1, "tee "+path, record); code != 0 {
+			t.Fatal(stderr)
+		}
+		refused(t, w, replace(0, ""), path+" is damaged")
+	}
+}
