@@ -61,6 +61,24 @@ func TestMaintenanceKeepsTheLockOfAMigrationThatHasNotFailed(t *testing.T) {
 	}
 }
 
+// Such a migration also fails if only its last steps do, when the guest already runs in the other cluster.
+func TestMaintenanceKeepsTheLockOfAFailedMigrationToAnotherCluster(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	l.leaveMigrationLock("migration aborted")
+	task := l.Fake.AddTask(2, "qmigrate", "200", "root@pam", "", 0, 0)
+	logErr := l.Fake.LogTask(task, "2026-01-05 10:00:00 remote: started tunnel worker 'UPID:far1:1:1:1:qmtunnel:200:root@pam!move:'")
+	if err := errors.Join(logErr, l.Fake.FinishTask(task, "migration problems")); err != nil {
+		t.Fatal(err)
+	}
+	l.Fake.Advance(time.Minute)
+
+	r, err := Disable(t.Context(), l.Cluster, Request{Node: "pve2"})
+	if err != nil || r.OK() || l.Reported("unlock") || !l.Reported("another cluster") {
+		t.Errorf("%v, %+v", err, r)
+	}
+	l.WantRunning(200, false)
+}
+
 func TestMaintenanceThatFailsRemovesTheLockOfItsMigration(t *testing.T) {
 	l := newLab(t, pvesim.V92)
 	l.Fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskID: "200", TaskStatus: "unexpected status"})

@@ -75,9 +75,19 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 		return nil, err
 	}
 	for _, g := range guests {
-		if !migrationHasFailed(tasks, g) {
+		task, failed := failedMigration(tasks, g)
+		if !failed {
 			continue
 		}
+		taskLog, err := pve.ReadTaskLog(ctx, l.c.Nodes.API(s.Reader), task.Node, task.UPID)
+		if err != nil {
+			return nil, err
+		}
+		if strings.Contains(taskLog, toAnotherCluster) {
+			log.Warning(g.Node, task.UPID, fmt.Sprintf("%s stays locked: its last migration was to another cluster, and it can run there", g), nil)
+			continue
+		}
+
 		volumes, err := l.readVolumes(ctx, s, g)
 		if err != nil {
 			return nil, err
@@ -102,16 +112,24 @@ func (l *GuestList) staleLocks(ctx context.Context, s cluster.State, log *operat
 	return stale, nil
 }
 
-// migrationHasFailed reports whether the last migration of a guest has failed on its node, and none runs. The newest task is the
+// toAnotherCluster is in the log of such a migration (pve-guest-common, src/PVE/Tunnel.pm). Its task can still fail when the guest
+// has moved, and the configuration stays here in any case.
+const toAnotherCluster = "remote: started tunnel worker"
+
+// failedMigration returns the last migration of a guest if it has failed on its node, and none runs. The newest task is the
 // first. A migration to another cluster that succeeds leaves its lock on purpose.
-func migrationHasFailed(tasks []pve.Task, g pve.Guest) bool {
+func failedMigration(tasks []pve.Task, g pve.Guest) (task pve.Task, failed bool) {
 	var own []pve.Task
 	for _, t := range tasks {
 		if operation.IsMigration(t) && string(t.ID) == strconv.Itoa(g.VMID) {
 			own = append(own, t)
 		}
 	}
-	return len(own) > 0 && own[0].Node == g.Node && own[0].Failed() && !slices.ContainsFunc(own, pve.Task.Runs)
+	if len(own) == 0 {
+		return pve.Task{}, false
+	}
+
+	return own[0], own[0].Node == g.Node && own[0].Failed() && !slices.ContainsFunc(own, pve.Task.Runs)
 }
 
 // removeStaleLocks unlocks the guests of staleLocks, and starts those that are off. It returns the guests that it has unlocked.
