@@ -130,6 +130,7 @@ func (a *NodeAddition) planBegin(o *Op, v nodeView) ([]engine.Change, error) {
 	}
 	for _, g := range v.guests(a.node) {
 		s, err := o.readStranded(v.state.Reader, g)
+		a.remarkCopy(g, s)
 		switch {
 		case err != nil:
 			return nil, err

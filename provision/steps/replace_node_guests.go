@@ -52,6 +52,24 @@ func isMoving(s cluster.State, g pve.Guest) bool {
 	return g.Lock.IsOfMigration() || service.Target != ""
 }
 
+// keepsMigrationLock reports whether a guest has the lock of a migration that does not run. The old copy of a guest that has moved
+// to another cluster has it for ever.
+func (o *Op) keepsMigrationLock(s cluster.State, g pve.Guest) (bool, error) {
+	if !g.Lock.IsOfMigration() {
+		return false, nil
+	}
+
+	tasks, err := pve.RunningTasks(o.ctx, o.Nodes.API(s.Reader), g.Node)
+	migrates := func(t pve.Task) bool { return operation.IsMigration(t) && string(t.ID) == strconv.Itoa(g.VMID) }
+	if err != nil || slices.ContainsFunc(tasks, migrates) {
+		return false, err
+	}
+
+	now, err := o.operation().FindGuest(o.ctx, g.VMID) // the task can just have ended
+
+	return now.Node == g.Node && now.Lock.IsOfMigration(), err
+}
+
 func (r *NodeRemoval) planMigration(o *Op, v nodeView, g pve.Guest) (engine.Change, error) {
 	c := guestChange(g)
 	c.Text = "migrate " + g.String() + " to another node"
@@ -62,6 +80,11 @@ func (r *NodeRemoval) planMigration(o *Op, v nodeView, g pve.Guest) (engine.Chan
 	if service, _ := v.state.HA.Service(g.SID()); service.State == pve.HAServiceError { // it may still run, so the user decides
 		return forbidden(c, "its HA state is \"error\"; run `ha-manager set "+g.SID()+" --state disabled`, which also stops it"), nil
 	}
+	stays, err := o.keepsMigrationLock(v.state, g)
+	if err != nil || stays {
+		return forbidden(c, operation.LockedText(g)), err
+	}
+
 	rules, err := migrate.ReadHARules(o.ctx, o.operation(), v.state.Reader)
 	if err != nil {
 		return c, err
@@ -115,6 +138,7 @@ func guestFile(node string, g pve.Guest) string {
 // A strandedGuest is the configuration of a guest on a dead node.
 type strandedGuest struct {
 	onBoot    bool
+	mayBeCopy bool              // it has the lock of a migration, as the old copy of a guest in another cluster does
 	storages  []pve.Storage     // with its disks
 	local     []string          // those that only the dead node has
 	volumes   []localVolume     // on these
@@ -154,7 +178,8 @@ func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err erro
 		return s, err
 	}
 	config := pve.ParseGuestFile(text)
-	s.onBoot = pve.On(config["onboot"]) && !g.Template
+	s.mayBeCopy = pve.GuestLock(config["lock"]).IsOfMigration()
+	s.onBoot = pve.On(config["onboot"]) && !g.Template && !s.mayBeCopy
 	for _, need := range pve.NeedsOf(g.Kind, g.Node, config).Needs {
 		if need.IsOfNode() {
 			s.devices = append(s.devices, need.Name)
@@ -178,6 +203,14 @@ func (o *Op) readStranded(member string, g pve.Guest) (s strandedGuest, err erro
 // remarkMove names a guest that HA or a person has moved during the command, which therefore does not start it.
 func (d *departure) remarkMove(g pve.Guest, node string) {
 	d.remark("check that " + g.String() + " runs on " + node + ": it has moved there during this command")
+}
+
+// remarkCopy warns of a guest that can be the old copy of one in another cluster.
+func (d *departure) remarkCopy(g pve.Guest, s strandedGuest) {
+	if s.mayBeCopy {
+		d.remark("find out whether " + g.String() + " has moved to another cluster before you unlock, start or restore it: " +
+			"it has the lock of a migration, and must not run twice")
+	}
 }
 
 // planRescue gives a guest of a dead node to another node. Only its configuration moves.
@@ -208,12 +241,13 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 		place = target
 	}
 	c.Text = "move the configuration of " + g.String() + " to " + place
-	complete := len(s.local) == 0 && len(s.devices) == 0 && s.obstacles[target] == ""
+	complete := len(s.local) == 0 && len(s.devices) == 0 && s.obstacles[target] == "" && !s.mayBeCopy
 	if service, _ := v.state.HA.Service(g.SID()); haState == "" && left != "" {
 		haState = haStateAfterMove(service, complete)
 		c = withDetails(c, fmt.Sprintf("HA does not move it in the state %q", left))
 	}
 	start := s.onBoot && complete && haState == ""
+	r.remarkCopy(g, s)
 	switch {
 	case len(replicas.unread) > 0:
 		return forbidden(c, "its newest replica is not known: "+replicas.String()+replicas.unreadAdvice(v, g)), nil
@@ -231,6 +265,8 @@ func (r *NodeRemoval) planRescue(o *Op, v nodeView, g pve.Guest) (engine.Change,
 	case s.obstacles[target] != "":
 		c.Note = "it stays off: " + s.obstacles[target]
 		r.remark("start " + g.String() + " when a node has what it needs: " + s.obstacles[target])
+	case s.mayBeCopy:
+		c.Note = "it stays off: it has the lock of a migration"
 	case haState == pve.HARequestStarted:
 		c.Note = "HA starts it there"
 	case haState != "":

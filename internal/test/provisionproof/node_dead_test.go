@@ -136,6 +136,20 @@ func TestALivingNodeWithAGuestInTheHAStateErrorIsNotRemoved(t *testing.T) {
 	}
 }
 
+func TestTheOldCopyOfAGuestInAnotherClusterIsNeitherAwaitedNorStarted(t *testing.T) {
+	w := busyCluster(t, pvesim.V92, 4, 4, "")
+	w.Fake.KillGuest(101)
+	w.Fake.SetLock(101, "migrate")
+	w.Fake.Advance(time.Minute)
+	refused(t, w, removeNode("pve3", ""), "vm:101 (web) is locked (migrate)")
+
+	powerOff(t, w, 3)
+	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK, "has moved to another cluster before you unlock, start or restore it")
+	if node, runs := w.Fake.GuestNode(101); runs || node == "pve3" {
+		t.Errorf("vm:101 is on %s, and runs: %t", node, runs)
+	}
+}
+
 // addGuestsWithDevices gives pve3 the guests 104 to 106, which start at boot and need something of this machine.
 func addGuestsWithDevices(t *testing.T, w *World) {
 	for i, device := range [][2]string{{"scsi1", "/dev/sdc"}, {"hostpci0", "0000:01:00.0"}, {"usb0", "host=1-2"}} {
