@@ -322,6 +322,10 @@ func TestFailedMigrationShowsTheState(t *testing.T) {
 			w.Fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskStatus: "migration problems"})
 			w.onEvent("migration problems", func() { w.Fake.SetLock(200, "migrate") })
 		}, []string{"locked (migrate)", "remove the lock with `qm unlock 200` on pve1, because no task works on the guest any more"}, "pve1"},
+		{"a backup has locked the guest first", 200, func(_ *testing.T, w *guestLab) {
+			w.Fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskStatus: "VM is locked (backup)"})
+			w.onEvent("VM is locked (backup)", func() { w.Fake.SetLock(200, "backup") })
+		}, []string{"is locked (backup); wait until its task ends"}, "pve1"},
 		{"the guest stays paused", 200, func(_ *testing.T, w *guestLab) {
 			w.Fake.Inject(pvesim.Rule{TaskType: "qmigrate", TaskStatus: "migration problems"})
 			w.Fake.Inject(pvesim.Rule{Method: "GET", Path: "/nodes/*/qemu/200/status/current", Status: 200, Body: `{"data":{"status":"running","qmpstatus":"postmigrate"}}`})

@@ -57,6 +57,8 @@ func (v *runningMove) nextStep(ctx context.Context, now operation.GuestStatus) s
 	switch {
 	case task != "":
 		return "wait for the end of task " + task + ", which still works on the guest"
+	case now.Lock.IsSet() && !now.Lock.IsOfMigration():
+		return operation.LockedText(now.Guest) + "; then " + operation.RunAgain
 	case now.Lock.IsSet() && err != nil:
 		return fmt.Sprintf("do not remove the lock before %s answers again: a task may still work on the guest", v.guest.Node)
 	case now.Lock.IsSet():
