@@ -42,7 +42,11 @@ func (v *shutdownRun) resumeFirst(ctx context.Context, g pve.Guest, stop *guestS
 		g, err = v.readQEMUStatus(ctx, g)
 		return err
 	})
-	if err != nil || g.Activity() != pve.Paused { // a failed read must not delay the shutdown of a running VM
+	if err != nil { // a failed read must not delay the shutdown of a running VM, so the status from the beginning counts
+		listed, _ := v.seen.Guest(g.VMID)
+		g.Status = listed.Status
+	}
+	if g.Activity() != pve.Paused {
 		return false
 	}
 
