@@ -1,5 +1,12 @@
 package dashboards
 
+import (
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/pve"
+)
+
 // guestsAndNodes is Proxmox VE: what runs where, and what it takes.
 func guestsAndNodes() Dashboard {
 	return Dashboard{
@@ -60,7 +67,7 @@ func guestTiles() []Panel {
 	return []Panel{
 		tile("Nodes online", "Nodes that are online.", `sum(max by (cluster, id) (pve_up{CLUSTER, id=~"node/.+"}`+unlessOutvoted+`))`).
 			runbooks("NodeDown", "StandaloneNodeDown", "NodeStatusUnknown", "VMStoppedByError"),
-		tile("Guests running", "Virtual machines and containers that are running.", `sum((`+guestUp+`) unless on (cluster) quorate:cluster_quorate == 0)`),
+		tile("Guests running", "Virtual machines and containers that are running. That includes VMs that are paused, or stopped by an error.", `sum((`+guestUp+`) unless on (cluster) quorate:cluster_quorate == 0)`),
 		tile("Guests stopped", "Guests that are not running. Templates are not counted.",
 			`sum(((`+guestUp+`) == bool 0) and on (cluster, id) pve_guest_info{template="0"} unless on (cluster) quorate:cluster_quorate == 0)`),
 		tile("Not backed up", "Guests that are in no enabled backup job.",
@@ -104,11 +111,23 @@ func guestTable() Panel {
 
 func guestStateColumn() Column {
 	states := `2 * group by (cluster, id) ` + onLostNode + `
+or 5 * ` + guestsWithActivity(pve.Faulted) + `
+or 4 * ` + guestsWithActivity(pve.Paused, pve.NotBooted) + `
 or ` + guestFact("pve_up") + `
 or 3 * group by (cluster, id) ` + withoutQuorum
 	return Column{Title: "State", Expr: `(` + states + `) and ` + guestFact("pve_guest_info"), Words: []Word{
 		{0, "stopped", grey, ""}, {1, "running", green, ""}, {2, "node is down", red, "NodeDown"}, {3, "unknown", purple, ""},
+		{4, "paused", grey, ""}, {5, "error", red, "VMStoppedByError"},
 	}}
+}
+
+// guestsWithActivity has the VMs whose status has one of these meanings. pve_up is 1 also for a VM that QEMU has halted.
+func guestsWithActivity(activities ...pve.Activity) string {
+	statuses := slices.DeleteFunc(pve.GuestStatuses(), func(status string) bool {
+		return !slices.Contains(activities, pve.GuestStatus(status).Activity())
+	})
+
+	return `group by (cluster, id) (quorate_guest_status{CLUSTER, status=~"` + strings.Join(statuses, "|") + `"}` + unlessOutvoted + `)`
 }
 
 // guestCauses has a series for each chosen guest. It has the label cause if the guest is stopped, and the exporters report why.

@@ -1,6 +1,7 @@
 package dashboards
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -66,6 +67,26 @@ func TestTheTableOfGuestsHasTheChosenOnesAndWhyTheyAreOff(t *testing.T) {
 			{`{id="qemu/101",cause="oom_kill"}`, 1}, {`{id="qemu/102",cause="node_lost"}`, 1}, {`{id="qemu/103"}`, 1}, {`{id="qemu/104"}`, 1},
 		}},
 	})
+}
+
+func TestTheTableOfGuestsShowsNoHaltedVMAsRunning(t *testing.T) {
+	words := map[string]string{"": "running", "finish-migrate": "running", "suspended": "paused", "prelaunch": "paused", "io-error": "error"}
+	column := guestStateColumn()
+
+	var inputs []input
+	var want []sample
+	for status, word := range words {
+		id := `id="qemu/` + status + `"`
+		labels := `cluster="a",` + id
+		inputs = append(inputs, guestInfo(labels+`,node="pve1"`, "1"), input{`pve_up{` + labels + `}`, "1"})
+		if status != "" {
+			inputs = append(inputs, input{`quorate_guest_status{` + labels + `,node="pve1",status="` + status + `"}`, "1"})
+		}
+		want = append(want, sample{"{" + id + "}", float64(slices.IndexFunc(column.Words, func(w Word) bool { return w.Text == word }))})
+	}
+
+	expr := "max by (id) (" + ofAll(strings.ReplaceAll(column.Expr, "$node", "pve1")) + ")"
+	promtool(t, inputs, []exprTest{{Expr: expr, At: at(0), Samples: want}})
 }
 
 // Grafana's matrix has one row for each value of the first key, whatever the other labels are.
