@@ -97,3 +97,16 @@ func TestAVMThatAMigrationHasLeftIsAProblemWhenItsTaskHasEnded(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+// The status is up to 10 s old, so it can be that of the source when the configuration is on the target.
+func TestAVMThatArrivesWithItsOldStatusIsNoProblem(t *testing.T) {
+	l := newLab(t)
+	vmid := l.addGuest(false)
+	l.Fake.Halt(vmid, "postmigrate")
+	l.Fake.SetLock(vmid, "migrate")
+	l.Fake.AddTask(1, "qmigrate", fmt.Sprint(vmid), "root@pam", "", 0, 0)
+
+	if p := problemOf(l.verdict(), vmid); p.Code != "" {
+		t.Errorf("got the problem %q", p.Sentence())
+	}
+}
