@@ -27,7 +27,8 @@
 //
 //	unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
 //
-// For the series of HA, pve_ha_quorate takes the place of pve_up.
+// For the series of HA, pve_ha_quorate takes the place of pve_up. A setting that turns an alert off, such as an accepted risk,
+// still counts if no node has quorum.
 //
 // Each group has its own interval, so that the evaluation_interval of a Prometheus does not matter.
 //

@@ -26,11 +26,18 @@ groups:
         expr: |
           min_over_time(quorate:ceph_no_room[1h]) == 0
           or quorate:ceph_no_room and quorate:ceph_no_room offset 1h > 0
+      # A node without quorum has an old list, which counts only if no node has quorum.
+      - record: quorate:ceph_no_room_accepted
+        expr: |
+          group by (cluster, of) (
+            quorate_risk_accepted{risk="CephRebuildImpossible"}
+            unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 and on (cluster) pve_up{id=~"cluster/.+"} == 1 or up{job="proxmox"} == 0)
+          )
       - alert: CephRebuildImpossible
         expr: |
           (quorate:ceph_no_room > 0 or last_over_time(quorate:ceph_no_room:lasting[7d]) > 0 and on (cluster) up)
-          unless on (cluster) quorate_risk_accepted{risk="CephRebuildImpossible", of=""}
-          unless on (cluster, device_class) label_replace(quorate_risk_accepted{risk="CephRebuildImpossible"}, "device_class", "$1", "of", "(.+)")
+          unless on (cluster) quorate:ceph_no_room_accepted{of=""}
+          unless on (cluster, device_class) label_replace(quorate:ceph_no_room_accepted, "device_class", "$1", "of", "(.+)")
         for: 1h # while Ceph moves data, some of it is on two OSDs
         labels:
           severity: warning

@@ -211,7 +211,7 @@ groups:
           and on (cluster, id) (pve_ha_requested_state{state="started"} == 1)
           unless on (cluster, id) (
             pve_guest_info{tags=~"(.*;)?no-alert(;.*)?"}
-            unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+            unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 and on (cluster) pve_up{id=~"cluster/.+"} == 1 or up{job="proxmox"} == 0)
           )
         for: 0s # the value already covers 30 minutes
         labels:

@@ -1,8 +1,9 @@
-# The old values of an exporter neither hide, end nor raise a fault. In each test, pve1 has quorum.
+# The old values of an exporter neither hide, end nor raise a fault. pve1 has quorum, unless a test says otherwise.
 # pve3 has no quorum, or its exporter is dead and its last samples have outlasted a restart of Prometheus.
 rule_files:
   - ../rules/backups.yaml
   - ../rules/ceph-mon.yaml
+  - ../rules/ceph-rebuild.yaml
   - ../rules/guests.yaml
   - ../rules/ha.yaml
   - ../rules/ha-forecast.yaml
@@ -308,3 +309,43 @@ tests:
       - {series: 'quorate_source_stuck_seconds{cluster="a",job="proxmox",instance="pve3",source="corosync"}', values: '0x8'}
     promql_expr_test:
       - {expr: 'count(quorate:node_corosync_down)', eval_time: 2m, exp_samples: []}
+
+  - name: Ceph has no room for a rebuild, and only pve3 still has that risk as accepted
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x8'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="cluster/a"}', values: '1x8'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve3"}', values: '1x8'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve3",id="cluster/a"}', values: '0x8'}
+      - {series: 'quorate_ceph_backfillfull_ratio{cluster="a",job="proxmox",instance="pve1"}', values: '0.9x8'}
+      - {series: 'quorate_ceph_rebuild_fill_ratio{cluster="a",job="proxmox",instance="pve1",device_class="ssd",loss="osd"}', values: '0.95x8'}
+      - {series: 'quorate_risk_accepted{cluster="a",job="proxmox",instance="pve3",risk="CephRebuildImpossible",of=""}', values: '1x8'}
+      - {series: 'quorate_risk_accepted{cluster="a",job="proxmox",instance="pve3",risk="CephRebuildImpossible",of="ssd"}', values: '1x8'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="CephRebuildImpossible"})', eval_time: 2m, exp_samples: [{labels: '{}', value: 1}]}
+
+  - name: no node has quorum, and an accepted risk stays accepted
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x8'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="cluster/a"}', values: '0x8'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve3"}', values: '1x8'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve3",id="cluster/a"}', values: '0x8'}
+      - {series: 'quorate_ceph_backfillfull_ratio{cluster="a",job="proxmox",instance="pve1"}', values: '0.9x8'}
+      - {series: 'quorate_ceph_rebuild_fill_ratio{cluster="a",job="proxmox",instance="pve1",device_class="ssd",loss="osd"}', values: '0.95x8'}
+      - {series: 'quorate_risk_accepted{cluster="a",job="proxmox",instance="pve3",risk="CephRebuildImpossible",of=""}', values: '1x8'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="CephRebuildImpossible"})', eval_time: 2m, exp_samples: []}
+
+  - name: no node has quorum, and the tag no-alert still counts for a guest that restarts
+    interval: 15s
+    input_series:
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x8'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="cluster/a"}', values: '0x8'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve3"}', values: '1x8'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve3",id="cluster/a"}', values: '0x8'}
+      - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/100",node="pve1",name="mail",tags="no-alert"}', values: '1x8'}
+      - {series: 'pve_ha_requested_state{cluster="a",job="proxmox",instance="pve1",state="started",id="qemu/100"}', values: '1x8'}
+      - {series: 'quorate_guest_restart_timestamp_seconds{cluster="a",job="proxmox",instance="pve1",id="qemu/100"}', values: '0+10x8'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="GuestRestartLoop"})', eval_time: 2m, exp_samples: []}
