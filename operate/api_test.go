@@ -76,3 +76,24 @@ func TestBackupThroughTheExportedAPI(t *testing.T) {
 		t.Errorf("extracted %d files, listed %d of %d: %v", n, len(list.Files), newer.Files, err)
 	}
 }
+
+func TestThePlanOfAShutdownShowsCriticalProblemsOnce(t *testing.T) {
+	l := newLab(t, pvesim.V92)
+	l.fake.FailStart("vm:100", true)
+	l.fake.KillGuest(100)
+	l.fake.SetConfig(200, "onboot", "1")
+	l.fake.AddTask(2, "qmstart", "200", "root@pam", "OK", 2*time.Hour, time.Second)
+	l.fake.KillGuest(200) // it is not under HA, so only the status finds that it has crashed
+	l.fake.Advance(20 * time.Minute)
+
+	plan, err := l.PlanShutdown(t.Context(), Shutdown{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	warnings := strings.Join(plan.Warnings, "\n")
+	for _, guest := range []string{"vm:100", "vm:200"} {
+		if strings.Count(warnings, guest) != 1 {
+			t.Errorf("want %s once in\n%s", guest, warnings)
+		}
+	}
+}

@@ -2,7 +2,6 @@ package operate
 
 import (
 	"context"
-	"slices"
 
 	"github.com/quorate/quorate/internal/command/shutdown"
 	"github.com/quorate/quorate/internal/command/status"
@@ -35,11 +34,7 @@ func (c *Cluster) PlanShutdown(ctx context.Context, d Shutdown) (*ShutdownReport
 		return plan, err
 	}
 
-	for _, problem := range status.CriticalProblems(ctx, c.core()) {
-		if !slices.Contains(plan.Warnings, problem) {
-			plan.Warnings = append(plan.Warnings, problem)
-		}
-	}
+	plan.Warnings = append(plan.Warnings, status.CriticalProblems(ctx, c.core(), shutdown.ShownProblems(plan)...)...)
 	return plan, nil
 }
 

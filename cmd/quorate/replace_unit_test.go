@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"slices"
@@ -13,7 +14,9 @@ import (
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation/runner"
+	"github.com/quorate/quorate/internal/test/operatelab"
 	"github.com/quorate/quorate/internal/test/provisionproof"
+	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/ui"
 	"github.com/quorate/quorate/operate"
 	"github.com/quorate/quorate/provision"
@@ -69,13 +72,30 @@ func TestAUnitReadsTheFilesOfAWorkstationAndNotItsOwn(t *testing.T) {
 	}
 }
 
-func TestOnlyTheCommandWritesTheFilesOfAMachineWithoutTheUnit(t *testing.T) {
-	var stderr bytes.Buffer
-	s := &replacementStarter{
-		display: &display{connection: connection{redact: &ui.Redactor{}}, cluster: &operate.Cluster{Here: "pve3"}, stderr: &stderr},
+// starterOnPve3 replaces the node on which it runs.
+func starterOnPve3(l *operatelab.Lab, stderr io.Writer) *replacementStarter {
+	c := &operate.Cluster{Name: l.Cluster.Name, Nodes: l.Cluster.Nodes, Clock: l.Cluster.Clock, Here: "pve3"}
+	return &replacementStarter{
+		display: &display{connection: connection{redact: &ui.Redactor{}}, cluster: c, stderr: stderr},
 		call:    &replacement{Node: "pve3"},
 		session: &provisionSession{Spec: &spec.Cluster{Spec: spec.Spec{Nodes: []spec.Node{{Name: "pve1"}, {Name: "pve3"}}}}},
 	}
+}
+
+func TestThePlanOfAReplacementShowsCriticalProblems(t *testing.T) {
+	l := operatelab.New(t, pvesim.V92)
+	l.Fake.FailStart("vm:100", true)
+	l.Fake.KillGuest(100)
+	l.Fake.Advance(10 * time.Minute)
+
+	var stderr bytes.Buffer
+	starterOnPve3(l, &stderr).Prepare(t.Context(), planOf(engine.Change{Path: "targets/t.json", Action: engine.Update}))
+	operatelab.WantWords(t, stderr.String(), "Critical problems (see `quorate status`):\n  ! HA guest vm:100 (dns) is in state error")
+}
+
+func TestOnlyTheCommandWritesTheFilesOfAMachineWithoutTheUnit(t *testing.T) {
+	var stderr bytes.Buffer
+	s := starterOnPve3(operatelab.New(t, pvesim.V92), &stderr)
 	s.Prepare(t.Context(), planOf(engine.Change{Path: "targets/t.json", Action: engine.Update, Text: "write t.json"}))
 	if !strings.Contains(stderr.String(), "ends if the terminal is closed: only this machine can write t.json") || s.host.Node != "" {
 		t.Errorf("host %q, output %q", s.host.Node, &stderr)

@@ -177,3 +177,13 @@ func TestThePlanAndTheResultShowCriticalProblems(t *testing.T) {
 		operatelab.WantWords(t, r.Text(), "Critical problems (see `quorate status`):\n  ! HA guest vm:100 (dns) is in state error")
 	}
 }
+
+func TestAFailedReadIsNotShownAsNoCriticalProblem(t *testing.T) {
+	l := newRollingLab(t, pvesim.V92)
+	l.Cluster.OnEvent = operatelab.OnFirst(l.Cluster.OnEvent, "apt-get dist-upgrade", func() {
+		l.Fake.Inject(pvesim.Rule{Path: "/cluster/ha/status/*", Status: 500, Reason: "got timeout"})
+	})
+
+	r, _ := Run(t.Context(), l.Cluster, Update{Nodes: []string{"pve3"}})
+	operatelab.WantWords(t, strings.Join(r.Problems, "\n"), "critical problems can be missing here, because this is unknown: ", "got timeout")
+}

@@ -21,7 +21,8 @@ type Report struct {
 	NotRunning []string `json:"notRunning,omitempty"`
 	// Warnings has a sentence for each node whose earlier maintenance could not be checked.
 	Warnings []string `json:"warnings,omitempty"`
-	// Problems has a sentence for each critical problem of the cluster, as `quorate status` shows it. They do not change OK.
+	// Problems has a sentence for each critical problem of the cluster, as `quorate status` shows it, and for each part that
+	// could not be read. They do not change OK.
 	Problems []string `json:"criticalProblems,omitempty"`
 
 	refreshed  bool  // in a plan: the package lists of the online nodes were just refreshed

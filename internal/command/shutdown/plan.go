@@ -102,7 +102,8 @@ func (v *shutdownRun) warnOfProblems() {
 	for _, err := range v.seen.Unread {
 		v.report.Warnings = append(v.report.Warnings, err.Error())
 	}
-	problems, _ := cluster.Sentences(v.seen.Problems())
+	v.report.problems = slices.DeleteFunc(v.seen.Problems(), func(p cluster.Problem) bool { return p.Severity == cluster.Unknown })
+	problems, _ := cluster.Sentences(v.report.problems)
 	v.report.Warnings = append(v.report.Warnings, problems...)
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/text/plaintext"
@@ -32,7 +33,11 @@ type ShutdownReport struct {
 
 	usesHA   bool
 	taskTime time.Duration // until Tasks are cancelled
+	problems []cluster.Problem
 }
+
+// ShownProblems returns the problems of the cluster that are among the warnings of a plan.
+func ShownProblems(plan *ShutdownReport) []cluster.Problem { return plan.problems }
 
 // fill adds what will be done.
 func (r *ShutdownReport) fill(v *shutdownRun, wanted request) {

@@ -2,23 +2,29 @@ package status
 
 import (
 	"context"
+	"slices"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/text/plaintext"
 )
 
-// CriticalProblems returns a sentence for each critical problem that Read finds, for the plan or the result of an operation. If the
-// status cannot be read, the only sentence says that.
-func CriticalProblems(ctx context.Context, c *operation.Cluster) (sentences []string) {
+// CriticalProblems returns a sentence for each critical problem that Read finds, for the plan or the result of an operation, and for
+// each part that it cannot read. It leaves out the problems that the caller has shown already.
+func CriticalProblems(ctx context.Context, c *operation.Cluster, shown ...cluster.Problem) (sentences []string) {
 	r, err := readReport(ctx, c, readForProblems, nil)
 	if err != nil {
 		return []string{"it is unknown whether the cluster has critical problems: " + err.Error()}
 	}
 
 	for _, p := range r.Details {
-		if p.Severity == cluster.Critical {
+		isSame := func(o cluster.Problem) bool { return o.Code == p.Code && o.Subject == p.Subject }
+		switch {
+		case slices.ContainsFunc(shown, isSame):
+		case p.Severity == cluster.Critical:
 			sentences = append(sentences, p.Sentence())
+		case p.Severity == cluster.Unknown:
+			sentences = append(sentences, "critical problems can be missing here, because this is unknown: "+p.Sentence())
 		}
 	}
 	return sentences
