@@ -105,8 +105,6 @@ tests:
     input_series:
       - {series: 'quorate_guest_status{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/100",node="pve2",status="io-error"}', values: '1x12 stale'}
       - {series: 'quorate_guest_status{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/101",node="pve2",status="paused"}', values: '1x20'}
-      - {series: 'quorate_guest_status{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/102",node="pve4",status="io-error"}', values: '1x20'}
-      - {series: 'quorate:node_up{cluster="east",node="pve4"}', values: '0x20'}
       - {series: 'quorate_guest_status{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/103",node="pve1",status="io-error"}', values: '1x20'}
       - {series: 'pve_up{cluster="east",job="proxmox",instance="pve3:9221",id="cluster/east"}', values: '0x20'}
     alert_rule_test:

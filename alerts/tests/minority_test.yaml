@@ -349,3 +349,14 @@ tests:
       - {series: 'quorate_guest_restart_timestamp_seconds{cluster="a",job="proxmox",instance="pve1",id="qemu/100"}', values: '0+10x8'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="GuestRestartLoop"})', eval_time: 2m, exp_samples: []}
+
+  - name: the listed error of a VM counts only while its node is online
+    interval: 15s
+    input_series:
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="cluster/a"}', values: '1x8'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="node/pve2"}', values: '1x8'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="node/pve4"}', values: '0x8'}
+      - {series: 'quorate_guest_status{cluster="a",job="proxmox",instance="pve1",id="qemu/100",node="pve2",status="io-error"}', values: '1x8'}
+      - {series: 'quorate_guest_status{cluster="a",job="proxmox",instance="pve1",id="qemu/102",node="pve4",status="io-error"}', values: '1x8'}
+    promql_expr_test:
+      - {expr: 'count by (vmid) (quorate:vm_halted:listed)', eval_time: 2m, exp_samples: [{labels: '{vmid="100"}', value: 1}]}
