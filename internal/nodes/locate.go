@@ -50,12 +50,17 @@ func LocateQDevice(ctx context.Context, set Set, s *cluster.State) {
 
 // readDeviceVotes corrects estimated votes. Each node has its own connection to the quorum device, and they have only that of the reader.
 func readDeviceVotes(ctx context.Context, set Set, s *cluster.State) {
-	if s.Votes == nil || !s.Votes.Estimated || s.Votes.Device == 0 {
+	if s.Votes == nil || !s.Votes.Estimated || !s.Votes.QDevice {
 		return
 	}
 
 	v := *s.Votes // copies of the state share them
 	v.Members = maps.Clone(v.Members)
+	ofDevice := v.Expected
+	for _, votes := range v.Of {
+		ofDevice -= votes
+	}
+
 	for _, n := range s.Nodes {
 		if !n.Online || n.Name == s.Reader {
 			continue
@@ -63,7 +68,9 @@ func readDeviceVotes(ctx context.Context, set Set, s *cluster.State) {
 		switch device, err := pve.ReadQDevice(ctx, set.API(n.Name)); {
 		case err != nil:
 			v.Server.Unsure = fmt.Sprintf("cannot read whether %s is connected to the quorum device: %v", n.Name, err)
-		case device["State"] != "Connected":
+		case device["State"] == "Connected":
+			v.Members[n.Name] = ofDevice
+		default:
 			v.Members[n.Name] = 0
 		}
 	}
