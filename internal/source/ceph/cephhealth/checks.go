@@ -78,7 +78,8 @@ func keyTypeCheck(code string) Check {
 }
 
 // Checks is the table of health checks. The codes are those of doc/rados/operations/health-checks.rst, src/osd/OSDMap.cc,
-// src/mds/FSMap.cc, src/mds/MDSMap.cc and src/messages/MMDSBeacon.h. Those of cephadm are left out: Proxmox VE does not use it.
+// src/mds/FSMap.cc, src/mds/MDSMap.cc, src/messages/MMDSBeacon.h and the modules in src/pybind/mgr. Those of cephadm and the
+// orchestrator are left out: Proxmox VE does not use them.
 //
 // The checks that Proxmox VE ignores when it restarts daemons (PVE/Ceph/Services.pm of pve-manager) are harmless, except for
 // MON_CLOCK_SKEW: it ends by itself after a boot, and the remaining monitors can lose quorum while it lasts.
@@ -115,6 +116,12 @@ func Checks() []Check {
 		{Code: RecentCrash, Harmless: true, Alert: "CephDaemonCrash", Text: "a daemon has crashed"},
 		{Code: "TELEMETRY_CHANGED", Harmless: true, Text: "telemetry needs a new consent"},
 		{Code: "DASHBOARD_DEBUG", Harmless: true, Text: "the dashboard of Ceph runs in debug mode"},
+		{Code: "MGR_INFLUX_NO_SERVER", Harmless: true, Text: "the manager has no server of InfluxDB for its metrics"},
+		{Code: "MGR_INFLUX_DB_LIST_FAILED", Harmless: true, Text: "the manager cannot send metrics to InfluxDB"},
+		{Code: "MGR_INFLUX_QUEUE_FULL", Harmless: true, Text: "the manager cannot send metrics to InfluxDB"},
+		{Code: "MGR_INFLUX_SEND_FAILED", Harmless: true, Text: "the manager cannot send metrics to InfluxDB"},
+		{Code: "MGR_ZABBIX_NO_SERVER", Harmless: true, Text: "the manager has no server of Zabbix for its metrics"},
+		{Code: "MGR_ZABBIX_SEND_FAILED", Harmless: true, Text: "the manager cannot send metrics to Zabbix"},
 
 		// OSDs and the OSD map.
 		{Code: "OSD_DOWN", Alert: "CephOSDDown", Text: "an OSD is down"},
@@ -201,6 +208,7 @@ func Checks() []Check {
 		{Code: "INCORRECT_NUM_BUCKETS_STRETCH_MODE", Loss: LossUnknown, Text: "the stretch cluster does not have two sites"},
 		{Code: "NONEXISTENT_MON_CRUSH_LOC_STRETCH_MODE", Loss: LossUnknown, Text: "a monitor is in no site of the stretch cluster"},
 		{Code: "UNEVEN_WEIGHTS_STRETCH_MODE", Text: "the sites of the stretch cluster have different weights"},
+		{Code: "STRETCH_MODE_BUCKET_WEIGHT_IMBALANCE", Text: "the sites of the stretch cluster have different weights"},
 
 		// CephFS.
 		{Code: "MDS_ALL_DOWN", Loss: LossUnknown, CephFS: true, Text: "CephFS is offline: no metadata server is active"},
