@@ -67,6 +67,8 @@ type nodeDrill struct {
 	vm      *drillVM
 	missing []string // what has not recovered
 	bootID  string   // before the failure, if the drill needs the watchdog
+
+	cephBefore *cluster.Ceph // right before the failure
 }
 
 // RunNodeDown takes a node down, and measures how the cluster recovers. The error is a *RefusedError if nothing was changed.
@@ -200,6 +202,7 @@ func (d *nodeDrill) prepare(ctx context.Context, s cluster.State) error {
 	if err != nil {
 		return err
 	}
+	d.cephBefore = s.Ceph
 	d.guests = slices.DeleteFunc(s.HAGuests(d.Node), isDrillVM)
 	if d.vm != nil {
 		d.guests = append(d.guests, d.vm.guest)
@@ -326,6 +329,23 @@ func (d *nodeDrill) restarted() (done bool, missing []string) {
 	return missing == nil, missing
 }
 
+// cephLack says how Ceph is worse than before the failure, or is "". An accepted health check can hide that.
+func (d *nodeDrill) cephLack(now *pve.CephStatus) string {
+	switch before := d.cephBefore; {
+	case now.BlockingStatus() != "HEALTH_OK":
+		return fmt.Sprintf("Ceph is %s (%s)", now.Health.Status, strings.Join(now.Codes(), ", "))
+	case !before.Runs():
+		return ""
+	case len(now.Quorum) < len(before.Quorum):
+		return fmt.Sprintf("%d of %d monitors of Ceph are in quorum, and %d were before", len(now.Quorum), now.Monitors(), len(before.Quorum))
+	case now.OSDMap.Up < before.Up:
+		return fmt.Sprintf("%d of %d OSDs are up, and %d were before", now.OSDMap.Up, now.OSDMap.Num, before.Up)
+	case d.way.returns && before.Unclean == 0 && degraded(now):
+		return "some placement groups are not active and clean"
+	}
+	return ""
+}
+
 // recovered reports whether the cluster is as before. With HA guests, this must be true for some time, because the HA manager
 // can still move them back.
 func (d *nodeDrill) recovered() bool {
@@ -345,7 +365,8 @@ func (d *nodeDrill) recovered() bool {
 		expect(staysOff || runs, "the HA state of %s is %q on %s", d.named(s.SID), s.State, s.Node)
 	}
 	if s := d.last.ceph; s != nil {
-		expect(s.BlockingStatus() == "HEALTH_OK", "Ceph is %s (%s)", s.Health.Status, strings.Join(s.Codes(), ", "))
+		lack := d.cephLack(s)
+		expect(lack == "", "%s", lack)
 	} else {
 		expect(!slices.ContainsFunc(d.report.Phases, func(p Phase) bool { return p.Name == phaseClean }), "Ceph does not answer")
 	}
