@@ -94,3 +94,51 @@ func TestMigrateWithoutTheFieldsOfTheArchitecture(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestALiveMigrationNeedsOnlyWhatTheVMRunsWith(t *testing.T) {
+	for _, hasSSH := range []bool{true, false} {
+		w := newGuestLab(t, pvesim.V84)
+		if !hasSSH {
+			w.Fake.Inject(pvesim.Rule{Command: "etc/pve/nodes/pve1/lxc", Status: 255})
+		}
+
+		w.Fake.SetConfig(200, "cicustom", "user=local:snippets/user.yaml")
+		w.Fake.SetPending(200, "cores", "64")
+		if _, err := w.c.Migrate(t.Context(), Move{VMID: 200, Target: "pve2"}); err != nil {
+			t.Errorf("SSH: %t: %v", hasSSH, err)
+		}
+
+		w.Fake.SetConfig(101, "cores", "64")
+		w.Fake.SetPending(101, "cores", "1")
+		_, err := w.c.Migrate(t.Context(), Move{VMID: 101, Target: "pve2"})
+		wantRefusal(t, err, "it has 64 virtual CPUs")
+	}
+}
+
+func TestMigrateWhileAReadOfTheForecastFails(t *testing.T) {
+	w := newGuestLab(t, pvesim.V92)
+	for _, vmid := range []int{101, 200, 201} {
+		w.Fake.SetConfig(vmid, "net0", "virtio,bridge=vmbr0")
+	}
+	w.Fake.SetConfig(101, "cpu", "host")
+	w.Fake.Inject(pvesim.Rule{Command: "/sys/class/net/", Status: 255})
+	for _, path := range []string{"/nodes/pve2/network", "/nodes/pve2/status"} {
+		w.Fake.Inject(pvesim.Rule{Path: path, Status: 403, Reason: "Permission check failed"})
+	}
+
+	for _, tt := range []struct {
+		vmid   int
+		accept []string
+		want   string
+	}{
+		{200, nil, "use --accept failover"},
+		{200, []string{"failover"}, ""},
+		{201, nil, ""}, // it is stopped
+		{101, []string{"failover"}, "Permission check failed"},
+	} {
+		_, err := w.c.Migrate(t.Context(), Move{VMID: tt.vmid, Target: "pve2", Accept: tt.accept})
+		if (err == nil) != (tt.want == "") || err != nil && !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("guest %d, accepted %q: got %v, want %q", tt.vmid, tt.accept, err, tt.want)
+		}
+	}
+}

@@ -186,6 +186,7 @@ func TestMigrateWithDevices(t *testing.T) {
 		{"a mapped device of a running VM", "usb1", "mapping=stick", 200, nil, "the VM uses usb1 (mapped device stick) and can move only while it is stopped"},
 		{"a mapped device of a stopped VM", "usb1", "mapping=stick", 201, nil, ""},
 		{"a device of a VM under HA", "hostpci0", "0000:01:00", 101, nil, "--accept devices"},
+		{"an accepted port of a VM under HA", "serial0", "/dev/ttyS7", 101, []string{AcceptDevices}, ""},
 		{"an accepted device of a VM under HA", "hostpci0", "0000:01:00", 101, []string{AcceptDevices}, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -1,7 +1,10 @@
 package cluster
 
 import (
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/quorate/quorate/internal/pve"
 )
@@ -15,6 +18,8 @@ type StartForecast struct {
 	// LosesCPUFeatures names what a running VM with the CPU of its node does not find on the other one. Proxmox VE migrates such a
 	// VM, and its programs can crash.
 	LosesCPUFeatures string
+	// UnknownCPU is true if the VM has the CPU of its node, and one of the two CPUs was not read. Unknown is then true too.
+	UnknownCPU bool
 }
 
 // StartOn returns the forecast for a guest on another node. The Failover of the state must have the guest.
@@ -37,6 +42,9 @@ func (f *forecaster) startOn(g pve.Guest, node string) StartForecast {
 
 	var forecast StartForecast
 	needs := s.Failover.Guests[g.VMID]
+	if g.MovesLive() {
+		needs.Needs = slices.DeleteFunc(slices.Clone(needs.Needs), pve.Need.IsCloudInitSnippet)
+	}
 	a := r.try(&service{HAService: pve.HAService{SID: g.SID(), Node: g.Node}, guest: g}, needs, &t)
 	for _, i := range a.issues {
 		forecast.Unknown = forecast.Unknown || i.outcome == OutcomeUnknown
@@ -46,12 +54,15 @@ func (f *forecaster) startOn(g pve.Guest, node string) StartForecast {
 		}
 	}
 
-	if needs.HostCPU != "" && !slices.ContainsFunc(a.issues, FailoverIssue.IsOfArchitecture) {
-		own := s.Failover.Nodes[g.Node].CPU
+	if needs.HostCPU == "" {
+		return forecast
+	}
+
+	own := s.Failover.Nodes[g.Node].CPU
+	forecast.UnknownCPU = own.Model == "" || t.offer.CPU.Model == ""
+	forecast.Unknown = forecast.Unknown || forecast.UnknownCPU
+	if !slices.ContainsFunc(a.issues, FailoverIssue.IsOfArchitecture) {
 		forecast.LosesCPUFeatures = lostFeatures(own, t.offer.CPU)
-		if own.Model == "" || t.offer.CPU.Model == "" {
-			forecast.Unknown = true
-		}
 	}
 	return forecast
 }
@@ -75,4 +86,31 @@ func (f *forecaster) failedMoves(g GuestForecast) (all []FailoverIssue) {
 		}
 	}
 	return all
+}
+
+// RuleAgainst says why the HA rules do not allow a guest on a node, "" if they do. The HA manager ignores a request to move it there, or
+// moves it back. Rules that the HA manager drops do not count.
+func (s State) RuleAgainst(configured []pve.HARule, sid, node string) string {
+	rules := compileRules(configured, s.NodeNames())
+	for _, moved := range slices.Concat([]string{sid}, rules.together[sid]) {
+		if r := rules.nodes[moved]; r != nil && slices.Contains(r.Resources, moved) {
+			switch _, allowed := r.Nodes[node]; {
+			case allowed:
+			case r.Avoids():
+				return fmt.Sprintf("the HA rule %s keeps %s away from %s", r.Name, s.NamedGuest(moved), node)
+			case r.Strict.V:
+				return fmt.Sprintf("the HA rule %s allows %s only on %s", r.Name,
+					s.NamedGuest(moved), strings.Join(slices.Sorted(maps.Keys(r.Nodes)), ", "))
+			}
+		}
+
+		for _, r := range indexRules(rules.negative)[moved] {
+			for _, other := range r.Resources {
+				if v, _ := s.HA.Service(other); other != moved && v.Node == node && v.State != pve.HAServiceStopped {
+					return fmt.Sprintf("the HA rule %s keeps %s apart from %s, which is on %s", r.Name, s.NamedGuest(moved), s.NamedGuest(other), node)
+				}
+			}
+		}
+	}
+	return ""
 }

@@ -13,6 +13,7 @@ type haRules struct {
 	nodes    map[string]*pve.HARule
 	together map[string][]string
 	apart    map[string][]string
+	negative []*pve.HARule // from which apart follows
 	// ambiguous is true if bundles share a resource and have different node rules. Which of them the HA manager applies depends on
 	// the order of a Perl hash.
 	ambiguous bool
@@ -36,7 +37,7 @@ func compileRules(configured []pve.HARule, nodes []string) haRules {
 	for _, kind := range []*[]*pve.HARule{&rules.node, &rules.positive, &rules.negative} {
 		*kind = slices.DeleteFunc(*kind, func(r *pve.HARule) bool { return dropped[r] })
 	}
-	c := haRules{nodes: map[string]*pve.HARule{}, together: map[string][]string{}, apart: map[string][]string{}}
+	c := haRules{nodes: map[string]*pve.HARule{}, together: map[string][]string{}, apart: map[string][]string{}, negative: rules.negative}
 	for _, r := range rules.node {
 		for _, sid := range r.Resources {
 			c.nodes[sid] = r

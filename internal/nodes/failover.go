@@ -130,13 +130,16 @@ func readFailoverFiles(ctx context.Context, shell Shell, nodes []string, moving 
 		return pve.FailoverConfig{}, err
 	}
 	needs := map[pve.GuestID]pve.GuestNeeds{}
+	texts := map[pve.GuestID]string{}
 	for name, text := range files {
 		parts := strings.Split(name, "/") // nodes/NODE/DIRECTORY/VMID.conf
 		number, isConfig := strings.CutSuffix(path.Base(name), ".conf")
 		vmid, err := strconv.ParseInt(number, 10, 32)
 		if len(parts) == 4 && isConfig && err == nil {
 			kind := strings.TrimSuffix(parts[2], "-server")
-			needs[pve.GuestID{Kind: kind, VMID: int(vmid)}] = pve.NeedsOf(kind, parts[1], pve.ParseGuestFile(text))
+			id := pve.GuestID{Kind: kind, VMID: int(vmid)}
+			needs[id] = pve.NeedsOf(kind, parts[1], pve.ParseGuestFile(text))
+			texts[id] = text
 		}
 	}
 
@@ -146,7 +149,7 @@ func readFailoverFiles(ctx context.Context, shell Shell, nodes []string, moving 
 		if !exists {
 			return config, fmt.Errorf("%s has no configuration file", g)
 		}
-		config.Guests[g.VMID] = own
+		config.Guests[g.VMID] = pve.NeedsOf(g.Kind, own.Node, pve.ParseMovingGuest(g, texts[g.ID()]))
 	}
 	return config, nil
 }

@@ -18,6 +18,10 @@ func (c *Cluster) ReadStarts(ctx context.Context, s *cluster.State, guests []pve
 func StartOn(s cluster.State, g pve.Guest, node string) (cluster.StartForecast, error) {
 	start := s.StartOn(g, node)
 	unread := cmp.Or(s.Failover.Nodes[node].Unread, s.Failover.Nodes[g.Node].Unread)
+	if s.Failover.Nodes[g.Node].CPU.Architecture == "" { // that of an offline node follows from other answers
+		unread = cmp.Or(unread, s.Failover.Unread)
+	}
+
 	if start.Unknown && unread != nil {
 		return start, fmt.Errorf("cannot check whether %s can run on %s: %w", g, node, unread)
 	}

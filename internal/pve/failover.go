@@ -131,7 +131,12 @@ func ReadStartConfig(ctx context.Context, api API, guests []Guest) (c FailoverCo
 		return c, err
 	}
 
-	configs, err := parallel.MapLimit(guests, parallelConfigs, func(g Guest) (Settings, error) { return readGuestConfig(ctx, api, g) })
+	configs, err := parallel.MapLimit(guests, parallelConfigs, func(g Guest) (Settings, error) {
+		if g.MovesLive() {
+			return readGuestConfig(ctx, api, g, "config?current=1")
+		}
+		return readGuestConfig(ctx, api, g, "config")
+	})
 	if err != nil {
 		return c, err
 	}
@@ -145,7 +150,7 @@ func ReadStartConfig(ctx context.Context, api API, guests []Guest) (c FailoverCo
 // readGuestNeeds leaves out the guests whose configuration cannot be read.
 func readGuestNeeds(ctx context.Context, api API, guests []Guest) map[int]GuestNeeds {
 	configs, _ := parallel.MapLimit(guests, parallelConfigs, func(g Guest) (Settings, error) {
-		config, _ := readGuestConfig(ctx, api, g)
+		config, _ := readGuestConfig(ctx, api, g, "config")
 		return config, nil
 	})
 	all := map[int]GuestNeeds{}
@@ -158,8 +163,8 @@ func readGuestNeeds(ctx context.Context, api API, guests []Guest) map[int]GuestN
 }
 
 // readGuestConfig returns the same as ParseGuestFile. The API has the raw settings of a container as a list of pairs.
-func readGuestConfig(ctx context.Context, api API, g Guest) (Settings, error) {
-	answer, err := Read[json.RawMessage](ctx, api, NodePath(g.Node, g.ID().Label()+"/config"))
+func readGuestConfig(ctx context.Context, api API, g Guest, path string) (Settings, error) {
+	answer, err := Read[json.RawMessage](ctx, api, NodePath(g.Node, g.ID().Label()+"/"+path))
 	if err != nil {
 		return nil, err
 	}

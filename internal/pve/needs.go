@@ -116,6 +116,21 @@ func ParseGuestFile(text string) Settings {
 	return config
 }
 
+// ParseMovingGuest returns the configuration with which a guest runs after a migration.
+func ParseMovingGuest(g Guest, text string) Settings {
+	if g.MovesLive() {
+		text, _, _ = strings.Cut(text, "\n[")
+	}
+	return ParseGuestFile(text)
+}
+
+// MovesLive reports whether a migration keeps the guest running. Proxmox VE then applies no pending changes, and does not read the
+// snippets of cloud-init (vm_start_nolock in PVE::QemuServer).
+func (g Guest) MovesLive() bool { return g.Kind == KindVM && g.IsOn() }
+
+// IsCloudInitSnippet reports whether the need is a file from which Proxmox VE creates the cloud-init disk.
+func (n Need) IsCloudInitSnippet() bool { return n.Key == "cicustom" }
+
 // NeedsOf returns the needs in the configuration of a guest. kind is qemu or lxc.
 func NeedsOf(kind, node string, config Settings) GuestNeeds {
 	g := GuestNeeds{Node: node, Kind: kind, Arch: config["arch"]}

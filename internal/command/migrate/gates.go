@@ -59,7 +59,7 @@ func (f *TargetFinder) moveReasons(ctx context.Context, g pve.Guest, m Move) (re
 		if err != nil {
 			return nil, err
 		}
-		if why := forbidden(rules, s, g.SID(), m.Target); why != "" {
+		if why := s.RuleAgainst(rules, g.SID(), m.Target); why != "" {
 			reasons.Add(operation.HARuleForbids, "%s", why)
 		}
 	}

@@ -64,14 +64,21 @@ func (f *TargetFinder) startReasons(ctx context.Context, g pve.Guest, m Move) (r
 			return nil, err
 		}
 	}
-	start, err := operation.StartOn(f.s, g, m.Target)
-	if err != nil {
-		return nil, err
-	}
 
 	runs := !g.IsOff()
+	start, err := operation.StartOn(f.s, g, m.Target)
+	switch {
+	case err == nil:
+	case runs && start.UnknownCPU: // Proxmox VE does not notice a lost feature
+		return nil, err
+	case slices.Contains(m.Accept, cluster.AcceptFailover):
+	case runs || slices.ContainsFunc(start.Obstacles, cluster.FailoverIssue.IsOfArchitecture):
+		return nil, fmt.Errorf("%w; to continue without this check, use --accept %s", err, cluster.AcceptFailover)
+	}
+
 	for _, i := range start.Obstacles {
-		isAccepted := i.Accepted || i.Code == cluster.DeviceMissing && slices.Contains(m.Accept, operation.AcceptDevices)
+		isDevice := i.Code == cluster.DeviceMissing || i.Code == cluster.LocalPath && g.Kind == pve.KindVM // a serial or parallel port
+		isAccepted := i.Accepted || isDevice && slices.Contains(m.Accept, operation.AcceptDevices)
 		if !isAccepted && (runs || i.IsOfArchitecture()) {
 			text := fmt.Sprintf("%s cannot run on %s: %s", g, m.Target, i.Text)
 			if i.Code == cluster.FailoverUnknown {
@@ -84,7 +91,7 @@ func (f *TargetFinder) startReasons(ctx context.Context, g pve.Guest, m Move) (r
 	if runs && start.LosesCPUFeatures != "" {
 		reasons = append(reasons, operation.UnlessAccepted(m.Accept, operation.AcceptCPU, operation.OtherCPU,
 			"the VM has the CPU type host, and the CPU of %s (%s) has no %s; "+
-				"stop the VM before you move it, or give it a CPU type such as x86-64-v2-AES",
+				"stop the VM before you move it, or give it a CPU type such as x86-64-v2-AES and restart it",
 			m.Target, f.s.Failover.Nodes[m.Target].CPU.Model, start.LosesCPUFeatures)...)
 	}
 	return reasons, nil

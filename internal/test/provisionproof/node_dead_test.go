@@ -228,3 +228,25 @@ func TestAGuestOfADeadNodeGetsANodeOnWhichItStarts(t *testing.T) {
 		t.Errorf("guest 103 is on %s (runs: %t), want it to run on the only node of its architecture", node, runs)
 	}
 }
+
+func TestAFailedReadLeavesNoGuestOfADeadNodeOff(t *testing.T) {
+	testkit.Slow(t)
+	w := busyCluster(t, pvesim.V92, 4, 4, "")
+	w.Fake.SetConfig(103, "onboot", "1")
+	powerOff(t, w, 3)
+
+	start(t.Context(), t, w, removeNode("pve3", "pve3"), func(what string, _ bool) error {
+		if strings.Contains(what, "/cluster/resources?type=node") {
+			return errors.New("no answer")
+		}
+		return nil
+	})
+	if node, _ := w.Fake.GuestNode(103); node != "pve3" {
+		t.Fatalf("guest 103 has moved to %s although its architecture was not read", node)
+	}
+
+	expect(t, w, removeNode("pve3", "pve3"), engine.ExitOK)
+	if node, runs := w.Fake.GuestNode(103); !runs {
+		t.Errorf("guest 103 does not run on %s", node)
+	}
+}

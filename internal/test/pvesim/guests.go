@@ -38,6 +38,7 @@ type guestConf struct {
 	node    *node
 	version int
 	conf    map[string]string
+	pending map[string]string // changes that wait for the next start; never changed in place
 	cpu     float64
 	disk    int64
 	used    int64 // memory; 0: half
@@ -73,7 +74,13 @@ func (g *guestConf) configPath() string {
 }
 
 // text is the configuration file.
-func (g *guestConf) text() string { return settingLines("%s: %s\n", g.conf) }
+func (g *guestConf) text() string {
+	text := settingLines("%s: %s\n", g.conf)
+	if len(g.pending) > 0 {
+		text += "\n[PENDING]\n" + settingLines("%s: %s\n", g.pending)
+	}
+	return text
+}
 
 // refuseLocked refuses what a lock of the configuration prevents.
 func (g *guestConf) refuseLocked() {
@@ -146,6 +153,15 @@ func (c *Cluster) SetLock(vmid int, lock string) { c.SetConfig(vmid, "lock", loc
 // SetConfig sets or, with "", removes a key of a guest's configuration.
 func (c *Cluster) SetConfig(vmid int, key, value string) {
 	c.update(func() { c.guest(vmid).change(key, value) })
+}
+
+// SetPending gives a VM one pending change. The simulator shows it, and never applies it.
+func (c *Cluster) SetPending(vmid int, key, value string) {
+	c.update(func() {
+		g := c.guest(vmid)
+		g.pending = map[string]string{key: value}
+		g.move(g.node)
+	})
 }
 
 // guest returns a guest of the cluster.
@@ -245,6 +261,11 @@ func guestConfig(q *call) any {
 	row := obj{"digest": sha1hex(g.text())}
 	for k, v := range g.conf {
 		row[k] = q.c.schema.typed("/nodes/{node}/qemu", k, v)
+	}
+	if !q.flag("current") {
+		for k, v := range g.pending {
+			row[k] = q.c.schema.typed("/nodes/{node}/qemu", k, v)
+		}
 	}
 	return row
 }
