@@ -114,19 +114,7 @@ func (s State) isLeftByMigration(g pve.Guest) bool {
 	case pve.Arriving: // HA can have moved its configuration to the target, and removed the lock
 		return !s.hasReasonForLock(g)
 	case pve.Departed: // after a success, the lock is gone some seconds before this status
-		return g.Lock.IsSet() && !s.hasReasonForLock(g) && !s.mayStillMigrate(g)
-	}
-
-	return false
-}
-
-// mayStillMigrate reports whether a task of any node can be the migration of a guest. When its configuration is on the target, the
-// task still runs on the source, and the status can be that of the source.
-func (s State) mayStillMigrate(g pve.Guest) bool {
-	for _, tasks := range s.Locking {
-		if tasks.Explain(g.Lock) {
-			return true
-		}
+		return s.hasLeftOverLock(g)
 	}
 
 	return false

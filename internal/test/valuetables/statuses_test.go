@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/pve"
@@ -107,6 +108,21 @@ func TestAVMThatArrivesWithItsOldStatusIsNoProblem(t *testing.T) {
 	l.Fake.AddTask(1, "qmigrate", fmt.Sprint(vmid), "root@pam", "", 0, 0)
 
 	if p := problemOf(l.verdict(), vmid); p.Code != "" {
+		t.Errorf("got the problem %q", p.Sentence())
+	}
+}
+
+// An exporter knows only the tasks of its own node.
+func TestThePageOfATargetDoesNotJudgeAnArrivingVM(t *testing.T) {
+	l := newLab(t)
+	vmid := l.addGuest(false)
+	l.Fake.Halt(vmid, "postmigrate")
+	l.Fake.SetLock(vmid, "migrate")
+	l.Fake.Advance(20 * time.Second)
+
+	state := l.State()
+	state.Locking = map[string]pve.LockingTasks{"pve3": {}}
+	if p := problemOf(state.Problems(), vmid); p.Code != "" {
 		t.Errorf("got the problem %q", p.Sentence())
 	}
 }
