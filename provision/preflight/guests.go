@@ -46,7 +46,7 @@ func backupSchedule(r *run) {
 
 func (r *run) haGuests(f func(g spec.Guest, at string)) {
 	for i, g := range r.spec.Guests {
-		if g.HA != nil && g.HA.State != "ignored" {
+		if g.HA != nil && pve.ParseHARequest(g.HA.State) != pve.HARequestIgnored {
 			f(g, fmt.Sprintf("spec.guests[%d]", i))
 		}
 	}

@@ -53,10 +53,7 @@ func (i *importer) guestHA(vmid int) *GuestHA {
 	if !ok {
 		return nil
 	}
-	h := &GuestHA{State: cmp.Or(s.State, "started"), Group: s.Group, MaxRestart: 1, MaxRelocate: 1}
-	if h.State == "enabled" { // the old name of started
-		h.State = "started"
-	}
+	h := &GuestHA{State: string(cmp.Or(pve.ParseHARequest(s.State), pve.HARequestStarted)), Group: s.Group, MaxRestart: 1, MaxRelocate: 1}
 	if s.MaxRestart.Known {
 		h.MaxRestart = int(s.MaxRestart.V)
 	}
