@@ -188,10 +188,15 @@ func (v *nodeRun) guestReasons(ctx context.Context, s cluster.State, m maintenan
 // noteReboot notes what the reboot of the node does beside the update.
 func (v *nodeRun) noteReboot(s cluster.State, stay []int) {
 	for _, g := range s.Guests {
-		if g.Node == v.Node && slices.Contains(stay, g.VMID) && g.IsOn() {
-			v.Notes = append(v.Notes, fmt.Sprintf("%s is off during the reboot, and is started afterwards", g))
+		if g.Node != v.Node || !slices.Contains(stay, g.VMID) || !g.IsOn() {
+			continue
+		}
+		v.Notes = append(v.Notes, fmt.Sprintf("%s is off during the reboot, and is started afterwards", g))
+		if g.Activity() == pve.Paused { // Proxmox VE does not ask such a VM to shut down
+			v.Notes = append(v.Notes, fmt.Sprintf("%s is paused, so it loses unsaved data unless you resume it before the reboot", g))
 		}
 	}
+
 	switch {
 	case v.Node != v.c.OwnNode:
 	case v.c.Job.AtBoot:
