@@ -113,7 +113,7 @@ func guestForms() []form {
 		),
 		advice(
 			`it has the lock "snapshot", although no task runs`,
-			`remove the lock with "(qm|pct) unlock {X}" on {N}, and delete the unfinished snapshot`,
+			`remove the lock with {C} on {N}, and delete the unfinished snapshot`,
 			`HA does not report this error`,
 			`If another node fails, there is less room for its guests`,
 			`It will not do this later either: you must act`,
