@@ -18,7 +18,8 @@ type form struct {
 }
 
 func says(pattern string, all ...assertion) form {
-	pattern = strings.NewReplacer("{", `\{`, "}", `\}`).Replace(pattern)
+	const period = `\{P\}( \{P\})?` // 1h 2m 3s has two slots
+	pattern = strings.NewReplacer("{P}", period, "{", `\{`, "}", `\}`).Replace(pattern)
 	return form{regexp.MustCompile("^(?i:" + pattern + ")$"), all}
 }
 
@@ -27,6 +28,11 @@ func details(patterns ...string) form { return says(strings.Join(patterns, "|"))
 
 // advice are sentences that explain, warn or instruct. They claim nothing about the state of the cluster.
 func advice(patterns ...string) form { return says(strings.Join(patterns, "|")) }
+
+// unmodelled are sentences about things that the model does not have. So they are false whenever they appear.
+func unmodelled(patterns ...string) form {
+	return says(strings.Join(patterns, "|"), func(s *sentence) { s.isFalse("names a fault that the model does not have", s.situation()) })
+}
 
 // A grammar has all forms of some reporters.
 type grammar struct {
@@ -38,16 +44,27 @@ func newGrammar(forms ...[]form) *grammar {
 	return &grammar{forms: slices.Concat(forms...), found: map[string]int{}}
 }
 
+// rating matches the word that the page puts before a risk or an unknown value.
+var rating = regexp.MustCompile(`^(risk|unknown): `)
+
+// find returns the form of a sentence. A view can put a rating and a heading before any of them.
 func (g *grammar) find(shape string) (form, bool) {
 	i, known := g.found[shape]
 	if !known {
-		i = slices.IndexFunc(g.forms, func(f form) bool { return f.pattern.MatchString(shape) })
+		plain := rating.ReplaceAllString(shape, "")
+		if i = g.index(plain); i < 0 {
+			i = g.index(heading.ReplaceAllString(plain, ""))
+		}
 		g.found[shape] = i
 	}
 	if i < 0 {
 		return form{}, false
 	}
 	return g.forms[i], true
+}
+
+func (g *grammar) index(shape string) int {
+	return slices.IndexFunc(g.forms, func(f form) bool { return f.pattern.MatchString(shape) })
 }
 
 // meanings are the first sentences of the runbooks. A view shows one for an alert that does not fire yet.
@@ -73,29 +90,35 @@ func otherForms() []form {
 		says(`alert \w+ fires(, alert \w+ fires)*`, namedAlertIsTrue),
 
 		says(`Guests (on {N} )?have lost their storage nas|Storage nas is not available( on (several nodes|{N}))?`+withGuests, thereIs(storageAway)),
-		says(`({N} has|Nodes have) no access to storage nas|Guests with disks there may hang, and backups to it fail`, thereIs(storageAway)),
+		says(`({N} has|Nodes have) no access to storage nas`, thereIs(storageAway)),
+		says(`Guests with disks there may hang, and backups to it fail`, guestStorageIsAway),
 		says(`{X} nodes have no access to storage nas`, thereIs(storageAway), countsNodesWithoutStorage),
 		says(`Guests (on {N} )?have lost their storage rbd`, cannotOpenDisks, guestsHang),
-		says(`storage rbd is not available( on {N})?`+withGuests, cannotOpenDisks),
-		says(`Guests with disks there hang or get I/O errors: {G}`, guestsHang),
+		says(`storage rbd is not available( on (several nodes|{N}))?`+withGuests, cannotOpenDisks),
+		says(`({N} has|({X} )?nodes have) no access to storage rbd`, cannotOpenDisks),
+		says(`Guests with disks there hang or get I/O errors(: {G})?`, guestsHang),
 		says(`Storage local of {N} is full|storage local on {N} is full: {X} % of {X} TiB are used`, alert("StorageFull")),
 		says(`ZFS pool tank on {N} is (not available|suspended)`, alert("ZFSPoolUnavailable")),
 		says(`The metadata of thin pool pve/data on {N} is full or damaged|thin pool pve/data on {N} has failed, or its metadata is full`,
 			alert("ThinPoolMetadataFull")),
+		says(`The metadata of thin pool pve/data on {N} is nearly full`, alert("ThinPoolMetadataNearFull")),
+		says(`A backup on node {N} failed( for {G}( and more, {X} guests in all)?)?`, alert("BackupFailed")),
 		says(`{N} is too hot`, alert("TemperatureCritical")),
 		says(`Sensor temp1 of platform_coretemp_0 had its critical temperature when the node last answered`, nodesWereHotAtLastAnswer),
 
 		says(`Ceph: (connection refused|no API answers)|why guests are off: {G}: .*HTTP {X} Connection refused`, anyNodeLacks(apiAnswers)),
-		says(`no API answers on a node with quorum|unknown: nodes and guests: the API of Proxmox VE cannot be read on this node`, anyNodeLacks(apiAnswers)),
+		says(`no API answers on a node with quorum|nodes and guests: the API of Proxmox VE cannot be read on this node`, anyNodeLacks(apiAnswers)),
 		says(`over SSH, {N} reports quorum`, nodesHold(nodeInCluster)),
-		says(`(unknown: )?the alerts of the pager: .*`, aPagerIsUnread),
+		says(`quorum: corosync cannot be read on this node`, anyNodeLacks(corosyncRuns)),
+		says(`whether alerts are sent or silenced: Alertmanager does not answer: .*`, anAlertmanagerIsOff),
+		says(`the alerts of the pager: .*`, aPagerIsUnread),
 		says(`{N}: its Prometheus does not answer: connection refused`, aPagerIsUnread),
-		says(`(risk: ({G}: )?)?Prometheus has not confirmed the alert \w+ for more than a minute`, dataWasMissing),
+		says(`Prometheus has not confirmed the alert \w+ for more than a minute`, dataWasMissing),
 		says(`seen from {N}, {X}-{X}-{X} {T} UTC`),
 		// The reader checks an end.
 		says(`the cluster has quorum again|the nodes answer again|the exporter on node {N} answers again|the HA manager works again|` +
 			`among the nodes that answer, only one part has quorum|no node that answers has lowered expected votes|` +
-			`no node that answers and has quorum uses an older corosync.conf|` +
+			`no node that answers and has quorum uses an older corosync\.conf|` +
 			`HA has a master again|the Ceph monitors answer again|a Ceph manager answers again|all data in Ceph is available again|` +
 			`Ceph reads and writes again|guests no longer wait for their disks in Ceph|the network ceph-public( of node {N})? works again|` +
 			`the nodes reach each other again on the network ceph-public|port \w+ of node {N} works again, or is no longer used|` +
@@ -104,7 +127,10 @@ func otherForms() []form {
 			`Sensor temp1 of platform_coretemp_0 measures {X} °C, which is its critical temperature`,
 			`The limit is {P}`,
 			`Too many disks of tank have failed`,
-			`{X}% of the space is used`,
+			`({X}% of the space|At least {X}% of the metadata) is used`,
+			`No successful backup since then: {G}( to (nas|rbd)(, {G})?)*( and more)?`,
+			`Failed backup tasks in the last day: {X}`,
+			`Some guests of {N} may have no new backup`,
 			`The pager on {N} had this alert at {T}, and restarted before it was sent`,
 			`The alert has not fired again`,
 			`This message could not be sent then`,
@@ -117,7 +143,14 @@ func otherForms() []form {
 			`guests stop when they write new data`,
 			`such guests hang or get I/O errors, and HA does not move them`,
 			`The node can switch itself off`,
+			`If the rest is used up, the pool becomes read-only and needs a repair`,
 			`Writes of guests with disks in pve/data fail now or soon, even if the storage shows free space`,
+		),
+		unmodelled(
+			`The root file system of {N} is full`,
+			`Without free space, services of the node fail`,
+			`{C} has stopped it, and the start of the cluster is not complete`,
+			`{C} shows what is missing`,
 		),
 	}
 }
@@ -187,6 +220,22 @@ func cannotOpenDisks(s *sentence) {
 	}
 	if s.always(subject{kind: cephAnswers}) && !slices.ContainsFunc(s.world.members(), isCutOff) {
 		s.isFalse("a storage is not available that is", s.situation())
+	}
+}
+
+// guestStorageIsAway asserts that the storage with the disks of the guests is not available.
+func guestStorageIsAway(s *sentence) {
+	if s.world.ceph == nil {
+		thereIs(storageAway)(s)
+	} else {
+		cannotOpenDisks(s)
+	}
+}
+
+// anAlertmanagerIsOff asserts that the Alertmanager of a pager does not run, or that the pager has just started.
+func anAlertmanagerIsOff(s *sentence) {
+	if !slices.ContainsFunc(s.monitors, func(m *monitor) bool { return !m.alertmanagerRuns() || !m.hasRunFor(viewLag) }) {
+		s.isFalse("an Alertmanager does not answer that does", "each one runs")
 	}
 }
 

@@ -5,17 +5,21 @@ import "slices"
 // cephForms are the sentences about Ceph and its network.
 func cephForms() []form {
 	const portFault = `(eno1 has no carrier, eno2 has no carrier|no other node answers)`
+	const smallOnly = `it loses full-size packets, so an MTU is wrong`
+	const unknownLoss = `(it is unknown )?whether the cluster survives the loss of {N}( or {N})?: `
 	return []form{
 		says(`guests cannot read or write: the OSD flag pause is set`, thereIs(cephPaused)),
+		says(`An OSD flag is set, probably "pause", and guests have written nothing to Ceph for several minutes`, thereIs(cephPaused)),
 		says(`Ceph monitors do not answer or have no quorum`, alert("CephMonitorsUnreachable")),
-		says(`No node can reach Ceph monitors that have quorum|Only {X} % of the nodes can reach Ceph monitors that have quorum`,
+		says(`No node can reach Ceph monitors that have quorum|Only {X}% of the nodes can reach Ceph monitors that have quorum`,
 			thereIs(monsLost, cephNetworkDown, firewalled)),
-		says(`Ceph does not answer: too few of its monitors run, or they cannot be reached|(unknown: )?Ceph does not answer yet`, cephIsUnread),
+		says(`Ceph does not answer: too few of its monitors run, or they cannot be reached|Ceph does not answer yet`, cephIsUnread),
 		says(`No guest can start or migrate`, thereIs(monsLost, cephNetworkDown, firewalled)),
 		says(`Running guests hang if an OSD is lost, and Ceph cannot report that now`, noOSDIsKnownToBeLost),
 		says(`Nodes with OSDs that do not answer: {N}`, nodesAreSilent),
 		says(`If one of them is down, all guests with disks in Ceph hang`, guestsHangIfANodeIsOff),
 		says(`Ceph monitor {D} is not in quorum|{D} on {N} is in the monitor map, but not in quorum`, daemonsAreDown),
+		says(`The monitor of {N} is not in quorum`, monitorsOfNodesAreDown),
 		says(`Ceph loses quorum if one more monitor fails`, alert("CephMonQuorumAtRisk")),
 		says(`Only {X} monitors are in quorum`, countsInCluster(monsInQuorum)),
 		says(`A Ceph monitor is about to stop because its disk is almost full`, alert("CephMonDiskCritical")),
@@ -24,13 +28,16 @@ func cephForms() []form {
 		says(`A Ceph manager is missing`, alert("CephMgrStandbyLost")),
 		says(`no Ceph manager is known to be missing`), // the reader checks an end
 		says(`The manager on {N} is missing`, nodesHold(managersMissing.is(1))),
-		says(`(unknown: )?(the placement groups of Ceph: its manager does not answer|whether the cluster survives the loss of {N}( or {N})?: `+
-			`the Ceph manager does not report the placement groups)`, lacks(managerAnswers)),
-		says(`(unknown: )?whether the cluster survives the loss of {N}( or {N})?: Ceph still counts the OSDs of an offline node as up`,
-			anyNodeLacks(nodeInCluster)),
+		says(`the placement groups of Ceph: its manager does not answer`, lacks(managerAnswers)),
+		says(unknownLoss+`the Ceph manager does not report the placement groups`, lacks(managerAnswers)),
+		says(unknownLoss+`Ceph still counts the OSDs of an offline node as up`, anyNodeLacks(nodeInCluster)),
+		says(unknownLoss+`storage rbd does not work now, because Ceph does not`, thereIs(dataBlocked, monsLost, cephNetworkDown, cephSwitchDown, firewalled)),
+		// The model does not record what the product has read.
+		says(unknownLoss + `(the configuration of (the HA guests|{G}) was not read|the state of storage (nas|rbd) on {N} is not known)`),
+		says(unknownLoss + `Ceph was not asked whether its OSDs can stop`),
 		says(`Ceph reports an error: MDS_DAMAGE`, alert("CephHealthError")),
 		says(`Ceph reports [A-Z_]+(: .*)?`, cephRaises),
-		says(`Reads and writes in Ceph are paused`, alert("CephIOPaused")),
+		says(`Reads and writes in Ceph (are|seem to be) paused`, alert("CephIOPaused")),
 
 		says(`{D}( on {N})? (is|are) down( and out)?`, daemonsAreDown),
 		says(`All OSDs of {N} are down( \(number: {X}\))?`, alert("CephOSDHostDown"), nodesHold(osdsUpOnNode.is(0)), countsOnNodes(osdsDownOnNode)),
@@ -40,7 +47,7 @@ func cephForms() []form {
 		says(`An OSD is full and Ceph refuses writes`, alert("CephOSDFull")),
 		says(`An OSD is too full for recovery`, alert("CephOSDBackfillFull")),
 		says(`An OSD is nearly full`, alert("CephOSDNearFull")),
-		says(`A Ceph pool is full and refuses writes`, alert("CephPoolFull")),
+		says(`(A Ceph pool|Ceph pool rbd) is full and refuses writes`, alert("CephPoolFull")),
 
 		says(`Guests cannot read or write some of the data in Ceph`, alert("CephPGsInactive")),
 		says(`guests cannot read or write: ({X} of {X} placement groups in Ceph are inactive|OSDs are down on more hosts than a pool in Ceph can lose)`,
@@ -59,6 +66,8 @@ func cephForms() []form {
 		says(`Some requests to Ceph are slow|Requests to Ceph hang now`, alert("CephSlowOps")),
 		says(`Guests wait for their disks in Ceph`, alert("CephClientsBlocked")),
 		says(`Ceph makes no new copies while the OSD flag noout is set`, holds(healthCheck("OSDMAP_FLAGS"))),
+		says(`Ceph restores them in about {P}`, holds(cephRecovers)),
+		says(`Ceph has no place for all copies until OSDs are back`, lacks(threeHostsUp)),
 
 		says(`(All )?guests with disks in Ceph hang( until it is back)?|guests hang until enough OSDs are back`, guestsHang),
 		says(`Guests on {N} with disks in Ceph hang, and its OSDs and its monitor are cut off`, guestsHang),
@@ -68,13 +77,18 @@ func cephForms() []form {
 		says(`The Ceph network of {N} is down(: `+portFault+`)?`, alert("CephNetworkDown")),
 		says(`The Ceph network is down on all nodes: probably its switch has failed(, or a firewall blocks it)?( \({N}: `+portFault+`\)?)?`, alert("CephNetworkOutage")),
 		says(`{N}: `+portFault+`\)?`, thereIs(cephNetworkDown, cephSwitchDown, noCephNetwork)),
+		says(`The Ceph network of {N} is down: `+smallOnly, alert("CephNetworkDown"), thereIs(wrongMTU)),
+		says(`The Ceph network is down on all nodes: it loses full-size packets( \({N}: (`+portFault+`|`+smallOnly+`)\)?)?`,
+			alert("CephNetworkOutage"), thereIs(wrongMTU)),
+		says(`{N}: `+smallOnly+`\)?`, thereIs(wrongMTU)),
+		says(`Network ceph-public is down on this node`, thereIs(cephNetworkDown, cephSwitchDown)),
 		says(`Some nodes do not reach each other on the Ceph network`, alert("CephNetworkPartial")),
 		says(`on the Ceph network, {N} does not reach {N}( does not reach {N})*|No way from {N} to {N}.*`, thereIs(badPath, cephNetworkDown, cephSwitchDown)),
-		says(`The MTU of {N} on the Ceph network is wrong: ({X} differs from other nodes|it has {X}, but .*)`, alert("CephNetworkMTUWrong")),
+		says(`The MTU of {N} on the Ceph network is wrong: ({X} differs from other nodes|full-size packets are lost|it has {X}, but .*)`, alert("CephNetworkMTUWrong")),
 		says(`the MTUs on the Ceph network differ: {N} has {X}, but .*`, thereIs(wrongMTU)),
 		says(`the Ceph network( of {N})? works again, and its alert ends within {P}`, cephNetworkWorks),
 		says(`port eno[12] of {N} is down, and with it the network ceph-public`, thereIs(cephNetworkDown, cephSwitchDown)),
-		says(`bond0 of {N} has lost its port eno2|Port eno2 of {N} is down`, alert("NetworkPortDown")),
+		says(`bond0 of {N} has lost its port eno[12]|Port eno[12] of {N} is down`, alert("NetworkPortDown")),
 		says(`Bonds of other nodes have lost a port too, so check whether they use the same switch`, otherBondsLackAPort),
 		details(
 			`No node reaches another one`,
@@ -88,17 +102,17 @@ func cephForms() []form {
 			`Health check MDS_DAMAGE has the status HEALTH_ERR`,
 			`No manager counts them, but OSDs are down on more hosts than a pool can lose`,
 			`Network ceph-public works through another port`,
-			`No OSD that is up has the newest version of some objects \(number: {X}\)`,
+			`No OSD that is up has the newest version of some objects( \(number: {X}\))?`,
 			`Recovery moves \w+/s`,
 			`Requests have waited for more than {P} in OSDs or monitors( \(number: {X}\))?`,
 			`Requests of guests wait for more than {P}, or writes take more than four times as long as on the day before`,
-			`Some placement groups \(PGs\) are not clean or not in their final place \(number: {X}\), but Ceph has moved no data for {P}`,
+			`Some placement groups \(PGs\) are not clean or not in their final place( \(number: {X}\))?, but Ceph has moved no data for {P}`,
 			`Some placement groups \(PGs\) have only the minimum number of copies \(min_size\)(, and no recovery runs)?`,
-			`Some placement groups \(PGs\) still have errors after a repair \(number: {X}\)`,
+			`Some placement groups \(PGs\) still have errors after a repair( \(number: {X}\))?`,
 			`The file system of a monitor has less than {X}% free space`,
 			`The fullest OSD is at least {X}% full`,
 			`{D} on {N} (changed between up and down|went down at least) {X} times in {P}`,
-			`{D} on {N} needs {P} for a write, more than five times as long as other OSDs of class.*`,
+			`{D} on {N} needs ({P} for a write, )?more than five times as long as other OSDs of class.*`,
 		),
 		advice(
 			`Either recovery does not run, or new writes are faster than recovery`,
@@ -133,6 +147,19 @@ func cephForms() []form {
 			`They continue when the network is back`,
 			`This does not stop guests`,
 		),
+		unmodelled(
+			`The exporters cannot log in to Ceph`,
+			`On most nodes, the exporter has no working Ceph key, ceph.conf or librados`,
+			`Ceph itself may work`,
+			`Run quorate check --all`,
+			`Pool rbd has reached its quota`,
+			`.*(the Ceph cluster network|network ceph-cluster).*`,
+			`The OSDs of {N} cannot reach the others, so Ceph marks them as down`,
+			`The Ceph network is down on all nodes: probably its routing has failed`,
+			`The ports below \w+ are unknown \(routed\)`,
+			`Corosync link {X} is down too`,
+			`Check the cable to the other node`,
+		),
 	}
 }
 
@@ -145,6 +172,15 @@ func cephNetworkWorks(s *sentence) {
 	if slices.ContainsFunc(s.truth.open, goesOn) {
 		s.isFalse("the Ceph network works although it is down", s.situation())
 	}
+}
+
+// monitorsOfNodesAreDown asserts that each node has a monitor, and that it is down.
+func monitorsOfNodesAreDown(s *sentence) {
+	s.daemons = where(s.world.ceph.mons, func(m *daemon) bool { return slices.Contains(s.nodes, m.node) })
+	if len(s.daemons) < len(s.nodes) {
+		s.isFalse("a daemon is on another node", "the node has no monitor")
+	}
+	daemonsAreDown(s)
 }
 
 // cephIsUnread asserts that the monitors do not answer the node of the reporter.

@@ -10,6 +10,7 @@ import (
 func historyForms() []form {
 	return []form{
 		says(`no data: Prometheus did not run( yet, or has deleted its data|, or had no targets)`, monitorWasOff),
+		says(`no data: Prometheus does not run, or has no targets`, whileItLasted(monitorWasOff)),
 		says(`no node had quorum`, lacks(hasQuorum), aboutQuorum, eventBegan),
 		says(`no node had quorum \(it may have begun earlier\)`, lacks(hasQuorum)),
 		says(`no node that answered had quorum(: {N})?`, quorumWasUnseen, whileItLasted(nodesLack(nodeInCluster)), aboutQuorum, eventBegan),
@@ -42,6 +43,7 @@ func historyForms() []form {
 		says(`HA restarted {G} on {N}`, underHA(true), guestsRanAgain, atItsEnd(guestsAreOn)),
 		says(`{G} moved from {N} to {N}`, guestsHaveMoved),
 		says(`(the migration of {G}|a migration) from {N} failed or was cancelled|the task \w+ failed on {N}`, nodesHave(migrationFailed, taskFailed)),
+		says(`a backup failed on {N}`, nodesHave(taskFailed)),
 		says(`the start of {G} failed on {N}`, startsHaveFailed),
 		says(`the kernel of {N} killed {G} for lack of memory`, guestsWereKilled),
 		says(`QEMU had stopped {G} with the status io-error|{G} stayed paused after its migration`, guestsHave(guestHalted)),

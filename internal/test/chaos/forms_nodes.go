@@ -44,14 +44,19 @@ func nodeForms() []form {
 		says(`node {N} is back|corosync runs again on node {N}`, nodesAreMembers(true)),
 		says(`node {N} was removed from the cluster`, nodesAreMembers(false)),
 		says(`the API of {N} does not answer, but SSH does`, nodesLack(apiAnswers)),
+		// In the model, only a node that has been outside of the cluster lacks a status.
+		says(`pvestatd on {N} reports nothing, so the state of its guests and storages is unknown`, nodesLack(nodeInCluster)),
 		says(`The exporter of node {N} does not answer`, alert("QuorateDown")),
 		says(`The exporter on node {N} gets no data from pve`, alert("QuorateSourceDown")),
+		says(`The exporter on node {N} gets no data from corosync`, nodesLack(corosyncRuns)),
 		says(`The exporter on node {N} gets no data from ceph(_mgr)?`, nodesLack(onCephNetwork)),
 		says(`the disks, local pools, ports and halted VMs of {N}: the exporter does not run`, nodesLack(exporterRuns)),
 
 		says(`Corosync link {X} of node {N} is down`, alert("CorosyncLinkDown")),
 		says(`corosync link {X} of {N} is down(: on {N}, eth0 has no carrier)?`, nodeReachesNoneOnALink),
 		says(`Cause: eth0 has no carrier`, thereIs(unplugged)),
+		says(`Network corosync0 is down on this node`, nodesHave(unplugged)),
+		says(`Its port eth0 went down too`, nodesWereUnplugged),
 		says(`corosync link {X} to {N} is down(: on {N}, eth0 has no carrier)?`, linkToNodeIsDown),
 		says(`Corosync link {X} of node {N} goes down again and again`, alert("CorosyncLinkFlapping")),
 		says(`Corosync link {X} of node {N} is slow`, alert("CorosyncLinkSlow")),
@@ -63,22 +68,23 @@ func nodeForms() []form {
 		says(`On {N}, eth0 has no carrier|port eth0 of {N} is down(, and with it the network corosync0)?`, nodesHave(unplugged)),
 	},
 		// The reader compares the reason for a boot with the journal.
-		says(`(risk: )?(Node {N} (rebooted (after a hardware error|after a kernel panic|without a shutdown)|was reset by the HA watchdog))`, nodesHaveBooted),
-		says(`risk: {N}: A node has booted, and was not shut down before`, nodesHaveBooted),
-		says(`(risk: )?(The HA watchdog nearly reset node {N}|{N}: The HA watchdog of a node was less than {P} from its expiry)`),
+		says(`(Node {N} (rebooted (after a hardware error|after a kernel panic|without a shutdown)|was reset by the HA watchdog))`, nodesHaveBooted),
+		says(`A node has booted, and was not shut down before`, nodesHaveBooted),
+		says(`(The HA watchdog nearly reset node {N}|The HA watchdog of a node was less than {P} from its expiry)`),
 		details(
 			`{N} has booted again`,
 			`Its journal shows no reason: a power loss, a reset or a freeze`,
 			`In the last {P} of its journal, (the node lost quorum|the kernel logged a hardware error)`,
 			`HA did not update the watchdog of {N} for more than {P}`,
 			`All nodes are down, or Prometheus cannot reach them`,
-			`The cluster has split into {X} parts, and each has quorum`,
+			`The cluster has split into ({X} )?parts, and each has quorum`,
 			`Votes are missing`,
+			`The expected votes were lowered( to {X})?, normally with pvecm expected`,
 			`Nodes without its vote: {N}`,
 			`It votes for another node, so check the service corosync-qdevice on these nodes`,
 			`Some nodes use an older corosync.conf than others`,
 			`It is off or cannot be reached, or its exporter does not run`,
-			`The metrics of pve are missing for {N}, so alerts about them cannot fire`,
+			`The metrics of (pve|corosync|ceph|ceph_mgr) are missing for {N}, so alerts about them cannot fire`,
 			`{X}% of the other nodes do not reach {N} on this link`,
 			`(It failed|{N} lost it) at least {X} times`,
 			`The link went down (at least )?{X} times in {P}`,
@@ -94,6 +100,7 @@ func nodeForms() []form {
 			`After {P}, the node and its guests are reset`,
 			`But the metrics of its links, tasks and migrations are missing, so a crash of a guest without HA is not reported there`,
 			`Check its corosync network`,
+			`check {C} and the storages there`,
 			`Do not reset {N}: (re)?start corosync`,
 			`Each part can start the same guests and destroy their disks`,
 			`Each time the cluster (can stop|stops) for some seconds`,
@@ -115,7 +122,15 @@ func nodeForms() []form {
 			`The state of the guests is unknown`,
 			`The usual cause is a loss of quorum, or a node that hangs`,
 			`Then you cannot start or change guests, and nodes with HA guests reset themselves`,
-			`(risk: )?the cluster does not survive the loss of {N}( or {N})?`,
+			`the cluster does not survive the loss of {N}( or {N})?`,
+		),
+		unmodelled(
+			`Corosync hangs on node {N}`,
+			`The cluster lost {N}, because corosync hangs there`,
+			`Network corosync0 works through another port`,
+			`In the last {P} of its journal, (a network driver hung|a disk had I/O errors|a CPU or a task hung|a shutdown had begun|`+
+				`corosync (got no CPU time|had no link to a node|lost its token)|a network port lost its link|a corosync link went down|`+
+				`the kernel killed a process for lack of memory|an HA daemon ended without closing its watchdog|there was the fault \w+)`,
 		),
 	)
 }
@@ -149,6 +164,13 @@ func nodesReportQuorum(s *sentence) {
 	if !s.nodes[0].forced {
 		nodesHold(nodeInCluster)(s)
 	}
+}
+
+// nodesWereUnplugged asserts that the management cable of each node has been pulled at some time. The exporter counts that for hours.
+func nodesWereUnplugged(s *sentence) {
+	ever := *s
+	ever.in.from = 0
+	nodesHave(unplugged)(&ever)
 }
 
 func aboutQuorum(s *sentence) { s.find([]kind{quorumLost, allOff}, 0, anyTrouble) }
