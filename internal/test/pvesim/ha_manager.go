@@ -437,7 +437,11 @@ func (c *Cluster) serveHA(n *node, l *lrmStatus) {
 		}
 		present[s.uid] = true
 		_, done := l.results[s.uid]
-		if g == nil || l.busy[s.uid] || done && s.state != "started" {
+		// LRM.pm runs no command twice. Only a master gives a started service a new uid, in each of its rounds. An LRM that
+		// has started since the last of these rounds has forgotten its results.
+		lastRound := c.live.ha.renewed
+		renewed := s.state == "started" && (c.since(lastRound) <= c.paced(crmPeriod) || n.booted.After(lastRound))
+		if g == nil || l.busy[s.uid] || done && !renewed {
 			continue
 		}
 		uid, state := s.uid, s.state
