@@ -175,11 +175,19 @@ func (m *Metrics) addGuestFaults(f faults.Facts, node string) {
 	}
 }
 
-// AddGuestEnds adds to a state the guests that have ended without a task, as the tracker of an exporter reports them.
+// AddGuestEnds adds to a state the guests that have ended without a task, as the tracker of an exporter reports them. It is for a
+// state without alerts, so it also adds those that only the alert GuestDown would name.
 func (f Facts) AddGuestEnds(s *cluster.State) {
 	for series, at := range f.Each(guestOffAt.Name) {
-		if id, ok := pve.ParseGuestID(series.Label("id")); ok && at > 0 {
-			faults.OffGuest{ID: id, Cause: faults.Cause(series.Label("cause")), Since: time.Unix(int64(at), 0)}.AddTo(s)
+		id, ok := pve.ParseGuestID(series.Label("id"))
+		if !ok || at <= 0 {
+			continue
+		}
+
+		off := faults.OffGuest{ID: id, Cause: faults.Cause(series.Label("cause")), Since: time.Unix(int64(at), 0)}
+		off.AddTo(s)
+		if off.Cause == faults.Interrupted || off.Cause == faults.Killed {
+			s.Missing = append(s.Missing, cluster.GuestEnd{VMID: id.VMID, At: off.Since})
 		}
 	}
 }

@@ -51,7 +51,7 @@ type State struct {
 	Absences    []Absence
 	RingChanged time.Time  // when a node last joined or left
 	Ended       []GuestEnd // of guests that do not start at boot
-	Missing     []GuestEnd // of guests that start at boot
+	Missing     []GuestEnd // of guests that have to run
 
 	Boots         []Boot // the exporter only knows that of Reader, as of GuestFailures
 	GuestFailures []GuestFailure

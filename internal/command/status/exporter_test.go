@@ -60,3 +60,17 @@ func TestStatusWithoutAPagerShowsACrashedGuestThatDoesNotStartAtBoot(t *testing.
 		t.Errorf("OK is %t:\n%s", r.OK(), text)
 	}
 }
+
+func TestStatusWithoutAPagerNamesAGuestThatAFaultHasStopped(t *testing.T) {
+	for _, cause := range []string{"interrupted", "oom_kill"} {
+		l := newLab(t, pvesim.V92)
+		l.Fake.KillGuest(200)
+		const off = `quorate_guest_off_timestamp_seconds{node="pve2",id="qemu/200",name="build",cause=%q} %d` + "\n"
+		serveExporter(t, l, fmt.Sprintf(off, cause, l.Cluster.Clock.Now().Unix()))
+		l.Fake.Advance(4 * time.Minute)
+
+		if r, text := statusOf(t, l); r.OK() || !strings.Contains(text, "vm:200 (build) does not run, although no task has stopped it") {
+			t.Errorf("%s: OK is %t:\n%s", cause, r.OK(), text)
+		}
+	}
+}
