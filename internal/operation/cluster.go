@@ -28,6 +28,8 @@ type Cluster struct {
 	OwnNode string         // the node on which this program runs, "" on another machine
 	Job     Job
 
+	Processes Processes // of the machine on which this program runs; nil for LocalProcesses
+
 	Prometheus string // URL of the user's Prometheus; "": the status has the alerts of the pagers
 
 	Unguarded    nodes.Set // Nodes without the check of the lock; nil if this run does not have the lock

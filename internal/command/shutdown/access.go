@@ -14,10 +14,24 @@ import (
 	"github.com/quorate/quorate/internal/pve"
 )
 
-// findReader selects the node that answers for the cluster: one with quorum if there is one, and the own node if it can.
+// findReader selects the node that answers for the cluster: one with quorum if there is one, and the own node if it can. With a
+// time limit, it waits for a slow API only if no other one answers.
 func (s *session) findReader(ctx context.Context) {
+	limit := s.firstTryTimeout()
+	best := s.bestView(ctx, limit)
+	if best.Node == "" && limit < answerTimeout {
+		best = s.bestView(ctx, answerTimeout)
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.members = best
+}
+
+// bestView returns the members that the best reader sees. Each node has limit for its answer.
+func (s *session) bestView(ctx context.Context, limit time.Duration) pve.Members {
 	read := func(node string) (pve.Members, error) {
-		limited, cancel := context.WithTimeout(ctx, answerTimeout)
+		limited, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		m, err := nodes.MembersAt(limited, s.Nodes, node)
 		if err != nil && limited.Err() != nil && ctx.Err() == nil {
@@ -50,9 +64,7 @@ func (s *session) findReader(ctx context.Context) {
 			}
 		}
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.members = best
+	return best
 }
 
 // view returns the members as the reader sees them. It is zero if the API of no node answers.
@@ -79,6 +91,12 @@ type route struct {
 	until time.Time // then the direct way is tried again
 }
 
+// Indexes of the ways to a node. The last one leads through the API of the reader.
+const (
+	direct = iota
+	overSSH
+)
+
 // routeTime is how long a route is used.
 const routeTime = time.Minute
 
@@ -86,7 +104,7 @@ const routeTime = time.Minute
 func (s *session) avoidAPI(node string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.routes[node] = route{max(s.routes[node].index, 1), s.Clock.Now().Add(routeTime)}
+	s.routes[node] = route{max(s.routes[node].index, overSSH), s.Clock.Now().Add(routeTime)}
 }
 
 // routedNodes is a nodes.Set whose API calls use the routes of a session.
@@ -114,11 +132,61 @@ func (s *session) api(node string) pve.API { return nodeAPI{s, node} }
 
 // Do implements pve.API. A write can be carried out twice.
 func (a nodeAPI) Do(ctx context.Context, method, path string, p pve.Params, out any) error {
-	limit := answerTimeout
+	do := func(ctx context.Context, way pve.API) error { return way.Do(ctx, method, path, p, out) }
 	if method != http.MethodGet { // with --transport ssh, the call ends with its task
-		limit = guestStartTimeout
+		return a.tryWays(ctx, guestStartTimeout, do)
 	}
-	return a.tryWays(ctx, limit, func(ctx context.Context, way pve.API) error { return way.Do(ctx, method, path, p, out) })
+
+	if a.s.hasLeft(ctx, a.node) {
+		return errHasLeft
+	}
+
+	// With a time limit, an API that hangs must not use up the time of the guests. A slow one gets its time after the other ways.
+	if limit := a.s.firstTryTimeout(); limit < answerTimeout && a.s.firstWay(a.node) == direct {
+		late, err := tryWithin(ctx, limit, a.s.Nodes.API(a.node), do)
+		if ctx.Err() != nil || !late && !unanswered(err) {
+			return err
+		}
+		a.s.avoidAPI(a.node)
+	}
+
+	return a.tryWays(ctx, answerTimeout, do)
+}
+
+var errHasLeft = errors.New("it has left the cluster, and does not answer over SSH")
+
+// hasLeft reports whether a shutdown with a time limit gives a node up, as it does at the beginning of its next round. Each further
+// call to a node that has crashed would take seconds from the guests of the others.
+func (s *session) hasLeft(ctx context.Context, node string) bool {
+	if !s.hurries() || s.peer(node).answers || s.reader() == node {
+		return false
+	}
+	if s.online(node) {
+		s.findReader(ctx)
+	}
+
+	return s.reader() != "" && s.reader() != node && !s.online(node)
+}
+
+// firstWay returns the index of the way to a node that is tried first.
+func (s *session) firstWay(node string) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if last := s.routes[node]; !s.Clock.Now().After(last.until) {
+		return last.index
+	}
+
+	return direct
+}
+
+// tryWithin calls do with one way. late is true if it has used up limit.
+func tryWithin(ctx context.Context, limit time.Duration, way pve.API, do func(context.Context, pve.API) error) (late bool, err error) {
+	err = operation.Within(ctx, limit, func(ctx context.Context) error {
+		defer func() { late = ctx.Err() != nil }()
+		return do(ctx, way)
+	})
+
+	return late && err != nil, err
 }
 
 // tryWays calls do with one way to the node after the other, until one gets an answer.
@@ -128,19 +196,10 @@ func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(conte
 	if reader := s.reader(); reader != "" && reader != a.node {
 		ways = append(ways, s.Nodes.API(reader))
 	}
-	s.mu.Lock()
-	last := s.routes[a.node]
-	s.mu.Unlock()
-	if s.Clock.Now().After(last.until) {
-		last.index = 0
-	}
+	first := s.firstWay(a.node)
 	for i := range ways {
-		index := (last.index + i) % len(ways)
-		var late bool
-		failed := operation.Within(ctx, limit, func(ctx context.Context) error {
-			defer func() { late = ctx.Err() != nil }()
-			return do(ctx, ways[index])
-		})
+		index := (first + i) % len(ways)
+		late, failed := tryWithin(ctx, limit, ways[index], do)
 		if failed == nil && i > 0 {
 			s.mu.Lock()
 			s.routes[a.node] = route{index, s.Clock.Now().Add(routeTime)}
@@ -152,6 +211,9 @@ func (a nodeAPI) tryWays(ctx context.Context, limit time.Duration, do func(conte
 		}
 		if err == nil {
 			err = failed
+		}
+		if s.hasLeft(ctx, a.node) {
+			break
 		}
 	}
 	return err

@@ -2,11 +2,15 @@ package shutdown
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/quorate/quorate/internal/parallel"
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/ui/progress"
+	"github.com/quorate/quorate/internal/wait"
 )
 
 // A bootState says why the guests with "Start at boot" of a node may have to be added to the state.
@@ -42,6 +46,10 @@ func (s *savedState) keepBoots(from savedState, names ...string) {
 func (v *shutdownRun) noticeBoots(ctx context.Context) (unknown []string) {
 	names := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return slices.Contains(v.state.Nodes, n) })
 	boots, _ := parallel.Map(names, func(n string) (bootState, error) {
+		if !v.peer(n).answers {
+			return bootUnknown, nil
+		}
+
 		switch unit, known := v.guestsUnitState(ctx, n); {
 		case !known:
 			return bootUnknown, nil
@@ -146,6 +154,34 @@ func (v *startRun) noticeOwnBoots(ctx context.Context) {
 			v.state.setBoot(n, bootInterrupted)
 		}
 	}
+}
+
+// awaitOwnBoots waits for the nodes that have missed the shutdown, and are starting their guests now. While HA is disarmed, Proxmox VE
+// also lists the HA guests with "Start at boot". If HA were armed before their turn, their requested state would become started.
+func (v *startRun) awaitOwnBoots(ctx context.Context) error {
+	booting := func(ctx context.Context) []string {
+		return slices.DeleteFunc(v.answering(), func(n string) bool {
+			if len(v.state.HA) == 0 || v.skipsMissing() || slices.Contains(v.state.Nodes, n) || !v.online(n) {
+				return true
+			}
+			unit, _ := v.guestsUnitState(ctx, n)
+			return unit != "inactive" && unit != "activating"
+		})
+	}
+	if len(booting(ctx)) == 0 {
+		return nil
+	}
+
+	w := progress.Wait{For: "a node to start its guests", Until: v.Clock.Now().Add(orderTimeout), End: endBySkip}
+	err := v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
+		names := booting(ctx)
+		return len(names) == 0, strings.Join(names, ", "), nil
+	})
+	if errors.Is(err, wait.ErrTimeout) {
+		return nil
+	}
+
+	return err
 }
 
 // addBootGuests adds the guests with "Start at boot" of these nodes to the state. The shutdown keeps Proxmox VE from starting

@@ -43,34 +43,19 @@ type guestStop struct {
 // stopGuests shuts down one group of the startup order after the other. Near the time limit, it no longer waits for a group.
 func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 	defer func() { err = v.whileWaiting(ctx, err) }()
-	stops := map[int]*guestStop{}
 	began := v.Clock.Now()
 	for {
-		if err := v.refresh(ctx); err != nil {
+		left, err := v.readLeft(ctx)
+		if err != nil {
 			return err
 		}
-		if err := v.confirmWorker(ctx); err != nil {
-			return err
-		}
-		v.cancelLateBackups(ctx)
 		now := v.Clock.Now()
-		for vmid, s := range stops {
-			if !slices.ContainsFunc(v.running, func(g Guest) bool { return g.VMID == vmid }) {
-				s.stopped = true
-			} else if s.stopped && v.timeLeft() > killTime { // it was started again
-				delete(stops, vmid)
-			}
-		}
-		left := slices.DeleteFunc(slices.Clone(v.running), func(g Guest) bool {
-			s := stops[g.VMID]
-			return s != nil && !s.killed.IsZero() && now.Sub(s.killed) >= killTime
-		})
 		silent := slices.DeleteFunc(slices.Clone(v.up), func(n string) bool { return v.nodes[n].err == nil })
 		patience := min(guestTimeout-now.Sub(began), v.timeLeft())
 		booting := v.mayBeBooting()
 		switch {
 		case len(left) > 0:
-			v.stopNext(ctx, left, stops)
+			v.stopNext(ctx, left)
 		case len(silent) > 0 && patience > 0:
 			v.waitFor(progress.Wait{For: strings.Join(silent, ", ") + " to answer", Until: now.Add(patience).Truncate(time.Minute), End: endByUndo})
 		case len(booting) > 0 && v.timeLeft() > 0:
@@ -83,6 +68,45 @@ func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 			return err
 		}
 	}
+}
+
+// readLeft reads the nodes, and returns the guests that the shutdown still waits for.
+func (v *shutdownRun) readLeft(ctx context.Context) ([]Guest, error) {
+	if err := v.refresh(ctx); err != nil {
+		return nil, err
+	}
+	if err := v.confirmWorker(ctx); err != nil {
+		return nil, err
+	}
+	v.cancelLateBackups(ctx)
+
+	for vmid, s := range v.stops {
+		if !slices.ContainsFunc(v.running, func(g Guest) bool { return g.VMID == vmid }) {
+			s.stopped = true
+		} else if s.stopped && v.timeLeft() > killTime { // it was started again
+			delete(v.stops, vmid)
+		}
+	}
+
+	now := v.Clock.Now()
+	return slices.DeleteFunc(slices.Clone(v.running), func(g Guest) bool {
+		s := v.stops[g.VMID]
+		return s != nil && !s.killed.IsZero() && now.Sub(s.killed) >= killTime
+	}), nil
+}
+
+// stopDuringDisarm does one round while HA is not disarmed yet. Its guests wait if it may have a master, which would start them again.
+// Without one, an LRM gets no new command (PVE::HA::LRM), and the next master first reads the command to disarm.
+func (v *shutdownRun) stopDuringDisarm(ctx context.Context, mayHaveMaster bool) error {
+	left, err := v.readLeft(ctx)
+	if err != nil {
+		return err
+	}
+
+	due := slices.DeleteFunc(v.due(left), func(g Guest) bool { return mayHaveMaster && v.mayBeManaged(g) && v.stops[g.VMID] == nil })
+	v.carryOut(ctx, due, v.planStops(ctx, due))
+
+	return nil
 }
 
 // bootPatience is how long a shutdown waits for nodes that may be booting.
@@ -113,49 +137,73 @@ func (v *shutdownRun) reportRunning(silent []string) (err error) {
 	return err
 }
 
-// stopNext does one round for the guests that still run.
-func (v *shutdownRun) stopNext(ctx context.Context, left []Guest, stops map[int]*guestStop) {
+// due returns the guests whose turn it is, and those that are shutting down.
+func (v *shutdownRun) due(left []Guest) (due []Guest) {
 	n := firstGroup(left)
 	if v.timeLeft() <= killTime+lastCall(v.wanted().Within) {
 		n = len(left)
 	}
-	isNew := func(g Guest) bool { return stops[g.VMID] == nil }
-	if len(stops) > 0 && slices.ContainsFunc(left[:n], isNew) {
-		v.flushMounts(ctx) // one of them can be the server of a storage, or the router to it
-	}
-	now := v.Clock.Now()
-	var todo []func() error
-	var until time.Time
+
 	for i, g := range left {
-		if isNew(g) && i >= n {
-			continue
+		if i < n || v.stops[g.VMID] != nil {
+			due = append(due, g)
 		}
-		if isNew(g) {
-			stops[g.VMID] = &guestStop{began: now}
-			limit := min(g.timeout(), max(v.timeLeft()-killTime, shortestTime).Round(time.Second))
-			v.log.Change(g.Node, fmt.Sprintf("shut down %s, for at most %s", g, limit))
-		}
-		s := stops[g.VMID]
-		if end := s.began.Add(g.timeout()); end.After(until) {
+	}
+
+	return due
+}
+
+// stopNext does one round for the guests that still run.
+func (v *shutdownRun) stopNext(ctx context.Context, left []Guest) {
+	due := v.due(left)
+	calls := v.planStops(ctx, due)
+
+	var until time.Time
+	var names []string
+	for _, g := range due {
+		names = append(names, g.String())
+		if end := v.stops[g.VMID].began.Add(g.timeout()); end.After(until) {
 			until = end
-		}
-		if do := v.advanceStop(ctx, g, s); do != nil {
-			todo = append(todo, do)
 		}
 	}
 	if r := v.wanted(); !r.End.IsZero() && r.End.Add(-nodeTime(r.Within)).Before(until) {
 		until = r.End.Add(-nodeTime(r.Within))
 	}
-	var names []string
-	for _, g := range left[:n] {
-		names = append(names, g.String())
-	}
 	v.waitFor(progress.Wait{For: human.ShortList(names) + " to shut down", Until: until, End: endByUndo})
-	if err := parallel.Each(todo, func(do func() error) error { return do() }); ctx.Err() == nil {
+
+	v.carryOut(ctx, due, calls)
+}
+
+// planStops begins or continues the shutdown of guests, and returns the calls for that.
+func (v *shutdownRun) planStops(ctx context.Context, due []Guest) (calls []func() error) {
+	isNew := func(g Guest) bool { return v.stops[g.VMID] == nil }
+	if len(v.stops) > 0 && slices.ContainsFunc(due, isNew) {
+		v.flushMounts(ctx) // one of them can be the server of a storage, or the router to it
+	}
+
+	now := v.Clock.Now()
+	for _, g := range due {
+		if isNew(g) {
+			v.stops[g.VMID] = &guestStop{began: now}
+			limit := min(g.timeout(), max(v.timeLeft()-killTime, shortestTime).Round(time.Second))
+			v.log.Change(g.Node, fmt.Sprintf("shut down %s, for at most %s", g, limit))
+		}
+		if call := v.advanceStop(ctx, g, v.stops[g.VMID]); call != nil {
+			calls = append(calls, call)
+		}
+	}
+
+	return calls
+}
+
+// carryOut makes the calls of planStops at the same time.
+func (v *shutdownRun) carryOut(ctx context.Context, due []Guest, calls []func() error) {
+	if err := parallel.Each(calls, func(call func() error) error { return call() }); ctx.Err() == nil {
 		v.warn(err)
 	}
-	for _, g := range left {
-		if s := stops[g.VMID]; s != nil && s.isPaused {
+
+	for _, g := range due {
+		if v.stops[g.VMID].isPaused {
 			v.reportForced(g, "is paused")
 		}
 	}
@@ -234,7 +282,11 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 			return nil
 		}
 		err := v.askGuest(ctx, g, max(g.timeout()-waited, time.Second))
-		unconfirmed := g.Kind == "qemu" && node.guest(g.VMID).Lock.IsSet() // that request has no reply
+		if v.mayBeManaged(g) { // that request has only gone to the HA master, and there may be none
+			v.pressButton(ctx, g)
+		}
+		pastLock := g.Kind == "qemu" && node.guest(g.VMID).Lock.IsSet()
+		unconfirmed := pastLock || v.firstWay(g.Node) == overSSH // these requests have no reply
 		if nodes.Passing(err) || unconfirmed {
 			s.asked = now.Add(2*pollInterval - askAgain)
 		}
@@ -246,12 +298,27 @@ func (v *shutdownRun) advanceStop(ctx context.Context, g Guest, s *guestStop) fu
 func (v *shutdownRun) askGuest(ctx context.Context, g Guest, timeout time.Duration) error {
 	current := v.nodes[g.Node].guest(g.VMID)
 	if current.Kind == pve.KindContainer && current.Lock.IsSet() { // Proxmox VE would refuse the request
-		return v.run(ctx, g.Node, nodes.Change("lxc-stop", "--name", strconv.Itoa(g.VMID), "--nokill", "--nowait"))
+		return v.run(ctx, g.Node, signalContainer(g))
 	}
 	api, p := v.apiPastLock(current, pve.Params{"timeout": int(timeout.Seconds()), "forceStop": true})
 	return operation.Within(ctx, timeout+2*killTime, func(ctx context.Context) error {
 		return api.Do(ctx, "POST", guestPath(g.Node, g.Kind, g.VMID, "status/shutdown"), p, nil)
 	})
+}
+
+// signalContainer asks a container to shut down, without Proxmox VE.
+func signalContainer(g Guest) nodes.Command {
+	return nodes.Change("lxc-stop", "--name", strconv.Itoa(g.VMID), "--nokill", "--nowait")
+}
+
+// pressButton asks a guest to shut down, without a task and without HA. It fails if the guest has just stopped.
+func (s *session) pressButton(ctx context.Context, g Guest) {
+	if g.Kind == pve.KindContainer {
+		_ = s.run(ctx, g.Node, signalContainer(g))
+		return
+	}
+
+	_ = s.pressAgain(ctx, g)
 }
 
 // pressAgain presses the power button of a VM again. A VM that was still booting has not noticed the first request, and a

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
@@ -54,18 +55,33 @@ func (s *session) commandHA(ctx context.Context, mode string) error {
 	})
 }
 
-// disarm releases the watchdogs, and makes the HA manager ignore its guests.
+// disarm releases the watchdogs, and makes the HA manager ignore its guests. With a time limit, the other guests do not wait for that,
+// and those of HA only for half of the time.
 func (v *shutdownRun) disarm(ctx context.Context) error {
+	began := v.Clock.Now()
+	return v.disarmUntil(ctx, v.timeLeft()/2, func() bool { return v.Clock.Now().Sub(began) > v.timeLeft() })
+}
+
+// finishDisarm gives HA the time that the guests have left over. An LRM that is still active can keep its node from going off.
+func (v *shutdownRun) finishDisarm(ctx context.Context) error {
+	if v.disarmed || v.timeLeft() == 0 {
+		return nil
+	}
+
+	return v.disarmUntil(ctx, v.timeLeft(), func() bool { return v.timeLeft() == 0 })
+}
+
+// disarmUntil disarms HA within limit. isOver ends it earlier, because a newer request can shorten the time.
+func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOver func() bool) error {
 	v.findReader(ctx)
 	if !v.usesHA() || !v.quorate() {
 		return nil
 	}
 	v.log.Change("", "disarm HA")
 	asked, old := false, false
-	began := v.Clock.Now()
-	err := v.poll(ctx, v.until("HA to be disarmed", min(haTimeout, v.timeLeft()/2)), func(ctx context.Context) (_ bool, _ string, err error) {
+	err := v.poll(ctx, v.until("HA to be disarmed", min(haTimeout, limit)), func(ctx context.Context) (_ bool, _ string, err error) {
 		v.findReader(ctx)
-		if !v.quorate() || v.Clock.Now().Sub(began) > v.timeLeft() {
+		if !v.quorate() || isOver() {
 			return false, "", errors.New("the quorum is lost, or the time is over")
 		}
 		if !asked {
@@ -77,15 +93,17 @@ func (v *shutdownRun) disarm(ctx context.Context) error {
 			}
 			asked = true
 		}
-		h, err := v.readHA(ctx)
-		if err == nil && v.state.Disarm == "freeze" {
-			if mode, err := v.disarmMode(ctx); mode != "ignore" {
-				return false, "its guests are frozen", err
-			}
+		h, busy, err := v.readDisarm(ctx, old)
+		if err == nil && busy == "" {
+			return true, "", nil
 		}
-		busy := v.stillManaged(h, old)
-		return busy == "", busy, err
+		if v.hasTimeLimit() { // else an error of HA ends the shutdown before any guest is off
+			hasMaster := h.Arming != pve.HAStandby && v.online(h.Master)
+			err = errors.Join(err, v.stopDuringDisarm(ctx, err != nil || hasMaster))
+		}
+		return false, busy, err
 	})
+	v.disarmed = err == nil
 	if !old || err != nil { // only a running HA can stop the guests that it still manages
 		return err
 	}
@@ -94,6 +112,24 @@ func (v *shutdownRun) disarm(ctx context.Context) error {
 	}))
 	v.haRunsHere = v.here != "" && !v.peer(v.here).answers
 	return nil
+}
+
+// readDisarm returns the state of HA, and why it is not disarmed yet.
+func (v *shutdownRun) readDisarm(ctx context.Context, old bool) (h pve.HA, busy string, err error) {
+	h, err = v.readHA(ctx)
+	if err == nil && v.state.Disarm == "freeze" {
+		if mode, err := v.disarmMode(ctx); mode != "ignore" {
+			return h, "its guests are frozen", err
+		}
+	}
+
+	return h, v.stillManaged(h, old), err
+}
+
+// mayBeManaged reports whether HA can still manage a guest.
+func (v *shutdownRun) mayBeManaged(g Guest) bool {
+	_, isResource := v.seen.HA.Service(g.sid())
+	return isResource && !v.disarmed
 }
 
 func stopHAServices() nodes.Command {
@@ -297,6 +333,9 @@ func (v *startRun) continueHAReset(ctx context.Context, h pve.HA, sid string, re
 func (v *startRun) armHA(ctx context.Context) error {
 	if v.state.HARestored {
 		return nil
+	}
+	if err := v.awaitOwnBoots(ctx); err != nil {
+		return err
 	}
 	if err := v.awaitHAStops(ctx); err != nil {
 		return err

@@ -63,7 +63,7 @@ func (v *shutdownRun) plan(ctx context.Context, r request) error {
 	v.addMovingHAGuests(ctx)
 	v.warnOfDropped(old)
 	v.report.fill(v, r)
-	missing := parallel.Each(v.up, func(n string) error {
+	missing := parallel.Each(v.answering(), func(n string) error {
 		if nodes.ExitedWith(v.run(ctx, n, nodes.FindProgram()), 1) {
 			return fmt.Errorf("quorate is not installed on %s, which therefore cannot continue the shutdown or lead the start; "+
 				"run `quorate setup`", n)

@@ -24,7 +24,9 @@ const (
 	workerSilence = 20 * time.Second // until another process takes over
 	peerTimeout   = 8 * time.Second  // for the files of a node
 	peerRetry     = 30 * time.Second // until a node that is offline and did not answer is asked again
+	memberRetry   = 5 * time.Second  // the same for one that is online, with a time limit: it may have crashed just now
 	answerTimeout = 15 * time.Second // for other short calls
+	hurryTimeout  = 3 * time.Second  // with a time limit, for a call that another one can replace
 )
 
 // Reasons for which a worker ends early.
@@ -43,7 +45,8 @@ type session struct {
 	id   string
 	here string // its node, "" for another machine
 
-	local nodes.Shell // of its node, without SSH; may be nil
+	local     nodes.Shell         // of its node, without SSH; may be nil
+	processes operation.Processes // of its machine
 
 	waiting progress.Wait
 	shown   time.Time // waiting, the last time
@@ -63,10 +66,10 @@ type session struct {
 
 // A peer is a node as the last exchange has found it.
 type peer struct {
-	answers bool // over SSH
-	retry   time.Time
-	boot    string // its boot ID, "" if it has never answered
-	off     bool   // it has a request to go off, and has not booted since
+	answers bool      // over SSH
+	failed  time.Time // when it last did not answer; zero if it answers
+	boot    string    // its boot ID, "" if it has never answered
+	off     bool      // it has a request to go off, and has not booted since
 }
 
 func newSession(c *operation.Cluster, step, here string) *session {
@@ -75,6 +78,7 @@ func newSession(c *operation.Cluster, step, here string) *session {
 		log:        c.Log(step),
 		id:         rand.Text(),
 		here:       cmp.Or(here, c.OwnNode),
+		processes:  cmp.Or[operation.Processes](c.Processes, operation.LocalProcesses{}),
 		exchanging: make(chan struct{}, 1),
 		peers:      map[string]peer{},
 		routes:     map[string]route{},
@@ -112,6 +116,26 @@ func (s *session) otherWorks() (worker, bool) {
 	return w, w.ID != "" && w.ID != s.id && !w.Ended && silent < workerSilence
 }
 
+// hasEndedHere reports whether a worker was a process of this node, and is gone.
+func (s *session) hasEndedHere(w worker) bool {
+	return s.here != "" && w.Node == s.here && s.processes.HasEnded(w.PID)
+}
+
+// hurries reports whether a shutdown with a time limit runs.
+func (s *session) hurries() bool {
+	r := s.wanted()
+	return r.isStopping() && !r.End.IsZero()
+}
+
+// firstTryTimeout is the time for a call without which the work can continue, or that can be repeated in another way.
+func (s *session) firstTryTimeout() time.Duration {
+	if s.hurries() {
+		return hurryTimeout
+	}
+
+	return answerTimeout
+}
+
 // editWorker changes the record of the worker, if this process is the worker.
 func (s *session) editWorker(change func(*worker)) {
 	s.mu.Lock()
@@ -124,7 +148,7 @@ func (s *session) editWorker(change func(*worker)) {
 // work calls do as the worker. The context of do ends when it has to stop, and the reason is then the error.
 func (s *session) work(ctx context.Context, off bool, do func(context.Context) error) error {
 	s.mu.Lock()
-	s.known.Worker = worker{ID: s.id, Node: s.here, Off: off, Since: laterThan(s.known.Worker.Since, s.Clock.Now())}
+	s.known.Worker = worker{ID: s.id, Node: s.here, PID: s.processes.Own(), Off: off, Since: laterThan(s.known.Worker.Since, s.Clock.Now())}
 	s.mu.Unlock()
 	working, stop := context.WithCancelCause(ctx)
 	var beats sync.WaitGroup
@@ -275,14 +299,38 @@ func (s *session) follow(ctx context.Context) error {
 	} else {
 		s.exchangeWithAll(ctx)
 	}
+	s.noticeLostWorker(ctx)
 	return s.whileWaiting(ctx, ctx.Err())
+}
+
+// noticeLostWorker ends the wait for a worker that has missed a heartbeat, and whose node has left the cluster. Only a shutdown with
+// a time limit needs that.
+func (s *session) noticeLostWorker(ctx context.Context) {
+	w, silent := s.worker()
+	if _, works := s.otherWorks(); !works || !s.hurries() || w.Node == "" || silent <= heartbeat+pollInterval {
+		return
+	}
+
+	s.findReader(ctx)
+	if s.quorate() && !s.online(w.Node) {
+		s.giveUpWorker(w.ID)
+	}
+}
+
+// giveUpWorker counts the worker as silent for too long, if it still has this ID.
+func (s *session) giveUpWorker(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if w := s.known.Worker; w.ID == id && !w.Ended {
+		s.workerSeen = s.Clock.Now().Add(-workerSilence)
+	}
 }
 
 // takeLock takes the cluster lock from another operation, see nodes.LockRequest.TakeOver. The worker does not depend on
 // the lock: it needs quorum, and after a power failure it would belong to a process that is gone.
 func (s *session) takeLock(ctx context.Context, command string) {
 	if s.unlock == nil && s.quorate() {
-		limited, cancel := context.WithTimeout(ctx, readLimit(s.wanted()))
+		limited, cancel := context.WithTimeout(ctx, s.firstTryTimeout())
 		defer cancel()
 		c := *s.Cluster
 		c.Names = union([]string{s.fileNode()}, s.answering())
@@ -294,7 +342,7 @@ func (s *session) takeLock(ctx context.Context, command string) {
 		s.unlock = unlock
 	}
 	if s.quorate() {
-		_ = operation.Within(ctx, answerTimeout, s.Announce) // it is only for `quorate status`
+		_ = operation.Within(ctx, s.firstTryTimeout(), s.Announce) // it is only for `quorate status`
 	}
 }
 

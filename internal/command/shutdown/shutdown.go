@@ -59,13 +59,21 @@ type shutdownRun struct {
 	saved    string               // the state as it was last saved
 	prepared map[string]string    // by node: what it has got for its next start
 
-	cancelled  []string // UPIDs
-	triedBoots []string // nodes whose guests with "Start at boot" this worker has tried to read
-	haRunsHere bool     // the services of HA still have to be stopped on the node of this process
+	stops      map[int]*guestStop // by VMID
+	cancelled  []string           // UPIDs
+	triedBoots []string           // nodes whose guests with "Start at boot" this worker has tried to read
+	disarmed   bool               // HA has released its guests
+	haRunsHere bool               // the services of HA still have to be stopped on the node of this process
 }
 
 func (s *session) newShutdownRun(asked request) *shutdownRun {
-	return &shutdownRun{session: s, asked: asked, report: &ShutdownReport{Cluster: s.Name}, prepared: map[string]string{}}
+	return &shutdownRun{
+		session:  s,
+		asked:    asked,
+		report:   &ShutdownReport{Cluster: s.Name},
+		prepared: map[string]string{},
+		stops:    map[int]*guestStop{},
+	}
 }
 
 // request returns what d asks for at a time.
@@ -243,7 +251,7 @@ var errNotBegun = errors.New("the shutdown has not begun")
 // work switches the cluster off as the worker. Without a time limit, an error stops the shutdown until the next request.
 func (v *shutdownRun) work(ctx context.Context) error {
 	err := v.session.work(ctx, true, func(ctx context.Context) error {
-		for _, step := range []func(context.Context) error{v.begin, v.endTasks, v.disarm, v.stopGuests, v.setNoout, v.powerOff} {
+		for _, step := range []func(context.Context) error{v.begin, v.endTasks, v.disarm, v.stopGuests, v.finishDisarm, v.setNoout, v.powerOff} {
 			v.waitFor(progress.Wait{})
 			err := v.confirmWorker(ctx)
 			if err == nil {

@@ -180,7 +180,7 @@ func (s *session) start(ctx context.Context) (*StartReport, error) {
 			s.takeLock(ctx, "shutdown --undo")
 			_, _ = v.cancelHAStops(ctx) // before a master comes; armHA repeats it, and reports the error
 		}
-		for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitRemaining, v.retryHAGuests, v.finish} {
+		for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitFailover, v.awaitRemaining, v.retryHAGuests, v.finish} {
 			if err := step(ctx); err != nil {
 				return err
 			}

@@ -42,19 +42,20 @@ const (
 
 // A guestStart is the start of one guest.
 type guestStart struct {
-	state    guestState
-	why      string // for guestBlocked and guestFailed
-	storages []pve.Storage
-	read     bool // storages
-	boot     string
-	tries    int
-	tried    time.Time
-	refused  int       // tries whose request has failed; they do not show that the guest cannot start
-	refusal  error     // of the last of them
-	forced   bool      // it was tried although Ceph is not complete
-	locked   bool      // it is off, and a backup has its lock
-	byHA     bool      // it is off, and HA has to start it
-	pressed  time.Time // its power button, in the state guestStopping
+	state     guestState
+	why       string // for guestBlocked and guestFailed
+	storages  []pve.Storage
+	read      bool // storages
+	boot      string
+	tries     int
+	tried     time.Time
+	refused   int       // tries whose request has failed; they do not show that the guest cannot start
+	refusal   error     // of the last of them
+	forced    bool      // it was tried although Ceph is not complete
+	locked    bool      // it is off, and a backup has its lock
+	byHA      bool      // it is off, and HA has to start it
+	failsOver bool      // its node is offline, and HA is about to give it another one
+	pressed   time.Time // its power button, in the state guestStopping
 }
 
 // needsCeph reports whether the guest waits for the Ceph of this cluster.
@@ -237,6 +238,7 @@ func (v *startRun) updateGuests(ctx context.Context, now clusterNow) {
 		}
 		v.updateGuest(ctx, *g, s, now)
 		s.byHA = s.state == guestOfHA && v.state.shouldRunInHA(g.sid()) && v.ready[g.Node] != ""
+		s.failsOver = v.awaitsFence(*g, now)
 		if s.state == guestReady || s.byHA {
 			waiting = append(waiting, *g)
 		}

@@ -2,11 +2,16 @@ package shutdown
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/ui/progress"
+	"github.com/quorate/quorate/internal/wait"
 )
 
 // shouldRunInHA reports whether HA had to keep a guest running when the shutdown began. It is false once the cluster runs again.
@@ -32,13 +37,54 @@ func (v *startRun) waitsForHA(sid string) bool {
 	})
 }
 
+// failoverTimeout is how long HA can need to move a guest off a lost node: a new master, the delay of the fence, and the lock of that node.
+const failoverTimeout = 5 * time.Minute
+
+// awaitsFence reports whether a guest has to run, and HA has not fenced its offline node yet. A guest that stays in the state
+// recovery has no other node.
+func (v *startRun) awaitsFence(g Guest, now clusterNow) bool {
+	s, _ := now.ha.Service(g.sid())
+	stays := s.State == pve.HAServiceRecovery || s.State == pve.HAServiceError
+
+	return v.state.shouldRunInHA(g.sid()) && !v.online(g.Node) && !stays
+}
+
+// awaitFailover waits until HA has given the guests of offline nodes another node. If their storage fails at that time, HA gives
+// them up, and only a start that still runs can end that.
+func (v *startRun) awaitFailover(ctx context.Context) error {
+	moving := func() (names []string) {
+		for _, g := range v.state.Guests {
+			if v.guests[g.VMID].failsOver {
+				names = append(names, g.String())
+			}
+		}
+		return names
+	}
+	if len(moving()) == 0 || v.skipsMissing() {
+		return nil
+	}
+
+	w := progress.Wait{For: "HA to recover the guests of offline nodes", Until: v.Clock.Now().Add(failoverTimeout), End: endBySkip}
+	err := v.poll(ctx, w, func(ctx context.Context) (bool, string, error) {
+		if err := v.startReadyGuests(ctx); err != nil {
+			return false, "", err
+		}
+		return len(moving()) == 0 || v.skipsMissing(), strings.Join(moving(), ", "), nil
+	})
+	if errors.Is(err, wait.ErrTimeout) { // the report names the guests
+		return nil
+	}
+
+	return err
+}
+
 // retryHAGuests repeats the start once if HA was armed while a storage of its guests did not work. HA can have used up its tries
 // in that time. While Ceph still does not work, the start stays incomplete, so that the units continue it.
 func (v *startRun) retryHAGuests(ctx context.Context) error {
 	if _, off := v.firstGuestIn(guestOfHA, guestBlocked); off == nil || !v.haLackedStorage || v.skipsMissing() {
 		return nil
 	}
-	for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitRemaining} {
+	for _, step := range []func(context.Context) error{v.startGuests, v.restoreHA, v.awaitFailover, v.awaitRemaining} {
 		if err := step(ctx); err != nil {
 			return err
 		}

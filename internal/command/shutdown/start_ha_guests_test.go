@@ -152,3 +152,58 @@ func TestAnHAResetEnablesNoOtherGuest(t *testing.T) {
 	l.WantRunning(100, true)
 	l.WantRunning(101, false)
 }
+
+func TestTheStartEndsOnlyAfterHAHasRecoveredTheGuestsOfALostNode(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V92)
+	l.switchOff()
+	l.powerOn(1, 3)
+
+	r, _ := l.timedStart(nil)
+
+	if missing := strings.Join(r.Missing, "; "); strings.Contains(missing, "vm:101") || !strings.Contains(missing, "vm:200") {
+		t.Errorf("missing: %s", missing)
+	}
+	l.WantRunning(101, true)
+}
+
+// pve3 has missed the shutdown, and Proxmox VE needs 30 s to start its guests.
+func TestHAIsArmedOnlyAfterTheBootOfANodeThatHasMissedTheShutdown(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V92)
+	if err := l.Fake.SetNodeDown(3, true); err != nil {
+		t.Fatal(err)
+	}
+	l.Fake.Advance(time.Minute)
+	l.switchOff()
+	l.powerOn(1, 2, 3)
+	var booted time.Time
+	l.Cluster.Nodes = withShells{l.Cluster.Nodes, startingGuests{l.Cluster.Nodes, func() bool {
+		if booted.IsZero() && l.runs(200) {
+			booted = l.Fake.Now().Add(30 * time.Second)
+		}
+		return booted.IsZero() || l.Fake.Now().Before(booted)
+	}}}
+	var armed time.Time
+	l.OnEvent("arm HA", func() { armed = l.Fake.Now() })
+
+	l.timedStart(nil)
+
+	if booted.IsZero() || armed.Before(booted) {
+		t.Errorf("HA was armed at %s, and the boot has ended at %s", armed, booted)
+	}
+}
+
+// In a startingGuests, pve-guests.service of pve3 is starting while boots returns true.
+type startingGuests struct {
+	nodes.Set
+	boots func() bool
+}
+
+func (s startingGuests) Shell(node string) nodes.Shell {
+	return shellFunc(func(ctx context.Context, c nodes.Command) (nodes.Output, error) {
+		answer := map[string]string{"systemctl is-system-running": "starting", "systemctl is-active pve-guests.service": "activating"}
+		if text := answer[strings.Join(c.Argv, " ")]; node == "pve3" && text != "" && s.boots() {
+			return nodes.Output{Stdout: text}, nil
+		}
+		return s.Set.Shell(node).Run(ctx, c)
+	})
+}

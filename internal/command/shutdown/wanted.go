@@ -71,6 +71,7 @@ func union(a, b []string) []string {
 type worker struct {
 	ID          string    `json:"id"`
 	Node        string    `json:"node,omitempty"` // "" for another machine
+	PID         int       `json:"pid,omitempty"`  // on Node; 0 from an earlier release
 	Since       time.Time `json:"since"`          // of two workers, the newer one continues
 	Alive       time.Time `json:"alive"`
 	Off         bool      `json:"stops,omitempty"`
@@ -137,6 +138,7 @@ func (s *session) exchange(ctx context.Context, names []string, announceDone boo
 		return
 	}
 	known := s.renewWorker()
+	ended := s.hasEndedHere(known.Worker) // before the read, which then has the last record of that process
 	copies, _ := parallel.Map(names, func(node string) (*nodeCopy, error) {
 		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 		defer cancel()
@@ -153,8 +155,13 @@ func (s *session) exchange(ctx context.Context, names []string, announceDone boo
 		}
 		return &c, nil
 	})
-	if ctx.Err() == nil {
-		s.mergeCopies(names, copies)
+	if ctx.Err() != nil {
+		return
+	}
+
+	s.mergeCopies(names, copies)
+	if ended {
+		s.giveUpWorker(known.Worker.ID)
 	}
 }
 
@@ -187,7 +194,7 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 		if c == nil {
 			last := s.peers[names[i]]
 			off := last.off && names[i] == s.here // the node of this process has not booted
-			s.peers[names[i]] = peer{retry: now.Add(peerRetry), boot: last.boot, off: off}
+			s.peers[names[i]] = peer{failed: now, boot: last.boot, off: off}
 			continue
 		}
 		s.peers[names[i]] = peer{answers: true, boot: c.boot, off: c.Request.Off}
@@ -208,10 +215,18 @@ func (s *session) mergeCopies(names []string, copies []*nodeCopy) {
 
 // exchangeWithAll exchanges the copies with all nodes. One that did not answer is asked less often, because that takes seconds.
 func (s *session) exchangeWithAll(ctx context.Context) {
+	hurries := s.hurries()
 	s.mu.Lock()
 	var names []string
 	for _, n := range s.Names {
-		if _, online := s.members.Has(n); online || n == s.here || !s.Clock.Now().Before(s.peers[n].retry) {
+		pause := peerRetry
+		switch _, online := s.members.Has(n); {
+		case n == s.here, online && !hurries:
+			pause = 0
+		case online:
+			pause = memberRetry
+		}
+		if pause == 0 || !s.Clock.Now().Before(s.peers[n].failed.Add(pause)) {
 			names = append(names, n)
 		}
 	}
