@@ -155,21 +155,22 @@ func clusterRoutes() map[string]route {
 		"GET /version": read(func(q request) any {
 			return object{"version": q.n.installed["pve-manager"], "release": q.shape.version}
 		}),
-		"GET /cluster/status":                               read(clusterStatus),
-		"GET /cluster/resources":                            read(clusterResources),
-		"GET /cluster/config/nodes":                         read(configNodes),
-		"GET /cluster/config/qdevice":                       constant(object{}),
-		"GET /cluster/replication":                          constant([]object{}),
-		"GET /cluster/options":                              read(func(q request) any { return object{"ha": object{"shutdown_policy": q.shape.policy}} }),
-		"GET /storage":                                      read(func(q request) any { return q.storages() }),
-		"GET /nodes/NODE/hardware/pci":                      constant([]object{{"id": "0000:01:00.0", "vendor": "0x10de", "device": "0x1eb8", "iommugroup": 1}}),
-		"GET /nodes/NODE/config":                            constant(object{}),
-		"GET /nodes/NODE/time":                              read(func(q request) any { return object{"time": q.unix(q.now), "timezone": "UTC"} }),
-		"GET /nodes/NODE/storage":                           read(nodeStorages),
-		"GET /nodes/NODE/storage/" + nfsStorage + "/status": constant(object{"active": 1}),
-		"GET /nodes/NODE/apt/repositories":                  constant(object{"files": []object{}, "errors": []object{}}),
-		"POST /nodes/NODE/apt/update":                       read(func(q request) any { return q.refreshPackages(q.n).upid }),
-		"GET /nodes/NODE/status":                            read(nodeStatus),
+		"GET /cluster/status":                                 read(clusterStatus),
+		"GET /cluster/resources":                              read(clusterResources),
+		"GET /cluster/config/nodes":                           read(configNodes),
+		"GET /cluster/config/qdevice":                         constant(object{}),
+		"GET /cluster/replication":                            constant([]object{}),
+		"GET /cluster/options":                                read(func(q request) any { return object{"ha": object{"shutdown_policy": q.shape.policy}} }),
+		"GET /storage":                                        read(func(q request) any { return q.storages() }),
+		"GET /nodes/NODE/hardware/pci":                        constant([]object{{"id": "0000:01:00.0", "vendor": "0x10de", "device": "0x1eb8", "iommugroup": 1}}),
+		"GET /nodes/NODE/config":                              constant(object{}),
+		"GET /nodes/NODE/time":                                read(func(q request) any { return object{"time": q.unix(q.now), "timezone": "UTC"} }),
+		"GET /nodes/NODE/storage":                             read(nodeStorages),
+		"GET /nodes/NODE/storage/" + nfsStorage + "/status":   constant(object{"active": 1}),
+		"GET /nodes/NODE/storage/" + cephStorage + "/rrddata": constant([]object{}),
+		"GET /nodes/NODE/apt/repositories":                    constant(object{"files": []object{}, "errors": []object{}}),
+		"POST /nodes/NODE/apt/update":                         read(func(q request) any { return q.refreshPackages(q.n).upid }),
+		"GET /nodes/NODE/status":                              read(nodeStatus),
 		"POST /nodes/NODE/status": read(func(q request) any {
 			q.after(q.n, 2*time.Second, func() { q.halt(q.n, q.params["command"] == "reboot", q.by) })
 			return nil
@@ -304,7 +305,11 @@ func (q request) taskRows(of *node) []object {
 	const kept = 25
 	rows := []object{}
 	listed := map[*node]int{}
-	for _, t := range slices.Backward(q.tasks) {
+	all := q.tasks
+	if q.params["vmid"] != "" {
+		all = slices.Concat(q.oldTasks, all)
+	}
+	for _, t := range slices.Backward(all) {
 		source := q.params["source"]
 		switch {
 		case of == nil && t.ended() && listed[t.node] >= kept:

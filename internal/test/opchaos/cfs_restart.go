@@ -28,8 +28,16 @@ func newRestarts(r *rand.Rand) (events []event) {
 	return events
 }
 
-// armRestart restarts pmxcfs at one of the next commands for a file in /etc/pve, on the node that runs it.
+// armRestart restarts pmxcfs at one of the next commands for a file in /etc/pve, on the node that runs it. A replay has no
+// such commands, and gets the time and the node from the original.
 func armRestart(w *world, _ *activity, e event) {
+	if w.isReplay() {
+		if n := w.pickNode(e); n.api && n.pmxcfs {
+			w.restartCFS(n, e.lasts, []string{"the replay"})
+		}
+		return
+	}
+
 	saved := "cat " + etcPVE + "/priv/quorate-"
 	words := []string{saved, saved, "tee " + etcPVE, "mv -f " + etcPVE, "rm -f " + etcPVE, lockDir, etcPVE[1:]}
 	w.restarts = append(w.restarts, &cfsRestart{event: e, word: words[e.pick%len(words)], skip: e.pick / len(words) % 4})
@@ -50,6 +58,7 @@ func (s *shell) meetRestart() {
 
 func (w *world) restartCFS(n *node, lasts time.Duration, during []string) {
 	w.note("FAULT %s: %s, during %s", pmxcfsRestarts, n.name, during[0])
+	w.noteEvent(event{action: pmxcfsRestarts, lasts: lasts, pick: n.id - 1})
 	n.pmxcfs = false
 	n.remounts = true
 	w.restartedAt = w.now

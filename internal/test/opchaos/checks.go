@@ -35,7 +35,7 @@ func (w *world) violate(v violation) {
 
 func (w *world) counts(v violation) bool { return w.exemption(v) == nil }
 
-// leftovers are the violations if the sequence ends now.
+// leftovers are the violations if the sequence ends now, without those of guests that are off.
 func (w *world) leftovers() []violation {
 	var all []violation
 	for _, n := range w.nodes {
@@ -45,11 +45,6 @@ func (w *world) leftovers() []violation {
 	}
 	if !w.hasQuorum() {
 		return all
-	}
-	for _, g := range w.guests {
-		if !g.off && !g.running && (w.canRun(g) || w.canFailOver(g)) {
-			all = append(all, violation{check: "does not run", code: w.whyOff(g), guest: g, text: g.sid() + " on " + g.node.name})
-		}
 	}
 	return slices.Concat(all, w.leftInCluster(), w.leftOnNodes())
 }
@@ -61,23 +56,6 @@ func (w *world) staysOff(n *node, text string) violation {
 		v.code = "the UPS node is back"
 	}
 	return v
-}
-
-// canFailOver reports whether HA can start a guest on another node.
-func (w *world) canFailOver(g *guest) bool {
-	return g.ha && !g.pinned && !g.node.powered && w.storageWorks(g) && !g.cannotStart
-}
-
-func (w *world) whyOff(g *guest) string {
-	switch s := w.ha.services[g]; {
-	case g.lock != "":
-		return "locked"
-	case s != nil:
-		return "HA state " + s.state
-	case g.forShutdown:
-		return "after a shutdown"
-	}
-	return "after other work"
 }
 
 func (w *world) leftInCluster() (all []violation) {

@@ -28,9 +28,21 @@ func TestTheChecksNoticeWhatGoesWrong(t *testing.T) {
 		}
 	}
 	for want, do := range map[string]func(*world){
-		"":                                 func(*world) {},
-		"killed: timeout":                  func(w *world) { stop(w, 10*time.Second) },
-		"does not run: after other work":   func(w *world) { stop(w, 2*time.Minute) },
+		"":                               func(*world) {},
+		"killed: timeout":                func(w *world) { stop(w, 10*time.Second) },
+		"does not run: after other work": func(w *world) { stop(w, 2*time.Minute) },
+		"not named: after other work":    func(w *world) { stop(w, 2*time.Minute) },
+		"worse than without quorate: after other work": func(w *world) {
+			w.powerOff(w.nodes[0], killedByWatchdog)
+			w.powerOn(w.nodes[0])
+		},
+		"does not run: HA state stopped": func(w *world) {
+			w.crash(w.nodes[2])
+			w.powerOn(w.nodes[2])
+			if err := w.setHAState(w.nodes[0], w.guest(underHA), "stopped"); err != nil {
+				t.Error(err)
+			}
+		},
 		"stopped guest starts: by quorate": func(w *world) { w.startGuest(w.guest(off), byQuorate) },
 		"left: OSD flag":                   func(w *world) { w.ceph.setFlag("noout", true) },
 		"left: maintenance mode":           command(crmCommand{verb: "enable"}),
@@ -66,5 +78,20 @@ func TestTheChecksNoticeWhatGoesWrong(t *testing.T) {
 				t.Errorf("want the violation %q:\n%s", want, w.story(len(w.diary)))
 			}
 		})
+	}
+}
+
+// The guest has neither HA nor onboot, and its node crashes.
+func TestAGuestThatIsOffWithoutQuorateTooPassesIfItIsNamed(t *testing.T) {
+	w := playPlan(t, plan{
+		shape: shape{
+			nodes: 3, version: version9, upsNode: 1, bootTimes: make([]time.Duration, 3),
+			guests: []guestShape{{home: 2, storage: nfsStorage}},
+		},
+		events: []event{{action: "node-crashes", lasts: time.Minute, pick: 1}},
+	})
+
+	if len(w.violations) > 0 || !w.offReasons[offAnyway] {
+		t.Errorf("reasons %v:\n%s", w.offReasons, w.story(len(w.diary)))
 	}
 }

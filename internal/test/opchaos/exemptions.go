@@ -79,7 +79,7 @@ func exemptions() []exemption {
 			applies: func(w *world, v violation) bool { return w.requestLost && v.by == byHA },
 		},
 		{
-			name: "the node has booted too late", checks: []string{"starts while off is wanted", "killed"},
+			name: "the node has booted too late", checks: []string{"starts while off is wanted", "killed", "idle"},
 			reason: "The nodes that run were still booting when the shutdown had to end. No node with the request could reach them.",
 			applies: func(w *world, v violation) bool {
 				last := min(w.wantedSince+time.Minute, w.offDeadline-w.offReserve)
@@ -87,7 +87,14 @@ func exemptions() []exemption {
 					last = w.wantedSince + time.Minute
 				}
 				reached := slices.ContainsFunc(w.nodes, func(n *node) bool { return n.api && !n.stopping && n.bootedAt+n.bootTime < last-10*time.Second })
-				return w.wantsOff && !reached && (v.check != "killed" || v.code == string(killedByUPS) && v.guest.startedAt > w.wantedSince)
+				isNew := v.guest.startedAt > w.wantedSince
+				switch v.check {
+				case "killed":
+					return w.wantsOff && !reached && isNew && v.code == string(killedByUPS)
+				case "idle":
+					return w.wantsOff && !reached && isNew
+				}
+				return w.wantsOff && !reached
 			},
 		},
 		{
@@ -108,25 +115,10 @@ func exemptions() []exemption {
 			},
 		},
 		{
-			name: "it has crashed", checks: []string{"does not run", "exit 0"},
-			reason: "A guest has lost power outside of a shutdown. Only HA or onboot starts it again: Quorate repairs nothing by itself.",
+			name: "it has just crashed", checks: []string{"exit 0"},
+			reason: "The node of a guest has lost power less than 30 s before the end of the command, which cannot see that yet.",
 			applies: func(w *world, v violation) bool {
-				g := v.guest
-				return g.lost && (v.check == "does not run" && !g.ha || w.now-g.stoppedAt < noticeTime)
-			},
-		},
-		{
-			name: "it has crashed before the shutdown reached it", checks: []string{"does not run", "late", "exit 0"},
-			reason: "Its node has crashed in the first 30 s of a shutdown, before it was prepared. That is as a crash before the request.",
-			applies: func(_ *world, v violation) bool {
-				return v.guest.unprepared && (!v.guest.ha && !v.guest.onBoot || v.check == "exit 0")
-			},
-		},
-		{
-			name: "HA has given up after a crash", checks: []string{"does not run"},
-			reason: "A node has crashed outside of a shutdown, and Ceph had a fault while HA tried to restart the guest. Only a person ends that state.",
-			applies: func(w *world, v violation) bool {
-				return v.code == "HA state error" && v.guest.failedAlone && v.guest.lackedStorage && w.crashes > 0
+				return !v.guest.ofQuorate && w.now-v.guest.stoppedAt < noticeTime
 			},
 		},
 	}

@@ -94,9 +94,17 @@ func (w *world) play(a *activity, e event) {
 	}
 	w.pendingEvents++
 	a.sleep(e.at)
+	if e.action != pmxcfsRestarts { // it waits for a command
+		w.noteEvent(e)
+	}
 	all := actions()
 	all[slices.IndexFunc(all, func(a action) bool { return a.name == e.action })].do(w, a, e)
 	w.pendingEvents--
+}
+
+// noteEvent notes for the replay that an event happens now.
+func (w *world) noteEvent(e event) {
+	w.happened = append(w.happened, event{action: e.action, at: w.now - workBegins, lasts: e.lasts, pick: e.pick})
 }
 
 // booted reports whether a node has been switched on since the beginning.
@@ -155,6 +163,15 @@ func batteryDies(w *world, _ *activity, _ event) {
 
 func (w *world) crash(n *node) {
 	w.note("FAULT: %s crashes", n.name)
+	if w.isReplay() {
+		w.placeAsInOriginal(n)
+	}
+	for _, g := range w.guests {
+		if at := (crashOf{n.id, w.now}); g.node == n && g.running {
+			w.victims[at] = append(w.victims[at], g.vmid)
+		}
+	}
+
 	w.crashes++
 	w.crashedAt = w.now
 	w.ups.nodeFails(n)

@@ -126,7 +126,6 @@ func (w *world) startGuest(g *guest, by actor) *task {
 		case g.status() == "running":
 			return fmt.Errorf("VM %d already running", g.vmid)
 		case !a.within(storageTimeout, func() bool { return w.storageWorks(g) }):
-			g.lackedStorage = true
 			return errors.New("start failed: rbd: got timeout")
 		case g.cannotStart, g.passthrough && g.node.id != g.home:
 			return errors.New("start failed: QEMU exited with code 1")

@@ -69,6 +69,11 @@ func (w *world) queueCommand(n *node, c crmCommand) error {
 		return errNoQuorum
 	}
 	w.ha.commands = append(w.ha.commands, c)
+	for _, g := range w.guests {
+		if c.verb == "disarm" || c.verb == "stop" && c.guest == g {
+			w.haChanged(g)
+		}
+	}
 	return nil
 }
 
@@ -81,6 +86,7 @@ func (w *world) setHAState(n *node, g *guest, state string) error {
 	}
 	if g.haState != state {
 		w.note("%s: requested HA state %s", g.sid(), state)
+		w.haChanged(g)
 	}
 	g.haState = state
 	return nil
@@ -310,9 +316,6 @@ func (m manager) finishDisarm() {
 func (m manager) change(g *guest, state string) *service {
 	s := m.services[g]
 	*s = service{state: state, node: s.node, uid: m.newUID(), failedNodes: s.failedNodes, home: s.home}
-	if state == "error" {
-		g.failedAlone = g.lost && m.w.wantedSince < g.stoppedAt
-	}
 	if state == "error" || state == "fence" || state == "freeze" {
 		m.w.note("%s: HA state %s", g.sid(), state)
 	}

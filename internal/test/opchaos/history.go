@@ -52,20 +52,34 @@ type history struct {
 	lastResult   string // of a rolling update or a maintenance, which `quorate status` shows
 	hasCommanded bool   // the person's first command has ended
 
+	rebootCostsQuorum bool // a crash has ended the quorum while one other node was rebooting
+	waitedForPerson   bool // a node has stayed off with the mains on
+
+	happened []event           // with their times since the beginning of the work
+	victims  map[crashOf][]int // the guests that ran on a node when it crashed
+
 	violations []violation
+	offReasons map[offReason]bool
 	exempted   map[string]int // by the name of the exemption
 }
 
+// A crashOf is one crash of a node.
+type crashOf struct {
+	node int
+	at   time.Duration
+}
+
+// guestHistory begins with the last start of a guest.
 type guestHistory struct {
 	startedAt     time.Duration
 	stoppedAt     time.Duration
-	lost          bool // it has gone off in a fault, and no shutdown can know that it ran
+	ofQuorate     bool // Quorate has stopped it, or has changed what HA or the next boot does with it
+	named         bool // a command has named it since it is off
+	resetInReboot bool // a watchdog has reset its node because of rebootCostsQuorum
+	interrupted   bool // its node has lost power while it ran
 	forShutdown   bool // it has gone off while the cluster was wanted off
 	couldRunSince time.Duration
-	unprepared    bool // its node has crashed at the beginning of a shutdown, before it had got the files for its next boot
-	lackedStorage bool // a start has failed for that reason
 	lockRemains   bool // its backup has ended during a restart of pmxcfs, and could not remove its lock
-	failedAlone   bool // HA has given it up after a crash, and no shutdown or start has come in between
 }
 
 // noticeTime is what a program may need to notice a request or a fault.
@@ -140,7 +154,10 @@ func (w *world) processEnded(p *process) {
 		w.checkRefusal(p)
 	}
 	if line.command == opShutdown && p.exit == 0 && strings.Contains(p.output, "runs again") {
-		w.checkSuccess("start", func(g *guest) bool { return g.forShutdown })
+		w.checkSuccess("start", func(g *guest) bool { return g.forShutdown && g.ofQuorate })
+	}
+	if stops := line.command == opShutdown && !line.resume && !line.undo; !stops { // it names guests because it stops them
+		w.noteComplaint(p.exit, p.output)
 	}
 }
 
@@ -223,7 +240,7 @@ func (w *world) timeLeft() string {
 
 func (w *world) guestStopped(g *guest) {
 	w.note("%s has shut down", g.sid())
-	w.guestOff(g)
+	w.guestOff(g, false)
 }
 
 func (w *world) guestKilled(g *guest, cause killCause, by actor) {
@@ -243,18 +260,28 @@ func (w *world) guestKilled(g *guest, cause killCause, by actor) {
 		}
 		w.violate(v)
 	}
-	w.guestOff(g)
-	g.lost = by == byNode && cause != killedByHalt && !g.forShutdown
-	_, prepared := g.node.files[shutdownDropIn]
-	g.unprepared = cause == killedByCrash && g.forShutdown && w.now-w.wantedSince <= noticeTime && !prepared
+	g.resetInReboot = cause == killedByWatchdog && w.rebootCostsQuorum
+	g.interrupted = by == byNode && cause != killedByHalt
+	w.guestOff(g, slices.Contains([]killCause{killedByCrash, killedByBattery, killedByWatchdog, killedByRecovery}, cause))
 }
 
-func (w *world) guestOff(g *guest) {
+// guestOff notes the end of a guest. Unless a fault has ended it, that is the work of Quorate: nobody else in a sequence stops or
+// moves a guest that runs, or tells a node with guests to go off.
+func (w *world) guestOff(g *guest, byFault bool) {
+	g.forShutdown = w.wantsOff && (w.now-w.wantedSince > noticeTime || g.node.api)
+	_, prepared := g.node.files[shutdownDropIn]
+	takenFromHA := g.ha && (g.haState != "started" || w.ha.disarm != "")
+	g.ofQuorate = !byFault || g.askedAt != 0 || takenFromHA || prepared && g.forShutdown
+
 	g.running = false
 	g.askedAt = 0
 	g.shutsDown.kill()
 	g.stoppedAt = w.now
-	g.forShutdown = w.wantsOff && (w.now-w.wantedSince > noticeTime || g.node.api)
+}
+
+// haChanged notes that Quorate changes what HA does with a guest. For one that runs, guestOff decides.
+func (w *world) haChanged(g *guest) {
+	g.ofQuorate = g.ofQuorate || g.ha && !g.running
 }
 
 // canRun reports whether the node and the storage of a guest work.
@@ -273,11 +300,14 @@ func (w *world) isBackedUp(g *guest) bool {
 // startLimit is how long a guest may stay off after a shutdown, although it can run.
 const startLimit = 5 * time.Minute
 
+// startsAfterShutdown reports whether a guest is off since a shutdown, and Quorate or Proxmox VE can know that it has to start.
+func (g *guest) startsAfterShutdown() bool { return g.forShutdown && (g.ofQuorate || g.ha || g.onBoot) }
+
 func (w *world) watchStarts() {
 	disturbed := slices.ContainsFunc(w.nodes, func(n *node) bool { return n.apiFault != apiWorks || n.sshDown })
 	for _, g := range w.guests {
 		switch {
-		case g.off || !g.forShutdown || w.wantsOff || disturbed || !w.ups.mains() || !w.canRun(g) || w.isBackedUp(g):
+		case g.off || !g.startsAfterShutdown() || w.wantsOff || disturbed || !w.ups.mains() || !w.canRun(g) || w.isBackedUp(g):
 			g.couldRunSince = w.now
 		case w.now-g.couldRunSince == startLimit:
 			w.violate(violation{check: "late", code: "start", guest: g, text: fmt.Sprintf("%s could run for %s", g.sid(), startLimit)})

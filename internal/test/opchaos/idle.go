@@ -61,6 +61,9 @@ func (w *world) watchIdleTime() {
 	if !w.wantsOff || w.offDeadline == 0 || w.interrupted {
 		return
 	}
+	if w.requestLost && len(w.running()) == 0 { // nothing can act until the next command
+		return
+	}
 	idle := false
 	for _, g := range w.guests {
 		if !g.running || g.askedAt != 0 || w.mustWait(g) {
@@ -75,8 +78,8 @@ func (w *world) watchIdleTime() {
 			text := fmt.Sprintf("%s could be asked to shut down for more than %s; %s", g.sid(), idleLimit, w.timeLeft())
 			w.violate(violation{check: "idle", code: string(cause), guest: g, text: text})
 		}
-		if limit := knownIdleLimit(cause); cause != idleWithoutCause && w.idle.waits[wait] > limit {
-			text := fmt.Sprintf("%s could be asked to shut down for more than %s; %s", g.sid(), limit, w.timeLeft())
+		if cause != idleWithoutCause && w.idle.waits[wait] > knownIdleLimit {
+			text := fmt.Sprintf("%s could be asked to shut down for more than %s; %s", g.sid(), knownIdleLimit, w.timeLeft())
 			w.violate(violation{check: "idle", code: string(cause) + ", longer than known", guest: g, text: text})
 		}
 	}
@@ -156,8 +159,6 @@ func (w *world) haLetsGo() bool {
 // idleCause names the fault that delays a shutdown. A fault that is over counts only for noticeTime.
 func (w *world) idleCause(g *guest) idleCause {
 	switch {
-	case w.haLetsGo():
-		return idleForHA
 	case g.lock == "backup" && g.lockRemains:
 		return idleForGuestLock
 	case w.now-w.crashedAt <= noticeTime:
@@ -172,6 +173,8 @@ func (w *world) idleCause(g *guest) idleCause {
 		return idleForMigration
 	case w.clusterLockIsStale():
 		return idleForLock
+	case w.haLetsGo():
+		return idleForHA
 	}
 	return idleWithoutCause
 }

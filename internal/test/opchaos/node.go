@@ -15,6 +15,7 @@ type node struct {
 	powered  bool
 	broken   bool // it does not boot
 	stopping bool // systemd shuts it down
+	reboots  bool // from `systemctl reboot` until it is a member again
 	bootedAt time.Duration
 	boots    int
 	haltedBy actor // before its last boot; "" if it has lost power
@@ -65,6 +66,7 @@ func (w *world) quorate(n *node) bool { return n.pmxcfs && n.member && w.hasQuor
 func (w *world) setMember(n *node, member bool) {
 	had := w.hasQuorum()
 	n.member = member
+	n.reboots = n.reboots && !member
 	n.memberSince = w.now
 	for _, o := range w.nodes {
 		switch {
@@ -77,6 +79,10 @@ func (w *world) setMember(n *node, member bool) {
 	}
 	if has := w.hasQuorum(); has != had {
 		w.note("quorum: %t", has)
+		if !has {
+			rebooting := count(w.nodes, func(o *node) bool { return o.reboots })
+			w.rebootCostsQuorum = w.rebootCostsQuorum || rebooting == 1 && w.crashes > 0
+		}
 	}
 }
 
@@ -125,6 +131,7 @@ func (w *world) halt(n *node, reboot bool, by actor) {
 		return
 	}
 	n.stopping = true
+	n.reboots = reboot
 	verb := "poweroff"
 	if reboot {
 		verb = "reboot"

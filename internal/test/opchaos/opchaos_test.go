@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
 var (
@@ -52,27 +53,60 @@ func (w *world) story(lines int) string {
 	return w.plan.String() + strings.Join(told, "\n")
 }
 
+// A tally has the seeds of sequences with something that is only counted.
+type tally struct {
+	known map[string][]uint64 // by sort
+	waits []uint64            // nodes have waited for a person
+}
+
+// checkRates fails a run of random sequences in which a known fault has become more frequent.
+func (c tally) checkRates(t *testing.T, sequences int) {
+	for _, k := range knownViolations() {
+		if seeds, limit := c.known[k.sort], k.rate.limit(sequences); len(seeds) > limit {
+			t.Errorf("%d sequences have the known violation %q, and at most %d may: %v", len(seeds), k.sort, limit, seeds)
+		}
+	}
+	if limit := waitRate.limit(sequences); len(c.waits) > limit {
+		t.Errorf("nodes wait for a person in %d sequences, and may in at most %d: %v", len(c.waits), limit, c.waits)
+	}
+}
+
+// checkSeeds fails a fixed sample unless exactly the stored seeds are counted.
+func (c tally) checkSeeds(t *testing.T, stored tally) {
+	t.Helper()
+	if diff := cmp.Diff(stored, c, cmp.AllowUnexported(tally{}), cmpopts.EquateEmpty()); diff != "" {
+		t.Errorf("remove the seeds that are repaired (-), and repair those that are new (+):\n%s", diff)
+	}
+}
+
 // explore plays sequences, and reports each sort of violation once, with its shortest sequence. A known one is only
 // counted, unless -only selects it.
-func explore(t *testing.T, all []uint64, planOf func(uint64) plan, counts func(violation) bool) {
+func explore(t *testing.T, all []uint64, planOf func(uint64) plan, counts func(violation) bool) tally {
 	before := debug.SetGCPercent(1000) // a sequence keeps little memory, so the collector would run all the time
 	defer debug.SetGCPercent(before)
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // only one goroutine has work at a time, and a change of the thread is slow
 	seeds := map[string][]uint64{}
 	examples := map[string]*world{}
 	exempted := map[string]int{}
-	known := map[string]int{}
+	counted := tally{known: map[string][]uint64{}}
+	off := map[offReason]int{}
 	for _, seed := range all {
 		w := playPlan(t, planOf(seed))
 		if *show != "" && len(all) == 1 && *only == "" {
 			t.Logf("seed %d\n%s", seed, w.story(len(w.diary)))
+		}
+		if w.waitedForPerson {
+			counted.waits = append(counted.waits, seed)
+		}
+		for reason := range w.offReasons {
+			off[reason]++
 		}
 		for name := range w.exempted {
 			exempted[name]++
 		}
 		for _, v := range w.violations {
 			if v.isKnown() && *only == "" {
-				known[v.sort()]++
+				counted.known[v.sort()] = append(counted.known[v.sort()], seed)
 				continue
 			}
 			if !counts(v) {
@@ -88,9 +122,13 @@ func explore(t *testing.T, all []uint64, planOf func(uint64) plan, counts func(v
 	for _, e := range exemptions() {
 		t.Logf("%4d sequences with the exemption %q: %s", exempted[e.name], e.name, e.reason)
 	}
-	for _, k := range knownViolations() {
-		t.Logf("%4d sequences with the known violation %q: %s", known[k.sort], k.sort, k.effect)
+	for _, reason := range []offReason{offCannotRun, offAnyway} {
+		t.Logf("%4d sequences in which a guest stays off: %s", off[reason], reason)
 	}
+	for _, k := range knownViolations() {
+		t.Logf("%4d sequences with the known violation %q: %s", len(counted.known[k.sort]), k.sort, k.effect)
+	}
+	t.Logf("%4d sequences in which nodes wait for a person", len(counted.waits))
 	for i, sort := range slices.Sorted(maps.Keys(seeds)) {
 		w := examples[sort]
 		v, _ := w.violation(sort)
@@ -101,6 +139,8 @@ func explore(t *testing.T, all []uint64, planOf func(uint64) plan, counts func(v
 		t.Errorf("%s\n    in %d of %d sequences, first %v; make chaos PART=operations SEED=%d RUNS=1 ONLY='%s'\n%s",
 			sort, len(seeds[sort]), len(all), seeds[sort][:min(len(seeds[sort]), 12)], w.seed, regexp.QuoteMeta(sort), story)
 	}
+
+	return counted
 }
 
 func shortestStory(t *testing.T, w *world, sort string) string {
@@ -132,7 +172,10 @@ func TestChaos(t *testing.T) {
 	if err != nil {
 		t.Fatalf("-only: %v", err)
 	}
-	explore(t, seedsFrom(*firstSeed, *runs), newPlan, func(v violation) bool { return wanted.MatchString(v.sort()) })
+	counted := explore(t, seedsFrom(*firstSeed, *runs), newPlan, func(v violation) bool { return wanted.MatchString(v.sort()) })
+	if *only == "" {
+		counted.checkRates(t, *runs)
+	}
 }
 
 func TestASampleOfSequencesHasNoViolation(t *testing.T) {
@@ -149,7 +192,19 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 		explore(t, seedsFrom(1, 4), newPlan, all)
 		return
 	}
-	explore(t, append(seedsFrom(1, 20), haveFoundFaults...), newPlan, all)
+	lostTime := []uint64{94, 267, 273, 312, 412, 658, 1300435, 1300602, 1300622, 1300687, 1300782, 1300966, 1301113, 1301420, 1301552, 8700714, 8701648, 8701871}
+	leftGuestsOff := []uint64{1300011, 1300090, 1300098, 1300792, 8700384, 8700593, 8701061}
+	loseTheUPSNode := []uint64{292, 1300492, 1300720, 8700598, 8701813}
+	sample := slices.Concat(seedsFrom(1, 20), haveFoundFaults, lostTime, leftGuestsOff, loseTheUPSNode)
+	const idle, upsNodeIsBack = "idle: " + string(idleForCrash), "off with mains on: the UPS node is back"
+	explore(t, sample, newPlan, all).checkSeeds(t, tally{
+		known: map[string][]uint64{
+			idle:                                {10328, 12209, 1301420, 8701648},
+			upsNodeIsBack:                       {11138, 292, 8701813},
+			checkAbsence + ": " + crashInReboot: {8701061},
+		},
+		waits: []uint64{11138, 8701871, 292, 1300492, 1300720, 8700598, 8701813},
+	})
 
 	// A restart of pmxcfs changes the course of a sequence, so that it can miss the fault that it has found.
 	withoutRestarts := func(seed uint64) plan {
@@ -157,7 +212,10 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 		p.events = slices.DeleteFunc(p.events, func(e event) bool { return e.action == pmxcfsRestarts })
 		return p
 	}
-	explore(t, haveFoundFaults, withoutRestarts, all)
+	explore(t, haveFoundFaults, withoutRestarts, all).checkSeeds(t, tally{
+		known: map[string][]uint64{idle: {10328, 12209}, upsNodeIsBack: {11138}},
+		waits: []uint64{11138},
+	})
 }
 
 // Without this, a seed would not show its violation again, and a sequence could not be shortened.
@@ -187,7 +245,11 @@ func TestShrinkKeepsOnlyWhatIsNeeded(t *testing.T) {
 
 // The node with the guest crashes as the shutdown begins, and boots before Ceph works.
 func TestTheStartTriesTheGuestsOfANodeThatHasMissedTheShutdown(t *testing.T) {
-	explore(t, []uint64{931447}, newPlan, func(v violation) bool { return v.check == "does not run" || v.check == "late" })
+	w := playPlan(t, newPlan(931447))
+	_, late := w.violation("late: start")
+	if late || slices.ContainsFunc(w.guestsOff(), func(g *guest) bool { return g.onBoot || g.ha || g.ofQuorate }) {
+		t.Errorf("a guest is late or off:\n%s", w.story(len(w.diary)))
+	}
 }
 
 // HA stays armed in a shutdown without quorum, and uses up its tries while Ceph has no monitors.

@@ -136,7 +136,9 @@ func (p *person) watchPower(a *activity) {
 		a.until(stuck)
 		if !a.within(offLimit, func() bool { return !stuck() }) {
 			n := find(w.nodes, isOff)
+			w.waitedForPerson = true
 			w.violate(w.staysOff(n, fmt.Sprintf("%s is off for %s", n.name, offLimit)))
+			w.powerReturned()
 			p.switchOn(a)
 		}
 	}

@@ -62,6 +62,7 @@ const (
 	opShutdown    = "shutdown"
 	opMaintenance = "maintenance"
 	opRolling     = "rolling-update"
+	opStatus      = "status"
 
 	brokenRepository = "a repository fails"
 	newMajorVersion  = "a new major version"

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -65,6 +66,18 @@ func (p *process) String() string {
 		return fmt.Sprintf("[%d workstation]", p.id)
 	}
 	return fmt.Sprintf("[%d %s]", p.id, p.node.name)
+}
+
+// Own implements operation.Processes.
+func (p *process) Own() int { return p.id }
+
+// HasEnded implements operation.Processes.
+func (p *process) HasEnded(pid int) (ended bool) {
+	p.w.locked(func() {
+		ended = !slices.ContainsFunc(p.w.processes, func(o *process) bool { return o.id == pid && o.node == p.node && !o.ended })
+	})
+
+	return ended
 }
 
 func (p *process) hasEnded() bool { return p.ended }

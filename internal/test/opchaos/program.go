@@ -105,24 +105,36 @@ func (p *process) main(ctx context.Context) (exit int, output string) {
 		return p.serveUnit(ctx, line.operand)
 	case opShutdown:
 		return result(p.shutdown(ctx, line))
+	case opStatus:
+		return p.status(ctx)
 	}
 	return p.runLong(ctx, line)
 }
 
 func (p *process) shutdown(ctx context.Context, line commandLine) (runner.Report, error) {
 	c := p.cluster()
+	core := &operation.Cluster{Name: c.Name, Names: c.Names, Nodes: c.Nodes, Clock: c.Clock, OnEvent: c.OnEvent, OwnNode: c.Here, Processes: p}
 	switch {
 	case line.resume:
-		core := &operation.Cluster{Name: c.Name, Names: c.Names, Nodes: c.Nodes, Clock: c.Clock, OnEvent: c.OnEvent, OwnNode: c.Here}
 		return reportOf(shutdown.Resume(ctx, core, c.Here))
 	case line.undo:
-		return reportOf(c.UndoShutdown(ctx))
+		return reportOf(shutdown.Undo(ctx, core))
 	}
-	d := operate.Shutdown{Within: line.within, StayOn: line.stayOn, Here: c.Here}
+	d := shutdown.Shutdown{Within: line.within, StayOn: line.stayOn, Here: c.Here}
 	if p.node != nil {
 		d.Local = connection{p: p, n: p.node, local: true}
 	}
-	return reportOf(c.Shutdown(ctx, d))
+	return reportOf(shutdown.Run(ctx, core, d))
+}
+
+// status returns only the verdict of `quorate status`: its other sections also name guests that are in order.
+func (p *process) status(ctx context.Context) (exit int, output string) {
+	report, err := p.cluster().Status(ctx)
+	if err != nil {
+		return failure(err)
+	}
+
+	return bit(!report.OK()) * exitProblem, strings.Join(report.Problems, "\n")
 }
 
 // reportOf converts the results of an operation. A nil pointer becomes no report.

@@ -129,7 +129,9 @@ func (s *shell) dispatch(argv []string) (string, error) {
 	case "corosync-cfgtool":
 		return s.linkStatus(args)
 	case "pgrep":
-		return "", exitStatus{code: 1} // no exporter runs
+		return s.findExporter()
+	case "curl":
+		return s.askExporter(args[len(args)-1])
 	case "pvenode":
 		return s.wakeOnLAN(args)
 	case "bash", "sh":

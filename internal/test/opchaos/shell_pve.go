@@ -132,6 +132,9 @@ func (s *shell) cephTool(args []string) (string, error) {
 	if !s.shape.ceph {
 		return "", exitStatus{1, "Error initializing cluster client: ObjectNotFound"}
 	}
+	if slices.Contains(args, "--format") && s.statusRuns() { // status reads the layout for a risk, which no check needs
+		return "", exitStatus{1, "the model has no sizes and no CRUSH map"}
+	}
 	if !s.a.within(5*time.Minute, s.ceph.hasQuorum) {
 		return "", errors.New("monclient(hunting): authenticate timed out after 300")
 	}

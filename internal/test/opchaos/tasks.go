@@ -21,8 +21,7 @@ const interrupted = "interrupted by signal"
 // startTask forks a worker. The text of its error is the status of the task.
 func (w *world) startTask(n *node, kind, id string, work func(*activity, *task) error) *task {
 	t := &task{node: n, kind: kind, id: id, start: w.now}
-	pid := 1000 + len(w.tasks)
-	t.upid = fmt.Sprintf("UPID:%s:%08X:%08X:%08X:%s:%s:root@pam:", n.name, pid, pid, w.unix(w.now), kind, id)
+	t.upid = w.newUPID(t, 1000+len(w.tasks))
 	w.tasks = append(w.tasks, t)
 	t.worker = w.spawn(n, func(a *activity) {
 		a.sleep(time.Second)
@@ -34,6 +33,20 @@ func (w *world) startTask(n *node, kind, id string, work func(*activity, *task) 
 		w.endTask(t, status)
 	})
 	return t
+}
+
+// addOldStart adds the task that has started a guest before the sequence.
+func (w *world) addOldStart(g *guest) {
+	t := &task{node: g.node, kind: "qmstart", id: fmt.Sprint(g.vmid), start: time.Minute, end: time.Minute, status: "OK"}
+	if g.container {
+		t.kind = "vzstart"
+	}
+	t.upid = w.newUPID(t, g.vmid)
+	w.oldTasks = append(w.oldTasks, t)
+}
+
+func (w *world) newUPID(t *task, pid int) string {
+	return fmt.Sprintf("UPID:%s:%08X:%08X:%08X:%s:%s:root@pam:", t.node.name, pid, pid, w.unix(t.start), t.kind, t.id)
 }
 
 func (t *task) ended() bool { return t.status != "" }

@@ -72,9 +72,10 @@ func (u *ups) switchOn() {
 	}
 }
 
-// nodeFails notes the loss of the primary at a time when it would have to switch the UPS.
+// nodeFails notes the loss of the primary at a time when it would have to switch the UPS, or to wake the nodes that go off.
 func (u *ups) nodeFails(n *node) {
-	if n == u.primary && (!u.mains() || u.w.wantsOff) {
+	othersGoOff := slices.ContainsFunc(u.w.nodes, func(o *node) bool { return o != n && (o.stopping || !o.powered && o.haltedBy == byQuorate) })
+	if n == u.primary && (!u.mains() || u.w.wantsOff || othersGoOff) {
 		u.w.upsNodeLost = true
 	}
 }
@@ -122,7 +123,7 @@ func (u *ups) runPrimary(a *activity) {
 		case n.stopping:
 			timer.kill()
 			return
-		case onBattery == !u.mains():
+		case onBattery == !u.mains(), w.isReplay():
 		case u.mains():
 			timer.kill()
 			w.run(n, nil, "shutdown", "--undo")
@@ -154,6 +155,10 @@ func (u *ups) runTimerScript(a *activity) {
 
 // shutDown is the function shut_down of the script.
 func (u *ups) shutDown(a *activity, n *node, limit time.Duration, flags ...string) (succeeded bool) {
+	if u.w.isReplay() {
+		return false
+	}
+
 	end := u.w.now + limit
 	for try := 1; try <= 3 && !n.stopping && u.w.now < end; try++ {
 		p := u.w.run(n, nil, slices.Concat([]string{"shutdown", "--yes", "--within", (end - u.w.now).String()}, flags)...)

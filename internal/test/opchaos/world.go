@@ -14,9 +14,10 @@ import (
 // A world is one sequence: the cluster, and all that has happened to it.
 type world struct {
 	plan
-	tracing bool // the diary also has the calls of the product
-	routes  map[string]route
-	zipper  *gzip.Writer
+	tracing  bool   // the diary also has the calls of the product
+	original *world // of a replay without Quorate; else nil
+	routes   map[string]route
+	zipper   *gzip.Writer
 
 	goroutines sync.WaitGroup // of the processes
 
@@ -28,6 +29,7 @@ type world struct {
 	nodes     []*node
 	guests    []*guest
 	tasks     []*task
+	oldTasks  []*task // from before the sequence; only the list for one guest goes back so far
 	processes []*process
 	lastPID   int
 	random    *rand.Rand
@@ -47,6 +49,8 @@ const (
 	firstVMID = 100
 	// warmUp is the time in which the HA manager takes up its guests.
 	warmUp = time.Minute
+	// workBegins is the time of the world at the end of warmUp.
+	workBegins = time.Hour + warmUp
 	// aftermath is how long the cluster has after the last event and the last command, until it must be in order.
 	aftermath = 30 * time.Minute
 	// quietTime is how long it must stay in order.
@@ -58,6 +62,8 @@ func newWorld(p plan, tracing bool) *world {
 	w.zipper, _ = gzip.NewWriterLevel(io.Discard, gzip.NoCompression) // the level is valid
 	w.random = rand.New(rand.NewPCG(p.seed, 4))
 	w.exempted = map[string]int{}
+	w.victims = map[crashOf][]int{}
+	w.offReasons = map[offReason]bool{}
 	w.cfs = &cfs{files: map[string]string{}, locks: map[string]*cfsLock{}}
 	w.ha = &haStatus{nodes: map[*node]string{}, maintenance: map[*node]bool{}, services: map[*guest]*service{}, lrms: map[*node]lrmStatus{}}
 	w.ceph = &ceph{w: w, flags: map[string]bool{}, quorumSince: 1}
@@ -105,6 +111,9 @@ func (w *world) addGuest(vmid int, s guestShape) {
 		g.only = g.node
 	}
 	w.guests = append(w.guests, g)
+	if g.running {
+		w.addOldStart(g)
+	}
 }
 
 func (g *guest) firstHAState() string {
@@ -127,7 +136,7 @@ func (w *world) unix(t time.Duration) int64 { return w.epoch.Add(t).Unix() }
 
 // clock is the time since the beginning of the work.
 func (w *world) clock() string {
-	t := max(w.now-time.Hour-warmUp, 0)
+	t := max(w.now-workBegins, 0)
 	return fmt.Sprintf("%3d:%02d", int(t.Minutes()), int(t.Seconds())%60)
 }
 
@@ -165,6 +174,10 @@ func (w *world) playAll() {
 		w.diary = w.diary[:told]
 	})
 	w.goroutines.Wait()
+
+	if !w.isReplay() {
+		w.checkGuestsOff()
+	}
 }
 
 // direct starts the work and the events, and waits until the cluster is in order after them.
@@ -181,12 +194,16 @@ func (w *world) direct(a *activity) {
 		if w.pendingEvents > 0 || work.runs() {
 			calmSince = w.now
 		}
-		if calmSince == w.now || !w.isSteady() || w.operationRuns() || slices.ContainsFunc(w.leftovers(), w.counts) {
+		inOrder := w.guestsOff() == nil && !slices.ContainsFunc(w.leftovers(), w.counts)
+		if calmSince == w.now || !w.isSteady() || w.operationRuns() || !inOrder {
 			orderSince = w.now
 		}
 	}
 	for _, v := range w.leftovers() {
 		w.violate(v)
+	}
+	if w.guestsOff() != nil && !w.isReplay() {
+		w.askStatus(a)
 	}
 }
 
