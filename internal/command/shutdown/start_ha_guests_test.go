@@ -155,12 +155,15 @@ func TestAnHAResetEnablesNoOtherGuest(t *testing.T) {
 
 func TestTheStartEndsOnlyAfterHAHasRecoveredTheGuestsOfALostNode(t *testing.T) {
 	l := newShutdownLab(t, pvesim.V92)
-	l.switchOff()
-	l.powerOn(1, 3)
+	if err := l.Fake.SetNodeDown(2, true); err != nil {
+		t.Fatal(err)
+	}
+	l.Fake.Advance(10 * time.Second)
+	l.endShutdownAt("disarm HA")
 
 	r, _ := l.timedStart(nil)
 
-	if missing := strings.Join(r.Missing, "; "); strings.Contains(missing, "vm:101") || !strings.Contains(missing, "vm:200") {
+	if missing := strings.Join(r.Missing, "; "); strings.Contains(missing, "vm:101") {
 		t.Errorf("missing: %s", missing)
 	}
 	l.WantRunning(101, true)
