@@ -229,7 +229,11 @@ func (s *session) bootGuests(ctx context.Context, state savedState, ha pve.HA, n
 			if err != nil {
 				return nil, err
 			}
-			if last.OfGuest().Stops() && last.End().After(state.Began) {
+			isNew := last.End().After(state.Began)
+			stopped := isNew && last.OfGuest().Stops()
+			// A start only repeats what the boot has tried. The node can have booted after a shutdown that this state does not know.
+			leftOff := !s.wanted().Off && !isNew && !g.IsOn()
+			if stopped || leftOff {
 				continue
 			}
 		}

@@ -29,6 +29,9 @@ func lastCall(within time.Duration) time.Duration {
 	return min(lastCallTime, max(within-nodeTime(within)-killTime, 0)*2/3)
 }
 
+// inLastCall reports whether the order has ended.
+func (v *shutdownRun) inLastCall() bool { return v.timeLeft() <= killTime+lastCall(v.wanted().Within) }
+
 // A guestStop is the shutdown of one guest.
 type guestStop struct {
 	began  time.Time
@@ -56,6 +59,8 @@ func (v *shutdownRun) stopGuests(ctx context.Context) (err error) {
 		switch {
 		case len(left) > 0:
 			v.stopNext(ctx, left)
+		case len(v.endingTasks()) > 0 && now.Sub(began) < killTime && v.timeLeft() > 0: // a backup can start its guest again
+			v.waitFor(progress.Wait{For: "the cancelled tasks to end", Until: began.Add(killTime), End: endByUndo})
 		case len(silent) > 0 && patience > 0:
 			v.waitFor(progress.Wait{For: strings.Join(silent, ", ") + " to answer", Until: now.Add(patience).Truncate(time.Minute), End: endByUndo})
 		case len(booting) > 0 && v.timeLeft() > 0:
@@ -95,15 +100,21 @@ func (v *shutdownRun) readLeft(ctx context.Context) ([]Guest, error) {
 	}), nil
 }
 
-// stopDuringDisarm does one round while HA is not disarmed yet. Its guests wait if it may have a master, which would start them again.
-// Without one, an LRM gets no new command (PVE::HA::LRM), and the next master first reads the command to disarm.
-func (v *shutdownRun) stopDuringDisarm(ctx context.Context, mayHaveMaster bool) error {
+// stopDuringDisarm does one round while HA is not disarmed yet. If HA would start its guests again, they wait, and so do the later
+// groups.
+func (v *shutdownRun) stopDuringDisarm(ctx context.Context, haRestarts bool) error {
 	left, err := v.readLeft(ctx)
 	if err != nil {
 		return err
 	}
 
-	due := slices.DeleteFunc(v.due(left), func(g Guest) bool { return mayHaveMaster && v.mayBeManaged(g) && v.stops[g.VMID] == nil })
+	due := v.due(left)
+	isNew := func(g Guest) bool { return v.stops[g.VMID] == nil }
+	if i := slices.IndexFunc(due, func(g Guest) bool { return isNew(g) && v.mayBeManaged(g) }); i >= 0 && haRestarts {
+		order := due[i].Order
+		due = slices.DeleteFunc(due, func(g Guest) bool { return isNew(g) && (v.mayBeManaged(g) || g.Order < order) })
+	}
+
 	v.carryOut(ctx, due, v.planStops(ctx, due))
 
 	return nil
@@ -124,6 +135,7 @@ func (v *shutdownRun) mayBeBooting() []string {
 
 // reportRunning returns an error if guests can still run.
 func (v *shutdownRun) reportRunning(silent []string) (err error) {
+	v.report.Unstopped = nil
 	for _, n := range silent {
 		v.report.Unstopped = append(v.report.Unstopped, "the guests of "+n)
 		err = errors.Join(err, fmt.Errorf("%s does not answer, and its guests can still run: %w", n, v.nodes[n].err))
@@ -140,7 +152,7 @@ func (v *shutdownRun) reportRunning(silent []string) (err error) {
 // due returns the guests whose turn it is, and those that are shutting down.
 func (v *shutdownRun) due(left []Guest) (due []Guest) {
 	n := firstGroup(left)
-	if v.timeLeft() <= killTime+lastCall(v.wanted().Within) {
+	if v.inLastCall() {
 		n = len(left)
 	}
 

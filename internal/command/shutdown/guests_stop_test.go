@@ -1,8 +1,11 @@
 package shutdown
 
 import (
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/quorate/quorate/internal/test/pvesim"
 )
 
 func TestNextActionForAGuestThatShutsDown(t *testing.T) {
@@ -26,5 +29,21 @@ func TestNextActionForAGuestThatShutsDown(t *testing.T) {
 		if got := tt.stop.next(began.Add(tt.waited), time.Minute, tt.overdue, tt.hasTask); got != tt.want {
 			t.Errorf("%s: got %d, want %d", tt.name, got, tt.want)
 		}
+	}
+}
+
+// HA is never disarmed, so the shutdown waits for it again when the guests are off. A slow guest starts in that time.
+func TestAGuestThatStartsDuringTheLastWaitForHAIsStopped(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V92)
+	l.Fake.Inject(pvesim.Rule{Method: "POST", Path: "/cluster/ha/status/disarm-ha", Status: 200, Body: `{"data":null}`})
+	l.Fake.IgnoreShutdown(300)
+	l.after(5*time.Minute, func() { l.Fake.StartGuest(300) })
+	ranAtPowerOff := false
+	l.OnEvent("set the OSD flag", func() { ranAtPowerOff = l.runs(300) })
+
+	r := l.shutDown(Shutdown{Within: 15 * time.Minute, Here: "pve1"})
+
+	if ranAtPowerOff || !slices.Contains(r.Forced, "vm:300 (spare)") || len(r.Unstopped) > 0 {
+		t.Errorf("vm:300 ran at the end: %t; forced %q, not stopped %q", ranAtPowerOff, r.Forced, r.Unstopped)
 	}
 }

@@ -55,20 +55,46 @@ func (s *session) commandHA(ctx context.Context, mode string) error {
 	})
 }
 
-// disarm releases the watchdogs, and makes the HA manager ignore its guests. With a time limit, the other guests do not wait for that,
-// and those of HA only for half of the time.
+// disarm releases the watchdogs, and makes the HA manager ignore its guests. With a time limit, the guests begin to shut down
+// meanwhile, and none waits for HA for more than half of the time.
 func (v *shutdownRun) disarm(ctx context.Context) error {
 	began := v.Clock.Now()
 	return v.disarmUntil(ctx, v.timeLeft()/2, func() bool { return v.Clock.Now().Sub(began) > v.timeLeft() })
 }
 
-// finishDisarm gives HA the time that the guests have left over. An LRM that is still active can keep its node from going off.
+// finishDisarm gives HA the time that the guests have left over, and then stops the guests that have started meanwhile. If an
+// active LRM would keep its node from going off, HA also gets the time of the nodes, except the part for the last one.
 func (v *shutdownRun) finishDisarm(ctx context.Context) error {
-	if v.disarmed || v.timeLeft() == 0 {
+	if v.disarmed || !v.usesHA() || !v.quorate() {
 		return nil
 	}
 
-	return v.disarmUntil(ctx, v.timeLeft(), func() bool { return v.timeLeft() == 0 })
+	left := v.timeLeft
+	if v.hasTimeLimit() && v.powerOffNeedsDisarm(ctx) {
+		left = func() time.Duration { return max(v.wanted().lastNodeAt().Sub(v.Clock.Now()), 0) }
+	}
+	if left() == 0 {
+		return nil
+	}
+
+	err := v.disarmUntil(ctx, left(), func() bool { return left() == 0 })
+	if mustEnd(ctx, err) {
+		return err
+	}
+
+	return errors.Join(err, v.stopGuests(ctx))
+}
+
+// powerOffNeedsDisarm reports whether the shutdown policy is known to make an active LRM wait until the master has frozen or moved
+// its resources (PVE::HA::LRM). A master that has the command to disarm does neither.
+func (v *shutdownRun) powerOffNeedsDisarm(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, readLimit(v.wanted()))
+	defer cancel()
+
+	options, err := pve.ClusterOptions().ByName(ctx, v.api(v.reader()))
+	policy := options[""].HA["shutdown_policy"]
+
+	return err == nil && (policy == "freeze" || policy == "migrate")
 }
 
 // disarmUntil disarms HA within limit. isOver ends it earlier, because a newer request can shorten the time.
@@ -98,8 +124,7 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 			return true, "", nil
 		}
 		if v.hasTimeLimit() { // else an error of HA ends the shutdown before any guest is off
-			hasMaster := h.Arming != pve.HAStandby && v.online(h.Master)
-			err = errors.Join(err, v.stopDuringDisarm(ctx, err != nil || hasMaster))
+			err = errors.Join(err, v.stopDuringDisarm(ctx, err != nil || v.mayRestartGuests(h)))
 		}
 		return false, busy, err
 	})
@@ -112,6 +137,16 @@ func (v *shutdownRun) disarmUntil(ctx context.Context, limit time.Duration, isOv
 	}))
 	v.haRunsHere = v.here != "" && !v.peer(v.here).answers
 	return nil
+}
+
+// mayRestartGuests reports whether HA would start a guest again that shuts down now. Without a master, an LRM gets no new command
+// (PVE::HA::LRM), and the next master first reads the command to disarm. A master that has read it only finishes migrations and
+// recoveries, and the last call has no time for these.
+func (v *shutdownRun) mayRestartGuests(h pve.HA) bool {
+	hasMaster := h.Arming != pve.HAStandby && v.online(h.Master)
+	letsGo := h.Arming == pve.HADisarming && v.inLastCall()
+
+	return hasMaster && !letsGo
 }
 
 // readDisarm returns the state of HA, and why it is not disarmed yet.

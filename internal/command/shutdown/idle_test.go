@@ -183,3 +183,17 @@ func TestShutdownWithATimeLimitDoesNotWaitForANodeThatHasCrashed(t *testing.T) {
 		t.Errorf("error %v, %s lost", n.err, waited)
 	}
 }
+
+// The backup does not end when it is cancelled.
+func TestGuestsDoNotWaitForACancelledBackupWithATimeLimit(t *testing.T) {
+	l := newShutdownLab(t, pvesim.V92)
+	l.Fake.AddTask(1, "vzdump", "100", "root@pam", "", time.Minute, 0)
+	l.Fake.Inject(pvesim.Rule{Method: "DELETE", Path: "/nodes/pve1/tasks/*", Status: 200, Body: `{"data":null}`})
+	at := l.watchStops(200)
+
+	r := l.shutDown(Shutdown{Within: 3 * time.Minute, Here: "pve1"})
+
+	if len(r.Cancelled) != 1 || at[200] == 0 || at[200] >= killTime {
+		t.Errorf("cancelled %q; vm:200 stopped after %s", r.Cancelled, at[200])
+	}
+}

@@ -106,17 +106,18 @@ func (s *session) switchOff(ctx context.Context, node string) error {
 // accepts new ones until its services have stopped.
 const offSilence = 10 * time.Second
 
-// awaitOff waits until nodes no longer answer. A third of the time for the nodes is left for the last one.
+// lastNodeAt is when the last node has to begin its power-off. It gets a third of the time for the nodes. r must have a time limit.
+func (r request) lastNodeAt() time.Time { return r.End.Add(-nodeTime(r.Within) / 3) }
+
+// awaitOff waits until nodes no longer answer, or until lastNodeAt.
 func (v *shutdownRun) awaitOff(ctx context.Context, names []string) error {
 	w := progress.Wait{For: "the other nodes to go off", Until: v.Clock.Now().Add(powerOffTimeout * 2 / 3), End: "it cannot be ended"}
 	if r := v.asked.with(v.wanted()); !r.End.IsZero() {
-		w.Until = r.End.Add(-nodeTime(r.Within) / 3)
+		w.Until = r.lastNodeAt()
 	}
 	v.waitFor(w)
-	poll := wait.Poll{
-		Clock: v.Clock, What: w.For, Every: pollInterval, Limit: min(w.Until.Sub(v.Clock.Now()), guestTimeout),
-		Show: v.log.ShowWait(""),
-	}
+	limit := min(max(w.Until.Sub(v.Clock.Now()), 0), guestTimeout)
+	poll := wait.Poll{Clock: v.Clock, What: w.For, Every: pollInterval, Limit: limit, Show: v.log.ShowWait("")}
 	boots := map[string]string{}
 	answered := map[string]time.Time{}
 	for _, n := range names {

@@ -32,6 +32,10 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 			return v.reportPending(ctx, fmt.Errorf("HA stays disarmed until the backup of %s has ended", g))
 		}
 	}
+	if leaving := v.quorumLeavesWith(ctx); len(leaving) > 0 {
+		return v.reportPending(ctx, fmt.Errorf("HA stays disarmed, because the quorum needs %s, whose power-off has not ended: "+
+			"switch off each node that hangs, and then switch on all nodes", strings.Join(leaving, ", ")))
+	}
 	problem := "HA is not armed"
 	err := v.armHA(ctx)
 	if err == nil {
@@ -45,6 +49,28 @@ func (v *startRun) restoreHA(ctx context.Context) error {
 		return err
 	}
 	return v.reportPending(ctx, fmt.Errorf("%s: %w", problem, err))
+}
+
+// quorumLeavesWith returns the nodes that are still going off, if the others are no majority. Such a node can wait for HA, and then goes
+// off as soon as HA is armed. The watchdogs would reset the others.
+func (v *startRun) quorumLeavesWith(ctx context.Context) []string {
+	if len(v.state.HA) == 0 || v.state.HARestored || v.skipsMissing() {
+		return nil
+	}
+
+	online := slices.DeleteFunc(slices.Clone(v.Names), func(n string) bool { return !v.online(n) })
+	leaving := slices.DeleteFunc(slices.Clone(online), func(n string) bool {
+		if v.ready[n] != "" {
+			return true
+		}
+		state, _ := v.systemState(ctx, n)
+		return state != "stopping"
+	})
+	if 2*(len(online)-len(leaving)) > len(v.Names) {
+		return nil
+	}
+
+	return leaving
 }
 
 // reportPending reports what is missing, and returns an error that says so.

@@ -49,14 +49,20 @@ func (v *shutdownRun) endTasks(ctx context.Context) error {
 	}))
 	v.cancelAll(ctx, v.busyTasks())
 	// A task unlocks its guest when it ends. Wait only for the cancelled tasks: HA can start new migrations until it is disarmed.
+	// With a time limit, the guests shut down while a backup ends.
 	ended := func() bool {
-		return !slices.ContainsFunc(v.busyTasks(), func(t pve.Task) bool { return slices.Contains(v.cancelled, t.UPID) })
+		return !slices.ContainsFunc(v.endingTasks(), func(t pve.Task) bool { return t.Type != pve.TaskBackup || !v.hasTimeLimit() })
 	}
 	if err = v.awaitTasks(ctx, min(killTime, v.timeLeft()/4), ended); errors.Is(err, wait.ErrTimeout) {
 		v.warn(err)
 		return nil
 	}
 	return err
+}
+
+// endingTasks are the tasks that were cancelled, and still run.
+func (v *shutdownRun) endingTasks() []pve.Task {
+	return slices.DeleteFunc(v.busyTasks(), func(t pve.Task) bool { return !slices.Contains(v.cancelled, t.UPID) })
 }
 
 // cancelAll cancels tasks, and adds them to the report.
