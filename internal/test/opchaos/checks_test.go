@@ -59,12 +59,18 @@ func TestTheChecksNoticeWhatGoesWrong(t *testing.T) {
 			w.want(true)
 			stop(w, 2*time.Minute)
 		},
+		"order: in reverse": func(w *world) {
+			w.want(true)
+			w.offDeadline, w.offLastCall = w.now+time.Minute, time.Minute
+			stop(w, 2*time.Minute)
+		},
 		"late: start": func(w *world) {
 			w.want(true)
 			stop(w, 2*time.Minute)
 			w.after(nil, 2*time.Minute, func() { w.want(false) })
 		},
 		"killed: watchdog": func(w *world) {
+			w.crashes++ // of a node that is back
 			w.halt(w.nodes[0], true, byQuorate)
 			w.halt(w.nodes[1], true, byQuorate)
 			w.nodes[1].bootTime = 5 * time.Minute
@@ -93,5 +99,28 @@ func TestAGuestThatIsOffWithoutQuorateTooPassesIfItIsNamed(t *testing.T) {
 
 	if len(w.violations) > 0 || !w.offReasons[offAnyway] {
 		t.Errorf("reasons %v:\n%s", w.offReasons, w.story(len(w.diary)))
+	}
+}
+
+func TestOnlyTheLastOperationAndTheStatusNameAGuest(t *testing.T) {
+	w := &world{guests: []*guest{{vmid: 100}}}
+	for i, step := range []struct {
+		command string
+		exit    int
+		output  string
+		named   bool
+	}{
+		{opRolling, 1, "vm:100 is off", true},
+		{opRolling, exitKilled, "", true},
+		{opStatus, 0, "healthy", true},
+		{opRolling, 0, "all nodes are updated", false},
+		{opShutdown, 1, "vm:100 cannot be stopped", false},
+		{opStatus, exitProblem, "vm:100 is off", true},
+	} {
+		w.noteResult(commandLine{command: step.command}, step.exit, step.output)
+
+		if got := w.guests[0].named; got != step.named {
+			t.Errorf("step %d: named: %t", i, got)
+		}
 	}
 }

@@ -63,15 +63,18 @@ func exemptions() []exemption {
 		},
 		{
 			name: "a crash has ended the quorum", checks: []string{"killed"},
-			reason: "The watchdog of HA resets a node without quorum.",
+			reason: "The watchdog of HA resets a node without quorum. A node that had crashed was still down when the quorum was lost.",
 			applies: func(w *world, v violation) bool {
-				return v.code == string(killedByWatchdog) && w.crashes > 0
+				return v.code == string(killedByWatchdog) && w.lacksQuorumAfterCrash(v.guest.node)
 			},
 		},
 		{
 			name: "the order needs too long", checks: []string{"order"},
-			reason:  "In the last minute of their time, all guests shut down together. Idle time of the shutdown has made no difference.",
-			applies: func(w *world, v violation) bool { return w.inLastCall() && v.code != afterIdleTime },
+			reason: "In the last minute of their time, all guests shut down together. The earlier ones were asked already, " +
+				"and idle time of the shutdown has made no difference.",
+			applies: func(w *world, v violation) bool {
+				return w.inLastCall() && v.code != afterIdleTime && v.code != inReverse
+			},
 		},
 		{
 			name: "the request has died", checks: []string{"starts while off is wanted"},

@@ -172,6 +172,7 @@ func (w *world) crash(n *node) {
 		}
 	}
 
+	n.crashed = true
 	w.crashes++
 	w.crashedAt = w.now
 	w.ups.nodeFails(n)

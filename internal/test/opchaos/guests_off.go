@@ -90,10 +90,17 @@ func (w *world) askStatus(a *activity) {
 	a.within(patience, w.run(nil, nil, opStatus).hasEnded)
 }
 
-// noteComplaint notes the guests that are off, and that a command names in a result which is no success.
-func (w *world) noteComplaint(exit int, output string) {
+// noteResult notes the guests that are off, and that a command names in a result which is no success. The result of an operation
+// replaces the earlier ones, and that of `quorate status` adds to it.
+func (w *world) noteResult(line commandLine, exit int, output string) {
+	if output == "" { // the process was killed, or had nothing to do
+		return
+	}
+
+	stops := line.command == opShutdown && !line.resume && !line.undo // it names guests because it stops them
 	for _, g := range w.guestsOff() {
-		g.named = g.named || exit != 0 && strings.Contains(output, g.sid())
+		names := !stops && exit != 0 && strings.Contains(output, g.sid())
+		g.named = names || g.named && line.command == opStatus
 	}
 }
 

@@ -52,6 +52,7 @@ type history struct {
 	lastResult   string // of a rolling update or a maintenance, which `quorate status` shows
 	hasCommanded bool   // the person's first command has ended
 
+	crashCostsQuorum  bool // a node that had crashed was still down when the quorum was last lost
 	rebootCostsQuorum bool // a crash has ended the quorum while one other node was rebooting
 	waitedForPerson   bool // a node has stayed off with the mains on
 
@@ -74,7 +75,7 @@ type guestHistory struct {
 	startedAt     time.Duration
 	stoppedAt     time.Duration
 	ofQuorate     bool // Quorate has stopped it, or has changed what HA or the next boot does with it
-	named         bool // a command has named it since it is off
+	named         bool // by the result of the last operation, or by `quorate status` after it
 	resetInReboot bool // a watchdog has reset its node because of rebootCostsQuorum
 	interrupted   bool // its node has lost power while it ran
 	forShutdown   bool // it has gone off while the cluster was wanted off
@@ -156,9 +157,7 @@ func (w *world) processEnded(p *process) {
 	if line.command == opShutdown && p.exit == 0 && strings.Contains(p.output, "runs again") {
 		w.checkSuccess("start", func(g *guest) bool { return g.forShutdown && g.ofQuorate })
 	}
-	if stops := line.command == opShutdown && !line.resume && !line.undo; !stops { // it names guests because it stops them
-		w.noteComplaint(p.exit, p.output)
-	}
+	w.noteResult(line, p.exit, p.output)
 }
 
 // operationEnded checks the result of a rolling update or a maintenance, at the moment in which it is made.
@@ -217,10 +216,9 @@ func (w *world) guestAsked(g *guest, by actor) {
 		return
 	}
 	w.note("%s is asked to shut down (%s)", g.sid(), by)
-	g.askedAt = w.now
-	later := find(w.guests, func(o *guest) bool {
-		return o.running && o.place() > g.place() && o.node.api && o.startedAt < w.wantedSince
-	})
+	asked := w.now
+	g.askedAt = asked
+	later := find(w.guests, func(o *guest) bool { return w.stopsBefore(o, g) })
 	if w.wantsOff && by == byQuorate && later != nil {
 		text := fmt.Sprintf("%s is asked while %s runs; %s", g.sid(), later.sid(), w.timeLeft())
 		v := violation{check: "order", code: "shutdown", guest: g, text: text}
@@ -228,6 +226,31 @@ func (w *world) guestAsked(g *guest, by actor) {
 			v.code = afterIdleTime
 		}
 		w.violate(v)
+		w.after(nil, sameRound+time.Second, func() { w.checkReverseOrder(g, asked) })
+	}
+}
+
+// stopsBefore reports whether o still runs, and has to shut down before g.
+func (w *world) stopsBefore(o, g *guest) bool {
+	return o.running && o.place() > g.place() && o.node.api && o.startedAt < w.wantedSince
+}
+
+// inReverse is the code for a guest that is asked before one that has to shut down earlier. No lack of time explains that.
+const inReverse = "in reverse"
+
+// sameRound is the time by which requests that are sent together can differ at their guests.
+const sameRound = time.Second
+
+// checkReverseOrder checks that the guests which shut down before g were asked with it at the latest, unless a fault has delayed
+// their request.
+func (w *world) checkReverseOrder(g *guest, asked time.Duration) {
+	skipped := find(w.guests, func(o *guest) bool {
+		delayed := o.node.apiFault != apiWorks || o.node.sshDown || w.now-w.restartedAt <= noticeTime
+		return w.stopsBefore(o, g) && !delayed && (o.askedAt == 0 || o.askedAt > asked+sameRound)
+	})
+	if w.wantsOff && skipped != nil {
+		text := fmt.Sprintf("%s was asked before %s; %s", g.sid(), skipped.sid(), w.timeLeft())
+		w.violate(violation{check: "order", code: inReverse, guest: g, text: text})
 	}
 }
 

@@ -17,14 +17,23 @@ type knownViolation struct {
 // A rate is a number of sequences in 1,000, as large runs have measured it.
 type rate float64
 
-// limit is the most that a run of random sequences may have. It allows for chance: three standard deviations, and one more.
+// limit is the most that a run of random sequences may have. Chance alone exceeds it in at most 1 of 100 runs.
 func (r rate) limit(sequences int) int {
 	expected := float64(r) * float64(sequences) / 1000
-	return int(expected+3*math.Sqrt(expected)) + 1
+
+	var covered float64 // by the counts up to n, in a Poisson distribution
+	for n := 0; ; n++ {
+		logFactorial, _ := math.Lgamma(float64(n + 1))
+		covered += math.Exp(float64(n)*math.Log(expected) - expected - logFactorial)
+		if expected == 0 || covered >= 0.99 {
+			return max(n, 1) // the replay of one seed passes
+		}
+	}
 }
 
-// waitRate is that of sequences in which nodes stay off until a person switches them on. It may only fall.
-const waitRate rate = 9
+// waitRate is that of sequences in which nodes stay off until a person switches them on: 14 in the 2,000 seeds from 1300001. It may
+// only fall.
+const waitRate rate = 7
 
 // knownIdleLimit is the longest wait of a guest that counts as a known violation.
 const knownIdleLimit = 45 * time.Second

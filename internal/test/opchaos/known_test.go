@@ -13,8 +13,8 @@ func TestEachKnownViolationStillHappens(t *testing.T) {
 }
 
 func TestARateHasALimitForEachSizeOfARun(t *testing.T) {
-	for sequences, want := range map[int]int{1: 1, 100: 4, 2000: 26} {
-		if got := rate(7).limit(sequences); got != want {
+	for sequences, want := range map[int]int{1: 1, 100: 3, 1000: 14, 2000: 23} {
+		if got := waitRate.limit(sequences); got != want {
 			t.Errorf("%d sequences: the limit is %d, want %d", sequences, got, want)
 		}
 	}

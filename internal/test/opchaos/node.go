@@ -14,6 +14,7 @@ type node struct {
 
 	powered  bool
 	broken   bool // it does not boot
+	crashed  bool // from a crash until it is a member again
 	stopping bool // systemd shuts it down
 	reboots  bool // from `systemctl reboot` until it is a member again
 	bootedAt time.Duration
@@ -67,6 +68,7 @@ func (w *world) setMember(n *node, member bool) {
 	had := w.hasQuorum()
 	n.member = member
 	n.reboots = n.reboots && !member
+	n.crashed = n.crashed && !member
 	n.memberSince = w.now
 	for _, o := range w.nodes {
 		switch {
@@ -81,9 +83,15 @@ func (w *world) setMember(n *node, member bool) {
 		w.note("quorum: %t", has)
 		if !has {
 			rebooting := count(w.nodes, func(o *node) bool { return o.reboots })
-			w.rebootCostsQuorum = w.rebootCostsQuorum || rebooting == 1 && w.crashes > 0
+			w.crashCostsQuorum = slices.ContainsFunc(w.nodes, func(o *node) bool { return o.crashed })
+			w.rebootCostsQuorum = w.rebootCostsQuorum || rebooting == 1 && w.crashCostsQuorum
 		}
 	}
+}
+
+// lacksQuorumAfterCrash reports whether a crash has ended the quorum, and the watchdog of a node can still expire because of that.
+func (w *world) lacksQuorumAfterCrash(n *node) bool {
+	return w.crashCostsQuorum && (!w.quorate(n) || w.now-n.quorateSince <= watchdogTimeout)
 }
 
 // powerOn boots a node that is off.

@@ -194,8 +194,9 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 	}
 	lostTime := []uint64{94, 267, 273, 312, 412, 658, 1300435, 1300602, 1300622, 1300687, 1300782, 1300966, 1301113, 1301420, 1301552, 8700714, 8701648, 8701871}
 	leftGuestsOff := []uint64{1300011, 1300090, 1300098, 1300792, 8700384, 8700593, 8701061}
-	loseTheUPSNode := []uint64{292, 1300492, 1300720, 8700598, 8701813}
-	sample := slices.Concat(seedsFrom(1, 20), haveFoundFaults, lostTime, leftGuestsOff, loseTheUPSNode)
+	loseTheUPSNode := []uint64{292, 1300492, 1300720, 8700598, 8701813, 8710047}
+	startedAStoppedGuest := []uint64{8711981}
+	sample := slices.Concat(seedsFrom(1, 20), haveFoundFaults, lostTime, leftGuestsOff, loseTheUPSNode, startedAStoppedGuest)
 	const idle, upsNodeIsBack = "idle: " + string(idleForCrash), "off with mains on: the UPS node is back"
 	explore(t, sample, newPlan, all).checkSeeds(t, tally{
 		known: map[string][]uint64{
@@ -203,7 +204,7 @@ func TestASampleOfSequencesHasNoViolation(t *testing.T) {
 			upsNodeIsBack:                       {11138, 292, 8701813},
 			checkAbsence + ": " + crashInReboot: {8701061},
 		},
-		waits: []uint64{11138, 8701871, 292, 1300492, 1300720, 8700598, 8701813},
+		waits: []uint64{11138, 8701871, 292, 1300492, 1300720, 8700598, 8701813, 8710047},
 	})
 
 	// A restart of pmxcfs changes the course of a sequence, so that it can miss the fault that it has found.

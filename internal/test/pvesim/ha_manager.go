@@ -437,8 +437,8 @@ func (c *Cluster) serveHA(n *node, l *lrmStatus) {
 		}
 		present[s.uid] = true
 		_, done := l.results[s.uid]
-		// LRM.pm runs no command twice. Only a master gives a started service a new uid, in each of its rounds. An LRM that
-		// has started since the last of these rounds has forgotten its results.
+		// LRM.pm repeats only the command stopped, which this simulator leaves out. Only a master gives a started service a new
+		// uid, in each of its rounds. An LRM that has started since the last of these rounds has forgotten its results.
 		lastRound := c.live.ha.renewed
 		renewed := s.state == "started" && (c.since(lastRound) <= c.paced(crmPeriod) || n.booted.After(lastRound))
 		if g == nil || l.busy[s.uid] || done && !renewed {
