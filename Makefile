@@ -173,7 +173,8 @@ chaos: $(addprefix chaos-,$(or $(PART),alerts operations)) ## test with random f
 
 chaos-alerts:
 	$(call CHAOS,-v ./internal/test/chaos) -scrape '$(or $(SCRAPE),15s)' -dump '$(abspath $(DUMP))' -until '$(or $(UNTIL),0)' \
-	  $(if $(filter no,$(VIEWS)),-skip-views) $(if $(filter yes,$(MIMIR)),-mimir)
+	  -timing '$(or $(TIMING),0)' -list '$(abspath $(LIST))' -known '$(abspath $(KNOWN))' \
+	  $(if $(filter no,$(VIEWS)),-skip-views) $(if $(filter yes,$(MIMIR)),-mimir) $(if $(filter yes,$(STORED)),-stored)
 
 chaos-operations:
 	$(call CHAOS,-v ./internal/test/opchaos)
@@ -198,12 +199,12 @@ soak-fuzz:
 	@$(TIED) bash .ci/fuzz 5m
 
 # With the race detector, these would take hours.
-WEEKS       := ^Test(AnOrdinaryWeek|ASlowFault)
+SIMULATIONS := ^Test(AnOrdinaryWeek|ASlowFault|FixedSeeds|StoredPlans)
 
 soak-tests:
 	@.ci/deps build lab soak
-	QUORATE_LAB=required QUORATE_SOAK=1 $(TIED) $(GO) test -race -timeout 5h -skip '$(WEEKS)' ./...
-	QUORATE_SOAK=1 $(TIED) $(GO) test -timeout 1h -run '$(WEEKS)' ./internal/test/chaos
+	QUORATE_LAB=required QUORATE_SOAK=1 $(TIED) $(GO) test -race -timeout 5h -skip '$(SIMULATIONS)' ./...
+	QUORATE_SOAK=1 $(TIED) $(GO) test -timeout 2h -run '$(SIMULATIONS)' ./internal/test/chaos
 
 soak-kill:
 	@.ci/deps build

@@ -145,7 +145,7 @@ func (w *world) pickGuest(e event, suits func(*guest) bool) *guest {
 func (w *world) hold(e event, flag *bool, what string) {
 	w.note("%s", what)
 	*flag = true
-	w.after(e.lasts, func() {
+	w.repairAfter(e.lasts, func() bool { return *flag }, func() {
 		if *flag {
 			w.note("over: %s", what)
 		}

@@ -71,7 +71,7 @@ func alert(name string) assertion {
 			}
 			return true
 		}
-		if s.view != "message" && s.find(slices.Concat(c.kinds, c.causes), c.past+noticeLag, isNamed) == nil && !s.linksAreUnclear(name) {
+		if s.view != messageView && s.find(slices.Concat(c.kinds, c.causes), c.past+noticeLag, isNamed) == nil && !s.linksAreUnclear(name) {
 			s.isFalse(name+" without its fault", s.situation())
 		}
 	}
@@ -82,6 +82,15 @@ func holds(k kind) assertion {
 	return func(s *sentence) {
 		if !s.truth.held(subject{kind: k}, s.in) {
 			s.isFalse("says that "+string(k), s.situation())
+		}
+	}
+}
+
+// works is holds for a fact that ends an outage.
+func works(k kind) assertion {
+	return func(s *sentence) {
+		if !s.truth.held(subject{kind: k}, s.in) {
+			s.isFalseComfort("says that "+string(k), s.situation())
 		}
 	}
 }
@@ -143,14 +152,46 @@ func (s *sentence) readsCeph() bool {
 	return s.always(subject{kind: cephAnswers}) && (s.node == nil || s.always(subject{kind: onCephNetwork, node: s.node}))
 }
 
-// nodesAreDown asserts that nothing shows that the nodes run.
+// nodesAreDown asserts that the nodes are off. A node that runs may be called down only if it has a witness, and no sign of life.
 func nodesAreDown(s *sentence) {
-	for _, n := range where(s.nodes, s.canKnowItRuns) {
-		if s.always(subject{kind: nodeInCluster, node: n}) {
-			s.isFalse("a node is down that is in the cluster", n.name+" is")
-		} else {
-			s.isFalse("a node is down that is known to run", n.name+" runs")
+	for _, n := range s.nodes {
+		isOff := subject{kind: nodeIsOff, node: n}
+		wasOff := s.truth.held(isOff, s.truth.last(s.world.now))
+		switch {
+		case s.truth.held(isOff, s.in):
+		case s.always(subject{kind: nodeInCluster, node: n}):
+			s.isFalseDeath(wasOff, "a node is down that is in the cluster", n.name+" is")
+		case s.canKnowItRuns(n):
+			s.isFalseDeath(wasOff, "a node is down that is known to run", n.name+" runs")
+		case !s.seemsDead(n):
+			s.isFalseDeath(wasOff, "a node is down that only does not answer", n.name+" runs")
 		}
+	}
+}
+
+// seemsDead returns whether more than its silence shows the end of a node: it was reset since it left the cluster, which is how HA
+// fences it, or Ceph has lost it too.
+func (s *sentence) seemsDead(n *node) bool {
+	if n.bootedAt > n.inRingAt {
+		return true
+	}
+	if s.world.ceph == nil {
+		return false
+	}
+
+	daemons := where(slices.Concat(s.world.ceph.mons, s.world.ceph.osds), func(d *daemon) bool { return d.node == n })
+	hasRun := func(d *daemon) bool { return s.always(subject{kind: daemonRuns, daemon: d}) }
+	return daemons != nil && !slices.ContainsFunc(daemons, hasRun)
+}
+
+// nodesAreCutOff asserts that the network keeps the first nodes of the sentence from the others. It does not if the others are dead.
+func nodesAreCutOff(s *sentence) {
+	wasAlone := func(n *node) bool { return s.truth.held(subject{kind: nodeAlone, node: n}, s.in) }
+	wasOnWithoutQuorum := func(n *node) bool {
+		return s.truth.lacked(subject{kind: nodeIsOff, node: n}, span{min(s.nodes[0].quorateAt+tick, s.world.now), s.world.now})
+	}
+	if !slices.ContainsFunc(s.nodes, wasAlone) && !slices.ContainsFunc(s.more, wasOnWithoutQuorum) {
+		s.isFalse("a node is cut off from nodes that are dead", "the others are off")
 	}
 }
 
@@ -184,7 +225,7 @@ func nodesAreOutside(s *sentence) {
 func nodesRun(s *sentence) {
 	for _, n := range s.nodes {
 		if !s.truth.lacked(subject{kind: nodeIsOff, node: n}, s.truth.last(45*time.Second+s.slack())) {
-			s.isFalse("a node runs that is off", n.name+" is")
+			s.isFalseComfort("a node runs that is off", n.name+" is")
 		}
 	}
 }
@@ -220,13 +261,16 @@ func (s *sentence) runningGuests() []*guest {
 // guestsAreOff asserts that the guests do not work.
 func guestsAreOff(s *sentence) {
 	for _, g := range s.runningGuests() {
+		wasOff := s.truth.lacked(subject{kind: guestRuns, guest: g}, s.truth.last(s.world.now))
 		switch because := g.name + " runs on " + g.node.name; {
 		case !s.truth.lacked(subject{kind: nodeInCluster, node: g.node}, span{s.in.from - noticeLag, s.in.to}):
-			s.isFalse("guests are off that run in the cluster", because)
+			s.isFalseDeath(wasOff, "guests are off that run in the cluster", because)
 		case s.canKnowItRuns(g.node):
-			s.isFalse("guests are off on a node that is known to run", because)
+			s.isFalseDeath(wasOff, "guests are off on a node that is known to run", because)
+		case s.seemsDead(g.node):
+			s.isFalse("guests are off on a node that seems dead", because)
 		default:
-			s.isFalse("guests are off that may run", because)
+			s.isFalseDeath(wasOff, "guests are off that may run", because)
 		}
 	}
 }
@@ -322,7 +366,7 @@ func guestsHang(s *sentence) {
 func noGuestIsLost(s *sentence) {
 	for _, t := range s.truth.open {
 		if t.kind == guestLost && s.world.now-t.since > 30*time.Second+s.slack() {
-			s.isFalse("guests continue to run that are lost", t.String())
+			s.isFalseComfort("guests continue to run that are lost", t.String())
 		}
 	}
 }
@@ -353,7 +397,7 @@ func (s *sentence) promise(restarts bool, due time.Duration) {
 		code = "a guest does not stay off"
 	}
 	for _, g := range where(s.guests, func(g *guest) bool { return !g.running }) {
-		v := s.violation(truthful, s.view+": "+code, fmt.Sprintf("%q, about %s,", s.text, g.name))
+		v := s.violation(s.ofFalseText(), s.view+": "+code, fmt.Sprintf("%q, about %s,", s.text, g.name))
 		s.forecasts = append(s.forecasts, forecast{violation: v, guest: g, restarts: restarts, known: max(s.world.now-time.Minute, g.diedAt), due: due})
 	}
 }

@@ -20,14 +20,17 @@ import (
 var (
 	firstSeed = flag.Uint64("seed", 1, "seed of the first sequence of TestChaos")
 	runs      = flag.Int("runs", 0, "number of sequences of TestChaos")
-	only      = flag.String("only", "", `report only violations whose "CHECK: CODE" matches this regular expression`)
-	shrinks   = flag.Int("shrink", 3, "number of sorts of violations whose sequence is shortened")
+	only      = flag.String("only", "", `report only violations whose "CLASS: EFFECT: CODE" matches this regular expression`)
+	shrinks   = flag.Int("shrink", 3, "number of sorts of violations whose shortest sequence is printed; 0 shortens no sequence")
 	skipViews = flag.Bool("skip-views", false, "check only the messages")
 	scrape    = flag.Duration("scrape", usualInterval, "interval of the scrapes, a multiple of 5s")
 	forMimir  = flag.Bool("mimir", false, "evaluate the rules in the smaller groups for Mimir")
-	first     = flag.Bool("first", false, "end after the first sequence with a violation")
+	first     = flag.Bool("first", false, "end and fail at the first sequence with a violation of any class")
 	dumpDir   = flag.String("dump", "", "write the story and all series of each sequence with a violation into this directory")
-	without   = flag.String("without", "", "seeds to leave out, separated by spaces")
+	listFile  = flag.String("list", "", "write each violation into this file")
+	knownFile = flag.String("known", "", "leave out the violations that an earlier run has written into this file")
+	timing    = flag.Int("timing", 0, "evaluate the rule groups at other times: 0, 1, 2 and so on")
+	update    = flag.Bool("update", false, "write the counts of the fixed seeds, if none has risen")
 	stored    = flag.Bool("stored", false, "play the sequence of testdata/plans.txt that has this seed")
 	until     = flag.Duration("until", 0, "end each sequence at this time")
 	show      = flag.String("show", "", "print the changes of the series that match this selector, and the whole messages")
@@ -48,10 +51,14 @@ func testBundle(t *testing.T) *bundle {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A sequence keeps little memory, so the collector would run all the time.
+	collectSeldom(t)
+	return b
+}
+
+// collectSeldom changes the garbage collector. A sequence keeps little memory, so it would run all the time.
+func collectSeldom(t *testing.T) {
 	before := debug.SetGCPercent(1000)
 	t.Cleanup(func() { debug.SetGCPercent(before) })
-	return b
 }
 
 func play(t *testing.T, b *bundle, p plan, o options) *sequence {
@@ -76,7 +83,7 @@ func playThen(t *testing.T, b *bundle, p plan, o options, then func(*testing.T, 
 		}
 	})
 	if err != nil {
-		s.violations = append(s.violations, violation{check: "error", code: "a part of the product fails", at: s.world.now, text: err.Error()})
+		s.violations = append(s.violations, violation{effect: unplayable, code: "the sequence ends with an error", at: s.world.now, text: err.Error()})
 	}
 	return s
 }
@@ -113,24 +120,6 @@ func (s *sequence) noteChanges(m *monitor, results []promql.Vector) {
 	}
 }
 
-func (s *sequence) find(sort string) (violation, bool) {
-	i := slices.IndexFunc(s.violations, func(v violation) bool { return v.sort() == sort })
-	if i < 0 {
-		return violation{}, false
-	}
-	return s.violations[i], true
-}
-
-func anyViolation(violation) bool { return true }
-
-// reportViolations fails the test for each violation of a sequence.
-func reportViolations(t *testing.T, s *sequence) {
-	t.Helper()
-	for _, v := range s.violations {
-		t.Errorf("%s\n%s", v.sort(), s.story(v))
-	}
-}
-
 // TestChaos is `make chaos`.
 func TestChaos(t *testing.T) {
 	if *runs == 0 {
@@ -143,13 +132,30 @@ func TestChaos(t *testing.T) {
 	if *scrape < tick || *scrape%tick != 0 {
 		t.Fatalf("-scrape: %s is no multiple of %s", *scrape, tick)
 	}
-	counts := func(v violation) bool { return wanted.MatchString(v.sort()) }
-	plans := where(plansFrom(*firstSeed, *runs), func(p plan) bool { return !slices.Contains(strings.Fields(*without), fmt.Sprint(p.seed)) })
+
+	plans := plansFrom(*firstSeed, *runs)
 	if *stored {
-		plans = where(earlierPlans(t), func(p plan) bool { return p.seed == *firstSeed })
+		plans = where(storedPlans(t), func(p plan) bool { return p.seed == *firstSeed })
 	}
-	f := explore(t, plans, options{skipViews: *skipViews, scrape: *scrape, until: *until}, counts)
-	f.summarise(t)
+	if plans == nil {
+		t.Fatalf("testdata/plans.txt has no plan with the seed %d", *firstSeed)
+	}
+	for i := range plans {
+		plans[i].timing = *timing
+	}
+
+	var known []string
+	if *knownFile != "" {
+		known = readLines(t, *knownFile)
+	}
+	e := explorer{
+		options: options{skipViews: *skipViews, scrape: *scrape, until: *until},
+		counts: func(p plan, v violation) bool {
+			return wanted.MatchString(v.sort()) && !slices.Contains(known, listLine(p, v))
+		},
+		shrinksHarm: *shrinks > 0,
+	}
+	e.report(t, e.playAll(t, plans))
 }
 
 func plansFrom(first uint64, n int) (all []plan) {
@@ -209,16 +215,4 @@ func samples(s *series, until time.Duration) (all []string) {
 		all = append(all, fmt.Sprintf("%d %.6g", t, v))
 	}
 	return all
-}
-
-func TestShrinkKeepsOnlyTheEventsThatAreNeeded(t *testing.T) {
-	p := earlierPlans(t)[0]
-	if len(p.events) < 5 {
-		t.Fatalf("the plan has only %d events", len(p.events))
-	}
-	needed := []event{p.events[1], p.events[4]}
-	got := shrink(p, func(p plan) bool { return slices.Contains(p.events, needed[0]) && slices.Contains(p.events, needed[1]) })
-	if !slices.Equal(got.events, needed) {
-		t.Errorf("the events are %v, want %v", got.events, needed)
-	}
 }

@@ -43,8 +43,10 @@ var claims = map[string]claim{
 	"NodeCorosyncDown":            of("node", nodeLost, nodeOverdue),
 	"NodeNotBack":                 of("node", nodeLost, nodeOverdue),
 	"StandaloneNodeDown":          of("node", nodeLost, exporterDown),
-	"CorosyncQdeviceFlapping":     of("", qdeviceFlaps).within(90 * time.Minute),
-	"NodeServiceFlapping":         of("node", serviceFlaps).within(90 * time.Minute),
+	"CorosyncQdeviceFlapping":     of("", qdeviceFlaps, qdeviceRepeats).within(seriesLasts),
+	"NodeServiceFlapping":         of("node", serviceFlaps, corosyncRepeats).within(seriesLasts),
+	"CephDaemonFlapping":          of("ceph_daemon", daemonRepeats).within(seriesLasts),
+	"NetworkPortFlapping":         of("node", portRepeats).within(seriesLasts),
 
 	"CorosyncLinkDown":     of("node", linkDown, unplugged).after(linkFlaps),
 	"CorosyncLinkFlapping": of("node", linkFlaps, linkDown, unplugged).within(10 * time.Minute),
@@ -110,8 +112,8 @@ var claims = map[string]claim{
 	"CephPGsDamaged":             of("", pgsDamaged, repairFailed),
 	"CephPGRepairFailed":         of("", repairFailed),
 	"CephRecoveryStarvesClients": of("", heavyRecovery),
-	"CephSlowOps":                of("", slowOps, heavyRecovery),
-	"CephClientsBlocked":         of("", slowOps, heavyRecovery),
+	"CephSlowOps":                of("", slowOps),
+	"CephClientsBlocked":         of("", slowOps),
 
 	"CephNetworkDown":     of("node", cephNetworkDown, cephSwitchDown),
 	"CephNetworkOutage":   of("", cephSwitchDown, noCephNetwork),
@@ -119,7 +121,7 @@ var claims = map[string]claim{
 	"CephNetworkMTUWrong": of("node", wrongMTU),
 	"NetworkPortDown":     of("node", bondDegraded, unplugged).after(cephNetworkDown, cephSwitchDown),
 
-	"GuestStorageLost":     of("", storageAway),
+	"GuestStorageLost":     of("node", storageAway, firewalled, cephNetworkDown),
 	"StorageUnavailable":   of("", storageAway),
 	"StorageFull":          of("node", storageFull),
 	"ZFSPoolUnavailable":   of("node", zfsSuspended),
@@ -127,6 +129,21 @@ var claims = map[string]claim{
 	"TemperatureCritical":  of("node", overheated),
 
 	"ThinPoolMetadataNearFull": of("node", thinPoolFull),
+}
+
+// isWorseThan returns whether an alert is news after another one about the same trouble.
+func isWorseThan(alert, first string) bool {
+	switch alert {
+	case "HAFailoverFailed": // it says afterwards that the failover was late
+		return slices.Contains([]string{"NodeDown", "HAFailoverSlow", "ClusterQuorumLost"}, first)
+	case "CephOSDDown", "CephOSDHostDown": // the OSD no longer comes back
+		return first == "CephOSDFlapping"
+	case "CephClientsBlocked":
+		return first == "CephSlowOps"
+	case "MigrationFailing":
+		return first == "HAMigrationFailed"
+	}
+	return false
 }
 
 // about returns whether an alert with these labels is about a trouble.
@@ -169,6 +186,8 @@ func isCause(labels map[string]string, t *trouble) bool {
 		return name == "ClusterSplitView" && t.node.forced
 	case monDown:
 		return name == "CephMonQuorumAtRisk" || isNetworkCause(labels, t)
+	case heavyRecovery: // these name the recovery
+		return name == "CephSlowOps" || name == "CephClientsBlocked"
 	case poolFull:
 		return name == "CephOSDFull"
 	}

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"fmt"
 	"testing"
 	"time"
 )
@@ -26,7 +27,8 @@ func TestEachRequiredAlertFiresAndEnds(t *testing.T) {
 				a.needs(&s)
 			}
 		}
-		plans = append(plans, plan{seed: 2, shape: s, events: events, aftermath: 45 * time.Minute})
+		name := fmt.Sprintf("%s (events %d, pick %d, nodes %d)", events[0].action, len(events), events[0].pick, s.nodes)
+		plans = append(plans, plan{name: name, seed: 2, shape: s, events: events, aftermath: 45 * time.Minute})
 	}
 	for _, a := range where(actions(), func(a action) bool { return !a.work && a.weight > 0 }) {
 		e := event{at: warmUp, lasts: max(a.least+5*time.Minute, 25*time.Minute), action: a.name, pick: 6}
@@ -48,8 +50,9 @@ func TestEachRequiredAlertFiresAndEnds(t *testing.T) {
 	add(cluster, twice("mgr-fails")...)
 	add(cluster, twice("osd-fails")...)
 
-	f := explore(t, plans, options{skipViews: true}, anyViolation)
-	if missing, _ := f.coverage.missing(testBundle(t)); missing != nil {
+	results := explorer{options: options{skipViews: true}}.playAll(t, plans)
+	checkKnown(t, results, true)
+	if missing, _ := coverageOf(results).missing(testBundle(t)); missing != nil {
 		t.Errorf("these alerts did not fire and end: %v", missing)
 	}
 }

@@ -10,7 +10,8 @@
 // `quorate history` read the same sources (views*.go).
 //
 // The checks go in both directions. Each trouble must be reported (messages.go, views*.go), and each report must be true (claims.go,
-// forms*.go, assertions.go). exemptions*.go has each case in which a check does not apply.
+// forms*.go, assertions.go) and complete (omissions.go). exemptions*.go has each time in which no message can come. A check gives each
+// violation its effect on the user, and that has a class (violation.go).
 //
 // A sequence runs in one bubble of testing/synctest, and opens no socket.
 //

@@ -16,6 +16,7 @@ const (
 	linksUnclear    kind = "a link is broken, and fewer than two nodes have good ones"
 	corosyncRuns    kind = "corosync runs"
 	inMaintenance   kind = "a node is in maintenance mode"
+	plannedAbsence  kind = "a node is off or in maintenance mode on purpose"
 	exporterRuns    kind = "the exporter runs"
 	apiAnswers      kind = "the API answers"
 	onCephNetwork   kind = "a node reaches Ceph"
@@ -87,6 +88,7 @@ func (t *truth) observeFacts() {
 		t.note(!onManagementNetwork(n), subject{kind: nodeApart, node: n})
 		t.note(n.corosyncRuns(), subject{kind: corosyncRuns, node: n})
 		t.note(n.maintenance || n.haState == "maintenance", subject{kind: inMaintenance, node: n})
+		t.note(n.member && (n.planned || n.maintenance), subject{kind: plannedAbsence})
 		t.note(w.master != nil, subject{kind: haStateIs(n.haState), node: n})
 		t.note(w.master == n, subject{kind: isMaster, node: n})
 		t.note(n.exporterRuns, subject{kind: exporterRuns, node: n})

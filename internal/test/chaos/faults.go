@@ -17,7 +17,7 @@ func (w *world) cutPower(n *node, lasts time.Duration) {
 	w.note("%s loses power", n.name)
 	w.crash(n)
 	n.unpowered = true
-	w.after(lasts, func() {
+	w.repairAfter(lasts, func() bool { return n.member }, func() {
 		n.unpowered = false
 		w.bootLater(n)
 	})
@@ -109,7 +109,7 @@ func (w *world) lossInMaintenance(e event) {
 	n.maintenance = true
 	w.wakeHA()
 	w.afterOn(n, time.Duration(1+e.pick%30)*tick, func() { w.cutPower(n, e.lasts) })
-	w.after(e.lasts+10*time.Minute, func() { n.maintenance = false })
+	w.repairAfter(e.lasts+10*time.Minute, func() bool { return false }, func() { n.maintenance = false }) // the mode is no fault
 }
 
 // corosyncCrash ends corosync. In one of four cases it leaves in good order, as in a restart that fails. Some of these nodes die right after.
@@ -215,7 +215,7 @@ func (w *world) guestCrash(e event) {
 			g.lock = "snapshot"
 			w.afterOn(g.node, e.lasts, func() { g.lock = "" })
 		}
-		w.after(e.lasts, func() { w.startByHand(g) })
+		w.repairAfter(e.lasts, func() bool { return !g.running }, func() { w.startByHand(g) })
 	}
 }
 

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"maps"
 	"slices"
 	"time"
 )
@@ -21,11 +22,21 @@ func (m *monitor) checkEndedAlerts() {
 		for _, t := range m.truth.open {
 			goesOn := about(labels, t) && t.since < endedAt-noticeLag-m.slack() && t.kind.limit() > 0
 			if goesOn && claims[name].past == 0 && !m.linksAreUnclear(name) && !m.prometheus.hasAlertAbout(t) {
-				reporter{m.sequence, "rule", m.node, m}.report(ends, "rule: "+name+" stops firing", "at %s, in spite of: %s", endedAt, t)
+				m.reportEarlyEnd(name, endedAt, t)
 			}
 		}
 		return true
 	})
+}
+
+// reportEarlyEnd reports an alert that has ended too early. The relay needs evidence for an end, so with pagers only the views suffer,
+// unless the reader gets that end.
+func (m *monitor) reportEarlyEnd(alert string, endedAt time.Duration, t *trouble) {
+	e := viewErrs
+	if m.isPlain() {
+		e = falseAllClear
+	}
+	reporter{m.sequence, messageView, m.node, m}.report(e, "rule: "+alert+" stops firing", "at %s, in spite of: %s", endedAt, t)
 }
 
 // hasAlertAbout returns whether an alert about a trouble or its cause is pending or fires.
@@ -34,6 +45,20 @@ func (p *prometheus) hasAlertAbout(t *trouble) bool {
 		for _, r := range g.rules {
 			for _, a := range r.active {
 				if labels := a.labels.Map(); a.resolvedAt.IsZero() && (about(labels, t) || isCause(labels, t)) {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// fires returns whether Prometheus has an alert that has not ended.
+func (p *prometheus) fires(labels map[string]string) bool {
+	for _, g := range p.groups {
+		for _, r := range g.rules {
+			for _, a := range r.active {
+				if a.resolvedAt.IsZero() && maps.Equal(a.labels.Map(), labels) {
 					return true
 				}
 			}

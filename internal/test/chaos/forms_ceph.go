@@ -23,7 +23,8 @@ func cephForms() []form {
 		says(`Ceph loses quorum if one more monitor fails`, alert("CephMonQuorumAtRisk")),
 		says(`Only {X} monitors are in quorum`, countsInCluster(monsInQuorum)),
 		says(`A Ceph monitor is about to stop because its disk is almost full`, alert("CephMonDiskCritical")),
-		says(`The other monitors have quorum, so guests are not affected|Other nodes reach Ceph, so check the Ceph network of {N}`, holds(cephAnswers)),
+		says(`The other monitors have quorum, so guests are not affected|Other nodes reach Ceph, so check the Ceph network of {N}`, works(cephAnswers)),
+		says(`Ceph daemon {D} fails again and again`, alert("CephDaemonFlapping")),
 		says(`No Ceph manager answers`, alert("CephNoActiveMgr")),
 		says(`A Ceph manager is missing`, alert("CephMgrStandbyLost")),
 		says(`no Ceph manager is known to be missing`), // the reader checks an end
@@ -170,7 +171,7 @@ func cephNetworkWorks(s *sentence) {
 		return t.since <= s.in.from && (isNamed || t.kind == cephSwitchDown)
 	}
 	if slices.ContainsFunc(s.truth.open, goesOn) {
-		s.isFalse("the Ceph network works although it is down", s.situation())
+		s.isFalseComfort("the Ceph network works although it is down", s.situation())
 	}
 }
 
@@ -196,7 +197,7 @@ func cephIsUnread(s *sentence) {
 func noOSDIsKnownToBeLost(s *sentence) {
 	for _, o := range where(s.world.ceph.osds, isUp) {
 		if s.always(subject{kind: nodeIsOff, node: o.node}) {
-			s.isFalse("guests keep their disks that hang", o.node.name+" is off")
+			s.isFalseComfort("guests keep their disks that hang", o.node.name+" is off")
 		}
 	}
 }

@@ -6,11 +6,11 @@ func nodeForms() []form {
 	return append([]form{
 		says(`(The cluster has no quorum|no node has quorum`+noStart+`|Some nodes answer, but none of them has quorum)`, lacks(hasQuorum), aboutQuorum),
 		says(`no node that answers has quorum: no guest can start there, and nothing can be changed`, answeringNodesLackQuorum),
-		says(`No quorum: {N} (is|are) cut off from {N}`, nodesAreOutside, aboutQuorum),
+		says(`No quorum: {N} (is|are) cut off from {N}`, nodesAreOutside, nodesAreCutOff, aboutQuorum),
 		says(`Nodes that still answer in Ceph: {N}`, nodesRun),
 		says(`{N} has no quorum`+noStart, nodesLack(nodeInCluster)),
 		says(`Nodes with HA guests reset themselves {P} after the loss, and quorum returns only with {X} more votes?`, countsOnNodes(missingVotes)),
-		says(`The cluster has quorum now|Quorum was lost on {N}, and the cluster has quorum now`, holds(hasQuorum)),
+		says(`The cluster has quorum now|Quorum was lost on {N}, and the cluster has quorum now`, works(hasQuorum)),
 		says(`Quorum was lost on {N}|At {T}, the cluster had no quorum, or {N} was cut off from it`), // the reader checks a late message
 		says(`The pager does not know whether quorum is back: run {C}`),
 		says(`Guests continue to run, but you cannot start, change or migrate them`, noGuestIsLost),
@@ -61,7 +61,8 @@ func nodeForms() []form {
 		says(`Corosync link {X} of node {N} goes down again and again`, alert("CorosyncLinkFlapping")),
 		says(`Corosync link {X} of node {N} is slow`, alert("CorosyncLinkSlow")),
 		says(`Corosync link {X} of node {N} loses packets`, alert("CorosyncLinkLossy")),
-		says(`Service pvedaemon of node {N} fails again and again`, alert("NodeServiceFlapping")),
+		says(`Service (pvedaemon|corosync) of node {N} fails again and again`, alert("NodeServiceFlapping")),
+		says(`Port \w+ of {N} goes down again and again`, alert("NetworkPortFlapping")),
 		says(`The vote of the quorum device is lost again and again`, alert("CorosyncQdeviceFlapping")),
 		says(`Corosync loses its token again and again`, alert("CorosyncTokenLosses")),
 		says(`Corosync on node {N} had to wait for a CPU`, alert("CorosyncStarved")),
@@ -95,6 +96,7 @@ func nodeForms() []form {
 		),
 		advice(
 			`Read its journal on {N}`,
+			`Check the cable and the port at its other end`,
 			`If a node fails at such a time, the cluster can lose quorum`,
 			`A switch has probably failed`,
 			`After {P}, the node and its guests are reset`,

@@ -88,7 +88,11 @@ func TestLabChaos(t *testing.T) {
 				t.Errorf("the model and the lab differ:\n%s", strings.Join(differences, "\n"))
 			}
 			for _, v := range s.violations {
-				t.Errorf("%s, at %s: %s", v.sort(), v.at, v.text)
+				report := t.Errorf
+				if v.effect == allowedRepeat {
+					report = t.Logf
+				}
+				report("%s, at %s: %s", v.sort(), v.at, v.text)
 			}
 			t.Logf("%d messages\n%s", len(s.messages), s.diary(s.world.now))
 		})

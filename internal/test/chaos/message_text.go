@@ -26,6 +26,8 @@ func (r *reader) checkText(m message) {
 		text := afterward.ReplaceAllString(strings.TrimPrefix(line[len(head[0]):], firingMark), "")
 		if i == 0 || head[0] != "" || strings.HasPrefix(line, firingMark) {
 			r.beginAlert(s, m.hook, text)
+		} else {
+			s.isAlarm = false
 		}
 		earlier, isEarlier := strings.CutPrefix(text, "The alert at that time: ")
 		switch {
@@ -64,6 +66,7 @@ func (r *reader) beginAlert(s *sentence, hook relay.Message, line string) {
 		if !ends && !strings.Contains(line, summaryOf(a)) {
 			continue
 		}
+		s.isAlarm = a.Status == "firing" && isCritical(a.Labels)
 		s.nodes = where(r.world.nodes, func(n *node) bool { return n.name == a.Labels["node"] })
 		s.guests = where(r.world.guests, func(g *guest) bool {
 			return g.id() == a.Labels["id"] || (subject{guest: g}).label("vmid") == a.Labels["vmid"]

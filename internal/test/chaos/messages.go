@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
@@ -35,6 +34,7 @@ type notice struct {
 	listedAt       time.Duration // in the last message
 	from           *monitor      // that has sent the last message
 	senders        []*monitor
+	wasUnseen      bool // at some time since its start, its end could not have been seen
 }
 
 // A message is what the reader gets.
@@ -46,14 +46,19 @@ type message struct {
 
 // A reader is the person who gets the messages.
 type reader struct {
-	reporter                          // of the message that is being read
-	standing map[string]*notice       // by labels
-	closed   map[string]*notice       // by labels: the last one that is over
-	ended    map[string]time.Duration // when the last end was read, by labels
-	missed   []relay.Alert            // critical alerts that were not sent when a pager stopped
+	reporter                    // of the message that is being read
+	standing map[string]*notice // by labels
+	closed   map[string]*notice // by labels: the last one that is over
+	ended    map[string]sending // by labels: the last end
+	missed   []relay.Alert      // critical alerts that were not sent when a pager stopped
 
 	unsentQuorum string // the labels of a loss of quorum whose message had no way out, until it is sent
+
+	announcements []announcement // of this tick
+	overdue       []*trouble     // whose message is late, and not yet missing
 }
+
+func idOf(labels map[string]string) string { return fmt.Sprint(labels) }
 
 // solvedLine returns the words with which the relay reports the end of an alert.
 func solvedLine(a relay.Alert) string {
@@ -82,7 +87,7 @@ func (r *reader) read(m message) {
 	case isLate(m.text):
 		r.readLate(m.text)
 	case m.hook.Alerts == nil:
-		r.report(noise, "a message without an alert", "%q is sent", title)
+		r.report(needlessMessage, "a message without an alert", "%q is sent", title)
 	case m.hook.Alerts[0].Labels["subject"] == "boot":
 		r.readEvents(m.hook, m.text)
 	default:
@@ -105,14 +110,17 @@ func (r *reader) readAlerts(m message, title string) {
 	news := false
 	var repeated *notice
 	for _, a := range m.hook.Alerts {
-		id := fmt.Sprint(a.Labels)
+		id := idOf(a.Labels)
 		switch n := r.standing[id]; {
 		case a.Status != "firing" && strings.Contains(m.text, "may not be solved: "+a.Annotations["summary"]):
 			news = true
+			r.checkDoubt(a.Labels, n, title)
+			r.noteEnd(a, n, m.text)
 			r.forget(a)
 		case !m.lists(a):
 		case a.Status != "firing":
 			news = true
+			r.noteEnd(a, n, m.text)
 			r.forget(a)
 			r.readEnd(a, n != nil)
 		case n != nil:
@@ -135,28 +143,12 @@ func (r *reader) readAlerts(m message, title string) {
 			}
 			r.readStart(a)
 			r.checkGuestReason(a)
+			r.noteAnnouncement(a, r.troubles(a.Labels), m.text)
 		}
 	}
 	if !news && repeated != nil && now-repeated.listedAt < reminder {
-		r.report(noise, repeated.labels["alertname"]+r.whyRepeated(repeated), "nothing is new in %q", title)
+		r.reportRepeatedStart(repeated, title)
 	}
-}
-
-// whyRepeated returns a part of the code of a violation.
-func (r *reader) whyRepeated(n *notice) string {
-	switch {
-	case r.linksAreUnclear(n.labels["alertname"]):
-		return " with fewer than two good links"
-	case !slices.Contains(n.senders, r.monitor):
-		return " is repeated by another pager"
-	case r.monitor.relayOffAt > n.sentAt:
-		return " is repeated, after a restart of the pager"
-	case n.from != r.monitor:
-		return " is repeated by pagers in turn"
-	case r.monitor.alertmanager != nil && r.monitor.alertmanager.suppressedAt[labels.FromMap(n.labels).String()].After(r.start.Add(n.listedAt)):
-		return " is repeated, after it was suppressed"
-	}
-	return " is repeated"
 }
 
 // How the titles of messages about alerts from before a restart begin.
@@ -172,6 +164,11 @@ func isLate(text string) bool {
 // readLate takes a message about an alert that is over. It is right only if the reader has missed that alert.
 func (r *reader) readLate(text string) {
 	title, _, _ := strings.Cut(text, "\n")
+	r.noteLateMessage(text)
+	if strings.HasPrefix(title, lateQuorum) {
+		r.overdue = slices.DeleteFunc(r.overdue, func(t *trouble) bool { return t.kind == quorumLost })
+	}
+
 	before := len(r.missed)
 	r.missed = slices.DeleteFunc(r.missed, func(a relay.Alert) bool {
 		if a.Labels["alertname"] == "ClusterQuorumLost" {
@@ -184,14 +181,19 @@ func (r *reader) readLate(text string) {
 		return
 	}
 	if len(r.missed) == before {
-		r.report(noise, "a late message about an alert that was not missed", "%q is sent", title)
+		r.report(needlessMessage, "a late message about an alert that was not missed", "%q is sent", title)
 	}
 }
 
 // troubles returns what an alert can be about now.
 func (r *reader) troubles(labels map[string]string) []*trouble {
+	return r.troublesSince(labels, r.world.now)
+}
+
+// troublesSince returns what an alert can have been about since a time.
+func (r *reader) troublesSince(labels map[string]string, at time.Duration) []*trouble {
 	lag := noticeLag + r.slack() + claims[labels["alertname"]].past
-	return where(r.truth.all, func(t *trouble) bool { return r.world.now-t.until <= lag && about(labels, t) })
+	return where(r.truth.all, func(t *trouble) bool { return at-t.until <= lag && about(labels, t) })
 }
 
 // announce returns whether an alert is the first one about a trouble.
@@ -216,33 +218,34 @@ func (r *reader) readStart(a relay.Alert) {
 	name, summary := a.Labels["alertname"], a.Annotations["summary"]
 	troubles := r.troubles(a.Labels)
 	switch {
-	case r.linksAreUnclear(name):
+	case r.linksAreUnclear(name): // all nodes report each other, and nothing shows which end is broken
 		r.announce(a)
-		r.report(noise, name+" with fewer than two good links", "%q is sent, and %s", summary, r.situation())
 	case troubles == nil && strings.HasPrefix(summary, cutOffTitle) && r.wasCutOff(): // checkText has compared it with the truth
 	case r.isOverAndSolved(a):
 		r.forget(a)
-		r.report(noise, name+" starts after its end", "%q is sent, and %s", summary, r.situation())
+		r.reportStartAfterEnd(a)
+	case troubles == nil && name == "NodeDown" && r.leftUnseenSince(a.Labels["node"], r.world.now):
+		r.report(needlessMessage, name+unseenShutdown, "%q is sent, and %s", summary, r.situation())
 	case troubles == nil:
-		reason := cmp.Or(r.blindSpot(a.Labels), r.afterUnseenShutdown(a.Labels["node"], r.world.now))
-		r.report(noise, name+" without its fault"+reason, "%q is sent, and %s", summary, r.situation())
+		r.report(ofFalseAlert(a.Labels), name+" without its fault"+r.blindSpot(a.Labels), "%q is sent, and %s", summary, r.situation())
 	case troubles[0].kind == badTarget:
-		r.report(noise, name+" after its cause", "%q is a second message about a fault", summary)
+		r.report(needlessMessage, name+" after its cause", "%q is a second message about a fault", summary)
 	case !r.announce(a):
-		reason := r.blindSpot(a.Labels)
-		r.report(noise, name+" after "+troubles[0].announcedBy+reason, "%q is a second message about: %s", summary, troubles[0])
-	case troubles[0].kind.in(votesAtRisk, monsAtRisk, copyMissing):
-		r.report(noise, name+" after its cause", "%q is a second message about a fault", summary)
+		if first := troubles[0].announcedBy; !isWorseThan(name, first) {
+			r.report(needlessMessage, name+" after "+first+r.blindSpot(a.Labels), "%q is a second message about: %s", summary, troubles[0])
+		}
+	case troubles[0].kind == copyMissing && name != "CephNextHostLossInactive": // only that alert says what the next fault does
+		r.report(needlessMessage, name+" after its cause", "%q is a second message about a fault", summary)
 	}
 }
 
 // isOverAndSolved returns whether the reader has got the end of an alert a short time ago, and its trouble has not come back.
 func (r *reader) isOverAndSolved(a relay.Alert) bool {
-	endedAt, has := r.ended[fmt.Sprint(a.Labels)]
+	end, has := r.ended[idOf(a.Labels)]
 	isBack := func(t *trouble) bool {
-		return about(a.Labels, t) && (t.until == r.world.now || t.since > endedAt-noticeLag)
+		return about(a.Labels, t) && (t.until == r.world.now || t.since > end.at-noticeLag)
 	}
-	return has && r.world.now-endedAt < endLimit && !slices.ContainsFunc(r.truth.all, isBack)
+	return has && r.world.now-end.at < endLimit && !slices.ContainsFunc(r.truth.all, isBack)
 }
 
 // linksAreUnclear returns whether an alert is about a link, in a time in which nothing shows which end is broken.
@@ -265,7 +268,7 @@ func (s *sequence) situation() string {
 
 // forget notes the end of an alert. If its trouble goes on, that needs a new message.
 func (r *reader) forget(a relay.Alert) {
-	id := fmt.Sprint(a.Labels)
+	id := idOf(a.Labels)
 	r.closed[id] = &notice{labels: a.Labels, summary: a.Annotations["summary"]}
 	delete(r.standing, id)
 	for _, t := range r.troubles(a.Labels) {
@@ -277,15 +280,17 @@ func (r *reader) forget(a relay.Alert) {
 
 func (r *reader) readEnd(a relay.Alert, started bool) {
 	name := a.Labels["alertname"]
-	last, hasEnded := r.ended[fmt.Sprint(a.Labels)]
-	r.ended[fmt.Sprint(a.Labels)] = r.world.now
+	last, hasEnded := r.ended[idOf(a.Labels)]
+	r.ended[idOf(a.Labels)] = sending{r.monitor, r.world.now}
 	switch {
 	case started:
-	case hasEnded && r.world.now-last < endLimit:
-		r.report(ends, name+" ends twice", "%q is sent as solved", solvedLine(a))
+	case r.isPlain(): // Alertmanager also lists the end of an alert that it has suppressed, or has listed before
+	case hasEnded && r.world.now-last.at < endLimit:
+		r.reportRepeat("the end of "+name, last, solvedLine(a))
 	default:
-		r.report(ends, name+" ends without a start", "%q is sent as solved", solvedLine(a))
+		r.report(needlessMessage, name+" ends without a start", "%q is sent as solved", solvedLine(a))
 	}
+
 	if claims[name].past > 0 {
 		return
 	}
@@ -295,7 +300,7 @@ func (r *reader) readEnd(a relay.Alert, started bool) {
 	for _, t := range r.truth.open {
 		// A trouble that has just begun again cannot be known yet.
 		if about(a.Labels, t) && r.start.Add(t.since+30*time.Second+r.slack()).Before(a.EndsAt) {
-			r.report(ends, name+" ends too early", "%q is sent as solved, in spite of: %s", solvedLine(a), t)
+			r.report(falseAllClear, name+" ends too early", "%q is sent as solved, in spite of: %s", solvedLine(a), t)
 		}
 	}
 }
@@ -307,7 +312,7 @@ func (r *reader) checkQuorumMessage(text string) {
 	}
 	for _, t := range r.truth.open {
 		if t.how == "off" && !strings.Contains(text, t.node.name) && r.world.now-t.changedAt > 30*time.Second+r.slack() {
-			r.report(silence, "the message about quorum lacks a node", "it does not name: %s", t)
+			r.report(missingFact, "the message about quorum lacks a node", "it does not name: %s", t)
 		}
 	}
 }
@@ -341,15 +346,24 @@ func (r *reader) step() {
 	for _, t := range r.truth.open {
 		r.stepTrouble(t)
 	}
+	r.overdue = slices.DeleteFunc(r.overdue, r.stepOverdue)
+
 	for _, id := range slices.Sorted(maps.Keys(r.standing)) {
 		n := r.standing[id]
-		if r.troubles(n.labels) != nil || r.blind() || r.linksAreUnclear(n.labels["alertname"]) {
+		blind := r.blind()
+		n.wasUnseen = n.wasUnseen || blind
+		if r.troubles(n.labels) != nil || blind || r.linksAreUnclear(n.labels["alertname"]) {
 			n.trueAt = now
 		}
-		if now-n.trueAt > endLimit {
-			r.sequence.report(ends, n.labels["alertname"]+" never ends"+r.whyEndless(n), "no end of %s is sent, and %s", id, r.situation())
-			delete(r.standing, id)
+		if now-n.trueAt <= endLimit {
+			continue
 		}
+
+		// A plain Alertmanager sends no end of an alert that it suppresses or has forgotten, so only the alert must end.
+		if !r.isPlain() || n.from.prometheus.fires(n.labels) {
+			r.sequence.report(missingEnd, n.labels["alertname"]+r.whyEndless(n), "no end of %s is sent, and %s", id, r.situation())
+		}
+		delete(r.standing, id)
 	}
 }
 
@@ -364,12 +378,32 @@ func (r *reader) stepTrouble(t *trouble) {
 	if (t.seenSince == now && !r.failsLater(t)) || t.kind.limit() == 0 || r.knows(t) {
 		t.silentSince = now
 	}
-	switch silent := now - t.silentSince; silent {
-	case limit + tick:
-		r.sequence.report(silence, "late: "+t.code()+r.whySilent(t), "for %s, no message has named: %s", limit, t)
-	case limit + tooLate:
-		r.sequence.report(silence, t.code()+r.whySilent(t), "for %s, no message has named: %s", silent, t)
+	if now-t.silentSince == limit+tick {
+		r.sequence.report(lateMessage, t.code()+r.whySilent(t), "for %s, no message has named: %s", limit, t)
+		r.overdue = append(r.overdue, t)
 	}
+}
+
+// stepOverdue waits for a late message, also if its trouble has ended meanwhile. It returns whether the wait is over.
+func (r *reader) stepOverdue(t *trouble) bool {
+	silent := r.world.now - t.silentSince
+	if silent == 0 || r.knows(t) || (t.until < r.world.now && r.unwatched()) {
+		return true
+	}
+	if silent < t.kind.limit()+r.slack()+tooLate {
+		return false
+	}
+
+	code := t.code() + r.whySilent(t)
+	if t.until < r.world.now {
+		code += ", and now it is over"
+	}
+	e := ofSilence(t)
+	if t.kind.in(haError, recoveryStuck, frozen, notRecovered) && r.hasStandingMessageAbout(t.guest) {
+		e = missingFact // the reader knows of the guest, but not why HA leaves it off
+	}
+	r.sequence.report(e, code, "for %s, no message has named: %s", silent, t)
+	return true
 }
 
 // whySilent returns a part of the code of a violation.

@@ -171,7 +171,7 @@ func (m *monitor) install(number int) {
 	m.targets = nil
 	m.relayDisk = relayDisk{}
 	e := newEngine(newStore(m.plain, max(never, m.plan.aftermath)), m.scrape)
-	m.prometheus = newPrometheus(m.bundle.groups, m.settings, e, m.plan.seed, func(a sentAlert, now time.Time) {
+	m.prometheus = newPrometheus(m.bundle.groups, m.settings, e, m.plan, func(a sentAlert, now time.Time) {
 		m.coverage.note(a, now)
 		if a.endsAt.Equal(now) {
 			m.ended = append(m.ended, a)

@@ -67,7 +67,7 @@ func (si situation) play(t *testing.T, b *bundle, look func(*testing.T, panelRea
 		return look(t, panelReader{s.world, s.monitors[0].prometheus.engine, s.start.Add(end + 2*time.Second), end - time.Minute})
 	})
 	for _, v := range s.violations {
-		if v.check == "error" {
+		if v.effect == unplayable {
 			t.Fatal(v.text)
 		}
 	}

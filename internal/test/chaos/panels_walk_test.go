@@ -18,7 +18,7 @@ import (
 func replayWalk(t *testing.T, b *bundle, look func(state string, r panelReader) error) {
 	t.Helper()
 	e := newEngine(newStore(false, never), usualInterval)
-	p := newPrometheus(b.groups, &b.plain, e, 1, func(sentAlert, time.Time) {})
+	p := newPrometheus(b.groups, &b.plain, e, plan{seed: 1}, func(sentAlert, time.Time) {})
 	states, samples := readWalk(t, e)
 	for step := 0; len(states) > 0; step++ {
 		start := time.Duration(step) * usualInterval

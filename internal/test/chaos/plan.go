@@ -17,8 +17,10 @@ type plan struct {
 	events []event // in the order of their time
 	// aftermath is the time after the last event.
 	aftermath time.Duration
-	// fails has the sorts of violations that a stored sequence still has.
-	fails []string
+	// timing selects one of several sets of times at which the rule groups are evaluated.
+	timing int
+	// name is that of a stored or written plan in testdata/known.txt.
+	name string
 }
 
 type shape struct {

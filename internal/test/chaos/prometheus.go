@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/url"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -66,11 +67,11 @@ type sentAlert struct {
 	annotations      func() (map[string]string, error) // expands the templates, which is needed only for a message
 }
 
-// newPrometheus returns a Prometheus whose groups are evaluated at other times for each seed. All pagers have the same times, because
-// Prometheus takes them from the names of the file and of the group.
-func newPrometheus(shipped []shippedGroup, config *settings, e *engine, seed uint64, send func(sentAlert, time.Time)) *prometheus {
+// newPrometheus returns a Prometheus whose groups are evaluated at other times for each seed and timing. All pagers have the same times,
+// because Prometheus takes them from the names of the file and of the group.
+func newPrometheus(shipped []shippedGroup, config *settings, e *engine, plan plan, send func(sentAlert, time.Time)) *prometheus {
 	p := &prometheus{engine: e, settings: config, origin: epoch(), send: send}
-	random := newRandom(seed, "groups")
+	random := newRandom(plan.seed, "groups"+strings.Repeat(" again", plan.timing))
 	add := func(g shippedGroup) {
 		group := &ruleGroup{interval: g.interval, phase: time.Duration(random.IntN(int(g.interval/tick))) * tick}
 		for _, r := range g.rules {

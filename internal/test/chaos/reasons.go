@@ -65,14 +65,11 @@ func (s *sequence) stepIncidents() {
 				i.waited = 0
 			}
 			if i.waited == eventLimit && !i.told && !i.covered {
-				s.report(silence, alert+" is not sent", "no message about %s at %s", n.name, i.at)
+				s.report(missingWarning, alert+" is not sent", "no message about %s at %s", n.name, i.at)
 			}
 		}
 		for _, b := range where(n.journal.history, (*bootTruth).unexpected) {
 			step(&b.incident, rebootAlert)
-			if b.told && w.now-b.toldAt <= s.scrape && !(b.toldBy.prometheusRuns() && b.toldBy.ownNode().exporterRuns) {
-				b.unnoted = true
-			}
 		}
 		for i, miss := range n.journal.nearMisses {
 			if i > 0 && miss.at-n.journal.nearMisses[i-1].at < eventLasts+eventLimit { // the alert goes on
@@ -94,54 +91,64 @@ func (s *sequence) lastGap() (last time.Duration) {
 // readEvents checks a message about boots and near misses. The relay leaves out some alerts of the webhook.
 func (r *reader) readEvents(hook relay.Message, text string) {
 	title, _, _ := strings.Cut(text, "\n")
-	if strings.Contains(strings.ToLower(text), "solved") || strings.HasPrefix(title, "Ended") {
-		r.report(ends, "an event is solved", "%q", text)
+	isEnd := strings.Contains(strings.ToLower(text), "solved") || strings.HasPrefix(title, "Ended")
+	if isEnd && !r.isPlain() {
+		r.report(falseSentence, "an event is solved", "%q", text)
 	}
+
 	news := false
-	newBoots := map[string]int{} // by summary
+	newBoots := map[string]int{}    // by summary
+	earlier := map[string]sending{} // by summary
 	for _, a := range where(hook.Alerts, func(a relay.Alert) bool { return a.Status == "firing" }) {
 		j, summary := r.world.nodeNamed(a.Labels["node"]).journal, a.Annotations["summary"]
 		listed := strings.Contains(text, summary) || strings.Contains(text, "… and ")
 		if a.Labels["alertname"] == nearMissAlert {
 			recent := where(j.nearMisses, func(i *incident) bool { return r.world.now-i.at < eventLasts+eventLimit })
 			if recent == nil {
-				r.report(noise, nearMissAlert+" without its fault", "%q", summary)
+				r.report(falseSentence, nearMissAlert+" without its fault", "%q", summary)
 			}
 			for _, miss := range recent {
-				news = news || listed && !miss.told
-				miss.told = miss.told || listed
+				if miss.told {
+					earlier[nearMissAlert] = miss.toldIn
+				} else if listed {
+					r.noteTold(miss)
+					news = true
+				}
 			}
 			continue
 		}
 		i := slices.IndexFunc(j.history, func(b *bootTruth) bool { return b.number == a.Labels["boot"] })
 		switch {
 		case i < 0 || !j.history[i].unexpected():
-			r.report(noise, rebootAlert+" without its fault", "%q", summary)
+			r.report(falseSentence, rebootAlert+" without its fault", "%q", summary)
 		case j.history[i].reason != a.Labels["reason"]:
-			r.report(noise, rebootAlert+" with a wrong reason", "%q, and the reason is %s", summary, j.history[i].reason)
+			r.report(falseSentence, rebootAlert+" with a wrong reason", "%q, and the reason is %s", summary, j.history[i].reason)
 		case listed && !j.history[i].told:
-			j.history[i].told = true
-			j.history[i].toldAt = r.world.now
-			j.history[i].toldBy = r.monitor
+			r.noteTold(&j.history[i].incident)
 			newBoots[summary]++
 			news = true
-		case listed && j.history[i].unnoted && j.history[i].toldBy.relayOffAt > j.history[i].toldAt:
-			r.report(noise, rebootAlert+" is sent twice, because the pager stopped right after the message", "%q", summary)
-			j.history[i].unnoted = false
-			newBoots[summary]++
+		case listed:
+			earlier[summary] = j.history[i].toldIn
 		}
 	}
-	if r.plan.shape.setup == outsidePlain {
+	if r.isPlain() {
 		return // it lists all alerts of the group each time
 	}
+
 	for _, a := range hook.Alerts {
-		if summary := a.Annotations["summary"]; a.Labels["alertname"] == rebootAlert && strings.Count(text, summary) > newBoots[summary] {
-			r.report(noise, rebootAlert+" is sent twice", "%q", summary)
+		summary := a.Annotations["summary"]
+		if first, is := earlier[summary]; is && strings.Count(text, summary) > newBoots[summary] {
+			r.reportRepeat(rebootAlert, first, summary)
 		}
 	}
-	if !news && strings.Contains(title, "nearly") {
-		r.report(noise, nearMissAlert+" is repeated", "nothing is new in %q", title)
+	if first, is := earlier[nearMissAlert]; is && !news && strings.Contains(title, "nearly") {
+		r.reportRepeat(nearMissAlert, first, title)
 	}
+}
+
+func (r *reader) noteTold(i *incident) {
+	i.told = true
+	i.toldIn = sending{r.monitor, r.world.now}
 }
 
 // checkGuestReason checks that a new alert about a guest has the reason, and no wrong one.
@@ -164,7 +171,7 @@ func (r *reader) checkGuestReason(a relay.Alert) {
 	}
 	saysKill, saysStart := strings.Contains(text, "killed it for lack of memory"), strings.Contains(text, "class of the error")
 	if saysKill && (g.killedAt == 0 || ranAfter(g.killedAt)) || saysStart && !g.ha && (failedAt == 0 || ranAfter(failedAt)) {
-		r.report(noise, name+" with a wrong reason", "%q", text)
+		r.report(falseSentence, name+" with a wrong reason", "%q", text)
 	}
 	const lag = 2 * time.Minute // the journal, a scrape, the rules, and the next update of the alert in Alertmanager
 	known := func(at time.Duration) bool {
@@ -173,7 +180,7 @@ func (r *reader) checkGuestReason(a relay.Alert) {
 			n.exporterRuns && reaches(r.monitor.node, n) && r.world.writes(n) && n.apiAnswers()
 	}
 	if !saysKill && !saysStart && !g.busy && (known(g.killedAt) && g.killedOn == g.node || known(failedAt) && g.broken) {
-		r.report(silence, name+" lacks the reason", "%q", text)
+		r.report(missingFact, name+" lacks the reason", "%q", text)
 	}
 }
 
@@ -212,7 +219,7 @@ func (s viewer) checkBootOnPage(row string) {
 		read := n == s.node || (s.plan.shape.setup != outsidePlain && s.informed && s.watches(n) && reaches(s.node, n) && s.world.now-s.lastGap() > settleTime)
 		mustShow := n.exporterRuns && s.world.now-n.exporterStartedAt > settleTime && s.node.apiAnswers() && read
 		if (mustShow || strings.Contains(row, "last boot: ")) && !strings.Contains(row, "last boot: "+last.sentence()) {
-			s.report(views, "page: lacks the reason for a boot", "%q is not in %q", last.sentence(), row)
+			s.report(viewErrs, "page: lacks the reason for a boot", "%q is not in %q", last.sentence(), row)
 		}
 	}
 }
@@ -228,11 +235,11 @@ func (s viewer) checkBootsInHistory(report history.Report) {
 			if i >= 0 {
 				shown = slices.Delete(shown, i, i+1)
 			} else if b.seen && !s.onlyUnreadHave(report, n, b.at) {
-				s.report(views, "history: lacks a boot", "%s at %s: %s", n.name, b.at, b.sentence())
+				s.report(viewErrs, "history: lacks a boot", "%s at %s: %s", n.name, b.at, b.sentence())
 			}
 		}
 		if len(shown) > 0 {
-			s.report(views, "history: a wrong boot", "%q at %s", shown[0].Text, shown[0].Start.Sub(s.start))
+			s.report(viewErrs, "history: a wrong boot", "%q at %s", shown[0].Text, shown[0].Start.Sub(s.start))
 		}
 	}
 }

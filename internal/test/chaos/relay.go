@@ -124,7 +124,7 @@ func (m *monitor) postToRelay(address string, hook relay.Message) error {
 func (m *monitor) noteMissed() error {
 	critical, err := m.firing(`severity="critical"`)
 	for _, a := range critical.Alerts {
-		if m.reader.standing[fmt.Sprint(a.Labels)] == nil {
+		if m.reader.standing[idOf(a.Labels)] == nil {
 			m.reader.missed = append(m.reader.missed, a)
 		}
 	}
@@ -135,7 +135,7 @@ func (m *monitor) noteMissed() error {
 func (m *monitor) noteUnsentQuorum() error {
 	lost, err := m.firing(`alertname="ClusterQuorumLost"`)
 	for _, a := range lost.Alerts {
-		if id := fmt.Sprint(a.Labels); m.reader.standing[id] == nil {
+		if id := idOf(a.Labels); m.reader.standing[id] == nil {
 			m.reader.unsentQuorum = id
 		}
 	}

@@ -18,7 +18,6 @@ type reporter struct {
 const (
 	byCutOff = "cut off"
 	afterGap = "after a gap"
-	byPlain  = "plain Alertmanager"
 )
 
 func (v reporter) circumstance() string {
@@ -82,22 +81,29 @@ func (v reporter) withOwnOutage(alert string, troubles []*trouble) []*trouble {
 
 // lacksPager returns whether a view has no Prometheus to ask.
 func (v reporter) lacksPager() bool {
-	return v.plan.shape.setup == outsidePlain && (v.view == "page" || v.view == "status")
+	return v.isPlain() && (v.view == "page" || v.view == "status")
 }
 
-func (v reporter) violation(c check, code, text string) violation {
-	by := v.circumstance()
-	if v.view == "message" && v.plan.shape.setup == outsidePlain && c == ends {
-		by = byPlain
+// messageView is the view of a reporter that is a message.
+const messageView = "message"
+
+// ofFalseText returns the effect of a false sentence of which nothing worse is known.
+func (v reporter) ofFalseText() effect {
+	if v.view == messageView {
+		return falseSentence
 	}
+	return viewErrs
+}
+
+func (v reporter) violation(e effect, code, text string) violation {
 	if v.node != nil {
 		text = "on " + v.node.name + ": " + text
 	}
-	return violation{check: c, code: code, by: by, at: v.world.now, text: text}
+	return violation{effect: e, code: code, by: v.circumstance(), onView: v.view != messageView, at: v.world.now, text: text}
 }
 
-func (v reporter) report(c check, code, format string, args ...any) {
-	v.add(v.violation(c, code, fmt.Sprintf(format, args...)))
+func (v reporter) report(e effect, code, format string, args ...any) {
+	v.add(v.violation(e, code, fmt.Sprintf(format, args...)))
 }
 
 // Limits for the start of a trouble.
@@ -129,15 +135,15 @@ func (v reporter) checkStart(troubles []*trouble, start, precision time.Duration
 	if nearest == nil {
 		return
 	}
-	wrong := func(how string) {
-		v.report(truthful, v.view+": the start of "+string(nearest.kind)+" is "+how, "%q is %s after: %s", text, late, nearest)
+	isOff := func(how string) {
+		v.report(v.ofFalseText(), v.view+": the start of "+string(nearest.kind)+" is "+how, "%q is %s after: %s", text, late, nearest)
 	}
 	switch off := late.Abs() - precision - v.plan.shape.clockAhead - v.slack(); {
 	case off > roughStart && late > 0:
-		wrong("too late")
+		isOff("too late")
 	case off > roughStart:
-		wrong("too early")
+		isOff("too early")
 	case off > exactStart && nearest.kind == nodeLost:
-		wrong("wrong by seconds")
+		isOff("wrong by seconds")
 	}
 }

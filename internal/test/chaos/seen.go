@@ -36,9 +36,9 @@ func (v reporter) checkSeen(troubles []*trouble, at, precision time.Duration, te
 	isFirstSight := func(t *trouble) bool { return at-precision <= v.sightOf(t) }
 	switch code := v.view + ": the sight of " + string(last.kind); {
 	case existing == nil:
-		v.report(truthful, code+" is at a time without it", "%q names %s, but: %s", text, at, troubles)
+		v.report(v.ofFalseText(), code+" is at a time without it", "%q names %s, but: %s", text, at, troubles)
 	case !slices.ContainsFunc(existing, isFirstSight):
-		v.report(truthful, code+" is too late", "%q names %s, but it was seen at %s: %s", text, at, v.sightOf(existing[0]), existing[0])
+		v.report(v.ofFalseText(), code+" is too late", "%q names %s, but it was seen at %s: %s", text, at, v.sightOf(existing[0]), existing[0])
 	}
 }
 

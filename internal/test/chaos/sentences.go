@@ -26,6 +26,7 @@ type sentence struct {
 	numbers   []string
 	troubles  []*trouble     // that its alert is about
 	event     *history.Event // that it describes
+	isAlarm   bool           // it is the title of a critical alert in a message
 }
 
 const (
@@ -113,10 +114,7 @@ func (s *sentence) each(text string, asserts bool) {
 		}
 		f, known := g.find(shape)
 		if !known {
-			f, known = g.find(heading.ReplaceAllString(shape, ""))
-		}
-		if !known {
-			s.add(violation{check: truthful, code: "unknown form: " + shape, at: s.world.now, text: s.view + ": " + one})
+			s.add(violation{effect: unknownForm, code: shape, onView: s.view != messageView, at: s.world.now, text: s.view + ": " + one})
 		}
 		for _, assert := range f.assertions {
 			if asserts {
@@ -128,7 +126,33 @@ func (s *sentence) each(text string, asserts bool) {
 
 // isFalse reports a sentence. what is the same for all sentences that are false in the same way.
 func (s *sentence) isFalse(what, because string) {
-	s.report(truthful, s.view+": "+what, "%q, but %s", s.text, because)
+	e := s.ofFalseText()
+	if s.isAlarm {
+		e = falseCritical
+	}
+	s.reportFalse(e, what, because)
+}
+
+// isFalseComfort is isFalse for a sentence which says that something works. checkVerdict gives a view the time to notice a trouble.
+func (s *sentence) isFalseComfort(what, because string) {
+	if s.view != messageView {
+		s.isFalse(what, because)
+		return
+	}
+	s.reportFalse(falseAllClear, what, because)
+}
+
+// isFalseDeath is isFalse for "down" or "off". A view only lags if that was true before.
+func (s *sentence) isFalseDeath(wasTrue bool, what, because string) {
+	if s.view != messageView && wasTrue {
+		s.isFalse(what, because)
+		return
+	}
+	s.reportFalse(unwitnessed, what, because)
+}
+
+func (s *sentence) reportFalse(e effect, what, because string) {
+	s.report(e, s.view+": "+what, "%q, but %s", s.text, because)
 }
 
 // period returns the first period of a sentence, and its precision.
@@ -137,7 +161,7 @@ func (s *sentence) period() (d, precision time.Duration) {
 		Replace(s.durations[0])
 	d, err := human.ParseDuration(text)
 	if err != nil {
-		s.isFalse("a period cannot be read", err.Error())
+		s.reportFalse(unknownForm, "a period cannot be read", err.Error())
 	}
 	precisions := map[byte]time.Duration{'s': time.Second, 'm': time.Minute, 'h': time.Hour, 'd': 24 * time.Hour}
 	return d, precisions[text[len(text)-1]]
@@ -147,7 +171,7 @@ func (s *sentence) period() (d, precision time.Duration) {
 func (s *sentence) clock(i int) (at, precision time.Duration) {
 	t, err := human.ParseTime(s.clocks[i], time.Now().Add(time.Minute))
 	if err != nil {
-		s.isFalse("a time cannot be read", err.Error())
+		s.reportFalse(unknownForm, "a time cannot be read", err.Error())
 	}
 	if strings.Count(s.clocks[i], ":") == 1 {
 		return t.Sub(s.start) + 30*time.Second, 30 * time.Second

@@ -11,41 +11,13 @@ import (
 	"github.com/quorate/quorate/collector"
 )
 
-// A check is one of the promises that a sequence tests.
-type check string
-
-const (
-	silence  check = "silence"   // a message names each trouble or its cause in time
-	allClear check = "all-clear" // nothing says healthy, OK or running of what is not
-	ends     check = "ends"      // an end is sent if, and only if, the start was sent and the trouble is over
-	noise    check = "noise"     // normal work sends no message, one cause sends one, and no good node is blamed
-	truthful check = "truth"     // each sentence has a known form, and is true
-	views    check = "views"     // page, status, dashboard and history agree with the truth
-)
-
-// A violation is a broken promise.
-type violation struct {
-	check check
-	code  string // the same for violations of the same sort
-	by    string // the circumstance of who has said it, if that can be the cause
-	at    time.Duration
-	text  string
-}
-
-func (v violation) sort() string {
-	if v.by == "" {
-		return string(v.check) + ": " + v.code
-	}
-	return string(v.check) + ": " + v.code + " [" + v.by + "]"
-}
-
 type options struct {
 	plain     bool // scrape and evaluate everything at each time
 	skipViews bool
 	scrape    time.Duration // the interval; 0 is usualInterval
 	until     time.Duration // at which the sequence ends early; 0 is never
-	// stopAt is a sort of violation at which the sequence ends.
-	stopAt string
+	// stopAt is a violation at whose like the sequence ends.
+	stopAt violation
 	// prepare changes the world before the sequence begins. It can be nil.
 	prepare func(*world)
 	// equip replaces sources of each exporter. It can be nil.
@@ -91,10 +63,10 @@ func newSequence(b *bundle, p plan, o options) *sequence {
 	s.views = simulatedViews{s}
 	s.truth = newTruth(s.world)
 	s.reader = &reader{
-		reporter: reporter{sequence: s, view: "message"},
+		reporter: reporter{sequence: s, view: messageView},
 		standing: map[string]*notice{},
 		closed:   map[string]*notice{},
-		ended:    map[string]time.Duration{},
+		ended:    map[string]sending{},
 	}
 	s.leftUnseen = map[string]time.Duration{}
 	if p.shape.setup != onNodes {
@@ -109,15 +81,8 @@ func newSequence(b *bundle, p plan, o options) *sequence {
 // slack is the time that each limit gets if the scrapes are rarer than usual: a rule may need two of them.
 func (s *sequence) slack() time.Duration { return 2 * max(s.scrape-usualInterval, 0) }
 
-func (s *sequence) report(c check, code, format string, args ...any) {
-	s.add(violation{check: c, code: code, at: s.world.now, text: fmt.Sprintf(format, args...)})
-}
-
-func (s *sequence) add(v violation) {
-	if !slices.ContainsFunc(s.violations, func(earlier violation) bool { return earlier.sort() == v.sort() }) && !s.exempt(v) {
-		s.violations = append(s.violations, v)
-	}
-}
+// isPlain returns whether the messages come from an Alertmanager without the relay.
+func (s *sequence) isPlain() bool { return s.plan.shape.setup == outsidePlain }
 
 // run returns an error if a part of the product fails in a way that no check is about, such as a rule that cannot be evaluated.
 func (s *sequence) run(ctx context.Context) error { return s.play(ctx, s.stepMonitors) }
@@ -130,7 +95,7 @@ func (s *sequence) play(ctx context.Context, stepProduct func(context.Context) e
 	for end := s.plan.end(); w.now <= end; w.now += tick {
 		time.Sleep(time.Until(s.start.Add(w.now)))
 		for len(events) > 0 && events[0].at <= w.now {
-			actionNamed(events[0].action).do(w, events[0])
+			w.begin(events[0])
 			events = events[1:]
 		}
 		w.step()
@@ -144,6 +109,9 @@ func (s *sequence) play(ctx context.Context, stepProduct func(context.Context) e
 		}
 		s.noteUnseenShutdowns()
 		s.reader.step()
+		if err := s.reader.checkOmissions(ctx); err != nil {
+			return fmt.Errorf("at %s: %w", w.now, err)
+		}
 		s.checkForecasts()
 		if looks[w.now] && !s.skipViews {
 			if err := s.look(ctx); err != nil {
@@ -153,7 +121,7 @@ func (s *sequence) play(ctx context.Context, stepProduct func(context.Context) e
 		if s.until > 0 && w.now >= s.until {
 			return nil
 		}
-		if slices.ContainsFunc(s.violations, func(v violation) bool { return v.sort() == s.stopAt }) {
+		if slices.ContainsFunc(s.violations, s.stopAt.isLike) {
 			return nil
 		}
 	}

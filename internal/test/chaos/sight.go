@@ -80,10 +80,18 @@ func (s *sequence) noteUnseenShutdowns() {
 	}
 }
 
-// afterUnseenShutdown returns a part of the code of a violation if a node was off after such a shutdown at a time, or later.
+// leftUnseenSince returns whether a node was off after such a shutdown at a time, or later.
+func (s *sequence) leftUnseenSince(node string, at time.Duration) bool {
+	last, is := s.leftUnseen[node]
+	return is && last+noticeLag >= at
+}
+
+const unseenShutdown = ", after a shutdown that was not seen"
+
+// afterUnseenShutdown returns a part of the code of a violation.
 func (s *sequence) afterUnseenShutdown(node string, at time.Duration) string {
-	if last, is := s.leftUnseen[node]; is && last+noticeLag >= at {
-		return ", after a shutdown that was not seen"
+	if s.leftUnseenSince(node, at) {
+		return unseenShutdown
 	}
 	return ""
 }

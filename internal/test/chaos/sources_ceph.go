@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -95,9 +94,9 @@ func (c *cephCluster) health() ceph.Health {
 	raise("POOL_FULL", warning, w.has(poolFull, osdFull))
 	raise("PG_DAMAGED", failure, w.has(pgsDamaged, repairFailed))
 	raise("OBJECT_UNFOUND", warning, w.has(unfound))
-	raise("SLOW_OPS", warning, w.has(slowOps, heavyRecovery))
+	raise("SLOW_OPS", warning, c.osdWithSlowOps() != nil)
 	if check, raised := h.Checks["SLOW_OPS"]; raised {
-		check.Summary.Message = fmt.Sprintf("12 slow ops, oldest one blocked for 45 sec, %s has slow ops", cmp.Or(w.daemonWith(slowOps), c.osds[0]).name)
+		check.Summary.Message = fmt.Sprintf("12 slow ops, oldest one blocked for 45 sec, %s has slow ops", c.osdWithSlowOps().name)
 		h.Checks["SLOW_OPS"] = check
 	}
 	return h
@@ -118,6 +117,10 @@ func (c *cephCluster) needs(n *node) bool {
 
 func (c *cephCluster) mgrPart() (p ceph.MgrPart) {
 	up := c.osdsThat(isUp)
+	if c.world.has(unfound) { // also while their placement group lacks a copy
+		p.PGs.Unfound = 2
+	}
+
 	states := map[string]int{}
 	for _, pg := range c.pgs {
 		copies := pg.copies(up)
@@ -166,7 +169,6 @@ func (c *cephCluster) stateOfWholePG(first bool, sum *ceph.PGSummary) string {
 	switch w := c.world; {
 	case !first, w.has(pgsPeering):
 	case w.has(unfound):
-		sum.Unfound = 2
 		return "active+recovery_unfound"
 	case w.has(repairFailed, pgsDamaged):
 	case w.has(heavyRecovery):

@@ -102,6 +102,8 @@ type trouble struct {
 	silentSince time.Duration // no message has named it since then, and no exemption has applied
 	seenSince   time.Duration // no exemption has applied since then
 	hiddenUntil time.Duration // the last time at which an exemption applied before the first message
+
+	excusedFor map[string]time.Duration // by the reason of an exemption: since a message last explained the silence
 }
 
 func (t *trouble) String() string { return t.subject.String() + " since " + t.since.String() }
@@ -153,15 +155,16 @@ func (s subject) label(name string) string {
 
 // A truth has all troubles of a world up to now.
 type truth struct {
-	world  *world
-	all    []*trouble
-	open   []*trouble
-	states map[subject][]span // when a trouble or a fact was true
-	workAt time.Duration      // the last time at which a node or guest was off or moved on purpose
+	world    *world
+	all      []*trouble
+	open     []*trouble
+	states   map[subject][]span // when a trouble or a fact was true
+	failures map[subject][]span // of each part that can fail again and again
+	workAt   time.Duration      // the last time at which a node or guest was off or moved on purpose
 }
 
 func newTruth(w *world) *truth {
-	return &truth{world: w, states: map[subject][]span{}}
+	return &truth{world: w, states: map[subject][]span{}, failures: map[subject][]span{}}
 }
 
 func (t *truth) observe() {
@@ -170,7 +173,7 @@ func (t *truth) observe() {
 	t.observeAmounts()
 	t.observeSplits()
 	for _, c := range w.conditions {
-		t.addIf(c.kind != migrationStalls || c.guest.lock == "migrate", c)
+		t.addIf(w.hasEffect(c), c)
 	}
 	t.observeManager()
 	t.observeCluster()
@@ -184,6 +187,7 @@ func (t *truth) observe() {
 	if w.ceph != nil {
 		t.observeCeph(w.ceph)
 	}
+	t.observeRepeats()
 	t.open = slices.DeleteFunc(t.open, func(one *trouble) bool { return one.until != w.now })
 }
 
@@ -195,6 +199,7 @@ func (t *truth) add(s subject, how string) {
 		i = len(t.open)
 		t.open = append(t.open, &trouble{subject: s, how: how, since: now, changedAt: now, silentSince: now, seenSince: now, hiddenUntil: now})
 		t.open[i].origin = t.originOf(s)
+		t.open[i].excusedFor = map[string]time.Duration{}
 		t.all = append(t.all, t.open[i])
 	}
 	one := t.open[i]
@@ -337,7 +342,11 @@ func (t *truth) observeHAGuest(g *guest) {
 	t.addIf(g.haState == "error", subject{kind: haError, guest: g})
 	t.addIf(g.haState == "recovery" && w.nodeFor(g) == nil, subject{kind: recoveryStuck, guest: g})
 	t.addIf(isLeft && g.haState == "freeze" && !w.has(disarmed) && n.lrmMode != "restart", subject{kind: frozen, guest: g})
-	t.addIf(isLeft && !g.running && g.haState == "freeze" && w.has(disarmed) && n.lrmMode != "restart", subject{kind: notRecovered, guest: g})
+
+	// HA can be disarmed between the recovery of a guest and its start on the new node.
+	isMoved := g.diedWith != nil && g.diedWith != n && g.haRequested == "started"
+	waitsForHA := !g.running && g.haState == "freeze" && w.has(disarmed) && n.lrmMode != "restart"
+	t.addIf(waitsForHA && (isLeft || isMoved), subject{kind: notRecovered, guest: g})
 }
 
 func (t *truth) observeCeph(c *cephCluster) {
@@ -351,6 +360,9 @@ func (t *truth) observeCeph(c *cephCluster) {
 		for _, d := range part.all {
 			t.addIf(d.failed && !d.destroyed, subject{kind: part.kind, node: d.node, daemon: d})
 		}
+	}
+	if o := c.osdWithSlowOps(); o != nil {
+		t.add(subject{kind: slowOps, node: o.node, daemon: o}, "")
 	}
 	t.addIf(c.blocked(), subject{kind: dataBlocked})
 	t.addIf(!c.hasMajority(), subject{kind: monsLost})

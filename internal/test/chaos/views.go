@@ -111,7 +111,7 @@ func (s viewer) settled() []*trouble {
 	return where(s.truth.open, func(t *trouble) bool {
 		age := s.world.now - max(t.changedAt, t.seenSince) - s.slack()
 		switch {
-		case !s.informed || t.kind.in(votesAtRisk, monsAtRisk, copyMissing, linkFlaps, noCephNetwork, taskFailed, badTarget):
+		case !s.informed || t.kind.in(votesAtRisk, monsAtRisk, copyMissing, linkFlaps, noCephNetwork, taskFailed, badTarget), t.kind.isRepeat():
 			return false
 		case t.kind == pinned: // a risk does not make a cluster unhealthy
 			return false
@@ -131,7 +131,9 @@ func (s viewer) settled() []*trouble {
 // quiet returns whether each view must show a healthy cluster now.
 func (s viewer) quiet() bool {
 	now := s.world.now
-	recent := func(t *trouble) bool { return now-t.until < quietTime || t.kind.in(taskFailed, osdFlaps) }
+	recent := func(t *trouble) bool {
+		return now-t.until < quietTime || t.kind.in(taskFailed, osdFlaps) || t.kind.isRepeat()
+	}
 	return now-s.truth.workAt > 3*time.Minute && now-s.lastGap() > settleTime && !slices.ContainsFunc(s.truth.all, recent)
 }
 
@@ -149,16 +151,16 @@ var (
 func (s viewer) checkVerdict(healthy bool, head string) {
 	view := s.view
 	if !healthy && s.quiet() {
-		s.report(views, view+": not healthy without a trouble", "%q", head)
+		s.report(viewErrs, view+": not healthy without a trouble", "%q", head)
 	}
 	for _, t := range s.settled() {
 		switch {
 		case healthy:
-			s.report(allClear, view+": healthy with "+t.code(), "in spite of: %s", t)
+			s.report(falseAllClear, view+": healthy with "+t.code(), "in spite of: %s", t)
 		case t.kind == dataBlocked && !dataIsBlocked.MatchString(head),
 			t.kind.in(nodeLost, nodeOverdue, guestLost, guestOff, osdDown) && !names(head, t) && !namesOnlySome.MatchString(head),
 			t.kind == guestHalted && !strings.Contains(head, t.label("vmid")):
-			s.report(views, view+": does not name "+t.code(), "%s is not in %q", t, head)
+			s.report(viewErrs, view+": does not name "+t.code(), "%s is not in %q", t, head)
 		}
 	}
 }
@@ -239,14 +241,14 @@ func (s viewer) checkRow(row string) {
 	isStorage := strings.HasPrefix(row, "|rbd|")
 	for _, t := range s.settled() {
 		if t.kind.in(guestLost, guestOff, guestHalted) && strings.Contains(row, t.guest.name) && strings.Contains(row, "|running|") {
-			s.report(allClear, "page: running with "+t.code(), "%q in spite of: %s", row, t)
+			s.report(falseAllClear, "page: running with "+t.code(), "%q in spite of: %s", row, t)
 		}
 		if isStorage && t.kind.in(dataBlocked, monsLost) && strings.Contains(row, "|available|") {
-			s.report(allClear, "page: storage available with "+t.code(), "%q in spite of: %s", row, t)
+			s.report(falseAllClear, "page: storage available with "+t.code(), "%q in spite of: %s", row, t)
 		}
 	}
 	if isStorage && strings.Contains(row, "|not available|") && s.world.quorate && !s.truth.has(5*time.Minute, dataBlocked, monsLost, quorumLost, allOff, cephNetworkDown, firewalled, cephPaused, osdFull, poolFull) {
-		s.report(views, "page: a storage that works is not available", "%q", row)
+		s.report(viewErrs, "page: a storage that works is not available", "%q", row)
 	}
 }
 
@@ -256,7 +258,7 @@ func (s viewer) checkStatus(ctx context.Context) {
 	}
 	status, err := s.views.status(ctx, s.node)
 	if err != nil {
-		s.report(views, "status: fails", "%v", err)
+		s.report(viewErrs, "status: fails", "%v", err)
 		return
 	}
 	s.checkVerdict(len(status.Details) == 0, strings.Join(slices.Concat(status.Problems, status.Unknown), "|"))

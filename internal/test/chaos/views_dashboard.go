@@ -63,15 +63,15 @@ func (s viewer) checkPanels(ctx context.Context) error {
 		count, err := strconv.Atoi(word)
 		switch {
 		case word == tile.good && troubles != nil:
-			s.report(allClear, name+" is "+word+" with "+troubles[0].code(), "in spite of: %s", troubles)
+			s.report(falseAllClear, name+" is "+word+" with "+troubles[0].code(), "in spite of: %s", troubles)
 		case word != tile.good && word != "" && s.quiet():
-			s.report(views, name+" is bad without a trouble", "it shows %q", word)
+			s.report(viewErrs, name+" is bad without a trouble", "it shows %q", word)
 		case err == nil && count < len(troubles):
-			s.report(views, name+" is too low", "it shows %d, in spite of: %s", count, troubles)
+			s.report(viewErrs, name+" is too low", "it shows %d, in spite of: %s", count, troubles)
 		case err == nil && count > most:
-			s.report(truthful, name+" is too high"+s.whyTooHigh(), "it shows %d, and %s", count, s.situation())
+			s.report(viewErrs, name+" is too high"+s.whyTooHigh(), "it shows %d, and %s", count, s.situation())
 		case word == "LOST" && !s.truth.lacked(subject{kind: hasQuorum}, s.truth.last(noticeLag+s.slack())):
-			s.report(truthful, name+" is LOST", "%s", s.situation())
+			s.report(viewErrs, name+" is LOST", "%s", s.situation())
 		}
 	}
 	return s.checkTables(ctx)
@@ -181,7 +181,7 @@ func labelsOfRow(row promql.Sample) map[string]string {
 func (s viewer) checkProblems(rows promql.Vector) {
 	const name = "dashboard: What is wrong"
 	if len(rows) > 0 && s.quiet() {
-		s.report(views, name+" has a row without a trouble", "%s", rows)
+		s.report(viewErrs, name+" has a row without a trouble", "%s", rows)
 	}
 	for _, t := range where(s.settled(), func(t *trouble) bool {
 		return t.kind.in(quorumLost, nodeLost, guestHalted, dataBlocked, monsLost, osdDown)
@@ -190,7 +190,7 @@ func (s viewer) checkProblems(rows promql.Vector) {
 			return about(labelsOfRow(row), t) || isCause(labelsOfRow(row), t)
 		})
 		if i < 0 {
-			s.report(views, name+" lacks "+t.code(), "%s is not in %s", t, rows)
+			s.report(viewErrs, name+" lacks "+t.code(), "%s is not in %s", t, rows)
 		}
 	}
 	for _, row := range rows {
@@ -200,7 +200,7 @@ func (s viewer) checkProblems(rows promql.Vector) {
 		troubles := where(s.truth.all, func(t *trouble) bool { return s.world.now-t.until <= lag && aboutRow(labels, t) })
 		switch {
 		case troubles == nil && !s.linksAreUnclear(alert):
-			s.report(truthful, "dashboard: "+alert+" without its fault"+s.afterUnseenShutdown(labels["node"], s.world.now), "%s, and %s", row, s.situation())
+			s.report(viewErrs, "dashboard: "+alert+" without its fault"+s.afterUnseenShutdown(labels["node"], s.world.now), "%s, and %s", row, s.situation())
 		case claims[alert].past == 0:
 			s.checkSeen(s.withOwnOutage(alert, troubles), time.UnixMilli(int64(row.F)).Sub(s.start), time.Second, row.Metric.String())
 		}

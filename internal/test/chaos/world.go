@@ -44,6 +44,7 @@ type world struct {
 	outside    pagerState // on a machine that is no node
 	routerOff  bool
 
+	faultCounter
 	jobs  []job
 	diary []entry
 }
@@ -134,6 +135,7 @@ type guest struct {
 	runs     []time.Duration // when it was started
 	diedWith *node           // its node was lost while it ran, and it has not run since
 	diedAt   time.Duration
+	resets   []time.Duration // when the watchdog of its node has ended it
 
 	startsAfter    time.Duration // the start delays of the guests before it
 	copyTime       time.Duration // of its memory in a migration, if that is longer than migrationTime
@@ -179,8 +181,10 @@ type task struct {
 }
 
 type job struct {
-	at time.Duration
-	do func()
+	at       time.Duration
+	do       func()
+	fault    int         // that has scheduled it; 0 for none
+	isBroken func() bool // whether that fault still lasts; nil if it does until the job is done
 }
 
 // An entry is a line of the report of a sequence.
@@ -251,13 +255,14 @@ func (w *world) note(format string, args ...any) {
 	w.diary = append(w.diary, entry{w.now, fmt.Sprintf(format, args...)})
 }
 
-func (w *world) after(d time.Duration, do func()) { w.jobs = append(w.jobs, job{w.now + d, do}) }
+func (w *world) after(d time.Duration, do func()) { w.repairAfter(d, nil, do) }
 
 // afterOn is after for something that a node does. It is not done if the node goes off before.
 func (w *world) afterOn(n *node, d time.Duration, do func()) {
 	boots := n.boots
-	w.after(d, func() {
-		if n.on && n.boots == boots {
+	stillRuns := func() bool { return n.on && n.boots == boots }
+	w.repairAfter(d, stillRuns, func() {
+		if stillRuns() {
 			do()
 		}
 	})
@@ -288,7 +293,9 @@ func (w *world) step() {
 		if j := w.jobs[i]; j.at <= w.now {
 			w.jobs = slices.Delete(w.jobs, i, i+1)
 			i--
+			w.currentFault = j.fault
 			j.do()
+			w.currentFault = 0
 		}
 	}
 	w.stepConditions()
@@ -301,6 +308,7 @@ func (w *world) step() {
 		w.ceph.step()
 	}
 	w.keepFiles()
+	w.countFaults()
 }
 
 func (n *node) corosyncRuns() bool { return n.member && n.on && !n.corosyncOff }
@@ -393,6 +401,9 @@ func (w *world) stepNode(n *node) {
 	n.apiStarts = n.apiStarts && !w.hasQuorum(n) && w.now-n.bootedAt < apiWaits
 	if n.lrmLock && w.now-n.quorateAt > watchdogTime {
 		w.note("the watchdog resets %s", n.name)
+		for _, g := range where(w.guestsOn(n), func(g *guest) bool { return g.running }) {
+			g.resets = append(g.resets, w.now)
+		}
 		w.crash(n)
 		w.bootLater(n)
 		return

@@ -130,6 +130,17 @@ func (c *cephCluster) blocked() bool {
 	return slices.ContainsFunc(c.pgs, func(pg *placementGroup) bool { return pg.copies(running) < poolMinSize })
 }
 
+// osdWithSlowOps returns the OSD in which requests wait, or nil. A heavy recovery overloads the first one. The requests end with their OSD.
+func (c *cephCluster) osdWithSlowOps() *daemon {
+	if o := c.world.daemonWith(slowOps); o != nil && o.runs {
+		return o
+	}
+	if o := c.osds[0]; c.world.has(heavyRecovery) && o.runs {
+		return o
+	}
+	return nil
+}
+
 func (c *cephCluster) clean() bool {
 	return c.answers && !slices.ContainsFunc(c.daemons(), func(d *daemon) bool { return !d.destroyed && !(d.runs && d.up) }) && !c.movesData()
 }

@@ -171,6 +171,21 @@ func (w *world) holdCondition(s subject, lasts time.Duration) {
 	})
 }
 
+// hasEffect returns whether the subject of a condition still does what the condition disturbs.
+func (w *world) hasEffect(c subject) bool {
+	switch c.kind {
+	case migrationStalls:
+		return c.guest.lock == "migrate"
+	case slowOps:
+		return c.daemon.runs
+	case oldConfig:
+		return c.node.on
+	case heavyRecovery:
+		return w.ceph.osdWithSlowOps() != nil
+	}
+	return true
+}
+
 // has returns whether the world has a condition of one of the kinds.
 func (w *world) has(kinds ...kind) bool {
 	return slices.ContainsFunc(w.conditions, func(s subject) bool { return s.kind.in(kinds...) })
@@ -204,7 +219,7 @@ func (w *world) loseHANode(e event, s subject) {
 			n = g.node
 		}
 		if n != nil && n.on {
-			w.cutPower(n, min(e.lasts, 20*time.Minute))
+			w.asFault(func() { w.cutPower(n, min(e.lasts, 20*time.Minute)) })
 		}
 	})
 }
@@ -228,7 +243,7 @@ func (w *world) disarmAroundLoss(e event) {
 func (w *world) slowFence(e event) {
 	if n := w.pickNode(e, func(n *node) bool { return n.lrmLock }); n != nil && !w.has(lockStuck) {
 		w.holdCondition(subject{kind: lockStuck, node: n}, 4*time.Minute+10*time.Second)
-		w.cutPower(n, e.lasts)
+		w.asFault(func() { w.cutPower(n, e.lasts) })
 	}
 }
 

@@ -42,17 +42,15 @@ type incident struct {
 	seen    bool
 	waited  time.Duration // since it was seen, and the pager runs
 	told    bool
+	toldIn  sending
 	covered bool // the alert about an earlier one was sent, and may still fire
 }
 
 // A bootTruth is a boot during the sequence.
 type bootTruth struct {
 	incident
-	number  string
-	unnoted bool // Prometheus has stopped before it could store that the message was sent
-	toldAt  time.Duration
-	toldBy  *monitor
-	reason  string // "" if the node has no journal of the boot before
+	number string
+	reason string // "" if the node has no journal of the boot before
 }
 
 func (b *bootTruth) unexpected() bool { return b.reason != "" && b.reason != byShutdown }

@@ -19,9 +19,9 @@ func TestANetworkFaultSendsOneMessageAndItsEnd(t *testing.T) {
 		"probes-blocked":     nil,
 	} {
 		t.Run(action, func(t *testing.T) {
-			threeNodes := shape{nodes: 3, guestsPerNode: 1, osdsPerNode: 2, links: 2, ha: true, bootTime: time.Minute, watchesPorts: true}
+			cluster := shape{nodes: 3, guestsPerNode: 1, osdsPerNode: 2, links: 2, ha: true, bootTime: time.Minute, watchesPorts: true}
 			events := []event{{at: warmUp, lasts: 20 * time.Minute, action: action}}
-			s := play(t, b, plan{seed: 1, shape: threeNodes, events: events, aftermath: 8 * time.Minute}, options{})
+			s := play(t, b, plan{seed: 1, shape: cluster, events: events, aftermath: 8 * time.Minute}, options{})
 			if !slices.EqualFunc(s.messages, want, func(m entry, title string) bool { return strings.HasPrefix(m.text, title) }) {
 				t.Errorf("the messages are not %q:\n%s", want, s.diary(s.world.now))
 			}

@@ -1,6 +1,9 @@
 package chaos
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Faults that come and go. Their alerts need hours, so random plans do not have them.
 const (
@@ -28,4 +31,44 @@ func (w *world) serviceFlaps(e event) {
 
 func (w *world) qdeviceFlaps(e event) {
 	w.repeat(e, subject{kind: qdeviceFlaps}, func() { w.qdeviceDown(event{lasts: time.Minute}) })
+}
+
+// Random faults can also hit the same part several times. A message about that is true, but not needed.
+const (
+	corosyncRepeats kind = "corosync fails repeatedly"
+	qdeviceRepeats  kind = "quorum device fails repeatedly"
+	daemonRepeats   kind = "a daemon of Ceph fails repeatedly"
+	portRepeats     kind = "a port fails repeatedly"
+
+	// seriesLasts is the longest time between two failures that belong together.
+	seriesLasts = 90 * time.Minute
+	// repeatedFailures is the least number of failures that is "again and again".
+	repeatedFailures = 4
+)
+
+func (k kind) isRepeat() bool {
+	return k.in(corosyncRepeats, qdeviceRepeats, daemonRepeats, portRepeats)
+}
+
+// observeRepeats adds a trouble for each part that is down, and has failed often before.
+func (t *truth) observeRepeats() {
+	w := t.world
+	t.countFailure(w.qdeviceOff && !w.has(qdeviceFlaps), subject{kind: qdeviceRepeats})
+	for _, n := range w.members() {
+		t.countFailure(n.corosyncOff && !n.joins, subject{kind: corosyncRepeats, node: n})
+		t.countFailure(n.unplugged || n.bondPortOff || !w.hasCarrier(n), subject{kind: portRepeats, node: n})
+	}
+	if w.ceph == nil {
+		return
+	}
+	for _, d := range slices.Concat(w.ceph.mons, w.ceph.mgrs) {
+		t.countFailure(d.failed, subject{kind: daemonRepeats, node: d.node, daemon: d})
+	}
+}
+
+func (t *truth) countFailure(isDown bool, s subject) {
+	if isDown {
+		t.failures[s] = extend(t.failures[s], t.world.now)
+		t.addIf(len(t.failures[s]) >= repeatedFailures, s)
+	}
 }

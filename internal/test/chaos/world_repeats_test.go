@@ -8,7 +8,7 @@ import (
 func repeatPlans() (all []plan) {
 	s := shape{nodes: 2, guestsPerNode: 1, links: 1, qdevice: true, bootTime: time.Minute}
 	for _, action := range []string{"service-flaps", "qdevice-flaps"} {
-		all = append(all, plan{seed: 2, shape: s, events: []event{{at: warmUp, lasts: 73 * time.Minute, action: action}}, aftermath: 3 * time.Hour})
+		all = append(all, plan{name: action, seed: 2, shape: s, events: []event{{at: warmUp, lasts: 73 * time.Minute, action: action}}, aftermath: 3 * time.Hour})
 	}
 	return all
 }
