@@ -84,6 +84,14 @@ func Faults() []Fault {
 			New:  `"quorate:guest_ran"`,
 		},
 
+		// This one was in a release.
+		{
+			Name: "a node without quorum hides each lost storage",
+			File: "alerts/rules/backups.yaml",
+			Old:  `unless on (cluster, instance, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")`,
+			New:  `unless on (cluster, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")`,
+		},
+
 		// The other eighteen were chosen without a look at the test. First the rules, their texts and the inhibition rules.
 		{
 			Name: "ClusterQuorumLost also names nodes that answer",

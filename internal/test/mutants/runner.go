@@ -29,11 +29,12 @@ type Runner struct {
 	Runs    int    // most sequences for each fault
 	Jobs    int    // faults that are tested at the same time
 
-	without []string // seeds that fail without a planted fault
+	known string // file with the violations that the test has without a planted fault
 }
 
-// Run writes one line for each fault as soon as its result is known, and then the number of faults that were found. It returns an
-// error if all seeds fail without a fault, if a fault has no result, or if fewer than nine tenths are found.
+// Run writes one line for each fault as soon as its result is known, and then the number of faults that were found. A fault is found if
+// a sequence has a violation that it lacks without the fault. Run returns an error if the test does not work without a fault, if a fault
+// has no result, or if fewer than nine tenths are found.
 func (r Runner) Run(ctx context.Context, out io.Writer, faults []Fault) error {
 	if len(faults) == 0 {
 		return errors.New("no fault is selected: ONLY must match the name of a fault")
@@ -41,16 +42,16 @@ func (r Runner) Run(ctx context.Context, out io.Writer, faults []Fault) error {
 	if r.Runs < 1 || r.Jobs < 1 {
 		return errors.New("RUNS and JOBS must be at least 1")
 	}
-	switch v, err := r.test(ctx, nil); {
-	case err != nil:
+
+	dir, err := os.MkdirTemp("", "mutants-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+
+	r.known = filepath.Join(dir, "known.txt")
+	if _, err := r.test(ctx, nil); err != nil {
 		return fmt.Errorf("the test fails without a planted fault: %w", err)
-	case v == nil:
-		fmt.Fprintf(out, "seeds %d to %d pass without a planted fault\n", r.Seed, r.Seed+r.Runs-1)
-	case len(v.failed) == 0, len(v.failed) == r.Runs:
-		return fmt.Errorf("the test fails without a planted fault (%s): repair that, or choose another SEED", v)
-	default:
-		r.without = v.failed
-		fmt.Fprintf(out, "seeds %v fail without a planted fault, and are left out\n", r.without)
 	}
 
 	found := 0
@@ -77,9 +78,8 @@ func (r Runner) Run(ctx context.Context, out io.Writer, faults []Fault) error {
 
 // A violation is what the test has found.
 type violation struct {
-	seed   string
-	kind   string   // the check and its code
-	failed []string // all seeds with a violation
+	seed string
+	kind string // its class, effect and code
 }
 
 func (v *violation) String() string { return "seed " + v.seed + ": " + v.kind }
@@ -138,11 +138,16 @@ func (r Runner) test(ctx context.Context, f *Fault) (*violation, error) {
 	return r.runProgram(ctx, program, f != nil)
 }
 
-func (r Runner) runProgram(ctx context.Context, program string, onlyFirst bool) (*violation, error) {
+func (r Runner) runProgram(ctx context.Context, program string, hasFault bool) (*violation, error) {
+	args := []string{"-test.run", "^TestChaos$", "-test.timeout", "0", "-seed", strconv.Itoa(r.Seed), "-runs", strconv.Itoa(r.Runs), "-shrink", "0"}
+	if hasFault {
+		args = append(args, "-first", "-known", r.known)
+	} else {
+		args = append(args, "-list", r.known)
+	}
+
 	timeout := startTimeout + time.Duration(r.Runs)*seedTimeout
-	output, err := runCommand(ctx, timeout, filepath.Join(r.Root, r.Package), program, "-test.run", "^TestChaos$", "-test.timeout", "0",
-		"-seed", strconv.Itoa(r.Seed), "-runs", strconv.Itoa(r.Runs), "-shrink", "0",
-		"-first="+strconv.FormatBool(onlyFirst), "-without", strings.Join(r.without, " "))
+	output, err := runCommand(ctx, timeout, filepath.Join(r.Root, r.Package), program, args...)
 	if err == nil {
 		return nil, nil
 	}
@@ -152,15 +157,11 @@ func (r Runner) runProgram(ctx context.Context, program string, onlyFirst bool) 
 	if !exited || exit.ExitCode() != 1 || line == nil {
 		return nil, fmt.Errorf("the test ended without a result: %w\n%s", err, excerpt(output))
 	}
-	// The test also reports a sequence that it cannot play as a violation, such as one with a rule that cannot be evaluated.
-	if regexp.MustCompile(`VIOLATION seed \d+: error: `).MatchString(output) {
-		return nil, fmt.Errorf("a sequence ended with an error\n%s", excerpt(output))
+	// A sequence that the test cannot play or read, such as one with a rule that cannot be evaluated, finds nothing.
+	if strings.HasPrefix(line[2], "test: ") {
+		return nil, fmt.Errorf("a sequence has a fault of the test\n%s", excerpt(output))
 	}
-	v := &violation{seed: line[1], kind: line[2]}
-	if all := regexp.MustCompile(`sequences have a violation: \[(.+)\]`).FindStringSubmatch(output); all != nil {
-		v.failed = strings.Fields(all[1])
-	}
-	return v, nil
+	return &violation{seed: line[1], kind: line[2]}, nil
 }
 
 // runCommand runs a program in dir, and returns its standard output and error.

@@ -29,17 +29,16 @@ func TestOnlyAViolationIsAFind(t *testing.T) {
 	got, err := runStandIn(t, 13, 1,
 		behave("violate"), behave("pass again"), behave("fail"), behave("panic"),
 		Fault{Name: "in Go", File: source, Old: "switch strings.TrimSpace(behavior)", New: `switch strings.TrimSpace("violate")`},
-		Fault{Name: "cannot play", File: source, Old: `case "fail":`, New: `case "pass": t.Error("VIOLATION seed 13: error: a rule fails")`},
+		Fault{Name: "cannot play", File: source, Old: `case "fail":`, New: `case "pass": t.Error("VIOLATION seed 13: test: unplayable: a rule fails")`},
 		Fault{Name: "no build", File: source, Old: "func TestChaos", New: "fun TestChaos"},
 		Fault{Name: "outdated", File: source, Old: "no such text"},
 	)
-	const want = `seeds 13 to 17 pass without a planted fault
-found   violate (seed 17: messages: false-node: pve2 is not down)
+	const want = `found   violate (seed 17: harm: false critical message: pve2 is not down)
 MISSED  pass again
 ERROR   fail (the test ended without a result: exit status 1)
 ERROR   panic (the test ended without a result: exit status 2)
-found   in Go (seed 17: messages: false-node: pve2 is not down)
-ERROR   cannot play (a sequence ended with an error)
+found   in Go (seed 17: harm: false critical message: pve2 is not down)
+ERROR   cannot play (a sequence has a fault of the test)
 ERROR   no build (cannot build the test: exit status 1)
 ERROR   outdated (` + standIn + `/standin_test.go has the old text 0 times instead of once: adapt the fault to the file)
 found 2 of 8
@@ -74,8 +73,8 @@ func TestNineTenthsMustBeFound(t *testing.T) {
 
 func TestNothingIsPlantedIfTheTestFailsWithoutAFault(t *testing.T) {
 	out, err := runStandIn(t, 100, 1, behave("violate"))
-	const want = "the test fails without a planted fault (seed 100: views: late): repair that, or choose another SEED"
-	if out != "" || err == nil || err.Error() != want {
+	const want = "the test fails without a planted fault: a sequence has a fault of the test\n"
+	if out != "" || err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("error: %v\n%s", err, out)
 	}
 }
@@ -92,9 +91,9 @@ func TestACommandEndsAtItsDeadline(t *testing.T) {
 	}
 }
 
-func TestASeedThatFailsWithoutAFaultFindsNone(t *testing.T) {
+func TestAViolationThatNeedsNoPlantedFaultFindsNone(t *testing.T) {
 	got, err := runStandIn(t, 200, 1, behave("pass again"))
-	const want = "seeds [201 203] fail without a planted fault, and are left out\nMISSED  pass again\nfound 0 of 1\n"
+	const want = "MISSED  pass again\nfound 0 of 1\n"
 	if got != want || err == nil {
 		t.Errorf("error: %v\n%s", err, got)
 	}

@@ -12,27 +12,36 @@ import (
 //go:embed behavior.txt
 var behavior string
 
+const usualHarm = "seed 201: harm: omitted guests: the end of NodeDown"
+
 var (
-	seed    = flag.Int("seed", 0, "")
-	runs    = flag.Int("runs", 0, "")
-	shrink  = flag.Int("shrink", 3, "")
-	without = flag.String("without", "", "")
-	first   = flag.Bool("first", false, "")
+	seed   = flag.Int("seed", 0, "")
+	runs   = flag.Int("runs", 0, "")
+	shrink = flag.Int("shrink", 3, "")
+	list   = flag.String("list", "", "")
+	known  = flag.String("known", "", "")
+	first  = flag.Bool("first", false, "")
 )
 
 func TestChaos(t *testing.T) {
 	if _, err := os.Stat("behavior.txt"); err != nil || *shrink != 0 || (behavior != "pass\n" && !*first) {
 		t.Fatal("wrong directory or flags")
 	}
-	if *seed == 200 && *without != "201 203" {
-		t.Fatal("VIOLATION seed 201: views: late\n2 of 5 sequences have a violation: [201 203]")
-	}
 	if *seed == 100 {
-		t.Fatal("VIOLATION seed 100: views: late")
+		t.Fatal("VIOLATION seed 100: test: unknown form: pve2 sleeps")
 	}
+	if *list != "" {
+		if err := os.WriteFile(*list, []byte(usualHarm), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if listed, _ := os.ReadFile(*known); *seed == 200 && string(listed) != usualHarm {
+		t.Fatal("VIOLATION " + usualHarm)
+	}
+
 	switch strings.TrimSpace(behavior) {
 	case "violate":
-		t.Errorf("VIOLATION seed %d: messages: false-node: pve2 is not down", *seed+*runs-1)
+		t.Errorf("VIOLATION seed %d: harm: false critical message: pve2 is not down", *seed+*runs-1)
 	case "fail":
 		t.Error("cannot load the rules")
 	case "panic":
