@@ -147,15 +147,19 @@ goceph: ## test the build with go-ceph in place of the own binding of librados
 	$(GO) vet -tags goceph ./internal/source/ceph ./cmd/quorate
 	QUORATE_SOAK=1 $(LABTEST) -tags goceph ./internal/source/ceph
 
-# The race detector makes tests several times slower. So it runs those without daemons, and a few of the whole provisionings.
+# The race detector makes tests several times slower. So it runs those without daemons, and a few of the whole provisionings, rolling
+# updates and drills.
 # Left out are tests that only drive other programs (promtool, the built quorate). `make soak` runs all of them with it.
-NORACE      := /(alerts|dashboards|cmd/quorate|internal/test/(acceptance|chaos|opchaos|goapi|provisionproof))$$
+NORACE      := /(alerts|dashboards|cmd/quorate|internal/command/(rolling|drill)|internal/test/(acceptance|chaos|opchaos|goapi|provisionproof))$$
 RACEWHOLE   := ^Test(ApplyBuildsTheHomelab|AnInstalledPager)
+RACEUPDATES := ^TestRollingUpdate(|ChecksAllNodesFirst|RebootsOnceAfterAnInterrupt|ContinuesAfterTheRebootOfItsOwnNode)$$
+RACEDRILLS  := ^Test(GoldenPath|(OSD|Link|Storage)Drill$$|Interrupted|Load|LossDuringAMigration|DisconnectPasses)
 
 race: ## run the tests again with the race detector, for all packages that start goroutines
 	@.ci/deps build lab
 	$(LABTEST) -race -short $$($(GO) list ./... | grep -vE '$(NORACE)')
 	$(LABTEST) -race -run '$(RACEWHOLE)' ./cmd/quorate ./internal/test/provisionproof
+	$(LABTEST) -race -short -run '$(RACEUPDATES)|$(RACEDRILLS)' ./internal/command/rolling ./internal/command/drill
 
 test-on: ## run the tests on another Debian release: make test-on RELEASE=trixie [PACKAGES=./internal/test/lab]
 	@[ -n "$(RELEASE)" ] || { echo "usage: make test-on RELEASE=bookworm|trixie|forky [PACKAGES=./internal/test/lab]"; exit 2; }
