@@ -156,7 +156,7 @@ func clusterExemptions() []exemption {
 
 // hidden returns whether a trouble needs no message in this tick. It must be called once in each tick.
 func (r *reader) hidden(t *trouble) bool {
-	// Without a pager that has a way out there is no product to test. Only the heartbeat reports that.
+	// No message is due while no running pager reaches the receiver. Only the heartbeat reports that state.
 	if r.unwatched() || r.needsNoMessage(t) {
 		return true
 	}

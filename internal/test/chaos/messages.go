@@ -384,7 +384,7 @@ func (r *reader) stepTrouble(t *trouble) {
 	}
 }
 
-// stepOverdue waits for a late message, also if its trouble has ended meanwhile. It returns whether the wait is over.
+// stepOverdue reports a late message as missing after tooLate, even if its trouble is over. It returns true when the result is known.
 func (r *reader) stepOverdue(t *trouble) bool {
 	silent := r.world.now - t.silentSince
 	if silent == 0 || r.knows(t) || (t.until < r.world.now && r.unwatched()) {

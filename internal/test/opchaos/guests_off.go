@@ -104,7 +104,7 @@ func (w *world) noteResult(line commandLine, exit int, output string) {
 	}
 }
 
-// withoutQuorate returns the same cluster with the same faults at the same times. Nobody types a command, and NUT only switches the
+// withoutQuorate returns the same cluster with the same faults at the same times. No command of Quorate runs, and NUT only switches the
 // nodes off when the battery is low.
 func (w *world) withoutQuorate() *world {
 	p := plan{seed: w.seed, shape: w.shape, events: slices.Clone(w.happened)}
