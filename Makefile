@@ -17,7 +17,7 @@ BUILD        = env GOGC=400 $(GO) build $(COMPILE) -ldflags '$(LDFLAGS)' -o bin/
 TIED        := $(if $(filter 0,$(MAKELEVEL)),.ci/tied)
 
 .DEFAULT_GOAL := help
-.PHONY: recordings help build deb release check test test-all stages lint vet staticcheck python short main-labs static long other-labs rest race goceph test-on chaos fuzz soak bench demo demo-empty demo-down docs dashboards dashboards-table pictures page-pictures clean
+.PHONY: recordings help build deb release check test test-all stages lint vet staticcheck python short main-labs static long other-labs rest race goceph test-on chaos fuzz soak bench demo demo-empty demo-down rules docs dashboards dashboards-table pictures page-pictures clean
 
 help: ## list the targets
 	@awk -F ':[^#]*## ' '/^[a-z-]+:.*## / { printf "%-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -249,9 +249,13 @@ demo-down: ## remove the demo
 	@$(END_SIMULATED)
 	@[ ! -x bin/quorate-lab ] || bin/quorate-lab down
 
-docs: ## generate the man pages, and the lists of commands, alerts, metrics, fields and checks in docs/reference
+rules: ## generate alerts/rules from alerts/source and the inhibitions, and the lists of alerts in the docs
+	$(GO) test ./alerts -run '^TestProblemsAreCurrent$$' -update
+	$(GO) test ./internal/rulegen -run '^TestRulesAreCurrent$$' -update
+	$(GO) test ./alerts -run '^Test(AlertsDoc|RunbookIndex|PromisedRecordsDoc)IsCurrent$$' -update
+
+docs: rules ## generate the man pages, and the lists of commands, alerts, metrics, fields and checks in docs/reference
 	$(GO) test ./collector -run TestMetricsDocIsCurrent -update
-	$(GO) test ./alerts -run '^Test(AlertsDocIsCurrent|RunbookIndexIsCurrent|ProblemsAreCurrent)' -update
 	$(GO) test ./provision/spec -run '^Test(Schema|SpecDoc)IsCurrent$$' -update
 	$(GO) test ./provision/preflight -run '^TestChecksDocIsCurrent$$' -update
 	$(GO) test ./cmd/quorate -run '^TestReferenceAndManPagesAreCurrent$$' -update

@@ -11,12 +11,17 @@ import (
 	fileglob "github.com/quorate/quorate/internal/text/glob"
 )
 
-//go:embed rules/*.yaml
+//go:embed rules/*.yaml source/*.yaml
 var files embed.FS
 
 // Rules are the rule files, by name: quorum.yaml and so on.
-func Rules() fs.FS {
-	sub, err := fs.Sub(files, "rules")
+func Rules() fs.FS { return folder("rules") }
+
+// Source are the files from which the Rules are generated. Their format can change in any release.
+func Source() fs.FS { return folder("source") }
+
+func folder(name string) fs.FS {
+	sub, err := fs.Sub(files, name)
 	if err != nil {
 		panic(err) // the name is a constant and valid
 	}

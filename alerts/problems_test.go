@@ -40,8 +40,8 @@ func TestProblemsAreCurrent(t *testing.T) {
 		effects = append(effects, fmt.Sprintf("%squorate:alert:since{%s}\n%sand on (%s) quorate:alert:since{%s}\n",
 			indent, promMatchers(t, r.Target), indent, strings.Join(r.Equal, ", "), promMatchers(t, r.Source)))
 	}
-	begin := `# generated from the inhibition rules in packaging/alertmanager/alertmanager.yml by "make docs"` + "\n"
-	generatedBetween(t, problemsFile, begin, indent+"# end of the generated part\n", strings.Join(effects, indent+"or\n"))
+	begin := `# generated from the inhibition rules in packaging/alertmanager/alertmanager.yml by "make rules"` + "\n"
+	generatedBetween(t, "source/problems.yaml", begin, indent+"# end of the generated part\n", strings.Join(effects, indent+"or\n"))
 }
 
 // The dashboard shows the causes of a fault and not their effects, like the messages. These are the faults and the expectations with

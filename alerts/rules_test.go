@@ -70,7 +70,7 @@ func TestRulesAreLabelledAndAnnotated(t *testing.T) {
 
 // A number that nobody derived is one that nobody dares to change.
 func TestRulesSayWhereForComesFrom(t *testing.T) {
-	for _, name := range filesNamed(t, "rules/*.yaml") {
+	for _, name := range filesNamed(t, "source/*.yaml") {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)

@@ -1,87 +1,58 @@
-# Storages, backups and storage replication. The data comes from the task logs of the nodes and from the API of Proxmox VE.
-#
-# A series :seen exists while a fault is seen. A series :lasting is above 0 if the fault has lasted about as long as the for of its
-# alert, 0 if it is known to be over, and else absent. Its last value keeps the alert firing for 7 days without data, with the value 0.
+# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
 groups:
   - name: quorate-backups
     interval: 15s
     rules:
       - record: quorate:backups_failed:total
-        expr: |
+        expr: |-
           pve_task_failed_total{type="vzdump"}
           * on (cluster, instance) group_left (node) group by (cluster, instance, node) (pve_vm_migrate_total)
-
-      # An exporter of an earlier release only counts the failed tasks. Then each counts for a day.
       - record: quorate:backup_failed
-        expr: |
+        expr: |-
           max by (cluster, instance, node) (
             quorate_node_backup_failed
             or on (cluster, instance) (increase(quorate:backups_failed:total[1d]) and quorate:backups_failed:total)
           )
-
       - record: quorate:backup_failed:seen
         expr: quorate:backup_failed > 0
-
       - record: quorate:backup_failed:lasting
         expr: quorate:backup_failed and last_over_time(quorate:backup_failed:seen[7d])
-
-      # The guests with their names, for the text.
       - record: quorate:backup_failed:guest
-        expr: |
+        expr: |-
           group by (cluster, node, id, name, storage) (
             quorate_guest_backup_failed * on (cluster, id) group_left (name) topk by (cluster, id) (1, pve_guest_info)
             or on (cluster, id) quorate_guest_backup_failed
           )
-
       - alert: BackupFailed
-        expr: |
+        expr: |-
           max by (cluster, node) (
             quorate:backup_failed:seen
             or last_over_time(quorate:backup_failed:lasting[7d]) > 0 and on (cluster, instance) up
           )
-        for: 0s # the task has ended with an error
+        for: 0s
         labels:
           severity: warning
           subject: backups
         annotations:
-          summary: >-
-            A backup on node {{ $labels.node }} failed
-            {{- $all := printf "group by (id, name) (quorate:backup_failed:guest{cluster=%q, node=%q})" (or $labels.cluster "") $labels.node | query }}
-            {{- range $i, $g := sortByLabel "id" $all }}{{ if lt $i 3 }}{{ if $i }},{{ else }} for{{ end }}
-            {{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
-            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}{{ end }}
-            {{- if gt (len $all) 3 }} and more, {{ len $all }} guests in all{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ with printf "quorate:backup_failed:guest{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }}No successful backup since then
-            {{- range $i, $g := sortByLabel "storage" . | sortByLabel "id" }}{{ if lt $i 20 }}{{ if $i }},{{ else }}:{{ end }}
-            {{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
-            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}
-            {{- with $g.Labels.storage }} to {{ . }}{{ end }}{{ end }}{{ end }}{{ if gt (len .) 20 }} and more{{ end }}.
-            {{- else }}{{ if printf "quorate:backup_failed{cluster=%q, node=%q} unless on (cluster, node) quorate_node_backup_failed" (or $labels.cluster "") $labels.node | query -}}
-            Failed backup tasks in the last day: {{ $value | printf "%.0f" }}. {{ end }}Some guests of {{ $labels.node }} may have no new backup.{{ end }}
+          description: '{{ with printf "quorate:backup_failed:guest{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }}No successful backup since then {{- range $i, $g := sortByLabel "storage" . | sortByLabel "id" }}{{ if lt $i 20 }}{{ if $i }},{{ else }}:{{ end }} {{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} {{- with $g.Labels.storage }} to {{ . }}{{ end }}{{ end }}{{ end }}{{ if gt (len .) 20 }} and more{{ end }}. {{- else }}{{ if printf "quorate:backup_failed{cluster=%q, node=%q} unless on (cluster, node) quorate_node_backup_failed" (or $labels.cluster "") $labels.node | query -}} Failed backup tasks in the last day: {{ $value | printf "%.0f" }}. {{ end }}Some guests of {{ $labels.node }} may have no new backup.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
-
-  # Each exporter knows the backup tasks of its own node, and the schedules of its own guests. A node can be off, and Proxmox VE
-  # removes old task logs. So a series :gone has the last value of one that has just ended, and counts for 30 days. It has few samples.
+          summary: A backup on node {{ $labels.node }} failed {{- $all := printf "group by (id, name) (quorate:backup_failed:guest{cluster=%q, node=%q})" (or $labels.cluster "") $labels.node | query }} {{- range $i, $g := sortByLabel "id" $all }}{{ if lt $i 3 }}{{ if $i }},{{ else }} for{{ end }} {{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}{{ end }} {{- if gt (len $all) 3 }} and more, {{ len $all }} guests in all{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: quorate-backup-ages
     interval: 1m
     rules:
       - record: quorate:guest_exists
         expr: group by (cluster, id) (last_over_time(pve_up{id=~"(qemu|lxc)/.+"}[10m]))
-
       - record: quorate:guest_backup_jobs:gone
-        expr: |
+        expr: |-
           max by (cluster, id) (
             last_over_time(quorate_guest_backup_jobs[10m]) unless quorate_guest_backup_jobs
           )
-
       - record: quorate:guest_backup_jobs:max
-        expr: |
+        expr: |-
           max by (cluster, id) (quorate_guest_backup_jobs)
           or last_over_time(quorate:guest_backup_jobs:gone[30d]) and on (cluster, id) quorate:guest_exists
-
       - record: quorate:guest_created_timestamp_seconds:gone
-        expr: |
+        expr: |-
           max by (cluster, id) (
             label_replace(
               last_over_time(quorate_guest_replaced_timestamp_seconds[10m]) unless quorate_guest_replaced_timestamp_seconds,
@@ -89,50 +60,41 @@ groups:
             )
             or last_over_time(quorate_guest_created_timestamp_seconds[10m]) unless quorate_guest_created_timestamp_seconds
           )
-
-      # VMIDs are used again. A backup from before this time is of another guest.
       - record: quorate:guest_created_timestamp_seconds:max
-        expr: |
+        expr: |-
           max by (cluster, id) (
             label_replace(quorate_guest_replaced_timestamp_seconds, "from", "task", "", "")
             or quorate_guest_created_timestamp_seconds
             or max_over_time(quorate:guest_created_timestamp_seconds:gone[30d]) and on (cluster, id) quorate:guest_exists
           )
-
       - record: quorate:guest_backup_timestamp_seconds:gone
-        expr: |
+        expr: |-
           max by (cluster, id) (
             last_over_time(quorate_guest_backup_timestamp_seconds[10m]) unless quorate_guest_backup_timestamp_seconds
           )
-
       - record: quorate:guest_backup_timestamp_seconds:any
-        expr: |
+        expr: |-
           max by (cluster, id) (
             quorate_guest_backup_timestamp_seconds
             or max_over_time(quorate:guest_backup_timestamp_seconds:gone[30d]) and on (cluster, id) quorate:guest_exists
           )
-
       - record: quorate:guest_backup_timestamp_seconds:max
-        expr: |
+        expr: |-
           quorate:guest_backup_timestamp_seconds:any
           unless quorate:guest_backup_timestamp_seconds:any < quorate:guest_created_timestamp_seconds:max
-
       - record: quorate:guest_backup_storage_timestamp_seconds:gone
-        expr: |
+        expr: |-
           max by (cluster, id, storage) (
             last_over_time(quorate_guest_backup_storage_timestamp_seconds[10m]) unless quorate_guest_backup_storage_timestamp_seconds
           )
-
       - record: quorate:guest_backup_storage_timestamp_seconds:max
-        expr: |
+        expr: |-
           max by (cluster, id, storage) (
             quorate_guest_backup_storage_timestamp_seconds
             or max_over_time(quorate:guest_backup_storage_timestamp_seconds:gone[30d]) and on (cluster, id) quorate:guest_exists
           )
-
-      # The last backup task for each storage on which the guest should have a backup. If no task names a storage, each counts for all.
       - record: quorate:guest_scheduled_backup_timestamp_seconds:max
-        expr: |
+        expr: |-
           (
             quorate:guest_backup_storage_timestamp_seconds:max
             unless (quorate:guest_backup_storage_timestamp_seconds:max < on (cluster, id) group_left () quorate:guest_created_timestamp_seconds:max)
@@ -141,55 +103,40 @@ groups:
             0 * max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds)
             + on (cluster, id) group_left () quorate:guest_backup_timestamp_seconds:max
           )
-
-      # Guests that may be off only because of their node: it is offline, or Proxmox VE has no status of them. Rules look back 15
-      # minutes, in which the guests start again.
       - record: quorate:guest_status_unknown
-        expr: |
+        expr: |-
           group by (cluster, id) (
             pve_guest_info unless on (cluster, id) pve_up
             or pve_guest_info and on (cluster, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")
           )
-
-      # Without templates and guests that are off: they do not change, so an old backup is enough. Proxmox VE does not list a guest
-      # whose jobs are all disabled; such a guest has the value 2.
       - record: quorate:guest_not_backed_up:seen
-        expr: |
+        expr: |-
           (max by (cluster, id) (pve_not_backed_up_info) == 1 or (quorate:guest_backup_jobs:max == 0) + 2)
           unless on (cluster, id) pve_guest_info{template="1"}
           unless on (cluster, id) max by (cluster, id) (pve_up) == 0
           and on (cluster, id) (pve_not_backed_up_info or quorate:guest_exists)
-
       - record: quorate:guest_not_backed_up:lasting
-        expr: |
+        expr: |-
           quorate:guest_not_backed_up:seen and quorate:guest_not_backed_up:seen offset 1d
           or 0 * (last_over_time(quorate:guest_not_backed_up:seen[2h]) or last_over_time(quorate:guest_not_backed_up:seen_hourly[7d]))
           unless quorate:guest_not_backed_up:seen
           and on (cluster) pve_not_backed_up_total
           unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
-
       - alert: GuestNotBackedUp
-        expr: |
+        expr: |-
           quorate:guest_not_backed_up:seen
           or (last_over_time(quorate:guest_not_backed_up:lasting[2h]) or last_over_time(quorate:guest_not_backed_up:lasting_hourly[7d])) > 0
           and on (cluster) up{job="proxmox"}
-        for: 1d # time to add a new guest to a backup job
+        for: 1d
         labels:
           severity: warning
           subject: backups
         annotations:
-          summary: >-
-            Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is in no
-            {{ if gt $value 1.0 }}enabled {{ end }}backup job{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} runs, but has not been in
-            {{ if gt $value 1.0 }}an enabled{{ else }}a{{ end }} backup job for a day. If its data is lost, you cannot restore it.
+          description: '{{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} runs, but has not been in {{ if gt $value 1.0 }}an enabled{{ else }}a{{ end }} backup job for a day. If its data is lost, you cannot restore it.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestNotBackedUp.md
-
-      # Guests that a scheduled run has not saved. The value is the age of the last backup task, or 0 if there is none. A guest without
-      # any counts only if it was in the job at that run.
+          summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is in no {{ if gt $value 1.0 }}enabled {{ end }}backup job{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:guest_backup_missed:seconds
-        expr: |
+        expr: |-
           time() - (
             quorate:guest_scheduled_backup_timestamp_seconds:max
             < on (cluster, id, storage) max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds)
@@ -202,11 +149,8 @@ groups:
               < on (cluster, id) group_left () quorate:guest_created_timestamp_seconds:max
             )
           )
-
-      # The second part is for guests whose schedules no exporter reports. It assumes that a backup is missing after two intervals and
-      # at least two days. If only one backup is known, it may be weekly.
       - record: quorate:guest_backup_old:seen
-        expr: |
+        expr: |-
           (
             quorate:guest_backup_missed:seconds
             or (
@@ -221,18 +165,14 @@ groups:
             )
           )
           and on (cluster, id) max by (cluster, id) (pve_up) == 1
-
-      # 0 if the fault is no longer seen, although the status of the guest is known.
       - record: quorate:guest_backup_old:earlier
-        expr: |
+        expr: |-
           0 * (last_over_time(quorate:guest_backup_old:seen[2h]) or last_over_time(quorate:guest_backup_old:seen_hourly[7d]))
           unless quorate:guest_backup_old:seen
           and on (cluster) pve_node_info
           unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
-
-      # It is over with a new backup, if the guest is off or gone, or if its enabled jobs all use other storages.
       - record: quorate:guest_backup_old:lasting
-        expr: |
+        expr: |-
           group by (cluster, id, storage) (quorate:guest_backup_old:seen and quorate:guest_backup_old:seen offset 1h)
           or quorate:guest_backup_old:earlier{storage=""}
           or quorate:guest_backup_old:earlier and (
@@ -243,58 +183,40 @@ groups:
           or quorate:guest_backup_old:earlier unless on (cluster, id) pve_up == 1
           or quorate:guest_backup_old:earlier and on (cluster, id) quorate_guest_backup_jobs > 0
           unless on (cluster, id, storage) quorate_guest_backup_due_timestamp_seconds
-
       - alert: GuestBackupOld
-        expr: |
+        expr: |-
           quorate:guest_backup_old:seen
           or 0 * ((last_over_time(quorate:guest_backup_old:lasting[2h]) or last_over_time(quorate:guest_backup_old:lasting_hourly[7d])) > 0)
           and on (cluster) up{job="proxmox"}
-        for: 1h # time for a node that has the log of the last backup to reboot
+        for: 1h
         labels:
           severity: warning
           subject: backups
         annotations:
-          summary: >-
-            The last backup of guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
-            {{- with $labels.storage }} on {{ . }}{{ end }} is {{ if and $labels.storage (not $value) }}missing or {{ end }}too old
-            {{- with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ if $labels.storage }}A scheduled run of its backup job has not saved
-            {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} to {{ $labels.storage }}.
-            {{- with $value }} The last backup task that did is {{ . | humanizeDuration }} old.{{ end }}
-            {{- else }}The last successful backup of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is
-            {{ with $value }}{{ . | humanizeDuration }}{{ else }}more than two days{{ end }}
-            old, which is longer than its usual interval.{{ end }}
+          description: '{{ if $labels.storage }}A scheduled run of its backup job has not saved {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} to {{ $labels.storage }}. {{- with $value }} The last backup task that did is {{ . | humanizeDuration }} old.{{ end }} {{- else }}The last successful backup of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} is {{ with $value }}{{ . | humanizeDuration }}{{ else }}more than two days{{ end }} old, which is longer than its usual interval.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
-
-      # A cluster that has never made such a backup has no such metric, so the alert does not fire there.
+          summary: The last backup of guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} {{- with $labels.storage }} on {{ . }}{{ end }} is {{ if and $labels.storage (not $value) }}missing or {{ end }}too old{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:cluster_backup_age:seconds
         expr: max by (cluster) (time() - quorate_backup_timestamp_seconds)
-
       - alert: ClusterBackupOld
         expr: last_over_time(quorate:cluster_backup_age:seconds[30d]) > 2 * 86400 and on (cluster) up
-        for: 1h # after an outage the timer first makes the backup that it missed
+        for: 1h
         labels:
           severity: warning
           subject: backups
         annotations:
-          summary: "The backup of the cluster's configuration is too old{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: 'The last complete archive of `quorate backup` is at least {{ $value | humanizeDuration }} old. Backups of guests are not affected.'
+          description: The last complete archive of `quorate backup` is at least {{ $value | humanizeDuration }} old. Backups of guests are not affected.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterBackupOld.md
-
-      # The number of failures, or 1 if the job is an hour behind its schedule: the scheduler does not run, or a replication hangs. The
-      # first one copies whole disks, and gets a day.
+          summary: The backup of the cluster's configuration is too old{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:replication_failed:seen
-        expr: |
+        expr: |-
           max by (cluster, instance, id) (pve_replication_failed_syncs) >= 2
           or group by (cluster, instance, id) (
             time() - quorate_replication_due_timestamp_seconds > 3600
             unless (pve_replication_last_sync_timestamp_seconds == 0 and time() - pve_replication_last_try_timestamp_seconds < 86400)
           )
-
-      # It is over with a successful replication, or if its node answers and no node has the job.
       - record: quorate:replication_failed:lasting
-        expr: |
+        expr: |-
           quorate:replication_failed:seen and quorate:replication_failed:seen offset 30m
           or 0 * last_over_time(quorate:replication_failed:seen[7d]) unless quorate:replication_failed:seen
           and on (cluster, id) max by (cluster, id) (pve_replication_failed_syncs) == 0
@@ -302,54 +224,42 @@ groups:
           unless on (cluster, id) present_over_time(pve_replication_failed_syncs[2m])
           and on (cluster, instance)
           quorate_scrape_collector_success{collector="pve-node"} * quorate_scrape_collector_success{collector="pve-node"} offset 2m == 1
-
       - alert: ReplicationFailed
-        expr: |
+        expr: |-
           max by (cluster, id) (
             quorate:replication_failed:seen
             or 0 * (last_over_time(quorate:replication_failed:lasting[7d]) > 0) and on (cluster, instance) up
           )
-        for: 30m # Proxmox VE retries after 5, 10 and 15 minutes; by then the other node has rebooted
+        for: 30m
         labels:
           severity: warning
           subject: backups
         annotations:
-          summary: 'Replication job {{ $labels.id }} fails{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.'
+          description: The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
-
-  # Thousands of guests can lack a backup. The ranges of days read these copies, which have one sample in an hour.
+          summary: Replication job {{ $labels.id }} fails{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: quorate-backup-hours
     interval: 1h
     rules:
       - record: quorate:guest_not_backed_up:seen_hourly
         expr: last_over_time(quorate:guest_not_backed_up:seen[2h])
-
       - record: quorate:guest_not_backed_up:lasting_hourly
         expr: last_over_time(quorate:guest_not_backed_up:lasting[2h])
-
       - record: quorate:guest_backup_old:seen_hourly
         expr: last_over_time(quorate:guest_backup_old:seen[2h])
-
       - record: quorate:guest_backup_old:lasting_hourly
         expr: last_over_time(quorate:guest_backup_old:lasting[2h])
-
   - name: quorate-storages
     interval: 15s
     rules:
-      # Storages that are not known to be available on a node, also because the node is offline or reports nothing. Proxmox VE does
-      # not list disabled storages.
       - record: quorate:storage_not_up
-        expr: |
+        expr: |-
           group by (cluster, node, storage) (
             pve_storage_info
             unless on (cluster, id) (pve_up{id=~"storage/.+"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0))
           )
-
-      # Storages without an answer, on nodes that are online. If Ceph does not answer most nodes or this node, its own alerts fire.
-      # The hour bridges a failure of the exporter.
       - record: quorate:storage_away
-        expr: |
+        expr: |-
           max by (cluster, node, storage) (
             pve_storage_info and on (cluster, instance, id) (pve_up{id=~"storage/.+"} == 0)
             unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0) # without quorum, it has no values of other nodes
@@ -364,17 +274,13 @@ groups:
             and on (cluster, node)
             (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph"}[1h]) == 0)
           )
-
-      # Storages that were away, and are not known to be available. A node without a cluster is listed only by its own exporter.
       - record: quorate:storage_missed
-        expr: |
+        expr: |-
           present_over_time(quorate:storage_away[7d]) and quorate:storage_not_up
           or present_over_time(quorate:storage_away[7d]) and on (cluster, node)
           (quorate:instance_node unless on (cluster, instance) pve_storage_info unless on (cluster) pve_up{id=~"cluster/.+"})
-
-      # Storages that are not back on all nodes. A node that is offline does not count if the storage is shared and works on another.
       - record: quorate:storage_not_back
-        expr: |
+        expr: |-
           group by (cluster, storage) (
             quorate:storage_missed
             unless on (cluster, node, storage) (
@@ -383,11 +289,8 @@ groups:
               and on (cluster, storage) (pve_storage_info and on (cluster, id) pve_storage_shared == 1 unless on (cluster, node, storage) quorate:storage_not_up)
             )
           )
-
-      # Guests that ran when their status was last known, with each storage of their disks that is not known to be available on their
-      # node. If no exporter reports the disks of any guest, they count as on Ceph.
       - record: quorate:guest_storage_not_up
-        expr: |
+        expr: |-
           group by (cluster, id, name, node, storage) (
             group by (cluster, id, storage) (quorate_guest_storage_info and on (cluster, storage) quorate:storage_not_up)
             * on (cluster, id) group_left (node, name) topk by (cluster, id) (1, quorate:guest_ran)
@@ -401,92 +304,67 @@ groups:
           )
           and on (cluster, node, storage) quorate:storage_not_up
           unless on (cluster, node) (quorate:node_up == 0)
-
       - record: quorate:storage_needed_away
         expr: quorate:storage_away and on (cluster, node, storage) quorate:guest_storage_not_up
-
-      # The number of nodes if there are several, and 0 if there is none.
       - record: quorate:storage_needed_away:spread
-        expr: |
+        expr: |-
           count by (cluster, storage) (quorate:storage_needed_away) > 1
           or 0 * group by (cluster, storage) (pve_storage_info) unless on (cluster, storage) quorate:storage_needed_away
           and on (cluster, storage) present_over_time(quorate:storage_needed_away[7d])
-
-      # The labels are as for StorageUnavailable. Stopping the guests does not end the alert.
       - record: quorate:storage_needed_away:seen
-        expr: |
+        expr: |-
           quorate:storage_needed_away unless on (cluster, storage) last_over_time(quorate:storage_needed_away:spread[7d]) > 0
           or count by (cluster, storage) (quorate:storage_needed_away) and last_over_time(quorate:storage_needed_away:spread[7d]) > 0
-
       - record: quorate:storage_needed_away:lasting
-        expr: |
+        expr: |-
           quorate:storage_needed_away:seen and quorate:storage_needed_away:seen offset 90s and quorate:storage_needed_away:seen offset 3m
           or 0 * last_over_time(quorate:storage_needed_away:seen[7d]) unless quorate:storage_needed_away:seen
           and on (cluster) pve_storage_info
           unless (quorate:storage_missed or quorate:storage_not_back)
-
       - alert: GuestStorageLost
-        expr: |
+        expr: |-
           quorate:storage_needed_away:seen
           or 0 * (last_over_time(quorate:storage_needed_away:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
-        for: 3m # guests report hung tasks after 2 minutes, and pvestatd needs up to a minute to see that a storage is back
+        for: 3m
         labels:
           severity: critical
           subject: backups
         annotations:
-          summary: 'Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: >-
-            Storage {{ $labels.storage }} is not available on {{ or $labels.node "several nodes" }}. Guests with disks there hang or get I/O errors
-            {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }}
-            {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }}
-            {{- range $i, $g := printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }}{{ if $i }},{{ else }}:{{ end }}
-            {{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
-            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.
+          description: Storage {{ $labels.storage }} is not available on {{ or $labels.node "several nodes" }}. Guests with disks there hang or get I/O errors {{- $in := printf "cluster=%q, storage=%q" (or $labels.cluster "") $labels.storage }} {{- with $labels.node }}{{ $in = printf "%s, node=%q" $in . }}{{ end }} {{- range $i, $g := printf "quorate:guest_storage_not_up{%s}" $in | query | sortByLabel "id" }}{{ if $i }},{{ else }}:{{ end }} {{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestStorageLost.md
-
-      # The number of nodes if there are several, and 0 if there is none.
+          summary: Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:storage_away:spread
-        expr: |
+        expr: |-
           count by (cluster, storage) (quorate:storage_away) > 1
           or 0 * group by (cluster, storage) (pve_storage_info) unless on (cluster, storage) quorate:storage_away
           and on (cluster, storage) present_over_time(quorate:storage_away[7d])
-
-      # It has the label node if only one node is affected. If the fault spreads, that alert stays, and one without the label is added.
-      # If it shrinks, no new alert begins.
       - record: quorate:storage_away:seen
-        expr: |
+        expr: |-
           quorate:storage_away unless on (cluster, storage) last_over_time(quorate:storage_away:spread[7d]) > 0
           or count by (cluster, storage) (quorate:storage_away) and last_over_time(quorate:storage_away:spread[7d]) > 0
-
       - record: quorate:storage_away:lasting
-        expr: |
+        expr: |-
           quorate:storage_away:seen and quorate:storage_away:seen offset 15m
           or 0 * last_over_time(quorate:storage_away:seen[7d]) unless quorate:storage_away:seen
           and on (cluster) pve_storage_info
           unless (quorate:storage_missed or quorate:storage_not_back)
-
       - alert: StorageUnavailable
-        expr: |
+        expr: |-
           quorate:storage_away:seen
           or 0 * (last_over_time(quorate:storage_away:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
-        for: 15m # longer than a file server or a backup server takes to reboot
+        for: 15m
         labels:
           severity: warning
           subject: backups
         annotations:
-          summary: 'Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }}. Guests with disks there may hang, and backups to it fail.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
-
+          summary: Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: quorate-storage-space
     interval: 15s
     rules:
-      # Used share of the file systems and storages for disks of guests or for backups. A shared storage has one series, without
-      # the label node. The root file system has the storage "/", and a directory on it is left out. LVM without thin
-      # provisioning is left out too: a volume group can be allocated completely on purpose. The pools of the cluster's own
-      # Ceph have their own alerts. A Ceph storage that is much fuller than all of them is on another Ceph cluster.
       - record: quorate:storage_used:ratio
-        expr: |
+        expr: |-
           max by (cluster, node, storage) (
             max by (cluster, id) (pve_disk_usage_bytes / (pve_disk_size_bytes > 0))
             * on (cluster, id) group_left (node, storage)
@@ -521,80 +399,63 @@ groups:
             ),
             "storage", "/", "", ""
           )
-
-      # Storages and root file systems that exist, but whose use is unknown: they are not available, or their node reports nothing. The
-      # series without a node is for shared storages.
       - record: quorate:storage_unmeasured
-        expr: |
+        expr: |-
           (
             group by (cluster, node, storage) (pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes and pve_disk_size_bytes > 0))
             or group by (cluster, storage) (pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes and pve_disk_size_bytes > 0))
             or label_replace(group by (cluster, node) (label_replace(pve_node_info, "node", "$1", "id", "node/(.+)")), "storage", "/", "", "")
           )
           unless quorate:storage_used:ratio
-
-      # A node without a cluster is listed only by its own exporter.
       - record: quorate:storages_unlisted
         expr: quorate:instance_node unless on (cluster, instance) pve_storage_info unless on (cluster) pve_up{id=~"cluster/.+"}
-
-      # Proxmox VE shows the last values of a lost node for 5 minutes.
       - record: quorate:storages_outdated
         expr: quorate:node_up == 0 unless on (cluster, node) (quorate:instance_node and on (cluster, instance) pve_storage_info)
-
-      # Only storages for disks of guests, and root file systems. If a storage for backups is full, StorageNearFull fires.
       - record: quorate:storage_full:seen
-        expr: |
+        expr: |-
           quorate:storage_used:ratio > 0.98
           and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or pve_storage_info{content=~".*(images|rootdir).*"})
           unless on (cluster, node) quorate:storages_outdated
-
       - record: quorate:storage_full:lasting
-        expr: |
+        expr: |-
           quorate:storage_full:seen and quorate:storage_full:seen offset 5m
           or 0 * last_over_time(quorate:storage_full:seen[7d]) unless quorate:storage_full:seen
           and on (cluster) pve_storage_info
           unless quorate:storage_unmeasured unless on (cluster, node) (quorate:storages_unlisted or quorate:storages_outdated)
-
       - alert: StorageFull
-        expr: |
+        expr: |-
           quorate:storage_full:seen
           or 0 * (last_over_time(quorate:storage_full:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
-        for: 5m # a disk that is being moved or deleted needs space in both places for a moment
+        for: 5m
         labels:
           severity: critical
           subject: backups
         annotations:
-          summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} is full{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}{{ if eq $labels.storage "/" }}Without free space, services of the node fail.{{ else }}Guests with disks there stop at their next write, and can lose data.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageFull.md
-
+          summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} is full{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:storage_near_full:seen
         expr: quorate:storage_used:ratio > 0.9
-
       - record: quorate:storage_near_full:lasting
-        expr: |
+        expr: |-
           quorate:storage_near_full:seen and quorate:storage_near_full:seen offset 6h
           or 0 * last_over_time(quorate:storage_near_full:seen[7d]) unless quorate:storage_near_full:seen
           and on (cluster) pve_storage_info
           unless quorate:storage_unmeasured unless on (cluster, node) quorate:storages_unlisted
-
       - alert: StorageNearFull
-        expr: |
+        expr: |-
           quorate:storage_near_full:seen
           or 0 * (last_over_time(quorate:storage_near_full:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
-        for: 6h # longer than the backups of a night, after which old ones are removed
+        for: 6h
         labels:
           severity: warning
           subject: backups
         annotations:
-          summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}If the rest is used up, {{ if eq $labels.storage "/" }}services of the node fail{{ else }}guests with disks there stop, and backups to it fail{{ end }}.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageNearFull.md
-
-      # The time until the storage is full. It is calculated from the smaller growth of the last two days, so a disk that was
-      # moved to the storage once does not count.
+          summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:storage_full:seconds
-        expr: |
+        expr: |-
           86400 * (1 - quorate:storage_used:ratio)
           / (
             (
@@ -603,28 +464,24 @@ groups:
               or (quorate:storage_used:ratio offset 1d - quorate:storage_used:ratio offset 2d)
             ) > 0
           )
-
       - record: quorate:storage_growth:seen
         expr: quorate:storage_full:seconds < 4 * 86400 unless quorate:storage_used:ratio > 0.9
-
-      # If the storage becomes nearly full, the alert goes on for 30 days.
       - record: quorate:storage_growth:lasting
-        expr: |
+        expr: |-
           quorate:storage_growth:seen and quorate:storage_growth:seen offset 3h
           or 0 * last_over_time(quorate:storage_growth:seen[30d]) unless quorate:storage_growth:seen
           and on (cluster) pve_storage_info
           unless quorate:storage_unmeasured unless on (cluster, node) quorate:storages_unlisted
           unless quorate:storage_used:ratio > 0.9
-
       - alert: StorageGrowth
-        expr: |
+        expr: |-
           quorate:storage_growth:seen
           or 0 * (last_over_time(quorate:storage_growth:lasting[30d]) > 0) and on (cluster) up{job="proxmox"}
-        for: 3h # longer than a backup takes, after which old ones are removed
+        for: 3h
         labels:
           severity: warning
           subject: backups
         annotations:
-          summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} fills up{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'It has grown for two days.{{ with $value }} At this rate it is full in {{ . | humanizeDuration }}.{{ end }}'
+          description: It has grown for two days.{{ with $value }} At this rate it is full in {{ . | humanizeDuration }}.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageGrowth.md
+          summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} fills up{{ with $labels.cluster }} ({{ . }}){{ end }}'

@@ -1,459 +1,406 @@
-# Ceph monitors, managers, and the health checks that have no alert of their own.
+# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
 groups:
   - name: ceph-mon
     interval: 15s
     rules:
-      # While the monitors have no quorum, all ceph_* series are absent. If only a few exporters cannot reach the monitors, CephNodeCutOff
-      # or QuorateSourceDown fires instead. The alert does not begin in an outage that explains it, nor in the 2 minutes after that.
       - record: quorate:ceph_unreachable
         expr: avg by (cluster) (quorate_source_up{source="ceph"}) < bool 0.5
       - record: quorate:ceph_unreachable:lasting
-        expr: |
+        expr: |-
           quorate:ceph_unreachable == 0
           or min_over_time(quorate:ceph_unreachable[1m]) == 1 and quorate:ceph_unreachable and quorate:ceph_unreachable offset 1m unless max_over_time(quorate:outage:ceph[3m])
-      # The time at which it began, for dashboards.
       - record: quorate:ceph_unreachable:began
         expr: time() * (quorate:ceph_unreachable == 1 unless quorate:ceph_unreachable offset 15s == 1)
-        labels: {alertname: CephMonitorsUnreachable}
-      # The exporters fail only because of their own key, ceph.conf or librados, so Ceph itself may work.
+        labels:
+          alertname: CephMonitorsUnreachable
       - record: quorate:ceph_no_login
-        expr: |
+        expr: |-
           group by (cluster) (quorate_source_login_failed{source="ceph"} == 1)
           unless on (cluster) (quorate_source_up{source="ceph"} == 0 unless quorate_source_login_failed == 1)
       - alert: CephMonitorsUnreachable
-        expr: |
+        expr: |-
           quorate:ceph_unreachable == 1 unless max_over_time(quorate:outage:ceph[2m])
           or last_over_time(quorate:ceph_unreachable:lasting[1d]) == 1 and on (cluster) up
-        for: 1m # the election after the loss of a leader takes up to 30 s; after an outage the monitors start first
-        labels: {severity: critical, subject: ceph}
+        for: 1m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: >-
-            {{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}}
-            The exporters cannot log in to Ceph
-            {{- else }}Ceph monitors do not answer or have no quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}}
-            On most nodes, the exporter has no working Ceph key, ceph.conf or librados. Ceph itself may work. Run quorate check --all.
-            {{- else -}}
-            {{ with printf "avg(quorate_source_up{cluster=%q, source='ceph'}) > 0" (or $labels.cluster "") | query -}}
-            Only {{ . | first | value | humanizePercentage }} of the nodes{{ else }}No node{{ end }} can reach
-            Ceph monitors that have quorum. No guest can start or migrate.
-            {{- $hadOSDs := printf "last_over_time(ceph_daemon:ceph_osd_up:max{cluster=%q}[1h]) == 1" (or $labels.cluster "") }}
-            {{- $silent := "quorate:instance_node and on (cluster, instance) (up{job='proxmox'} == 0)" }}
-            {{- with printf "group by (node) (%s and on (cluster, node) (%s))" $hadOSDs $silent | query | sortByLabel "node" }}
-            Nodes with OSDs that do not answer: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}.
-            If one of them is down, all guests with disks in Ceph hang.
-            {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }} The values in Ceph's own dashboard are old.
-            {{- end }}
+          description: '{{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}} On most nodes, the exporter has no working Ceph key, ceph.conf or librados. Ceph itself may work. Run quorate check --all. {{- else -}} {{ with printf "avg(quorate_source_up{cluster=%q, source=''ceph''}) > 0" (or $labels.cluster "") | query -}} Only {{ . | first | value | humanizePercentage }} of the nodes{{ else }}No node{{ end }} can reach Ceph monitors that have quorum. No guest can start or migrate. {{- $hadOSDs := printf "last_over_time(ceph_daemon:ceph_osd_up:max{cluster=%q}[1h]) == 1" (or $labels.cluster "") }} {{- $silent := "quorate:instance_node and on (cluster, instance) (up{job=''proxmox''} == 0)" }} {{- with printf "group by (node) (%s and on (cluster, node) (%s))" $hadOSDs $silent | query | sortByLabel "node" }} Nodes with OSDs that do not answer: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. If one of them is down, all guests with disks in Ceph hang. {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }} The values in Ceph''s own dashboard are old. {{- end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md
-
-      # 1 if the exporter of a node reaches the monitors.
+          summary: '{{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}} The exporters cannot log in to Ceph {{- else }}Ceph monitors do not answer or have no quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:ceph_reached
-        expr: |
+        expr: |-
           max by (cluster, node) (
             (quorate_source_up{source="ceph"} unless on (cluster, job, instance) up == 0) * on (cluster, instance) group_left (node)
             topk by (cluster, instance) (1, quorate:instance_node)
           )
-      # Nodes with a storage in Ceph that is not known to be available.
       - record: quorate:ceph_storage_not_up
-        expr: |
+        expr: |-
           group by (cluster, node) (
             pve_storage_info{plugintype="rbd"}
             unless on (cluster, id) (pve_up{id=~"storage/.+"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0))
           )
-      # The exporter of a node reaches no monitor although others do, and Proxmox VE on this node has no access to a storage in Ceph
-      # either. The alert ends when one of them has access again, or the node is removed.
       - record: quorate:ceph_cut_off:seen
-        expr: |
+        expr: |-
           quorate:ceph_storage_not_up
           unless quorate:node_up == 0
           and quorate:ceph_reached == 0
           and on (cluster) quorate:ceph_reached == 1
       - record: quorate:ceph_cut_off:lasting
-        expr: |
+        expr: |-
           quorate:ceph_cut_off:seen and quorate:ceph_cut_off:seen offset 90s
           or 0 * last_over_time(quorate:ceph_cut_off:seen[7d]) and (
             quorate:ceph_reached == 1
             or last_over_time(quorate:ceph_cut_off:seen[7d]) and on (cluster) pve_storage_info unless quorate:ceph_storage_not_up
           )
-      # It ends 45 s late, so that the alerts about the daemons of the node end first.
       - alert: CephNodeCutOff
-        expr: |
+        expr: |-
           (
             quorate:ceph_cut_off:seen
             or (max_over_time(quorate:ceph_cut_off:lasting[45s]) or last_over_time(quorate:ceph_cut_off:lasting[7d])) == 1 and on (cluster) up
           )
           unless min_over_time(quorate:ceph_reached[45s]) == 1
-        for: 90s # longer than an election of the monitors; shorter than the 2 minutes in which NodeAway suppresses its effects after a boot
-        labels: {severity: critical, subject: ceph}
+        for: 90s
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: >-
-            Node {{ $labels.node }} cannot reach Ceph
-            {{- $guests := printf "quorate:guest_storage_not_up{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node }}
-            {{- if printf "%s and on (cluster, storage) pve_storage_info{plugintype='rbd'}" $guests | query }}, and its guests hang{{ end }}
-            {{- with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            Other nodes reach Ceph, so check the Ceph network of {{ $labels.node }}. HA does not move guests because of this.
-            {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
-            {{- $guests := printf "quorate:guest_storage_not_up{%s} and on (cluster, storage) pve_storage_info{plugintype='rbd'}" $in }}
-            {{- with printf "group by (id, name) (%s)" $guests | query | sortByLabel "id" }} Guests with disks in Ceph:
-            {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
-            {{- with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}
+          description: 'Other nodes reach Ceph, so check the Ceph network of {{ $labels.node }}. HA does not move guests because of this. {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- $guests := printf "quorate:guest_storage_not_up{%s} and on (cluster, storage) pve_storage_info{plugintype=''rbd''}" $in }} {{- with printf "group by (id, name) (%s)" $guests | query | sortByLabel "id" }} Guests with disks in Ceph: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNodeCutOff.md
-
+          summary: Node {{ $labels.node }} cannot reach Ceph {{- $guests := printf "quorate:guest_storage_not_up{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node }} {{- if printf "%s and on (cluster, storage) pve_storage_info{plugintype='rbd'}" $guests | query }}, and its guests hang{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_mons_in_quorum
         expr: sum by (cluster) (ceph_daemon:ceph_mon_quorum_status:max)
       - record: quorate:ceph_mons_missing
         expr: sum by (cluster) (1 - ceph_daemon:ceph_mon_quorum_status:max)
-      # The number of monitors in quorum, if some are missing and the next loss ends the majority. It does not begin during a
-      # maintenance (noout) or an outage.
       - record: quorate:ceph_mons_at_risk
-        expr: |
+        expr: |-
           0 * quorate:ceph_mons_in_quorum and (quorate:ceph_mons_missing == 0 or quorate:ceph_mons_in_quorum - 1 > quorate:ceph_mons_missing + 1)
           or quorate:ceph_mons_in_quorum unless (cluster:ceph_maintenance:bool or quorate:outage)
       - record: quorate:ceph_mons_at_risk:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_mons_at_risk[15m]) == 0
           or quorate:ceph_mons_at_risk and quorate:ceph_mons_at_risk offset 15m > 0
       - alert: CephMonQuorumAtRisk
-        expr: quorate:ceph_mons_at_risk > 0 or 0 * (last_over_time(quorate:ceph_mons_at_risk:lasting[1d]) > 0) and on (cluster) up
-        for: 15m # longer than a server takes to reboot
-        labels: {severity: critical, subject: ceph}
+        expr: |-
+          quorate:ceph_mons_at_risk > 0
+          or 0 * (last_over_time(quorate:ceph_mons_at_risk:lasting[1d]) > 0) and on (cluster) up
+        for: 15m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: "Ceph loses quorum if one more monitor fails{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            {{ with $value }}Only {{ . }} monitors are in quorum. {{ end }}If one more fails, no guest can start or
-            migrate, and running guests hang as soon as an OSD fails.
+          description: '{{ with $value }}Only {{ . }} monitors are in quorum. {{ end }}If one more fails, no guest can start or migrate, and running guests hang as soon as an OSD fails.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonQuorumAtRisk.md
-
-      # It does not begin in an outage, or right after a change of the MTU.
+          summary: Ceph loses quorum if one more monitor fails{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_mon_down:seen
-        expr: |
+        expr: |-
           group by (cluster, ceph_daemon, node) (ceph_daemon:ceph_mon_quorum_status:max == 0)
           unless on (cluster) quorate:outage
           unless on (cluster, node) quorate:ceph_network_mtu_new
       - record: quorate:ceph_mon_down:lasting
-        expr: |
+        expr: |-
           0 * last_over_time(quorate:ceph_mon_down:seen[7d]) and on (cluster) ceph_daemon:ceph_mon_quorum_status:max
           unless ceph_daemon:ceph_mon_quorum_status:max == 0
           or quorate:ceph_mon_down:seen and quorate:ceph_mon_down:seen offset 5m
       - alert: CephMonDown
-        expr: |
+        expr: |-
           (quorate:ceph_mon_down:seen or last_over_time(quorate:ceph_mon_down:lasting[7d]) > 0 and on (cluster) up)
           unless ceph_daemon:ceph_mon_quorum_status:max == 1
           unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN"}
-        for: 5m # a monitor that was away for long first copies the database of another one
-        labels: {severity: warning, subject: ceph}
+        for: 5m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: >-
-            Ceph monitor {{ $labels.ceph_daemon }} is not in quorum{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ $labels.ceph_daemon }} on {{ $labels.node }} is in the monitor map, but not in quorum. The other monitors
-            have quorum, so guests are not affected.
+          description: '{{ $labels.ceph_daemon }} on {{ $labels.node }} is in the monitor map, but not in quorum. The other monitors have quorum, so guests are not affected.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
-
-      # Ceph checks only the monitors in quorum. So a check is unknown while more are missing than when it was last raised.
+          summary: Ceph monitor {{ $labels.ceph_daemon }} is not in quorum{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_mon_check:missing
         expr: (quorate:ceph_check{name=~"MON_CLOCK_SKEW|MON_DISK_.+"} == 1) * on (cluster) group_left () quorate:ceph_mons_missing
       - record: quorate:ceph_mon_check
-        expr: |
+        expr: |-
           quorate:ceph_check{name=~"MON_CLOCK_SKEW|MON_DISK_.+"}
           unless last_over_time(quorate:ceph_mon_check:missing[1d]) < on (cluster) group_left () quorate:ceph_mons_missing
-
       - record: quorate:ceph_clock_skew
         expr: max by (cluster) (quorate:ceph_mon_check{name="MON_CLOCK_SKEW"})
       - record: quorate:ceph_clock_skew:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_clock_skew[10m]) == 0
           or quorate:ceph_clock_skew and quorate:ceph_clock_skew offset 10m > 0
       - alert: CephMonClockSkew
-        expr: quorate:ceph_clock_skew > 0 or last_over_time(quorate:ceph_clock_skew:lasting[1d]) > 0 and on (cluster) up
-        for: 10m # monitors compare their clocks every 5 minutes, so two checks must fail
-        labels: {severity: warning, subject: ceph}
+        expr: |-
+          quorate:ceph_clock_skew > 0
+          or (last_over_time(quorate:ceph_clock_skew:lasting[1d]) > 0) and on (cluster) up
+        for: 10m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "The clocks of the Ceph monitors differ{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            The clock of at least one monitor differs by more than 50 ms (mon_clock_drift_allowed). If the difference
-            grows, the monitors lose quorum.
+          description: The clock of at least one monitor differs by more than 50 ms (mon_clock_drift_allowed). If the difference grows, the monitors lose quorum.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonClockSkew.md
-
-      # It includes the worse check, which takes the place of MON_DISK_LOW. Alertmanager then sends only CephMonDiskCritical.
+          summary: The clocks of the Ceph monitors differ{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephMonDiskLow
-        expr: |
+        expr: |-
           max by (cluster, name) (
             label_replace(last_over_time(quorate:ceph_mon_check{name=~"MON_DISK_.+"}[1d]), "name", "MON_DISK_LOW", "name", "MON_DISK_CRIT")
           ) == 1
           and on (cluster) up
-        for: 15m # a compaction of the database needs extra space for some minutes
-        labels: {severity: warning, subject: ceph}
+        for: 15m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "A Ceph monitor is running out of disk space{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            {{ if eq $labels.name "MON_DISK_BIG" }}The database of a monitor is larger than 15 GiB.{{ else }}The file
-            system of a monitor has less than 30% free space.{{ end }} A monitor stops when less than 5% is free.
+          description: '{{ if eq $labels.name "MON_DISK_BIG" }}The database of a monitor is larger than 15 GiB.{{ else }}The file system of a monitor has less than 30% free space.{{ end }} A monitor stops when less than 5% is free.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDiskLow.md
-
+          summary: A Ceph monitor is running out of disk space{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephMonDiskCritical
         expr: max by (cluster) (last_over_time(quorate:ceph_mon_check{name="MON_DISK_CRIT"}[1d])) == 1 and on (cluster) up
-        for: 1m # no short event raises this check, and the monitor is about to stop
-        labels: {severity: critical, subject: ceph}
+        for: 1m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: >-
-            A Ceph monitor is about to stop because its disk is almost full{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            The file system of a monitor has less than 5% free space. The monitor stops itself to protect its database. If
-            the disks of other nodes fill up too, Ceph loses quorum.
+          description: The file system of a monitor has less than 5% free space. The monitor stops itself to protect its database. If the disks of other nodes fill up too, Ceph loses quorum.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDiskCritical.md
-
-      # Only the manager counts PGs, space and latencies. Without it, the monitors show its last numbers.
+          summary: A Ceph monitor is about to stop because its disk is almost full{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_no_mgr
         expr: max by (cluster) (quorate_source_up{source="ceph"} == 1) - max by (cluster) (quorate_source_up{source="ceph_mgr"})
       - record: quorate:ceph_no_mgr:lasting
         expr: min_over_time(quorate:ceph_no_mgr[5m]) == 0 or quorate:ceph_no_mgr and quorate:ceph_no_mgr offset 5m > 0
       - alert: CephNoActiveMgr
         expr: (quorate:ceph_no_mgr or last_over_time(quorate:ceph_no_mgr:lasting[1d]) and on (cluster) up) > 0
-        for: 5m # the monitors notice a dead manager after 30 s, then the standby loads its modules
-        labels: {severity: critical, subject: ceph}
+        for: 5m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: "No Ceph manager answers{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            This does not stop guests. But Ceph no longer updates its numbers about data and space, so alerts about lost
-            data and full pools cannot fire.
+          description: This does not stop guests. But Ceph no longer updates its numbers about data and space, so alerts about lost data and full pools cannot fire.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNoActiveMgr.md
-
-      # The number of missing managers, while another one runs. It does not begin in an outage.
+          summary: No Ceph manager answers{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_mgrs_missing
-        expr: |
+        expr: |-
           count by (cluster) (quorate:ceph_mgr_missing) unless quorate:outage
           or 0 * group by (cluster) (quorate:ceph_mgr_node) unless on (cluster) quorate:ceph_mgr_missing
       - record: quorate:ceph_mgrs_missing:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_mgrs_missing[15m]) == 0
           or quorate:ceph_mgrs_missing and quorate:ceph_mgrs_missing offset 15m > 0
       - alert: CephMgrStandbyLost
-        expr: quorate:ceph_mgrs_missing > 0 or last_over_time(quorate:ceph_mgrs_missing:lasting[1d]) > 0 and on (cluster) up
-        for: 15m # longer than a server takes to reboot
-        labels: {severity: warning, subject: ceph}
+        expr: |-
+          quorate:ceph_mgrs_missing > 0
+          or (last_over_time(quorate:ceph_mgrs_missing:lasting[1d]) > 0) and on (cluster) up
+        for: 15m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "A Ceph manager is missing{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            {{ range printf "quorate:ceph_mgr_missing{cluster=%q}" (or $labels.cluster "") | query | sortByLabel "node" -}}
-            The manager on {{ .Labels.node }} is missing. {{ end }}If the last manager fails, Ceph no longer updates its numbers about data and space.
+          description: '{{ range printf "quorate:ceph_mgr_missing{cluster=%q}" (or $labels.cluster "") | query | sortByLabel "node" -}} The manager on {{ .Labels.node }} is missing. {{ end }}If the last manager fails, Ceph no longer updates its numbers about data and space.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMgrStandbyLost.md
-
+          summary: A Ceph manager is missing{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephDaemonFlapping
         expr: max by (cluster, node, ceph_daemon) (last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon!~"osd.+"}[1d]) and on (cluster, instance) up) >= 4
-        for: 0s # the value already covers 45 minutes
-        labels: {severity: warning, subject: ceph}
+        for: 0s
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: Ceph daemon {{ $labels.ceph_daemon }} fails again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: It failed at least {{ $value }} times. Read its journal on {{ $labels.node }}.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonFlapping.md
-
-      # Without a manager there are no checks of its modules, and a new one loads them first.
+          summary: Ceph daemon {{ $labels.ceph_daemon }} fails again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_mgr_check
-        expr: |
+        expr: |-
           max by (cluster, name) (quorate:ceph_check{name=~"MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|RECENT_MGR_MODULE_CRASH"})
           unless on (cluster) min_over_time(quorate:ceph_mgr_up[1m]) == 0
       - alert: CephMgrModuleFailed
         expr: last_over_time(quorate:ceph_mgr_check[1d]) == 1 and on (cluster) up
-        for: 15m # modules can fail and recover while another manager takes over
-        labels: {severity: warning, subject: ceph}
+        for: 15m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "A module of the Ceph manager has failed{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Health check {{ $labels.name }}: a manager module does not work. Its task is not done, for example balancing,
-            autoscaling, crash reports or scheduled snapshots.
+          description: 'Health check {{ $labels.name }}: a manager module does not work. Its task is not done, for example balancing, autoscaling, crash reports or scheduled snapshots.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMgrModuleFailed.md
-
-  # What a node that is off explains in Ceph: only the loss of its own daemons.
+          summary: A module of the Ceph manager has failed{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: ceph-away
     interval: 15s
     rules:
-      # Nodes on which a monitor, an OSD or a manager is missing.
       - record: quorate:ceph_daemon_missing
-        expr: |
+        expr: |-
           group by (cluster, daemon, node) (
             label_replace(ceph_daemon:ceph_mon_quorum_status:max == 0, "daemon", "mon", "", "")
             or label_replace(ceph_daemon:ceph_osd_up:max{node!=""} == 0, "daemon", "osd", "", "")
             or label_replace(quorate:ceph_mgr_missing, "daemon", "mgr", "", "")
           )
-
-      # 1 if all missing daemons of a kind are on nodes that are off or cut off, else 0. After a boot, they get 2 minutes to start.
       - record: quorate:ceph_daemons_away:seen
-        expr: |
+        expr: |-
           min by (cluster, daemon) (
             quorate:ceph_daemon_missing and on (cluster, node) (min_over_time(quorate:node_up[2m]) == 0 or max_over_time(quorate:ceph_cut_off:lasting[2m]) == 1)
             or quorate:ceph_daemon_missing and quorate:ceph_daemons_cut_off
             or 0 * quorate:ceph_daemon_missing unless on (cluster) max_over_time(quorate:outage[2m])
           )
-      # Also 0 if none is missing, but for OSDs only when recovery has brought their copies back.
       - record: quorate:ceph_daemons_away
-        expr: |
+        expr: |-
           quorate:ceph_daemons_away:seen
           or 0 * last_over_time(quorate:ceph_daemons_away:seen[1d]) and on (cluster) ceph_daemon:ceph_osd_up:max
           unless on (cluster, daemon) quorate:ceph_daemon_missing
           unless label_replace(
             cluster:ceph_pg_undersized:sum > 0 and max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0, "daemon", "osd", "", ""
           )
-
-      # No message is sent for this alert. It fires for one more minute, so that the alerts that it suppresses end first.
       - alert: CephDaemonsAway
-        expr: |
-          (max_over_time(quorate:ceph_daemons_away[1m]) == 1 or last_over_time(quorate:ceph_daemons_away[1d] offset 1m) == 1) and on (cluster) up
-        for: 0s # at once, because the alerts that it suppresses must not fire earlier
-        labels: {severity: info, subject: ceph}
+        expr: (max_over_time(quorate:ceph_daemons_away[1m]) == 1 or last_over_time(quorate:ceph_daemons_away[1d] offset 1m) == 1) and on (cluster) up
+        for: 0s
+        labels:
+          severity: info
+          subject: ceph
         annotations:
-          summary: >-
-            Ceph daemons of the kind {{ $labels.daemon }} are missing only on nodes that are off{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: Alerts that follow from the loss of these daemons are not sent.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonsAway.md
-
-  # These send no message. They suppress other alerts.
+          summary: Ceph daemons of the kind {{ $labels.daemon }} are missing only on nodes that are off{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: ceph-context
     interval: 15s
     rules:
-      # It ends one evaluation after the data is back, so that the alerts about faults that are over end first.
       - alert: CephNotRead
         expr: present_over_time(quorate:ceph_read[1d] offset 1m) and on (cluster) up unless present_over_time(quorate:ceph_read[90s] offset 15s)
-        for: 0s # the range is already longer than an election of the monitors
-        labels: {severity: info, subject: ceph}
+        for: 0s
+        labels:
+          severity: info
+          subject: ceph
         annotations:
-          summary: "Prometheus has no current data of Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: Alerts about the last known state of Ceph are not sent.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNotRead.md
-
+          summary: Prometheus has no current data of Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephInOutage
         expr: present_over_time(quorate:outage:ceph[2m]) and present_over_time(quorate:ceph_read[1d])
-        for: 0s # at once, because the alerts that it suppresses must not fire earlier
-        labels: {severity: info, subject: ceph}
+        for: 0s
+        labels:
+          severity: info
+          subject: ceph
         annotations:
-          summary: "An outage of the cluster can delay requests to Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: Alerts about slow requests are not sent until 2 minutes after the outage.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephInOutage.md
-
+          summary: An outage of the cluster can delay requests to Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: ceph-health
     interval: 15s
     rules:
-      # This alert and the next one leave out the checks that have an alert of their own.
       - record: quorate:ceph_error
-        expr: |
+        expr: |-
           max by (cluster, name) (quorate:ceph_check{severity="HEALTH_ERR",
             name!~"OSD_FULL|POOL_FULL|MON_DISK_CRIT|PG_DAMAGED|OSD_SCRUB_ERRORS|OBJECT_UNFOUND|PG_AVAILABILITY|PG_DEGRADED|MGR_DOWN|MGR_MODULE_ERROR",
             name!~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"})
       - record: quorate:ceph_error:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_error[5m]) == 0
           or quorate:ceph_error and quorate:ceph_error offset 5m > 0
       - alert: CephHealthError
-        expr: quorate:ceph_error > 0 or last_over_time(quorate:ceph_error:lasting[1d]) > 0 and on (cluster) up
-        for: 5m # errors that end with an election or a change of the manager are over by then
-        labels: {severity: critical, subject: ceph}
+        expr: |-
+          quorate:ceph_error > 0
+          or (last_over_time(quorate:ceph_error:lasting[1d]) > 0) and on (cluster) up
+        for: 5m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: "Ceph reports an error: {{ $labels.name }}{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Health check {{ $labels.name }} has the status HEALTH_ERR. No other alert covers this check.
+          description: Health check {{ $labels.name }} has the status HEALTH_ERR. No other alert covers this check.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthError.md
-
-      # A warning does not end because it has become an error.
+          summary: 'Ceph reports an error: {{ $labels.name }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:ceph_warning
-        expr: |
+        expr: |-
           max by (cluster, name) (quorate:ceph_check{severity="HEALTH_WARN",
             name!~"OSD_([A-Z]+_)?DOWN|(OSD|POOL)_(NEARFULL|BACKFILLFULL|FULL)|POOL_NEAR_FULL|OSDMAP_FLAGS|OSD_FLAGS|OSD_SCRUB_ERRORS|PG_AVAILABILITY|PG_DEGRADED|PG_DAMAGED|OBJECT_UNFOUND|OBJECT_MISPLACED|SLOW_OPS|RECENT_CRASH|RECENT_MGR_MODULE_CRASH|MGR_DOWN|MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|MON_DOWN|MON_CLOCK_SKEW|MON_DISK_.*",
             name!~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"})
           unless quorate:ceph_error == 1
       - record: quorate:ceph_warning:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_warning[15m]) == 0
           or quorate:ceph_warning and quorate:ceph_warning offset 15m > 0
       - alert: CephHealthWarning
-        expr: quorate:ceph_warning > 0 or last_over_time(quorate:ceph_warning:lasting[1d]) > 0 and on (cluster) up
-        for: 15m # longer than Ceph needs for what it repairs by itself
-        labels: {severity: warning, subject: ceph}
+        expr: |-
+          quorate:ceph_warning > 0
+          or (last_over_time(quorate:ceph_warning:lasting[1d]) > 0) and on (cluster) up
+        for: 15m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "Ceph reports a warning: {{ $labels.name }}{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Health check {{ $labels.name }} has the status HEALTH_WARN. No other alert covers this check.
+          description: Health check {{ $labels.name }} has the status HEALTH_WARN. No other alert covers this check.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthWarning.md
-
+          summary: 'Ceph reports a warning: {{ $labels.name }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - alert: CephKeysInsecure
-        expr: |
+        expr: |-
           max by (cluster) (last_over_time(quorate:ceph_check{
             name=~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"}[1d])) == 1
           and on (cluster) up
-        for: 15m # as for other warnings of Ceph
-        labels: {severity: warning, subject: ceph}
+        for: 15m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "Ceph uses or allows keys of an insecure type{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Ceph reports AUTH_INSECURE checks about keys of the type aes. They do not affect guests, even if the status is HEALTH_ERR.
-            Change the keys with pve-cephx-rotate-service-keys and quorate setup.
+          description: Ceph reports AUTH_INSECURE checks about keys of the type aes. They do not affect guests, even if the status is HEALTH_ERR. Change the keys with pve-cephx-rotate-service-keys and quorate setup.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephKeysInsecure.md
-
+          summary: Ceph uses or allows keys of an insecure type{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephHealthMuted
         expr: max by (cluster, name) (quorate_ceph_health_muted)
-        for: 5m # long enough to mute a check, and to see that this was the wrong one
-        labels: {severity: info, subject: ceph}
+        for: 5m
+        labels:
+          severity: info
+          subject: ceph
         annotations:
-          summary: "Ceph health check {{ $labels.name }} is muted{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Health check {{ $labels.name }} reports a problem, but it is muted. So the health of Ceph looks better than it
-            is, and no message about this check is sent.
+          description: Health check {{ $labels.name }} reports a problem, but it is muted. So the health of Ceph looks better than it is, and no message about this check is sent.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthMuted.md
-
+          summary: Ceph health check {{ $labels.name }} is muted{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephDaemonCrash
         expr: max by (cluster) (last_over_time(quorate:ceph_check{name="RECENT_CRASH"}[1d])) == 1 and on (cluster) up
-        for: 1m # no short event raises this check: a crash counts as recent for two weeks, or until its report is archived
-        labels: {severity: warning, subject: ceph}
+        for: 1m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "A Ceph daemon has crashed{{ with $labels.cluster }} ({{ . }}){{ end }}"
           description: A Ceph daemon crashed in the last two weeks, and its crash report is not archived yet.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephDaemonCrash.md
-
+          summary: A Ceph daemon has crashed{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_flag
-        expr: |
+        expr: |-
           0 * cluster:ceph_osd_flag:max and on (cluster) quorate_ceph_health_muted{name="OSDMAP_FLAGS"}
           or cluster:ceph_osd_flag:max{flag!~"noscrub|nodeep_scrub"}
           or label_replace(max by (cluster) (quorate:ceph_check{name="OSD_FLAGS"}), "flag", "of a host or OSD", "", "")
       - record: quorate:ceph_flag:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_flag[4h]) == 0
           or quorate:ceph_flag and quorate:ceph_flag offset 4h > 0
       - alert: CephFlagsLeftSet
-        expr: quorate:ceph_flag > 0 or last_over_time(quorate:ceph_flag:lasting[1d]) > 0 and on (cluster) up
-        for: 4h # longer than a planned maintenance
-        labels: {severity: warning, subject: ceph}
+        expr: |-
+          quorate:ceph_flag > 0
+          or (last_over_time(quorate:ceph_flag:lasting[1d]) > 0) and on (cluster) up
+        for: 4h
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: >-
-            {{ if eq $labels.flag "of a host or OSD" }}An OSD flag of a host or OSD{{ else }}OSD flag
-            {{ $labels.flag }}{{ end }} has been set for over 4 hours{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            Such flags are for maintenance. While one is set, Ceph may not replace lost copies of data, or may not notice
-            that an OSD has failed.
+          description: Such flags are for maintenance. While one is set, Ceph may not replace lost copies of data, or may not notice that an OSD has failed.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephFlagsLeftSet.md
-
-      # Ceph's own module has no series for the flag pause. This is 2 if some flag is set and writes have stopped. With a known flag,
-      # such as noout, that can be the maintenance of a quiet cluster, so it then needs 100,000 writes in the last day.
+          summary: '{{ if eq $labels.flag "of a host or OSD" }}An OSD flag of a host or OSD{{ else }}OSD flag {{ $labels.flag }}{{ end }} has been set for over 4 hours{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:ceph_paused:guess
-        expr: |
+        expr: |-
           0 * group by (cluster) (increase(ceph_pool_wr[2m]) > 0 or ceph_health_status unless on (cluster) ceph_health_detail{name="OSDMAP_FLAGS"} == 1)
           or 2 * group by (cluster) (increase(ceph_pool_wr[2m]) and ceph_pool_wr and on (cluster) ceph_health_status)
           and sum by (cluster) (max by (cluster, pool_id) (increase(ceph_pool_wr[1d]))) > 100000 * max by (cluster) (cluster:ceph_osd_flag:max)
           unless on (cluster) (cluster:ceph_pg_inactive:sum > 0 or ceph_health_detail{name="OSD_FULL"} == 1)
-      # The flag pause stops every read and write, while PGs stay active+clean and OSDs stay up.
       - record: quorate:ceph_paused
         expr: max by (cluster) (quorate_ceph_paused) or quorate:ceph_paused:guess unless on (cluster) present_over_time(quorate_ceph_paused[1d])
       - record: quorate:ceph_paused:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_paused[3m]) == 0
           or quorate:ceph_paused and quorate:ceph_paused offset 3m > 0
       - alert: CephIOPaused
-        expr: quorate:ceph_paused > 0 or last_over_time(quorate:ceph_paused:lasting[1d]) > 0 and on (cluster) up
-        for: 3m # a planned shutdown of the whole cluster with this flag is usually over by then
-        labels: {severity: critical, subject: ceph}
+        expr: |-
+          quorate:ceph_paused > 0
+          or (last_over_time(quorate:ceph_paused:lasting[1d]) > 0) and on (cluster) up
+        for: 3m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: "Reads and writes in Ceph {{ if lt $value 2.0 }}are{{ else }}seem to be{{ end }} paused{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            {{ if lt $value 2.0 }}The OSD flag "pause" is set.{{ else }}An OSD flag is set, probably "pause", and guests have written
-            nothing to Ceph for several minutes.{{ end }} All guests with disks in Ceph hang.
+          description: '{{ if lt $value 2.0 }}The OSD flag "pause" is set.{{ else }}An OSD flag is set, probably "pause", and guests have written nothing to Ceph for several minutes.{{ end }} All guests with disks in Ceph hang.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephIOPaused.md
+          summary: Reads and writes in Ceph {{ if lt $value 2.0 }}are{{ else }}seem to be{{ end }} paused{{ with $labels.cluster }} ({{ . }}){{ end }}

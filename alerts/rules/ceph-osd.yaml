@@ -1,73 +1,62 @@
-# Ceph OSDs, and the space on OSDs and in pools.
+# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
 groups:
   - name: ceph-osd
     interval: 15s
     rules:
-      # The time since which an OSD is down, for dashboards.
       - record: quorate:osd_down:since
         expr: last_over_time(quorate:osd_down:began[14d]) unless ceph_daemon:ceph_osd_up:max == 1
-
-      # Ceph's own check OSD_DOWN ends when the OSD is marked out, 10 minutes after it failed. The health is then
-      # HEALTH_OK, although a disk is dead. So this alert uses the OSD map. It does not end if the other OSDs of the node fail too.
       - record: quorate:osd_down:seen
-        expr: |
+        expr: |-
           group by (cluster, ceph_daemon, node) (ceph_daemon:ceph_osd_up:max == 0)
           unless on (cluster, node) max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 0
-      # Only these get a 0, or the alert would read a week of samples of each OSD after an upgrade.
       - record: quorate:osd_down:long
         expr: quorate:osd_down:seen and quorate:osd_down:seen offset 5m
       - record: quorate:osd_down:lasting
-        expr: |
+        expr: |-
           0 * last_over_time(quorate:osd_down:long[7d]) and on (cluster) ceph_daemon:ceph_osd_up:max
           unless ceph_daemon:ceph_osd_up:max == 0
           or quorate:osd_down:seen and quorate:osd_down:long
       - alert: CephOSDDown
-        expr: |
+        expr: |-
           (quorate:osd_down:seen or last_over_time(quorate:osd_down:lasting[7d]) > 0 and on (cluster) up)
           unless ceph_daemon:ceph_osd_up:max == 1
           unless on (cluster) quorate_ceph_health_muted{name="OSD_DOWN"}
-        for: 5m # a restart takes a minute; after 10 minutes Ceph marks the OSD out and moves its data
-        labels: {severity: warning, subject: ceph}
+        for: 5m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "{{ $labels.ceph_daemon }} is down{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            {{ $labels.ceph_daemon }}{{ with $labels.node }} on {{ . }}{{ end }} is down.{{ with $labels.node }} Other
-            OSDs of this node are up.{{ end }}
+          description: '{{ $labels.ceph_daemon }}{{ with $labels.node }} on {{ . }}{{ end }} is down.{{ with $labels.node }} Other OSDs of this node are up.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md
-
-      # It does not begin in an outage.
+          summary: '{{ $labels.ceph_daemon }} is down{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:osd_host_down:seen
-        expr: |
+        expr: |-
           count by (cluster, node) (ceph_daemon:ceph_osd_up:max) and max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 0
           unless on (cluster) quorate:outage
       - record: quorate:osd_host_down:lasting
-        expr: |
+        expr: |-
           0 * last_over_time(quorate:osd_host_down:seen[7d]) and on (cluster) ceph_daemon:ceph_osd_up:max
           unless max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 0
           or quorate:osd_host_down:seen and quorate:osd_host_down:seen offset 5m
       - alert: CephOSDHostDown
-        expr: |
+        expr: |-
           (quorate:osd_host_down:seen or 0 * (last_over_time(quorate:osd_host_down:lasting[7d]) > 0) and on (cluster) up)
           unless on (cluster, node) ceph_daemon:ceph_osd_up:max == 1
           unless on (cluster) quorate_ceph_health_muted{name=~"OSD_(HOST_)?DOWN"}
-        for: 5m # like CephOSDDown
-        labels: {severity: warning, subject: ceph}
+        for: 5m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "All OSDs of {{ $labels.node }} are down{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            All OSDs of {{ $labels.node }} are down{{ with $value }} (number: {{ . }}){{ end }}. The data on them has one
-            copy less.
+          description: 'All OSDs of {{ $labels.node }} are down{{ with $value }} (number: {{ . }}){{ end }}. The data on them has one copy less.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDHostDown.md
-
-      # changes() counts down and up: a restart is 2 changes. OSDs of a node that rebooted are left out. An OSD that is down is not repaired.
+          summary: All OSDs of {{ $labels.node }} are down{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:osd_flaps:seen
         expr: changes(ceph_daemon:ceph_osd_up:max[30m]) >= 5 unless on (cluster, node) changes(quorate:node_up[30m]) > 0
-      # 1 for an OSD that fails seldom, but for long, else 0.
       - record: quorate:osd_unstable
         expr: max by (cluster, node, ceph_daemon) (last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon=~"osd.+"}[1d])) >= bool 4
-      # It does not end while the exporter counts further failures.
       - record: quorate:osd_flaps
-        expr: |
+        expr: |-
           quorate:osd_flaps:seen
           or quorate:osd_unstable == 1
           or 0 * (last_over_time(quorate:osd_flaps:seen[7d]) or last_over_time(quorate:osd_unstable[7d]))
@@ -75,165 +64,142 @@ groups:
           unless on (cluster, ceph_daemon) delta(quorate_ceph_daemon_failure_periods[27m]) > 0
       - record: quorate:osd_flaps:began
         expr: min_over_time(quorate:osd_down:began[30m]) and quorate:osd_flaps > 0 unless last_over_time(quorate:osd_flaps[7d] offset 15s) > 0
-      # The time of the first failure that was counted, for dashboards.
       - record: quorate:osd_flaps:since
         expr: max by (cluster, ceph_daemon) (last_over_time(quorate:osd_flaps:began[7d]))
       - alert: CephOSDFlapping
         expr: last_over_time(quorate:osd_flaps[7d]) > 0 and on (cluster) up
-        for: 1m # the expression already counts over 30 minutes
-        labels: {severity: warning, subject: ceph}
+        for: 1m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: >-
-            {{ $labels.ceph_daemon }} repeatedly goes down and comes back{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ $labels.ceph_daemon }} on {{ $labels.node }} {{ if gt $value 1.0 }}changed between up and down
-            {{ $value }} times in 30 minutes{{ else }}went down at least 4 times in 5 hours{{ end }}.
+          description: '{{ $labels.ceph_daemon }} on {{ $labels.node }} {{ if gt $value 1.0 }}changed between up and down {{ $value }} times in 30 minutes{{ else }}went down at least 4 times in 5 hours{{ end }}.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFlapping.md
-
-      # An OSD that is down is not repaired.
+          summary: '{{ $labels.ceph_daemon }} repeatedly goes down and comes back{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:osd_slow:seen
-        expr: |
+        expr: |-
           ceph_daemon:ceph_osd_commit_latency_ms:avg10m > 20
           and ceph_daemon:ceph_osd_commit_latency_ms:avg10m > on (cluster, device_class) group_left ()
             5 * quantile by (cluster, device_class) (0.5, ceph_daemon:ceph_osd_commit_latency_ms:avg10m)
           and on (cluster, device_class) count by (cluster, device_class) (ceph_daemon:ceph_osd_commit_latency_ms:avg10m) > 2
       - record: quorate:osd_slow:lasting
-        expr: |
+        expr: |-
           0 * last_over_time(quorate:osd_slow:seen[7d]) and on (cluster) ceph_daemon:ceph_osd_commit_latency_ms:avg10m
           unless on (cluster, ceph_daemon) (quorate:osd_slow:seen or ceph_daemon:ceph_osd_up:max == 0)
           or quorate:osd_slow:seen and quorate:osd_slow:seen offset 15m
       - alert: CephOSDSlow
         expr: quorate:osd_slow:seen or 0 * (last_over_time(quorate:osd_slow:lasting[7d]) > 0) and on (cluster) up
-        for: 15m # a deep scrub of a PG takes minutes, and OSDs take turns
-        labels: {severity: warning, subject: ceph}
+        for: 15m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: >-
-            {{ $labels.ceph_daemon }} is much slower than other OSDs{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ $labels.ceph_daemon }} on {{ $labels.node }} needs {{ with $value }}{{ . | printf "%.0f" }} ms for a write,
-            {{ end }}more than five times as long as other OSDs of class {{ $labels.device_class }}. It slows down guests.
+          description: '{{ $labels.ceph_daemon }} on {{ $labels.node }} needs {{ with $value }}{{ . | printf "%.0f" }} ms for a write, {{ end }}more than five times as long as other OSDs of class {{ $labels.device_class }}. It slows down guests.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDSlow.md
-
+          summary: '{{ $labels.ceph_daemon }} is much slower than other OSDs{{ with $labels.cluster }} ({{ . }}){{ end }}'
   - name: ceph-space
     interval: 15s
     rules:
-      # The health checks decide, because they work without the manager. Its numbers are used only in the text. Ceph raises only the
-      # worst check of an OSD, so each alert includes the worse ones. Alertmanager sends only the worst.
       - alert: CephOSDFull
-        # A Prometheus that was off for long does not use its old value for 2 minutes.
-        expr: |
+        expr: |-
           max by (cluster) (
             quorate:ceph_check{name="OSD_FULL"}
             or last_over_time(quorate:ceph_check{name="OSD_FULL"}[1d]) and on (cluster) present_over_time(up[10m] offset 2m)
           ) == 1
           and on (cluster) up
-        for: 0m # Ceph refuses writes from this moment on
-        labels: {severity: critical, subject: ceph}
+        for: 0m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: "An OSD is full and Ceph refuses writes{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            {{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_full_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}}
-            The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Guests with data on a
-            full OSD hang at their next write.
+          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_full_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Guests with data on a full OSD hang at their next write.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md
-
+          summary: An OSD is full and Ceph refuses writes{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephOSDBackfillFull
         expr: max by (cluster) (last_over_time(quorate:ceph_check{name=~"OSD_(BACKFILL)?FULL"}[1d])) == 1 and on (cluster) up
-        for: 5m # Ceph may still move other data away from the OSD
-        labels: {severity: warning, subject: ceph}
+        for: 5m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "An OSD is too full for recovery{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            {{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_nearfull_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}}
-            The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Ceph moves no more
-            data to it. If a host fails now, there may be no space for its data. At 95% Ceph refuses writes.
+          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_nearfull_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Ceph moves no more data to it. If a host fails now, there may be no space for its data. At 95% Ceph refuses writes.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDBackfillFull.md
-
+          summary: An OSD is too full for recovery{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephOSDNearFull
         expr: max by (cluster) (last_over_time(quorate:ceph_check{name=~"OSD_(NEAR|BACKFILL)?FULL"}[1d])) == 1 and on (cluster) up
-        for: 30m # recovery fills OSDs unevenly for a while
-        labels: {severity: warning, subject: ceph}
+        for: 30m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "An OSD is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            {{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_nearfull_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}}
-            The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}At 95% Ceph refuses
-            writes.
+          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_nearfull_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}At 95% Ceph refuses writes.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDNearFull.md
-
-      # 0 after the quota or the pool was removed.
+          summary: An OSD is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_quota_used
-        expr: |
-          pool:ceph_pool_quota_used:max or 0 * last_over_time(pool:ceph_pool_quota_used:max[1d]) and on (cluster) pool:ceph_pool_percent_used:max
-      # Without a manager, only the health check shows that some pool is full.
+        expr: pool:ceph_pool_quota_used:max or 0 * last_over_time(pool:ceph_pool_quota_used:max[1d]) and on (cluster) pool:ceph_pool_percent_used:max
       - record: quorate:ceph_pool_full
-        expr: |
+        expr: |-
           max by (cluster) (quorate:ceph_check{name="POOL_FULL"}) == 0
           or max by (cluster) (quorate:ceph_check{name="POOL_FULL"})
           unless on (cluster) (last_over_time(quorate:ceph_quota_used[1d]) >= 1 or cluster_name:ceph_health_detail:max{name="OSD_FULL"} == 1)
       - record: quorate:ceph_pool_full:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_pool_full[1m]) == 0
           or quorate:ceph_pool_full and quorate:ceph_pool_full offset 1m > 0
       - alert: CephPoolFull
-        expr: |
+        expr: |-
           (last_over_time(quorate:ceph_quota_used[1d]) >= 1 or quorate:ceph_pool_full == 1 or last_over_time(quorate:ceph_pool_full:lasting[1d]) == 1)
           and on (cluster) up
-        for: 1m # Ceph checks quotas every few seconds, and deleted data is counted a moment later
-        labels: {severity: critical, subject: ceph}
+        for: 1m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: >-
-            {{ with $labels.pool }}Ceph pool {{ . }}{{ else }}A Ceph pool{{ end }} is full and refuses
-            writes{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ with $labels.pool }}Pool {{ . }} has reached its quota.{{ else }}Ceph raises the health check
-            POOL_FULL.{{ end }} Guests with disks in this pool cannot write.
+          description: '{{ with $labels.pool }}Pool {{ . }} has reached its quota.{{ else }}Ceph raises the health check POOL_FULL.{{ end }} Guests with disks in this pool cannot write.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolFull.md
-
-      # ceph_pool_percent_used is a ratio from 0 to 1. This alert and the next one do not end because the next limit is reached.
+          summary: '{{ with $labels.pool }}Ceph pool {{ . }}{{ else }}A Ceph pool{{ end }} is full and refuses writes{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:ceph_pool_near_full:seen
-        expr: |
+        expr: |-
           (pool:ceph_pool_quota_used:max < 1) > 0.85
           or pool:ceph_pool_percent_used:max > 0.85 unless on (cluster) ceph_health_detail{name=~"OSD_(NEAR|BACKFILL)?FULL"} == 1
       - record: quorate:ceph_pool_near_full:lasting
-        expr: |
+        expr: |-
           0 * last_over_time(quorate:ceph_pool_near_full:seen[30d]) and on (cluster) pool:ceph_pool_percent_used:max
           unless (pool:ceph_pool_quota_used:max > 0.85 or pool:ceph_pool_percent_used:max > 0.85)
           or quorate:ceph_pool_near_full:seen and quorate:ceph_pool_near_full:seen offset 30m
       - alert: CephPoolNearFull
         expr: quorate:ceph_pool_near_full:seen or 0 * (last_over_time(quorate:ceph_pool_near_full:lasting[30d]) > 0) and on (cluster) up
-        for: 30m # like CephOSDNearFull
-        labels: {severity: warning, subject: ceph}
+        for: 30m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "Ceph pool {{ $labels.pool }} is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Pool {{ $labels.pool }} is {{ with $value }}{{ . | humanizePercentage }}{{ else }}nearly{{ end }} full. Either
-            its quota or the space on its OSDs is almost used up.
+          description: Pool {{ $labels.pool }} is {{ with $value }}{{ . | humanizePercentage }}{{ else }}nearly{{ end }} full. Either its quota or the space on its OSDs is almost used up.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolNearFull.md
-
+          summary: Ceph pool {{ $labels.pool }} is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_pool_grows:trend
-        expr: |
+        expr: |-
           predict_linear(pool:ceph_pool_percent_used:max[2d], 5 * 86400) > 0.95
           and 0.85 >= pool:ceph_pool_percent_used:max > 0.5
-      # One import also makes such a trend. So the pool must still grow that fast, or have done so on each of the last two days.
       - record: quorate:ceph_pool_grows:seen
-        expr: |
+        expr: |-
           quorate:ceph_pool_grows:trend and (
             predict_linear(pool:ceph_pool_percent_used:max[2h], 5 * 86400) > 0.95
             or pool:ceph_pool_percent_used:max + 5 * delta(pool:ceph_pool_percent_used:max[1d]) > 0.95
             and pool:ceph_pool_percent_used:max + 5 * delta(pool:ceph_pool_percent_used:max[1d] offset 1d) > 0.95
           )
       - record: quorate:ceph_pool_grows:lasting
-        expr: |
+        expr: |-
           0 * last_over_time(quorate:ceph_pool_grows:seen[30d]) and on (cluster) pool:ceph_pool_percent_used:max
           unless (quorate:ceph_pool_grows:trend or pool:ceph_pool_percent_used:max > 0.85)
           or quorate:ceph_pool_grows:seen and quorate:ceph_pool_grows:seen offset 3h and quorate:ceph_pool_grows:seen offset 6h
       - alert: CephPoolGrowth
         expr: quorate:ceph_pool_grows:seen or last_over_time(quorate:ceph_pool_grows:lasting[30d]) > 0 and on (cluster) up
-        for: 6h # longer than a large import takes
-        labels: {severity: warning, subject: ceph}
+        for: 6h
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: >-
-            Ceph pool {{ $labels.pool }} may be full in five days{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: "Pool {{ $labels.pool }} keeps growing. At this rate it is full in five days."
+          description: Pool {{ $labels.pool }} keeps growing. At this rate it is full in five days.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolGrowth.md
+          summary: Ceph pool {{ $labels.pool }} may be full in five days{{ with $labels.cluster }} ({{ . }}){{ end }}

@@ -1,114 +1,103 @@
-# Data in Ceph: placement groups (PGs), copies and recovery.
+# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
 groups:
   - name: ceph-pg
     interval: 15s
     rules:
-      # The number of inactive PGs. Without a manager, it is -1 if the OSD map shows that there are some.
       - record: quorate:ceph_data_blocked
-        expr: |
+        expr: |-
           cluster:ceph_pg_inactive:sum
           or -group by (cluster) (quorate:ceph_pool_copies_left < max by (cluster, pool_id) (quorate_ceph_pool_min_copies))
       - record: quorate:ceph_data_blocked:lasting
-        expr: |
+        expr: |-
           quorate:ceph_data_blocked == 0
           or abs(quorate:ceph_data_blocked) and quorate:ceph_data_blocked offset 1m != 0 unless max_over_time(quorate:outage:ceph[1m])
-      # The time at which it began, for dashboards.
       - record: quorate:ceph_data_blocked:began
         expr: time() * group by (cluster) (quorate:ceph_data_blocked != 0 unless quorate:ceph_data_blocked offset 15s != 0)
-        labels: {alertname: CephPGsInactive}
+        labels:
+          alertname: CephPGsInactive
       - record: quorate:ceph_blocked:since
         expr: last_over_time(quorate:ceph_data_blocked:began[1d]) or last_over_time(quorate:ceph_unreachable:began[1d])
-      # It does not begin during an outage that explains it.
       - alert: CephPGsInactive
-        expr: |
+        expr: |-
           quorate:ceph_data_blocked != 0 unless quorate:outage:ceph
           or 0 * (last_over_time(quorate:ceph_data_blocked:lasting[1d]) > 0) and on (cluster) up
-        for: 1m # peering takes seconds, and guests report hung tasks after 2 minutes
-        labels: {severity: critical, subject: ceph}
+        for: 1m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: >-
-            Guests cannot read or write some of the data in Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            Guests hang when they use data in an inactive placement group (PG).{{ if gt $value 0.0 }} Inactive PGs:
-            {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }} Ceph itself may report only a warning.
+          description: 'Guests hang when they use data in an inactive placement group (PG).{{ if gt $value 0.0 }} Inactive PGs: {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }} Ceph itself may report only a warning.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsInactive.md
-
-      # No copy can be spared, and Ceph does not rebuild any. It does not begin while recovery runs, during a maintenance (noout)
-      # or an outage. Pools with different failure domains give one alert.
+          summary: Guests cannot read or write some of the data in Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_no_spare_copy
-        expr: |
+        expr: |-
           cluster:ceph_pg_undersized:sum == 0
           or 0 * (min by (cluster) (quorate_ceph_osd_down_survivable) > 0)
           or cluster:ceph_pg_undersized:sum and on (cluster) max by (cluster, failure_domain) (quorate_ceph_osd_down_survivable) == 0
           unless (max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0 or cluster:ceph_maintenance:bool or quorate:outage)
       - record: quorate:ceph_no_spare_copy:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_no_spare_copy[15m]) == 0
           or quorate:ceph_no_spare_copy and quorate:ceph_no_spare_copy offset 15m > 0
       - alert: CephNextHostLossInactive
-        expr: quorate:ceph_no_spare_copy > 0 or 0 * (last_over_time(quorate:ceph_no_spare_copy:lasting[7d]) > 0) and on (cluster) up
-        for: 15m # Ceph marks OSDs out after 10 minutes, then recovery starts
-        labels: {severity: critical, subject: ceph}
+        expr: |-
+          quorate:ceph_no_spare_copy > 0
+          or 0 * (last_over_time(quorate:ceph_no_spare_copy:lasting[7d]) > 0) and on (cluster) up
+        for: 15m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: "Guests hang if one more host or OSD fails{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Some placement groups (PGs) have only the minimum number of copies (min_size){{ if $value }}, and no recovery runs{{ end }}.
-            They become inactive if one more host or OSD with such a copy fails.
+          description: Some placement groups (PGs) have only the minimum number of copies (min_size){{ if $value }}, and no recovery runs{{ end }}. They become inactive if one more host or OSD with such a copy fails.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNextHostLossInactive.md
-
-      # Silent while recovery makes progress, however long it takes. It does not begin during a maintenance (noout) or an outage.
+          summary: Guests hang if one more host or OSD fails{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_undersized
-        expr: |
+        expr: |-
           cluster:ceph_pg_undersized:sum == 0
           or 0 * (cluster:ceph_pg_undersized:sum < cluster:ceph_pg_undersized:sum offset 20m)
           or cluster:ceph_pg_undersized:sum unless (cluster:ceph_maintenance:bool or quorate:outage)
       - record: quorate:ceph_undersized:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_undersized[30m]) == 0
           or quorate:ceph_undersized and quorate:ceph_undersized offset 30m > 0
       - alert: CephPGsUndersized
-        expr: |
-          (quorate:ceph_undersized > 0 or 0 * (last_over_time(quorate:ceph_undersized:lasting[1d]) > 0) and on (cluster) up)
-          unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED"}
-        for: 30m # Ceph marks OSDs out after 10 minutes, then the number has 20 minutes to fall
-        labels: {severity: warning, subject: ceph}
+        expr: |-
+          (quorate:ceph_undersized > 0
+          or 0 * (last_over_time(quorate:ceph_undersized:lasting[1d]) > 0) and on (cluster) up) unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED"}
+        for: 30m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "Some data in Ceph has too few copies{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Ceph has no place for the missing copies, so their number does not fall.{{ with $value }} Undersized placement
-            groups (PGs): {{ . }}.{{ end }}
+          description: 'Ceph has no place for the missing copies, so their number does not fall.{{ with $value }} Undersized placement groups (PGs): {{ . }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsUndersized.md
-
-      # 0 while the number of missing copies reaches new lows.
+          summary: Some data in Ceph has too few copies{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_copies_return
         expr: 0 * (max by (cluster) (ceph_num_objects_degraded) < min by (cluster) (min_over_time(ceph_num_objects_degraded[15m] offset 5m)))
-      # PGs that are degraded but not undersized have a place for each copy, but some copies are incomplete. Worse states hide that.
       - record: quorate:ceph_degraded
-        expr: |
+        expr: |-
           max by (cluster) (ceph_num_objects_degraded) and cluster:ceph_pg_degraded:sum > cluster:ceph_pg_undersized:sum
           unless quorate:ceph_copies_return
           or (quorate:ceph_copies_return or cluster:ceph_pg_undersized:sum == 0 and on (cluster) ceph_num_objects_degraded)
           unless cluster:ceph_pg_inactive:sum > 0
       - record: quorate:ceph_degraded:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_degraded[30m]) == 0
           or quorate:ceph_degraded and quorate:ceph_degraded offset 30m > 0
       - alert: CephPGsDegraded
-        expr: |
-          (quorate:ceph_degraded > 0 or 0 * (last_over_time(quorate:ceph_degraded:lasting[7d]) > 0) and on (cluster) up)
-          unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED"}
-        for: 30m # each new lowest number begins this time again
-        labels: {severity: warning, subject: ceph}
+        expr: |-
+          (quorate:ceph_degraded > 0
+          or 0 * (last_over_time(quorate:ceph_degraded:lasting[7d]) > 0) and on (cluster) up) unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED"}
+        for: 30m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "Ceph does not restore missing copies of data{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Either recovery does not run, or new writes are faster than recovery.{{ with $value }} Missing copies of
-            objects: {{ . }}.{{ end }}
+          description: 'Either recovery does not run, or new writes are faster than recovery.{{ with $value }} Missing copies of objects: {{ . }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDegraded.md
-
-      # No copy is missing, but PGs are not in their final place and no data moves. Worse states hide that.
+          summary: Ceph does not restore missing copies of data{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_stuck
-        expr: |
+        expr: |-
           (
             (cluster:ceph_pg_unclean:sum > 0 or cluster:ceph_pg_remapped:sum)
             unless max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[30m]) > 0
@@ -117,65 +106,64 @@ groups:
           )
           unless cluster:ceph_pg_undersized:sum + cluster:ceph_pg_degraded:sum + cluster:ceph_pg_inactive:sum > 0
       - record: quorate:ceph_stuck:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_stuck[30m]) == 0
           or quorate:ceph_stuck and quorate:ceph_stuck offset 30m > 0
       - alert: CephPGsStuck
-        expr: quorate:ceph_stuck > 0 or 0 * (last_over_time(quorate:ceph_stuck:lasting[7d]) > 0) and on (cluster) up
-        for: 30m # PGs wait for their turn while others recover, but then data moves
-        labels: {severity: warning, subject: ceph}
+        expr: |-
+          quorate:ceph_stuck > 0
+          or 0 * (last_over_time(quorate:ceph_stuck:lasting[7d]) > 0) and on (cluster) up
+        for: 30m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "Ceph does not finish moving data{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Some placement groups (PGs) are not clean or not in their final place{{ with $value }} (number:
-            {{ . }}){{ end }}, but Ceph has moved no data for 30 minutes.
+          description: 'Some placement groups (PGs) are not clean or not in their final place{{ with $value }} (number: {{ . }}){{ end }}, but Ceph has moved no data for 30 minutes.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsStuck.md
-
+          summary: Ceph does not finish moving data{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_unfound:lasting
-        expr: min_over_time(quorate:ceph_unfound[5m]) == 0 or quorate:ceph_unfound and quorate:ceph_unfound offset 5m > 0
+        expr: |-
+          min_over_time(quorate:ceph_unfound[5m]) == 0
+          or quorate:ceph_unfound and quorate:ceph_unfound offset 5m > 0
       - alert: CephObjectsUnfound
-        expr: quorate:ceph_unfound > 0 or 0 * (last_over_time(quorate:ceph_unfound:lasting[1d]) > 0) and on (cluster) up
-        for: 5m # Ceph finds the objects again when a restarted OSD is back
-        labels: {severity: critical, subject: ceph}
+        expr: |-
+          quorate:ceph_unfound > 0
+          or 0 * (last_over_time(quorate:ceph_unfound:lasting[1d]) > 0) and on (cluster) up
+        for: 5m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: "Ceph cannot find some of its data{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            No OSD that is up has the newest version of some objects{{ with $value }} (number: {{ . }}){{ end }}. Guests
-            that read them hang. The data is lost if the OSD that has it does not come back.
+          description: 'No OSD that is up has the newest version of some objects{{ with $value }} (number: {{ . }}){{ end }}. Guests that read them hang. The data is lost if the OSD that has it does not come back.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephObjectsUnfound.md
-
-      # Ceph raises PG_DAMAGED also for unfound objects, which have their own alert.
+          summary: Ceph cannot find some of its data{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_damaged
-        expr: |
+        expr: |-
           max by (cluster) (
             quorate:ceph_check{name="OSD_SCRUB_ERRORS"} == 1 or quorate:ceph_check{name=~"PG_DAMAGED|OSD_SCRUB_ERRORS"} unless on (cluster) ceph_num_objects_unfound > 0
           )
-      # A warning only, because Ceph reads from a good copy until the repair.
       - alert: CephPGsDamaged
         expr: last_over_time(quorate:ceph_damaged[1d]) == 1 and on (cluster) up
-        for: 5m # a scrub with automatic repair corrects what it finds
-        labels: {severity: warning, subject: ceph}
+        for: 5m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "Copies of data in Ceph differ{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            A scrub found copies of data that differ or cannot be read. Ceph reads from a good copy as long as there is
-            one.
+          description: A scrub found copies of data that differ or cannot be read. Ceph reads from a good copy as long as there is one.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDamaged.md
-
+          summary: Copies of data in Ceph differ{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephPGRepairFailed
         expr: last_over_time(cluster:ceph_pg_failed_repair:sum[1d]) > 0 and on (cluster) up
-        for: 5m # the state remains until another repair
-        labels: {severity: critical, subject: ceph}
+        for: 5m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: "Ceph could not repair damaged data{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Some placement groups (PGs) still have errors after a repair{{ with $value }} (number: {{ . }}){{ end }}. Some
-            objects may have no good copy.
+          description: 'Some placement groups (PGs) still have errors after a repair{{ with $value }} (number: {{ . }}){{ end }}. Some objects may have no good copy.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGRepairFailed.md
-
-      # The rate of a recovery during which requests are slow.
+          summary: Ceph could not repair damaged data{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_starving_recovery
-        expr: |
+        expr: |-
           max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[2m])
           and (
             max by (cluster) (ceph_healthcheck_slow_ops) > 0
@@ -183,59 +171,55 @@ groups:
           )
           or 0 * cluster:quorate_ceph_recovery_bytes_per_second:max
       - record: quorate:ceph_starving_recovery:lasting
-        expr: min_over_time(quorate:ceph_starving_recovery[10m]) == 0 or quorate:ceph_starving_recovery and quorate:ceph_starving_recovery offset 10m > 0
+        expr: |-
+          min_over_time(quorate:ceph_starving_recovery[10m]) == 0
+          or quorate:ceph_starving_recovery and quorate:ceph_starving_recovery offset 10m > 0
       - alert: CephRecoveryStarvesClients
-        expr: quorate:ceph_starving_recovery > 0 or 0 * (last_over_time(quorate:ceph_starving_recovery:lasting[1d]) > 0) and on (cluster) up
-        for: 10m # PGs that start to recover are slow for a minute or two
-        labels: {severity: warning, subject: ceph}
+        expr: |-
+          quorate:ceph_starving_recovery > 0
+          or 0 * (last_over_time(quorate:ceph_starving_recovery:lasting[1d]) > 0) and on (cluster) up
+        for: 10m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "Ceph recovery slows down guests{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            {{ with $value }}Recovery moves {{ . | humanize1024 }}B/s. {{ end }}Requests of guests wait for more than 30
-            s, or writes take more than four times as long as on the day before.
+          description: '{{ with $value }}Recovery moves {{ . | humanize1024 }}B/s. {{ end }}Requests of guests wait for more than 30 s, or writes take more than four times as long as on the day before.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephRecoveryStarvesClients.md
-
-      # An OSD that goes down or comes back explains slow requests for some minutes, and has its own alerts.
+          summary: Ceph recovery slows down guests{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_slow_ops
-        expr: |
+        expr: |-
           max by (cluster) (ceph_healthcheck_slow_ops) == 0
           or max by (cluster) (ceph_healthcheck_slow_ops)
           unless on (cluster) (changes(ceph_daemon:ceph_osd_up:max[10m]) > 0 or quorate:ceph_network_unsettled)
       - record: quorate:ceph_slow_ops:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_slow_ops[2m]) == 0
           or quorate:ceph_slow_ops and quorate:ceph_slow_ops offset 2m > 0
       - alert: CephSlowOps
-        expr: |
-          (quorate:ceph_slow_ops > 0 or 0 * (last_over_time(quorate:ceph_slow_ops:lasting[1d]) > 0) and on (cluster) up)
-          unless on (cluster) quorate_ceph_health_muted{name="SLOW_OPS"}
-        for: 2m # the restart of an OSD causes some slow requests
-        labels: {severity: warning, subject: ceph}
+        expr: |-
+          (quorate:ceph_slow_ops > 0
+          or 0 * (last_over_time(quorate:ceph_slow_ops:lasting[1d]) > 0) and on (cluster) up) unless on (cluster) quorate_ceph_health_muted{name="SLOW_OPS"}
+        for: 2m
+        labels:
+          severity: warning
+          subject: ceph
         annotations:
-          summary: "Some requests to Ceph are slow{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Requests have waited for more than 30 s in OSDs or monitors{{ with $value }} (number: {{ . }}){{ end }}.
-            {{- with printf "cluster:quorate_ceph_recovery_bytes_per_second:max{cluster=%q} > 0" (or $labels.cluster "") | query }}
-            Recovery moves {{ . | first | value | humanize1024 }}B/s.{{ end }}
+          description: 'Requests have waited for more than 30 s in OSDs or monitors{{ with $value }} (number: {{ . }}){{ end }}. {{- with printf "cluster:quorate_ceph_recovery_bytes_per_second:max{cluster=%q} > 0" (or $labels.cluster "") | query }} Recovery moves {{ . | first | value | humanize1024 }}B/s.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephSlowOps.md
-
-      # The number of OSDs with slow requests. Those of monitors are left out, because they do not block the disks of guests.
-      # A scrape with states=seen has no series for healthy OSDs.
+          summary: Some requests to Ceph are slow{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_clients_blocked
-        expr: |
+        expr: |-
           sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*"}))
           or 0 * max by (cluster) (ceph_healthcheck_slow_ops)
       - record: quorate:ceph_clients_blocked:lasting
         expr: min_over_time(quorate:ceph_clients_blocked[10m]) == 0 or quorate:ceph_clients_blocked and quorate:ceph_clients_blocked offset 10m > 0
       - alert: CephClientsBlocked
         expr: (quorate:ceph_clients_blocked or last_over_time(quorate:ceph_clients_blocked:lasting[1d]) and on (cluster) up) > 0
-        for: 10m # scrubs and recovery on slow disks cause slow requests that come and go
-        labels: {severity: critical, subject: ceph}
+        for: 10m
+        labels:
+          severity: critical
+          subject: ceph
         annotations:
-          summary: "Guests wait for their disks in Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            For 10 minutes, some OSDs have had requests that wait for more than 30 s (number of OSDs:
-            {{ $value }}). Guests with data there hang, although Ceph reports only a warning.
-            {{- with printf "cluster:quorate_ceph_recovery_bytes_per_second:max{cluster=%q} > 0" (or $labels.cluster "") | query }}
-            Recovery moves {{ . | first | value | humanize1024 }}B/s.{{ end }}
+          description: 'For 10 minutes, some OSDs have had requests that wait for more than 30 s (number of OSDs: {{ $value }}). Guests with data there hang, although Ceph reports only a warning. {{- with printf "cluster:quorate_ceph_recovery_bytes_per_second:max{cluster=%q} > 0" (or $labels.cluster "") | query }} Recovery moves {{ . | first | value | humanize1024 }}B/s.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephClientsBlocked.md
+          summary: Guests wait for their disks in Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}

@@ -1,20 +1,15 @@
-# Whether Ceph has room for the copies of an OSD or a host that fails.
+# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
 groups:
   - name: quorate-ceph-rebuild
     interval: 15s
     rules:
-      # By how much the fullest OSD of a device class would be above the limit, after the worst loss. Copies that have no other place,
-      # as with three copies on three nodes, are not moved and have no series.
       - record: quorate:ceph_rebuild_excess
-        expr: |
+        expr: |-
           max by (cluster, device_class) (
             quorate_ceph_rebuild_fill_ratio - on (cluster, job, instance) group_left () quorate_ceph_backfillfull_ratio
           )
-
-      # It ends 2 % below the limit, or if the manager reports and no copy would move. It does not begin while an OSD is down and in:
-      # that is a loss already, with its own alerts.
       - record: quorate:ceph_no_room
-        expr: |
+        expr: |-
           0 * group by (cluster, device_class) (quorate:ceph_rebuild_excess < -0.02)
           or (
             quorate:ceph_rebuild_excess > 0
@@ -23,26 +18,25 @@ groups:
           )
           unless on (cluster) (ceph_osd_up == 0 and ceph_osd_in == 1)
       - record: quorate:ceph_no_room:lasting
-        expr: |
+        expr: |-
           min_over_time(quorate:ceph_no_room[1h]) == 0
           or quorate:ceph_no_room and quorate:ceph_no_room offset 1h > 0
-      # A node without quorum has an old list, which counts only if no node has quorum.
       - record: quorate:ceph_no_room_accepted
-        expr: |
+        expr: |-
           group by (cluster, of) (
             quorate_risk_accepted{risk="CephRebuildImpossible"}
             unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 and on (cluster) pve_up{id=~"cluster/.+"} == 1 or up{job="proxmox"} == 0)
           )
       - alert: CephRebuildImpossible
-        expr: |
+        expr: |-
           (quorate:ceph_no_room > 0 or last_over_time(quorate:ceph_no_room:lasting[7d]) > 0 and on (cluster) up)
           unless on (cluster) quorate:ceph_no_room_accepted{of=""}
           unless on (cluster, device_class) label_replace(quorate:ceph_no_room_accepted, "device_class", "$1", "of", "(.+)")
-        for: 1h # while Ceph moves data, some of it is on two OSDs
+        for: 1h
         labels:
           severity: warning
           subject: ceph
         annotations:
-          summary: 'Ceph has no room to rebuild OSDs of class {{ $labels.device_class }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'If an OSD or a node fails, the other OSDs of class {{ $labels.device_class }} become too full for its copies. These stay missing, so the next failure can stop guests. `quorate what-if` shows the numbers.'
+          description: If an OSD or a node fails, the other OSDs of class {{ $labels.device_class }} become too full for its copies. These stay missing, so the next failure can stop guests. `quorate what-if` shows the numbers.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephRebuildImpossible.md
+          summary: Ceph has no room to rebuild OSDs of class {{ $labels.device_class }}{{ with $labels.cluster }} ({{ . }}){{ end }}

@@ -1,12 +1,10 @@
-# Guests that are off although nobody asked for it, for the dashboards and the status page. No alert reads these series.
+# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
 groups:
   - name: quorate-guests-off
-    interval: 5s # people look at this list in the first minute
+    interval: 5s
     rules:
-      # Nodes whose guests do not run: the cluster has lost them, or it has no quorum and their exporter does not answer. A node that
-      # was shut down has stopped its guests before, and one that still answers can still run them, unless it has been off.
       - record: quorate:node_off
-        expr: |
+        expr: |-
           group by (cluster, node) (
             quorate:node_up == 0
             or
@@ -21,21 +19,14 @@ groups:
             quorate:node_alive == 1
             unless (max by (cluster, node) (quorate_guests_running) or 1 - last_over_time(quorate:node_lost_with_guests[1d])) == 0
           )
-
-      # The time at which a running guest lost its node.
       - record: quorate:guest_node_lost
-        expr: |
+        expr: |-
           topk by (cluster, id) (1, group by (cluster, id, node, name) (quorate:guest_of_absent_node and on (cluster, node) quorate:node_off))
           * on (cluster, node) group_left () (quorate:node_offline:since or time() * quorate:node_off)
-
-      # The time at which a node without quorum runs guests.
       - record: quorate:node_runs_apart:at
         expr: max by (cluster, node) (timestamp(quorate_guests_running) and quorate_guests_running > 0 and on (cluster, instance) pve_cluster_quorum == 0)
-
-      # The time since which a guest does not run on its node, as the exporters report it. Of the losses of its node, the last one counts.
-      # If the node ran on after that, its own report is the better one.
       - record: quorate:guest_not_running
-        expr: |
+        expr: |-
           min by (cluster, id, node, name) (
             quorate_guest_off_timestamp_seconds{cause!~"ended|node_lost"} > 0 unless on (cluster, job, instance) up == 0
             or topk by (cluster, id) (1, quorate_guest_off_timestamp_seconds{cause="node_lost"} > 0 unless on (cluster, job, instance) up == 0)
@@ -48,10 +39,8 @@ groups:
             and on (cluster, id, node) pve_guest_info unless on (cluster, id) quorate:guest_of_absent_node{outcome="no-ha"}
           )
           unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_should_run == 0)
-
-      # The time since which a guest is off or does not answer, for any reason. A container that moves is off for a moment.
       - record: quorate:guest_off
-        expr: |
+        expr: |-
           (bottomk by (cluster, id) (1, quorate:guest_not_running < time() - 30) or on (cluster, id) quorate:guest_node_lost)
           unless on (cluster, id) quorate:guest_up == 1
           or on (cluster, id)
@@ -61,10 +50,8 @@ groups:
           )
           * on (cluster, id) group_left (node, name)
           topk by (cluster, id) (1, group by (cluster, id, node, name) (pve_guest_info{name!=""}) or on (cluster, id) pve_guest_info{name=""})
-
-      # The time in which HA restarts a guest of a lost node. Absent if the exporters do not expect that.
       - record: quorate:guest_restart:seconds
-        expr: |
+        expr: |-
           clamp_min(
             0 * quorate:guest_node_lost + on (cluster, id) group_left () max by (cluster, id) (quorate_guest_expected_restart_timestamp_seconds) - time(),
             0

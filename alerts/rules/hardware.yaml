@@ -1,35 +1,22 @@
-# Disks, local pools and temperatures.
-#
-# A series :seen exists while a fault is seen. A series :lasting is above 0 if the fault has lasted about as long as the for of its
-# alert, 0 if it is known to be over, and else absent. Its last value keeps the alert firing for 7 days without data, with the value 0.
+# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
 groups:
-  # Seldom, so that a range of weeks is cheap.
   - name: quorate-disk-lists
     interval: 4m
     rules:
-      # The label disk is the serial number, or the device if there is none.
       - record: quorate:disk:seen_at
-        expr: |
+        expr: |-
           max by (cluster, instance, node, disk) (
             label_replace(label_replace(timestamp(quorate_disk_state), "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
           )
-
       - record: quorate:disk:last_seen_at
         expr: last_over_time(quorate:disk:seen_at[30d])
-
-  # The exporter reads the disks every 5 minutes. A disk is identified by its serial number, because names such as sda can change at
-  # each boot. An alert that fires keeps its labels, or its end would be reported as solved. It ends only with a good value, or when
-  # the exporter has forgotten the disk.
   - name: quorate-disks
     interval: 1m
     rules:
       - record: quorate:disk_state
         expr: label_replace(label_replace(quorate_disk_state, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
-
-      # The disks in the last list of each target. After a restart of Prometheus, this group can be evaluated first. An empty list has no
-      # series. It shows only as 45 minutes without an error, because the first reading of an exporter may take 40.
       - record: quorate:disk_known
-        expr: |
+        expr: |-
           last_over_time(quorate:disk:last_seen_at[1h])
           == on (cluster, instance) group_left () max by (cluster, instance) (last_over_time(quorate:disk:last_seen_at[1h]))
           and on (cluster, instance) up
@@ -37,11 +24,8 @@ groups:
             sum_over_time(quorate_scrape_collector_success{collector="disk"}[45m:1m]) >= 45
             unless on (cluster, instance) present_over_time(quorate:disk_state[45m])
           )
-
-      # The alerts that fire about known disks. This rule reads ALERTS because only the alert has the name and use that the disk had at
-      # its start: the exporter does not have the limits. Each alert checks for a good value itself, so an old value can only delay an end.
       - record: quorate:disk_alert
-        expr: |
+        expr: |-
           group without (alertstate, severity, subject) (
             label_replace(
               label_replace(ALERTS{alertstate="firing", subject="hardware", alertname=~"Disk[A-Z].*"}, "disk", "$1", "device", "(.+)"),
@@ -49,19 +33,12 @@ groups:
             )
           )
           and on (cluster, node, disk) quorate:disk_known
-
-      # The same with only the labels of the alert and the value 0, for alerts whose text has a value.
       - record: quorate:disk_alert:labels
         expr: 0 * group without (disk) (quorate:disk_alert)
-
       - record: quorate:osd_down_with_disk
         expr: quorate_osd_disk_lost == 1 and on (cluster, node, ceph_daemon) ceph_daemon:ceph_osd_up:max == 0
-
-      # One alert for a disk that does not answer and for one that is gone, because the first often becomes the second. The label pool
-      # is for the inhibition of ZFSPoolDegraded. One reading can meet a reset of the bus, or a controller that is not ready after a
-      # boot. So it needs a second one, or an OSD that is down.
       - alert: DiskLost
-        expr: |
+        expr: |-
           max without (instance, job, state, disk) (
             quorate:disk_alert{alertname="DiskLost"}
             unless on (cluster, node, disk) quorate:disk_state{state=~"ok|asleep|no_data|virtual"}
@@ -69,93 +46,72 @@ groups:
             label_replace(quorate:disk_state{state=~"unreadable|missing"}, "pool", "$1", "use", ".*ZFS pool ([^,]+).*")
             and on (cluster, node, disk) (quorate:disk_state{state=~"unreadable|missing"} offset 5m or quorate:osd_down_with_disk)
           )
-        for: 2m # longer than a reading of the disks or a restart of an OSD, and shorter than CephOSDDown waits
-        labels: {severity: warning, subject: hardware}
+        for: 2m
+        labels:
+          severity: warning
+          subject: hardware
         annotations:
-          summary: >-
-            Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is lost: {{ $labels.path }},
-            {{ $labels.model }}{{ with $labels.serial }}, serial {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ $labels.path }} does not answer, or the node no longer has it.
-            {{- $down := printf "quorate:osd_down_with_disk{cluster=%q, node=%q, disk=%q}" (or $labels.cluster "") $labels.node (or $labels.serial $labels.device) }}
-            {{- range query $down | sortByLabel "ceph_daemon" }} {{ .Labels.ceph_daemon }} is down.{{ end }}
-            If you have removed {{ if query $down }}the disk{{ else }}it{{ end }} on purpose, delete its file in
-            /var/lib/quorate-exporter/disks on {{ $labels.node }}.
+          description: '{{ $labels.path }} does not answer, or the node no longer has it. {{- $down := printf "quorate:osd_down_with_disk{cluster=%q, node=%q, disk=%q}" (or $labels.cluster "") $labels.node (or $labels.serial $labels.device) }} {{- range query $down | sortByLabel "ceph_daemon" }} {{ .Labels.ceph_daemon }} is down.{{ end }} If you have removed {{ if query $down }}the disk{{ else }}it{{ end }} on purpose, delete its file in /var/lib/quorate-exporter/disks on {{ $labels.node }}.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskLost.md
-
-      # The 4 minutes give an OSD time to start when its disk is back.
+          summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is lost: {{ $labels.path }}, {{ $labels.model }}{{ with $labels.serial }}, serial {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:osd_of_lost_disk
-        expr: |
+        expr: |-
           group by (cluster, node, ceph_daemon) (
             last_over_time(quorate_osd_disk_lost[6h]) and on (cluster, node, disk) last_over_time(quorate:disk_alert{alertname="DiskLost"}[4m])
           )
-
-      # If an OSD runs in spite of the alert about its disk, its next failure is news. Its own message is sent within 15 minutes.
       - record: quorate:osd_up_without_disk
         expr: quorate:osd_of_lost_disk and ceph_daemon:ceph_osd_up:max == 1
-
       - record: quorate:osd_lost_with_disk
         expr: quorate:osd_of_lost_disk unless present_over_time(quorate:osd_up_without_disk[15m])
-
-      # Without the label ceph_daemon, it is about all OSDs of the node.
       - alert: CephOSDDiskLost
-        expr: |
+        expr: |-
           quorate:osd_lost_with_disk
           or count by (cluster, node) (quorate:osd_lost_with_disk)
           unless on (cluster, node) (last_over_time(ceph_daemon:ceph_osd_up:max[1h]) unless on (cluster, ceph_daemon) quorate:osd_lost_with_disk)
-        for: 0s # DiskLost has waited
-        labels: {severity: info, subject: hardware}
+        for: 0s
+        labels:
+          severity: info
+          subject: hardware
         annotations:
-          summary: '{{ or $labels.ceph_daemon "Each OSD" }} on {{ $labels.node }} has lost its disk{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: The alert DiskLost of {{ $labels.node }} names the disk.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDiskLost.md
-
+          summary: '{{ or $labels.ceph_daemon "Each OSD" }} on {{ $labels.node }} has lost its disk{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - alert: DiskHealthUnknown
-        expr: |
+        expr: |-
           max without (instance, job, state, disk) (
             quorate:disk_alert{alertname="DiskHealthUnknown"} unless on (cluster, node, disk) quorate:disk_state{state=~"ok|virtual"}
             or on (cluster, node, disk) quorate:disk_state{state="no_data"}
           )
-        for: 6h # longer than an installer on a USB stick is plugged in
-        labels: {severity: warning, subject: hardware}
+        for: 6h
+        labels:
+          severity: warning
+          subject: hardware
         annotations:
-          summary: >-
-            Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} has no health data: {{ $labels.path }},
-            {{ $labels.model }}{{ with $labels.serial }}, serial {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            smartctl gets no health data for {{ $labels.path }}, so no alert can announce its failure.
+          description: smartctl gets no health data for {{ $labels.path }}, so no alert can announce its failure.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskHealthUnknown.md
-
+          summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} has no health data: {{ $labels.path }}, {{ $labels.model }}{{ with $labels.serial }}, serial {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:disk_failing
         expr: label_replace(label_replace(quorate_disk_failing, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
-
       - alert: DiskFailing
-        expr: |
+        expr: |-
           max without (instance, job, disk) (
             quorate:disk_alert{alertname="DiskFailing"} unless on (cluster, node, disk) quorate:disk_failing == 0
             or on (cluster, node, disk) quorate:disk_failing == 1
           )
-        for: 10m # two readings of the disk
-        labels: {severity: warning, subject: hardware}
+        for: 10m
+        labels:
+          severity: warning
+          subject: hardware
         annotations:
-          summary: >-
-            Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} reports a failure: {{ $labels.path }},
-            {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            SMART reports that {{ $labels.path }} will fail soon. Replace it.
-            {{- range printf "quorate_disk_info{node=%q,serial=%q,serial!='',path!=%q}" $labels.node $labels.serial $labels.path | query }}
-            Its name is now {{ .Labels.path }}.{{ end }}
+          description: SMART reports that {{ $labels.path }} will fail soon. Replace it.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='',path!=%q}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskFailing.md
-
-      # The hour bridges a reboot.
+          summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} reports a failure: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:disk_errors:growth1w
-        expr: |
+        expr: |-
           max by (cluster, node, model, serial, type) (last_over_time(quorate_disk_errors[1h]))
           - min by (cluster, node, model, serial, type) (min_over_time(quorate_disk_errors[1w:1h]))
-
-      # A few damaged transfers happen when a disk is connected. The first operand has only the labels.
       - alert: DiskErrors
-        expr: |
+        expr: |-
           (
             quorate:disk_alert:labels{alertname="DiskErrors"}
             or on (cluster, node, serial, type) 0 * max without (instance, job) (quorate_disk_errors)
@@ -164,67 +120,49 @@ groups:
           (quorate:disk_errors:growth1w{type="media"} > 0 or quorate:disk_errors:growth1w{type="link"} > 10)
           or on (cluster, node, serial, type)
           (quorate:disk_alert:labels{alertname="DiskErrors"} unless on (cluster, node, serial, type) quorate_disk_errors)
-        for: 10m # two readings of the disk; a bad sector can disappear when it is written again
-        labels: {severity: warning, subject: hardware}
+        for: 10m
+        labels:
+          severity: warning
+          subject: hardware
         annotations:
-          summary: >-
-            Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} reports errors: {{ $labels.path }},
-            {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            New errors{{ with $value }} in the last week: {{ . | printf "%.0f" }}{{ end }}, type {{ $labels.type }}. Type media means bad
-            sectors. Type link means damaged transfers, mostly because of a cable.
-            {{- range printf "quorate_disk_info{node=%q,serial=%q,serial!='',path!=%q}" $labels.node $labels.serial $labels.path | query }}
-            Its name is now {{ .Labels.path }}.{{ end }}
+          description: 'New errors{{ with $value }} in the last week: {{ . | printf "%.0f" }}{{ end }}, type {{ $labels.type }}. Type media means bad sectors. Type link means damaged transfers, mostly because of a cable.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskErrors.md
-
-      # A disk with hundreds of bad sectors still reports that it works, and DiskErrors sees only their growth.
+          summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} reports errors: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - alert: DiskDamaged
-        expr: |
+        expr: |-
           quorate:disk_alert:labels{alertname="DiskDamaged"}
           unless on (cluster, node, serial)
           (quorate_disk_errors{type="media"} < 50 unless on (cluster, node, serial) (quorate_disk_pending_sectors > 0))
           or on (cluster, node, serial)
           max without (instance, job, type) (quorate_disk_errors{type="media"} >= 50 or quorate_disk_pending_sectors > 0)
-        for: 1h # a pending sector disappears when it is written again
-        labels: {severity: warning, subject: hardware}
+        for: 1h
+        labels:
+          severity: warning
+          subject: hardware
         annotations:
-          summary: >-
-            Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is damaged: {{ $labels.path }},
-            {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ $labels.path }} has sectors that it cannot read, or has had 50 media errors or more since it was made.
-            {{- range printf "quorate_disk_info{node=%q,serial=%q,serial!='',path!=%q}" $labels.node $labels.serial $labels.path | query }}
-            Its name is now {{ .Labels.path }}.{{ end }}
+          description: '{{ $labels.path }} has sectors that it cannot read, or has had 50 media errors or more since it was made.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskDamaged.md
-
+          summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is damaged: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:disk_spare_low
         expr: label_replace(label_replace(quorate_disk_spare_low, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
-
       - alert: DiskSpareLow
-        expr: |
+        expr: |-
           max without (instance, job, disk) (
             quorate:disk_alert{alertname="DiskSpareLow"} unless on (cluster, node, disk) quorate:disk_spare_low == 0
             or on (cluster, node, disk) quorate:disk_spare_low == 1
           )
-        for: 10m # two readings of the disk
-        labels: {severity: warning, subject: hardware}
+        for: 10m
+        labels:
+          severity: warning
+          subject: hardware
         annotations:
-          summary: >-
-            Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} has too few spare blocks: {{ $labels.path }},
-            {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ $labels.path }} can replace only a few more bad blocks. Then it becomes read-only.
-            {{- range printf "quorate_disk_info{node=%q,serial=%q,serial!='',path!=%q}" $labels.node $labels.serial $labels.path | query }}
-            Its name is now {{ .Labels.path }}.{{ end }}
+          description: '{{ $labels.path }} can replace only a few more bad blocks. Then it becomes read-only.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskSpareLow.md
-
+          summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} has too few spare blocks: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:disk_wear:ratio
         expr: max by (cluster, node, model, serial) (last_over_time(quorate_disk_wear_ratio[1h]))
-
-      # The wear now, plus 90 days at the rate of the last 2 weeks. Prometheus can have fewer days; they count as at least 7, because
-      # the wear has steps of 1%. Some disks stop at 99%.
       - alert: DiskWearOut
-        expr: |
+        expr: |-
           (
             quorate:disk_alert:labels{alertname="DiskWearOut"}
             or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_wear_ratio)
@@ -240,21 +178,16 @@ groups:
           )
           or on (cluster, node, serial)
           (quorate:disk_alert:labels{alertname="DiskWearOut"} unless on (cluster, node, serial) quorate_disk_wear_ratio)
-        for: 1h # disks report the wear in steps of 1%, so this value changes seldom
-        labels: {severity: warning, subject: hardware}
+        for: 1h
+        labels:
+          severity: warning
+          subject: hardware
         annotations:
-          summary: >-
-            Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is nearly worn out: {{ $labels.path }},
-            {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ with $value }}{{ . | humanizePercentage }}{{ else }}Most{{ end }} of the rated endurance is used. At the rate of the last two
-            weeks, the disk reaches its end within 3 months.
-            {{- range printf "quorate_disk_info{node=%q,serial=%q,serial!='',path!=%q}" $labels.node $labels.serial $labels.path | query }}
-            Its name is now {{ .Labels.path }}.{{ end }}
+          description: '{{ with $value }}{{ . | humanizePercentage }}{{ else }}Most{{ end }} of the rated endurance is used. At the rate of the last two weeks, the disk reaches its end within 3 months.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskWearOut.md
-
+          summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is nearly worn out: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - alert: DiskHot
-        expr: |
+        expr: |-
           (
             quorate:disk_alert:labels{alertname="DiskHot"}
             or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_temperature_celsius)
@@ -266,41 +199,31 @@ groups:
             quorate:disk_alert:labels{alertname="DiskHot"}
             unless on (cluster, node, serial) (quorate_disk_temperature_celsius or quorate_disk_state{state="asleep"})
           )
-        for: 30m # a scrub or a backup can heat a disk for some minutes
-        labels: {severity: warning, subject: hardware}
+        for: 30m
+        labels:
+          severity: warning
+          subject: hardware
         annotations:
-          summary: >-
-            Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is too hot: {{ $labels.path }},
-            {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            {{ with $value }}The temperature is {{ . | printf "%.0f" }} °C.{{ else }}It was too hot when it was last read.{{ end }} Heat makes disks slow and shortens their life.
+          description: '{{ with $value }}The temperature is {{ . | printf "%.0f" }} °C.{{ else }}It was too hot when it was last read.{{ end }} Heat makes disks slow and shortens their life.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskHot.md
-
-  # A damaged pool is often not imported or activated at the next boot. So its last state counts for 7 days, unless a later, complete
-  # list of its node lacks it. Only a fault that has lasted counts without data, or a pager that is cut off would report an old one.
+          summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is too hot: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
   - name: quorate-local-pools
     interval: 1m
     rules:
-      # This rule is the first, so that a scrape between two rules cannot make a pool older than its list.
       - record: quorate:pools_complete:seen_at
         expr: max by (cluster, instance) (timestamp(quorate_pools_complete))
-
       - record: quorate:zfs_pool_state:seen_at
         expr: max by (cluster, instance, node, pool, state) (timestamp(quorate_zfs_pool_state))
-
       - record: quorate:zfs_pool_removed
-        expr: |
+        expr: |-
           max by (cluster, instance, node, pool) (last_over_time(quorate:zfs_pool_state:seen_at[7d]))
           < on (cluster, instance) group_left () last_over_time(quorate:pools_complete:seen_at[7d])
-
       - record: quorate:zfs_pool_degraded:lasting
-        expr: |
+        expr: |-
           quorate_zfs_pool_state{state!="online"} and on (cluster, instance, pool) quorate_zfs_pool_state{state!="online"} offset 15m
           or 0 * last_over_time(quorate_zfs_pool_state{state!="online"}[1d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state="online"}
-
-      # The newest state is not online. It also fires in the worse states, so that it does not end when the next disk fails.
       - alert: ZFSPoolDegraded
-        expr: |
+        expr: |-
           group by (cluster, node, pool) (
             topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
             and on (cluster, instance, pool, state)
@@ -308,23 +231,21 @@ groups:
             and on (cluster, instance) up
             unless on (cluster, instance, pool) quorate:zfs_pool_removed
           )
-        for: 15m # if the cause is a lost disk, DiskLost fires before and names it
-        labels: {severity: warning, subject: hardware}
+        for: 15m
+        labels:
+          severity: warning
+          subject: hardware
         annotations:
-          summary: >-
-            ZFS pool {{ $labels.pool }} on {{ $labels.node }} is degraded{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            A disk of {{ $labels.pool }} has failed or is offline. If another one fails, the data of the pool can be lost.
+          description: A disk of {{ $labels.pool }} has failed or is offline. If another one fails, the data of the pool can be lost.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolDegraded.md
-
+          summary: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is degraded{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:zfs_pool_unavailable:lasting
-        expr: |
+        expr: |-
           quorate_zfs_pool_state{state=~"suspended|faulted|unavail"}
           and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} offset 2m
           or 0 * last_over_time(quorate_zfs_pool_state{state!="online"}[1d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"online|degraded"}
-
       - alert: ZFSPoolUnavailable
-        expr: |
+        expr: |-
           group by (cluster, node, pool) (
             topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
             and on (cluster, instance, pool, state)
@@ -332,78 +253,63 @@ groups:
             and on (cluster, instance) up
             unless on (cluster, instance, pool) quorate:zfs_pool_removed
           )
-        for: 2m # two readings of the pool
-        labels: {severity: critical, subject: hardware}
+        for: 2m
+        labels:
+          severity: critical
+          subject: hardware
         annotations:
-          summary: >-
-            ZFS pool {{ $labels.pool }} on {{ $labels.node }} is not available{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            Too many disks of {{ $labels.pool }} have failed. Guests with disks in this pool hang.
+          description: Too many disks of {{ $labels.pool }} have failed. Guests with disks in this pool hang.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolUnavailable.md
-
+          summary: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is not available{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:thin_pool:seen_at
         expr: max by (cluster, instance, node, pool) (timestamp(quorate_thin_pool_failed))
-
       - record: quorate:thin_pool_removed
-        expr: |
+        expr: |-
           last_over_time(quorate:thin_pool:seen_at[7d])
           < on (cluster, instance) group_left () last_over_time(quorate:pools_complete:seen_at[7d])
-
-      # Proxmox VE shows only the space for data as the usage of the storage.
       - record: quorate:thin_pool_metadata:ratio
         expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio)
-
       - record: quorate:thin_pool_metadata:min30m
         expr: min_over_time(quorate:thin_pool_metadata:ratio[30m]) and count_over_time(quorate:thin_pool_metadata:ratio[30m]) >= 29
-
-      # Without data, the lower one counts: the last value, or the last one that has lasted.
       - alert: ThinPoolMetadataNearFull
-        expr: |
+        expr: |-
           max by (cluster, node, pool) (
             (quorate:thin_pool_metadata:ratio
             or last_over_time(quorate:thin_pool_metadata:ratio[7d]) < last_over_time(quorate:thin_pool_metadata:min30m[7d])
             or last_over_time(quorate:thin_pool_metadata:min30m[7d])) > 0.8
             and on (cluster, instance) up unless quorate:thin_pool_removed
           )
-        for: 30m # the snapshot of a backup needs metadata for a while
-        labels: {severity: warning, subject: hardware}
+        for: 30m
+        labels:
+          severity: warning
+          subject: hardware
         annotations:
-          summary: >-
-            The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            At least {{ $value | humanizePercentage }} of the metadata is used. If the rest is used up, the pool becomes read-only
-            and needs a repair.
+          description: At least {{ $value | humanizePercentage }} of the metadata is used. If the rest is used up, the pool becomes read-only and needs a repair.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
-
+          summary: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:thin_pool_full
         expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio > 0.95 or quorate_thin_pool_failed)
-
       - record: quorate:thin_pool_full:lasting
         expr: quorate:thin_pool_full == 0 or quorate:thin_pool_full and quorate:thin_pool_full offset 2m > 0
-
       - alert: ThinPoolMetadataFull
-        expr: |
+        expr: |-
           max by (cluster, node, pool) (
             (quorate:thin_pool_full or last_over_time(quorate:thin_pool_full:lasting[7d])) > 0
             and on (cluster, instance) up unless quorate:thin_pool_removed
           )
-        for: 2m # two readings of the pool
-        labels: {severity: critical, subject: hardware}
+        for: 2m
+        labels:
+          severity: critical
+          subject: hardware
         annotations:
-          summary: >-
-            The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is full or damaged{{ with $labels.cluster }} ({{ . }}){{ end }}
-          description: >-
-            Writes of guests with disks in {{ $labels.pool }} fail now or soon, even if the storage shows free space.
+          description: Writes of guests with disks in {{ $labels.pool }} fail now or soon, even if the storage shows free space.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataFull.md
-
+          summary: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is full or damaged{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: quorate-temperatures
     interval: 1m
     rules:
-      # Some boards report a critical temperature near 20 °C, which is wrong. The drivers of AMD Zen and of some other CPUs report
-      # none. They get 96 °C, because Ryzen CPUs hold 95 °C under load by design. If a CPU has Tdie, its Tctl is up to 27 °C too high.
-      # Inputs without a sensor show 127 °C or more. On the Super I/O chip of a board, they can show any value.
       - record: quorate:sensor_critical:celsius
-        expr: |
+        expr: |-
           node_hwmon_temp_crit_celsius > 50
           unless node_hwmon_temp_celsius >= 127
           unless on (cluster, instance, chip) node_hwmon_chip_names{chip_name=~"(nct6|it8|w836|f718).*"}
@@ -413,89 +319,76 @@ groups:
             unless on (cluster, instance, chip, sensor)
             (node_hwmon_sensor_label{label="Tctl"} and on (cluster, instance, chip) node_hwmon_sensor_label{label="Tdie"})
           )
-
       - record: quorate:temperature_critical:seen
-        expr: |
+        expr: |-
           (node_hwmon_temp_celsius >= on (cluster, job, instance, chip, sensor) quorate:sensor_critical:celsius)
           * on (cluster, instance) group_left (node) quorate:instance_node
-
-      # A node that is off may have switched itself off because of the heat.
       - record: quorate:temperature_critical:lasting
-        expr: |
+        expr: |-
           quorate:temperature_critical:seen and quorate:temperature_critical:seen offset 2m
           or 0 * last_over_time(quorate:temperature_critical:seen[7d]) unless quorate:temperature_critical:seen
           and on (cluster, instance) node_hwmon_temp_celsius
-
       - alert: TemperatureCritical
-        expr: |
+        expr: |-
           max by (cluster, node, chip, sensor) (
             quorate:temperature_critical:seen
             or 0 * (last_over_time(quorate:temperature_critical:lasting[7d]) > 0) and on (cluster, instance) up
           )
-        for: 2m # a CPU reaches this temperature for seconds under load, and then becomes slower
-        labels: {severity: critical, subject: hardware}
+        for: 2m
+        labels:
+          severity: critical
+          subject: hardware
         annotations:
-          summary: "{{ $labels.node }} is too hot{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Sensor {{ $labels.sensor }} of {{ $labels.chip }} {{ with $value }}measures {{ . | printf "%.0f" }} °C, which is its
-            critical temperature.{{ else }}had its critical temperature when the node last answered.{{ end }} The node can switch itself off.
+          description: Sensor {{ $labels.sensor }} of {{ $labels.chip }} {{ with $value }}measures {{ . | printf "%.0f" }} °C, which is its critical temperature.{{ else }}had its critical temperature when the node last answered.{{ end }} The node can switch itself off.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureCritical.md
-
-      # Load heats a CPU. So the rule compares with the highest temperatures of the last week, and ignores sensors that are
-      # far from their critical temperature.
+          summary: '{{ $labels.node }} is too hot{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:temperature_high
-        expr: |
+        expr: |-
           (
             node_hwmon_temp_celsius > 10 + max_over_time(node_hwmon_temp_celsius[1w:15m] offset 1d)
             and on (cluster, job, instance, chip, sensor)
             (node_hwmon_temp_celsius > on (cluster, job, instance, chip, sensor) (0.75 * quorate:sensor_critical:celsius))
           )
           * on (cluster, instance) group_left (node) quorate:instance_node
-
-      # A rare load is not in that week, such as the first weekly backup. With a failed fan, the node is also hot at its usual load.
       - record: quorate:temperature_unusual:seen
-        expr: |
+        expr: |-
           quorate:temperature_high unless on (cluster, node) label_replace(
             avg_over_time(pve_cpu_usage_ratio{id=~"node/.+"}[10m]) > 0.15 + avg_over_time(pve_cpu_usage_ratio{id=~"node/.+"}[1d:15m]),
             "node", "$1", "id", "node/(.+)"
           )
-
       - record: quorate:temperature_unusual:lasting
-        expr: |
+        expr: |-
           quorate:temperature_unusual:seen and quorate:temperature_unusual:seen offset 30m
           or 0 * last_over_time(quorate:temperature_unusual:seen[7d]) unless quorate:temperature_high
           and on (cluster, instance) node_hwmon_temp_celsius
-
       - alert: TemperatureUnusual
-        expr: |
+        expr: |-
           max by (cluster, node, chip, sensor) (
             quorate:temperature_unusual:seen
             or quorate:temperature_high and last_over_time(quorate:temperature_unusual:lasting[7d]) > 0
             or 0 * (last_over_time(quorate:temperature_unusual:lasting[7d]) > 0) and on (cluster, instance) up
           )
-        for: 30m # longer than a short load
-        labels: {severity: warning, subject: hardware}
+        for: 30m
+        labels:
+          severity: warning
+          subject: hardware
         annotations:
-          summary: "{{ $labels.node }} is much hotter than usual{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: >-
-            Sensor {{ $labels.sensor }} of {{ $labels.chip }} {{ with $value }}measures {{ . | printf "%.0f" }} °C{{ else }}was hot
-            when the node last answered{{ end }}. In the
-            week before, it was at least 10 °C cooler. A fan or the air conditioning may have failed.
+          description: Sensor {{ $labels.sensor }} of {{ $labels.chip }} {{ with $value }}measures {{ . | printf "%.0f" }} °C{{ else }}was hot when the node last answered{{ end }}. In the week before, it was at least 10 °C cooler. A fan or the air conditioning may have failed.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/TemperatureUnusual.md
-
-      # One alert for the cluster, because an old unit of the service has this effect on all nodes.
+          summary: '{{ $labels.node }} is much hotter than usual{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:disks_read:ratio
-        expr: |
+        expr: |-
           max by (cluster, job, instance) (
             avg_over_time(quorate_scrape_collector_success{collector="disk"}[10m]) and quorate_scrape_collector_success{collector="disk"}
             or on (cluster, job, instance) quorate_build_info # the collector is switched off
           )
-
       - alert: DisksNotRead
         expr: count by (cluster) (last_over_time(quorate:disks_read:ratio[7d]) < 0.5 and on (cluster, job, instance) up)
-        for: 1h # time to upgrade all nodes
-        labels: {severity: warning, subject: hardware}
+        for: 1h
+        labels:
+          severity: warning
+          subject: hardware
         annotations:
-          summary: "The exporters cannot read disks on some nodes{{ with $labels.cluster }} ({{ . }}){{ end }}"
-          description: "Number of nodes: {{ $value }}. No alert about the health of their disks can fire."
+          description: 'Number of nodes: {{ $value }}. No alert about the health of their disks can fire.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DisksNotRead.md
+          summary: The exporters cannot read disks on some nodes{{ with $labels.cluster }} ({{ . }}){{ end }}

@@ -1,52 +1,36 @@
-# VMs and their migrations. Failed migrations come from the task log of the old node of the guest, qemu_* from the QEMU processes.
-#
-# A series that ends during a restart of Prometheus stays for 5 minutes. It is older than the last scrape of its target then.
+# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
 groups:
   - name: quorate-migration
     interval: 15s
     rules:
-      # Many published rules have this name. Each failure has its own series with its time, so a gap in the data changes nothing.
       - alert: HAMigrationFailed
-        expr: |
+        expr: |-
           count by (cluster, node) (
             time() - max by (cluster, node, task) (last_over_time(quorate_migration_failed_timestamp_seconds[10m])) < 600
           )
-        for: 0s # the migration has ended
+        for: 0s
         labels:
           severity: warning
           subject: migration
         annotations:
-          summary: 'A migration away from node {{ $labels.node }} failed{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: >-
-            Failed migrations in the last 10 minutes: {{ $value | printf "%.0f" }}
-            {{- $cluster := or $labels.cluster "" }}
-            {{- $failed := printf "group by (id) (quorate_guest_migration_failed_timestamp_seconds{cluster=%q, node=%q})" $cluster $labels.node }}
-            {{- range $i, $guest := $failed | query | sortByLabel "id" }}
-            {{- if $i }},{{ else }}, of{{ end }} {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}
-            {{- with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+'}" $cluster .Labels.id | query }}
-            ({{ . | first | label "name" }}){{ end }}
-            {{- end }}. The guests usually still run on {{ $labels.node }}. HA does not report this error.
+          description: 'Failed migrations in the last 10 minutes: {{ $value | printf "%.0f" }} {{- $cluster := or $labels.cluster "" }} {{- $failed := printf "group by (id) (quorate_guest_migration_failed_timestamp_seconds{cluster=%q, node=%q})" $cluster $labels.node }} {{- range $i, $guest := $failed | query | sortByLabel "id" }} {{- if $i }},{{ else }}, of{{ end }} {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} {{- with printf "pve_guest_info{cluster=%q, id=%q, name!~''|(VM |CT)[1-9][0-9][0-9]+''}" $cluster .Labels.id | query }} ({{ . | first | label "name" }}){{ end }} {{- end }}. The guests usually still run on {{ $labels.node }}. HA does not report this error.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
-
+          summary: A migration away from node {{ $labels.node }} failed{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: MigrationFailing
-        expr: |
+        expr: |-
           count by (cluster, node) (
             time() - max by (cluster, node, task) (last_over_time(quorate_migration_failed_timestamp_seconds[1h])) < 3600
           ) >= 3
-        for: 0s # the value already covers an hour; a single failure can be a problem of the guest, three are one of the node
+        for: 0s
         labels:
           severity: warning
           subject: migration
         annotations:
-          summary: 'Migrations away from node {{ $labels.node }} fail again and again{{ with $labels.cluster }} ({{ . }}){{ end }}'
           description: 'Failed migrations in the last hour: {{ $value | printf "%.0f" }}. The guests continue to run on {{ $labels.node }}, but you cannot empty this node for maintenance.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationFailing.md
-
-      # The rules about a VM record 0 when its fault is no longer reported. They record nothing while its QEMU or its exporter does not
-      # answer, and its alert then continues for up to a day: a node that is cut off still has its VMs. That does not apply to these VMs,
-      # which are on a node whose exporter answers, for example after a failover.
+          summary: Migrations away from node {{ $labels.node }} fail again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:vm_accounted_for
-        expr: |
+        expr: |-
           group by (cluster, vmid) (label_replace(
             pve_guest_info{id=~"qemu/.+"}
               unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
@@ -54,19 +38,14 @@ groups:
               and on (cluster, node) ((quorate_node_info or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1),
             "vmid", "$1", "id", "qemu/(.+)"
           ))
-
-      # VMs that have begun to run on a node in the last 10 minutes, after a migration, and have not left it.
       - record: quorate:vm_arrived
-        expr: |
+        expr: |-
           group by (cluster, vmid) (
             qemu_migration_destination_running_timestamp_seconds
             unless (qemu_migration_source_stopped_timestamp_seconds or qemu_migration_source_paused_timestamp_seconds or qemu_paused_after_migration_seconds)
           )
-
-      # For how long a VM has been paused since its migration. If it runs on another node, this is only its old process. An exporter
-      # that has restarted reports only the status paused, which is no end.
       - record: quorate:vm_paused:seconds
-        expr: |
+        expr: |-
           qemu_paused_after_migration_seconds
             unless timestamp(qemu_paused_after_migration_seconds) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
             unless on (cluster, vmid) quorate:vm_arrived
@@ -76,47 +55,36 @@ groups:
               last_over_time(qemu_paused_after_migration_seconds[1d]) and on (cluster, instance) up{job="proxmox"} == 0
               unless on (cluster, vmid) quorate:vm_accounted_for
             )
-
-      # The exporter of the node that a VM has left last. Its report has the fewest samples, whatever its clock says.
       - record: quorate:vm_left
-        expr: |
+        expr: |-
           bottomk by (cluster, vmid) (1,
             count_over_time(qemu_migration_source_paused_timestamp_seconds[15m]) and qemu_migration_source_paused_timestamp_seconds
             or count_over_time(qemu_migration_source_stopped_timestamp_seconds[15m]) and qemu_migration_source_stopped_timestamp_seconds
           )
-
-      # 1 if that node reports that the VM was paused before it left. 0 if it was not, if it runs on another node, or if its pause is over.
       - record: quorate:vm_paused_on_purpose
-        expr: |
+        expr: |-
           0 * quorate:vm_arrived
           or group by (cluster, vmid) (quorate:vm_left and qemu_migration_source_paused_timestamp_seconds)
           or 0 * group by (cluster, vmid) (quorate:vm_left)
           or max by (cluster, vmid) (last_over_time(quorate:vm_paused:seconds[1d])) == 0
             and on (cluster, vmid) present_over_time(qemu_migration_source_paused_timestamp_seconds[30d])
-
       - alert: VMPausedAfterMigration
-        # A Prometheus that was off for long does not use its old value for 2 minutes.
-        expr: |
+        expr: |-
           max by (cluster, vmid) (
             quorate:vm_paused:seconds
             or last_over_time(quorate:vm_paused:seconds[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
           ) > 30
           unless last_over_time(quorate:vm_paused_on_purpose[30d]) == 1
-        for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
+        for: 0s
         labels:
           severity: critical
           subject: migration
         annotations:
-          summary: >-
-            vm:{{ $labels.vmid }}
-            {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }}
-            ({{ . | first | label "name" }}){{ end }} has been paused since its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: 'vm:{{ $labels.vmid }} has not answered for {{ $value | humanizeDuration }}. Do not stop it: you can resume it without data loss.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
-
-      # Without a fault, QEMU stops a VM only on request. Then the status is paused, suspended or debug.
+          summary: vm:{{ $labels.vmid }} {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }} ({{ . | first | label "name" }}){{ end }} has been paused since its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:vm_halted
-        expr: |
+        expr: |-
           qemu_vm_halted{status!~"debug|paused|suspended"}
             unless timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
           or 0 * last_over_time(qemu_vm_halted{status!~"debug|paused|suspended"}[1d])
@@ -125,23 +93,18 @@ groups:
               last_over_time(qemu_vm_halted[1d]) and on (cluster, instance) up{job="proxmox"} == 0
               unless on (cluster, vmid) quorate:vm_accounted_for
             )
-
-      # Proxmox VE lists such a status too. So the alert also comes for a node whose exporter does not answer.
       - record: quorate:vm_halted:listed
-        expr: |
+        expr: |-
           max by (cluster, vmid, status) (label_replace(
             quorate_guest_status{status=~"guest-panicked|internal-error|io-error|watchdog"}
               unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
               unless on (cluster, node) (quorate:node_up == 0),
             "vmid", "$1", "id", "qemu/(.+)"
           ))
-
-      # A QEMU that hangs has no status. The exporter asks it at least every 5 minutes, so 10 minutes are two requests.
       - record: quorate:vm_hangs:seen
         expr: qemu_vm_silent_seconds > 600
-
       - record: quorate:vm_hangs
-        expr: |
+        expr: |-
           quorate:vm_hangs:seen
           or 0 * last_over_time(quorate:vm_hangs:seen[1d])
             unless on (cluster, instance, vmid) qemu_vm_silent_seconds
@@ -149,48 +112,40 @@ groups:
               last_over_time(quorate:vm_hangs:seen[1d]) and on (cluster, instance) up{job="proxmox"} == 0
               unless on (cluster, vmid) quorate:vm_accounted_for
             )
-
       - alert: VMStoppedByError
-        expr: |
+        expr: |-
           max by (cluster, vmid, status) (last_over_time(quorate:vm_halted[1d])) == 1
           or on (cluster, vmid) quorate:vm_halted:listed
           or on (cluster, vmid) label_replace(max by (cluster, vmid) (last_over_time(quorate:vm_hangs[1d])) > 0, "status", "no-answer", "", "")
-        for: 30s # two scrapes; the VM does not continue by itself
+        for: 30s
         labels:
           severity: critical
           subject: migration
         annotations:
-          summary: >-
-            vm:{{ $labels.vmid }}
-            {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }}
-            ({{ . | first | label "name" }}){{ end }} {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
           description: '{{ if eq $labels.status "no-answer" }}The QEMU monitor of vm:{{ $labels.vmid }} has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.{{ else }}QEMU has stopped vm:{{ $labels.vmid }} with the status {{ $labels.status }}{{ if eq $labels.status "io-error" }}, because it could not write to a disk. Usually the storage is full{{ end }}. The VM does not answer.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
-
-      # An average, because such a migration looks good for some seconds now and then.
+          summary: vm:{{ $labels.vmid }} {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }} ({{ . | first | label "name" }}){{ end }} {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: MigrationNotConverging
-        expr: |
+        expr: |-
           max by (cluster, vmid) (avg_over_time(qemu_migration_converging[90s])) < 0.5
             and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active) == 1
-        for: 5m # QEMU needs up to half a minute to slow the VM down enough; most migrations finish then
+        for: 5m
         labels:
           severity: warning
           subject: migration
         annotations:
-          summary: 'vm:{{ $labels.vmid }} can freeze for a long time at the end of its migration{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'vm:{{ $labels.vmid }} writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.'
+          description: vm:{{ $labels.vmid }} writes to its memory faster than the network can copy it. Proxmox VE allows a longer and longer pause, until it can copy the rest at once. The VM does not answer during this pause.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationNotConverging.md
-
-      # Each of the two nodes reports the part of the pause that it has measured, for 10 minutes. A VM that was paused before is left out.
+          summary: vm:{{ $labels.vmid }} can freeze for a long time at the end of its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: MigrationLongPause
-        expr: |
+        expr: |-
           max by (cluster, vmid) (qemu_migration_longest_pause_seconds) > 2.5
           unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[10m])
-        for: 30s # two scrapes, until the values of both nodes are there; the limit is twice the longest normal pause (0.1 to 1.2 s)
+        for: 30s
         labels:
           severity: warning
           subject: migration
         annotations:
-          summary: 'vm:{{ $labels.vmid }} was paused for more than 2.5 s by its migration{{ with $labels.cluster }} ({{ . }}){{ end }}'
-          description: 'vm:{{ $labels.vmid }} did not answer for at least {{ $value | humanizeDuration }} while it migrated. It runs again, but clients may have lost their connections.'
+          description: vm:{{ $labels.vmid }} did not answer for at least {{ $value | humanizeDuration }} while it migrated. It runs again, but clients may have lost their connections.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/MigrationLongPause.md
+          summary: vm:{{ $labels.vmid }} was paused for more than 2.5 s by its migration{{ with $labels.cluster }} ({{ . }}){{ end }}

@@ -1,20 +1,12 @@
-# The problems of a cluster, for dashboards.
+# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
 groups:
   - name: quorate-problems
-    interval: 5s # people look at this list in the first minute
+    interval: 5s
     rules:
-      # The time since which each target was scraped. Its samples also show when Prometheus has run, at any scrape interval.
       - record: quorate:scraped_at
         expr: min by (cluster) (timestamp(up{job="proxmox"}))
-
-      # The time at which an alert became pending, if it fires or says that something is down. Some of the latter are pending for a moment
-      # when a node is lost, during an election or while a guest moves. They are here only after 30 s, and after a further scrape.
-      # A guest that only waits for its start is not down. Nor is a Ceph manager whose node does not reach Ceph.
-      #
-      # A series that ends during a restart of Prometheus stays for 5 minutes. It is left out as soon as Prometheus has run
-      # for long enough to write its alerts again.
       - record: quorate:alert:seen
-        expr: |
+        expr: |-
           ALERTS_FOR_STATE{subject=~".+"}
           and ignoring (alertstate)
           (ALERTS{alertstate="firing"} or ALERTS{alertname=~".+Down|.+Unreachable|ClusterQuorumLost|CephMgrStandbyLost|CephPGsInactive", subject!="exporter"})
@@ -33,21 +25,17 @@ groups:
             ALERTS_FOR_STATE{subject=~".+"} unless present_over_time(ALERTS_FOR_STATE{subject=~".+"}[75s])
             and on (cluster) present_over_time(quorate:scraped_at[20s] offset 50s)
           )
-
-      # If an alert has ended just before the restart, it is the series of the rule above that stays.
       - record: quorate:alert:since
-        expr: |
+        expr: |-
           quorate:alert:seen and present_over_time(quorate:alert:seen[75s])
           or quorate:alert:seen unless on (cluster) present_over_time(quorate:scraped_at[20s] offset 50s)
-
-      # The same without alerts that are only effects of another one.
       - record: quorate:problem:cause
-        expr: |
+        expr: |-
           max by (cluster, severity, alertname, node, link, ceph_daemon, id) (
             label_replace(
               quorate:alert:since{severity=~"critical|warning"}
               unless (
-              # generated from the inhibition rules in packaging/alertmanager/alertmanager.yml by "make docs"
+              # generated from the inhibition rules in packaging/alertmanager/alertmanager.yml by "make rules"
               quorate:alert:since{subject=~".+", subject!="boot", alertname!~"ClusterUnreachable|VMStoppedByError"}
               and on (cluster) quorate:alert:since{alertname="ClusterUnreachable"}
               or
@@ -254,31 +242,21 @@ groups:
             # The guests of a lost node have no forecast, so its alert cannot end.
             unless on (cluster, id, alertname) label_replace(quorate:guest_of_absent_node, "alertname", "HAFailoverImpossible", "", "")
           )
-
-      # The first sight of a problem, only in its first seconds. An alert that is pending again after a restart of Prometheus is no new problem.
-      # Without a restart, this group runs 60 times in 5 minutes.
       - record: quorate:problem:began
-        expr: |
+        expr: |-
           quorate:problem:cause unless quorate:problem:cause offset 20s
           unless (present_over_time(quorate:problem:cause[100s] offset 20s) unless on (cluster) count_over_time(quorate:scraped_at[5m]) >= 60)
-
-      # The start of the fault of a problem, if an exporter has witnessed it.
       - record: quorate:problem:start
-        expr: |
+        expr: |-
           0 * quorate:problem:cause{alertname=~"Node(Down|NotBack|CorosyncDown)"} + on (cluster, node) group_left () quorate:node_lost:start
           or 0 * quorate:problem:cause{alertname=~"Cluster(QuorumLost|Unreachable)"} + on (cluster) group_left () quorate:quorum_lost:start
-
-      # The time since which an exporter sees an HA guest in the state error. It is rounded up, so that each scrape gives the same.
       - record: quorate:ha_error:since
-        expr: |
+        expr: |-
           30 * ceil(
             min by (cluster, id) (timestamp(quorate_ha_condition_seconds{condition="error"}) - (quorate_ha_condition_seconds{condition="error"} > 0)) / 30
           )
-
-      # The time since which each problem is seen: its start, or else its first sight by an exporter or by this Prometheus. The fault can
-      # be older than that. The time of an exporter is the same on all pagers.
       - record: quorate:problem:since
-        expr: |
+        expr: |-
           quorate:problem:start
           or 0 * quorate:problem:cause{alertname=~"Guest(Still)?Down|HAFailoverSlow"}
           + on (cluster, id) group_left () min by (cluster, id) (quorate:guest_not_running)
@@ -297,10 +275,8 @@ groups:
               "from", "fact", "", ""
             )
           )
-
-      # The same with a label what, which names the subject: "pve3", "osd.1 on pve1", "link 0 of pve3", "105 ci-runner", "cluster".
       - record: quorate:problem
-        expr: |
+        expr: |-
           label_replace(label_replace(label_replace(label_replace(label_replace(label_replace(
             label_join(
               quorate:problem:since * on (cluster, id) group_left (name) topk by (cluster, id) (1, max by (cluster, id, name) (pve_guest_info) == 1)

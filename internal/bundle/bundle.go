@@ -8,11 +8,11 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/quorate/quorate/alerts"
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
 	"github.com/quorate/quorate/internal/bundle/mimir"
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/textfile"
 	"github.com/quorate/quorate/packaging"
 )
@@ -32,9 +32,6 @@ func Render(s Settings) (c Content, err error) {
 		return c, err
 	}
 	c.Jobs = s.Jobs()
-	if c.Rules, err = packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"}); err != nil {
-		return c, err
-	}
 	if c.Dashboards, err = packaging.ReadParts(packaging.Part{Files: dashboardjson.Files(), Pattern: "*.json"}); err != nil {
 		return c, err
 	}
@@ -79,8 +76,7 @@ func (c *Content) changeAlerts(text []byte, file string) error {
 		return err
 	}
 	const pagerFile = "pager.yaml"
-	c.Rules[pagerFile] = install.PagerRules()
-	if c.Rules, err = config.Apply(c.Rules); err != nil {
+	if c.Rules, err = config.Apply(rulegen.DefaultNames(), map[string][]byte{pagerFile: install.PagerRules()}); err != nil {
 		return err
 	}
 	delete(c.Rules, pagerFile)

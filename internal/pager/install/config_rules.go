@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/rulegen"
 )
 
 //go:embed rules.yaml
@@ -15,15 +16,11 @@ func PagerRules() []byte { return ownRules }
 
 // ruleFiles returns the rules of a pager by the name of their file, with the changes of the user.
 func (c Config) ruleFiles(limits Limits) (map[string][]byte, error) {
-	files, err := readFiles(alerts.Rules())
+	facts, err := c.facts(limits)
 	if err != nil {
 		return nil, err
 	}
-	files["pager.yaml"] = ownRules
-	if files["pager-facts.yaml"], err = c.facts(limits); err != nil {
-		return nil, err
-	}
-	return c.Alerts.Apply(files)
+	return c.Alerts.Apply(rulegen.DefaultNames(), map[string][]byte{"pager.yaml": ownRules, "pager-facts.yaml": facts})
 }
 
 // facts returns recording rules with what the installation knows, for the alerts about the pager.

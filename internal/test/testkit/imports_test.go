@@ -17,7 +17,7 @@ var layers = [][]string{
 	{"internal/pager"},
 	{"internal/nodes", "collector"},
 	{"internal/cluster", "internal/ui", "dashboards"},
-	{"internal/pve", "internal/source"},
+	{"internal/pve", "internal/source", "internal/rulegen"},
 	{"alerts", "examples", "packaging", "internal/secure"},
 	{"internal/text", "internal/wait", "internal/parallel", "internal/manual", "docs"},
 }

@@ -2,7 +2,6 @@ package alertconfig
 
 import (
 	"fmt"
-	"io/fs"
 	"math/rand/v2"
 	"os"
 	"strings"
@@ -12,20 +11,19 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/test/testkit"
 )
 
-func shipped(t *testing.T) map[string][]byte {
+func pagerFiles() map[string][]byte {
+	return map[string][]byte{"pager.yaml": []byte("groups: [{name: p, rules: [{alert: Heartbeat, expr: vector(1)}]}]")}
+}
+
+func thresholds(t *testing.T) []rulegen.Threshold {
 	t.Helper()
-	names, err := fs.Glob(alerts.Rules(), "*.yaml")
+	all, err := rulegen.Thresholds()
 	if err != nil {
 		t.Fatal(err)
-	}
-	all := map[string][]byte{"pager.yaml": []byte("groups: [{name: p, rules: [{alert: Heartbeat, expr: vector(1)}]}]")}
-	for _, name := range names {
-		if all[name], err = fs.ReadFile(alerts.Rules(), name); err != nil {
-			t.Fatal(err)
-		}
 	}
 	return all
 }
@@ -37,7 +35,7 @@ func applied(t *testing.T, text []byte) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	files, err := c.Apply(shipped(t))
+	files, err := c.Apply(rulegen.DefaultNames(), pagerFiles())
 	if err != nil {
 		return nil, err
 	}
@@ -69,8 +67,8 @@ func example(t *testing.T) string {
 	if !found {
 		t.Fatal("docs/03-alerts.md has no example")
 	}
-	for _, one := range Thresholds() {
-		if row := fmt.Sprintf("| `%s` | %s | %g |\n", one.Alert, one.Meaning, one.Default); !strings.Contains(text, row) {
+	for _, one := range thresholds(t) {
+		if row := fmt.Sprintf("| `%s` | %s | %g |\n", one.Alert, one.Meaning, one.Value); !strings.Contains(text, row) {
 			t.Errorf("docs/03-alerts.md lacks %s", row)
 		}
 	}
@@ -106,19 +104,24 @@ func TestTheExampleChangesOnlyWhatItNames(t *testing.T) {
 }
 
 func TestEachThresholdIsInTheRules(t *testing.T) {
-	before, err := applied(t, nil)
+	settings := "alerts:\n"
+	var values []string
+	for i, one := range thresholds(t) {
+		value := one.Min + 0.0001*float64(i+1)
+		settings += fmt.Sprintf("  %s: {threshold: %g}\n", one.Alert, value)
+		if one.Scale != 0 {
+			value *= one.Scale
+		}
+		values = append(values, fmt.Sprintf(" %.12g", value))
+	}
+
+	after, err := applied(t, []byte(settings))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, one := range Thresholds() {
-		after, err := applied(t, fmt.Appendf(nil, "alerts: {%s: {threshold: %g}}", one.Alert, one.Max))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, p := range one.places {
-			if !strings.Contains(fmt.Sprint(before), p.with(one.Default)) || !strings.Contains(fmt.Sprint(after), p.with(one.Max)) {
-				t.Errorf("%s: the rules lack %q", one.Alert, p.with(one.Default))
-			}
+	for i, one := range thresholds(t) {
+		if !strings.Contains(fmt.Sprint(after), values[i]) {
+			t.Errorf("%s: the rules lack the value%s", one.Alert, values[i])
 		}
 	}
 }

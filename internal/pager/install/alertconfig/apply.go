@@ -11,6 +11,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/rulegen"
+	"github.com/quorate/quorate/packaging"
 )
 
 // OwnFile is the name of the rule file with the user's rules.
@@ -23,47 +25,77 @@ type ruleFile struct {
 	Groups []alerts.Group `yaml:"groups"`
 }
 
-// Apply returns the rule files by name, with the changes, the first steps and OwnFile. Files without a change keep their comments.
+// Apply returns the rule files by name: the shipped ones for these names, the pager's own files, and OwnFile. They have the changes
+// and the first steps.
 //
 // An alert that is switched off is removed, so Alertmanager no longer suppresses other alerts for it.
-func (c Config) Apply(shipped map[string][]byte) (map[string][]byte, error) {
-	own, err := c.ownFile()
+func (c Config) Apply(names rulegen.Names, pagerFiles map[string][]byte) (map[string][]byte, error) {
+	files, err := shippedFiles(names)
 	if err != nil {
 		return nil, err
 	}
-	shipped = maps.Clone(shipped)
-	for name, text := range shipped {
-		shipped[name] = withFirstSteps(text)
+	maps.Copy(files, pagerFiles)
+
+	if len(c.changes) > 0 {
+		if err := c.change(files, names, pagerFiles); err != nil {
+			return nil, err
+		}
 	}
-	out := maps.Clone(shipped)
-	out[OwnFile] = own
-	if len(c.changes) == 0 {
-		return out, nil
+
+	for name, text := range files {
+		files[name] = withFirstSteps(text)
 	}
-	files := map[string]ruleFile{}
-	for name, text := range shipped {
+	files[OwnFile], err = c.ownFile()
+	return files, err
+}
+
+func shippedFiles(names rulegen.Names) (map[string][]byte, error) {
+	if names.IsDefault() {
+		return packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"})
+	}
+	return rulegen.Generate(rulegen.Settings{Names: names})
+}
+
+// change replaces the files to which a change applies.
+func (c Config) change(files map[string][]byte, names rulegen.Names, pagerFiles map[string][]byte) error {
+	parsed := map[string]ruleFile{}
+	for name, text := range files {
 		var f ruleFile
 		if err := yaml.Unmarshal(text, &f); err != nil {
-			return nil, fmt.Errorf("rule file %s: %w", name, err)
+			return fmt.Errorf("rule file %s: %w", name, err)
 		}
-		files[name] = f
+		parsed[name] = f
 	}
-	if err := c.checkNames(files); err != nil {
-		return nil, err
+	if err := c.checkNames(parsed); err != nil {
+		return err
 	}
-	thresholds, err := newEditor(c.changes)
+	if err := c.checkThresholds(); err != nil {
+		return err
+	}
+
+	changes := map[string]rulegen.Change{}
+	for _, one := range c.changes {
+		changes[one.alert] = rulegen.Change{Off: one.off, For: one.hold, Threshold: one.threshold}
+	}
+	generated, err := rulegen.Generate(rulegen.Settings{Names: names, Changes: changes})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	for name, f := range files {
-		if !c.edit(f, thresholds) {
+	for name, text := range generated {
+		if !bytes.Equal(text, files[name]) {
+			files[name] = bytes.Replace(text, []byte(rulegen.Header), []byte(Header), 1)
+		}
+	}
+
+	for name := range pagerFiles {
+		if !parsed[name].edit(changes) {
 			continue
 		}
-		if out[name], err = marshal(f); err != nil {
-			return nil, fmt.Errorf("rule file %s: %w", name, err)
+		if files[name], err = marshal(parsed[name]); err != nil {
+			return fmt.Errorf("rule file %s: %w", name, err)
 		}
 	}
-	return out, nil
+	return nil
 }
 
 // Causes are the alerts whose faults the other rules leave out, whether or not the alert exists.
@@ -103,26 +135,15 @@ func (c Config) checkNames(files map[string]ruleFile) error {
 	return nil
 }
 
-// edit changes the rules of a file.
-func (c Config) edit(f ruleFile, thresholds editor) (changed bool) {
+// edit changes the alerts of a file that is not generated.
+func (f ruleFile) edit(changes map[string]rulegen.Change) (changed bool) {
 	for i, g := range f.Groups {
 		var kept []alerts.Rule
 		for _, r := range g.Rules {
-			var one change
-			if at := slices.IndexFunc(c.changes, func(one change) bool { return one.alert == r.Alert }); at >= 0 && r.Alert != "" {
-				one = c.changes[at]
-			}
-			expr := thresholds.edit(r.Expr)
-			if r.Alert == "DiskLost" && one.hold != "" { // the user's time also replaces the wait for a second reading
-				expr = strings.Replace(expr, " offset 5m", "", 1)
-			}
-			changed = changed || one.off || one.hold != "" || expr != r.Expr
-			r.Expr = expr
-			r.For = cmp.Or(one.hold, r.For)
-			for name, text := range r.Annotations {
-				r.Annotations[name] = thresholds.edit(text)
-			}
-			if !one.off {
+			one := changes[r.Alert]
+			changed = changed || one.Off || one.For != ""
+			r.For = cmp.Or(one.For, r.For)
+			if !one.Off {
 				kept = append(kept, r)
 			}
 		}

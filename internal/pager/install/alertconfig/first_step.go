@@ -8,7 +8,7 @@ import (
 )
 
 // withFirstSteps returns a shipped rule file in which each alert with a runbook has the annotation first_step. It edits the text,
-// so that the comments remain.
+// which is quicker than to parse it.
 func withFirstSteps(file []byte) []byte {
 	var out []byte
 	step := ""

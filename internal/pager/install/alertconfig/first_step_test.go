@@ -7,10 +7,11 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/docs/runbooks"
+	"github.com/quorate/quorate/internal/rulegen"
 )
 
 func TestEveryAlertHasTheWholeFirstStep(t *testing.T) {
-	files, err := Config{}.Apply(shipped(t))
+	files, err := Config{}.Apply(rulegen.DefaultNames(), pagerFiles())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,40 @@
+# The scrapes of Prometheus. The ranges of the other rules need a scrape in each minute.
+groups:
+  - name: quorate-scrapes
+    interval: 1m
+    rules:
+      - alert: QuorateScrapeIntervalTooLong
+        # 10 minutes have at least 10 scrapes, and one can fall outside. A scrape that fails counts too. The job for Ceph can have any name.
+        expr: |
+          min by (cluster) (
+            count_over_time(up[10m])
+            and on (cluster, job, instance) (present_over_time(up{job="proxmox"}[10m]) or present_over_time(quorate_source_up[10m]))
+          ) < 9
+        # Scrapes are missing for 10 minutes after a start of Prometheus, and after a target was added or removed. Two of these can
+        # follow each other.
+        for: 30m
+        severity: warning
+        title: 'Prometheus scrapes the exporters too seldom'
+        end: Prometheus scrapes the exporters often enough
+        description: 'Scrapes of an exporter in 10 minutes: {{ $value }}. The alert rules need at least 10. Alerts can come late, be false, or not end.'
+
+      # The targets that have the metrics of Ceph.
+      - record: quorate:ceph_target
+        expr: group by (cluster, job, instance) (quorate_source_up{source="ceph"})
+
+      # 1 if the job for Ceph has failed for 5 minutes on each exporter that has answered the job proxmox in that time.
+      - record: quorate:ceph_scrape_fails
+        expr: |
+          max by (cluster) (
+            max_over_time(up[5m])
+            and on (cluster, job, instance) present_over_time(quorate:ceph_target[7d])
+            and on (cluster, instance) min_over_time(up{job="proxmox"}[5m]) == 1
+          ) == bool 0
+
+      - alert: QuorateCephScrapeFails
+        expr: last_over_time(quorate:ceph_scrape_fails[1d]) == 1 and on (cluster) up{job="proxmox"}
+        for: 5m # after a start of Prometheus, the range above has only a few scrapes
+        severity: warning
+        title: 'Prometheus cannot scrape the metrics of Ceph'
+        end: Prometheus scrapes the metrics of Ceph again
+        description: 'The scrape job for Ceph fails also on nodes whose exporter answers the job proxmox. No alert about Ceph can begin.'

@@ -1,0 +1,657 @@
+# Quorum and membership. Each exporter reports what its own node sees. The rules use what the nodes with quorum report.
+#
+# Corosync needs some time to give up a dead node (token + consensus timeout): 8 s with 3 nodes, 12 s with 20 nodes of a
+# new cluster (token_coefficient 125), and 32 s with 20 nodes of an older one. The metrics change only after that, so `for`
+# does not include this time. Prometheus sees a change with the next scrape, up to 15 s later, and not from all nodes at the
+# same time.
+#
+# If an exporter ends while Prometheus restarts, its last values stay for 5 minutes. So rules leave out targets with up == 0.
+groups:
+  # The outage of a whole cluster. HA resets the nodes 60 s after the loss of quorum. If Prometheus runs on the nodes, the
+  # message must leave before that, so this group is evaluated every 5 s. Its alerts fire until a node has quorum again: if
+  # no node answers, the outage is not over.
+  #
+  # From the loss to the message: 8 s for corosync, up to 15 s until the next scrape, up to 10 s for the scrape, 5 s here.
+  - name: quorate-outage
+    interval: 5s
+    rules:
+      # 1 if a node that answers has quorum, 0 if none has. A 0 only counts if the exporter already answered a minute ago.
+      # Otherwise its node boots, or Prometheus itself has just started and still has the values from before. For the same
+      # reason, values do not count if their target does not answer. A node that has long been outside of the cluster knows nothing
+      # about the others, so its 0 counts only after they have missed two scrapes: their exporter may be restarting.
+      - record: quorate:cluster_quorate
+        expr: |
+          max by (cluster) (pve_cluster_quorum == 1 unless on (cluster, instance) (up{job="proxmox"} == 0))
+          or on (cluster)
+          max by (cluster) (
+            pve_cluster_quorum
+            and present_over_time(pve_cluster_quorum[1m] offset 30s)
+            unless on (cluster, instance) (min_over_time(up{job="proxmox"}[1m]) == 0)
+            unless on (cluster, instance) (
+              max_over_time(pve_cluster_quorum[1m]) == 0 and on (cluster) (max_over_time(pve_cluster_quorum[38s]) == 1)
+            )
+          )
+          or on (cluster)
+          (max by (cluster) (pve_up{id=~"cluster/.+"}) unless on (cluster) pve_cluster_quorum)
+
+      # Exists for 10 minutes after all targets of a cluster were removed from Prometheus.
+      - record: quorate:cluster_removed
+        expr: |
+          group by (cluster) (max_over_time(up{job="proxmox"}[10m])) unless on (cluster) up{job="proxmox"}
+
+      # The number of targets of a cluster.
+      - record: quorate:targets
+        expr: count by (cluster) (up{job="proxmox"})
+
+      # 1 if Prometheus has run for half of the last minute, and has scraped all targets: one of them twice. Before that, its last values
+      # can be from before a long pause.
+      - record: quorate:watched
+        expr: |
+          count_over_time(present_over_time(quorate:targets[16s])[1m:5s]) >= bool 6 and on (cluster) count_over_time(up{job="proxmox"}[135s]) > 1
+          or 0 * quorate:targets
+
+      # 1 while no node answers. With a single target, a planned reboot looks the same as a failure, so that needs 10 minutes. One outage is
+      # one alert: after a loss of quorum, this counts only if guests have run on.
+      - record: quorate:cluster_silent
+        expr: |
+          max by (cluster) (up{job="proxmox"}) == bool 0 and on (cluster) count_over_time(up{job="proxmox"}[135s]) > 1
+          and (quorate:targets > 1 or max by (cluster) (max_over_time(up{job="proxmox"}[10m])) == 0)
+          unless (last_over_time(quorate:cluster_quorate[1d]) == 0 unless on (cluster) last_over_time(quorate:guests_without_quorum[1d]) > 0)
+          or 0 * quorate:targets
+
+      # 1 if that has lasted. It is over when a node has quorum, or answers without a source for the quorum.
+      - record: quorate:cluster_unreachable
+        expr: |
+          0 * (quorate:cluster_quorate == 1 and on (cluster) up{job="proxmox"} == 1)
+          or 0 * group by (cluster) (up{job="proxmox"} == 1 unless on (cluster) (pve_cluster_quorum or pve_up{id=~"(cluster|node|storage)/.+"}))
+          or min_over_time(quorate:cluster_silent[2m]) == 1 and quorate:cluster_silent offset 2m == 1
+
+      # 1 if no node that answers has quorum, unless the outage has begun with the silence of all nodes.
+      - record: quorate:quorum_lost
+        expr: (1 - quorate:cluster_quorate) unless (quorate:cluster_quorate == 0 and last_over_time(quorate:cluster_unreachable[1d]) == 1)
+
+      # Exists if the nodes that do not answer have enough votes for a quorum of their own. If no exporter can read the votes, each node counts
+      # as one. With a tie breaker, half of the votes can be enough.
+      - record: quorate:quorum_elsewhere
+        expr: |
+          max by (cluster) (ceil(corosync_configured_votes / 2) and corosync_tie_breaker_node_id or corosync_configured_votes - corosync_quorum_votes)
+          >= sum by (cluster) (
+            max by (cluster, node) (corosync_member_votes)
+            and on (cluster, node) (quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 1)
+          )
+          or avg by (cluster) (up{job="proxmox"}) <= 0.5
+          and max by (cluster) (quorate_source_up{source="corosync"} and on (cluster, job, instance) up == 1) == 0
+
+      - alert: ClusterQuorumLost
+        # If a node that answers has quorum, NodeDown fires for the others.
+        expr: last_over_time(quorate:quorum_lost[1d]) == 1 and quorate:watched == 1
+        # At once, because the message must leave before HA resets the last node.
+        for: 0s
+        severity: critical
+        title: >-
+          {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
+          {{- $answers := printf "group by (node) (quorate:instance_node{%s} and on (cluster, instance) up{job='proxmox'} == 1)" $in }}
+          {{- if printf "quorate:quorum_elsewhere{%s}" $in | query }}No quorum:
+          {{ range $i, $n := query $answers | sortByLabel "node" }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}
+          {{ if gt (len (query $answers)) 1 }}are{{ else }}is{{ end }} cut off from
+          {{ range $i, $n := printf "group by (node) (corosync_member_up{%s} or on () quorate:instance_node{%[1]s}) unless %s" $in $answers | query | sortByLabel "node" }}
+          {{- if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}
+          {{- else }}The cluster has no quorum{{ end }}
+        end: The cluster has quorum again
+        description: >-
+          {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
+          {{- $silent := printf "quorate:instance_node{%s} and on (cluster, instance) (up{job='proxmox'} == 0)" $in }}
+          {{- $alive := printf "quorate_node_alive{%s} == 1 and on (cluster, instance) up{job='proxmox'} == 1" $in }}
+          {{- $reached := printf "corosync_member_up{%s} == 1 and on (cluster, instance) up{job='proxmox'} > corosync_quorate" $in }}
+          {{- with query $silent | sortByLabel "node" }}Nodes that do not answer:
+          $nodes(.).
+          {{ with printf "%s and on (node) (%s)" $silent $alive | query | sortByLabel "node" }}Nodes that still answer in Ceph:
+          $nodes(.).
+          {{ end }}
+          {{- with printf "group by (id, name) ((quorate_guest_lost_info or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) unless on (node) (%s or %s))" $silent $alive $reached | query | sortByLabel "id" }}Guests that may be off:
+          $guests(.).
+          {{ end }}Guests on other nodes run while they can use their disks{{ else }}Guests continue to run{{ end }}, but you cannot
+          start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss.
+          {{- $faults := printf "group by (node, text) (quorate_network_fault_info{cluster=%q, network=~'corosync.+'})" (or $labels.cluster "") }}
+          {{- range query $faults | sortByLabel "node" }} On {{ .Labels.node }}, {{ .Labels.text }}.{{ end }}
+          {{- if printf "count(group by (node) (%s)) > 1" $faults | query }} A switch has probably failed.{{ end }}
+
+      - alert: ClusterUnreachable
+        expr: (quorate:cluster_silent == 1 or last_over_time(quorate:cluster_unreachable[1d]) == 1) and quorate:targets
+        # 8 scrapes. A router between Prometheus and the cluster can restart in this time.
+        for: 2m
+        severity: critical
+        title: 'No node of the cluster answers'
+        end: The cluster answers again
+        description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
+
+      # Exists while the cluster has no quorum, or does not answer.
+      - record: quorate:outage
+        expr: (last_over_time(quorate:quorum_lost[1d]) == 1 or last_over_time(quorate:cluster_unreachable[1d]) == 1) and quorate:targets
+
+  # Seldom, so that a range of weeks is cheap.
+  - name: quorate-targets
+    interval: 4m
+    rules:
+      - record: quorate:instance_node:seen_at
+        expr: timestamp(quorate:instance_node:seen)
+
+  # One group, so that alerts use new values at once: groups are evaluated up to 15 s after each other.
+  - name: quorate-quorum
+    interval: 15s
+    rules:
+      # The node of an exporter is the member to which it has no corosync link.
+      - record: quorate:instance_node:seen
+        expr: |
+          group by (cluster, instance, node) (
+              corosync_member_up
+            unless on (cluster, instance, node)
+              label_replace(corosync_link_connected, "node", "$1", "peer", "(.+)")
+          )
+          and on (cluster, instance)
+          count by (cluster, instance) (
+            corosync_member_up unless on (cluster, instance, node) label_replace(corosync_link_connected, "node", "$1", "peer", "(.+)")
+          ) == 1
+
+      # The node on which the exporter of a target runs: as corosync reports it, or last reported it. If corosync never
+      # did, it is the host in the address of the target, without its domain.
+      - record: quorate:instance_node
+        expr: |
+          group by (cluster, instance, node) (
+            topk by (cluster, instance) (1,
+              timestamp(quorate:instance_node:seen)
+              or last_over_time(quorate:instance_node:seen_at[30d])
+              or last_over_time(quorate:instance_node:seen[1h])
+            )
+            and on (cluster, instance) (up or quorate:instance_node:seen)
+          )
+          or on (cluster, instance)
+          group by (cluster, instance, node) (
+            label_replace(
+              label_replace(up{job="proxmox"} or quorate_build_info, "node", "$1", "instance", "(.+?)(?::[0-9]+)?"),
+              "node", "$1", "node", "([a-zA-Z][^.]*)[.].*"
+            )
+          )
+
+      # Exporters on nodes that belong to no cluster.
+      - record: quorate:standalone:seen
+        expr: |
+          group by (cluster, instance) (
+            pve_cluster_quorum == 1
+            and on (cluster, instance) (pve_up{id=~"node/.+"} or pve_vm_migrate_total)
+            unless on (cluster, instance) (quorate_source_up{source="corosync"} or corosync_quorate or pve_up{id=~"cluster/.+"})
+          )
+
+      # The same, also while they do not answer.
+      - record: quorate:standalone
+        expr: |
+          quorate:standalone:seen
+          or last_over_time(quorate:standalone:seen[7d]) and on (cluster, instance) up{job="proxmox"} == 0
+          unless on (cluster, instance) last_over_time(quorate:instance_node:seen_at[7d])
+
+      # 1 if the node is a member of the partition with quorum, 0 if not. Absent while no partition has quorum. If no
+      # exporter can read corosync, the value comes from the API of Proxmox VE. After a restart, Prometheus still has the
+      # last values of a node that failed in the meantime; they do not count. Nor does a forced quorum beside a real one.
+      - record: quorate:node_up
+        expr: |
+          max by (cluster, node) (
+            corosync_member_up
+            and on (cluster, instance) (corosync_quorate == 1)
+            unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="corosync"} == 0)
+            unless on (cluster, instance) (
+              corosync_quorum_votes < on (cluster) group_left () max by (cluster) (corosync_quorum_votes and corosync_quorate * up == 1)
+            )
+          )
+          or on (cluster, node)
+          (
+              max by (cluster, node) (
+                label_replace(
+                  pve_up{id=~"node/.+"} and on (cluster, instance) (pve_up{id=~"cluster/.+"} == 1),
+                  "node", "$1", "id", "node/(.+)"
+                )
+              )
+            unless on (cluster)
+              corosync_member_up
+          )
+
+      # Nodes that the cluster lost because corosync does not answer there. Their exporter does, which can reach
+      # Prometheus on another network. The value is the time in seconds for which corosync hangs, 0 if it does not run.
+      - record: quorate:node_corosync_down
+        expr: |
+          max by (cluster, node) (
+            (
+              quorate_source_stuck_seconds{source="corosync"}
+              and on (cluster, instance) (quorate_source_up{source="corosync"} == 0)
+              unless on (cluster, instance) up{job="proxmox"} == 0
+            )
+            * on (cluster, instance) group_left (node)
+            quorate:instance_node
+          )
+          and on (cluster, node) (quorate:node_up == 0)
+
+      # 0 for a node that is a member, or was removed from the cluster. That ends each alert about its absence. Else 1.
+      - record: quorate:node_absent
+        expr: 1 - quorate:node_up or 0 * last_over_time(quorate:node_up[1d]) and on (cluster) quorate:node_up
+
+      # For a node that is not a member: 1 if an exporter saw it fail, 0 if it was shut down. Absent if none saw it leave.
+      - record: quorate:node_failed
+        expr: max by (cluster, node) (quorate_node_failed and ignoring (node_id) corosync_member_up == 0 unless on (cluster, job, instance) up == 0)
+
+      # For a node that is not a member: 1 if it answers Prometheus, a node without quorum or in Ceph, 0 if Ceph has lost it too.
+      - record: quorate:node_alive
+        expr: |
+          max by (cluster, node) (
+            (
+              quorate_node_alive unless timestamp(quorate_node_alive) < on (cluster, job, instance) group_left () timestamp(up)
+              or quorate:instance_node and on (cluster, instance) pve_cluster_quorum
+              or corosync_member_up == 1 and on (cluster, instance) corosync_quorate == 0
+            )
+            unless on (cluster, instance) up{job="proxmox"} == 0
+          )
+          unless quorate:node_up == 1
+
+      # 1 for a node whose exporter has run on without corosync. In a shutdown, the exporter stops first or at about the same time.
+      - record: quorate:node_stayed
+        expr: quorate:node_absent == 0 or group by (cluster, node) (quorate:node_corosync_down and quorate:node_corosync_down offset 30s)
+
+      # The last value says whether the node was shut down, also while the exporters that saw that do not answer.
+      - record: quorate:node_shut_down
+        expr: 1 - quorate:node_failed or quorate:node_absent == 0
+
+      # 1 for a node that was shut down or rebooted.
+      - record: quorate:node_left
+        expr: |
+          (1 - quorate:node_failed or last_over_time(quorate:node_shut_down[1d])) == 1 and on (cluster) up{job="proxmox"}
+          unless last_over_time(quorate:node_stayed[1d]) == 1
+
+      # The guests that ran on a node that is not a member. Exporters that saw the node leave know them best.
+      - record: quorate:guest_of_absent_node
+        expr: |
+          group by (cluster, node, id, name, outcome) (
+            (
+              quorate_guest_lost_info and on (cluster, instance, node) quorate_node_failed
+              or on (cluster, node) quorate_guest_lost_info
+            )
+            unless on (cluster, job, instance) (up == 0 or pve_cluster_quorum == 0 and on (cluster) quorate:node_up)
+          )
+          unless on (cluster, node) quorate:node_up == 1
+
+      # The same with one outcome for each guest: the worst one. Before the loss, the exporter on its node can have known more than the others.
+      - record: quorate:guest_outlook
+        expr: |
+          quorate:guest_of_absent_node{outcome=~"no-ha|disarmed"}
+          or on (cluster, id) quorate:guest_of_absent_node{outcome="stays-off"}
+          or on (cluster, id) label_replace(
+            group without (outcome) (quorate:guest_of_absent_node{outcome!="starts"} or quorate:guest_of_absent_node and on (cluster, node, id) quorate:guest_may_stay_off),
+            "outcome", "may-not-start", "", ""
+          )
+          or on (cluster, id) quorate:guest_of_absent_node
+
+      # The time from the loss of a node until HA has restarted its guests. It is longer if the HA master was there, or if quorum was lost too.
+      - record: quorate:failover:minutes
+        expr: |
+          round((
+            max by (cluster, node) (quorate:guest_outlook * on (cluster, id) group_left () max by (cluster, id) (quorate_guest_expected_restart_timestamp_seconds))
+            - max by (cluster, node) (quorate_node_absent_timestamp_seconds)
+          ) / 60) >= 2
+          or 3 * group by (cluster, node) (pve_ha_manager_info) and quorate:node_up == 0
+
+      # 1 for a node in maintenance mode: enabled by a command, or by a shutdown with the policy "migrate". HA keeps this
+      # state while the node is off, also after a failure. So it does not count for a node that was lost with running guests.
+      - record: quorate:node_maintenance
+        expr: |
+          max by (cluster, node) (
+            label_replace(
+              pve_ha_state{id=~"node/.+", state="maintenance"} == 1 and on (cluster, instance) pve_ha_quorate == 1
+              unless on (cluster, instance) up{job="proxmox"} == 0,
+              "node", "$1", "id", "node/(.+)"
+            )
+          )
+          unless on (cluster, node) (quorate:guest_of_absent_node unless on (cluster, node) quorate:node_left)
+
+      # 1 for a node that has not been online since an outage of the whole cluster. Servers boot within 10 minutes, and not all at the
+      # same time. One that has booted and does not join is not included.
+      - record: quorate:node_boots
+        expr: |
+          quorate:node_absent == 1
+          and on (cluster) max_over_time(quorate:outage[10m])
+          unless (quorate:node_failed or min_over_time(quorate:node_alive[3m]) == 1 and quorate:node_alive offset 3m == 1)
+
+      # 1 for a node that is away on purpose or still boots, else 0.
+      - record: quorate:node_excused
+        expr: |
+          (quorate:node_left or quorate:node_maintenance or quorate:node_boots and present_over_time(quorate:node_boots[1m]))
+          and quorate:node_up == 0
+          or 0 * quorate:node_absent
+
+      # The number of guests that run on a node without quorum. After 90 s, the nodes with active HA guests have reset themselves.
+      - record: quorate:guests_without_quorum
+        expr: |
+          0 * quorate:node_absent
+          or max by (cluster, node) (quorate_guests_running unless on (cluster, job, instance) up == 0)
+          and on (cluster) max_over_time(quorate:cluster_quorate[90s]) == 0
+
+      # 1 for a node with such guests that has missed two scrapes, and that no other node reaches. If no node answers, ClusterUnreachable
+      # fires instead.
+      - record: quorate:node_lost_without_quorum
+        expr: |
+          quorate:node_absent == 0
+          or group by (cluster, node) (
+            quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0 and up offset 15s == 0)
+            and on (cluster, node) last_over_time(quorate:guests_without_quorum[3m]) > 0
+            and on (cluster) min_over_time(up{job="proxmox"}[1m]) == 1
+            unless on (cluster, node) quorate:node_alive == 1
+            unless on (cluster) max_over_time(quorate:cluster_silent[3m]) == 1
+          )
+
+      # 1 for a node that has booted since its loss, and has not joined. It answers, but its guests are off.
+      - record: quorate:node_reset
+        expr: group by (cluster, node) (quorate_node_not_joined == 1) unless quorate:node_up == 1
+
+      # 1 for a node that was lost with running guests, and shows no sign of life or was reset. If its exporter has reported the loss of the
+      # cluster, it must miss two scrapes: it can be restarting.
+      - record: quorate:node_lost_with_guests
+        expr: |
+          quorate:node_absent == 0
+          or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_absent == 1 and quorate:node_excused == 0
+          unless on (cluster, node) (
+            (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
+            unless on (cluster, node) quorate:node_reset
+          )
+          unless (quorate:node_left or last_over_time(quorate:node_lost_without_quorum[1d]) == 1)
+
+      # 1 for a node that is not a member, has no excuse, and no alert that says more.
+      - record: quorate:node_missing
+        expr: |
+          quorate:node_absent == 1 and quorate:node_excused == 0
+          unless (quorate:node_corosync_down and quorate:node_corosync_down offset 75s)
+          unless (last_over_time(quorate:node_lost_with_guests[1d]) == 1 or last_over_time(quorate:node_lost_without_quorum[1d]) == 1)
+          or 0 * quorate:node_absent
+
+      # These three are 1 if the fault has lasted for the `for` of its alert. Then the alert ends only when the node is back.
+      - record: quorate:node_missing:lasting
+        expr: quorate:node_absent == 0 or min_over_time(quorate:node_missing[2m]) == 1 and quorate:node_missing offset 2m == 1 and quorate:node_missing
+      - record: quorate:node_corosync_down:lasting
+        expr: |
+          quorate:node_absent == 0
+          or group by (cluster, node) (quorate:node_corosync_down and quorate:node_corosync_down offset 90s) unless quorate:node_maintenance
+      - record: quorate:node_left:lasting
+        expr: |
+          quorate:node_absent == 0
+          or quorate:node_left and quorate:node_left offset 15m and quorate:node_up == 0
+          unless (quorate:node_maintenance or max_over_time(quorate:node_up[14m]) == 1)
+
+      # 0 for a cluster in which a node with quorum answers. Only then is it known that a fault of its votes is over.
+      - record: quorate:votes_read
+        expr: 0 * group by (cluster) (corosync_quorate == 1 unless up == 0)
+
+      # Votes are missing, and the loss of a node or of the quorum device would end the quorum. A complete cluster that is too
+      # small to lose a node does not count. Nor does one in which only nodes in maintenance mode are missing. For an exporter
+      # of an earlier release, which has no corosync_quorum_at_risk, the rule counts the votes.
+      - record: quorate:quorum_at_risk
+        expr: |
+          group by (cluster) (
+            (corosync_quorate == 1 unless on (cluster, job, instance) (up == 0))
+            and (corosync_total_votes < corosync_configured_votes)
+            unless corosync_quorum_at_risk == 0
+            and (
+              corosync_quorum_at_risk
+              or
+              corosync_total_votes - max without (node, node_id) (corosync_member_votes * corosync_member_up) < corosync_quorum_votes
+              or
+              corosync_total_votes - (corosync_configured_votes - sum without (node, node_id) (corosync_member_votes)) * corosync_qdevice_cast_vote
+              < corosync_quorum_votes
+            )
+          )
+          unless on (cluster)
+          (
+            (quorate:node_up == 0 and on (cluster, node) quorate:node_maintenance)
+            unless on (cluster) (quorate:node_up == 0 unless on (cluster, node) quorate:node_maintenance)
+            unless on (cluster) (corosync_qdevice_configured == 1 and corosync_quorate == 1 unless corosync_qdevice_cast_vote == 1)
+          )
+          or quorate:votes_read
+
+      - alert: ClusterQuorumAtRisk
+        expr: last_over_time(quorate:quorum_at_risk[1d]) == 1 and on (cluster) up{job="proxmox"}
+        # While one of three nodes reboots, quorum is at risk. A big server needs up to 10 minutes for that, and 5 minutes are
+        # a reserve. If a node fails, NodeDown fires earlier.
+        for: 15m
+        severity: warning
+        title: 'The cluster loses quorum with the next failure'
+        end: The cluster keeps its quorum at the next failure
+        description: 'Votes are missing. If one more node or the quorum device fails, all nodes lose quorum. Then you cannot start or change guests, and nodes with HA guests reset themselves.'
+
+      # The number of partitions that have quorum. Two of them cannot both have a majority: then their values are from different times.
+      - record: quorate:quorate_partitions
+        expr: |
+          group by (cluster) (
+            2 * min by (cluster) (corosync_total_votes and corosync_quorate == 1 unless up == 0) > max by (cluster) (corosync_configured_votes)
+          )
+          or count by (cluster) (
+            count_values by (cluster) ("leader",
+              corosync_ring_leader_node_id and (corosync_quorate == 1)
+              unless on (cluster, job, instance) (up == 0 or quorate_source_up{source="corosync"} == 0)
+            )
+          )
+          or 0 * group by (cluster) (up{job="proxmox"})
+
+      # The same, unless it has just changed, or no node with quorum answers.
+      - record: quorate:quorate_partitions:lasting
+        expr: min_over_time(quorate:quorate_partitions[90s]) and quorate:quorate_partitions > 0
+
+      - alert: ClusterSplitView
+        expr: (quorate:quorate_partitions > 0 or last_over_time(quorate:quorate_partitions:lasting[1d])) > 1 and on (cluster) up{job="proxmox"}
+        # After a change of membership, Prometheus has old values of some nodes and new values of others for one scrape, which can
+        # take a minute.
+        for: 75s
+        severity: critical
+        title: 'Split brain: several parts of the cluster have quorum'
+        end: Only one part of the cluster has quorum
+        description: 'The cluster has split into {{ with $value }}{{ . | humanize }} {{ end }}parts, and each has quorum. Each part can start the same guests and destroy their disks.'
+
+      # The expected votes if they were lowered, else 0. They are compared with the votes of the nodes, without the quorum device: corosync
+      # leaves out the votes of the device when it starts or reloads its configuration while a node is off. After a restart, Prometheus can
+      # still have the votes of a removed node.
+      - record: quorate:forced_votes
+        expr: |
+          min by (cluster) (
+            corosync_expected_votes < sum without (node, node_id) (corosync_member_votes)
+            unless corosync_expected_votes >= corosync_configured_votes
+          )
+          unless on (cluster) (corosync_last_man_standing == 1)
+          or quorate:votes_read
+
+      - alert: CorosyncExpectedVotesForced
+        expr: last_over_time(quorate:forced_votes[1d]) > 0 and on (cluster) up{job="proxmox"}
+        # When a node joins or is removed, the configuration and the expected votes change within seconds. Two scrapes of
+        # 15 s see both, two more confirm the alert.
+        for: 1m
+        severity: warning
+        title: 'The cluster needs fewer votes for quorum than configured'
+        end: The cluster needs the configured votes for quorum again
+        description: 'The expected votes were lowered{{ with $value }} to {{ . | humanize }}{{ end }}, normally with pvecm expected. If the missing nodes still run, both sides can have quorum and start the same guests.'
+
+      # The nodes with quorum for which the device does not vote. Without a majority it is correct that it votes for the other nodes.
+      - record: quorate:instance_without_qdevice
+        expr: |
+          group by (cluster, instance) (
+            (corosync_qdevice_configured == 1) and (corosync_quorate == 1) unless (corosync_qdevice_cast_vote == 1 or up == 0)
+            unless (2 * corosync_total_votes <= corosync_configured_votes and on (cluster) corosync_qdevice_cast_vote == 1)
+          )
+
+      - record: quorate:nodes_without_qdevice
+        expr: count by (cluster) (quorate:instance_without_qdevice) or quorate:votes_read
+
+      - alert: CorosyncQdeviceLost
+        expr: last_over_time(quorate:nodes_without_qdevice[1d]) > 0 and on (cluster) up{job="proxmox"}
+        # The server of the device can reboot in about 4 minutes. corosync-qdevice then connects again within 8 s.
+        for: 5m
+        severity: warning
+        title: 'The quorum device does not vote'
+        end: The quorum device votes again
+        description: >-
+          {{ $in := printf "cluster=%q" (or $labels.cluster "") }}
+          {{- with printf "quorate:instance_node and on (cluster, instance) quorate:instance_without_qdevice{%s}" $in | query | sortByLabel "node" -}}
+          Nodes without its vote: $nodes(.).
+          {{ if printf "corosync_qdevice_cast_vote{%s} == 1 unless up == 0" $in | query -}}
+          It votes for another node, so check the service corosync-qdevice on these nodes. {{ end }}{{ end -}}
+          Guests are not affected now, but the next failure of a node can end the quorum.
+
+      - alert: CorosyncQdeviceFlapping
+        expr: max by (cluster) (last_over_time(quorate_service_failure_periods{daemon="corosync-qdevice"}[1d]) and on (cluster, instance) up) >= 4
+        for: 0s # the value already covers 45 minutes
+        severity: warning
+        title: The vote of the quorum device is lost again and again
+        end: The vote of the quorum device is stable again
+        description: >-
+          {{ range printf "max by (node) (quorate_service_failure_periods{cluster=%q, daemon='corosync-qdevice'}) > 1" (or $labels.cluster "") | query | sortByLabel "node" }}
+          {{- .Labels.node }} lost it at least {{ .Value }} times. {{ end }}If a node fails at such a time, the cluster can lose quorum.
+
+      # 1 if a node with quorum has an older corosync.conf than another one has, or last had while it answered.
+      - record: quorate:config_outdated
+        expr: |
+          min by (cluster) (corosync_config_version and corosync_quorate == 1)
+          < bool max by (cluster) (last_over_time(corosync_config_version[1d]) and up)
+
+      - alert: CorosyncConfigDiffers
+        expr: last_over_time(quorate:config_outdated[1d]) == 1 and on (cluster) up{job="proxmox"}
+        # pmxcfs writes a new corosync.conf to all nodes and loads it within seconds. While a node joins, the versions can
+        # differ for one or two minutes.
+        for: 5m
+        severity: warning
+        title: 'Nodes use different versions of corosync.conf'
+        end: All nodes use the same corosync.conf again
+        description: 'Some nodes use an older corosync.conf than others. The cluster still works, but these nodes may not find the others after their next restart.'
+
+      - alert: NodeCorosyncDown
+        # If the node stops answering, NodeDown suppresses it.
+        expr: |
+          quorate:node_corosync_down unless (quorate:node_maintenance or quorate:node_absent == 0)
+          or 0 * (last_over_time(quorate:node_corosync_down:lasting[1d]) == 1) and on (cluster) up{job="proxmox"}
+        # A node with active HA guests resets itself 60 s after it lost the cluster, and is NodeDown then. That is over
+        # after 90 s, and NodeDown, which this alert replaces, does not fire before 2 minutes.
+        for: 90s
+        severity: critical
+        title: 'Corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} on node {{ $labels.node }}'
+        end: Corosync runs again on node {{ $labels.node }}
+        description: 'The cluster lost {{ $labels.node }}, because corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} there. Guests on {{ $labels.node }} still run, but Proxmox VE cannot manage them. Do not reset {{ $labels.node }}: {{ if gt $value 0.0 }}re{{ end }}start corosync.'
+
+      - alert: NodeServiceFlapping
+        expr: max by (cluster, node, daemon) (last_over_time(quorate_service_failure_periods{daemon!="corosync-qdevice"}[1d]) and on (cluster, instance) up) >= 4
+        for: 0s # the value already covers 45 minutes
+        severity: warning
+        title: Service {{ $labels.daemon }} of node {{ $labels.node }} fails again and again
+        end: Service {{ $labels.daemon }} of node {{ $labels.node }} is stable again
+        description: It failed at least {{ $value }} times. Read its journal on {{ $labels.node }}.
+
+      - alert: NodeDown
+        expr: (quorate:node_missing == 1 or last_over_time(quorate:node_missing:lasting[1d]) == 1) and on (cluster) up{job="proxmox"}
+        # HA fences a dead node and starts its guests elsewhere within 140 s, without help. A node that resets itself
+        # can be back by then.
+        for: 2m
+        severity: critical
+        title: >-
+          Node {{ $labels.node }} is
+          {{ if printf "quorate:node_alive{cluster=%q, node=%q} == 1" (or $labels.cluster "") $labels.node | query }}cut off from the cluster
+          {{- else }}down{{ end }}
+        end: Node {{ $labels.node }} is back in the cluster
+        description: >-
+          {{ $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
+          {{- if printf "quorate:node_alive{%s} == 1" $of | query }}{{ $labels.node }} still answers, but corosync on the other nodes does not reach it.
+          {{ if printf "quorate:node_reset{%s}" $of | query }}{{ $labels.node }} has booted again, without quorum.{{ else }}Its guests may still run, so do not reset it.{{ end }} Check its corosync network.
+          {{- range printf "group by (text) (quorate_network_fault_info{%s, network=~'corosync.+'})" $of | query | sortByLabel "text" }}
+          On {{ $labels.node }}, {{ .Labels.text }}.{{ end }}
+          {{- else }}The cluster lost contact with {{ $labels.node }} more than 2 minutes ago.
+          Guests that HA has not moved are off, unless {{ $labels.node }} still runs.{{ end }}
+
+      - alert: NodeDown
+        # The same at once, if guests ran on the node and it shows no sign of life.
+        expr: last_over_time(quorate:node_lost_with_guests[1d]) == 1 and on (cluster) last_over_time(quorate:watched[1m]) == 1
+        # Corosync has waited already, and an orderly shutdown is known when the node leaves. From the loss to the message: up
+        # to 25 s until the scrape of the node has failed, 15 s until this rule, and 5 s in Alertmanager.
+        for: 0s
+        severity: critical
+        labels: {guests: 'off'}
+        title: >-
+          Node {{ $labels.node }} is
+          {{ if printf "quorate:node_alive{cluster=%q, node=%q} == 1" (or $labels.cluster "") $labels.node | query }}cut off from the cluster
+          {{- else }}down{{ end }}
+        end: Node {{ $labels.node }} is back in the cluster
+        description: >-
+          {{ define "guests" }}$guests(sortByLabel "id" .).{{ end }}
+          {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
+          {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}}
+          The cluster lost contact with {{ $labels.node }}{{ if not (printf "quorate:node_alive{%s} == 1" $of | query) }}, and it does not answer Prometheus{{ end }}.
+          {{- if printf "quorate:node_reset{%s}" $of | query }} {{ $labels.node }} has booted again, without quorum.{{ end }}
+          {{- with printf $lost $of "starts" | query }}{{ if printf "pve_ha_manager_info{%s}" $of | query }} Another node becomes HA master.{{ end }}
+          About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }}
+          {{- with printf $lost $of "disarmed" | query }} HA is disarmed, and does not restart {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }}
+          {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }}
+          {{- with printf $lost $of "may-not-start" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node: {{ template "guests" . }}{{ end }}
+          {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off
+          {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }}, unless {{ $labels.node }} still runs{{ end }}: {{ template "guests" . }}{{ end }}
+          {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s}[1m])" $of | query }} Ceph has no place for a third copy
+          until the node is back.{{ end }}
+
+      - alert: NodeDown
+        # The same while the cluster has no quorum. ClusterQuorumLost has said that the guests of this node run, and does not suppress it.
+        expr: last_over_time(quorate:node_lost_without_quorum[1d]) == 1 and on (cluster) last_over_time(quorate:watched[1m]) == 1
+        for: 0s # the expression waits for two scrapes, in which an exporter restarts
+        severity: critical
+        labels: {guests: 'off', quorum: lost}
+        title: >-
+          Node {{ $labels.node }}
+          {{ if printf "quorate:node_alive{cluster=%q, node=%q} == 1" (or $labels.cluster "") $labels.node | query }}is cut off from the cluster
+          {{- else }}went down during the loss of quorum{{ end }}
+        end: Node {{ $labels.node }} is back in the cluster
+        description: >-
+          {{ $ran := printf "group by (id, name) (quorate:guest_of_absent_node{cluster=%q, node=%q} or on (node) quorate:guest_ran{cluster=%[1]q, node=%[2]q})" (or $labels.cluster "") $labels.node -}}
+          {{ $labels.node }} stopped answering Prometheus while the cluster had no quorum, and no other node reaches it.
+          {{- with query $ran | sortByLabel "id" }}
+          Its guests are probably off:
+          $guests(.).
+          {{- end }}
+
+      - alert: StandaloneNodeDown
+        # If no target answers, ClusterUnreachable fires.
+        expr: |
+          max by (cluster, node) (
+            (up{job="proxmox"} == 0 and on (cluster, instance) quorate:standalone)
+            * on (cluster, instance) group_left (node) quorate:instance_node
+          )
+          unless on (cluster) (max by (cluster) (up{job="proxmox"}) == 0 or (quorate:outage unless on (cluster) (quorate:cluster_quorate == 1)))
+        # No other node can tell whether it was shut down. A big server needs up to 10 minutes for a reboot.
+        for: 10m
+        severity: critical
+        title: 'Node {{ $labels.node }} does not answer'
+        end: Node {{ $labels.node }} answers again
+        description: '{{ $labels.node }} belongs to no cluster, and has not answered Prometheus for 10 minutes. It is off or cannot be reached, or its exporter does not run.'
+
+      - alert: NodeNotBack
+        expr: |
+          quorate:node_left and quorate:node_up == 0 unless quorate:node_maintenance
+          or last_over_time(quorate:node_left:lasting[1d]) == 1 and on (cluster) up{job="proxmox"}
+        # A big server needs up to 10 minutes for a reboot: firmware, memory test, boot. 5 minutes are a reserve.
+        for: 15m
+        severity: warning
+        title: 'Node {{ $labels.node }} was shut down and is not back'
+        end: Node {{ $labels.node }} is back in the cluster
+        description: '{{ $labels.node }} was shut down or rebooted more than 15 minutes ago. Its guests are off, unless they were moved to other nodes.'
+
+      # No message is sent for this alert. It suppresses the alerts that follow from a node that is away on purpose, or is not
+      # back yet after an outage. In the second case it fires until NodeDown can fire. After a node is back, its OSDs and
+      # its monitor need up to two minutes to start. Maintenance mode explains no fault of a node that is online. A node that was
+      # removed counts for two more minutes, in which the alerts about its daemons end.
+      - alert: NodeAway
+        expr: |
+          last_over_time(quorate:node_excused[1d]) == 1 and on (cluster) up{job="proxmox"}
+          or max_over_time(quorate:node_boots[3m]) and quorate:node_up == 0
+          or quorate:node_absent == 0 and (min_over_time(quorate:node_up[2m]) == 0 or quorate:node_up and last_over_time(quorate:node_up[1d] offset 2m) == 0)
+          unless quorate:node_up == 0
+          or quorate:node_up == 1 and on (cluster) max_over_time(quorate:outage[2m])
+          and on (cluster, node) (quorate:instance_node and on (cluster, instance) min_over_time(up{job="proxmox"}[2m]) == 0)
+        # At once, because the alerts that it suppresses must not fire earlier.
+        for: 0s
+        severity: info
+        title: 'Node {{ $labels.node }} is away on purpose or still boots'
+        description: '{{ $labels.node }} is in maintenance mode, was shut down or rebooted, or is not back yet after an outage of the cluster. Alerts that follow from this are not sent.'

@@ -1,0 +1,28 @@
+# Parts of the texts of alerts that several subjects need. They become templates of Prometheus.
+macros:
+  # vm:100 for qemu/100, and ct:101 for lxc/101.
+  - name: id
+    parameters: [ID]
+    text: '{{ ID | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}'
+
+  # vm:100 (mail), from labels with an ID and a name. Proxmox VE reports VM 100 or CT101 for a guest without a name.
+  - name: guest
+    parameters: [LABELS]
+    text: '$id(LABELS.id){{ with LABELS.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}'
+
+  # The guests in the result of a query, with commas between them.
+  - name: guests
+    parameters: [SERIES]
+    text: '{{ range $i, $g := SERIES }}{{ if $i }}, {{ end }}$guest($g.Labels){{ end }}'
+
+  # The same for nodes.
+  - name: nodes
+    parameters: [SERIES]
+    text: '{{ range $i, $n := SERIES }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}'
+
+  # A sentence about why the guest of the alert has failed, if that is known. The caller adds {{ else }} or {{ end }}.
+  - name: with_guest_failure
+    text: >-
+      {{ with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }}
+      {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory.
+      {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}

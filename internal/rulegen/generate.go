@@ -1,0 +1,193 @@
+package rulegen
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/common/model"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/alerts"
+)
+
+// Settings are what can differ from the shipped rules.
+type Settings struct {
+	Names   Names
+	Changes map[string]Change // by the name of the alert; unknown names change nothing
+}
+
+// A Change is about all rules of one alert.
+type Change struct {
+	Off       bool     // its recording rules stay, because other rules can read them
+	For       string   // a duration of Prometheus; "" for the shipped one
+	Threshold *float64 // in the unit of Threshold.Meaning
+}
+
+// Header is the first line of each generated file.
+const Header = "# Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.\n"
+
+const (
+	runbookBase   = "https://github.com/quorate/quorate/blob/main/docs/runbooks/"
+	clusterSuffix = "{{ with $labels.cluster }} ({{ . }}){{ end }}"
+)
+
+// Generate returns the rule files by name, such as quorum.yaml.
+func Generate(s Settings) (map[string][]byte, error) { return generate(alerts.Source(), s) }
+
+func generate(source fs.FS, s Settings) (map[string][]byte, error) {
+	if err := s.Names.Validate(); err != nil {
+		return nil, err
+	}
+	files, err := readSource(source)
+	if err != nil {
+		return nil, err
+	}
+
+	g := newGenerator(files, s)
+	groups := map[string][]alerts.Group{}
+	for _, file := range files {
+		for _, group := range file.Groups {
+			generated, err := g.group(file.name, group)
+			if err != nil {
+				return nil, fmt.Errorf("alerts/source/%s: %w", file.name, err)
+			}
+			groups[file.name] = append(groups[file.name], generated)
+		}
+	}
+
+	texts := map[string][]byte{}
+	for name := range groups {
+		if texts[name], err = marshal(groups[name]); err != nil {
+			return nil, fmt.Errorf("rule file %s: %w", name, err)
+		}
+	}
+	return texts, nil
+}
+
+type generator struct {
+	Settings
+	functions map[string]function // that each rule can call
+}
+
+func newGenerator(files []sourceFile, s Settings) generator {
+	g := generator{Settings: s, functions: map[string]function{}}
+	for _, file := range files {
+		for _, m := range file.Macros {
+			g.functions[m.Name] = m.call
+		}
+	}
+
+	g.functions["jobs"] = constant(DefaultNames().jobPattern())
+	g.functions["last_known"] = macro{Parameters: []string{"SERIES", "TIME"}, Text: "last_over_time(SERIES[TIME])"}.call
+	g.functions["threshold"], g.functions["threshold_text"] = thresholdFunctions(thresholdsOf(files), s.Changes)
+	return g
+}
+
+func (g generator) group(file string, source sourceGroup) (alerts.Group, error) {
+	group := alerts.Group{Name: source.Name, Interval: source.Interval}
+	for _, rule := range source.Rules {
+		rules, err := g.rules(file, rule)
+		if err != nil {
+			return group, fmt.Errorf("%s%s: %w", rule.Alert, rule.Record, err)
+		}
+		for _, generated := range rules {
+			if !g.Changes[generated.Alert].Off || generated.Alert == "" {
+				group.Rules = append(group.Rules, generated)
+			}
+		}
+	}
+	return group, nil
+}
+
+// rules returns what Prometheus gets for a rule of the source.
+func (g generator) rules(file string, source sourceRule) ([]alerts.Rule, error) {
+	rules := []alerts.Rule{{Record: source.Record, Expr: source.Expr, Labels: source.Labels}}
+	functions := g.functions
+	var err error
+	if source.Alert != "" {
+		functions = maps.Clone(functions)
+		if rules, err = g.alertRules(file, source, functions); err != nil {
+			return nil, err
+		}
+	}
+
+	for i, rule := range rules {
+		expr, err := expand(strings.TrimSpace(rule.Expr), functions, 0)
+		if err != nil {
+			return nil, err
+		}
+		rules[i].Expr = expr
+
+		for _, name := range slices.Sorted(maps.Keys(rule.Annotations)) {
+			text, err := expand(rule.Annotations[name], functions, 0)
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", name, err)
+			}
+			rule.Annotations[name] = text
+		}
+	}
+	return rules, nil
+}
+
+// alertRules returns an alert after the recording rules that hold it, and adds the functions that only these rules can call.
+func (g generator) alertRules(file string, source sourceRule, functions map[string]function) ([]alerts.Rule, error) {
+	changedFor := g.Changes[source.Alert].For
+	alert := alerts.Rule{
+		Alert:  source.Alert,
+		Expr:   source.Expr,
+		For:    cmp.Or(changedFor, source.For),
+		Labels: map[string]string{"severity": source.Severity, "subject": subjectOf(file)},
+		Annotations: map[string]string{
+			"summary":     source.Title + clusterSuffix,
+			"description": source.Description,
+			"runbook_url": runbookBase + source.Alert + ".md",
+		},
+	}
+	maps.Copy(alert.Labels, source.Labels)
+
+	wait, err := model.ParseDuration(alert.For)
+	if err != nil {
+		return nil, fmt.Errorf("for: %w", err)
+	}
+	functions["unless_for_is_changed"] = macro{Parameters: []string{"TEXT"}, Text: "TEXT"}.call
+	if changedFor != "" {
+		functions["unless_for_is_changed"] = macro{Parameters: []string{"TEXT"}}.call
+	}
+
+	if source.Fault == "" && source.Expr == "" {
+		return nil, errors.New("an alert needs fault or expr")
+	}
+	if source.Fault == "" {
+		return []alerts.Rule{alert}, nil
+	}
+
+	h, err := holdOf(source, time.Duration(wait))
+	if err != nil {
+		return nil, err
+	}
+	functions["held"] = constant(h.held)
+	functions["firing"] = constant("(" + h.firing + ")")
+	alert.Expr = cmp.Or(source.Expr, h.firing)
+	return append(h.records, alert), nil
+}
+
+// subjectOf returns what the name of a file begins with: ceph for ceph-osd.yaml.
+func subjectOf(file string) string {
+	subject, _, _ := strings.Cut(strings.TrimSuffix(file, ".yaml"), "-")
+	return subject
+}
+
+func marshal(groups []alerts.Group) ([]byte, error) {
+	b := bytes.NewBufferString(Header)
+	encoder := yaml.NewEncoder(b)
+	encoder.SetIndent(2)
+	err := encoder.Encode(struct{ Groups []alerts.Group }{groups})
+	return b.Bytes(), err
+}

@@ -1,0 +1,129 @@
+package rulegen
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/internal/text/lazyregexp"
+)
+
+// Names say how Prometheus stores the series of the exporters.
+type Names struct {
+	// NodeJob is the label job of the scrape whose failure means that a node does not answer.
+	NodeJob string
+	// OtherJobs are the labels job of further scrapes of the same exporters, such as the one for Ceph.
+	OtherJobs []string
+	// Prefix stands before each metric that other exporters have too. These are all that match CompatibleMetrics.
+	Prefix string
+}
+
+// CompatibleMetrics is a regular expression for the names of prometheus-pve-exporter, Ceph's module and node_exporter.
+const CompatibleMetrics = `(?:pve|ceph|node)_.+`
+
+// DefaultNames returns the names that the shipped rules and dashboards use.
+func DefaultNames() Names {
+	return Names{NodeJob: "proxmox", OtherJobs: []string{"ceph", "quorate-ceph"}}
+}
+
+// Jobs returns the label job of each scrape that the rules read.
+func (n Names) Jobs() []string { return append([]string{n.NodeJob}, n.OtherJobs...) }
+
+// IsDefault reports whether n are the DefaultNames.
+func (n Names) IsDefault() bool { return n.Prefix == "" && slices.Equal(n.Jobs(), DefaultNames().Jobs()) }
+
+var (
+	jobName    = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_./-]{0,99}$`)
+	namePrefix = lazyregexp.New(`^(?:[A-Za-z_][A-Za-z0-9_]{0,49})?$`)
+)
+
+// Validate refuses names that cannot stand in a query without escapes.
+func (n Names) Validate() error {
+	for _, job := range n.Jobs() {
+		if !jobName.MatchString(job) {
+			return fmt.Errorf("%.110q cannot be the name of a job: use up to 100 letters, digits and _ . / -", job)
+		}
+	}
+	if !namePrefix.MatchString(n.Prefix) {
+		return fmt.Errorf("%.60q cannot be the prefix of metrics: use up to 50 letters, digits and _, and no digit first", n.Prefix)
+	}
+	return nil
+}
+
+// jobPattern returns a regular expression for all jobs. It has no backslash, which each level of quotes would need doubled.
+func (n Names) jobPattern() string {
+	return strings.ReplaceAll(strings.Join(n.Jobs(), "|"), ".", "[.]")
+}
+
+const (
+	quoted = `"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|` + "`[^`]*`"
+	// matcherList allows for a variable of Grafana, such as ${node}, only within quotes.
+	matcherList = `\{(?:[^{}"'` + "`" + `]|` + quoted + `)*\}`
+)
+
+var (
+	// queryToken matches a string, a comment, a name with its matchers, or matchers alone. A name can begin with the $ of a variable.
+	queryToken = lazyregexp.New(quoted + `|#.*|[$%]?[\w:]+(?:` + matcherList + `)?|` + matcherList)
+	// exportedMetric matches what a scrape of the exporter gives. A recording rule has a colon.
+	exportedMetric   = lazyregexp.New(`^(?:up|(?:corosync|qemu|quorate|scrape|process|go)_\w+|` + CompatibleMetrics + `)$`)
+	compatibleMetric = lazyregexp.New(`^` + CompatibleMetrics + `$`)
+	jobMatcher       = lazyregexp.New(`\bjob(=~|!~|!=|=)["']([^"']*)["']`)
+	templateAction   = lazyregexp.New(`\{\{(?:[^"` + "`" + `]|"(?:[^"\\]|\\.)*"|` + "`[^`]*`" + `)*?\}\}`)
+	templateString   = lazyregexp.New(`"(?:[^"\\]|\\.)*"|` + "`[^`]*`")
+)
+
+// Query returns a query in which each metric of the exporter has its stored name, and is read only from our jobs. The query must
+// have the DefaultNames. It can name no job, the default NodeJob, or all default jobs. Any other job stays as it is.
+func (n Names) Query(query string) string { return n.query(query, `"`) }
+
+// Template is Query for each string in a template of Prometheus.
+func (n Names) Template(text string) string {
+	return templateAction.ReplaceAllStringFunc(text, func(action string) string {
+		return templateString.ReplaceAllStringFunc(action, func(literal string) string {
+			last := len(literal) - 1
+			return literal[:1] + n.query(literal[1:last], "'") + literal[last:]
+		})
+	})
+}
+
+func (n Names) query(query, quote string) string {
+	return queryToken.ReplaceAllStringFunc(query, func(token string) string {
+		name, matchers, _ := strings.Cut(strings.TrimSuffix(token, "}"), "{")
+		if !isExported(name) {
+			return token
+		}
+
+		if compatibleMetric.MatchString(name) {
+			name = n.Prefix + name
+		}
+		return name + "{" + n.withJob(matchers, quote) + "}"
+	})
+}
+
+func isExported(name string) bool {
+	isLabel := name == "ceph_daemon" || name == "node_id"
+	return exportedMetric.MatchString(name) && !strings.Contains(name, ":") && !isLabel
+}
+
+// withJob returns the matchers of a selector with one for the job.
+func (n Names) withJob(matchers, quote string) string {
+	found := jobMatcher.FindStringSubmatch(matchers)
+	if found == nil {
+		job := "job=~" + quote + n.jobPattern() + quote
+		if strings.TrimSpace(matchers) == "" {
+			return job
+		}
+		return matchers + ", " + job
+	}
+
+	whole, operator, value := found[0], found[1], found[2]
+	switch value {
+	case DefaultNames().NodeJob:
+		value = n.NodeJob
+	case DefaultNames().jobPattern():
+		value = n.jobPattern()
+	}
+	quote = whole[len(whole)-1:]
+	return strings.Replace(matchers, whole, "job"+operator+quote+value+quote, 1)
+}
+

@@ -1,0 +1,110 @@
+package rulegen
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+
+	"go.yaml.in/yaml/v3"
+
+	fileglob "github.com/quorate/quorate/internal/text/glob"
+)
+
+// A sourceFile is a file of alerts/source. One without groups gives no rule file.
+type sourceFile struct {
+	name   string
+	Macros []macro
+	States []state
+	Groups []sourceGroup
+}
+
+// A state is a recording rule that is written beside its relatives, but is evaluated at the start of another file's group. A rule
+// that reads a series of another group gets it up to one interval later.
+type state struct {
+	Group  string
+	Record string
+	Expr   string
+}
+
+type sourceGroup struct {
+	Name     string
+	Interval string
+	Rules    []sourceRule
+}
+
+// A sourceRule is a recording rule, or an alert with the rules that hold it.
+type sourceRule struct {
+	Record string
+	Expr   string
+	Labels map[string]string
+
+	Alert       string
+	Fault       string
+	RecordedAs  string `yaml:"recorded_as"`
+	Healthy     string
+	For         string
+	Hold        string
+	While       string
+	Steady      bool
+	KeepsValue  bool `yaml:"keeps_value"`
+	Threshold   *Threshold
+	Severity    string
+	Title       string
+	End         string
+	Description string
+}
+
+// readSource returns the files in the order of their names, with each state in its group.
+func readSource(dir fs.FS) ([]sourceFile, error) {
+	names, err := fileglob.Files(dir, "*.yaml")
+	if err != nil {
+		return nil, err
+	}
+
+	var files []sourceFile
+	for _, name := range names {
+		text, err := fs.ReadFile(dir, name)
+		if err != nil {
+			return nil, err
+		}
+		file := sourceFile{name: name}
+		decoder := yaml.NewDecoder(bytes.NewReader(text))
+		decoder.KnownFields(true)
+		if err := decoder.Decode(&file); err != nil {
+			return nil, fmt.Errorf("alerts/source/%s: %w", name, err)
+		}
+		files = append(files, file)
+	}
+
+	return files, placeStates(files)
+}
+
+func placeStates(files []sourceFile) error {
+	byGroup := map[string][]sourceRule{}
+	for _, file := range files {
+		for _, s := range file.States {
+			byGroup[s.Group] = append(byGroup[s.Group], sourceRule{Record: s.Record, Expr: s.Expr})
+		}
+	}
+
+	for _, file := range files {
+		for i, group := range file.Groups {
+			file.Groups[i].Rules = append(byGroup[group.Name], group.Rules...)
+			delete(byGroup, group.Name)
+		}
+	}
+
+	for group, rules := range byGroup {
+		return fmt.Errorf("alerts/source: state %s names the group %q, which no file has", rules[0].Record, group)
+	}
+	return nil
+}
+
+// allRules returns the rules of all groups.
+func (f sourceFile) allRules() []sourceRule {
+	var all []sourceRule
+	for _, group := range f.Groups {
+		all = append(all, group.Rules...)
+	}
+	return all
+}
