@@ -1,6 +1,10 @@
 package dashboards
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/quorate/quorate/internal/rulegen"
+)
 
 type Dashboard struct {
 	UID       string // stable: links and bookmarks use it
@@ -212,5 +216,7 @@ unless max by (cluster, node) (increase(pve_ha_fence_total{CLUSTER}[3m] offset $
 	}
 }
 
-// Resolve returns the expression as it stands in the JSON, with Grafana's variables in it.
-func Resolve(expr string) string { return strings.ReplaceAll(expr, "CLUSTER", `cluster=~"$cluster"`) }
+// Resolve returns the expression as it stands in the JSON, with Grafana's variables in it. It reads only the jobs of Quorate.
+func Resolve(expr string) string {
+	return rulegen.DefaultNames().Query(strings.ReplaceAll(expr, "CLUSTER", `cluster=~"$cluster"`))
+}

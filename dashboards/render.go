@@ -156,7 +156,7 @@ func (a Annotation) render() cog.Builder[dashboard.AnnotationQuery] {
 // variables are the data source, the cluster and those of the page.
 func (d Dashboard) variables() []cog.Builder[dashboard.VariableModel] {
 	// Targets without the label cluster give no names; All matches them nevertheless.
-	cluster := Variable{Name: "cluster", Label: "Cluster", Query: `label_values({__name__=~"quorate_build_info|pve_cluster_info"}, cluster)`}
+	cluster := Variable{Name: "cluster", Label: "Cluster", Query: `label_values(up{job="proxmox"}, cluster)`}
 	all := []cog.Builder[dashboard.VariableModel]{
 		dashboard.NewDatasourceVariableBuilder("datasource").Label("Data source").Type("prometheus").Current(dashboard.VariableOption{
 			// Without a value, Grafana takes the first data source by name.
@@ -187,7 +187,7 @@ func (v Variable) render() cog.Builder[dashboard.VariableModel] {
 
 // clusterNameVariable is used in legends. It is {{cluster}} if several clusters are shown, and else invisible.
 func clusterNameVariable() cog.Builder[dashboard.VariableModel] {
-	clusters := Resolve(`count(count by (cluster) ({__name__=~"quorate_build_info|pve_cluster_info", CLUSTER}))`)
+	clusters := Resolve(`count(count by (cluster) (up{CLUSTER, job="proxmox"}))`)
 	ifSeveral := `label_replace(` + clusters + ` > 1, "in", "{{cluster}}", "", "")`
 	ifOne := `label_replace(` + clusters + ` == 1, "in", "` + nothing + `", "", "")`
 	return queryVariable(clusterName, `query_result(`+ifSeveral+` or `+ifOne+`)`).

@@ -5,12 +5,12 @@ groups:
     rules:
       - record: quorate:backups_failed:total
         expr: |-
-          pve_task_failed_total{type="vzdump"}
-          * on (cluster, instance) group_left (node) group by (cluster, instance, node) (pve_vm_migrate_total)
+          pve_task_failed_total{type="vzdump", job=~"proxmox|ceph|quorate-ceph"}
+          * on (cluster, instance) group_left (node) group by (cluster, instance, node) (pve_vm_migrate_total{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:backup_failed
         expr: |-
           max by (cluster, instance, node) (
-            quorate_node_backup_failed
+            quorate_node_backup_failed{job=~"proxmox|ceph|quorate-ceph"}
             or on (cluster, instance) (increase(quorate:backups_failed:total[1d]) and quorate:backups_failed:total)
           )
       - record: quorate:backup_failed:seen
@@ -20,62 +20,62 @@ groups:
       - record: quorate:backup_failed:guest
         expr: |-
           group by (cluster, node, id, name, storage) (
-            quorate_guest_backup_failed * on (cluster, id) group_left (name) topk by (cluster, id) (1, pve_guest_info)
-            or on (cluster, id) quorate_guest_backup_failed
+            quorate_guest_backup_failed{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, id) group_left (name) topk by (cluster, id) (1, pve_guest_info{job=~"proxmox|ceph|quorate-ceph"})
+            or on (cluster, id) quorate_guest_backup_failed{job=~"proxmox|ceph|quorate-ceph"}
           )
       - alert: BackupFailed
         expr: |-
           max by (cluster, node) (
             quorate:backup_failed:seen
-            or last_over_time(quorate:backup_failed:lasting[7d]) > 0 and on (cluster, instance) up
+            or last_over_time(quorate:backup_failed:lasting[7d]) > 0 and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
           )
         for: 0s
         labels:
           severity: warning
           subject: backups
         annotations:
-          description: '{{ with printf "quorate:backup_failed:guest{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }}No successful backup since then {{- range $i, $g := sortByLabel "storage" . | sortByLabel "id" }}{{ if lt $i 20 }}{{ if $i }},{{ else }}:{{ end }} {{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} {{- with $g.Labels.storage }} to {{ . }}{{ end }}{{ end }}{{ end }}{{ if gt (len .) 20 }} and more{{ end }}. {{- else }}{{ if printf "quorate:backup_failed{cluster=%q, node=%q} unless on (cluster, node) quorate_node_backup_failed" (or $labels.cluster "") $labels.node | query -}} Failed backup tasks in the last day: {{ $value | printf "%.0f" }}. {{ end }}Some guests of {{ $labels.node }} may have no new backup.{{ end }}'
+          description: '{{ with printf "quorate:backup_failed:guest{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node | query }}No successful backup since then {{- range $i, $g := sortByLabel "storage" . | sortByLabel "id" }}{{ if lt $i 20 }}{{ if $i }},{{ else }}:{{ end }} {{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} {{- with $g.Labels.storage }} to {{ . }}{{ end }}{{ end }}{{ end }}{{ if gt (len .) 20 }} and more{{ end }}. {{- else }}{{ if printf "quorate:backup_failed{cluster=%q, node=%q} unless on (cluster, node) quorate_node_backup_failed{job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") $labels.node | query -}} Failed backup tasks in the last day: {{ $value | printf "%.0f" }}. {{ end }}Some guests of {{ $labels.node }} may have no new backup.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/BackupFailed.md
           summary: A backup on node {{ $labels.node }} failed {{- $all := printf "group by (id, name) (quorate:backup_failed:guest{cluster=%q, node=%q})" (or $labels.cluster "") $labels.node | query }} {{- range $i, $g := sortByLabel "id" $all }}{{ if lt $i 3 }}{{ if $i }},{{ else }} for{{ end }} {{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}{{ end }} {{- if gt (len $all) 3 }} and more, {{ len $all }} guests in all{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: quorate-backup-ages
     interval: 1m
     rules:
       - record: quorate:guest_exists
-        expr: group by (cluster, id) (last_over_time(pve_up{id=~"(qemu|lxc)/.+"}[10m]))
+        expr: group by (cluster, id) (last_over_time(pve_up{id=~"(qemu|lxc)/.+", job=~"proxmox|ceph|quorate-ceph"}[10m]))
       - record: quorate:guest_backup_jobs:gone
         expr: |-
           max by (cluster, id) (
-            last_over_time(quorate_guest_backup_jobs[10m]) unless quorate_guest_backup_jobs
+            last_over_time(quorate_guest_backup_jobs{job=~"proxmox|ceph|quorate-ceph"}[10m]) unless quorate_guest_backup_jobs{job=~"proxmox|ceph|quorate-ceph"}
           )
       - record: quorate:guest_backup_jobs:max
         expr: |-
-          max by (cluster, id) (quorate_guest_backup_jobs)
+          max by (cluster, id) (quorate_guest_backup_jobs{job=~"proxmox|ceph|quorate-ceph"})
           or last_over_time(quorate:guest_backup_jobs:gone[30d]) and on (cluster, id) quorate:guest_exists
       - record: quorate:guest_created_timestamp_seconds:gone
         expr: |-
           max by (cluster, id) (
             label_replace(
-              last_over_time(quorate_guest_replaced_timestamp_seconds[10m]) unless quorate_guest_replaced_timestamp_seconds,
+              last_over_time(quorate_guest_replaced_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m]) unless quorate_guest_replaced_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"},
               "from", "task", "", ""
             )
-            or last_over_time(quorate_guest_created_timestamp_seconds[10m]) unless quorate_guest_created_timestamp_seconds
+            or last_over_time(quorate_guest_created_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m]) unless quorate_guest_created_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
           )
       - record: quorate:guest_created_timestamp_seconds:max
         expr: |-
           max by (cluster, id) (
-            label_replace(quorate_guest_replaced_timestamp_seconds, "from", "task", "", "")
-            or quorate_guest_created_timestamp_seconds
+            label_replace(quorate_guest_replaced_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}, "from", "task", "", "")
+            or quorate_guest_created_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
             or max_over_time(quorate:guest_created_timestamp_seconds:gone[30d]) and on (cluster, id) quorate:guest_exists
           )
       - record: quorate:guest_backup_timestamp_seconds:gone
         expr: |-
           max by (cluster, id) (
-            last_over_time(quorate_guest_backup_timestamp_seconds[10m]) unless quorate_guest_backup_timestamp_seconds
+            last_over_time(quorate_guest_backup_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m]) unless quorate_guest_backup_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
           )
       - record: quorate:guest_backup_timestamp_seconds:any
         expr: |-
           max by (cluster, id) (
-            quorate_guest_backup_timestamp_seconds
+            quorate_guest_backup_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
             or max_over_time(quorate:guest_backup_timestamp_seconds:gone[30d]) and on (cluster, id) quorate:guest_exists
           )
       - record: quorate:guest_backup_timestamp_seconds:max
@@ -85,12 +85,12 @@ groups:
       - record: quorate:guest_backup_storage_timestamp_seconds:gone
         expr: |-
           max by (cluster, id, storage) (
-            last_over_time(quorate_guest_backup_storage_timestamp_seconds[10m]) unless quorate_guest_backup_storage_timestamp_seconds
+            last_over_time(quorate_guest_backup_storage_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m]) unless quorate_guest_backup_storage_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
           )
       - record: quorate:guest_backup_storage_timestamp_seconds:max
         expr: |-
           max by (cluster, id, storage) (
-            quorate_guest_backup_storage_timestamp_seconds
+            quorate_guest_backup_storage_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
             or max_over_time(quorate:guest_backup_storage_timestamp_seconds:gone[30d]) and on (cluster, id) quorate:guest_exists
           )
       - record: quorate:guest_scheduled_backup_timestamp_seconds:max
@@ -100,27 +100,27 @@ groups:
             unless (quorate:guest_backup_storage_timestamp_seconds:max < on (cluster, id) group_left () quorate:guest_created_timestamp_seconds:max)
           )
           or on (cluster, id) (
-            0 * max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds)
+            0 * max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
             + on (cluster, id) group_left () quorate:guest_backup_timestamp_seconds:max
           )
       - record: quorate:guest_status_unknown
         expr: |-
           group by (cluster, id) (
-            pve_guest_info unless on (cluster, id) pve_up
-            or pve_guest_info and on (cluster, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")
+            pve_guest_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id) pve_up{job=~"proxmox|ceph|quorate-ceph"}
+            or pve_guest_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, node) label_replace(pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 0, "node", "$1", "id", "node/(.+)")
           )
       - record: quorate:guest_not_backed_up:seen
         expr: |-
-          (max by (cluster, id) (pve_not_backed_up_info) == 1 or (quorate:guest_backup_jobs:max == 0) + 2)
-          unless on (cluster, id) pve_guest_info{template="1"}
-          unless on (cluster, id) max by (cluster, id) (pve_up) == 0
-          and on (cluster, id) (pve_not_backed_up_info or quorate:guest_exists)
+          (max by (cluster, id) (pve_not_backed_up_info{job=~"proxmox|ceph|quorate-ceph"}) == 1 or (quorate:guest_backup_jobs:max == 0) + 2)
+          unless on (cluster, id) pve_guest_info{template="1", job=~"proxmox|ceph|quorate-ceph"}
+          unless on (cluster, id) max by (cluster, id) (pve_up{job=~"proxmox|ceph|quorate-ceph"}) == 0
+          and on (cluster, id) (pve_not_backed_up_info{job=~"proxmox|ceph|quorate-ceph"} or quorate:guest_exists)
       - record: quorate:guest_not_backed_up:lasting
         expr: |-
           quorate:guest_not_backed_up:seen and quorate:guest_not_backed_up:seen offset 1d
           or 0 * (last_over_time(quorate:guest_not_backed_up:seen[2h]) or last_over_time(quorate:guest_not_backed_up:seen_hourly[7d]))
           unless quorate:guest_not_backed_up:seen
-          and on (cluster) pve_not_backed_up_total
+          and on (cluster) pve_not_backed_up_total{job=~"proxmox|ceph|quorate-ceph"}
           unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
       - alert: GuestNotBackedUp
         expr: |-
@@ -139,13 +139,13 @@ groups:
         expr: |-
           time() - (
             quorate:guest_scheduled_backup_timestamp_seconds:max
-            < on (cluster, id, storage) max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds)
+            < on (cluster, id, storage) max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
           )
           or (
-            0 * max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds > quorate_guest_backup_scheduled_timestamp_seconds)
+            0 * max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} > quorate_guest_backup_scheduled_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
             unless quorate:guest_scheduled_backup_timestamp_seconds:max
             unless (
-              max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds)
+              max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
               < on (cluster, id) group_left () quorate:guest_created_timestamp_seconds:max
             )
           )
@@ -157,19 +157,19 @@ groups:
               time() - quorate:guest_backup_timestamp_seconds:max
               > on (cluster, id)
               (
-                clamp_min(2 * max by (cluster, id) (quorate_guest_backup_interval_seconds), 2 * 86400)
+                clamp_min(2 * max by (cluster, id) (quorate_guest_backup_interval_seconds{job=~"proxmox|ceph|quorate-ceph"}), 2 * 86400)
                 or on (cluster, id)
                 quorate:guest_backup_timestamp_seconds:max * 0 + 8 * 86400
               )
               unless on (cluster, id) quorate:guest_backup_jobs:max
             )
           )
-          and on (cluster, id) max by (cluster, id) (pve_up) == 1
+          and on (cluster, id) max by (cluster, id) (pve_up{job=~"proxmox|ceph|quorate-ceph"}) == 1
       - record: quorate:guest_backup_old:earlier
         expr: |-
           0 * (last_over_time(quorate:guest_backup_old:seen[2h]) or last_over_time(quorate:guest_backup_old:seen_hourly[7d]))
           unless quorate:guest_backup_old:seen
-          and on (cluster) pve_node_info
+          and on (cluster) pve_node_info{job=~"proxmox|ceph|quorate-ceph"}
           unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
       - record: quorate:guest_backup_old:lasting
         expr: |-
@@ -178,11 +178,11 @@ groups:
           or quorate:guest_backup_old:earlier and (
             quorate:guest_scheduled_backup_timestamp_seconds:max > time() - 86400
             or quorate:guest_scheduled_backup_timestamp_seconds:max
-            >= max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds > 0)
+            >= max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} > 0)
           )
-          or quorate:guest_backup_old:earlier unless on (cluster, id) pve_up == 1
-          or quorate:guest_backup_old:earlier and on (cluster, id) quorate_guest_backup_jobs > 0
-          unless on (cluster, id, storage) quorate_guest_backup_due_timestamp_seconds
+          or quorate:guest_backup_old:earlier unless on (cluster, id) pve_up{job=~"proxmox|ceph|quorate-ceph"} == 1
+          or quorate:guest_backup_old:earlier and on (cluster, id) quorate_guest_backup_jobs{job=~"proxmox|ceph|quorate-ceph"} > 0
+          unless on (cluster, id, storage) quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
       - alert: GuestBackupOld
         expr: |-
           quorate:guest_backup_old:seen
@@ -197,9 +197,9 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestBackupOld.md
           summary: The last backup of guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} {{- with $labels.storage }} on {{ . }}{{ end }} is {{ if and $labels.storage (not $value) }}missing or {{ end }}too old{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:cluster_backup_age:seconds
-        expr: max by (cluster) (time() - quorate_backup_timestamp_seconds)
+        expr: max by (cluster) (time() - quorate_backup_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
       - alert: ClusterBackupOld
-        expr: last_over_time(quorate:cluster_backup_age:seconds[30d]) > 2 * 86400 and on (cluster) up
+        expr: last_over_time(quorate:cluster_backup_age:seconds[30d]) > 2 * 86400 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 1h
         labels:
           severity: warning
@@ -210,25 +210,25 @@ groups:
           summary: The backup of the cluster's configuration is too old{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:replication_failed:seen
         expr: |-
-          max by (cluster, instance, id) (pve_replication_failed_syncs) >= 2
+          max by (cluster, instance, id) (pve_replication_failed_syncs{job=~"proxmox|ceph|quorate-ceph"}) >= 2
           or group by (cluster, instance, id) (
-            time() - quorate_replication_due_timestamp_seconds > 3600
-            unless (pve_replication_last_sync_timestamp_seconds == 0 and time() - pve_replication_last_try_timestamp_seconds < 86400)
+            time() - quorate_replication_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} > 3600
+            unless (pve_replication_last_sync_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} == 0 and time() - pve_replication_last_try_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} < 86400)
           )
       - record: quorate:replication_failed:lasting
         expr: |-
           quorate:replication_failed:seen and quorate:replication_failed:seen offset 30m
           or 0 * last_over_time(quorate:replication_failed:seen[7d]) unless quorate:replication_failed:seen
-          and on (cluster, id) max by (cluster, id) (pve_replication_failed_syncs) == 0
+          and on (cluster, id) max by (cluster, id) (pve_replication_failed_syncs{job=~"proxmox|ceph|quorate-ceph"}) == 0
           or 0 * last_over_time(quorate:replication_failed:seen[7d])
-          unless on (cluster, id) present_over_time(pve_replication_failed_syncs[2m])
+          unless on (cluster, id) present_over_time(pve_replication_failed_syncs{job=~"proxmox|ceph|quorate-ceph"}[2m])
           and on (cluster, instance)
-          quorate_scrape_collector_success{collector="pve-node"} * quorate_scrape_collector_success{collector="pve-node"} offset 2m == 1
+          quorate_scrape_collector_success{collector="pve-node", job=~"proxmox|ceph|quorate-ceph"} * quorate_scrape_collector_success{collector="pve-node", job=~"proxmox|ceph|quorate-ceph"} offset 2m == 1
       - alert: ReplicationFailed
         expr: |-
           max by (cluster, id) (
             quorate:replication_failed:seen
-            or 0 * (last_over_time(quorate:replication_failed:lasting[7d]) > 0) and on (cluster, instance) up
+            or 0 * (last_over_time(quorate:replication_failed:lasting[7d]) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
           )
         for: 30m
         labels:
@@ -255,30 +255,30 @@ groups:
       - record: quorate:storage_not_up
         expr: |-
           group by (cluster, node, storage) (
-            pve_storage_info
-            unless on (cluster, id) (pve_up{id=~"storage/.+"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0))
+            pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
+            unless on (cluster, id) (pve_up{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0))
           )
       - record: quorate:storage_away
         expr: |-
           max by (cluster, node, storage) (
-            pve_storage_info and on (cluster, instance, id) (pve_up{id=~"storage/.+"} == 0)
-            unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0) # without quorum, it has no values of other nodes
-            unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="pve"} == 0)
-            unless on (cluster, instance, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")
+            pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, id) (pve_up{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} == 0)
+            unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0) # without quorum, it has no values of other nodes
+            unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0)
+            unless on (cluster, instance, node) label_replace(pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 0, "node", "$1", "id", "node/(.+)")
           )
           unless on (cluster, node, storage)
           (
-            pve_storage_info{plugintype=~"rbd|cephfs"} and on (cluster) (avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5)
+            pve_storage_info{plugintype=~"rbd|cephfs", job=~"proxmox|ceph|quorate-ceph"} and on (cluster) (avg by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}) < 0.5)
             or
-            pve_storage_info{plugintype=~"rbd|cephfs"}
+            pve_storage_info{plugintype=~"rbd|cephfs", job=~"proxmox|ceph|quorate-ceph"}
             and on (cluster, node)
-            (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph"}[1h]) == 0)
+            (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}[1h]) == 0)
           )
       - record: quorate:storage_missed
         expr: |-
           present_over_time(quorate:storage_away[7d]) and quorate:storage_not_up
           or present_over_time(quorate:storage_away[7d]) and on (cluster, node)
-          (quorate:instance_node unless on (cluster, instance) pve_storage_info unless on (cluster) pve_up{id=~"cluster/.+"})
+          (quorate:instance_node unless on (cluster, instance) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:storage_not_back
         expr: |-
           group by (cluster, storage) (
@@ -286,20 +286,20 @@ groups:
             unless on (cluster, node, storage) (
               quorate:storage_missed
               and on (cluster, node) (quorate:node_up == 0)
-              and on (cluster, storage) (pve_storage_info and on (cluster, id) pve_storage_shared == 1 unless on (cluster, node, storage) quorate:storage_not_up)
+              and on (cluster, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, id) pve_storage_shared{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, node, storage) quorate:storage_not_up)
             )
           )
       - record: quorate:guest_storage_not_up
         expr: |-
           group by (cluster, id, name, node, storage) (
-            group by (cluster, id, storage) (quorate_guest_storage_info and on (cluster, storage) quorate:storage_not_up)
+            group by (cluster, id, storage) (quorate_guest_storage_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, storage) quorate:storage_not_up)
             * on (cluster, id) group_left (node, name) topk by (cluster, id) (1, quorate:guest_ran)
             or
             quorate:guest_ran
             * on (cluster, node) group_left (storage) topk by (cluster, node) (1,
               quorate:storage_not_up
-              and on (cluster, node, storage) pve_storage_info{plugintype="rbd"}
-              unless on (cluster) quorate_guest_storage_info
+              and on (cluster, node, storage) pve_storage_info{plugintype="rbd", job=~"proxmox|ceph|quorate-ceph"}
+              unless on (cluster) quorate_guest_storage_info{job=~"proxmox|ceph|quorate-ceph"}
             )
           )
           and on (cluster, node, storage) quorate:storage_not_up
@@ -309,7 +309,7 @@ groups:
       - record: quorate:storage_needed_away:spread
         expr: |-
           count by (cluster, storage) (quorate:storage_needed_away) > 1
-          or 0 * group by (cluster, storage) (pve_storage_info) unless on (cluster, storage) quorate:storage_needed_away
+          or 0 * group by (cluster, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, storage) quorate:storage_needed_away
           and on (cluster, storage) present_over_time(quorate:storage_needed_away[7d])
       - record: quorate:storage_needed_away:seen
         expr: |-
@@ -319,7 +319,7 @@ groups:
         expr: |-
           quorate:storage_needed_away:seen and quorate:storage_needed_away:seen offset 90s and quorate:storage_needed_away:seen offset 3m
           or 0 * last_over_time(quorate:storage_needed_away:seen[7d]) unless quorate:storage_needed_away:seen
-          and on (cluster) pve_storage_info
+          and on (cluster) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
           unless (quorate:storage_missed or quorate:storage_not_back)
       - alert: GuestStorageLost
         expr: |-
@@ -336,7 +336,7 @@ groups:
       - record: quorate:storage_away:spread
         expr: |-
           count by (cluster, storage) (quorate:storage_away) > 1
-          or 0 * group by (cluster, storage) (pve_storage_info) unless on (cluster, storage) quorate:storage_away
+          or 0 * group by (cluster, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, storage) quorate:storage_away
           and on (cluster, storage) present_over_time(quorate:storage_away[7d])
       - record: quorate:storage_away:seen
         expr: |-
@@ -346,7 +346,7 @@ groups:
         expr: |-
           quorate:storage_away:seen and quorate:storage_away:seen offset 15m
           or 0 * last_over_time(quorate:storage_away:seen[7d]) unless quorate:storage_away:seen
-          and on (cluster) pve_storage_info
+          and on (cluster) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
           unless (quorate:storage_missed or quorate:storage_not_back)
       - alert: StorageUnavailable
         expr: |-
@@ -366,61 +366,61 @@ groups:
       - record: quorate:storage_used:ratio
         expr: |-
           max by (cluster, node, storage) (
-            max by (cluster, id) (pve_disk_usage_bytes / (pve_disk_size_bytes > 0))
+            max by (cluster, id) (pve_disk_usage_bytes{job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{job=~"proxmox|ceph|quorate-ceph"} > 0))
             * on (cluster, id) group_left (node, storage)
             (
               (
                 max by (cluster, id, storage) (
-                  pve_storage_info{content=~".*(images|rootdir|backup).*", plugintype!="lvm"}
-                  and on (cluster, instance, id) (pve_storage_shared == 1)
+                  pve_storage_info{content=~".*(images|rootdir|backup).*", plugintype!="lvm", job=~"proxmox|ceph|quorate-ceph"}
+                  and on (cluster, instance, id) (pve_storage_shared{job=~"proxmox|ceph|quorate-ceph"} == 1)
                 )
                 or on (cluster, id)
-                max by (cluster, id, node, storage) (pve_storage_info{content=~".*(images|rootdir|backup).*", plugintype!="lvm"})
+                max by (cluster, id, node, storage) (pve_storage_info{content=~".*(images|rootdir|backup).*", plugintype!="lvm", job=~"proxmox|ceph|quorate-ceph"})
               )
               unless on (cluster, id)
               (
-                (pve_disk_usage_bytes and on (cluster, instance, id) pve_storage_info{plugintype=~"rbd|cephfs"})
-                / (pve_disk_size_bytes > 0)
+                (pve_disk_usage_bytes{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, id) pve_storage_info{plugintype=~"rbd|cephfs", job=~"proxmox|ceph|quorate-ceph"})
+                / (pve_disk_size_bytes{job=~"proxmox|ceph|quorate-ceph"} > 0)
                 < on (cluster) group_left ()
-                (max by (cluster) (ceph_pool_percent_used) + 0.1)
+                (max by (cluster) (ceph_pool_percent_used{job=~"proxmox|ceph|quorate-ceph"}) + 0.1)
               )
               unless on (cluster, id)
               (
-                max by (cluster, id, node) (pve_disk_size_bytes * on (cluster, instance, id) group_left (node) pve_storage_info{plugintype="dir"})
+                max by (cluster, id, node) (pve_disk_size_bytes{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, instance, id) group_left (node) pve_storage_info{plugintype="dir", job=~"proxmox|ceph|quorate-ceph"})
                 == on (cluster, node) group_left ()
-                max by (cluster, node) (label_replace(pve_disk_size_bytes{id=~"node/.+"}, "node", "$1", "id", "node/(.+)"))
+                max by (cluster, node) (label_replace(pve_disk_size_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)"))
               )
             )
           )
           or
           label_replace(
             max by (cluster, node) (
-              label_replace(pve_disk_usage_bytes{id=~"node/.+"} / (pve_disk_size_bytes > 0), "node", "$1", "id", "node/(.+)")
+              label_replace(pve_disk_usage_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{job=~"proxmox|ceph|quorate-ceph"} > 0), "node", "$1", "id", "node/(.+)")
             ),
             "storage", "/", "", ""
           )
       - record: quorate:storage_unmeasured
         expr: |-
           (
-            group by (cluster, node, storage) (pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes and pve_disk_size_bytes > 0))
-            or group by (cluster, storage) (pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes and pve_disk_size_bytes > 0))
-            or label_replace(group by (cluster, node) (label_replace(pve_node_info, "node", "$1", "id", "node/(.+)")), "storage", "/", "", "")
+            group by (cluster, node, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id) (pve_disk_usage_bytes{job=~"proxmox|ceph|quorate-ceph"} and pve_disk_size_bytes{job=~"proxmox|ceph|quorate-ceph"} > 0))
+            or group by (cluster, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id) (pve_disk_usage_bytes{job=~"proxmox|ceph|quorate-ceph"} and pve_disk_size_bytes{job=~"proxmox|ceph|quorate-ceph"} > 0))
+            or label_replace(group by (cluster, node) (label_replace(pve_node_info{job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)")), "storage", "/", "", "")
           )
           unless quorate:storage_used:ratio
       - record: quorate:storages_unlisted
-        expr: quorate:instance_node unless on (cluster, instance) pve_storage_info unless on (cluster) pve_up{id=~"cluster/.+"}
+        expr: quorate:instance_node unless on (cluster, instance) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"}
       - record: quorate:storages_outdated
-        expr: quorate:node_up == 0 unless on (cluster, node) (quorate:instance_node and on (cluster, instance) pve_storage_info)
+        expr: quorate:node_up == 0 unless on (cluster, node) (quorate:instance_node and on (cluster, instance) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:storage_full:seen
         expr: |-
           quorate:storage_used:ratio > 0.98
-          and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or pve_storage_info{content=~".*(images|rootdir).*"})
+          and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or pve_storage_info{content=~".*(images|rootdir).*", job=~"proxmox|ceph|quorate-ceph"})
           unless on (cluster, node) quorate:storages_outdated
       - record: quorate:storage_full:lasting
         expr: |-
           quorate:storage_full:seen and quorate:storage_full:seen offset 5m
           or 0 * last_over_time(quorate:storage_full:seen[7d]) unless quorate:storage_full:seen
-          and on (cluster) pve_storage_info
+          and on (cluster) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
           unless quorate:storage_unmeasured unless on (cluster, node) (quorate:storages_unlisted or quorate:storages_outdated)
       - alert: StorageFull
         expr: |-
@@ -440,7 +440,7 @@ groups:
         expr: |-
           quorate:storage_near_full:seen and quorate:storage_near_full:seen offset 6h
           or 0 * last_over_time(quorate:storage_near_full:seen[7d]) unless quorate:storage_near_full:seen
-          and on (cluster) pve_storage_info
+          and on (cluster) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
           unless quorate:storage_unmeasured unless on (cluster, node) quorate:storages_unlisted
       - alert: StorageNearFull
         expr: |-
@@ -470,7 +470,7 @@ groups:
         expr: |-
           quorate:storage_growth:seen and quorate:storage_growth:seen offset 3h
           or 0 * last_over_time(quorate:storage_growth:seen[30d]) unless quorate:storage_growth:seen
-          and on (cluster) pve_storage_info
+          and on (cluster) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
           unless quorate:storage_unmeasured unless on (cluster, node) quorate:storages_unlisted
           unless quorate:storage_used:ratio > 0.9
       - alert: StorageGrowth

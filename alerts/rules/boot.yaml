@@ -6,10 +6,10 @@ groups:
       - record: quorate:boot_unexpected:timestamp_seconds
         expr: |-
           count_values by (cluster, node, reason, before) ("boot",
-            max by (cluster, node, reason, before) (quorate_boot_id{journal="read", reason!="orderly"})
+            max by (cluster, node, reason, before) (quorate_boot_id{journal="read", reason!="orderly", job=~"proxmox|ceph|quorate-ceph"})
           )
           * on (cluster, node, reason, before) group_left ()
-          max by (cluster, node, reason, before) (quorate_boot_timestamp_seconds{journal="read"})
+          max by (cluster, node, reason, before) (quorate_boot_timestamp_seconds{journal="read", job=~"proxmox|ceph|quorate-ceph"})
       - alert: NodeRebootedUnexpectedly
         expr: |-
           last_over_time(quorate:boot_unexpected:timestamp_seconds[1h]) > time() - 3600
@@ -17,18 +17,18 @@ groups:
           (
             last_over_time(quorate:boot_unexpected:timestamp_seconds[1h]) > time() - 86400
             unless present_over_time(quorate:boot_unexpected:timestamp_seconds[1d] offset 1h)
-            and on (cluster, node) (quorate_boot_id and on (cluster, job, instance) (avg_over_time(up{job="proxmox"}[2h]) < 0.6))
+            and on (cluster, node) (quorate_boot_id{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance) (avg_over_time(up{job="proxmox"}[2h]) < 0.6))
           )
         for: 0s
         labels:
           severity: warning
           subject: boot
         annotations:
-          description: '{{ $labels.node }} has booted again. {{- if eq $labels.reason "unknown" }} Its journal shows no reason: a power loss, a reset or a freeze.{{ end }} {{- with $labels.before }} In the last 3 minutes of its journal, {{ if eq . "hardware_error" }}the kernel logged a hardware error {{- else if eq . "network_driver" }}a network driver hung {{- else if eq . "out_of_memory" }}the kernel killed a process for lack of memory {{- else if eq . "disk_errors" }}a disk had I/O errors {{- else if eq . "hung_task" }}a CPU or a task hung {{- else if eq . "shutdown_begun" }}a shutdown had begun {{- else if eq . "corosync_stalled" }}corosync got no CPU time {{- else if eq . "port_down" }}a network port lost its link {{- else if eq . "ha_daemon_died" }}an HA daemon ended without closing its watchdog {{- else if eq . "corosync_no_link" }}corosync had no link to a node {{- else if eq . "corosync_link_down" }}a corosync link went down {{- else if eq . "corosync_token_lost" }}corosync lost its token {{- else if eq . "quorum_lost" }}the node lost quorum {{- else }}there was the fault {{ . }}{{ end }}.{{ end }}'
+          description: '{{ $labels.node }} has booted again. {{- if eq $labels.reason "unknown" }} Its journal shows no reason: a power loss, a reset or a freeze.{{ end }} {{- with $labels.before }} In the last 3 minutes of its journal, {{ if eq . "hardware_error" }}the kernel logged a hardware error {{- else if eq . "network_driver" }}a network driver hung {{- else if eq . "out_of_memory" }}the kernel killed a process for lack of memory {{- else if eq . "disk_errors" }}a disk had I/O errors {{- else if eq . "hung_task" }}a CPU or a task hung {{- else if eq . "shutdown_begun" }}a shutdown had begun {{- else if eq . "corosync_stalled{job=~''proxmox|ceph|quorate-ceph''}" }}corosync got no CPU time {{- else if eq . "port_down" }}a network port lost its link {{- else if eq . "ha_daemon_died" }}an HA daemon ended without closing its watchdog {{- else if eq . "corosync_no_link{job=~''proxmox|ceph|quorate-ceph''}" }}corosync had no link to a node {{- else if eq . "corosync_link_down{job=~''proxmox|ceph|quorate-ceph''}" }}a corosync link went down {{- else if eq . "corosync_token_lost{job=~''proxmox|ceph|quorate-ceph''}" }}corosync lost its token {{- else if eq . "quorum_lost" }}the node lost quorum {{- else }}there was the fault {{ . }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeRebootedUnexpectedly.md
           summary: Node {{ $labels.node }} {{ if eq $labels.reason "ha_watchdog" }}was reset by the HA watchdog {{- else if eq $labels.reason "panic" }}rebooted after a kernel panic {{- else if eq $labels.reason "hardware_error" }}rebooted after a hardware error {{- else }}rebooted without a shutdown{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: WatchdogNearlyExpired
-        expr: max by (cluster, node) (last_over_time(quorate_watchdog_near_miss_timestamp_seconds[1h])) > time() - 3600
+        expr: max by (cluster, node) (last_over_time(quorate_watchdog_near_miss_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[1h])) > time() - 3600
         for: 0s
         labels:
           severity: warning
@@ -39,7 +39,7 @@ groups:
           summary: The HA watchdog nearly reset node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:guest_failure_outdated:timestamp_seconds
         expr: |-
-          max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds) < time() - 120
+          max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}) < time() - 120
           and on (cluster, id) quorate:guest_runs
   - name: quorate-guest-failures
     interval: 5s
@@ -48,16 +48,16 @@ groups:
         expr: |-
           topk by (cluster, id) (1,
             max by (cluster, id, node, cause) (
-              quorate_guest_start_failed_timestamp_seconds
-              or label_replace(quorate_guest_oom_kill_timestamp_seconds, "cause", "oom_kill", "", "")
+              quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
+              or label_replace(quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}, "cause", "oom_kill", "", "")
             )
-            and on (cluster, id, node) pve_guest_info
+            and on (cluster, id, node) pve_guest_info{job=~"proxmox|ceph|quorate-ceph"}
           )
           unless on (cluster, id)
           (
-            max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds)
-            < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
+            max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
+            < max by (cluster, id) (quorate_guest_start_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
             or
-            max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds)
+            max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
             <= last_over_time(quorate:guest_failure_outdated:timestamp_seconds[1d])
           )

@@ -4,7 +4,7 @@ groups:
     interval: 15s
     rules:
       - record: quorate:ceph_unreachable
-        expr: avg by (cluster) (quorate_source_up{source="ceph"}) < bool 0.5
+        expr: avg by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}) < bool 0.5
       - record: quorate:ceph_unreachable:lasting
         expr: |-
           quorate:ceph_unreachable == 0
@@ -15,31 +15,31 @@ groups:
           alertname: CephMonitorsUnreachable
       - record: quorate:ceph_no_login
         expr: |-
-          group by (cluster) (quorate_source_login_failed{source="ceph"} == 1)
-          unless on (cluster) (quorate_source_up{source="ceph"} == 0 unless quorate_source_login_failed == 1)
+          group by (cluster) (quorate_source_login_failed{source="ceph", job=~"proxmox|ceph|quorate-ceph"} == 1)
+          unless on (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"} == 0 unless quorate_source_login_failed{job=~"proxmox|ceph|quorate-ceph"} == 1)
       - alert: CephMonitorsUnreachable
         expr: |-
           quorate:ceph_unreachable == 1 unless max_over_time(quorate:outage:ceph[2m])
-          or last_over_time(quorate:ceph_unreachable:lasting[1d]) == 1 and on (cluster) up
+          or last_over_time(quorate:ceph_unreachable:lasting[1d]) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 1m
         labels:
           severity: critical
           subject: ceph
         annotations:
-          description: '{{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}} On most nodes, the exporter has no working Ceph key, ceph.conf or librados. Ceph itself may work. Run quorate check --all. {{- else -}} {{ with printf "avg(quorate_source_up{cluster=%q, source=''ceph''}) > 0" (or $labels.cluster "") | query -}} Only {{ . | first | value | humanizePercentage }} of the nodes{{ else }}No node{{ end }} can reach Ceph monitors that have quorum. No guest can start or migrate. {{- $hadOSDs := printf "last_over_time(ceph_daemon:ceph_osd_up:max{cluster=%q}[1h]) == 1" (or $labels.cluster "") }} {{- $silent := "quorate:instance_node and on (cluster, instance) (up{job=''proxmox''} == 0)" }} {{- with printf "group by (node) (%s and on (cluster, node) (%s))" $hadOSDs $silent | query | sortByLabel "node" }} Nodes with OSDs that do not answer: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. If one of them is down, all guests with disks in Ceph hang. {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }} The values in Ceph''s own dashboard are old. {{- end }}'
+          description: '{{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}} On most nodes, the exporter has no working Ceph key, ceph.conf or librados. Ceph itself may work. Run quorate check --all. {{- else -}} {{ with printf "avg(quorate_source_up{cluster=%q, source=''ceph'', job=~''proxmox|ceph|quorate-ceph''}) > 0" (or $labels.cluster "") | query -}} Only {{ . | first | value | humanizePercentage }} of the nodes{{ else }}No node{{ end }} can reach Ceph monitors that have quorum. No guest can start or migrate. {{- $hadOSDs := printf "last_over_time(ceph_daemon:ceph_osd_up:max{cluster=%q}[1h]) == 1" (or $labels.cluster "") }} {{- $silent := "quorate:instance_node and on (cluster, instance) (up{job=''proxmox''} == 0)" }} {{- with printf "group by (node) (%s and on (cluster, node) (%s))" $hadOSDs $silent | query | sortByLabel "node" }} Nodes with OSDs that do not answer: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. If one of them is down, all guests with disks in Ceph hang. {{- else }} Running guests hang if an OSD is lost, and Ceph cannot report that now.{{ end }} The values in Ceph''s own dashboard are old. {{- end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonitorsUnreachable.md
           summary: '{{ if printf "quorate:ceph_no_login{cluster=%q}" (or $labels.cluster "") | query -}} The exporters cannot log in to Ceph {{- else }}Ceph monitors do not answer or have no quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:ceph_reached
         expr: |-
           max by (cluster, node) (
-            (quorate_source_up{source="ceph"} unless on (cluster, job, instance) up == 0) * on (cluster, instance) group_left (node)
+            (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0) * on (cluster, instance) group_left (node)
             topk by (cluster, instance) (1, quorate:instance_node)
           )
       - record: quorate:ceph_storage_not_up
         expr: |-
           group by (cluster, node) (
-            pve_storage_info{plugintype="rbd"}
-            unless on (cluster, id) (pve_up{id=~"storage/.+"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0))
+            pve_storage_info{plugintype="rbd", job=~"proxmox|ceph|quorate-ceph"}
+            unless on (cluster, id) (pve_up{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0))
           )
       - record: quorate:ceph_cut_off:seen
         expr: |-
@@ -52,13 +52,13 @@ groups:
           quorate:ceph_cut_off:seen and quorate:ceph_cut_off:seen offset 90s
           or 0 * last_over_time(quorate:ceph_cut_off:seen[7d]) and (
             quorate:ceph_reached == 1
-            or last_over_time(quorate:ceph_cut_off:seen[7d]) and on (cluster) pve_storage_info unless quorate:ceph_storage_not_up
+            or last_over_time(quorate:ceph_cut_off:seen[7d]) and on (cluster) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} unless quorate:ceph_storage_not_up
           )
       - alert: CephNodeCutOff
         expr: |-
           (
             quorate:ceph_cut_off:seen
-            or (max_over_time(quorate:ceph_cut_off:lasting[45s]) or last_over_time(quorate:ceph_cut_off:lasting[7d])) == 1 and on (cluster) up
+            or (max_over_time(quorate:ceph_cut_off:lasting[45s]) or last_over_time(quorate:ceph_cut_off:lasting[7d])) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
           )
           unless min_over_time(quorate:ceph_reached[45s]) == 1
         for: 90s
@@ -66,9 +66,9 @@ groups:
           severity: critical
           subject: ceph
         annotations:
-          description: 'Other nodes reach Ceph, so check the Ceph network of {{ $labels.node }}. HA does not move guests because of this. {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- $guests := printf "quorate:guest_storage_not_up{%s} and on (cluster, storage) pve_storage_info{plugintype=''rbd''}" $in }} {{- with printf "group by (id, name) (%s)" $guests | query | sortByLabel "id" }} Guests with disks in Ceph: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}'
+          description: 'Other nodes reach Ceph, so check the Ceph network of {{ $labels.node }}. HA does not move guests because of this. {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- $guests := printf "quorate:guest_storage_not_up{%s} and on (cluster, storage) pve_storage_info{plugintype=''rbd'', job=~''proxmox|ceph|quorate-ceph''}" $in }} {{- with printf "group by (id, name) (%s)" $guests | query | sortByLabel "id" }} Guests with disks in Ceph: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNodeCutOff.md
-          summary: Node {{ $labels.node }} cannot reach Ceph {{- $guests := printf "quorate:guest_storage_not_up{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node }} {{- if printf "%s and on (cluster, storage) pve_storage_info{plugintype='rbd'}" $guests | query }}, and its guests hang{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Node {{ $labels.node }} cannot reach Ceph {{- $guests := printf "quorate:guest_storage_not_up{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node }} {{- if printf "%s and on (cluster, storage) pve_storage_info{plugintype='rbd', job=~'proxmox|ceph|quorate-ceph'}" $guests | query }}, and its guests hang{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_mons_in_quorum
         expr: sum by (cluster) (ceph_daemon:ceph_mon_quorum_status:max)
       - record: quorate:ceph_mons_missing
@@ -84,7 +84,7 @@ groups:
       - alert: CephMonQuorumAtRisk
         expr: |-
           quorate:ceph_mons_at_risk > 0
-          or 0 * (last_over_time(quorate:ceph_mons_at_risk:lasting[1d]) > 0) and on (cluster) up
+          or 0 * ((last_over_time(quorate:ceph_mons_at_risk:lasting[2h]) or last_over_time(quorate:ceph_mons_at_risk:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m
         labels:
           severity: critical
@@ -105,9 +105,9 @@ groups:
           or quorate:ceph_mon_down:seen and quorate:ceph_mon_down:seen offset 5m
       - alert: CephMonDown
         expr: |-
-          (quorate:ceph_mon_down:seen or last_over_time(quorate:ceph_mon_down:lasting[7d]) > 0 and on (cluster) up)
+          (quorate:ceph_mon_down:seen or last_over_time(quorate:ceph_mon_down:lasting[7d]) > 0 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"})
           unless ceph_daemon:ceph_mon_quorum_status:max == 1
-          unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN"}
+          unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN", job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
           severity: warning
@@ -131,7 +131,7 @@ groups:
       - alert: CephMonClockSkew
         expr: |-
           quorate:ceph_clock_skew > 0
-          or (last_over_time(quorate:ceph_clock_skew:lasting[1d]) > 0) and on (cluster) up
+          or ((last_over_time(quorate:ceph_clock_skew:lasting[2h]) or last_over_time(quorate:ceph_clock_skew:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 10m
         labels:
           severity: warning
@@ -145,7 +145,7 @@ groups:
           max by (cluster, name) (
             label_replace(last_over_time(quorate:ceph_mon_check{name=~"MON_DISK_.+"}[1d]), "name", "MON_DISK_LOW", "name", "MON_DISK_CRIT")
           ) == 1
-          and on (cluster) up
+          and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m
         labels:
           severity: warning
@@ -155,7 +155,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDiskLow.md
           summary: A Ceph monitor is running out of disk space{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephMonDiskCritical
-        expr: max by (cluster) (last_over_time(quorate:ceph_mon_check{name="MON_DISK_CRIT"}[1d])) == 1 and on (cluster) up
+        expr: max by (cluster) (last_over_time(quorate:ceph_mon_check{name="MON_DISK_CRIT"}[1d])) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 1m
         labels:
           severity: critical
@@ -165,11 +165,11 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDiskCritical.md
           summary: A Ceph monitor is about to stop because its disk is almost full{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_no_mgr
-        expr: max by (cluster) (quorate_source_up{source="ceph"} == 1) - max by (cluster) (quorate_source_up{source="ceph_mgr"})
+        expr: max by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"} == 1) - max by (cluster) (quorate_source_up{source="ceph_mgr", job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:ceph_no_mgr:lasting
         expr: min_over_time(quorate:ceph_no_mgr[5m]) == 0 or quorate:ceph_no_mgr and quorate:ceph_no_mgr offset 5m > 0
       - alert: CephNoActiveMgr
-        expr: (quorate:ceph_no_mgr or last_over_time(quorate:ceph_no_mgr:lasting[1d]) and on (cluster) up) > 0
+        expr: (quorate:ceph_no_mgr or last_over_time(quorate:ceph_no_mgr:lasting[1d]) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) > 0
         for: 5m
         labels:
           severity: critical
@@ -189,7 +189,7 @@ groups:
       - alert: CephMgrStandbyLost
         expr: |-
           quorate:ceph_mgrs_missing > 0
-          or (last_over_time(quorate:ceph_mgrs_missing:lasting[1d]) > 0) and on (cluster) up
+          or ((last_over_time(quorate:ceph_mgrs_missing:lasting[2h]) or last_over_time(quorate:ceph_mgrs_missing:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m
         labels:
           severity: warning
@@ -199,7 +199,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMgrStandbyLost.md
           summary: A Ceph manager is missing{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephDaemonFlapping
-        expr: max by (cluster, node, ceph_daemon) (last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon!~"osd.+"}[1d]) and on (cluster, instance) up) >= 4
+        expr: max by (cluster, node, ceph_daemon) (last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon!~"osd.+", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
         for: 0s
         labels:
           severity: warning
@@ -213,7 +213,7 @@ groups:
           max by (cluster, name) (quorate:ceph_check{name=~"MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|RECENT_MGR_MODULE_CRASH"})
           unless on (cluster) min_over_time(quorate:ceph_mgr_up[1m]) == 0
       - alert: CephMgrModuleFailed
-        expr: last_over_time(quorate:ceph_mgr_check[1d]) == 1 and on (cluster) up
+        expr: last_over_time(quorate:ceph_mgr_check[1d]) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m
         labels:
           severity: warning
@@ -248,7 +248,7 @@ groups:
             cluster:ceph_pg_undersized:sum > 0 and max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0, "daemon", "osd", "", ""
           )
       - alert: CephDaemonsAway
-        expr: (max_over_time(quorate:ceph_daemons_away[1m]) == 1 or last_over_time(quorate:ceph_daemons_away[1d] offset 1m) == 1) and on (cluster) up
+        expr: (max_over_time(quorate:ceph_daemons_away[1m]) == 1 or last_over_time(quorate:ceph_daemons_away[1d] offset 1m) == 1) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 0s
         labels:
           severity: info
@@ -261,7 +261,7 @@ groups:
     interval: 15s
     rules:
       - alert: CephNotRead
-        expr: present_over_time(quorate:ceph_read[1d] offset 1m) and on (cluster) up unless present_over_time(quorate:ceph_read[90s] offset 15s)
+        expr: present_over_time(quorate:ceph_read[1d] offset 1m) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"} unless present_over_time(quorate:ceph_read[90s] offset 15s)
         for: 0s
         labels:
           severity: info
@@ -295,7 +295,7 @@ groups:
       - alert: CephHealthError
         expr: |-
           quorate:ceph_error > 0
-          or (last_over_time(quorate:ceph_error:lasting[1d]) > 0) and on (cluster) up
+          or ((last_over_time(quorate:ceph_error:lasting[2h]) or last_over_time(quorate:ceph_error:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
           severity: critical
@@ -317,7 +317,7 @@ groups:
       - alert: CephHealthWarning
         expr: |-
           quorate:ceph_warning > 0
-          or (last_over_time(quorate:ceph_warning:lasting[1d]) > 0) and on (cluster) up
+          or ((last_over_time(quorate:ceph_warning:lasting[2h]) or last_over_time(quorate:ceph_warning:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m
         labels:
           severity: warning
@@ -330,7 +330,7 @@ groups:
         expr: |-
           max by (cluster) (last_over_time(quorate:ceph_check{
             name=~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"}[1d])) == 1
-          and on (cluster) up
+          and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m
         labels:
           severity: warning
@@ -340,7 +340,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephKeysInsecure.md
           summary: Ceph uses or allows keys of an insecure type{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephHealthMuted
-        expr: max by (cluster, name) (quorate_ceph_health_muted)
+        expr: max by (cluster, name) (quorate_ceph_health_muted{job=~"proxmox|ceph|quorate-ceph"})
         for: 5m
         labels:
           severity: info
@@ -350,7 +350,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthMuted.md
           summary: Ceph health check {{ $labels.name }} is muted{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephDaemonCrash
-        expr: max by (cluster) (last_over_time(quorate:ceph_check{name="RECENT_CRASH"}[1d])) == 1 and on (cluster) up
+        expr: max by (cluster) (last_over_time(quorate:ceph_check{name="RECENT_CRASH"}[1d])) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 1m
         labels:
           severity: warning
@@ -361,7 +361,7 @@ groups:
           summary: A Ceph daemon has crashed{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_flag
         expr: |-
-          0 * cluster:ceph_osd_flag:max and on (cluster) quorate_ceph_health_muted{name="OSDMAP_FLAGS"}
+          0 * cluster:ceph_osd_flag:max and on (cluster) quorate_ceph_health_muted{name="OSDMAP_FLAGS", job=~"proxmox|ceph|quorate-ceph"}
           or cluster:ceph_osd_flag:max{flag!~"noscrub|nodeep_scrub"}
           or label_replace(max by (cluster) (quorate:ceph_check{name="OSD_FLAGS"}), "flag", "of a host or OSD", "", "")
       - record: quorate:ceph_flag:lasting
@@ -371,7 +371,7 @@ groups:
       - alert: CephFlagsLeftSet
         expr: |-
           quorate:ceph_flag > 0
-          or (last_over_time(quorate:ceph_flag:lasting[1d]) > 0) and on (cluster) up
+          or ((last_over_time(quorate:ceph_flag:lasting[2h]) or last_over_time(quorate:ceph_flag:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 4h
         labels:
           severity: warning
@@ -382,12 +382,12 @@ groups:
           summary: '{{ if eq $labels.flag "of a host or OSD" }}An OSD flag of a host or OSD{{ else }}OSD flag {{ $labels.flag }}{{ end }} has been set for over 4 hours{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:ceph_paused:guess
         expr: |-
-          0 * group by (cluster) (increase(ceph_pool_wr[2m]) > 0 or ceph_health_status unless on (cluster) ceph_health_detail{name="OSDMAP_FLAGS"} == 1)
-          or 2 * group by (cluster) (increase(ceph_pool_wr[2m]) and ceph_pool_wr and on (cluster) ceph_health_status)
-          and sum by (cluster) (max by (cluster, pool_id) (increase(ceph_pool_wr[1d]))) > 100000 * max by (cluster) (cluster:ceph_osd_flag:max)
-          unless on (cluster) (cluster:ceph_pg_inactive:sum > 0 or ceph_health_detail{name="OSD_FULL"} == 1)
+          0 * group by (cluster) (increase(ceph_pool_wr{job=~"proxmox|ceph|quorate-ceph"}[2m]) > 0 or ceph_health_status{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster) ceph_health_detail{name="OSDMAP_FLAGS", job=~"proxmox|ceph|quorate-ceph"} == 1)
+          or 2 * group by (cluster) (increase(ceph_pool_wr{job=~"proxmox|ceph|quorate-ceph"}[2m]) and ceph_pool_wr{job=~"proxmox|ceph|quorate-ceph"} and on (cluster) ceph_health_status{job=~"proxmox|ceph|quorate-ceph"})
+          and sum by (cluster) (max by (cluster, pool_id) (increase(ceph_pool_wr{job=~"proxmox|ceph|quorate-ceph"}[1d]))) > 100000 * max by (cluster) (cluster:ceph_osd_flag:max)
+          unless on (cluster) (cluster:ceph_pg_inactive:sum > 0 or ceph_health_detail{name="OSD_FULL", job=~"proxmox|ceph|quorate-ceph"} == 1)
       - record: quorate:ceph_paused
-        expr: max by (cluster) (quorate_ceph_paused) or quorate:ceph_paused:guess unless on (cluster) present_over_time(quorate_ceph_paused[1d])
+        expr: max by (cluster) (quorate_ceph_paused{job=~"proxmox|ceph|quorate-ceph"}) or quorate:ceph_paused:guess unless on (cluster) present_over_time(quorate_ceph_paused{job=~"proxmox|ceph|quorate-ceph"}[1d])
       - record: quorate:ceph_paused:lasting
         expr: |-
           min_over_time(quorate:ceph_paused[3m]) == 0
@@ -395,7 +395,7 @@ groups:
       - alert: CephIOPaused
         expr: |-
           quorate:ceph_paused > 0
-          or (last_over_time(quorate:ceph_paused:lasting[1d]) > 0) and on (cluster) up
+          or ((last_over_time(quorate:ceph_paused:lasting[2h]) or last_over_time(quorate:ceph_paused:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 3m
         labels:
           severity: critical
@@ -404,3 +404,20 @@ groups:
           description: '{{ if lt $value 2.0 }}The OSD flag "pause" is set.{{ else }}An OSD flag is set, probably "pause", and guests have written nothing to Ceph for several minutes.{{ end }} All guests with disks in Ceph hang.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephIOPaused.md
           summary: Reads and writes in Ceph {{ if lt $value 2.0 }}are{{ else }}seem to be{{ end }} paused{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-ceph-mon-last-known
+    interval: 4m
+    rules:
+      - record: quorate:ceph_mons_at_risk:lasting:last_1d
+        expr: last_over_time(quorate:ceph_mons_at_risk:lasting[22h])
+      - record: quorate:ceph_clock_skew:lasting:last_1d
+        expr: last_over_time(quorate:ceph_clock_skew:lasting[22h])
+      - record: quorate:ceph_mgrs_missing:lasting:last_1d
+        expr: last_over_time(quorate:ceph_mgrs_missing:lasting[22h])
+      - record: quorate:ceph_error:lasting:last_1d
+        expr: last_over_time(quorate:ceph_error:lasting[22h])
+      - record: quorate:ceph_warning:lasting:last_1d
+        expr: last_over_time(quorate:ceph_warning:lasting[22h])
+      - record: quorate:ceph_flag:lasting:last_1d
+        expr: last_over_time(quorate:ceph_flag:lasting[22h])
+      - record: quorate:ceph_paused:lasting:last_1d
+        expr: last_over_time(quorate:ceph_paused:lasting[22h])

@@ -18,9 +18,9 @@ groups:
           or quorate:osd_down:seen and quorate:osd_down:long
       - alert: CephOSDDown
         expr: |-
-          (quorate:osd_down:seen or last_over_time(quorate:osd_down:lasting[7d]) > 0 and on (cluster) up)
+          (quorate:osd_down:seen or last_over_time(quorate:osd_down:lasting[7d]) > 0 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"})
           unless ceph_daemon:ceph_osd_up:max == 1
-          unless on (cluster) quorate_ceph_health_muted{name="OSD_DOWN"}
+          unless on (cluster) quorate_ceph_health_muted{name="OSD_DOWN", job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
           severity: warning
@@ -40,9 +40,9 @@ groups:
           or quorate:osd_host_down:seen and quorate:osd_host_down:seen offset 5m
       - alert: CephOSDHostDown
         expr: |-
-          (quorate:osd_host_down:seen or 0 * (last_over_time(quorate:osd_host_down:lasting[7d]) > 0) and on (cluster) up)
+          (quorate:osd_host_down:seen or 0 * (last_over_time(quorate:osd_host_down:lasting[7d]) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"})
           unless on (cluster, node) ceph_daemon:ceph_osd_up:max == 1
-          unless on (cluster) quorate_ceph_health_muted{name=~"OSD_(HOST_)?DOWN"}
+          unless on (cluster) quorate_ceph_health_muted{name=~"OSD_(HOST_)?DOWN", job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
           severity: warning
@@ -54,20 +54,20 @@ groups:
       - record: quorate:osd_flaps:seen
         expr: changes(ceph_daemon:ceph_osd_up:max[30m]) >= 5 unless on (cluster, node) changes(quorate:node_up[30m]) > 0
       - record: quorate:osd_unstable
-        expr: max by (cluster, node, ceph_daemon) (last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon=~"osd.+"}[1d])) >= bool 4
+        expr: max by (cluster, node, ceph_daemon) (last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon=~"osd.+", job=~"proxmox|ceph|quorate-ceph"}[1d])) >= bool 4
       - record: quorate:osd_flaps
         expr: |-
           quorate:osd_flaps:seen
           or quorate:osd_unstable == 1
           or 0 * (last_over_time(quorate:osd_flaps:seen[7d]) or last_over_time(quorate:osd_unstable[7d]))
           and on (cluster) ceph_daemon:ceph_osd_up:max unless ceph_daemon:ceph_osd_up:max == 0
-          unless on (cluster, ceph_daemon) delta(quorate_ceph_daemon_failure_periods[27m]) > 0
+          unless on (cluster, ceph_daemon) delta(quorate_ceph_daemon_failure_periods{job=~"proxmox|ceph|quorate-ceph"}[27m]) > 0
       - record: quorate:osd_flaps:began
         expr: min_over_time(quorate:osd_down:began[30m]) and quorate:osd_flaps > 0 unless last_over_time(quorate:osd_flaps[7d] offset 15s) > 0
       - record: quorate:osd_flaps:since
         expr: max by (cluster, ceph_daemon) (last_over_time(quorate:osd_flaps:began[7d]))
       - alert: CephOSDFlapping
-        expr: last_over_time(quorate:osd_flaps[7d]) > 0 and on (cluster) up
+        expr: last_over_time(quorate:osd_flaps[7d]) > 0 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 1m
         labels:
           severity: warning
@@ -88,7 +88,7 @@ groups:
           unless on (cluster, ceph_daemon) (quorate:osd_slow:seen or ceph_daemon:ceph_osd_up:max == 0)
           or quorate:osd_slow:seen and quorate:osd_slow:seen offset 15m
       - alert: CephOSDSlow
-        expr: quorate:osd_slow:seen or 0 * (last_over_time(quorate:osd_slow:lasting[7d]) > 0) and on (cluster) up
+        expr: quorate:osd_slow:seen or 0 * (last_over_time(quorate:osd_slow:lasting[7d]) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m
         labels:
           severity: warning
@@ -104,35 +104,35 @@ groups:
         expr: |-
           max by (cluster) (
             quorate:ceph_check{name="OSD_FULL"}
-            or last_over_time(quorate:ceph_check{name="OSD_FULL"}[1d]) and on (cluster) present_over_time(up[10m] offset 2m)
+            or last_over_time(quorate:ceph_check{name="OSD_FULL"}[1d]) and on (cluster) present_over_time(up{job=~"proxmox|ceph|quorate-ceph"}[10m] offset 2m)
           ) == 1
-          and on (cluster) up
+          and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 0m
         labels:
           severity: critical
           subject: ceph
         annotations:
-          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_full_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Guests with data on a full OSD hang at their next write.'
+          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_full_ratio{cluster=%[1]q, job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Guests with data on a full OSD hang at their next write.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md
           summary: An OSD is full and Ceph refuses writes{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephOSDBackfillFull
-        expr: max by (cluster) (last_over_time(quorate:ceph_check{name=~"OSD_(BACKFILL)?FULL"}[1d])) == 1 and on (cluster) up
+        expr: max by (cluster) (last_over_time(quorate:ceph_check{name=~"OSD_(BACKFILL)?FULL"}[1d])) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
           severity: warning
           subject: ceph
         annotations:
-          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_nearfull_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Ceph moves no more data to it. If a host fails now, there may be no space for its data. At 95% Ceph refuses writes.'
+          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_nearfull_ratio{cluster=%[1]q, job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}Ceph moves no more data to it. If a host fails now, there may be no space for its data. At 95% Ceph refuses writes.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDBackfillFull.md
           summary: An OSD is too full for recovery{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephOSDNearFull
-        expr: max by (cluster) (last_over_time(quorate:ceph_check{name=~"OSD_(NEAR|BACKFILL)?FULL"}[1d])) == 1 and on (cluster) up
+        expr: max by (cluster) (last_over_time(quorate:ceph_check{name=~"OSD_(NEAR|BACKFILL)?FULL"}[1d])) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 30m
         labels:
           severity: warning
           subject: ceph
         annotations:
-          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_nearfull_ratio{cluster=%[1]q}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}At 95% Ceph refuses writes.'
+          description: '{{ with printf "cluster:ceph_osd_use:max{cluster=%[1]q} or on (cluster) ceph_osd_nearfull_ratio{cluster=%[1]q, job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") | query -}} The fullest OSD is at least {{ . | first | value | humanizePercentage }} full. {{ end }}At 95% Ceph refuses writes.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDNearFull.md
           summary: An OSD is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_quota_used
@@ -149,7 +149,7 @@ groups:
       - alert: CephPoolFull
         expr: |-
           (last_over_time(quorate:ceph_quota_used[1d]) >= 1 or quorate:ceph_pool_full == 1 or last_over_time(quorate:ceph_pool_full:lasting[1d]) == 1)
-          and on (cluster) up
+          and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 1m
         labels:
           severity: critical
@@ -161,14 +161,14 @@ groups:
       - record: quorate:ceph_pool_near_full:seen
         expr: |-
           (pool:ceph_pool_quota_used:max < 1) > 0.85
-          or pool:ceph_pool_percent_used:max > 0.85 unless on (cluster) ceph_health_detail{name=~"OSD_(NEAR|BACKFILL)?FULL"} == 1
+          or pool:ceph_pool_percent_used:max > 0.85 unless on (cluster) ceph_health_detail{name=~"OSD_(NEAR|BACKFILL)?FULL", job=~"proxmox|ceph|quorate-ceph"} == 1
       - record: quorate:ceph_pool_near_full:lasting
         expr: |-
           0 * last_over_time(quorate:ceph_pool_near_full:seen[30d]) and on (cluster) pool:ceph_pool_percent_used:max
           unless (pool:ceph_pool_quota_used:max > 0.85 or pool:ceph_pool_percent_used:max > 0.85)
           or quorate:ceph_pool_near_full:seen and quorate:ceph_pool_near_full:seen offset 30m
       - alert: CephPoolNearFull
-        expr: quorate:ceph_pool_near_full:seen or 0 * (last_over_time(quorate:ceph_pool_near_full:lasting[30d]) > 0) and on (cluster) up
+        expr: quorate:ceph_pool_near_full:seen or 0 * (last_over_time(quorate:ceph_pool_near_full:lasting[30d]) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 30m
         labels:
           severity: warning
@@ -194,7 +194,7 @@ groups:
           unless (quorate:ceph_pool_grows:trend or pool:ceph_pool_percent_used:max > 0.85)
           or quorate:ceph_pool_grows:seen and quorate:ceph_pool_grows:seen offset 3h and quorate:ceph_pool_grows:seen offset 6h
       - alert: CephPoolGrowth
-        expr: quorate:ceph_pool_grows:seen or last_over_time(quorate:ceph_pool_grows:lasting[30d]) > 0 and on (cluster) up
+        expr: quorate:ceph_pool_grows:seen or last_over_time(quorate:ceph_pool_grows:lasting[30d]) > 0 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 6h
         labels:
           severity: warning

@@ -6,7 +6,7 @@ groups:
       - record: quorate:ceph_data_blocked
         expr: |-
           cluster:ceph_pg_inactive:sum
-          or -group by (cluster) (quorate:ceph_pool_copies_left < max by (cluster, pool_id) (quorate_ceph_pool_min_copies))
+          or -group by (cluster) (quorate:ceph_pool_copies_left < max by (cluster, pool_id) (quorate_ceph_pool_min_copies{job=~"proxmox|ceph|quorate-ceph"}))
       - record: quorate:ceph_data_blocked:lasting
         expr: |-
           quorate:ceph_data_blocked == 0
@@ -20,7 +20,7 @@ groups:
       - alert: CephPGsInactive
         expr: |-
           quorate:ceph_data_blocked != 0 unless quorate:outage:ceph
-          or 0 * (last_over_time(quorate:ceph_data_blocked:lasting[1d]) > 0) and on (cluster) up
+          or 0 * (last_over_time(quorate:ceph_data_blocked:lasting[1d]) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 1m
         labels:
           severity: critical
@@ -32,8 +32,8 @@ groups:
       - record: quorate:ceph_no_spare_copy
         expr: |-
           cluster:ceph_pg_undersized:sum == 0
-          or 0 * (min by (cluster) (quorate_ceph_osd_down_survivable) > 0)
-          or cluster:ceph_pg_undersized:sum and on (cluster) max by (cluster, failure_domain) (quorate_ceph_osd_down_survivable) == 0
+          or 0 * (min by (cluster) (quorate_ceph_osd_down_survivable{job=~"proxmox|ceph|quorate-ceph"}) > 0)
+          or cluster:ceph_pg_undersized:sum and on (cluster) max by (cluster, failure_domain) (quorate_ceph_osd_down_survivable{job=~"proxmox|ceph|quorate-ceph"}) == 0
           unless (max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0 or cluster:ceph_maintenance:bool or quorate:outage)
       - record: quorate:ceph_no_spare_copy:lasting
         expr: |-
@@ -42,7 +42,7 @@ groups:
       - alert: CephNextHostLossInactive
         expr: |-
           quorate:ceph_no_spare_copy > 0
-          or 0 * (last_over_time(quorate:ceph_no_spare_copy:lasting[7d]) > 0) and on (cluster) up
+          or 0 * ((last_over_time(quorate:ceph_no_spare_copy:lasting[2h]) or last_over_time(quorate:ceph_no_spare_copy:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m
         labels:
           severity: critical
@@ -63,7 +63,7 @@ groups:
       - alert: CephPGsUndersized
         expr: |-
           (quorate:ceph_undersized > 0
-          or 0 * (last_over_time(quorate:ceph_undersized:lasting[1d]) > 0) and on (cluster) up) unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED"}
+          or 0 * ((last_over_time(quorate:ceph_undersized:lasting[2h]) or last_over_time(quorate:ceph_undersized:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED", job=~"proxmox|ceph|quorate-ceph"}
         for: 30m
         labels:
           severity: warning
@@ -73,12 +73,12 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsUndersized.md
           summary: Some data in Ceph has too few copies{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_copies_return
-        expr: 0 * (max by (cluster) (ceph_num_objects_degraded) < min by (cluster) (min_over_time(ceph_num_objects_degraded[15m] offset 5m)))
+        expr: 0 * (max by (cluster) (ceph_num_objects_degraded{job=~"proxmox|ceph|quorate-ceph"}) < min by (cluster) (min_over_time(ceph_num_objects_degraded{job=~"proxmox|ceph|quorate-ceph"}[15m] offset 5m)))
       - record: quorate:ceph_degraded
         expr: |-
-          max by (cluster) (ceph_num_objects_degraded) and cluster:ceph_pg_degraded:sum > cluster:ceph_pg_undersized:sum
+          max by (cluster) (ceph_num_objects_degraded{job=~"proxmox|ceph|quorate-ceph"}) and cluster:ceph_pg_degraded:sum > cluster:ceph_pg_undersized:sum
           unless quorate:ceph_copies_return
-          or (quorate:ceph_copies_return or cluster:ceph_pg_undersized:sum == 0 and on (cluster) ceph_num_objects_degraded)
+          or (quorate:ceph_copies_return or cluster:ceph_pg_undersized:sum == 0 and on (cluster) ceph_num_objects_degraded{job=~"proxmox|ceph|quorate-ceph"})
           unless cluster:ceph_pg_inactive:sum > 0
       - record: quorate:ceph_degraded:lasting
         expr: |-
@@ -87,7 +87,7 @@ groups:
       - alert: CephPGsDegraded
         expr: |-
           (quorate:ceph_degraded > 0
-          or 0 * (last_over_time(quorate:ceph_degraded:lasting[7d]) > 0) and on (cluster) up) unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED"}
+          or 0 * ((last_over_time(quorate:ceph_degraded:lasting[2h]) or last_over_time(quorate:ceph_degraded:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate_ceph_health_muted{name="PG_DEGRADED", job=~"proxmox|ceph|quorate-ceph"}
         for: 30m
         labels:
           severity: warning
@@ -112,7 +112,7 @@ groups:
       - alert: CephPGsStuck
         expr: |-
           quorate:ceph_stuck > 0
-          or 0 * (last_over_time(quorate:ceph_stuck:lasting[7d]) > 0) and on (cluster) up
+          or 0 * ((last_over_time(quorate:ceph_stuck:lasting[2h]) or last_over_time(quorate:ceph_stuck:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 30m
         labels:
           severity: warning
@@ -128,7 +128,7 @@ groups:
       - alert: CephObjectsUnfound
         expr: |-
           quorate:ceph_unfound > 0
-          or 0 * (last_over_time(quorate:ceph_unfound:lasting[1d]) > 0) and on (cluster) up
+          or 0 * ((last_over_time(quorate:ceph_unfound:lasting[2h]) or last_over_time(quorate:ceph_unfound:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
           severity: critical
@@ -140,10 +140,10 @@ groups:
       - record: quorate:ceph_damaged
         expr: |-
           max by (cluster) (
-            quorate:ceph_check{name="OSD_SCRUB_ERRORS"} == 1 or quorate:ceph_check{name=~"PG_DAMAGED|OSD_SCRUB_ERRORS"} unless on (cluster) ceph_num_objects_unfound > 0
+            quorate:ceph_check{name="OSD_SCRUB_ERRORS"} == 1 or quorate:ceph_check{name=~"PG_DAMAGED|OSD_SCRUB_ERRORS"} unless on (cluster) ceph_num_objects_unfound{job=~"proxmox|ceph|quorate-ceph"} > 0
           )
       - alert: CephPGsDamaged
-        expr: last_over_time(quorate:ceph_damaged[1d]) == 1 and on (cluster) up
+        expr: last_over_time(quorate:ceph_damaged[1d]) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
           severity: warning
@@ -153,7 +153,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDamaged.md
           summary: Copies of data in Ceph differ{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephPGRepairFailed
-        expr: last_over_time(cluster:ceph_pg_failed_repair:sum[1d]) > 0 and on (cluster) up
+        expr: last_over_time(cluster:ceph_pg_failed_repair:sum[1d]) > 0 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
           severity: critical
@@ -166,7 +166,7 @@ groups:
         expr: |-
           max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[2m])
           and (
-            max by (cluster) (ceph_healthcheck_slow_ops) > 0
+            max by (cluster) (ceph_healthcheck_slow_ops{job=~"proxmox|ceph|quorate-ceph"}) > 0
             or (cluster:ceph_osd_commit_latency_ms:avg > 20) > 4 * avg_over_time(cluster:ceph_osd_commit_latency_ms:avg[1d] offset 1h)
           )
           or 0 * cluster:quorate_ceph_recovery_bytes_per_second:max
@@ -177,7 +177,7 @@ groups:
       - alert: CephRecoveryStarvesClients
         expr: |-
           quorate:ceph_starving_recovery > 0
-          or 0 * (last_over_time(quorate:ceph_starving_recovery:lasting[1d]) > 0) and on (cluster) up
+          or 0 * ((last_over_time(quorate:ceph_starving_recovery:lasting[2h]) or last_over_time(quorate:ceph_starving_recovery:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 10m
         labels:
           severity: warning
@@ -188,8 +188,8 @@ groups:
           summary: Ceph recovery slows down guests{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_slow_ops
         expr: |-
-          max by (cluster) (ceph_healthcheck_slow_ops) == 0
-          or max by (cluster) (ceph_healthcheck_slow_ops)
+          max by (cluster) (ceph_healthcheck_slow_ops{job=~"proxmox|ceph|quorate-ceph"}) == 0
+          or max by (cluster) (ceph_healthcheck_slow_ops{job=~"proxmox|ceph|quorate-ceph"})
           unless on (cluster) (changes(ceph_daemon:ceph_osd_up:max[10m]) > 0 or quorate:ceph_network_unsettled)
       - record: quorate:ceph_slow_ops:lasting
         expr: |-
@@ -198,7 +198,7 @@ groups:
       - alert: CephSlowOps
         expr: |-
           (quorate:ceph_slow_ops > 0
-          or 0 * (last_over_time(quorate:ceph_slow_ops:lasting[1d]) > 0) and on (cluster) up) unless on (cluster) quorate_ceph_health_muted{name="SLOW_OPS"}
+          or 0 * ((last_over_time(quorate:ceph_slow_ops:lasting[2h]) or last_over_time(quorate:ceph_slow_ops:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate_ceph_health_muted{name="SLOW_OPS", job=~"proxmox|ceph|quorate-ceph"}
         for: 2m
         labels:
           severity: warning
@@ -209,12 +209,12 @@ groups:
           summary: Some requests to Ceph are slow{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_clients_blocked
         expr: |-
-          sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*"}))
-          or 0 * max by (cluster) (ceph_healthcheck_slow_ops)
+          sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*", job=~"proxmox|ceph|quorate-ceph"}))
+          or 0 * max by (cluster) (ceph_healthcheck_slow_ops{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:ceph_clients_blocked:lasting
         expr: min_over_time(quorate:ceph_clients_blocked[10m]) == 0 or quorate:ceph_clients_blocked and quorate:ceph_clients_blocked offset 10m > 0
       - alert: CephClientsBlocked
-        expr: (quorate:ceph_clients_blocked or last_over_time(quorate:ceph_clients_blocked:lasting[1d]) and on (cluster) up) > 0
+        expr: (quorate:ceph_clients_blocked or last_over_time(quorate:ceph_clients_blocked:lasting[1d]) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) > 0
         for: 10m
         labels:
           severity: critical
@@ -223,3 +223,20 @@ groups:
           description: 'For 10 minutes, some OSDs have had requests that wait for more than 30 s (number of OSDs: {{ $value }}). Guests with data there hang, although Ceph reports only a warning. {{- with printf "cluster:quorate_ceph_recovery_bytes_per_second:max{cluster=%q} > 0" (or $labels.cluster "") | query }} Recovery moves {{ . | first | value | humanize1024 }}B/s.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephClientsBlocked.md
           summary: Guests wait for their disks in Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-ceph-pg-last-known
+    interval: 4m
+    rules:
+      - record: quorate:ceph_no_spare_copy:lasting:last_7d
+        expr: last_over_time(quorate:ceph_no_spare_copy:lasting[6d22h])
+      - record: quorate:ceph_undersized:lasting:last_1d
+        expr: last_over_time(quorate:ceph_undersized:lasting[22h])
+      - record: quorate:ceph_degraded:lasting:last_7d
+        expr: last_over_time(quorate:ceph_degraded:lasting[6d22h])
+      - record: quorate:ceph_stuck:lasting:last_7d
+        expr: last_over_time(quorate:ceph_stuck:lasting[6d22h])
+      - record: quorate:ceph_unfound:lasting:last_1d
+        expr: last_over_time(quorate:ceph_unfound:lasting[22h])
+      - record: quorate:ceph_starving_recovery:lasting:last_1d
+        expr: last_over_time(quorate:ceph_starving_recovery:lasting[22h])
+      - record: quorate:ceph_slow_ops:lasting:last_1d
+        expr: last_over_time(quorate:ceph_slow_ops:lasting[22h])

@@ -6,17 +6,17 @@ groups:
       - record: quorate:ceph_rebuild_excess
         expr: |-
           max by (cluster, device_class) (
-            quorate_ceph_rebuild_fill_ratio - on (cluster, job, instance) group_left () quorate_ceph_backfillfull_ratio
+            quorate_ceph_rebuild_fill_ratio{job=~"proxmox|ceph|quorate-ceph"} - on (cluster, job, instance) group_left () quorate_ceph_backfillfull_ratio{job=~"proxmox|ceph|quorate-ceph"}
           )
       - record: quorate:ceph_no_room
         expr: |-
           0 * group by (cluster, device_class) (quorate:ceph_rebuild_excess < -0.02)
           or (
             quorate:ceph_rebuild_excess > 0
-            or 0 * last_over_time(quorate:ceph_rebuild_excess[7d]) and on (cluster) quorate_ceph_backfillfull_ratio
-            unless on (cluster, device_class) quorate_ceph_rebuild_fill_ratio
+            or 0 * last_over_time(quorate:ceph_rebuild_excess[7d]) and on (cluster) quorate_ceph_backfillfull_ratio{job=~"proxmox|ceph|quorate-ceph"}
+            unless on (cluster, device_class) quorate_ceph_rebuild_fill_ratio{job=~"proxmox|ceph|quorate-ceph"}
           )
-          unless on (cluster) (ceph_osd_up == 0 and ceph_osd_in == 1)
+          unless on (cluster) (ceph_osd_up{job=~"proxmox|ceph|quorate-ceph"} == 0 and ceph_osd_in{job=~"proxmox|ceph|quorate-ceph"} == 1)
       - record: quorate:ceph_no_room:lasting
         expr: |-
           min_over_time(quorate:ceph_no_room[1h]) == 0
@@ -24,12 +24,12 @@ groups:
       - record: quorate:ceph_no_room_accepted
         expr: |-
           group by (cluster, of) (
-            quorate_risk_accepted{risk="CephRebuildImpossible"}
-            unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 and on (cluster) pve_up{id=~"cluster/.+"} == 1 or up{job="proxmox"} == 0)
+            quorate_risk_accepted{risk="CephRebuildImpossible", job=~"proxmox|ceph|quorate-ceph"}
+            unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 and on (cluster) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 1 or up{job="proxmox"} == 0)
           )
       - alert: CephRebuildImpossible
         expr: |-
-          (quorate:ceph_no_room > 0 or last_over_time(quorate:ceph_no_room:lasting[7d]) > 0 and on (cluster) up)
+          (quorate:ceph_no_room > 0 or last_over_time(quorate:ceph_no_room:lasting[7d]) > 0 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"})
           unless on (cluster) quorate:ceph_no_room_accepted{of=""}
           unless on (cluster, device_class) label_replace(quorate:ceph_no_room_accepted, "device_class", "$1", "of", "(.+)")
         for: 1h

@@ -6,8 +6,8 @@ groups:
       - record: quorate:faults_missing
         expr: |-
           min by (cluster, node) (
-            0 * pve_vm_migrate_total and on (cluster, instance) quorate_faults_known_since_timestamp_seconds
-            or group by (cluster, node) (pve_vm_migrate_total or pve_onboot_status)
+            0 * pve_vm_migrate_total{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance) quorate_faults_known_since_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
+            or group by (cluster, node) (pve_vm_migrate_total{job=~"proxmox|ceph|quorate-ceph"} or pve_onboot_status{job=~"proxmox|ceph|quorate-ceph"})
           )
       - alert: QuorateExporterTooOld
         expr: last_over_time(quorate:faults_missing[1d]) == 1 and on (cluster) up{job="proxmox"}
@@ -20,7 +20,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
           summary: The exporter on node {{ $labels.node }} is too old for the alert rules, or lacks a collector{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:faults_unsaved
-        expr: max by (cluster, node) (quorate_faults_unsaved or quorate_pager_file_unsaved)
+        expr: max by (cluster, node) (quorate_faults_unsaved{job=~"proxmox|ceph|quorate-ceph"} or quorate_pager_file_unsaved{job=~"proxmox|ceph|quorate-ceph"} or quorate_pager_file_unsaved{job="pager"})
       - alert: QuorateFaultsNotSaved
         expr: last_over_time(quorate:faults_unsaved[1d]) == 1 and on (cluster) up{job="proxmox"}
         for: 30m

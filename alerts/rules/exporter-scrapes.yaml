@@ -6,8 +6,8 @@ groups:
       - alert: QuorateScrapeIntervalTooLong
         expr: |-
           min by (cluster) (
-            count_over_time(up[10m])
-            and on (cluster, job, instance) (present_over_time(up{job="proxmox"}[10m]) or present_over_time(quorate_source_up[10m]))
+            count_over_time(up{job=~"proxmox|ceph|quorate-ceph"}[10m])
+            and on (cluster, job, instance) (present_over_time(up{job="proxmox"}[10m]) or present_over_time(quorate_source_up{job=~"proxmox|ceph|quorate-ceph"}[10m]))
           ) < 9
         for: 30m
         labels:
@@ -18,11 +18,11 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateScrapeIntervalTooLong.md
           summary: Prometheus scrapes the exporters too seldom{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_target
-        expr: group by (cluster, job, instance) (quorate_source_up{source="ceph"})
+        expr: group by (cluster, job, instance) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:ceph_scrape_fails
         expr: |-
           max by (cluster) (
-            max_over_time(up[5m])
+            max_over_time(up{job=~"proxmox|ceph|quorate-ceph"}[5m])
             and on (cluster, job, instance) present_over_time(quorate:ceph_target[7d])
             and on (cluster, instance) min_over_time(up{job="proxmox"}[5m]) == 1
           ) == bool 0

@@ -17,15 +17,15 @@ groups:
         expr: |-
           0 * quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 1
           or quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 0
-          and on (cluster) (up{job="proxmox"} == 1 unless on (cluster, instance) quorate_network_up{network=~"corosync.*"} == 0)
+          and on (cluster) (up{job="proxmox"} == 1 unless on (cluster, instance) quorate_network_up{network=~"corosync.*", job=~"proxmox|ceph|quorate-ceph"} == 0)
           unless on (cluster, instance) quorate:standalone
           unless on (cluster, node) quorate:node_up == 0
-          unless on (cluster) max by (cluster) (pve_cluster_quorum) == 0
+          unless on (cluster) max by (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}) == 0
       - alert: QuorateDown
         expr: |-
           max by (cluster, node) (
             (quorate:exporter_down or last_over_time(quorate:exporter_down:lasting[7d])) > 0
-            and on (cluster, instance) up
+            and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
           )
         for: 5m
         labels:
@@ -39,7 +39,7 @@ groups:
         expr: |-
           quorate:node_up == 1 unless on (cluster, node) quorate:instance_node
           and on (cluster) count by (cluster) (up{job="proxmox"}) < count by (cluster) (quorate:node_up)
-          and on (cluster) corosync_quorate
+          and on (cluster) corosync_quorate{job=~"proxmox|ceph|quorate-ceph"}
       - record: quorate:node_not_monitored:lasting
         expr: |-
           quorate:node_not_monitored:seen and quorate:node_not_monitored:seen offset 30m
@@ -60,20 +60,20 @@ groups:
           summary: Prometheus does not monitor node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:source_well
         expr: |-
-          0 * (last_over_time(quorate_source_up[10m]) or last_over_time(quorate:source_failed[7d])) and on (cluster, job, instance) up == 1
-          unless quorate_source_up == 0
+          0 * (last_over_time(quorate_source_up{job=~"proxmox|ceph|quorate-ceph"}[10m]) or last_over_time(quorate:source_failed[7d])) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1
+          unless quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0
       - record: quorate:source_down
         expr: |-
-          1 - (quorate_source_up == 0) unless quorate_source_stuck_seconds > 30
-          unless on (cluster) max by (cluster) (pve_cluster_quorum) == 0
-          unless (quorate_source_up{source=~"ceph|ceph_mgr"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5)
-          unless (quorate_source_up{source="ceph_mgr"} and on (cluster) max by (cluster) (quorate_source_up{source="ceph_mgr"}) == 0)
+          1 - (quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0) unless quorate_source_stuck_seconds{job=~"proxmox|ceph|quorate-ceph"} > 30
+          unless on (cluster) max by (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}) == 0
+          unless (quorate_source_up{source=~"ceph|ceph_mgr", job=~"proxmox|ceph|quorate-ceph"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}) < 0.5)
+          unless (quorate_source_up{source="ceph_mgr", job=~"proxmox|ceph|quorate-ceph"} and on (cluster) max by (cluster) (quorate_source_up{source="ceph_mgr", job=~"proxmox|ceph|quorate-ceph"}) == 0)
           or quorate:source_well
       - alert: QuorateSourceDown
         expr: |-
           max by (cluster, node, source) (
             (
-              (quorate:source_down or last_over_time(quorate:source_down:lasting[7d]) and on (cluster, job, instance) up) > 0
+              (quorate:source_down or last_over_time(quorate:source_down:lasting[7d]) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"}) > 0
               unless last_over_time(quorate:source_stuck:lasting[7d]) > 0
             )
             * on (cluster, instance) group_left (node) quorate:instance_node
@@ -88,8 +88,8 @@ groups:
           summary: The exporter on node {{ $labels.node }} gets no data from {{ $labels.source }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:source_stuck
         expr: |-
-          quorate_source_stuck_seconds > 30
-          unless on (cluster) max by (cluster) (pve_cluster_quorum) == 0
+          quorate_source_stuck_seconds{job=~"proxmox|ceph|quorate-ceph"} > 30
+          unless on (cluster) max by (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}) == 0
           unless last_over_time(quorate:source_down:lasting[7d]) > 0
           or quorate:source_well
       - alert: QuorateSourceStuck
@@ -97,7 +97,7 @@ groups:
           max by (cluster, node, source) (
             (
               quorate:source_stuck > 0
-              or 0 * (last_over_time(quorate:source_stuck:lasting[7d]) > 0) unless quorate:source_stuck and on (cluster, job, instance) up
+              or 0 * (last_over_time(quorate:source_stuck:lasting[7d]) > 0) unless quorate:source_stuck and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"}
             )
             * on (cluster, instance) group_left (node) quorate:instance_node
           )
@@ -111,20 +111,20 @@ groups:
           summary: '{{ $labels.source }} hangs on node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:collector_failing:seen
         expr: |-
-          (1 - avg_over_time(quorate_scrape_collector_success{collector!="disk"}[10m]) > 0.5)
+          (1 - avg_over_time(quorate_scrape_collector_success{collector!="disk", job=~"proxmox|ceph|quorate-ceph"}[10m]) > 0.5)
           * on (cluster, instance) group_left (node) quorate:instance_node
-          unless on (cluster, instance) min_over_time(quorate_source_up[10m]) == 0
+          unless on (cluster, instance) min_over_time(quorate_source_up{job=~"proxmox|ceph|quorate-ceph"}[10m]) == 0
       - record: quorate:collector_failing:lasting
         expr: |-
           quorate:collector_failing:seen and quorate:collector_failing:seen offset 5m
           or 0 * last_over_time(quorate:collector_failing:seen[7d]) unless quorate:collector_failing:seen
-          and on (cluster, job, instance) up == 1
-          unless on (cluster, job, instance, collector) avg_over_time(quorate_scrape_collector_success[10m]) < 0.5
+          and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1
+          unless on (cluster, job, instance, collector) avg_over_time(quorate_scrape_collector_success{job=~"proxmox|ceph|quorate-ceph"}[10m]) < 0.5
       - alert: QuorateCollectorFailing
         expr: |-
           max by (cluster, node, collector) (
             quorate:collector_failing:seen
-            or 0 * (last_over_time(quorate:collector_failing:lasting[7d]) > 0) and on (cluster, instance) up
+            or 0 * (last_over_time(quorate:collector_failing:lasting[7d]) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
           )
         for: 5m
         labels:
@@ -137,19 +137,19 @@ groups:
       - record: quorate:node_status_unknown:seen
         expr: |-
           max by (cluster, node) (
-            label_replace(pve_up{id=~"node/.+"} == 1 unless on (cluster, id) pve_uptime_seconds{id=~"node/.+"}, "node", "$1", "id", "node/(.+)")
+            label_replace(pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, id) pve_uptime_seconds{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)")
           )
           and on (cluster)
-          (pve_uptime_seconds{id=~"node/.+"} or ((pve_storage_info or pve_guest_info) unless on (cluster, instance, id) pve_up))
+          (pve_uptime_seconds{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} or ((pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} or pve_guest_info{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, instance, id) pve_up{job=~"proxmox|ceph|quorate-ceph"}))
       - record: quorate:node_status_unknown:lasting
         expr: |-
           quorate:node_status_unknown:seen and quorate:node_status_unknown:seen offset 10m
           or 0 * last_over_time(quorate:node_status_unknown:seen[7d]) unless quorate:node_status_unknown:seen
-          and on (cluster) pve_node_info
+          and on (cluster) pve_node_info{job=~"proxmox|ceph|quorate-ceph"}
           unless on (cluster, node)
-          label_replace(pve_node_info unless on (cluster, id) pve_uptime_seconds{id=~"node/.+"}, "node", "$1", "id", "node/(.+)")
+          label_replace(pve_node_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id) pve_uptime_seconds{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)")
           unless on (cluster, node)
-          (quorate:instance_node unless on (cluster, instance) pve_node_info unless on (cluster) pve_up{id=~"cluster/.+"})
+          (quorate:instance_node unless on (cluster, instance) pve_node_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"})
       - alert: NodeStatusUnknown
         expr: |-
           quorate:node_status_unknown:seen
@@ -165,9 +165,9 @@ groups:
       - alert: QuorateLinksNotMeasured
         expr: |-
           count by (cluster) (
-            (rate(corosync_link_probe_sent_total[10m]) == 0)
+            (rate(corosync_link_probe_sent_total{job=~"proxmox|ceph|quorate-ceph"}[10m]) == 0)
             and on (cluster, instance, peer, link)
-            (corosync_link_connected == 1)
+            (corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"} == 1)
           )
         for: 1h
         labels:
@@ -181,12 +181,12 @@ groups:
         expr: |-
           count by (cluster) (
             group by (cluster, id) (
-              pve_cluster_info
+              pve_cluster_info{job=~"proxmox|ceph|quorate-ceph"}
               or on (cluster, instance)
-              pve_up{id=~"node/.+"} unless on (cluster, instance) quorate_source_up{source="corosync"}
+              pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, instance) quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"}
             )
           ) > 1
-          and on (cluster) pve_cluster_info
+          and on (cluster) pve_cluster_info{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m
         labels:
           severity: warning
@@ -201,7 +201,7 @@ groups:
       - record: quorate:exporter_down:lasting
         expr: min_over_time(quorate:exporter_down[4m]) == 0 or quorate:exporter_down and quorate:exporter_down offset 4m
       - record: quorate:source_failed
-        expr: quorate_source_up == 0
+        expr: quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0
       - record: quorate:source_down:long
         expr: min_over_time(quorate:source_down[5m]) > 0
       - record: quorate:source_down:lasting
@@ -216,10 +216,10 @@ groups:
           and present_over_time(quorate:source_stuck:long[7d])
       - record: quorate:token_expiry_timestamp_seconds:min
         expr: |-
-          min by (cluster) (quorate_pve_token_expiry_timestamp_seconds)
-          or Inf * max by (cluster) (quorate_source_up{source="pve"} * quorate_source_up{source="pve"} offset 2m == 1)
+          min by (cluster) (quorate_pve_token_expiry_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
+          or Inf * max by (cluster) (quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} * quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} offset 2m == 1)
       - alert: QuorateTokenExpires
-        expr: last_over_time(quorate:token_expiry_timestamp_seconds:min[30d]) - time() < 7 * 86400 and on (cluster) up
+        expr: last_over_time(quorate:token_expiry_timestamp_seconds:min[30d]) - time() < 7 * 86400 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 10m
         labels:
           severity: warning
@@ -230,11 +230,11 @@ groups:
           summary: The API token of the exporters {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}expires soon or has expired{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:facts_old
         expr: |-
-          (quorate_pve_facts_read_timestamp_seconds == bool quorate_pve_facts_read_timestamp_seconds offset 10m)
-          * on (cluster, job, instance) group_left (node) quorate_node_info
-          unless on (cluster, instance) min_over_time(quorate_source_up{source="pve"}[2m]) == 0
+          (quorate_pve_facts_read_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} == bool quorate_pve_facts_read_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} offset 10m)
+          * on (cluster, job, instance) group_left (node) quorate_node_info{job=~"proxmox|ceph|quorate-ceph"}
+          unless on (cluster, instance) min_over_time(quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"}[2m]) == 0
       - alert: QuorateFactsOld
-        expr: max by (cluster, node) (last_over_time(quorate:facts_old[7d]) == 1 and on (cluster, instance) up)
+        expr: max by (cluster, node) (last_over_time(quorate:facts_old[7d]) == 1 and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"})
         for: 5m
         labels:
           severity: warning
@@ -244,7 +244,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFactsOld.md
           summary: Some values of Proxmox VE on node {{ $labels.node }} are out of date{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:certificate_not_renewed
-        expr: max by (cluster, node) (quorate_certificate_renewal_failed)
+        expr: max by (cluster, node) (quorate_certificate_renewal_failed{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:certificate_not_renewed:lasting
         expr: quorate:certificate_not_renewed == 0 or quorate:certificate_not_renewed == quorate:certificate_not_renewed offset 30m
       - alert: QuorateCertificateNotRenewed

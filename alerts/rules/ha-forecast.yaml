@@ -6,27 +6,27 @@ groups:
       - record: quorate:failover_issue
         expr: |-
           group by (cluster, id, reason, text) (
-            quorate_guest_failover_issue{reason!~"FailoverUnknown|HAAgentDown|HAServiceFrozen", text!~"storage .+ is not active on .+"} == 1
+            quorate_guest_failover_issue{reason!~"FailoverUnknown|HAAgentDown|HAServiceFrozen", text!~"storage .+ is not active on .+", job=~"proxmox|ceph|quorate-ceph"} == 1
             unless on (cluster, instance, id, reason) (
-              count without (target) (quorate_guest_failover_targets_needed and on (cluster, id, target) last_over_time(quorate_guest_failover_blocked[1h]) == 0)
-              >= max without (target) (quorate_guest_failover_targets_needed)
+              count without (target) (quorate_guest_failover_targets_needed{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, id, target) last_over_time(quorate_guest_failover_blocked{job=~"proxmox|ceph|quorate-ceph"}[1h]) == 0)
+              >= max without (target) (quorate_guest_failover_targets_needed{job=~"proxmox|ceph|quorate-ceph"})
             )
           )
       - record: quorate:guest_failover_risk
         expr: |-
           (
             group by (cluster, id, node) (
-              present_over_time(quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}[45s])
-              and on (cluster, instance, id) (sum by (cluster, instance, id) (count_over_time(quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}[2m])) >= 3)
+              present_over_time(quorate_guest_failover_info{outcome=~"stays-off|may-not-start", job=~"proxmox|ceph|quorate-ceph"}[45s])
+              and on (cluster, instance, id) (sum by (cluster, instance, id) (count_over_time(quorate_guest_failover_info{outcome=~"stays-off|may-not-start", job=~"proxmox|ceph|quorate-ceph"}[2m])) >= 3)
               or
-              quorate_guest_failover_info{outcome=~"stays-off|may-not-start"}
-              and on (cluster, instance, id) quorate_guest_failover_info{outcome=~"stays-off|may-not-start"} offset 45s
+              quorate_guest_failover_info{outcome=~"stays-off|may-not-start", job=~"proxmox|ceph|quorate-ceph"}
+              and on (cluster, instance, id) quorate_guest_failover_info{outcome=~"stays-off|may-not-start", job=~"proxmox|ceph|quorate-ceph"} offset 45s
             )
-            or 0 * group by (cluster, id, node) (quorate_guest_failover_info)
+            or 0 * group by (cluster, id, node) (quorate_guest_failover_info{job=~"proxmox|ceph|quorate-ceph"})
           )
-          and on (cluster, id) quorate_guest_failover_info
+          and on (cluster, id) quorate_guest_failover_info{job=~"proxmox|ceph|quorate-ceph"}
       - record: quorate:guest_failover_risk:last
-        expr: last_over_time(quorate:guest_failover_risk[2m]) unless on (cluster, id) quorate_guest_failover_info
+        expr: last_over_time(quorate:guest_failover_risk[2m]) unless on (cluster, id) quorate_guest_failover_info{job=~"proxmox|ceph|quorate-ceph"}
       - record: quorate:guest_may_stay_off
         expr: group by (cluster, id, node) ((quorate:guest_failover_risk or on (cluster, id) last_over_time(quorate:guest_failover_risk:last[7d])) >= 1)
       - record: quorate:failover_impossible:seen
@@ -36,8 +36,8 @@ groups:
             or
             quorate:failover_issue
             unless on (cluster) (
-              (pve_ha_state{id=~"node/.+", state=~"maintenance|unknown|fence"} == 1 or corosync_member_up == 0)
-              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+              (pve_ha_state{id=~"node/.+", state=~"maintenance|unknown|fence", job=~"proxmox|ceph|quorate-ceph"} == 1 or corosync_member_up{job=~"proxmox|ceph|quorate-ceph"} == 0)
+              unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0)
             )
           )
       - record: quorate:failover_impossible:lasting
@@ -47,15 +47,15 @@ groups:
           quorate:failover_impossible:lasting
           or 0 * (last_over_time(quorate:failover_impossible:lasting[2h]) or last_over_time(quorate:failover_impossible:lasting_hourly[7d]))
             and on (cluster, id) (
-              quorate_guest_failover_info
-              unless on (cluster, instance, id) (quorate_guest_failover_issue == 1 unless on (cluster, instance, id, reason) quorate_guest_failover_targets_needed)
-              unless on (cluster, instance, id) (quorate_guest_failover_targets_needed unless on (cluster, id, target) quorate_guest_failover_blocked)
+              quorate_guest_failover_info{job=~"proxmox|ceph|quorate-ceph"}
+              unless on (cluster, instance, id) (quorate_guest_failover_issue{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, instance, id, reason) quorate_guest_failover_targets_needed{job=~"proxmox|ceph|quorate-ceph"})
+              unless on (cluster, instance, id) (quorate_guest_failover_targets_needed{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id, target) quorate_guest_failover_blocked{job=~"proxmox|ceph|quorate-ceph"})
             )
             unless on (cluster, id) quorate:failover_issue
-            unless on (cluster) pve_ha_disarmed == 1
+            unless on (cluster) pve_ha_disarmed{job=~"proxmox|ceph|quorate-ceph"} == 1
           or 0 * (last_over_time(quorate:failover_impossible:lasting[2h]) or last_over_time(quorate:failover_impossible:lasting_hourly[7d]))
-            and on (cluster) pve_ha_quorate == 1
-            unless on (cluster, id) pve_ha_requested_state{state="started"} == 1
+            and on (cluster) pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1
+            unless on (cluster, id) pve_ha_requested_state{state="started", job=~"proxmox|ceph|quorate-ceph"} == 1
       - alert: HAFailoverImpossible
         expr: |-
           quorate:failover_impossible:seen
@@ -66,7 +66,7 @@ groups:
           severity: warning
           subject: ha
         annotations:
-          description: 'If the node of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} {{- with printf "pve_guest_info{cluster=%q,id=%q,name!~''|(VM |CT)[1-9][0-9][0-9]+''}" $labels.cluster $labels.id | query }} ({{ . | first | label "name" }}){{ end }} fails, HA cannot be relied on to start it {{- range printf "quorate:failover_issue{cluster=%q,id=%q}" $labels.cluster $labels.id | query | sortByLabel "reason" }}: {{ .Labels.text }} ({{ .Labels.reason }}){{ end }}. `quorate what-if` shows the forecast.'
+          description: 'If the node of {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} {{- with printf "pve_guest_info{cluster=%q,id=%q,name!~''|(VM |CT)[1-9][0-9][0-9]+'', job=~''proxmox|ceph|quorate-ceph''}" $labels.cluster $labels.id | query }} ({{ . | first | label "name" }}){{ end }} fails, HA cannot be relied on to start it {{- range printf "quorate:failover_issue{cluster=%q,id=%q}" $labels.cluster $labels.id | query | sortByLabel "reason" }}: {{ .Labels.text }} ({{ .Labels.reason }}){{ end }}. `quorate what-if` shows the forecast.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverImpossible.md
           summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} may not start on another node{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: quorate-ha-forecast-hours

@@ -4,44 +4,44 @@ groups:
     interval: 15s
     rules:
       - record: cluster_id_state:pve_ha_state:max
-        expr: max by (cluster, id, state) ((pve_ha_state == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)))
+        expr: max by (cluster, id, state) ((pve_ha_state{job=~"proxmox|ceph|quorate-ceph"} == 1) and on (cluster, job, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1)))
       - record: cluster_node_state:pve_ha_state:max
         expr: |-
           max by (cluster, node, state) (
-            label_replace(pve_ha_state{id=~"node/.+"} == 1, "node", "$1", "id", "node/(.+)")
-            and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1))
+            label_replace(pve_ha_state{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 1, "node", "$1", "id", "node/(.+)")
+            and on (cluster, job, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1))
           )
       - record: cluster_id_node:pve_ha_service_node_info:topk
         expr: |-
           topk by (cluster, id) (1,
             max by (cluster, id, node) (
-              pve_ha_service_node_info and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1))
+              pve_ha_service_node_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1))
               unless (
-                pve_ha_service_node_info and on (cluster, job, instance, id) (count without (node) (pve_ha_service_node_info) > 1)
-                unless present_over_time(pve_ha_service_node_info[90s])
+                pve_ha_service_node_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance, id) (count without (node) (pve_ha_service_node_info{job=~"proxmox|ceph|quorate-ceph"}) > 1)
+                unless present_over_time(pve_ha_service_node_info{job=~"proxmox|ceph|quorate-ceph"}[90s])
               )
             )
           )
       - record: cluster:pve_ha_requested_state_started:count
         expr: |-
           count by (cluster) (
-            max by (cluster, id) ((pve_ha_requested_state{state="started"} == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)))
+            max by (cluster, id) ((pve_ha_requested_state{state="started", job=~"proxmox|ceph|quorate-ceph"} == 1) and on (cluster, job, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1)))
           )
       - record: cluster:pve_ha_manager_last_update_timestamp_seconds:max
-        expr: max by (cluster) (pve_ha_manager_last_update_timestamp_seconds)
+        expr: max by (cluster) (pve_ha_manager_last_update_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:ha_manager_stopped
         expr: |-
           cluster:pve_ha_manager_last_update_timestamp_seconds:max
           == cluster:pve_ha_manager_last_update_timestamp_seconds:max offset 2m
       - record: cluster:pve_ha_disarmed:group
-        expr: group by (cluster) ((pve_ha_disarmed == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)))
+        expr: group by (cluster) ((pve_ha_disarmed{job=~"proxmox|ceph|quorate-ceph"} == 1) and on (cluster, job, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1)))
       - record: quorate:ha_condition:seconds
-        expr: max by (cluster, condition, node) (last_over_time(quorate_ha_condition_seconds{id=""}[90s]))
+        expr: max by (cluster, condition, node) (last_over_time(quorate_ha_condition_seconds{id="", job=~"proxmox|ceph|quorate-ceph"}[90s]))
       - record: quorate:ha_guest_condition:seconds
         expr: |-
           max by (cluster, condition, id, node) (
-            last_over_time(quorate_ha_condition_seconds{id!=""}[90s])
-            or 0 * last_over_time(quorate_ha_condition_seconds{id!=""}[1d]) and on (cluster) last_over_time(quorate_ha_condition_seconds{id=""}[90s])
+            last_over_time(quorate_ha_condition_seconds{id!="", job=~"proxmox|ceph|quorate-ceph"}[90s])
+            or 0 * last_over_time(quorate_ha_condition_seconds{id!="", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster) last_over_time(quorate_ha_condition_seconds{id="", job=~"proxmox|ceph|quorate-ceph"}[90s])
           )
       - alert: HAServiceError
         expr: |-
@@ -56,7 +56,7 @@ groups:
         annotations:
           description: 'The HA manager could not start, stop or move {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}, and has given up. It ignores this guest until you disable it and start it again.{{ with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }} {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory. {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
-          summary: HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} {{- with printf "pve_guest_info{cluster=%q, id=%q, name!=''}" (or $labels.cluster "") $labels.id | query }} {{- with . | first | label "name" | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} on {{ . | first | label "node" }}{{ end }} is in state error{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} {{- with printf "pve_guest_info{cluster=%q, id=%q, name!='', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.id | query }} {{- with . | first | label "name" | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} on {{ . | first | label "node" }}{{ end }} is in state error{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ha_recovery_stuck
         expr: quorate:ha_guest_condition:seconds{condition="recovery"} >= 30 or quorate:ha_guest_condition:seconds{condition="recovery"} == 0
       - alert: HARecoveryStuck
@@ -85,8 +85,8 @@ groups:
         expr: |-
           0 * quorate:ha_guest_condition:seconds{condition="disarmed"}
             and on (cluster, id) (
-              pve_guest_info and on (cluster, instance, id) pve_up == 1 and on (cluster, node) quorate:node_up == 1
-              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+              pve_guest_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, id) pve_up{job=~"proxmox|ceph|quorate-ceph"} == 1 and on (cluster, node) quorate:node_up == 1
+              unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0)
             )
           or quorate:ha_guest_condition:seconds{condition="disarmed"} >= 60
           or quorate:ha_guest_condition:seconds{condition="disarmed"} == 0
@@ -156,9 +156,9 @@ groups:
       - record: quorate:ha_failover_slow
         expr: |-
           max by (cluster, id) (
-            pve_ha_failover_in_progress_seconds > 240
+            pve_ha_failover_in_progress_seconds{job=~"proxmox|ceph|quorate-ceph"} > 240
               and on (cluster, id) quorate:ha_guest_condition:seconds{condition="failover"} >= 120
-              unless on (cluster, instance, id) pve_ha_state{state="fence"} == 1
+              unless on (cluster, instance, id) pve_ha_state{state="fence", job=~"proxmox|ceph|quorate-ceph"} == 1
               unless on (cluster, id) quorate:ha_guest_condition:seconds{condition="unfenced"} > 0
             or quorate:ha_guest_condition:seconds{condition="failover"} == 0
           )
@@ -175,7 +175,7 @@ groups:
       - alert: HAFailoverFailed
         expr: |-
           count by (cluster, node) (
-            time() - max by (cluster, node, id) (last_over_time(quorate_ha_failover_late_timestamp_seconds[15m])) < 900
+            time() - max by (cluster, node, id) (last_over_time(quorate_ha_failover_late_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[15m])) < 900
           )
         for: 1m
         labels:
@@ -186,7 +186,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
           summary: HA failover of guests of node {{ $labels.node }} failed{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ha_disarmed
-        expr: max by (cluster) (pve_ha_disarmed and on (cluster, instance) last_over_time(pve_ha_quorate[90s]) == 1)
+        expr: max by (cluster) (pve_ha_disarmed{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance) last_over_time(pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"}[90s]) == 1)
       - alert: HADisarmed
         expr: last_over_time(quorate:ha_disarmed[1d]) == 1 and on (cluster) up{job="proxmox"}
         for: 1h
@@ -200,8 +200,8 @@ groups:
       - record: quorate:ha_maintenance
         expr: |-
           max by (cluster, node) (
-            label_replace(pve_ha_state{id=~"node/.+", state="maintenance"}, "node", "$1", "id", "node/(.+)")
-            and on (cluster, instance) last_over_time(pve_ha_quorate[90s]) == 1
+            label_replace(pve_ha_state{id=~"node/.+", state="maintenance", job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)")
+            and on (cluster, instance) last_over_time(pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"}[90s]) == 1
           )
       - alert: HAMaintenanceLeftOn
         expr: (quorate:ha_maintenance or on (cluster) last_over_time(quorate:ha_maintenance[1d])) == 1 and on (cluster) up{job="proxmox"}

@@ -6,7 +6,7 @@ groups:
       - record: quorate:disk:seen_at
         expr: |-
           max by (cluster, instance, node, disk) (
-            label_replace(label_replace(timestamp(quorate_disk_state), "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
+            label_replace(label_replace(timestamp(quorate_disk_state{job=~"proxmox|ceph|quorate-ceph"}), "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
           )
       - record: quorate:disk:last_seen_at
         expr: last_over_time(quorate:disk:seen_at[30d])
@@ -14,14 +14,14 @@ groups:
     interval: 1m
     rules:
       - record: quorate:disk_state
-        expr: label_replace(label_replace(quorate_disk_state, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
+        expr: label_replace(label_replace(quorate_disk_state{job=~"proxmox|ceph|quorate-ceph"}, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
       - record: quorate:disk_known
         expr: |-
           last_over_time(quorate:disk:last_seen_at[1h])
           == on (cluster, instance) group_left () max by (cluster, instance) (last_over_time(quorate:disk:last_seen_at[1h]))
-          and on (cluster, instance) up
+          and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
           unless on (cluster, instance) (
-            sum_over_time(quorate_scrape_collector_success{collector="disk"}[45m:1m]) >= 45
+            sum_over_time(quorate_scrape_collector_success{collector="disk", job=~"proxmox|ceph|quorate-ceph"}[45m:1m]) >= 45
             unless on (cluster, instance) present_over_time(quorate:disk_state[45m])
           )
       - record: quorate:disk_alert
@@ -36,7 +36,7 @@ groups:
       - record: quorate:disk_alert:labels
         expr: 0 * group without (disk) (quorate:disk_alert)
       - record: quorate:osd_down_with_disk
-        expr: quorate_osd_disk_lost == 1 and on (cluster, node, ceph_daemon) ceph_daemon:ceph_osd_up:max == 0
+        expr: quorate_osd_disk_lost{job=~"proxmox|ceph|quorate-ceph"} == 1 and on (cluster, node, ceph_daemon) ceph_daemon:ceph_osd_up:max == 0
       - alert: DiskLost
         expr: |-
           max without (instance, job, state, disk) (
@@ -57,7 +57,7 @@ groups:
       - record: quorate:osd_of_lost_disk
         expr: |-
           group by (cluster, node, ceph_daemon) (
-            last_over_time(quorate_osd_disk_lost[6h]) and on (cluster, node, disk) last_over_time(quorate:disk_alert{alertname="DiskLost"}[4m])
+            last_over_time(quorate_osd_disk_lost{job=~"proxmox|ceph|quorate-ceph"}[6h]) and on (cluster, node, disk) last_over_time(quorate:disk_alert{alertname="DiskLost"}[4m])
           )
       - record: quorate:osd_up_without_disk
         expr: quorate:osd_of_lost_disk and ceph_daemon:ceph_osd_up:max == 1
@@ -91,7 +91,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskHealthUnknown.md
           summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} has no health data: {{ $labels.path }}, {{ $labels.model }}{{ with $labels.serial }}, serial {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:disk_failing
-        expr: label_replace(label_replace(quorate_disk_failing, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
+        expr: label_replace(label_replace(quorate_disk_failing{job=~"proxmox|ceph|quorate-ceph"}, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
       - alert: DiskFailing
         expr: |-
           max without (instance, job, disk) (
@@ -103,48 +103,48 @@ groups:
           severity: warning
           subject: hardware
         annotations:
-          description: SMART reports that {{ $labels.path }} will fail soon. Replace it.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='',path!=%q}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}
+          description: SMART reports that {{ $labels.path }} will fail soon. Replace it.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='',path!=%q, job=~'proxmox|ceph|quorate-ceph'}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskFailing.md
           summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} reports a failure: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:disk_errors:growth1w
         expr: |-
-          max by (cluster, node, model, serial, type) (last_over_time(quorate_disk_errors[1h]))
-          - min by (cluster, node, model, serial, type) (min_over_time(quorate_disk_errors[1w:1h]))
+          max by (cluster, node, model, serial, type) (last_over_time(quorate_disk_errors{job=~"proxmox|ceph|quorate-ceph"}[1h]))
+          - min by (cluster, node, model, serial, type) (min_over_time(quorate_disk_errors{job=~"proxmox|ceph|quorate-ceph"}[1w:1h]))
       - alert: DiskErrors
         expr: |-
           (
             quorate:disk_alert:labels{alertname="DiskErrors"}
-            or on (cluster, node, serial, type) 0 * max without (instance, job) (quorate_disk_errors)
+            or on (cluster, node, serial, type) 0 * max without (instance, job) (quorate_disk_errors{job=~"proxmox|ceph|quorate-ceph"})
           )
           + on (cluster, node, model, serial, type) group_left ()
           (quorate:disk_errors:growth1w{type="media"} > 0 or quorate:disk_errors:growth1w{type="link"} > 10)
           or on (cluster, node, serial, type)
-          (quorate:disk_alert:labels{alertname="DiskErrors"} unless on (cluster, node, serial, type) quorate_disk_errors)
+          (quorate:disk_alert:labels{alertname="DiskErrors"} unless on (cluster, node, serial, type) quorate_disk_errors{job=~"proxmox|ceph|quorate-ceph"})
         for: 10m
         labels:
           severity: warning
           subject: hardware
         annotations:
-          description: 'New errors{{ with $value }} in the last week: {{ . | printf "%.0f" }}{{ end }}, type {{ $labels.type }}. Type media means bad sectors. Type link means damaged transfers, mostly because of a cable.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
+          description: 'New errors{{ with $value }} in the last week: {{ . | printf "%.0f" }}{{ end }}, type {{ $labels.type }}. Type media means bad sectors. Type link means damaged transfers, mostly because of a cable.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q, job=~''proxmox|ceph|quorate-ceph''}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskErrors.md
           summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} reports errors: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - alert: DiskDamaged
         expr: |-
           quorate:disk_alert:labels{alertname="DiskDamaged"}
           unless on (cluster, node, serial)
-          (quorate_disk_errors{type="media"} < 50 unless on (cluster, node, serial) (quorate_disk_pending_sectors > 0))
+          (quorate_disk_errors{type="media", job=~"proxmox|ceph|quorate-ceph"} < 50 unless on (cluster, node, serial) (quorate_disk_pending_sectors{job=~"proxmox|ceph|quorate-ceph"} > 0))
           or on (cluster, node, serial)
-          max without (instance, job, type) (quorate_disk_errors{type="media"} >= 50 or quorate_disk_pending_sectors > 0)
+          max without (instance, job, type) (quorate_disk_errors{type="media", job=~"proxmox|ceph|quorate-ceph"} >= 50 or quorate_disk_pending_sectors{job=~"proxmox|ceph|quorate-ceph"} > 0)
         for: 1h
         labels:
           severity: warning
           subject: hardware
         annotations:
-          description: '{{ $labels.path }} has sectors that it cannot read, or has had 50 media errors or more since it was made.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
+          description: '{{ $labels.path }} has sectors that it cannot read, or has had 50 media errors or more since it was made.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q, job=~''proxmox|ceph|quorate-ceph''}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskDamaged.md
           summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is damaged: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:disk_spare_low
-        expr: label_replace(label_replace(quorate_disk_spare_low, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
+        expr: label_replace(label_replace(quorate_disk_spare_low{job=~"proxmox|ceph|quorate-ceph"}, "disk", "$1", "device", "(.+)"), "disk", "$1", "serial", "(.+)")
       - alert: DiskSpareLow
         expr: |-
           max without (instance, job, disk) (
@@ -156,48 +156,48 @@ groups:
           severity: warning
           subject: hardware
         annotations:
-          description: '{{ $labels.path }} can replace only a few more bad blocks. Then it becomes read-only.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
+          description: '{{ $labels.path }} can replace only a few more bad blocks. Then it becomes read-only.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q, job=~''proxmox|ceph|quorate-ceph''}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskSpareLow.md
           summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} has too few spare blocks: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:disk_wear:ratio
-        expr: max by (cluster, node, model, serial) (last_over_time(quorate_disk_wear_ratio[1h]))
+        expr: max by (cluster, node, model, serial) (last_over_time(quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"}[1h]))
       - alert: DiskWearOut
         expr: |-
           (
             quorate:disk_alert:labels{alertname="DiskWearOut"}
-            or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_wear_ratio)
+            or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"})
           )
           + on (cluster, node, model, serial) group_left ()
           (
             quorate:disk_wear:ratio
             and
             quorate:disk_wear:ratio
-              + (quorate:disk_wear:ratio - min by (cluster, node, model, serial) (min_over_time(quorate_disk_wear_ratio[2w:6h]))) * 90
-                / clamp_min(max by (cluster, node, model, serial) (count_over_time(quorate_disk_wear_ratio[2w:6h])) / 4, 7)
+              + (quorate:disk_wear:ratio - min by (cluster, node, model, serial) (min_over_time(quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"}[2w:6h]))) * 90
+                / clamp_min(max by (cluster, node, model, serial) (count_over_time(quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"}[2w:6h])) / 4, 7)
             >= 0.99
           )
           or on (cluster, node, serial)
-          (quorate:disk_alert:labels{alertname="DiskWearOut"} unless on (cluster, node, serial) quorate_disk_wear_ratio)
+          (quorate:disk_alert:labels{alertname="DiskWearOut"} unless on (cluster, node, serial) quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"})
         for: 1h
         labels:
           severity: warning
           subject: hardware
         annotations:
-          description: '{{ with $value }}{{ . | humanizePercentage }}{{ else }}Most{{ end }} of the rated endurance is used. At the rate of the last two weeks, the disk reaches its end within 3 months.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
+          description: '{{ with $value }}{{ . | humanizePercentage }}{{ else }}Most{{ end }} of the rated endurance is used. At the rate of the last two weeks, the disk reaches its end within 3 months.{{ range printf "quorate_disk_info{node=%q,serial=%q,serial!='''',path!=%q, job=~''proxmox|ceph|quorate-ceph''}" $labels.node $labels.serial $labels.path | query }} Its name is now {{ .Labels.path }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DiskWearOut.md
           summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} is nearly worn out: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - alert: DiskHot
         expr: |-
           (
             quorate:disk_alert:labels{alertname="DiskHot"}
-            or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_temperature_celsius)
+            or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_temperature_celsius{job=~"proxmox|ceph|quorate-ceph"})
           )
           + on (cluster, node, model, serial) group_left ()
-          max by (cluster, node, model, serial) (quorate_disk_temperature_celsius > quorate_disk_temperature_limit_celsius)
+          max by (cluster, node, model, serial) (quorate_disk_temperature_celsius{job=~"proxmox|ceph|quorate-ceph"} > quorate_disk_temperature_limit_celsius{job=~"proxmox|ceph|quorate-ceph"})
           or on (cluster, node, serial)
           (
             quorate:disk_alert:labels{alertname="DiskHot"}
-            unless on (cluster, node, serial) (quorate_disk_temperature_celsius or quorate_disk_state{state="asleep"})
+            unless on (cluster, node, serial) (quorate_disk_temperature_celsius{job=~"proxmox|ceph|quorate-ceph"} or quorate_disk_state{state="asleep", job=~"proxmox|ceph|quorate-ceph"})
           )
         for: 30m
         labels:
@@ -211,24 +211,24 @@ groups:
     interval: 1m
     rules:
       - record: quorate:pools_complete:seen_at
-        expr: max by (cluster, instance) (timestamp(quorate_pools_complete))
+        expr: max by (cluster, instance) (timestamp(quorate_pools_complete{job=~"proxmox|ceph|quorate-ceph"}))
       - record: quorate:zfs_pool_state:seen_at
-        expr: max by (cluster, instance, node, pool, state) (timestamp(quorate_zfs_pool_state))
+        expr: max by (cluster, instance, node, pool, state) (timestamp(quorate_zfs_pool_state{job=~"proxmox|ceph|quorate-ceph"}))
       - record: quorate:zfs_pool_removed
         expr: |-
           max by (cluster, instance, node, pool) (last_over_time(quorate:zfs_pool_state:seen_at[7d]))
           < on (cluster, instance) group_left () last_over_time(quorate:pools_complete:seen_at[7d])
       - record: quorate:zfs_pool_degraded:lasting
         expr: |-
-          quorate_zfs_pool_state{state!="online"} and on (cluster, instance, pool) quorate_zfs_pool_state{state!="online"} offset 15m
-          or 0 * last_over_time(quorate_zfs_pool_state{state!="online"}[1d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state="online"}
+          quorate_zfs_pool_state{state!="online", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, pool) quorate_zfs_pool_state{state!="online", job=~"proxmox|ceph|quorate-ceph"} offset 15m
+          or 0 * last_over_time(quorate_zfs_pool_state{state!="online", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state="online", job=~"proxmox|ceph|quorate-ceph"}
       - alert: ZFSPoolDegraded
         expr: |-
           group by (cluster, node, pool) (
             topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
             and on (cluster, instance, pool, state)
-            (quorate_zfs_pool_state{state!="online"} or last_over_time(quorate:zfs_pool_degraded:lasting[7d]) == 1)
-            and on (cluster, instance) up
+            (quorate_zfs_pool_state{state!="online", job=~"proxmox|ceph|quorate-ceph"} or last_over_time(quorate:zfs_pool_degraded:lasting[7d]) == 1)
+            and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
             unless on (cluster, instance, pool) quorate:zfs_pool_removed
           )
         for: 15m
@@ -241,16 +241,16 @@ groups:
           summary: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is degraded{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:zfs_pool_unavailable:lasting
         expr: |-
-          quorate_zfs_pool_state{state=~"suspended|faulted|unavail"}
-          and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} offset 2m
-          or 0 * last_over_time(quorate_zfs_pool_state{state!="online"}[1d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"online|degraded"}
+          quorate_zfs_pool_state{state=~"suspended|faulted|unavail", job=~"proxmox|ceph|quorate-ceph"}
+          and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"suspended|faulted|unavail", job=~"proxmox|ceph|quorate-ceph"} offset 2m
+          or 0 * last_over_time(quorate_zfs_pool_state{state!="online", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"online|degraded", job=~"proxmox|ceph|quorate-ceph"}
       - alert: ZFSPoolUnavailable
         expr: |-
           group by (cluster, node, pool) (
             topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
             and on (cluster, instance, pool, state)
-            (quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} or last_over_time(quorate:zfs_pool_unavailable:lasting[7d]) == 1)
-            and on (cluster, instance) up
+            (quorate_zfs_pool_state{state=~"suspended|faulted|unavail", job=~"proxmox|ceph|quorate-ceph"} or last_over_time(quorate:zfs_pool_unavailable:lasting[7d]) == 1)
+            and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
             unless on (cluster, instance, pool) quorate:zfs_pool_removed
           )
         for: 2m
@@ -262,13 +262,13 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolUnavailable.md
           summary: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is not available{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:thin_pool:seen_at
-        expr: max by (cluster, instance, node, pool) (timestamp(quorate_thin_pool_failed))
+        expr: max by (cluster, instance, node, pool) (timestamp(quorate_thin_pool_failed{job=~"proxmox|ceph|quorate-ceph"}))
       - record: quorate:thin_pool_removed
         expr: |-
           last_over_time(quorate:thin_pool:seen_at[7d])
           < on (cluster, instance) group_left () last_over_time(quorate:pools_complete:seen_at[7d])
       - record: quorate:thin_pool_metadata:ratio
-        expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio)
+        expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:thin_pool_metadata:min30m
         expr: min_over_time(quorate:thin_pool_metadata:ratio[30m]) and count_over_time(quorate:thin_pool_metadata:ratio[30m]) >= 29
       - alert: ThinPoolMetadataNearFull
@@ -277,7 +277,7 @@ groups:
             (quorate:thin_pool_metadata:ratio
             or last_over_time(quorate:thin_pool_metadata:ratio[7d]) < last_over_time(quorate:thin_pool_metadata:min30m[7d])
             or last_over_time(quorate:thin_pool_metadata:min30m[7d])) > 0.8
-            and on (cluster, instance) up unless quorate:thin_pool_removed
+            and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"} unless quorate:thin_pool_removed
           )
         for: 30m
         labels:
@@ -288,14 +288,14 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
           summary: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:thin_pool_full
-        expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio > 0.95 or quorate_thin_pool_failed)
+        expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio{job=~"proxmox|ceph|quorate-ceph"} > 0.95 or quorate_thin_pool_failed{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:thin_pool_full:lasting
         expr: quorate:thin_pool_full == 0 or quorate:thin_pool_full and quorate:thin_pool_full offset 2m > 0
       - alert: ThinPoolMetadataFull
         expr: |-
           max by (cluster, node, pool) (
             (quorate:thin_pool_full or last_over_time(quorate:thin_pool_full:lasting[7d])) > 0
-            and on (cluster, instance) up unless quorate:thin_pool_removed
+            and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"} unless quorate:thin_pool_removed
           )
         for: 2m
         labels:
@@ -310,29 +310,29 @@ groups:
     rules:
       - record: quorate:sensor_critical:celsius
         expr: |-
-          node_hwmon_temp_crit_celsius > 50
-          unless node_hwmon_temp_celsius >= 127
-          unless on (cluster, instance, chip) node_hwmon_chip_names{chip_name=~"(nct6|it8|w836|f718).*"}
+          node_hwmon_temp_crit_celsius{job=~"proxmox|ceph|quorate-ceph"} > 50
+          unless node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} >= 127
+          unless on (cluster, instance, chip) node_hwmon_chip_names{chip_name=~"(nct6|it8|w836|f718).*", job=~"proxmox|ceph|quorate-ceph"}
           or (
-            0 * node_hwmon_temp_celsius + 96
-            and on (cluster, instance, chip) node_hwmon_chip_names{chip_name=~"k8temp|k10temp|zenpower|coretemp|cpu[0-9]*_thermal"}
+            0 * node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} + 96
+            and on (cluster, instance, chip) node_hwmon_chip_names{chip_name=~"k8temp|k10temp|zenpower|coretemp|cpu[0-9]*_thermal", job=~"proxmox|ceph|quorate-ceph"}
             unless on (cluster, instance, chip, sensor)
-            (node_hwmon_sensor_label{label="Tctl"} and on (cluster, instance, chip) node_hwmon_sensor_label{label="Tdie"})
+            (node_hwmon_sensor_label{label="Tctl", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, chip) node_hwmon_sensor_label{label="Tdie", job=~"proxmox|ceph|quorate-ceph"})
           )
       - record: quorate:temperature_critical:seen
         expr: |-
-          (node_hwmon_temp_celsius >= on (cluster, job, instance, chip, sensor) quorate:sensor_critical:celsius)
+          (node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} >= on (cluster, job, instance, chip, sensor) quorate:sensor_critical:celsius)
           * on (cluster, instance) group_left (node) quorate:instance_node
       - record: quorate:temperature_critical:lasting
         expr: |-
           quorate:temperature_critical:seen and quorate:temperature_critical:seen offset 2m
           or 0 * last_over_time(quorate:temperature_critical:seen[7d]) unless quorate:temperature_critical:seen
-          and on (cluster, instance) node_hwmon_temp_celsius
+          and on (cluster, instance) node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"}
       - alert: TemperatureCritical
         expr: |-
           max by (cluster, node, chip, sensor) (
             quorate:temperature_critical:seen
-            or 0 * (last_over_time(quorate:temperature_critical:lasting[7d]) > 0) and on (cluster, instance) up
+            or 0 * (last_over_time(quorate:temperature_critical:lasting[7d]) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
           )
         for: 2m
         labels:
@@ -345,28 +345,28 @@ groups:
       - record: quorate:temperature_high
         expr: |-
           (
-            node_hwmon_temp_celsius > 10 + max_over_time(node_hwmon_temp_celsius[1w:15m] offset 1d)
+            node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} > 10 + max_over_time(node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"}[1w:15m] offset 1d)
             and on (cluster, job, instance, chip, sensor)
-            (node_hwmon_temp_celsius > on (cluster, job, instance, chip, sensor) (0.75 * quorate:sensor_critical:celsius))
+            (node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} > on (cluster, job, instance, chip, sensor) (0.75 * quorate:sensor_critical:celsius))
           )
           * on (cluster, instance) group_left (node) quorate:instance_node
       - record: quorate:temperature_unusual:seen
         expr: |-
           quorate:temperature_high unless on (cluster, node) label_replace(
-            avg_over_time(pve_cpu_usage_ratio{id=~"node/.+"}[10m]) > 0.15 + avg_over_time(pve_cpu_usage_ratio{id=~"node/.+"}[1d:15m]),
+            avg_over_time(pve_cpu_usage_ratio{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}[10m]) > 0.15 + avg_over_time(pve_cpu_usage_ratio{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}[1d:15m]),
             "node", "$1", "id", "node/(.+)"
           )
       - record: quorate:temperature_unusual:lasting
         expr: |-
           quorate:temperature_unusual:seen and quorate:temperature_unusual:seen offset 30m
           or 0 * last_over_time(quorate:temperature_unusual:seen[7d]) unless quorate:temperature_high
-          and on (cluster, instance) node_hwmon_temp_celsius
+          and on (cluster, instance) node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"}
       - alert: TemperatureUnusual
         expr: |-
           max by (cluster, node, chip, sensor) (
             quorate:temperature_unusual:seen
             or quorate:temperature_high and last_over_time(quorate:temperature_unusual:lasting[7d]) > 0
-            or 0 * (last_over_time(quorate:temperature_unusual:lasting[7d]) > 0) and on (cluster, instance) up
+            or 0 * (last_over_time(quorate:temperature_unusual:lasting[7d]) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
           )
         for: 30m
         labels:
@@ -379,11 +379,11 @@ groups:
       - record: quorate:disks_read:ratio
         expr: |-
           max by (cluster, job, instance) (
-            avg_over_time(quorate_scrape_collector_success{collector="disk"}[10m]) and quorate_scrape_collector_success{collector="disk"}
-            or on (cluster, job, instance) quorate_build_info # the collector is switched off
+            avg_over_time(quorate_scrape_collector_success{collector="disk", job=~"proxmox|ceph|quorate-ceph"}[10m]) and quorate_scrape_collector_success{collector="disk", job=~"proxmox|ceph|quorate-ceph"}
+            or on (cluster, job, instance) quorate_build_info{job=~"proxmox|ceph|quorate-ceph"} # the collector is switched off
           )
       - alert: DisksNotRead
-        expr: count by (cluster) (last_over_time(quorate:disks_read:ratio[7d]) < 0.5 and on (cluster, job, instance) up)
+        expr: count by (cluster) (last_over_time(quorate:disks_read:ratio[7d]) < 0.5 and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"})
         for: 1h
         labels:
           severity: warning

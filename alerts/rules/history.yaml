@@ -8,10 +8,10 @@ groups:
           group by (cluster) (up{job="proxmox"})
           unless on (cluster)
           (
-            changes(pve_up{id=~"(qemu|lxc|cluster)/.+"}[11m]) > 0 or count_over_time(pve_up{id=~"(qemu|lxc|cluster)/.+"}[10m:15s]) < 40
+            changes(pve_up{id=~"(qemu|lxc|cluster)/.+", job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(pve_up{id=~"(qemu|lxc|cluster)/.+", job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
             or changes(up{job="proxmox"}[11m]) > 0 or count_over_time(up{job="proxmox"}[10m:15s]) < 40
-            or changes(quorate_source_up{source="pve"}[11m]) > 0 or count_over_time(quorate_source_up{source="pve"}[10m:15s]) < 40
-            or count_over_time(pve_guest_info[10m:15s]) < 40
+            or changes(quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
+            or count_over_time(pve_guest_info{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
             or count_over_time(present_over_time(up{job="proxmox"}[30s])[10m:15s]) < 40
           )
       - record: quorate:history_steady:nodes
@@ -20,18 +20,18 @@ groups:
           unless on (cluster)
           (
             changes(up{job="proxmox"}[11m]) > 0 or count_over_time(up{job="proxmox"}[10m:15s]) < 40
-            or changes(quorate_source_up[11m]) > 0 or count_over_time(quorate_source_up[10m:15s]) < 40
+            or changes(quorate_source_up{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(quorate_source_up{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
             or changes(quorate:instance_node[11m]) > 0 or count_over_time(quorate:instance_node[10m:15s]) < 40
             or changes(quorate:cluster_quorate[11m]) > 0 or count_over_time(quorate:cluster_quorate[10m:15s]) < 40
             or changes(quorate:node_up[11m]) > 0 or count_over_time(quorate:node_up[10m:15s]) < 40
             or changes(quorate:link_down:share[11m]) > 0 or count_over_time(quorate:link_down:share[10m:15s]) < 40
             or changes(ceph_daemon:ceph_osd_up:max[11m]) > 0 or count_over_time(ceph_daemon:ceph_osd_up:max[10m:15s]) < 40
             or changes(ceph_daemon:ceph_mon_quorum_status:max[11m]) > 0 or count_over_time(ceph_daemon:ceph_mon_quorum_status:max[10m:15s]) < 40
-            or changes(qemu_migration_active[11m]) > 0 or count_over_time(qemu_migration_active[10m:15s]) < 40
-            or changes(quorate_boot_id[11m]) > 0 or count_over_time(quorate_boot_id[10m:15s]) < 40
-            or changes(quorate_watchdog_near_miss_timestamp_seconds[11m]) > 0 or count_over_time(quorate_watchdog_near_miss_timestamp_seconds[10m:15s]) < 40
-            or changes(quorate_guest_oom_kill_timestamp_seconds[11m]) > 0 or count_over_time(quorate_guest_oom_kill_timestamp_seconds[10m:15s]) < 40
-            or changes(pve_task_failed_total[11m]) > 0 or count_over_time(pve_task_failed_total[10m:15s]) < 40
-            or changes(pve_vm_migrate_failed_total[11m]) > 0 or count_over_time(pve_vm_migrate_failed_total[10m:15s]) < 40
+            or changes(qemu_migration_active{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(qemu_migration_active{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
+            or changes(quorate_boot_id{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(quorate_boot_id{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
+            or changes(quorate_watchdog_near_miss_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(quorate_watchdog_near_miss_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
+            or changes(quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
+            or changes(pve_task_failed_total{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(pve_task_failed_total{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
+            or changes(pve_vm_migrate_failed_total{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(pve_vm_migrate_failed_total{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
             or count_over_time(present_over_time(up{job="proxmox"}[30s])[10m:15s]) < 40
           )

@@ -6,22 +6,22 @@ groups:
       - record: quorate:link_configured
         expr: |-
           group by (cluster, node, link) (
-            label_replace(corosync_link_connected unless corosync_link_enabled == 0, "node", "$1", "peer", "(.+)")
-            or (corosync_link_connected unless corosync_link_enabled == 0) * on (cluster, instance) group_left (node) quorate:instance_node
+            label_replace(corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"} unless corosync_link_enabled{job=~"proxmox|ceph|quorate-ceph"} == 0, "node", "$1", "peer", "(.+)")
+            or (corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"} unless corosync_link_enabled{job=~"proxmox|ceph|quorate-ceph"} == 0) * on (cluster, instance) group_left (node) quorate:instance_node
           )
       - record: quorate:link_port_down
         expr: |-
           max by (cluster, instance, node, link) (
-            label_replace(1 - quorate_network_up{network=~"corosync.+"}, "link", "$1", "network", "corosync(.+)")
-            * on (cluster, job, instance) group_left () max by (cluster, job, instance) (up)
+            label_replace(1 - quorate_network_up{network=~"corosync.+", job=~"proxmox|ceph|quorate-ceph"}, "link", "$1", "network", "corosync(.+)")
+            * on (cluster, job, instance) group_left () max by (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"})
           )
       - record: quorate:link_down
         expr: |-
           max by (cluster, instance, node, link) (
-            label_replace(1 - (corosync_link_connected unless corosync_link_enabled == 0), "node", "$1", "peer", "(.+)")
+            label_replace(1 - (corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"} unless corosync_link_enabled{job=~"proxmox|ceph|quorate-ceph"} == 0), "node", "$1", "peer", "(.+)")
           )
-          and on (cluster, instance) (corosync_quorate == 1 unless on (cluster, job, instance) up == 0)
-          and on (cluster, instance, node) (corosync_member_up == 1)
+          and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
+          and on (cluster, instance, node) (corosync_member_up{job=~"proxmox|ceph|quorate-ceph"} == 1)
       - record: quorate:link_down:isolated
         expr: |-
           min by (cluster, instance, link) (quorate:link_down unless on (cluster, instance) up{job="proxmox"} == 0) == 0
@@ -50,9 +50,9 @@ groups:
       - record: quorate:link_down:increase10m
         expr: |-
           max by (cluster, instance, node, link) (
-            label_replace(last_over_time(corosync_link_down_total[10m]) - min_over_time(corosync_link_down_total[10m]), "node", "$1", "peer", "(.+)")
+            label_replace(last_over_time(corosync_link_down_total{job=~"proxmox|ceph|quorate-ceph"}[10m]) - min_over_time(corosync_link_down_total{job=~"proxmox|ceph|quorate-ceph"}[10m]), "node", "$1", "peer", "(.+)")
           )
-          and on (cluster, instance) (max_over_time(corosync_quorate[10m]) == 1)
+          and on (cluster, instance) (max_over_time(corosync_quorate{job=~"proxmox|ceph|quorate-ceph"}[10m]) == 1)
           unless on (cluster, instance) (quorate:instance_node and on (cluster, node) (min_over_time(quorate:node_up[10m]) == 0))
       - record: quorate:link_flaps:share
         expr: |-
@@ -71,12 +71,12 @@ groups:
           (quorate:link_flaps:share > bool 0)
           * (quorate:link_flaps:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_flaps:share))
       - record: quorate:link_fell
-        expr: sgn(-idelta(corosync_link_connected[3m]) > 0 or abs(idelta(corosync_link_down_total[3m]))) and corosync_link_connected
+        expr: sgn(-idelta(corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"}[3m]) > 0 or abs(idelta(corosync_link_down_total{job=~"proxmox|ceph|quorate-ceph"}[3m]))) and corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"}
       - record: quorate:link_fell:share
         expr: |-
           avg by (cluster, node, link) (
-            label_replace(corosync_link_down_total > bool corosync_link_down_total offset 1m, "node", "$1", "peer", "(.+)")
-            and on (cluster, instance) (corosync_quorate == 1)
+            label_replace(corosync_link_down_total{job=~"proxmox|ceph|quorate-ceph"} > bool corosync_link_down_total{job=~"proxmox|ceph|quorate-ceph"} offset 1m, "node", "$1", "peer", "(.+)")
+            and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
           )
       - record: quorate:link_fell:worst
         expr: |-
@@ -85,7 +85,7 @@ groups:
       - record: quorate:link_drops:seen
         expr: |-
           max by (cluster, node, peer, link) (
-            (corosync_link_down_total - min_over_time(corosync_link_down_total[5m]) > 0) * on (cluster, instance) group_left (node) quorate:instance_node
+            (corosync_link_down_total{job=~"proxmox|ceph|quorate-ceph"} - min_over_time(corosync_link_down_total{job=~"proxmox|ceph|quorate-ceph"}[5m]) > 0) * on (cluster, instance) group_left (node) quorate:instance_node
           )
       - record: quorate:link_drops:peers
         expr: count by (cluster, node, link) (quorate:link_drops:seen)
@@ -94,7 +94,7 @@ groups:
           sum by (cluster, node, link) (
             quorate:link_drops:seen + on (cluster, node, peer, link)
             label_join(label_join(label_join(quorate:link_drops:seen, "swap", "", "node"), "node", "", "peer"), "peer", "", "swap")
-            unless on (cluster, peer, link) label_replace(quorate_port_failure_periods > 1, "peer", "$1", "node", "(.+)")
+            unless on (cluster, peer, link) label_replace(quorate_port_failure_periods{job=~"proxmox|ceph|quorate-ceph"} > 1, "peer", "$1", "node", "(.+)")
           )
       - record: quorate:link_drops:own
         expr: |-
@@ -115,13 +115,13 @@ groups:
         expr: |-
           max by (cluster, instance, node, link) (
             label_replace(
-              histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds_bucket[5m]))
-              or histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds[5m])),
+              histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds_bucket{job=~"proxmox|ceph|quorate-ceph"}[5m]))
+              or histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds{job=~"proxmox|ceph|quorate-ceph"}[5m])),
               "node", "$1", "peer", "(.+)"
             )
           )
           unless on (cluster, instance, node, link) (quorate:link_down == 1)
-          and on (cluster, instance) (corosync_quorate == 1)
+          and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
           and on (cluster, node) (quorate:node_up == 1)
       - record: quorate:link_slow:share
         expr: |-
@@ -134,14 +134,14 @@ groups:
         expr: |-
           max by (cluster, instance, node, link) (
             label_replace(
-              rate(corosync_link_probe_lost_total[5m]) / (rate(corosync_link_probe_sent_total[5m]) > 0),
+              rate(corosync_link_probe_lost_total{job=~"proxmox|ceph|quorate-ceph"}[5m]) / (rate(corosync_link_probe_sent_total{job=~"proxmox|ceph|quorate-ceph"}[5m]) > 0),
               "node", "$1", "peer", "(.+)"
             )
           )
           unless on (cluster, instance, node, link) (quorate:link_down == 1)
-          and on (cluster, instance) (corosync_quorate == 1)
+          and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
           and on (cluster, node) (quorate:node_up == 1)
-          unless on (cluster, instance, node) (min_over_time(corosync_member_up[5m]) == 0)
+          unless on (cluster, instance, node) (min_over_time(corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}[5m]) == 0)
       - record: quorate:link_lossy:share
         expr: |-
           avg by (cluster, node, link) (
@@ -154,10 +154,10 @@ groups:
         expr: |-
           max by (cluster) (
             (
-              sum_over_time(clamp_min(corosync_token_lost_total - last_over_time(corosync_token_lost_total[75s] offset 1m), 0)[15m:1m])
-              or 0 * corosync_token_lost_total # in the first minute with data
+              sum_over_time(clamp_min(corosync_token_lost_total{job=~"proxmox|ceph|quorate-ceph"} - last_over_time(corosync_token_lost_total{job=~"proxmox|ceph|quorate-ceph"}[75s] offset 1m), 0)[15m:1m])
+              or 0 * corosync_token_lost_total{job=~"proxmox|ceph|quorate-ceph"} # in the first minute with data
             )
-            and on (cluster, instance) (corosync_quorate == 1)
+            and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
           )
   - name: quorate-links
     interval: 15s
@@ -190,7 +190,7 @@ groups:
           severity: warning
           subject: links
         annotations:
-          description: '{{ $value | humanizePercentage }} of the other nodes do not reach {{ $labels.node }} on this link. Guests are not affected while another link works. If the last link fails, the cluster loses {{ $labels.node }}{{ if printf "corosync_total_votes - on (cluster, job, instance) corosync_member_votes{cluster=%q, node=%q} < on (cluster, job, instance) corosync_quorum_votes and on (cluster, job, instance) corosync_quorate == 1" (or $labels.cluster "") $labels.node | query }} and its quorum{{ end }}.{{ range printf "topk(1, timestamp(quorate_network_fault_info{cluster=%q, node=%q, network=`corosync%s`}))" (or $labels.cluster "") $labels.node $labels.link | query }} Cause: {{ .Labels.text }}.{{ end }}'
+          description: '{{ $value | humanizePercentage }} of the other nodes do not reach {{ $labels.node }} on this link. Guests are not affected while another link works. If the last link fails, the cluster loses {{ $labels.node }}{{ if printf "corosync_total_votes{job=~''proxmox|ceph|quorate-ceph''} - on (cluster, job, instance) corosync_member_votes{cluster=%q, node=%q, job=~''proxmox|ceph|quorate-ceph''} < on (cluster, job, instance) corosync_quorum_votes{job=~''proxmox|ceph|quorate-ceph''} and on (cluster, job, instance) corosync_quorate{job=~''proxmox|ceph|quorate-ceph''} == 1" (or $labels.cluster "") $labels.node | query }} and its quorum{{ end }}.{{ range printf "topk(1, timestamp(quorate_network_fault_info{cluster=%q, node=%q, network=`corosync%s`, job=~''proxmox|ceph|quorate-ceph''}))" (or $labels.cluster "") $labels.node $labels.link | query }} Cause: {{ .Labels.text }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md
           summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} is down{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:link_flapping:lasting
@@ -200,7 +200,7 @@ groups:
           unless avg_over_time(quorate:link_fell:worst[10m]) < 0.1
           unless (max_over_time(quorate:link_fell:worst[2m]) == 0 and on (cluster) min_over_time(quorate:node_up[10m]) == 0)
           unless on (cluster, node) min_over_time(quorate:node_up[10m]) == 0
-          unless on (cluster, node) label_replace(resets(pve_uptime_seconds{id=~"node/.+"}[10m]) > 0, "node", "$1", "id", "node/(.+)")
+          unless on (cluster, node) label_replace(resets(pve_uptime_seconds{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}[10m]) > 0, "node", "$1", "id", "node/(.+)")
           unless on (cluster) max_over_time(quorate:outage[10m])
       - record: quorate:link_flapping:state
         expr: |-
@@ -221,7 +221,7 @@ groups:
           severity: warning
           subject: links
         annotations:
-          description: The link went down {{ if gt $value 1.0 }}{{ $value | humanize }} times in 10 minutes{{ else }}at least 4 times in 4 hours{{ end }}. Each time the cluster can stop for some seconds. This does not stop guests. {{- range printf "quorate_port_failure_periods{cluster=%q, node=%q, link=%q} > 2" (or $labels.cluster "") $labels.node $labels.link | query }} Its port {{ .Labels.device }} went down too.{{ end }}
+          description: The link went down {{ if gt $value 1.0 }}{{ $value | humanize }} times in 10 minutes{{ else }}at least 4 times in 4 hours{{ end }}. Each time the cluster can stop for some seconds. This does not stop guests. {{- range printf "quorate_port_failure_periods{cluster=%q, node=%q, link=%q, job=~'proxmox|ceph|quorate-ceph'} > 2" (or $labels.cluster "") $labels.node $labels.link | query }} Its port {{ .Labels.device }} went down too.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkFlapping.md
           summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} goes down again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:link_slow
@@ -235,7 +235,7 @@ groups:
         expr: |-
           quorate:link_slow and quorate:link_slow:lasting
           or 0 * last_over_time(quorate:link_slow:lasting[7d]) and on (cluster) quorate:link_configured
-          unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total unless quorate:link_slow == 0)
+          unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total{job=~"proxmox|ceph|quorate-ceph"} unless quorate:link_slow == 0)
       - alert: CorosyncLinkSlow
         expr: (quorate:link_slow or last_over_time(quorate:link_slow:state[7d]) and on (cluster) up{job="proxmox"}) > 0
         for: 10m
@@ -257,7 +257,7 @@ groups:
         expr: |-
           quorate:link_lossy and quorate:link_lossy:lasting
           or 0 * last_over_time(quorate:link_lossy:lasting[7d]) and on (cluster) quorate:link_configured
-          unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total unless quorate:link_lossy == 0)
+          unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total{job=~"proxmox|ceph|quorate-ceph"} unless quorate:link_lossy == 0)
       - alert: CorosyncLinkLossy
         expr: (quorate:link_lossy or last_over_time(quorate:link_lossy:state[7d]) and on (cluster) up{job="proxmox"}) > 0
         for: 10m
@@ -293,8 +293,8 @@ groups:
         expr: |-
           max by (cluster, node) (
             (
-              last_over_time(corosync_schedule_miss_last_delay_seconds[10m])
-              and time() - last_over_time(corosync_schedule_miss_last_timestamp_seconds[10m]) < 600
+              last_over_time(corosync_schedule_miss_last_delay_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m])
+              and time() - last_over_time(corosync_schedule_miss_last_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m]) < 600
             )
             * on (cluster, instance) group_left (node)
             quorate:instance_node

@@ -6,20 +6,20 @@ groups:
       - alert: HAMigrationFailed
         expr: |-
           count by (cluster, node) (
-            time() - max by (cluster, node, task) (last_over_time(quorate_migration_failed_timestamp_seconds[10m])) < 600
+            time() - max by (cluster, node, task) (last_over_time(quorate_migration_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m])) < 600
           )
         for: 0s
         labels:
           severity: warning
           subject: migration
         annotations:
-          description: 'Failed migrations in the last 10 minutes: {{ $value | printf "%.0f" }} {{- $cluster := or $labels.cluster "" }} {{- $failed := printf "group by (id) (quorate_guest_migration_failed_timestamp_seconds{cluster=%q, node=%q})" $cluster $labels.node }} {{- range $i, $guest := $failed | query | sortByLabel "id" }} {{- if $i }},{{ else }}, of{{ end }} {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} {{- with printf "pve_guest_info{cluster=%q, id=%q, name!~''|(VM |CT)[1-9][0-9][0-9]+''}" $cluster .Labels.id | query }} ({{ . | first | label "name" }}){{ end }} {{- end }}. The guests usually still run on {{ $labels.node }}. HA does not report this error.'
+          description: 'Failed migrations in the last 10 minutes: {{ $value | printf "%.0f" }} {{- $cluster := or $labels.cluster "" }} {{- $failed := printf "group by (id) (quorate_guest_migration_failed_timestamp_seconds{cluster=%q, node=%q, job=~''proxmox|ceph|quorate-ceph''})" $cluster $labels.node }} {{- range $i, $guest := $failed | query | sortByLabel "id" }} {{- if $i }},{{ else }}, of{{ end }} {{ .Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} {{- with printf "pve_guest_info{cluster=%q, id=%q, name!~''|(VM |CT)[1-9][0-9][0-9]+'', job=~''proxmox|ceph|quorate-ceph''}" $cluster .Labels.id | query }} ({{ . | first | label "name" }}){{ end }} {{- end }}. The guests usually still run on {{ $labels.node }}. HA does not report this error.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMigrationFailed.md
           summary: A migration away from node {{ $labels.node }} failed{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: MigrationFailing
         expr: |-
           count by (cluster, node) (
-            time() - max by (cluster, node, task) (last_over_time(quorate_migration_failed_timestamp_seconds[1h])) < 3600
+            time() - max by (cluster, node, task) (last_over_time(quorate_migration_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[1h])) < 3600
           ) >= 3
         for: 0s
         labels:
@@ -32,42 +32,42 @@ groups:
       - record: quorate:vm_accounted_for
         expr: |-
           group by (cluster, vmid) (label_replace(
-            pve_guest_info{id=~"qemu/.+"}
-              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+            pve_guest_info{id=~"qemu/.+", job=~"proxmox|ceph|quorate-ceph"}
+              unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0)
               and on (cluster) up{job="proxmox"} == 0
-              and on (cluster, node) ((quorate_node_info or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1),
+              and on (cluster, node) ((quorate_node_info{job=~"proxmox|ceph|quorate-ceph"} or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1),
             "vmid", "$1", "id", "qemu/(.+)"
           ))
       - record: quorate:vm_arrived
         expr: |-
           group by (cluster, vmid) (
-            qemu_migration_destination_running_timestamp_seconds
-            unless (qemu_migration_source_stopped_timestamp_seconds or qemu_migration_source_paused_timestamp_seconds or qemu_paused_after_migration_seconds)
+            qemu_migration_destination_running_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
+            unless (qemu_migration_source_stopped_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or qemu_migration_source_paused_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"})
           )
       - record: quorate:vm_paused:seconds
         expr: |-
-          qemu_paused_after_migration_seconds
-            unless timestamp(qemu_paused_after_migration_seconds) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
+          qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}
+            unless timestamp(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~"proxmox|ceph|quorate-ceph"}))
             unless on (cluster, vmid) quorate:vm_arrived
-          or 0 * last_over_time(qemu_paused_after_migration_seconds[1d])
-            unless on (cluster, instance, vmid) (qemu_vm_silent_seconds or qemu_vm_halted{status="paused"})
+          or 0 * last_over_time(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}[1d])
+            unless on (cluster, instance, vmid) (qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"} or qemu_vm_halted{status="paused", job=~"proxmox|ceph|quorate-ceph"})
             unless (
-              last_over_time(qemu_paused_after_migration_seconds[1d]) and on (cluster, instance) up{job="proxmox"} == 0
+              last_over_time(qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance) up{job="proxmox"} == 0
               unless on (cluster, vmid) quorate:vm_accounted_for
             )
       - record: quorate:vm_left
         expr: |-
           bottomk by (cluster, vmid) (1,
-            count_over_time(qemu_migration_source_paused_timestamp_seconds[15m]) and qemu_migration_source_paused_timestamp_seconds
-            or count_over_time(qemu_migration_source_stopped_timestamp_seconds[15m]) and qemu_migration_source_stopped_timestamp_seconds
+            count_over_time(qemu_migration_source_paused_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[15m]) and qemu_migration_source_paused_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
+            or count_over_time(qemu_migration_source_stopped_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[15m]) and qemu_migration_source_stopped_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
           )
       - record: quorate:vm_paused_on_purpose
         expr: |-
           0 * quorate:vm_arrived
-          or group by (cluster, vmid) (quorate:vm_left and qemu_migration_source_paused_timestamp_seconds)
+          or group by (cluster, vmid) (quorate:vm_left and qemu_migration_source_paused_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
           or 0 * group by (cluster, vmid) (quorate:vm_left)
           or max by (cluster, vmid) (last_over_time(quorate:vm_paused:seconds[1d])) == 0
-            and on (cluster, vmid) present_over_time(qemu_migration_source_paused_timestamp_seconds[30d])
+            and on (cluster, vmid) present_over_time(qemu_migration_source_paused_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[30d])
       - alert: VMPausedAfterMigration
         expr: |-
           max by (cluster, vmid) (
@@ -82,32 +82,32 @@ groups:
         annotations:
           description: 'vm:{{ $labels.vmid }} has not answered for {{ $value | humanizeDuration }}. Do not stop it: you can resume it without data loss.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMPausedAfterMigration.md
-          summary: vm:{{ $labels.vmid }} {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }} ({{ . | first | label "name" }}){{ end }} has been paused since its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: vm:{{ $labels.vmid }} {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.vmid | query }} ({{ . | first | label "name" }}){{ end }} has been paused since its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:vm_halted
         expr: |-
-          qemu_vm_halted{status!~"debug|paused|suspended"}
-            unless timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
-          or 0 * last_over_time(qemu_vm_halted{status!~"debug|paused|suspended"}[1d])
-            unless on (cluster, instance, vmid) qemu_vm_silent_seconds
+          qemu_vm_halted{status!~"debug|paused|suspended", job=~"proxmox|ceph|quorate-ceph"}
+            unless timestamp(qemu_vm_halted{job=~"proxmox|ceph|quorate-ceph"}) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up{job=~"proxmox|ceph|quorate-ceph"}))
+          or 0 * last_over_time(qemu_vm_halted{status!~"debug|paused|suspended", job=~"proxmox|ceph|quorate-ceph"}[1d])
+            unless on (cluster, instance, vmid) qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"}
             unless (
-              last_over_time(qemu_vm_halted[1d]) and on (cluster, instance) up{job="proxmox"} == 0
+              last_over_time(qemu_vm_halted{job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance) up{job="proxmox"} == 0
               unless on (cluster, vmid) quorate:vm_accounted_for
             )
       - record: quorate:vm_halted:listed
         expr: |-
           max by (cluster, vmid, status) (label_replace(
-            quorate_guest_status{status=~"guest-panicked|internal-error|io-error|watchdog"}
-              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+            quorate_guest_status{status=~"guest-panicked|internal-error|io-error|watchdog", job=~"proxmox|ceph|quorate-ceph"}
+              unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0)
               unless on (cluster, node) (quorate:node_up == 0),
             "vmid", "$1", "id", "qemu/(.+)"
           ))
       - record: quorate:vm_hangs:seen
-        expr: qemu_vm_silent_seconds > 600
+        expr: qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"} > 600
       - record: quorate:vm_hangs
         expr: |-
           quorate:vm_hangs:seen
           or 0 * last_over_time(quorate:vm_hangs:seen[1d])
-            unless on (cluster, instance, vmid) qemu_vm_silent_seconds
+            unless on (cluster, instance, vmid) qemu_vm_silent_seconds{job=~"proxmox|ceph|quorate-ceph"}
             unless (
               last_over_time(quorate:vm_hangs:seen[1d]) and on (cluster, instance) up{job="proxmox"} == 0
               unless on (cluster, vmid) quorate:vm_accounted_for
@@ -124,11 +124,11 @@ groups:
         annotations:
           description: '{{ if eq $labels.status "no-answer" }}The QEMU monitor of vm:{{ $labels.vmid }} has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.{{ else }}QEMU has stopped vm:{{ $labels.vmid }} with the status {{ $labels.status }}{{ if eq $labels.status "io-error" }}, because it could not write to a disk. Usually the storage is full{{ end }}. The VM does not answer.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/VMStoppedByError.md
-          summary: vm:{{ $labels.vmid }} {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }} ({{ . | first | label "name" }}){{ end }} {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: vm:{{ $labels.vmid }} {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.vmid | query }} ({{ . | first | label "name" }}){{ end }} {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: MigrationNotConverging
         expr: |-
-          max by (cluster, vmid) (avg_over_time(qemu_migration_converging[90s])) < 0.5
-            and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active) == 1
+          max by (cluster, vmid) (avg_over_time(qemu_migration_converging{job=~"proxmox|ceph|quorate-ceph"}[90s])) < 0.5
+            and on (cluster, vmid) max by (cluster, vmid) (qemu_migration_active{job=~"proxmox|ceph|quorate-ceph"}) == 1
         for: 5m
         labels:
           severity: warning
@@ -139,8 +139,8 @@ groups:
           summary: vm:{{ $labels.vmid }} can freeze for a long time at the end of its migration{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: MigrationLongPause
         expr: |-
-          max by (cluster, vmid) (qemu_migration_longest_pause_seconds) > 2.5
-          unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds[10m])
+          max by (cluster, vmid) (qemu_migration_longest_pause_seconds{job=~"proxmox|ceph|quorate-ceph"}) > 2.5
+          unless on (cluster, vmid) last_over_time(qemu_migration_source_paused_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m])
         for: 30s
         labels:
           severity: warning

@@ -6,16 +6,16 @@ groups:
       - record: quorate:network_reports
         expr: |-
           max by (cluster, node) (
-            present_over_time(quorate_network_read[10m]) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (up)
+            present_over_time(quorate_network_read{job=~"proxmox|ceph|quorate-ceph"}[10m]) * on (cluster, job, instance) group_left () max by (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"})
           )
       - record: quorate:network_known
         expr: |-
           present_over_time(quorate:node_up[1d]) and on (cluster) quorate:node_up unless quorate:node_up
-          or max by (cluster, node) (quorate_network_read * on (cluster, job, instance) group_left () max by (cluster, job, instance) (up))
+          or max by (cluster, node) (quorate_network_read{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, job, instance) group_left () max by (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"}))
           or max by (cluster, node) (quorate:instance_node * on (cluster, instance) group_left () up{job="proxmox"})
       - record: quorate:network_up
         expr: |-
-          min by (cluster, node, network) (last_over_time(quorate_network_up[90s]) or last_over_time(quorate_network_info[90s]))
+          min by (cluster, node, network) (last_over_time(quorate_network_up{job=~"proxmox|ceph|quorate-ceph"}[90s]) or last_over_time(quorate_network_info{job=~"proxmox|ceph|quorate-ceph"}[90s]))
           and on (cluster, node) quorate:network_reports == 1
       - record: quorate:ceph_network_member
         expr: |-
@@ -25,12 +25,12 @@ groups:
       - record: quorate:ceph_network_mtu
         expr: |-
           max by (cluster, node, network) (
-            quorate_network_mtu_bytes{network=~"ceph-.+"}
-            or last_over_time(quorate_network_mtu_bytes{network=~"ceph-.+"}[1d]) and on (cluster, node) quorate:network_known == 0
+            quorate_network_mtu_bytes{network=~"ceph-.+", job=~"proxmox|ceph|quorate-ceph"}
+            or last_over_time(quorate_network_mtu_bytes{network=~"ceph-.+", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, node) quorate:network_known == 0
           )
       - record: quorate:ceph_network_peer_state
         expr: |-
-          max by (cluster, node, network, peer) (last_over_time(quorate_ceph_network_peer_state[90s]))
+          max by (cluster, node, network, peer) (last_over_time(quorate_ceph_network_peer_state{job=~"proxmox|ceph|quorate-ceph"}[90s]))
           and on (cluster, node) quorate:network_reports == 1
       - record: quorate:ceph_network_path_up
         expr: |-
@@ -63,7 +63,7 @@ groups:
           group by (cluster, node) (quorate:ceph_network_small_only)
           and on (cluster, node)
           (
-            quorate:instance_node and on (cluster, instance) (min_over_time(quorate_source_up{source="ceph"}[90s]) == 0)
+            quorate:instance_node and on (cluster, instance) (min_over_time(quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}[90s]) == 0)
             or max by (cluster, node) (ceph_daemon:ceph_osd_up:max) == 0
             or changes(ceph_daemon:ceph_osd_up:max[10m]) > 2
           )
@@ -118,9 +118,9 @@ groups:
           severity: critical
           subject: network
         annotations:
-          description: '{{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- range printf "topk by (node) (1, timestamp(quorate_network_fault_info{%s}))" $in | query | sortByLabel "node" }}{{ .Labels.node }}: {{ .Labels.text }}. {{ else }}No node reaches another one. {{ end }}Guests with disks in Ceph hang. They continue when the network is back. HA does not react to this.'
+          description: '{{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- range printf "topk by (node) (1, timestamp(quorate_network_fault_info{%s, job=~''proxmox|ceph|quorate-ceph''}))" $in | query | sortByLabel "node" }}{{ .Labels.node }}: {{ .Labels.text }}. {{ else }}No node reaches another one. {{ end }}Guests with disks in Ceph hang. They continue when the network is back. HA does not react to this.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkOutage.md
-          summary: 'The Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network is down on all nodes: {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- if printf "quorate:ceph_network_small_only{%s}" $in | query }}it loses full-size packets {{- else if printf "quorate_network_info{%s, unknown=''routed''}" $in | query }}probably its routing has failed {{- else if printf "min_over_time(quorate_network_up{%s}[5m]) == 0" $in | query }}probably its switch has failed {{- else }}probably its switch has failed, or a firewall blocks it{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: 'The Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network is down on all nodes: {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- if printf "quorate:ceph_network_small_only{%s}" $in | query }}it loses full-size packets {{- else if printf "quorate_network_info{%s, unknown=''routed'', job=~''proxmox|ceph|quorate-ceph''}" $in | query }}probably its routing has failed {{- else if printf "min_over_time(quorate_network_up{%s, job=~''proxmox|ceph|quorate-ceph''}[5m]) == 0" $in | query }}probably its switch has failed {{- else }}probably its switch has failed, or a firewall blocks it{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:ceph_network_cut
         expr: |-
           (quorate:ceph_network_down{network="ceph-public"} or on (cluster, node) quorate:ceph_network_down)
@@ -145,9 +145,9 @@ groups:
           severity: critical
           subject: network
         annotations:
-          description: '{{ $on := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- if eq $labels.network "ceph-cluster" }}The OSDs of {{ $labels.node }} cannot reach the others, so Ceph marks them as down. {{- else }}Guests on {{ $labels.node }} with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests.{{ end }} {{- range printf "quorate_network_info{%s, network=%q, unknown!=''''}" $on $labels.network | query }} The ports below {{ .Labels.device }} are unknown ({{ .Labels.unknown }}).{{ end }} {{- range printf "quorate:link_shares_fault{%s}" $on | query | sortByLabel "link" }} Corosync link {{ .Labels.link }} is down too.{{ end }}'
+          description: '{{ $on := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- if eq $labels.network "ceph-cluster" }}The OSDs of {{ $labels.node }} cannot reach the others, so Ceph marks them as down. {{- else }}Guests on {{ $labels.node }} with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests.{{ end }} {{- range printf "quorate_network_info{%s, network=%q, unknown!='''', job=~''proxmox|ceph|quorate-ceph''}" $on $labels.network | query }} The ports below {{ .Labels.device }} are unknown ({{ .Labels.unknown }}).{{ end }} {{- range printf "quorate:link_shares_fault{%s}" $on | query | sortByLabel "link" }} Corosync link {{ .Labels.link }} is down too.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
-          summary: 'The Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network of {{ $labels.node }} is down {{- $in := printf "cluster=%q, node=%q, network=%q" (or $labels.cluster "") $labels.node $labels.network }} {{- with printf "topk(1, timestamp(quorate_network_fault_info{%s}))" $in | query }}: {{ . | first | label "text" }} {{- else }}{{ if printf "quorate:ceph_network_small_only{%s}" $in | query }}: it loses full-size packets, so an MTU is wrong {{- else if printf "quorate:ceph_network_bad_path{%s}" $in | query }}: no other node answers{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: 'The Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network of {{ $labels.node }} is down {{- $in := printf "cluster=%q, node=%q, network=%q" (or $labels.cluster "") $labels.node $labels.network }} {{- with printf "topk(1, timestamp(quorate_network_fault_info{%s, job=~''proxmox|ceph|quorate-ceph''}))" $in | query }}: {{ . | first | label "text" }} {{- else }}{{ if printf "quorate:ceph_network_small_only{%s}" $in | query }}: it loses full-size packets, so an MTU is wrong {{- else if printf "quorate:ceph_network_bad_path{%s}" $in | query }}: no other node answers{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:ceph_daemons_cut_off
         expr: |-
           group by (cluster, node, daemon) (
@@ -157,8 +157,8 @@ groups:
       - record: quorate:link_shares_fault
         expr: |-
           group by (cluster, node, link) (
-            label_replace(quorate_network_fault_info{network=~"corosync.+"}, "link", "$1", "network", "corosync(.+)")
-            and on (cluster, node, text) quorate_network_fault_info{network=~"ceph-.+"}
+            label_replace(quorate_network_fault_info{network=~"corosync.+", job=~"proxmox|ceph|quorate-ceph"}, "link", "$1", "network", "corosync(.+)")
+            and on (cluster, node, text) quorate_network_fault_info{network=~"ceph-.+", job=~"proxmox|ceph|quorate-ceph"}
           )
       - alert: CorosyncLinkSharesFault
         expr: max_over_time(quorate:link_shares_fault[1m])
@@ -204,7 +204,7 @@ groups:
           severity: critical
           subject: network
         annotations:
-          description: '{{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- range printf "label_join((quorate:ceph_network_split{%s} or last_over_time(quorate:ceph_network_split:state{%[1]s}[7d])) == 1, ''path'', '' to '', ''node'', ''peer'')" $in | query | sortByLabel "path" }}No way from {{ .Labels.path }}. {{ end }} {{- range printf "quorate_network_port_up == 0 and on (cluster, node, device) quorate_network_port_info{%s}" $in | query | sortByLabel "node" }}Port {{ .Labels.device }} of {{ .Labels.node }} is down. {{ end }}OSDs can go down and come back again and again, and guests can hang.'
+          description: '{{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- range printf "label_join((quorate:ceph_network_split{%s} or last_over_time(quorate:ceph_network_split:state{%[1]s}[7d])) == 1, ''path'', '' to '', ''node'', ''peer'')" $in | query | sortByLabel "path" }}No way from {{ .Labels.path }}. {{ end }} {{- range printf "quorate_network_port_up{job=~''proxmox|ceph|quorate-ceph''} == 0 and on (cluster, node, device) quorate_network_port_info{%s, job=~''proxmox|ceph|quorate-ceph''}" $in | query | sortByLabel "node" }}Port {{ .Labels.device }} of {{ .Labels.node }} is down. {{ end }}OSDs can go down and come back again and again, and guests can hang.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkPartial.md
           summary: Some nodes do not reach each other on the Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_network_drops_large
@@ -243,7 +243,7 @@ groups:
           severity: warning
           subject: network
         annotations:
-          description: '{{ range printf "quorate:ceph_network_mtu{cluster=%q, network=%q}" (or $labels.cluster "") $labels.network | query | sortByLabel "node" }} {{- .Labels.node }} has {{ .Value }}. {{ end }}All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works. {{- if printf "ceph_healthcheck_slow_ops{cluster=%q} > 0" (or $labels.cluster "") | query }} Requests to Ceph hang now.{{ end }} {{- if printf "ceph_daemon:ceph_mon_quorum_status:max{cluster=%q, node=%q} == 0" (or $labels.cluster "") $labels.node | query }} The monitor of {{ $labels.node }} is not in quorum.{{ end }}'
+          description: '{{ range printf "quorate:ceph_network_mtu{cluster=%q, network=%q}" (or $labels.cluster "") $labels.network | query | sortByLabel "node" }} {{- .Labels.node }} has {{ .Value }}. {{ end }}All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works. {{- if printf "ceph_healthcheck_slow_ops{cluster=%q, job=~''proxmox|ceph|quorate-ceph''} > 0" (or $labels.cluster "") | query }} Requests to Ceph hang now.{{ end }} {{- if printf "ceph_daemon:ceph_mon_quorum_status:max{cluster=%q, node=%q} == 0" (or $labels.cluster "") $labels.node | query }} The monitor of {{ $labels.node }} is not in quorum.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
           summary: 'The MTU of {{ $labels.node }} on the Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network is wrong: {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- $own := printf "quorate:ceph_network_mtu{%s, node=%q}" $in $labels.node }} {{- with printf "%s != on () quantile(0.5, quorate:ceph_network_mtu{%s})" $own $in | query }}{{ . | first | value }} differs from other nodes {{- else }}full-size packets are lost{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:ceph_network_mtu_new
@@ -252,12 +252,12 @@ groups:
         expr: quorate:ceph_network_mtu_new or group by (cluster) (max_over_time(quorate:ceph_network_outage:state[12m]) == 1)
       - record: quorate:port_up
         expr: |-
-          min by (cluster, node, device) (quorate_network_port_up and present_over_time(quorate_network_port_up[90s]))
+          min by (cluster, node, device) (quorate_network_port_up{job=~"proxmox|ceph|quorate-ceph"} and present_over_time(quorate_network_port_up{job=~"proxmox|ceph|quorate-ceph"}[90s]))
           and on (cluster, node) quorate:network_reports == 1
       - record: quorate:port_explained
         expr: |-
           group by (cluster, node, device) (
-            (quorate_network_port_direct or quorate_network_port_up{bond=""} and on (cluster) count by (cluster) (quorate:node_up) == 2)
+            (quorate_network_port_direct{job=~"proxmox|ceph|quorate-ceph"} or quorate_network_port_up{bond="", job=~"proxmox|ceph|quorate-ceph"} and on (cluster) count by (cluster) (quorate:node_up) == 2)
             and on (cluster) (quorate:node_up == 0 or quorate:ceph_network_peer_state == 0)
           )
       - record: quorate:port_down
@@ -266,11 +266,11 @@ groups:
           or 1 - quorate:port_up
           and on (cluster, node, device)
           (
-            quorate_network_port_up{bond!=""}
-            or quorate_network_port_direct
-            or quorate_network_port_info and on (cluster, node, network) quorate:network_up == 0
+            quorate_network_port_up{bond!="", job=~"proxmox|ceph|quorate-ceph"}
+            or quorate_network_port_direct{job=~"proxmox|ceph|quorate-ceph"}
+            or quorate_network_port_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, node, network) quorate:network_up == 0
           )
-          unless on (cluster, node, device) (quorate_network_port_info{network!="migration"} and on (cluster, node, network) quorate:network_up == 0)
+          unless on (cluster, node, device) (quorate_network_port_info{network!="migration", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, node, network) quorate:network_up == 0)
           unless on (cluster, node) quorate:node_up == 0
           unless quorate:port_explained
       - record: quorate:port_down:lasting
@@ -280,7 +280,7 @@ groups:
           quorate:port_down and quorate:port_down:lasting
           or 0 * last_over_time(quorate:port_down:lasting[7d]) and on (cluster, node) quorate:network_known == 1 unless quorate:port_up == 0
       - record: quorate:port_unstable:up
-        expr: quorate:port_up == 1 and on (cluster, node, device) quorate_port_failure_periods >= 4
+        expr: quorate:port_up == 1 and on (cluster, node, device) quorate_port_failure_periods{job=~"proxmox|ceph|quorate-ceph"} >= 4
       - alert: NetworkPortDown
         expr: |-
           (quorate:port_down or last_over_time(quorate:port_down:state[7d]) and on (cluster) up{job="proxmox"}) == 1
@@ -290,11 +290,11 @@ groups:
           severity: warning
           subject: network
         annotations:
-          description: '{{ $of := printf "cluster=%q" (or $labels.cluster "") }} {{- $uses := printf "quorate_network_port_info{%s, node=%q, device=%q}" $of $labels.node $labels.device }} {{- range printf "quorate:network_up and on (cluster, node, network) %s" $uses | query | sortByLabel "network" }}Network {{ .Labels.network }} {{ if .Value }}works through another port{{ else }}is down on this node{{ end }}. {{ end }} {{- if printf "quorate_network_port_direct{%s, node=%q, device=%q}" $of $labels.node $labels.device | query }}Check the cable to the other node. {{- else if printf "count(group by (node) (quorate_network_port_up{%s, bond!=''''} == 0)) > 1" $of | query }}Bonds of other nodes have lost a port too, so check whether they use the same switch.{{ else }}Check the cable and the port of the switch.{{ end }}'
+          description: '{{ $of := printf "cluster=%q" (or $labels.cluster "") }} {{- $uses := printf "quorate_network_port_info{%s, node=%q, device=%q, job=~''proxmox|ceph|quorate-ceph''}" $of $labels.node $labels.device }} {{- range printf "quorate:network_up and on (cluster, node, network) %s" $uses | query | sortByLabel "network" }}Network {{ .Labels.network }} {{ if .Value }}works through another port{{ else }}is down on this node{{ end }}. {{ end }} {{- if printf "quorate_network_port_direct{%s, node=%q, device=%q, job=~''proxmox|ceph|quorate-ceph''}" $of $labels.node $labels.device | query }}Check the cable to the other node. {{- else if printf "count(group by (node) (quorate_network_port_up{%s, bond!='''', job=~''proxmox|ceph|quorate-ceph''} == 0)) > 1" $of | query }}Bonds of other nodes have lost a port too, so check whether they use the same switch.{{ else }}Check the cable and the port of the switch.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortDown.md
-          summary: '{{ with printf "quorate_network_port_up{cluster=%q, node=%q, device=%q, bond!=''''}" (or $labels.cluster "") $labels.node $labels.device | query }} {{- . | first | label "bond" }} of {{ $labels.node }} has lost its port {{ $labels.device }} {{- else }}Port {{ $labels.device }} of {{ $labels.node }} is down{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: '{{ with printf "quorate_network_port_up{cluster=%q, node=%q, device=%q, bond!='''', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") $labels.node $labels.device | query }} {{- . | first | label "bond" }} of {{ $labels.node }} has lost its port {{ $labels.device }} {{- else }}Port {{ $labels.device }} of {{ $labels.node }} is down{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - alert: NetworkPortFlapping
-        expr: max by (cluster, node, device, link) (last_over_time(quorate_port_failure_periods[1d]) and on (cluster, instance) up) >= 4
+        expr: max by (cluster, node, device, link) (last_over_time(quorate_port_failure_periods{job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
         for: 15m
         labels:
           severity: warning
@@ -305,13 +305,13 @@ groups:
           summary: Port {{ $labels.device }} of {{ $labels.node }} goes down again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:port_missing
         expr: |-
-          group by (cluster, node, device) (quorate_network_port_missing and present_over_time(quorate_network_port_missing[90s]))
-          unless on (cluster, node) quorate_network_fault_info{network!="migration", text=~".*does not exist.*"}
+          group by (cluster, node, device) (quorate_network_port_missing{job=~"proxmox|ceph|quorate-ceph"} and present_over_time(quorate_network_port_missing{job=~"proxmox|ceph|quorate-ceph"}[90s]))
+          unless on (cluster, node) quorate_network_fault_info{network!="migration", text=~".*does not exist.*", job=~"proxmox|ceph|quorate-ceph"}
       - record: quorate:port_missing:state
         expr: |-
           quorate:port_missing and present_over_time(quorate:port_missing[1m])
           or 0 * last_over_time(quorate:port_missing[7d]) and on (cluster, node) quorate:network_known == 1
-          unless on (cluster, node, device) (quorate_network_port_missing and present_over_time(quorate_network_port_missing[90s]))
+          unless on (cluster, node, device) (quorate_network_port_missing{job=~"proxmox|ceph|quorate-ceph"} and present_over_time(quorate_network_port_missing{job=~"proxmox|ceph|quorate-ceph"}[90s]))
       - alert: NetworkPortMissing
         expr: last_over_time(quorate:port_missing:state[7d]) == 1 and on (cluster) up{job="proxmox"}
         for: 5m
@@ -319,14 +319,14 @@ groups:
           severity: warning
           subject: network
         annotations:
-          description: /etc/network/interfaces names it {{- range printf "quorate_network_port_missing{cluster=%q, node=%q, device=%q, of!=''}" (or $labels.cluster "") $labels.node $labels.device | query }} as a port of {{ .Labels.of }}{{ end }}. It may have got another name. What needs this port does not work, at the latest after the next boot.
+          description: /etc/network/interfaces names it {{- range printf "quorate_network_port_missing{cluster=%q, node=%q, device=%q, of!='', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.node $labels.device | query }} as a port of {{ .Labels.of }}{{ end }}. It may have got another name. What needs this port does not work, at the latest after the next boot.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortMissing.md
           summary: Port {{ $labels.device }} of {{ $labels.node }} is configured, but does not exist{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:port_speed
         expr: |-
           max by (cluster, node, device) (
-            8 * node_network_speed_bytes * on (cluster, job, instance, device) group_left (node)
-            max by (cluster, job, instance, device, node) (quorate_network_port_up == 1)
+            8 * node_network_speed_bytes{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, job, instance, device) group_left (node)
+            max by (cluster, job, instance, device, node) (quorate_network_port_up{job=~"proxmox|ceph|quorate-ceph"} == 1)
           )
           and quorate:port_up
       - record: quorate:port_slow
@@ -354,10 +354,10 @@ groups:
         expr: |-
           max by (cluster, node, device) (
             (
-              last_over_time(node_network_receive_crc_errors_total[15m]) - min_over_time(node_network_receive_crc_errors_total[15m]) >= 10
-              and changes(node_network_receive_crc_errors_total[15m]) >= 3
+              last_over_time(node_network_receive_crc_errors_total{job=~"proxmox|ceph|quorate-ceph"}[15m]) - min_over_time(node_network_receive_crc_errors_total{job=~"proxmox|ceph|quorate-ceph"}[15m]) >= 10
+              and changes(node_network_receive_crc_errors_total{job=~"proxmox|ceph|quorate-ceph"}[15m]) >= 3
             )
-            * on (cluster, job, instance, device) group_left (node) group by (cluster, job, instance, device, node) (quorate_network_port_up)
+            * on (cluster, job, instance, device) group_left (node) group by (cluster, job, instance, device, node) (quorate_network_port_up{job=~"proxmox|ceph|quorate-ceph"})
           )
       - record: quorate:port_errors:state
         expr: |-
@@ -365,7 +365,7 @@ groups:
           or 0 * last_over_time(quorate:port_errors[7d]) and on (cluster, node) quorate:network_known == 1
           unless quorate:port_up == 0
           unless on (cluster, node, device)
-          (quorate_network_port_up and on (cluster, job, instance, device) increase(node_network_receive_crc_errors_total[1h]) > 0)
+          (quorate_network_port_up{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance, device) increase(node_network_receive_crc_errors_total{job=~"proxmox|ceph|quorate-ceph"}[1h]) > 0)
       - alert: NetworkPortErrors
         expr: last_over_time(quorate:port_errors:state[7d]) > 0 and on (cluster) up{job="proxmox"}
         for: 0s
@@ -379,12 +379,12 @@ groups:
       - record: quorate:ceph_network_loss:ratio
         expr: |-
           max by (cluster, node, network) (
-            rate(quorate_ceph_network_probes_lost_total[10m]) / (rate(quorate_ceph_network_probes_sent_total[10m]) > 0)
+            rate(quorate_ceph_network_probes_lost_total{job=~"proxmox|ceph|quorate-ceph"}[10m]) / (rate(quorate_ceph_network_probes_sent_total{job=~"proxmox|ceph|quorate-ceph"}[10m]) > 0)
           )
       - record: quorate:ceph_network_lossy
         expr: |-
           group by (cluster, network) (quorate:ceph_network_loss:ratio > 0.01)
-          unless on (cluster, network) (quorate_network_port_info and on (cluster, node, device) last_over_time(quorate:port_errors:state[1h]) > 0)
+          unless on (cluster, network) (quorate_network_port_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, node, device) last_over_time(quorate:port_errors:state[1h]) > 0)
           or 0 * (min by (cluster, network) (quorate:ceph_network_works) == 1) unless on (cluster, network) quorate:ceph_network_loss:ratio > 0.005
       - record: quorate:ceph_network_lossy:lasting
         expr: quorate:ceph_network_lossy and quorate:ceph_network_lossy offset 15m == 1 and min_over_time(quorate:ceph_network_lossy[15m]) == 1

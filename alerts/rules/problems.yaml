@@ -16,7 +16,7 @@ groups:
               ALERTS_FOR_STATE{alertname=~"CephMgrStandbyLost|CephMonDown|CephOSDHostDown|CephMonitorsUnreachable|CephNetworkDown|CephPGsInactive|CorosyncLinkDown|GuestDown|NetworkPortDown"}
               and (ALERTS_FOR_STATE > time() - 30 or ALERTS_FOR_STATE > on (cluster) group_left () quorate:scraped_at offset 15s)
               or ALERTS_FOR_STATE{alertname="CephMgrStandbyLost"} unless on (cluster) (quorate:ceph_mgr_missing and quorate:ceph_reached == 1)
-              or ALERTS_FOR_STATE{alertname="GuestDown"} unless on (cluster, id) quorate_guest_off_timestamp_seconds > 0
+              or ALERTS_FOR_STATE{alertname="GuestDown"} unless on (cluster, id) quorate_guest_off_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} > 0
             )
             unless ignoring (alertstate) ALERTS{alertstate="firing"}
           )
@@ -253,7 +253,7 @@ groups:
       - record: quorate:ha_error:since
         expr: |-
           30 * ceil(
-            min by (cluster, id) (timestamp(quorate_ha_condition_seconds{condition="error"}) - (quorate_ha_condition_seconds{condition="error"} > 0)) / 30
+            min by (cluster, id) (timestamp(quorate_ha_condition_seconds{condition="error", job=~"proxmox|ceph|quorate-ceph"}) - (quorate_ha_condition_seconds{condition="error", job=~"proxmox|ceph|quorate-ceph"} > 0)) / 30
           )
       - record: quorate:problem:since
         expr: |-
@@ -270,7 +270,7 @@ groups:
               or 0 * quorate:problem:cause{alertname="HAFailoverSlow"} + on (cluster, id) group_left () min by (cluster, id) (quorate:guest_node_lost)
               or 0 * quorate:problem:cause{alertname="HAServiceError"} + on (cluster, id) group_left () quorate:ha_error:since
               or 0 * quorate:problem:cause{alertname="MigrationFailing"}
-              + on (cluster, node) group_left () min by (cluster, node) (quorate_migration_failed_timestamp_seconds)
+              + on (cluster, node) group_left () min by (cluster, node) (quorate_migration_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
               or 0 * quorate:problem:cause{alertname="CephOSDHostDown"} + on (cluster, node) group_left () max by (cluster, node) (quorate:osd_down:since),
               "from", "fact", "", ""
             )
@@ -279,7 +279,7 @@ groups:
         expr: |-
           label_replace(label_replace(label_replace(label_replace(label_replace(label_replace(
             label_join(
-              quorate:problem:since * on (cluster, id) group_left (name) topk by (cluster, id) (1, max by (cluster, id, name) (pve_guest_info) == 1)
+              quorate:problem:since * on (cluster, id) group_left (name) topk by (cluster, id) (1, max by (cluster, id, name) (pve_guest_info{job=~"proxmox|ceph|quorate-ceph"}) == 1)
               or on (cluster, severity, alertname, node, link, ceph_daemon, id)
               quorate:problem:since,
               "what", ";", "id", "name", "link", "ceph_daemon", "node"

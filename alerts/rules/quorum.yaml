@@ -5,18 +5,18 @@ groups:
     rules:
       - record: quorate:cluster_quorate
         expr: |-
-          max by (cluster) (pve_cluster_quorum == 1 unless on (cluster, instance) (up{job="proxmox"} == 0))
+          max by (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, instance) (up{job="proxmox"} == 0))
           or on (cluster)
           max by (cluster) (
-            pve_cluster_quorum
-            and present_over_time(pve_cluster_quorum[1m] offset 30s)
+            pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}
+            and present_over_time(pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}[1m] offset 30s)
             unless on (cluster, instance) (min_over_time(up{job="proxmox"}[1m]) == 0)
             unless on (cluster, instance) (
-              max_over_time(pve_cluster_quorum[1m]) == 0 and on (cluster) (max_over_time(pve_cluster_quorum[38s]) == 1)
+              max_over_time(pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}[1m]) == 0 and on (cluster) (max_over_time(pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}[38s]) == 1)
             )
           )
           or on (cluster)
-          (max by (cluster) (pve_up{id=~"cluster/.+"}) unless on (cluster) pve_cluster_quorum)
+          (max by (cluster) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:cluster_removed
         expr: group by (cluster) (max_over_time(up{job="proxmox"}[10m])) unless on (cluster) up{job="proxmox"}
       - record: quorate:targets
@@ -34,19 +34,19 @@ groups:
       - record: quorate:cluster_unreachable
         expr: |-
           0 * (quorate:cluster_quorate == 1 and on (cluster) up{job="proxmox"} == 1)
-          or 0 * group by (cluster) (up{job="proxmox"} == 1 unless on (cluster) (pve_cluster_quorum or pve_up{id=~"(cluster|node|storage)/.+"}))
+          or 0 * group by (cluster) (up{job="proxmox"} == 1 unless on (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} or pve_up{id=~"(cluster|node|storage)/.+", job=~"proxmox|ceph|quorate-ceph"}))
           or min_over_time(quorate:cluster_silent[2m]) == 1 and quorate:cluster_silent offset 2m == 1
       - record: quorate:quorum_lost
         expr: (1 - quorate:cluster_quorate) unless (quorate:cluster_quorate == 0 and last_over_time(quorate:cluster_unreachable[1d]) == 1)
       - record: quorate:quorum_elsewhere
         expr: |-
-          max by (cluster) (ceil(corosync_configured_votes / 2) and corosync_tie_breaker_node_id or corosync_configured_votes - corosync_quorum_votes)
+          max by (cluster) (ceil(corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"} / 2) and corosync_tie_breaker_node_id{job=~"proxmox|ceph|quorate-ceph"} or corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"} - corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"})
           >= sum by (cluster) (
-            max by (cluster, node) (corosync_member_votes)
+            max by (cluster, node) (corosync_member_votes{job=~"proxmox|ceph|quorate-ceph"})
             and on (cluster, node) (quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 1)
           )
           or avg by (cluster) (up{job="proxmox"}) <= 0.5
-          and max by (cluster) (quorate_source_up{source="corosync"} and on (cluster, job, instance) up == 1) == 0
+          and max by (cluster) (quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1) == 0
       - alert: ClusterQuorumLost
         expr: last_over_time(quorate:quorum_lost[1d]) == 1 and quorate:watched == 1
         for: 0s
@@ -54,9 +54,9 @@ groups:
           severity: critical
           subject: quorum
         annotations:
-          description: '{{ $in := printf "cluster=%q" (or $labels.cluster "") }} {{- $silent := printf "quorate:instance_node{%s} and on (cluster, instance) (up{job=''proxmox''} == 0)" $in }} {{- $alive := printf "quorate_node_alive{%s} == 1 and on (cluster, instance) up{job=''proxmox''} == 1" $in }} {{- $reached := printf "corosync_member_up{%s} == 1 and on (cluster, instance) up{job=''proxmox''} > corosync_quorate" $in }} {{- with query $silent | sortByLabel "node" }}Nodes that do not answer: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. {{ with printf "%s and on (node) (%s)" $silent $alive | query | sortByLabel "node" }}Nodes that still answer in Ceph: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. {{ end }} {{- with printf "group by (id, name) ((quorate_guest_lost_info or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) unless on (node) (%s or %s))" $silent $alive $reached | query | sortByLabel "id" }}Guests that may be off: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}. {{ end }}Guests on other nodes run while they can use their disks{{ else }}Guests continue to run{{ end }}, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss. {{- $faults := printf "group by (node, text) (quorate_network_fault_info{cluster=%q, network=~''corosync.+''})" (or $labels.cluster "") }} {{- range query $faults | sortByLabel "node" }} On {{ .Labels.node }}, {{ .Labels.text }}.{{ end }} {{- if printf "count(group by (node) (%s)) > 1" $faults | query }} A switch has probably failed.{{ end }}'
+          description: '{{ $in := printf "cluster=%q" (or $labels.cluster "") }} {{- $silent := printf "quorate:instance_node{%s} and on (cluster, instance) (up{job=''proxmox''} == 0)" $in }} {{- $alive := printf "quorate_node_alive{%s, job=~''proxmox|ceph|quorate-ceph''} == 1 and on (cluster, instance) up{job=''proxmox''} == 1" $in }} {{- $reached := printf "corosync_member_up{%s, job=~''proxmox|ceph|quorate-ceph''} == 1 and on (cluster, instance) up{job=''proxmox''} > corosync_quorate{job=~''proxmox|ceph|quorate-ceph''}" $in }} {{- with query $silent | sortByLabel "node" }}Nodes that do not answer: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. {{ with printf "%s and on (node) (%s)" $silent $alive | query | sortByLabel "node" }}Nodes that still answer in Ceph: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. {{ end }} {{- with printf "group by (id, name) ((quorate_guest_lost_info{job=~''proxmox|ceph|quorate-ceph''} or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) unless on (node) (%s or %s))" $silent $alive $reached | query | sortByLabel "id" }}Guests that may be off: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}. {{ end }}Guests on other nodes run while they can use their disks{{ else }}Guests continue to run{{ end }}, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss. {{- $faults := printf "group by (node, text) (quorate_network_fault_info{cluster=%q, network=~''corosync.+'', job=~''proxmox|ceph|quorate-ceph''})" (or $labels.cluster "") }} {{- range query $faults | sortByLabel "node" }} On {{ .Labels.node }}, {{ .Labels.text }}.{{ end }} {{- if printf "count(group by (node) (%s)) > 1" $faults | query }} A switch has probably failed.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
-          summary: '{{ $in := printf "cluster=%q" (or $labels.cluster "") }} {{- $answers := printf "group by (node) (quorate:instance_node{%s} and on (cluster, instance) up{job=''proxmox''} == 1)" $in }} {{- if printf "quorate:quorum_elsewhere{%s}" $in | query }}No quorum: {{ range $i, $n := query $answers | sortByLabel "node" }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }} {{ if gt (len (query $answers)) 1 }}are{{ else }}is{{ end }} cut off from {{ range $i, $n := printf "group by (node) (corosync_member_up{%s} or on () quorate:instance_node{%[1]s}) unless %s" $in $answers | query | sortByLabel "node" }} {{- if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }} {{- else }}The cluster has no quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
+          summary: '{{ $in := printf "cluster=%q" (or $labels.cluster "") }} {{- $answers := printf "group by (node) (quorate:instance_node{%s} and on (cluster, instance) up{job=''proxmox''} == 1)" $in }} {{- if printf "quorate:quorum_elsewhere{%s}" $in | query }}No quorum: {{ range $i, $n := query $answers | sortByLabel "node" }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }} {{ if gt (len (query $answers)) 1 }}are{{ else }}is{{ end }} cut off from {{ range $i, $n := printf "group by (node) (corosync_member_up{%s, job=~''proxmox|ceph|quorate-ceph''} or on () quorate:instance_node{%[1]s}) unless %s" $in $answers | query | sortByLabel "node" }} {{- if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }} {{- else }}The cluster has no quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - alert: ClusterUnreachable
         expr: (quorate:cluster_silent == 1 or last_over_time(quorate:cluster_unreachable[1d]) == 1) and quorate:targets
         for: 2m
@@ -80,13 +80,13 @@ groups:
       - record: quorate:instance_node:seen
         expr: |-
           group by (cluster, instance, node) (
-              corosync_member_up
+              corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}
             unless on (cluster, instance, node)
-              label_replace(corosync_link_connected, "node", "$1", "peer", "(.+)")
+              label_replace(corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "peer", "(.+)")
           )
           and on (cluster, instance)
           count by (cluster, instance) (
-            corosync_member_up unless on (cluster, instance, node) label_replace(corosync_link_connected, "node", "$1", "peer", "(.+)")
+            corosync_member_up{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, instance, node) label_replace(corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "peer", "(.+)")
           ) == 1
       - record: quorate:instance_node
         expr: |-
@@ -96,21 +96,21 @@ groups:
               or last_over_time(quorate:instance_node:seen_at[30d])
               or last_over_time(quorate:instance_node:seen[1h])
             )
-            and on (cluster, instance) (up or quorate:instance_node:seen)
+            and on (cluster, instance) (up{job=~"proxmox|ceph|quorate-ceph"} or quorate:instance_node:seen)
           )
           or on (cluster, instance)
           group by (cluster, instance, node) (
             label_replace(
-              label_replace(up{job="proxmox"} or quorate_build_info, "node", "$1", "instance", "(.+?)(?::[0-9]+)?"),
+              label_replace(up{job="proxmox"} or quorate_build_info{job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "instance", "(.+?)(?::[0-9]+)?"),
               "node", "$1", "node", "([a-zA-Z][^.]*)[.].*"
             )
           )
       - record: quorate:standalone:seen
         expr: |-
           group by (cluster, instance) (
-            pve_cluster_quorum == 1
-            and on (cluster, instance) (pve_up{id=~"node/.+"} or pve_vm_migrate_total)
-            unless on (cluster, instance) (quorate_source_up{source="corosync"} or corosync_quorate or pve_up{id=~"cluster/.+"})
+            pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} == 1
+            and on (cluster, instance) (pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} or pve_vm_migrate_total{job=~"proxmox|ceph|quorate-ceph"})
+            unless on (cluster, instance) (quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"} or corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"})
           )
       - record: quorate:standalone
         expr: |-
@@ -120,30 +120,30 @@ groups:
       - record: quorate:node_up
         expr: |-
           max by (cluster, node) (
-            corosync_member_up
-            and on (cluster, instance) (corosync_quorate == 1)
-            unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="corosync"} == 0)
+            corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}
+            and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
+            unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"} == 0)
             unless on (cluster, instance) (
-              corosync_quorum_votes < on (cluster) group_left () max by (cluster) (corosync_quorum_votes and corosync_quorate * up == 1)
+              corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"} < on (cluster) group_left () max by (cluster) (corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"} and corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} * up{job=~"proxmox|ceph|quorate-ceph"} == 1)
             )
           )
           or on (cluster, node)
           (
               max by (cluster, node) (
                 label_replace(
-                  pve_up{id=~"node/.+"} and on (cluster, instance) (pve_up{id=~"cluster/.+"} == 1),
+                  pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 1),
                   "node", "$1", "id", "node/(.+)"
                 )
               )
             unless on (cluster)
-              corosync_member_up
+              corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}
           )
       - record: quorate:node_corosync_down
         expr: |-
           max by (cluster, node) (
             (
-              quorate_source_stuck_seconds{source="corosync"}
-              and on (cluster, instance) (quorate_source_up{source="corosync"} == 0)
+              quorate_source_stuck_seconds{source="corosync", job=~"proxmox|ceph|quorate-ceph"}
+              and on (cluster, instance) (quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"} == 0)
               unless on (cluster, instance) up{job="proxmox"} == 0
             )
             * on (cluster, instance) group_left (node)
@@ -153,14 +153,14 @@ groups:
       - record: quorate:node_absent
         expr: 1 - quorate:node_up or 0 * last_over_time(quorate:node_up[1d]) and on (cluster) quorate:node_up
       - record: quorate:node_failed
-        expr: max by (cluster, node) (quorate_node_failed and ignoring (node_id) corosync_member_up == 0 unless on (cluster, job, instance) up == 0)
+        expr: max by (cluster, node) (quorate_node_failed{job=~"proxmox|ceph|quorate-ceph"} and ignoring (node_id) corosync_member_up{job=~"proxmox|ceph|quorate-ceph"} == 0 unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
       - record: quorate:node_alive
         expr: |-
           max by (cluster, node) (
             (
-              quorate_node_alive unless timestamp(quorate_node_alive) < on (cluster, job, instance) group_left () timestamp(up)
-              or quorate:instance_node and on (cluster, instance) pve_cluster_quorum
-              or corosync_member_up == 1 and on (cluster, instance) corosync_quorate == 0
+              quorate_node_alive{job=~"proxmox|ceph|quorate-ceph"} unless timestamp(quorate_node_alive{job=~"proxmox|ceph|quorate-ceph"}) < on (cluster, job, instance) group_left () timestamp(up{job=~"proxmox|ceph|quorate-ceph"})
+              or quorate:instance_node and on (cluster, instance) pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}
+              or corosync_member_up{job=~"proxmox|ceph|quorate-ceph"} == 1 and on (cluster, instance) corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0
             )
             unless on (cluster, instance) up{job="proxmox"} == 0
           )
@@ -177,10 +177,10 @@ groups:
         expr: |-
           group by (cluster, node, id, name, outcome) (
             (
-              quorate_guest_lost_info and on (cluster, instance, node) quorate_node_failed
-              or on (cluster, node) quorate_guest_lost_info
+              quorate_guest_lost_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, node) quorate_node_failed{job=~"proxmox|ceph|quorate-ceph"}
+              or on (cluster, node) quorate_guest_lost_info{job=~"proxmox|ceph|quorate-ceph"}
             )
-            unless on (cluster, job, instance) (up == 0 or pve_cluster_quorum == 0 and on (cluster) quorate:node_up)
+            unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} == 0 and on (cluster) quorate:node_up)
           )
           unless on (cluster, node) quorate:node_up == 1
       - record: quorate:guest_outlook
@@ -195,15 +195,15 @@ groups:
       - record: quorate:failover:minutes
         expr: |-
           round((
-            max by (cluster, node) (quorate:guest_outlook * on (cluster, id) group_left () max by (cluster, id) (quorate_guest_expected_restart_timestamp_seconds))
-            - max by (cluster, node) (quorate_node_absent_timestamp_seconds)
+            max by (cluster, node) (quorate:guest_outlook * on (cluster, id) group_left () max by (cluster, id) (quorate_guest_expected_restart_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}))
+            - max by (cluster, node) (quorate_node_absent_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
           ) / 60) >= 2
-          or 3 * group by (cluster, node) (pve_ha_manager_info) and quorate:node_up == 0
+          or 3 * group by (cluster, node) (pve_ha_manager_info{job=~"proxmox|ceph|quorate-ceph"}) and quorate:node_up == 0
       - record: quorate:node_maintenance
         expr: |-
           max by (cluster, node) (
             label_replace(
-              pve_ha_state{id=~"node/.+", state="maintenance"} == 1 and on (cluster, instance) pve_ha_quorate == 1
+              pve_ha_state{id=~"node/.+", state="maintenance", job=~"proxmox|ceph|quorate-ceph"} == 1 and on (cluster, instance) pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1
               unless on (cluster, instance) up{job="proxmox"} == 0,
               "node", "$1", "id", "node/(.+)"
             )
@@ -222,26 +222,26 @@ groups:
       - record: quorate:guests_without_quorum
         expr: |-
           0 * quorate:node_absent
-          or max by (cluster, node) (quorate_guests_running unless on (cluster, job, instance) up == 0)
+          or max by (cluster, node) (quorate_guests_running{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
           and on (cluster) max_over_time(quorate:cluster_quorate[90s]) == 0
       - record: quorate:node_lost_without_quorum
         expr: |-
           quorate:node_absent == 0
           or group by (cluster, node) (
-            quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0 and up offset 15s == 0)
+            quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0 and up{job=~"proxmox|ceph|quorate-ceph"} offset 15s == 0)
             and on (cluster, node) last_over_time(quorate:guests_without_quorum[3m]) > 0
             and on (cluster) min_over_time(up{job="proxmox"}[1m]) == 1
             unless on (cluster, node) quorate:node_alive == 1
             unless on (cluster) max_over_time(quorate:cluster_silent[3m]) == 1
           )
       - record: quorate:node_reset
-        expr: group by (cluster, node) (quorate_node_not_joined == 1) unless quorate:node_up == 1
+        expr: group by (cluster, node) (quorate_node_not_joined{job=~"proxmox|ceph|quorate-ceph"} == 1) unless quorate:node_up == 1
       - record: quorate:node_lost_with_guests
         expr: |-
           quorate:node_absent == 0
-          or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests > 0) and quorate:node_absent == 1 and quorate:node_excused == 0
+          or group by (cluster, node) (quorate:guest_of_absent_node or quorate_node_lost_guests{job=~"proxmox|ceph|quorate-ceph"} > 0) and quorate:node_absent == 1 and quorate:node_excused == 0
           unless on (cluster, node) (
-            (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
+            (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}[31s]) == 0))
             unless on (cluster, node) quorate:node_reset
           )
           unless (quorate:node_left or last_over_time(quorate:node_lost_without_quorum[1d]) == 1)
@@ -263,27 +263,27 @@ groups:
           or quorate:node_left and quorate:node_left offset 15m and quorate:node_up == 0
           unless (quorate:node_maintenance or max_over_time(quorate:node_up[14m]) == 1)
       - record: quorate:votes_read
-        expr: 0 * group by (cluster) (corosync_quorate == 1 unless up == 0)
+        expr: 0 * group by (cluster) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless up{job=~"proxmox|ceph|quorate-ceph"} == 0)
       - record: quorate:quorum_at_risk
         expr: |-
           group by (cluster) (
-            (corosync_quorate == 1 unless on (cluster, job, instance) (up == 0))
-            and (corosync_total_votes < corosync_configured_votes)
-            unless corosync_quorum_at_risk == 0
+            (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0))
+            and (corosync_total_votes{job=~"proxmox|ceph|quorate-ceph"} < corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"})
+            unless corosync_quorum_at_risk{job=~"proxmox|ceph|quorate-ceph"} == 0
             and (
-              corosync_quorum_at_risk
+              corosync_quorum_at_risk{job=~"proxmox|ceph|quorate-ceph"}
               or
-              corosync_total_votes - max without (node, node_id) (corosync_member_votes * corosync_member_up) < corosync_quorum_votes
+              corosync_total_votes{job=~"proxmox|ceph|quorate-ceph"} - max without (node, node_id) (corosync_member_votes{job=~"proxmox|ceph|quorate-ceph"} * corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}) < corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"}
               or
-              corosync_total_votes - (corosync_configured_votes - sum without (node, node_id) (corosync_member_votes)) * corosync_qdevice_cast_vote
-              < corosync_quorum_votes
+              corosync_total_votes{job=~"proxmox|ceph|quorate-ceph"} - (corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"} - sum without (node, node_id) (corosync_member_votes{job=~"proxmox|ceph|quorate-ceph"})) * corosync_qdevice_cast_vote{job=~"proxmox|ceph|quorate-ceph"}
+              < corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"}
             )
           )
           unless on (cluster)
           (
             (quorate:node_up == 0 and on (cluster, node) quorate:node_maintenance)
             unless on (cluster) (quorate:node_up == 0 unless on (cluster, node) quorate:node_maintenance)
-            unless on (cluster) (corosync_qdevice_configured == 1 and corosync_quorate == 1 unless corosync_qdevice_cast_vote == 1)
+            unless on (cluster) (corosync_qdevice_configured{job=~"proxmox|ceph|quorate-ceph"} == 1 and corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless corosync_qdevice_cast_vote{job=~"proxmox|ceph|quorate-ceph"} == 1)
           )
           or quorate:votes_read
       - alert: ClusterQuorumAtRisk
@@ -299,12 +299,12 @@ groups:
       - record: quorate:quorate_partitions
         expr: |-
           group by (cluster) (
-            2 * min by (cluster) (corosync_total_votes and corosync_quorate == 1 unless up == 0) > max by (cluster) (corosync_configured_votes)
+            2 * min by (cluster) (corosync_total_votes{job=~"proxmox|ceph|quorate-ceph"} and corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless up{job=~"proxmox|ceph|quorate-ceph"} == 0) > max by (cluster) (corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"})
           )
           or count by (cluster) (
             count_values by (cluster) ("leader",
-              corosync_ring_leader_node_id and (corosync_quorate == 1)
-              unless on (cluster, job, instance) (up == 0 or quorate_source_up{source="corosync"} == 0)
+              corosync_ring_leader_node_id{job=~"proxmox|ceph|quorate-ceph"} and (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
+              unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"} == 0)
             )
           )
           or 0 * group by (cluster) (up{job="proxmox"})
@@ -323,10 +323,10 @@ groups:
       - record: quorate:forced_votes
         expr: |-
           min by (cluster) (
-            corosync_expected_votes < sum without (node, node_id) (corosync_member_votes)
-            unless corosync_expected_votes >= corosync_configured_votes
+            corosync_expected_votes{job=~"proxmox|ceph|quorate-ceph"} < sum without (node, node_id) (corosync_member_votes{job=~"proxmox|ceph|quorate-ceph"})
+            unless corosync_expected_votes{job=~"proxmox|ceph|quorate-ceph"} >= corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"}
           )
-          unless on (cluster) (corosync_last_man_standing == 1)
+          unless on (cluster) (corosync_last_man_standing{job=~"proxmox|ceph|quorate-ceph"} == 1)
           or quorate:votes_read
       - alert: CorosyncExpectedVotesForced
         expr: last_over_time(quorate:forced_votes[1d]) > 0 and on (cluster) up{job="proxmox"}
@@ -341,8 +341,8 @@ groups:
       - record: quorate:instance_without_qdevice
         expr: |-
           group by (cluster, instance) (
-            (corosync_qdevice_configured == 1) and (corosync_quorate == 1) unless (corosync_qdevice_cast_vote == 1 or up == 0)
-            unless (2 * corosync_total_votes <= corosync_configured_votes and on (cluster) corosync_qdevice_cast_vote == 1)
+            (corosync_qdevice_configured{job=~"proxmox|ceph|quorate-ceph"} == 1) and (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1) unless (corosync_qdevice_cast_vote{job=~"proxmox|ceph|quorate-ceph"} == 1 or up{job=~"proxmox|ceph|quorate-ceph"} == 0)
+            unless (2 * corosync_total_votes{job=~"proxmox|ceph|quorate-ceph"} <= corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"} and on (cluster) corosync_qdevice_cast_vote{job=~"proxmox|ceph|quorate-ceph"} == 1)
           )
       - record: quorate:nodes_without_qdevice
         expr: count by (cluster) (quorate:instance_without_qdevice) or quorate:votes_read
@@ -353,23 +353,23 @@ groups:
           severity: warning
           subject: quorum
         annotations:
-          description: '{{ $in := printf "cluster=%q" (or $labels.cluster "") }} {{- with printf "quorate:instance_node and on (cluster, instance) quorate:instance_without_qdevice{%s}" $in | query | sortByLabel "node" -}} Nodes without its vote: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. {{ if printf "corosync_qdevice_cast_vote{%s} == 1 unless up == 0" $in | query -}} It votes for another node, so check the service corosync-qdevice on these nodes. {{ end }}{{ end -}} Guests are not affected now, but the next failure of a node can end the quorum.'
+          description: '{{ $in := printf "cluster=%q" (or $labels.cluster "") }} {{- with printf "quorate:instance_node and on (cluster, instance) quorate:instance_without_qdevice{%s}" $in | query | sortByLabel "node" -}} Nodes without its vote: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. {{ if printf "corosync_qdevice_cast_vote{%s, job=~''proxmox|ceph|quorate-ceph''} == 1 unless up{job=~''proxmox|ceph|quorate-ceph''} == 0" $in | query -}} It votes for another node, so check the service corosync-qdevice on these nodes. {{ end }}{{ end -}} Guests are not affected now, but the next failure of a node can end the quorum.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md
           summary: The quorum device does not vote{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CorosyncQdeviceFlapping
-        expr: max by (cluster) (last_over_time(quorate_service_failure_periods{daemon="corosync-qdevice"}[1d]) and on (cluster, instance) up) >= 4
+        expr: max by (cluster) (last_over_time(quorate_service_failure_periods{daemon="corosync-qdevice", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
         for: 0s
         labels:
           severity: warning
           subject: quorum
         annotations:
-          description: '{{ range printf "max by (node) (quorate_service_failure_periods{cluster=%q, daemon=''corosync-qdevice''}) > 1" (or $labels.cluster "") | query | sortByLabel "node" }} {{- .Labels.node }} lost it at least {{ .Value }} times. {{ end }}If a node fails at such a time, the cluster can lose quorum.'
+          description: '{{ range printf "max by (node) (quorate_service_failure_periods{cluster=%q, daemon=''corosync-qdevice'', job=~''proxmox|ceph|quorate-ceph''}) > 1" (or $labels.cluster "") | query | sortByLabel "node" }} {{- .Labels.node }} lost it at least {{ .Value }} times. {{ end }}If a node fails at such a time, the cluster can lose quorum.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceFlapping.md
           summary: The vote of the quorum device is lost again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:config_outdated
         expr: |-
-          min by (cluster) (corosync_config_version and corosync_quorate == 1)
-          < bool max by (cluster) (last_over_time(corosync_config_version[1d]) and up)
+          min by (cluster) (corosync_config_version{job=~"proxmox|ceph|quorate-ceph"} and corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
+          < bool max by (cluster) (last_over_time(corosync_config_version{job=~"proxmox|ceph|quorate-ceph"}[1d]) and up{job=~"proxmox|ceph|quorate-ceph"})
       - alert: CorosyncConfigDiffers
         expr: last_over_time(quorate:config_outdated[1d]) == 1 and on (cluster) up{job="proxmox"}
         for: 5m
@@ -393,7 +393,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md
           summary: Corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} on node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: NodeServiceFlapping
-        expr: max by (cluster, node, daemon) (last_over_time(quorate_service_failure_periods{daemon!="corosync-qdevice"}[1d]) and on (cluster, instance) up) >= 4
+        expr: max by (cluster, node, daemon) (last_over_time(quorate_service_failure_periods{daemon!="corosync-qdevice", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
         for: 0s
         labels:
           severity: warning
@@ -409,7 +409,7 @@ groups:
           severity: critical
           subject: quorum
         annotations:
-          description: '{{ $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- if printf "quorate:node_alive{%s} == 1" $of | query }}{{ $labels.node }} still answers, but corosync on the other nodes does not reach it. {{ if printf "quorate:node_reset{%s}" $of | query }}{{ $labels.node }} has booted again, without quorum.{{ else }}Its guests may still run, so do not reset it.{{ end }} Check its corosync network. {{- range printf "group by (text) (quorate_network_fault_info{%s, network=~''corosync.+''})" $of | query | sortByLabel "text" }} On {{ $labels.node }}, {{ .Labels.text }}.{{ end }} {{- else }}The cluster lost contact with {{ $labels.node }} more than 2 minutes ago. Guests that HA has not moved are off, unless {{ $labels.node }} still runs.{{ end }}'
+          description: '{{ $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- if printf "quorate:node_alive{%s} == 1" $of | query }}{{ $labels.node }} still answers, but corosync on the other nodes does not reach it. {{ if printf "quorate:node_reset{%s}" $of | query }}{{ $labels.node }} has booted again, without quorum.{{ else }}Its guests may still run, so do not reset it.{{ end }} Check its corosync network. {{- range printf "group by (text) (quorate_network_fault_info{%s, network=~''corosync.+'', job=~''proxmox|ceph|quorate-ceph''})" $of | query | sortByLabel "text" }} On {{ $labels.node }}, {{ .Labels.text }}.{{ end }} {{- else }}The cluster lost contact with {{ $labels.node }} more than 2 minutes ago. Guests that HA has not moved are off, unless {{ $labels.node }} still runs.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
           summary: Node {{ $labels.node }} is {{ if printf "quorate:node_alive{cluster=%q, node=%q} == 1" (or $labels.cluster "") $labels.node | query }}cut off from the cluster {{- else }}down{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: NodeDown
@@ -420,7 +420,7 @@ groups:
           severity: critical
           subject: quorum
         annotations:
-          description: '{{ define "guests" }}{{ range $i, $g := sortByLabel "id" . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }} {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}} The cluster lost contact with {{ $labels.node }}{{ if not (printf "quorate:node_alive{%s} == 1" $of | query) }}, and it does not answer Prometheus{{ end }}. {{- if printf "quorate:node_reset{%s}" $of | query }} {{ $labels.node }} has booted again, without quorum.{{ end }} {{- with printf $lost $of "starts" | query }}{{ if printf "pve_ha_manager_info{%s}" $of | query }} Another node becomes HA master.{{ end }} About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "disarmed" | query }} HA is disarmed, and does not restart {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "may-not-start" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }}, unless {{ $labels.node }} still runs{{ end }}: {{ template "guests" . }}{{ end }} {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s}[1m])" $of | query }} Ceph has no place for a third copy until the node is back.{{ end }}'
+          description: '{{ define "guests" }}{{ range $i, $g := sortByLabel "id" . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }} {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}} The cluster lost contact with {{ $labels.node }}{{ if not (printf "quorate:node_alive{%s} == 1" $of | query) }}, and it does not answer Prometheus{{ end }}. {{- if printf "quorate:node_reset{%s}" $of | query }} {{ $labels.node }} has booted again, without quorum.{{ end }} {{- with printf $lost $of "starts" | query }}{{ if printf "pve_ha_manager_info{%s, job=~''proxmox|ceph|quorate-ceph''}" $of | query }} Another node becomes HA master.{{ end }} About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "disarmed" | query }} HA is disarmed, and does not restart {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "may-not-start" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }}, unless {{ $labels.node }} still runs{{ end }}: {{ template "guests" . }}{{ end }} {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s}[1m])" $of | query }} Ceph has no place for a third copy until the node is back.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
           summary: Node {{ $labels.node }} is {{ if printf "quorate:node_alive{cluster=%q, node=%q} == 1" (or $labels.cluster "") $labels.node | query }}cut off from the cluster {{- else }}down{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: NodeDown

@@ -10,26 +10,26 @@ groups:
       - record: quorate:node_offline:since
         expr: |-
           (
-            max by (cluster, node) (quorate_node_absent_timestamp_seconds)
-            unless max by (cluster, node) (quorate_node_absent_timestamp_seconds) < quorate:node_seen_at:last - 180
+            max by (cluster, node) (quorate_node_absent_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
+            unless max by (cluster, node) (quorate_node_absent_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}) < quorate:node_seen_at:last - 180
             or quorate:node_seen_at:last
-            or max by (cluster, node) (pve_ha_lrm_last_update_timestamp_seconds)
+            or max by (cluster, node) (pve_ha_lrm_last_update_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
           )
           and on (cluster, node)
           (quorate:node_up == 0 or quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 0 and on (cluster) quorate:outage)
       - record: quorate:quorum_lost:since
-        expr: (max by (cluster) (last_over_time(quorate_quorum_lost_timestamp_seconds[1d]) or quorate:node_seen_at:last - 30)) and quorate:outage
+        expr: (max by (cluster) (last_over_time(quorate_quorum_lost_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[1d]) or quorate:node_seen_at:last - 30)) and quorate:outage
       - record: quorate:node_lost:start
         expr: |-
           max by (cluster, node) (
-            quorate_node_absent_timestamp_seconds
+            quorate_node_absent_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
             and (
-              quorate_node_failed
-              or abs(quorate_node_absent_timestamp_seconds - on (cluster, node) group_left () max by (cluster, node) (pve_ha_lrm_last_update_timestamp_seconds)) < 15
+              quorate_node_failed{job=~"proxmox|ceph|quorate-ceph"}
+              or abs(quorate_node_absent_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} - on (cluster, node) group_left () max by (cluster, node) (pve_ha_lrm_last_update_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})) < 15
             )
           )
       - record: quorate:quorum_lost:start
         expr: |-
-          max by (cluster) (last_over_time(quorate_quorum_lost_timestamp_seconds[1d]))
+          max by (cluster) (last_over_time(quorate_quorum_lost_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[1d]))
           unless
-          max by (cluster) (last_over_time(quorate_quorum_lost_timestamp_seconds[1d])) < max by (cluster) (quorate:node_seen_at:last) - 100
+          max by (cluster) (last_over_time(quorate_quorum_lost_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[1d])) < max by (cluster) (quorate:node_seen_at:last) - 100

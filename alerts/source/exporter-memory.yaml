@@ -20,7 +20,7 @@ groups:
         description: 'It lacks the collector faults or tasks, so a crash of a guest without HA is not reported on {{ $labels.node }}. If all exporters are too old, most alerts about HA and migrations cannot fire, a lost node is reported after 2 minutes, and a reboot counts as a loss.'
 
       - record: quorate:faults_unsaved
-        expr: max by (cluster, node) (quorate_faults_unsaved or quorate_pager_file_unsaved)
+        expr: max by (cluster, node) (quorate_faults_unsaved or quorate_pager_file_unsaved or quorate_pager_file_unsaved{job="pager"})
 
       - alert: QuorateFaultsNotSaved
         expr: last_over_time(quorate:faults_unsaved[1d]) == 1 and on (cluster) up{job="proxmox"}

@@ -169,7 +169,7 @@ groups:
           Guest $guest($labels) does not run
         end: Guest $guest($labels) runs again
         description: >-
-          {{ if printf "quorate_shutdown_timestamp_seconds{cluster=%q, state='off'}" (or $labels.cluster "") | query -}}
+          {{ if printf "quorate_shutdown_timestamp_seconds{cluster=%q, job='pager', state='off'}" (or $labels.cluster "") | query -}}
           `quorate shutdown` has stopped it, and the start of the cluster is not complete. `quorate status` shows what is missing.
           {{- else -}}
           It should run on {{ with printf "quorate:guest_up{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}

@@ -61,6 +61,7 @@ func generate(source fs.FS, s Settings) (map[string][]byte, error) {
 			groups[file.name] = append(groups[file.name], generated)
 		}
 	}
+	g.memory.addGroups(groups, s.Names)
 
 	texts := map[string][]byte{}
 	for name := range groups {
@@ -74,10 +75,11 @@ func generate(source fs.FS, s Settings) (map[string][]byte, error) {
 type generator struct {
 	Settings
 	functions map[string]function // that each rule can call
+	memory    *memory
 }
 
 func newGenerator(files []sourceFile, s Settings) generator {
-	g := generator{Settings: s, functions: map[string]function{}}
+	g := generator{Settings: s, functions: map[string]function{}, memory: &memory{}}
 	for _, file := range files {
 		for _, m := range file.Macros {
 			g.functions[m.Name] = m.call
@@ -85,12 +87,13 @@ func newGenerator(files []sourceFile, s Settings) generator {
 	}
 
 	g.functions["jobs"] = constant(DefaultNames().jobPattern())
-	g.functions["last_known"] = macro{Parameters: []string{"SERIES", "TIME"}, Text: "last_over_time(SERIES[TIME])"}.call
+	g.functions["last_known"] = g.memory.lastKnown
 	g.functions["threshold"], g.functions["threshold_text"] = thresholdFunctions(thresholdsOf(files), s.Changes)
 	return g
 }
 
 func (g generator) group(file string, source sourceGroup) (alerts.Group, error) {
+	g.memory.file = file
 	group := alerts.Group{Name: source.Name, Interval: source.Interval}
 	for _, rule := range source.Rules {
 		rules, err := g.rules(file, rule)
@@ -123,14 +126,14 @@ func (g generator) rules(file string, source sourceRule) ([]alerts.Rule, error) 
 		if err != nil {
 			return nil, err
 		}
-		rules[i].Expr = expr
+		rules[i].Expr = g.Names.Query(expr)
 
 		for _, name := range slices.Sorted(maps.Keys(rule.Annotations)) {
 			text, err := expand(rule.Annotations[name], functions, 0)
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", name, err)
 			}
-			rule.Annotations[name] = text
+			rule.Annotations[name] = g.Names.Template(text)
 		}
 	}
 	return rules, nil
