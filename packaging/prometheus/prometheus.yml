@@ -28,7 +28,7 @@ scrape_configs:
         labels:
           cluster: pve # a different name for each cluster
 
-  # Alert rules and dashboards for Ceph by other projects expect the job name "ceph".
+  # The alert rules read the job names "ceph" and "quorate-ceph". Those of other projects expect "ceph".
   - job_name: ceph
     metrics_path: /ceph
     static_configs:

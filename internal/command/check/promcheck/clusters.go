@@ -110,7 +110,7 @@ func (s snapshot) checkLabels(clusters map[string]cluster) (items []check.Item) 
 		})
 	})
 	if differing != nil {
-		items = append(items, failed(name, "the label cluster differs from that in the job proxmox on "+list(differing), repair))
+		items = append(items, failed(name, "the label cluster differs from that in the job "+s.names.NodeJob+" on "+list(differing), repair))
 	}
 	if with := s.named(func(t target) bool { return t.Labels["node"] != "" }); with != nil {
 		items = append(items, failed(name, "a target label node makes alerts name the wrong node: "+list(with),
@@ -153,7 +153,7 @@ func (s snapshot) checkCephJob(name string, c cluster) check.Item {
 	var without, storageTypes []string
 	for _, main := range c {
 		storageTypes = append(storageTypes, main.storageTypes...)
-		if !slices.ContainsFunc(s.targets, func(t target) bool { return t.sameExporter(main) && t.includesCeph() }) {
+		if !slices.ContainsFunc(s.targets, func(t target) bool { return t.sameExporter(main) && t.collects(cephCollector) }) {
 			without = append(without, main.instance)
 		}
 	}
@@ -161,18 +161,12 @@ func (s snapshot) checkCephJob(name string, c cluster) check.Item {
 	case without == nil:
 		return good(name, "each exporter is scraped for Ceph")
 	case len(without) < len(c):
-		return failed(name, "no job scrapes /ceph of "+list(without), "give the job for Ceph the same targets as the job proxmox")
+		return failed(name, "no job scrapes /ceph of "+list(without), "give the job for Ceph the same targets as the job "+s.names.NodeJob)
 	case s.cephIn[c[0].cluster]:
 		return good(name, "another target has the metrics of Ceph")
 	case storageTypes != nil && !slices.Contains(storageTypes, "rbd") && !slices.Contains(storageTypes, "cephfs"):
 		return good(name, "none, and the cluster has no Ceph storage")
 	}
 	return failed(name, "no job scrapes the metrics of Ceph, so no alert about Ceph can fire",
-		"add a job with the same targets and `metrics_path: /ceph`; it does no harm in a cluster without Ceph")
-}
-
-func (t target) includesCeph() bool {
-	params := t.url.Query()
-	collected := !params.Has("collect[]") || slices.Contains(params["collect[]"], "ceph")
-	return t.isForCeph() || (collected && !slices.Contains(params["exclude[]"], "ceph"))
+		"add a job with the same targets and `metrics_path: /ceph`, as in the bundle's examples/prometheus.yml; it does no harm in a cluster without Ceph")
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/human"
 	"github.com/quorate/quorate/internal/wait"
 )
@@ -60,11 +61,13 @@ type snapshot struct {
 	reloadErr error
 
 	targets    []target
-	cephIn     map[string]bool // by the label cluster: some job has the metrics of Ceph
+	cephIn     map[string]bool // by the label cluster: a job that the rules read has the metrics of Ceph
 	targetsErr error
 
-	rules    []rule
-	rulesErr error
+	rules        []rule
+	names        rulegen.Names // that these rules read
+	readsAllJobs bool          // the rules are from a version that names only the job for the nodes
+	rulesErr     error
 }
 
 func readSnapshot(ctx context.Context, p client.Pager, shipped []rule) (s snapshot, err error) {
@@ -77,8 +80,9 @@ func readSnapshot(ctx context.Context, p client.Pager, shipped []rule) (s snapsh
 	}
 	s.now = clock[0].Timestamp.Time()
 	s.loadedAt, s.reloaded, s.reloadErr = p.LastReload(ctx)
-	s.targets, s.cephIn, s.targetsErr = readTargets(ctx, p)
 	s.rules, s.rulesErr = readRules(ctx, p, shipped)
+	s.names, s.readsAllJobs = namesIn(s.rules)
+	s.targets, s.cephIn, s.targetsErr = s.readTargets(ctx, p)
 	return s, nil
 }
 

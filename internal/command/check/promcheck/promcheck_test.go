@@ -114,6 +114,11 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		"failed rules: partly loaded: rules of backups.yaml",
 		"failed Alertmanager: Prometheus has no Alertmanager")
 
+	run("a job for Ceph that the rules do not read", func(s *site) {
+		s.jobs[1].Static[0].Labels["job"] = "storage"
+	},
+		`failed job name: the rules do not read the job "storage".* => give the targets one of these job labels: ceph, quorate-ceph`)
+
 	run("TLS, login, old rules, dead Alertmanager", func(s *site) {
 		secured := s.serve(true, needsLogin)
 		s.jobs[0].Static[0].Targets = []string{secured, s.serve(false, needsLogin)}

@@ -13,12 +13,14 @@ import (
 	"time"
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/install/alertconfig"
 	"github.com/quorate/quorate/internal/parallel"
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
@@ -31,15 +33,19 @@ type rule struct {
 
 func (r rule) isRecord() bool { return strings.Contains(r.Name, ":") }
 
-func shippedRules() (all []rule, err error) {
+func shippedRules() ([]rule, error) {
 	groups, err := alerts.Load(alerts.Rules())
+	return rulesOf(groups), err
+}
+
+func rulesOf(groups []alerts.Group) (all []rule) {
 	for _, g := range groups {
 		for _, r := range g.Rules {
 			definition := client.LoadedRule{Name: cmp.Or(r.Alert, r.Record), Query: r.Expr, Labels: r.Labels}
 			all = append(all, rule{LoadedRule: definition, file: g.File, group: g.Name})
 		}
 	}
-	return all, err
+	return all
 }
 
 func byName(rules []rule) map[string][]rule {
@@ -66,6 +72,40 @@ func readRules(ctx context.Context, p client.Pager, shipped []rule) (ours []rule
 	return ours, err
 }
 
+func namesIn(rules []rule) (names rulegen.Names, readsAllJobs bool) {
+	var expressions []string
+	for _, r := range rules {
+		expressions = append(expressions, r.Query)
+	}
+	return rulegen.NamesIn(expressions)
+}
+
+// expectedSignatures returns the signatures that the rules of this program can have, by the name of the rule. A changed "for" removes a
+// part of some rules.
+func expectedSignatures(shipped []rule, names rulegen.Names) (map[string][]string, error) {
+	signatures := map[string][]string{}
+	changes := map[string]rulegen.Change{}
+	for _, r := range shipped {
+		signatures[r.Name] = append(signatures[r.Name], signature(names.Query(r.Query)))
+		changes[r.Name] = rulegen.Change{For: "1h"}
+	}
+
+	files, err := rulegen.Generate(rulegen.Settings{Names: rulegen.DefaultNames(), Changes: changes})
+	if err != nil {
+		return nil, err
+	}
+	for _, text := range files {
+		var file struct{ Groups []alerts.Group }
+		if err := yaml.Unmarshal(text, &file); err != nil {
+			return nil, err
+		}
+		for _, r := range rulesOf(file.Groups) {
+			signatures[r.Name] = append(signatures[r.Name], signature(names.Query(r.Query)))
+		}
+	}
+	return signatures, nil
+}
+
 var promQLToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'[^']*'|` + "`[^`]*`" + `|#.*|\b[a-zA-Z_][\w:]*|[<>=!~]+|[*/]`)
 
 // signature returns the sorted names, strings and comparisons of an expression. They stay when Prometheus prints it in its own form, and
@@ -76,7 +116,6 @@ func signature(expr string) string {
 		switch {
 		case token[0] == '#':
 		case token == "by", token == "ignoring": // not printed with an empty list
-		case token == "offset": // goes with a changed time of DiskLost
 		default:
 			if text, err := strconv.Unquote(token); err == nil {
 				token = text
@@ -97,11 +136,16 @@ func (s snapshot) checkRules(ctx context.Context, p client.Pager, shipped []rule
 		return []check.Item{failed("rules", "Prometheus has no rules of Quorate",
 			"run `quorate bundle write DIR` and `quorate bundle prometheus --write FILE`, and reload Prometheus")}
 	}
-	return append(compareRules(s.rules, shipped), checkEvaluation(ctx, p, s.rules)...)
+	return append(compareRules(s.rules, shipped, s.names), checkEvaluation(ctx, p, s.rules)...)
 }
 
-func compareRules(loaded, shipped []rule) (items []check.Item) {
+func compareRules(loaded, shipped []rule, names rulegen.Names) (items []check.Item) {
 	const name = "rules"
+	expected, err := expectedSignatures(shipped, names)
+	if err != nil {
+		return []check.Item{unknown(name, "cannot be compared with those of this program: "+err.Error(), "report this as a fault of Quorate")}
+	}
+
 	have := byName(loaded)
 	var off, missing, missingFiles, different, twice []string
 	for ruleName, want := range byName(shipped) {
@@ -116,8 +160,7 @@ func compareRules(loaded, shipped []rule) (items []check.Item) {
 			twice = append(twice, ruleName)
 		}
 		for _, r := range got {
-			loadedAs := signature(r.Query)
-			if !slices.ContainsFunc(want, func(w rule) bool { return signature(w.Query) == loadedAs }) {
+			if !slices.Contains(expected[ruleName], signature(r.Query)) {
 				different = append(different, ruleName)
 			}
 		}

@@ -13,14 +13,15 @@ import (
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
 
+	"github.com/quorate/quorate/collector"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/text/human"
 )
 
 const (
-	mainJob      = "proxmox" // the rules have this name
-	exporterPort = "9921"
+	exporterPort  = "9921"
+	cephCollector = "ceph"
 )
 
 // A target is an exporter of Quorate in one job, or has the job name or the port of one.
@@ -29,6 +30,8 @@ type target struct {
 	job, instance, cluster string
 	url                    *url.URL
 
+	isRead       bool     // the rules read its job
+	inNodeJob    bool     // the rules use its job for the state of the node
 	isExporter   bool     // it has metrics of Quorate
 	node         string   // on which it runs, or "" if it does not report that
 	recorded     string   // the node that the rules assume
@@ -43,20 +46,21 @@ func (t target) isForCeph() bool {
 	return strings.HasSuffix(t.url.Path, "/ceph") || slices.Equal(t.url.Query()["collect[]"], []string{"ceph"})
 }
 
-func (t target) isMain() bool { return t.job == mainJob && !t.isForCeph() }
+func (t target) isMain() bool { return t.inNodeJob && !t.isForCeph() }
 
 // sameExporter reports whether two targets scrape one program.
 func (t target) sameExporter(other target) bool {
 	return (t.instance == other.instance && t.cluster == other.cluster) || (t.url.Host == other.url.Host && path.Dir(t.url.Path) == path.Dir(other.url.Path))
 }
 
-func readTargets(ctx context.Context, p client.Pager) (targets []target, cephIn map[string]bool, err error) {
+func (s snapshot) readTargets(ctx context.Context, p client.Pager) (targets []target, cephIn map[string]bool, err error) {
 	active, err := p.TargetsWithIntervals(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	series, err := p.Query(ctx, `{__name__=~"quorate_build_info|quorate_source_up|quorate_node_info|quorate:instance_node|`+
-		`corosync_member_up|pve_node_info|pve_cluster_info|pve_storage_info|ceph_health_status"}`, time.Time{})
+	// A job that the rules do not read can have the names without the prefix.
+	series, err := p.Query(ctx, `{__name__=~"quorate_build_info|quorate_source_up|quorate_node_info|quorate:instance_node|corosync_member_up|`+
+		`(`+s.names.Prefix+`)?(pve_node_info|pve_cluster_info|pve_storage_info|ceph_health_status)"}`, time.Time{})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -66,15 +70,22 @@ func readTargets(ctx context.Context, p client.Pager) (targets []target, cephIn 
 		if t.url, err = url.Parse(a.ScrapeURL); err != nil {
 			t.url = &url.URL{} // its scrapes fail, and LastError has the cause
 		}
+		t.inNodeJob = t.job == s.names.NodeJob
+		t.isRead = s.readsAllJobs || slices.Contains(s.names.Jobs(), t.job)
+
 		// The series of a removed target stay for some minutes, so only those of active targets count.
-		for _, s := range series {
-			if t.has(s.Metric) {
-				t.add(s.Metric)
-				cephIn[t.cluster] = cephIn[t.cluster] || s.Metric[model.MetricNameLabel] == "ceph_health_status"
+		for _, sample := range series {
+			if !t.has(sample.Metric) {
+				continue
+			}
+			t.add(sample.Metric, s.names.Prefix)
+			if t.isRead && string(sample.Metric[model.MetricNameLabel]) == s.names.Prefix+"ceph_health_status" {
+				cephIn[t.cluster] = true
 			}
 		}
+
 		looksLikeOurs := t.isExporter || t.url.Port() == exporterPort || strings.HasSuffix(t.url.Path, "/ceph")
-		if t.job == mainJob || (looksLikeOurs && !strings.HasSuffix(t.url.Path, "/pve")) {
+		if t.inNodeJob || (looksLikeOurs && !strings.HasSuffix(t.url.Path, "/pve")) {
 			targets = append(targets, t)
 		}
 	}
@@ -91,9 +102,9 @@ func (t target) has(m model.Metric) bool {
 	return string(m["instance"]) == t.instance && string(m["job"]) == t.job && string(m["cluster"]) == t.cluster && !hadNodeLabel
 }
 
-func (t *target) add(m model.Metric) {
+func (t *target) add(m model.Metric, prefix string) {
 	node := string(cmp.Or(m["exported_node"], m["node"])) // a target label renames that of the exporter
-	switch m[model.MetricNameLabel] {
+	switch string(m[model.MetricNameLabel]) {
 	case "quorate_build_info", "quorate_source_up":
 		t.isExporter = true
 	case "quorate_node_info":
@@ -102,11 +113,11 @@ func (t *target) add(m model.Metric) {
 		t.recorded = node
 	case "corosync_member_up":
 		t.members = distinct(append(t.members, node))
-	case "pve_node_info":
+	case prefix + "pve_node_info":
 		t.members = distinct(append(t.members, string(cmp.Or(m["exported_name"], m["name"]))))
-	case "pve_storage_info":
+	case prefix + "pve_storage_info":
 		t.storageTypes = distinct(append(t.storageTypes, string(m["plugintype"])))
-	case "pve_cluster_info":
+	case prefix + "pve_cluster_info":
 		t.clusterName = string(m["id"])
 	}
 }
@@ -116,7 +127,7 @@ func (s snapshot) checkTargets() []check.Item {
 		return []check.Item{unreadable("targets", s.targetsErr)}
 	}
 	if !slices.ContainsFunc(s.targets, func(t target) bool { return !t.isForCeph() }) {
-		return []check.Item{failed("job name", "Prometheus has no job proxmox that scrapes the exporters",
+		return []check.Item{failed("job name", "Prometheus has no job "+s.names.NodeJob+" that scrapes the exporters",
 			"run `quorate bundle write DIR --cluster NAME --nodes NODES` and `quorate bundle prometheus --write FILE`, and reload Prometheus")}
 	}
 	return slices.Concat(s.checkJobName(), s.checkHealth(), s.checkInterval(), s.checkClusters())
@@ -140,9 +151,11 @@ func (s snapshot) isMisnamed(t target) bool {
 func (s snapshot) checkJobName() (items []check.Item) {
 	const name = "job name"
 	if wrong := s.named(s.isMisnamed); wrong != nil {
-		items = append(items, failed(name, "the rules need the label job=\"proxmox\", which is missing on "+list(wrong),
-			"set `job_name: proxmox` in prometheus.yml, or `job: proxmox` in the labels of the targets"))
+		items = append(items, failed(name, fmt.Sprintf("the rules need the label job=%q, which is missing on %s", s.names.NodeJob, list(wrong)),
+			fmt.Sprintf("set `job_name: %s` in prometheus.yml, or `job: %[1]s` in the labels of the targets", s.names.NodeJob)))
 	}
+	items = append(items, s.checkUnreadJobs(name)...)
+
 	foreign := s.named(func(t target) bool {
 		return t.isMain() && t.Health == v1.HealthGood && !t.isExporter && t.ScrapeInterval <= model.Duration(maxInterval)
 	})
@@ -150,7 +163,47 @@ func (s snapshot) checkJobName() (items []check.Item) {
 		items = append(items, failed(name, "no metrics of Quorate from "+list(foreign),
 			"scrape port 9921 and /metrics, without metric_relabel_configs; move other exporters to a job with another name"))
 	}
-	return orGood(items, name, mainJob)
+	return orGood(items, name, s.names.NodeJob)
+}
+
+// checkUnreadJobs returns an item for each further job whose metrics the rules do not get.
+func (s snapshot) checkUnreadJobs(name string) (items []check.Item) {
+	instances := map[string][]string{} // by job
+	for _, t := range s.targets {
+		if !t.isRead && !s.isMisnamed(t) && !s.isReadElsewhere(t) {
+			instances[t.job] = append(instances[t.job], t.instance)
+		}
+	}
+
+	others := cmp.Or(strings.Join(s.names.OtherJobs, ", "), s.names.NodeJob)
+	for _, job := range sortedKeys(instances) {
+		items = append(items, failed(name, fmt.Sprintf("the rules do not read the job %q, so no alert can fire for its metrics from %s", job, list(instances[job])),
+			"give the targets one of these job labels: "+others))
+	}
+	return items
+}
+
+// isReadElsewhere reports whether jobs that the rules read have all collectors of a target.
+func (s snapshot) isReadElsewhere(t target) bool {
+	for _, spec := range collector.Specs() {
+		isRead := slices.ContainsFunc(s.targets, func(other target) bool {
+			return other.isRead && other.sameExporter(t) && other.collects(spec.Name)
+		})
+		if t.collects(spec.Name) && !isRead {
+			return false
+		}
+	}
+	return true
+}
+
+// collects reports whether the URL of the target selects a collector.
+func (t target) collects(name string) bool {
+	if t.isForCeph() {
+		return name == cephCollector
+	}
+	params := t.url.Query()
+	selected := !params.Has("collect[]") || slices.Contains(params["collect[]"], name)
+	return selected && !slices.Contains(params["exclude[]"], name)
 }
 
 func (s snapshot) checkHealth() (items []check.Item) {
@@ -190,7 +243,7 @@ func scrapeRepair(lastError string) string {
 	case has("status 400"):
 		return "if the exporter has TLS, set `scheme: https` and tls_config in the job; otherwise correct its params"
 	case has("status 404"):
-		return "set metrics_path to /metrics in the job proxmox, and to /ceph in the job for Ceph"
+		return "set metrics_path to /metrics in the job for the nodes, and to /ceph in the job for Ceph"
 	case has("limit exceeded"):
 		return "raise or remove that limit in the job"
 	case has("lookup "):
