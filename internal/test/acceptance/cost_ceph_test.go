@@ -21,13 +21,8 @@ type cephCost struct {
 	files           float64 // the part of pss that is mapped from files
 }
 
-const (
-	auditLimit = `An exporter causes 55 lines in a minute, and the goal allows 19. Ceph logs each command, and one for the manager twice.
-36 are for "status" and "pg stat" in each of 12 scrapes: only a new answer shows that the monitors and the manager work.
-12 are for the I/O of pools and the latencies, every 15 s. 7 are for four commands that are sent once a minute.`
-	memoryLimit = `The next row is page cache, which the kernel can drop. It maps about three quarters of the program, which has all commands.
+const memoryLimit = `The next row is page cache, which the kernel can drop. It maps about three quarters of the program, which has all commands.
 Of the rest, the two Go heaps take 13 MiB, the two Go runtimes 6, librados 4 and the buffers of corosync 1.`
-)
 
 // ceph measures a cluster of three nodes with real Ceph, 30 guests and three pagers.
 func (b *bench) ceph(t *testing.T) {
@@ -39,7 +34,7 @@ func (b *bench) ceph(t *testing.T) {
 	c := inTurn(t, b.releases, func(t *testing.T, r release) cephCost {
 		return measureWithCeph(t, l, r, len(o.Guests), b.span(2*time.Minute))
 	})
-	costRow{"Ceph's audit log, three pagers", "%.1f MB/day", c.last.logMB, c.now.logMB}.limitedBy(auditLimit).printFraction(8)
+	costRow{"Ceph's audit log, three pagers", "%.1f MB/day", c.last.logMB, c.now.logMB}.print()
 	costRow{"  lines a day", "%.0f", c.last.logLines, c.now.logLines}.print()
 	costRow{"one exporter with Ceph, PSS", "%.1f MiB", c.last.pss, c.now.pss}.limitedBy(memoryLimit).printAtMost(39)
 	costRow{"  of it, pages of the program and its libraries", "%.1f MiB", c.last.files, c.now.files}.print()

@@ -2,13 +2,8 @@ package acceptance
 
 import (
 	"encoding/json"
-	"errors"
-	"fmt"
-	"maps"
 	"math"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,12 +13,8 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/model/value"
-	"github.com/prometheus/prometheus/storage"
 	"github.com/prometheus/prometheus/tsdb/chunkenc"
 	"github.com/prometheus/prometheus/tsdb/chunks"
-	"github.com/prometheus/prometheus/tsdb/index"
-
-	"github.com/quorate/quorate/internal/pager"
 )
 
 // historyMetrics selects the series that `quorate history` of both releases reads in a healthy cluster.
@@ -51,11 +42,7 @@ type storedSeries struct {
 func weekOf(samples model.Vector) (all []storedSeries) {
 	for _, s := range samples {
 		add := func(from, to int) {
-			names := map[string]string{}
-			for name, value := range s.Metric {
-				names[string(name)] = string(value)
-			}
-			all = append(all, storedSeries{labels.FromMap(names), float64(s.Value), from, to, 15 * time.Second})
+			all = append(all, storedSeries{labelsOf(s.Metric), float64(s.Value), from, to, 15 * time.Second})
 		}
 		if s.Metric[model.MetricNameLabel] != "pve_guest_info" {
 			add(0, historyChunks)
@@ -96,34 +83,18 @@ func (s storedSeries) endMark(week time.Time) (chunks.Meta, error) {
 	return mark.chunk(week.Add(time.Duration(s.to) * chunkLength))
 }
 
-// writeDay writes a block of Prometheus. Its library for that needs minutes, because it appends each sample.
-func writeDay(t *testing.T, data string, all []storedSeries, day int, week time.Time) error {
-	id := fmt.Sprintf("01J00000000000000000000%03d", day)
-	dir := filepath.Join(data, id)
-	samples, err := chunks.NewWriter(filepath.Join(dir, "chunks"))
-	if err != nil {
-		return err
-	}
-	list, err := index.NewWriter(t.Context(), filepath.Join(dir, "index"))
-	if err != nil {
-		return err
-	}
-	symbols := map[string]bool{}
-	for _, s := range all {
-		s.labels.Range(func(l labels.Label) { symbols[l.Name], symbols[l.Value] = true, true })
-	}
-	for _, symbol := range slices.Sorted(maps.Keys(symbols)) {
-		if err := list.AddSymbol(symbol); err != nil {
-			return err
-		}
-	}
+// writeDay writes a day of the week as a block.
+func writeDay(t *testing.T, data string, all []storedSeries, day int, week time.Time) (err error) {
+	begin := week.Add(time.Duration(day) * 24 * time.Hour)
+	b := block{number: day, from: begin.UnixMilli(), to: begin.Add(24 * time.Hour).UnixMilli()}
+
 	type content struct {
 		chunk int
 		value float64
 		every time.Duration
 	}
 	made := map[content]chunks.Meta{}
-	for i, s := range all {
+	for _, s := range all {
 		var own []chunks.Meta
 		for n := max(s.from, day*48); n < min(s.to, (day+1)*48); n++ {
 			key := content{n, s.value, s.every}
@@ -141,16 +112,11 @@ func writeDay(t *testing.T, data string, all []storedSeries, day int, week time.
 			}
 			own = append(own, mark)
 		}
-		if len(own) == 0 {
-			continue
-		}
-		if err := errors.Join(samples.WriteChunks(own...), list.AddSeries(storage.SeriesRef(i), s.labels, own...)); err != nil {
-			return err
+		if len(own) > 0 {
+			b.series = append(b.series, blockSeries{s.labels, own})
 		}
 	}
-	begin := week.Add(time.Duration(day) * 24 * time.Hour)
-	meta := fmt.Sprintf(`{"version":1,"ulid":%q,"minTime":%d,"maxTime":%d,"compaction":{"level":1}}`, id, begin.UnixMilli(), begin.Add(24*time.Hour).UnixMilli())
-	return errors.Join(samples.Close(), list.Close(), os.WriteFile(filepath.Join(dir, "meta.json"), []byte(meta), 0o644))
+	return b.write(t, data)
 }
 
 // A historyCost is what `quorate history --since 7d` needs.
@@ -170,17 +136,15 @@ func (b *bench) history(t *testing.T) {
 
 // measureHistory uses a Prometheus that has only this week, and scrapes nothing.
 func measureHistory(t *testing.T, r release, samples model.Vector) historyCost {
-	p := installPager(t, r.serveCluster(t, 500))
-	if err := os.WriteFile(p.root+pager.Dir+"/prometheus.yml", nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	p := installPager(t, r.serveCluster(t, mediumSize()))
+	p.clearConfig(t)
 	all, week := weekOf(samples), time.Now().Add(-historyDays*24*time.Hour)
 	for day := range historyDays {
-		if err := writeDay(t, p.root+"/quorate-prometheus", all, day, week); err != nil {
+		if err := writeDay(t, p.dataDir(), all, day, week); err != nil {
 			t.Fatal(err)
 		}
 	}
-	prometheus := p.start(t, "quorate-prometheus", true, "--storage.tsdb.max-block-duration=2h") // no compaction
+	prometheus := p.start(t, "quorate-prometheus", true, noCompaction)
 	awaitResult(t, p.prometheus(), "count(up)")
 	memoryBefore, _, _ := prometheus.usage()
 	begun := time.Now()

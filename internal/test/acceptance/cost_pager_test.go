@@ -1,46 +1,69 @@
 package acceptance
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"regexp"
 	"slices"
+	"strings"
+	"syscall"
 	"testing"
 	"time"
 
-	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/pager"
 )
+
+type clusterSize struct{ nodes, guests int }
+
+func smallSize() clusterSize  { return clusterSize{3, 30} }
+func mediumSize() clusterSize { return clusterSize{fullSize, 500} }
+func largeSize() clusterSize  { return clusterSize{fullSize, 5000} }
 
 // A pagerCost is what the Prometheus of a pager needs.
 type pagerCost struct {
-	series, peakMiB, cores float64
-	missed, failed         float64      // evaluations of groups, and of rules
-	samples                model.Vector // the last ones of the metrics that `quorate history` reads
+	series, peakMiB  float64
+	cores, ruleCores float64
+	missed, failed   float64      // evaluations of groups, and of rules
+	samples          model.Vector // the last ones of the metrics that `quorate history` reads
 }
 
-const pagerLimit = `The rules take 60 %, and no rule more than 6 % of that. QUORATE_PROFILE=1 lists them.`
+func (b *bench) pager30(t *testing.T) { b.compareRules(t, smallSize(), 3) }
 
 func (b *bench) pager500(t *testing.T) {
-	c := sideBySide(t, b.releases, func(t *testing.T, r release) pagerCost {
-		return measurePager(t, r, 500, time.Minute, b.span(2*time.Minute))
-	})
+	c := b.compareRules(t, mediumSize(), 4)
 	b.samples = pair[model.Vector]{c.last.samples, c.now.samples}
-	costRow{"pager, 500 guests", "%.3f cores", c.last.cores, c.now.cores}.limitedBy(pagerLimit).printAtMost(0.09)
-	costRow{"  missed evaluations", "%.0f", c.last.missed, c.now.missed}.print()
-	printPagerDetails(c)
 }
 
-// pager5000 gives each release the whole machine, because it depends on the free cores whether an evaluation is missed.
-func (b *bench) pager5000(t *testing.T) {
-	c := inTurn(t, b.releases, func(t *testing.T, r release) pagerCost {
-		return measurePager(t, r, 5000, 45*time.Second, b.span(time.Minute))
+// compareRules has the goal that the rules need an nth of the CPU time of the last release's rules.
+func (b *bench) compareRules(t *testing.T, size clusterSize, n float64) pair[pagerCost] {
+	c := sideBySide(t, b.releases, func(t *testing.T, r release) pagerCost {
+		return measureRules(t, newAgedPager(t, r, size), b.profile && r.name == b.releases.now.name)
 	})
-	costRow{"pager, 5,000 guests: missed evaluations", "%.0f", c.last.missed, c.now.missed}.printAtMost(0)
-	costRow{"  CPU", "%.3f cores", c.last.cores, c.now.cores}.print()
+
+	what := fmt.Sprintf("rules of a pager, %d nodes, %d guests", size.nodes, size.guests)
+	costRow{what, "%.3f cores", c.last.ruleCores, c.now.ruleCores}.printFraction(n)
+	costRow{"  as a ratio", "%.2f", 1, c.now.ruleCores / c.last.ruleCores}.print()
+	costRow{"  all of Prometheus", "%.3f cores", c.last.cores, c.now.cores}.print()
+	costRow{"  missed evaluations", "%.0f", c.last.missed, c.now.missed}.print()
 	printPagerDetails(c)
+	return c
+}
+
+// pager5000 measures only the checkout, because it depends on the free cores whether an evaluation is missed.
+func (b *bench) pager5000(t *testing.T) {
+	p := newAgedPager(t, b.releases.now, largeSize())
+	p.setSlowGroups(t, model.Duration(time.Minute)) // so that each runs during the measurement
+	_, c, _ := p.runForAMinute(t)
+	stopIfFailed(t)
+
+	unmeasured := math.NaN()
+	costRow{"pager, 5,000 guests: missed evaluations", "%.0f", unmeasured, c.missed}.printAtMost(0)
+	costRow{"  all of Prometheus, with slow groups each minute", "%.3f cores", unmeasured, c.cores}.print()
+	printPagerDetails(pair[pagerCost]{pagerCost{failed: unmeasured, series: unmeasured, peakMiB: unmeasured}, c})
 }
 
 func printPagerDetails(c pair[pagerCost]) {
@@ -49,56 +72,172 @@ func printPagerDetails(c pair[pagerCost]) {
 	costRow{"  peak memory", "%.0f MiB", c.last.peakMiB, c.now.peakMiB}.print()
 }
 
-// measurePager runs a Prometheus under the memory limit of its unit. The CPU time of the warm-up, in which it creates the series,
-// does not count. QUORATE_PROFILE=1 prints the slowest rules.
-func measurePager(t *testing.T, r release, guests int, warmUp, span time.Duration) (cost pagerCost) {
-	p := installPager(t, r.serveCluster(t, guests))
-	prometheus := p.start(t, "quorate-prometheus", true)
-	runFor := func(d time.Duration) {
-		select {
-		case <-prometheus.ended:
-			t.Fatalf("Prometheus has ended (%s); its memory limit is %s", prometheus.cmd.ProcessState, p.setting(t, "quorate-prometheus", "MemoryMax"))
-		case <-time.After(d): // a measurement, not a wait for something
+// profileOnly prints the profile of the checkout's rules from the made-up month alone.
+func profileOnly(size clusterSize) func(*testing.T) {
+	return func(t *testing.T) {
+		p := newAgedPager(t, release{serveCluster: serveThisCluster}, size)
+		end := p.writeMonth(t, p.state, p.rules)
+		p.clearConfig(t)
+
+		prometheus := p.start(t, "quorate-prometheus", true, noCompaction)
+		awaitResult(t, p.prometheus(), "count(up)")
+		printProfile(t, p.queryRules(t, prometheus, p.rules, end))
+	}
+}
+
+// An agedPager is a pager whose series are known, so that a month of them can be written.
+type agedPager struct {
+	installedPager
+	size  clusterSize
+	rules []*pagerRule
+	state *steadyState
+}
+
+func newAgedPager(t *testing.T, r release, size clusterSize) agedPager {
+	p := agedPager{installedPager: installPager(t, r.serveCluster(t, size)), size: size}
+	p.rules = p.readRules(t)
+	p.state = p.scrapeSeries(t, size.nodes)
+	p.state.record(t, p.rules)
+	return p
+}
+
+// measureRules subtracts the CPU time of a Prometheus without rules from that with the fast groups. Then it adds the slow groups,
+// which would run in some measurements and not in others.
+func measureRules(t *testing.T, p agedPager, profile bool) pagerCost {
+	const never = 100 * 365 * 24 * time.Hour
+	p.setSlowGroups(t, model.Duration(never))
+	prometheus, cost, end := p.runForAMinute(t)
+	cost.ruleCores = cost.cores - prometheus.coresDuring(t, 3*scrapeInterval)
+	cost.samples = p.query(t, historyMetrics, end)
+
+	p.clearConfig(t)
+	p.reload(t, prometheus)
+	prometheus.runFor(t, time.Second) // the last scrapes end
+
+	rules := p.rules
+	if !profile {
+		rules = slices.DeleteFunc(slices.Clone(rules), func(r *pagerRule) bool { return !isSlow(r.interval) })
+	}
+	costs := p.queryRules(t, prometheus, rules, end)
+	for _, c := range costs {
+		if isSlow(c.interval) {
+			cost.cores += c.mean()
+			cost.ruleCores += c.mean()
 		}
 	}
-	runFor(warmUp)
-	cpu := meterCPU(t, []int{prometheus.cmd.Process.Pid})
-	runFor(span)
-	cost.cores = cpu().Seconds() / span.Seconds()
+
+	if profile {
+		printProfile(t, costs)
+	}
+	return cost
+}
+
+// runForAMinute runs Prometheus on a month of data, under the memory limit of its unit. The CPU time of the warm-up, in which it
+// creates the series, does not count. After the end, Prometheus only scrapes.
+func (p agedPager) runForAMinute(t *testing.T) (prometheus *unitRun, cost pagerCost, end time.Time) {
+	const warmUp = 25 * time.Second
+	p.writeMonth(t, p.state, p.rules)
+	prometheus = p.start(t, "quorate-prometheus", true, noCompaction)
+	prometheus.runFor(t, warmUp)
+	cost.cores = prometheus.coresDuring(t, time.Minute)
+	end = time.Now()
+
 	cost.peakMiB, _, _ = prometheus.usage()
 	own := ownMetrics(t, p.prometheus())
 	cost.series = own["prometheus_tsdb_head_series{}"]
 	cost.missed = sumByPrefix(own, "prometheus_rule_group_iterations_missed_total{")
 	cost.failed = sumByPrefix(own, "prometheus_rule_evaluation_failures_total{")
+	if got, want := int(own["prometheus_tsdb_blocks_loaded{}"]), 1+len(olderBlocks()); got != want {
+		t.Errorf("Prometheus has %d blocks, want %d", got, want)
+	}
 	if log, err := os.ReadFile(prometheus.log); err == nil {
 		for _, found := range regexp.MustCompile(`Evaluating rule failed.* (err=.*)`).FindAllSubmatch(log, 5) {
-			fmt.Printf("  %s: %.300s\n", r.name, found[1])
+			fmt.Printf("  %s: %.300s\n", t.Name(), found[1])
 		}
 	}
-	checkPagerData(t, p.prometheus(), guests)
-	if os.Getenv("QUORATE_PROFILE") != "" {
-		printProfile(t, p.prometheus())
-	}
-	if guests <= 500 {
-		cost.samples = awaitResult(t, p.prometheus(), historyMetrics)
-	}
-	return cost
+
+	p.hideRules(t)
+	p.reload(t, prometheus)
+	p.checkData(t, end)
+	p.printOtherRecords(t, end)
+	return prometheus, cost, end
 }
 
-// checkPagerData fails unless the rules have had the whole cluster to work on. An overloaded Prometheus can lose single scrapes.
-func checkPagerData(t *testing.T, url string, guests int) {
-	for expr, want := range map[string]int{
-		`sum(max_over_time(up{job=~"proxmox|ceph"}[1m]))`:                 2 * fullSize,
-		`count(group by (id) (last_over_time(pve_guest_info[1m])))`:       guests,
-		`sum(max_over_time(quorate:node_up[1m]))`:                         fullSize,
-		`count(group by (ceph_daemon) (last_over_time(ceph_osd_up[1m])))`: fullSize * osdsPerNode,
-	} {
-		if got, err := ask(t, url, expr); len(got) != 1 || int(got[0].Value) != want {
-			t.Errorf("%s is %v, want %d; error: %v", expr, got, want, err)
+// runFor is the time of a measurement, not a wait for something.
+func (r *unitRun) runFor(t *testing.T, span time.Duration) {
+	select {
+	case <-r.ended:
+		t.Fatalf("Prometheus has ended (%s); the kernel kills it at the memory limit of its unit", r.cmd.ProcessState)
+	case <-time.After(span):
+	}
+}
+
+func (r *unitRun) coresDuring(t *testing.T, span time.Duration) float64 {
+	cpu := meterCPU(t, []int{r.cmd.Process.Pid})
+	r.runFor(t, span)
+	return cpu().Seconds() / span.Seconds()
+}
+
+// clearConfig leaves no targets and no rules to a Prometheus that starts or reloads.
+func (p installedPager) clearConfig(t *testing.T) {
+	if err := os.WriteFile(p.root+pager.Dir+"/prometheus.yml", nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// reload returns when Prometheus uses its present files.
+func (p installedPager) reload(t *testing.T, prometheus *unitRun) {
+	loads := func() int {
+		log, err := os.ReadFile(prometheus.log)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.Count(string(log), "Completed loading of configuration file")
+	}
+
+	before := loads()
+	if err := prometheus.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+		t.Fatal(err)
+	}
+	for end := time.Now().Add(patience); loads() == before; time.Sleep(100 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatalf("Prometheus has not reloaded %s", p.root+pager.Dir)
 		}
 	}
-	if firing, err := ask(t, url, `count by (alertname) (ALERTS{severity=~"warning|critical", alertstate="firing"})`); len(firing) > 0 || err != nil {
-		fmt.Printf("  %s: firing alerts: %.500v; error: %v\n", t.Name(), firing, err)
+}
+
+// checkData fails unless the rules have had the whole cluster to work on. An overloaded Prometheus can lose single scrapes.
+func (p agedPager) checkData(t *testing.T, at time.Time) {
+	for expr, want := range map[string]int{
+		`sum(max_over_time(up{job=~"proxmox|ceph"}[1m]))`:                 2 * p.size.nodes,
+		`count(group by (id) (last_over_time(pve_guest_info[1m])))`:       p.size.guests,
+		`sum(max_over_time(quorate:node_up[1m]))`:                         p.size.nodes,
+		`count(group by (ceph_daemon) (last_over_time(ceph_osd_up[1m])))`: p.size.nodes * osdsPerNode,
+	} {
+		if got := p.query(t, expr, at); len(got) != 1 || int(got[0].Value) != want {
+			t.Errorf("%s is %v, want %d", expr, got, want)
+		}
+	}
+
+	if active := p.query(t, `count by (alertname, alertstate) (ALERTS{severity=~"warning|critical"})`, at); len(active) > 0 {
+		fmt.Printf("  %s: alerts: %.500s\n", t.Name(), strings.ReplaceAll(active.String(), "\n", ", "))
+	}
+}
+
+// printOtherRecords names the metrics of which Prometheus records another number of series than the made-up month has.
+func (p agedPager) printOtherRecords(t *testing.T, at time.Time) {
+	madeUp := map[string]int{}
+	for _, r := range p.rules {
+		if r.Record != "" && !isSlow(r.interval) {
+			madeUp[r.Record] += len(p.state.recorded[r])
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(madeUp)) {
+		count := p.query(t, fmt.Sprintf("count(%s) or vector(0)", name), at)
+		if got := int(count[0].Value); got != madeUp[name] {
+			fmt.Printf("  %s: %s has %d series, and %d in the made-up month\n", t.Name(), name, got, madeUp[name])
+		}
 	}
 }
 
@@ -109,39 +248,4 @@ func ownMetrics(t *testing.T, url string) map[string]float64 {
 		t.Fatal(err)
 	}
 	return a.series
-}
-
-// printProfile lists the rules that take the most time, and the metrics with the most series.
-func printProfile(t *testing.T, url string) {
-	t.Helper()
-	groups, err := promAPI(t, url).Rules(t.Context(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	perMinute := map[string]float64{} // milliseconds
-	total := 0.0
-	for _, g := range groups.Groups {
-		for _, rule := range g.Rules {
-			var name string
-			var took float64
-			switch r := rule.(type) {
-			case v1.AlertingRule:
-				name, took = r.Name, r.EvaluationTime
-			case v1.RecordingRule:
-				name, took = r.Name, r.EvaluationTime
-			}
-			perMinute[name] += 1000 * took * 60 / g.Interval
-			total += 1000 * took * 60 / g.Interval
-		}
-	}
-	names := slices.SortedFunc(maps.Keys(perMinute), func(a, b string) int { return cmp.Compare(perMinute[b], perMinute[a]) })
-	text := fmt.Sprintf("all rules: %.0f ms a minute", total)
-	for _, name := range names[:40] {
-		text += fmt.Sprintf("\n%6.0f %s", perMinute[name], name)
-	}
-	counts := awaitResult(t, url, `sort_desc(topk(60, count by (__name__) ({__name__=~".+"})))`)
-	for _, c := range counts {
-		text += fmt.Sprintf("\n%6.0f series %s", float64(c.Value), c.Metric)
-	}
-	fmt.Printf("%s: %s\n", t.Name(), text)
 }

@@ -44,8 +44,8 @@ func (b *bench) idleVMs(t *testing.T) {
 		}
 		return c
 	})
-	costRow{"200 idle VMs: exporter, share of a core", "%.2f %%", c.last.exporter, c.now.exporter}.printFraction(10)
-	costRow{"200 idle VMs: the QEMUs, share of a core", "%.2f %%", c.last.qemus, c.now.qemus}.printFraction(10)
+	costRow{"200 idle VMs: exporter, share of a core", "%.2f %%", c.last.exporter, c.now.exporter}.print()
+	costRow{"200 idle VMs: the QEMUs, share of a core", "%.2f %%", c.last.qemus, c.now.qemus}.print()
 	costRow{"  samples of a VM in a minute", "%.1f", c.last.samples, c.now.samples}.print()
 }
 

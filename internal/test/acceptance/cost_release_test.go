@@ -21,28 +21,30 @@ const fullSize = 20 // nodes
 type release struct {
 	name    string
 	program string
-	// serveCluster starts a made-up cluster of full size with the release's own collectors, so that its rules find what they read.
+	// serveCluster starts a made-up cluster with the release's own collectors, so that its rules find what they read.
 	// It returns the files of the first pager.
-	serveCluster func(t *testing.T, guests int) []install.File
+	serveCluster func(t *testing.T, size clusterSize) []install.File
 }
 
 func thisRelease(t *testing.T) release {
-	return release{name: "now", program: program(t), serveCluster: func(t *testing.T, guests int) []install.File {
-		nodes := newMadeUpCluster(t, "large", fullSize, guests).start(t)
-		config := install.Config{Cluster: "large", Nodes: nodes, Pagers: nodes[:3], Exporter: 9921, Guests: guests}
-		files, err := config.Files(nodes[0])
-		if err != nil {
-			t.Fatal(err)
-		}
-		return files
-	}}
+	return release{name: "now", program: program(t), serveCluster: serveThisCluster}
+}
+
+func serveThisCluster(t *testing.T, size clusterSize) []install.File {
+	nodes := newMadeUpCluster(t, "large", size.nodes, size.guests).start(t)
+	config := install.Config{Cluster: "large", Nodes: nodes, Pagers: nodes[:3], Exporter: 9921, Guests: size.guests}
+	files, err := config.Files(nodes[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
 }
 
 func lastRelease(t *testing.T) release {
-	const commit = "8a97bdc"
+	const commit = "687bd9d4"
 	dir := buildRelease(t, commit)
-	return release{name: commit, program: dir + "/quorate", serveCluster: func(t *testing.T, guests int) (files []install.File) {
-		cmd := exec.CommandContext(t.Context(), dir+"/cluster", fmt.Sprint("-nodes=", fullSize), fmt.Sprint("-guests=", guests))
+	return release{name: commit, program: dir + "/quorate", serveCluster: func(t *testing.T, size clusterSize) (files []install.File) {
+		cmd := exec.CommandContext(t.Context(), dir+"/cluster", fmt.Sprint("-nodes=", size.nodes), fmt.Sprint("-guests=", size.guests))
 		cmd.Stderr = os.Stderr
 		_, inErr := cmd.StdinPipe() // it ends with its input, also if this process is killed
 		out, outErr := cmd.StdoutPipe()
@@ -58,26 +60,29 @@ func lastRelease(t *testing.T) release {
 }
 
 // buildRelease returns a directory in bin/ with the programs quorate and cluster of a commit. They are built again only if the
-// compiler has changed, or what the build takes from this checkout.
+// compiler has changed, or what the build takes from this checkout. That includes the versions of the modules, because a module
+// proxy may refuse what the commit had.
 func buildRelease(t *testing.T, commit string) string {
 	root, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
-	inputs := runIn(t, root, `go env GOVERSION GOFLAGS | cat - go.mod internal/source/ceph/handle{,_librados}.go \
-  internal/test/acceptance/{releases_test.go,cost_release_test.go,testdata/earlier_*} >"$0"`)
+	inputs := runIn(t, root, `go env GOVERSION GOFLAGS | cat - go.mod internal/test/acceptance/{cost_release_test.go,testdata/earlier_pager_test.go.txt} >"$0"`)
 	dir := fmt.Sprintf("%s/bin/%s-%.4x", root, commit, sha256.Sum256(inputs))
 	if _, err := os.Stat(dir); err == nil {
 		return dir
 	}
-	runIn(t, checkOut(t, commit), fmt.Sprintf(`root=%q dir=%q
+	runIn(t, t.TempDir(), fmt.Sprintf(`root=%q dir=%q commit=%q
+git -C "$root" archive "$commit" | tar -x
+cp "$root/go.mod" .
+cat "$root/go.sum" >>go.sum
 mkdir internal/test/cluster
 cp internal/test/acceptance/size_cluster_test.go internal/test/cluster
 cp "$root/internal/test/acceptance/testdata/earlier_pager_test.go.txt" internal/test/cluster/serve_test.go
-go build -o "$dir.new/" ./cmd/quorate
-go test -c -vet=off -o "$dir.new/cluster" ./internal/test/cluster
+go build -mod=mod -o "$dir.new/" ./cmd/quorate
+go test -mod=mod -c -vet=off -o "$dir.new/cluster" ./internal/test/cluster
 mv "$dir.new" "$dir"
-touch "$0"`, root, dir))
+touch "$0"`, root, dir, commit))
 	return dir
 }
 

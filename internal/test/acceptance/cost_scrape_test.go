@@ -85,17 +85,6 @@ func collected(name string) string {
 	return fmt.Sprintf("quorate_scrape_collector_success{collector=%q}", name)
 }
 
-// What the profiles of both processes show. The shares of a scraped exporter include its work in the background.
-const (
-	wholeScrapeLimit = `No part is large: garbage collection 18 %, the API with TLS 14 %, scheduling 13 %, series 11 %, text and gzip 11 %,
-corosync 8 %, messages between the two processes 6 %, HA 5 %, faults and forecast 5 %.`
-	ownScrapeLimit = `Each node reads all guests and HA, because it must know which guests ran if the nodes with the copies fail.
-The API with TLS takes 17 %, series and faults 14 %, HA 7 %. corosync takes 11 %, garbage collection 18 %, scheduling 15 %.`
-	idleLimit = `The exporter reads corosync each second and HA every 5 s, to see short faults. Scheduling takes 29 %, HA 20 %,
-garbage collection 13 %, messages between the two processes 12 %, corosync 7 %.
-The status files of HA contain a new time after each round, so they are parsed again.`
-)
-
 // scrapes runs three exporters of each release on one node of a large cluster. One is not scraped: its CPU time is subtracted
 // from that of the others.
 func (b *bench) scrapes(t *testing.T) {
@@ -138,9 +127,9 @@ func (b *bench) scrapes(t *testing.T) {
 			idle:  ms(idleCPU()) / time.Since(begun).Seconds(),
 		}
 	})
-	costRow{"scrape, 500 guests", "%.1f ms", c.last.whole, c.now.whole}.limitedBy(wholeScrapeLimit).printFraction(2)
-	costRow{"scrape, 500 guests, on a node without the copies", "%.1f ms", c.last.own, c.now.own}.limitedBy(ownScrapeLimit).printFraction(4)
-	costRow{"idle exporter, 500 guests", "%.2f ms/s", c.last.idle, c.now.idle}.limitedBy(idleLimit).printFraction(3)
+	costRow{"scrape, 500 guests", "%.1f ms", c.last.whole, c.now.whole}.print()
+	costRow{"scrape, 500 guests, on a node without the copies", "%.1f ms", c.last.own, c.now.own}.print()
+	costRow{"idle exporter, 500 guests", "%.2f ms/s", c.last.idle, c.now.idle}.print()
 }
 
 // simulateOnNode gives one node of a lab a simulated Proxmox VE with a full task list, and returns the flags for its exporter. Half

@@ -2,6 +2,7 @@ package acceptance
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"strings"
 	"sync"
@@ -20,15 +21,24 @@ func TestLabCost(t *testing.T) {
 		t.Skip("a measurement: run make bench")
 	}
 	lab.Need(t, false)
-	b := &bench{releases: pair[release]{lastRelease(t), thisRelease(t)}, quick: os.Getenv("QUORATE_QUICK") != ""}
+	profile := os.Getenv("QUORATE_PROFILE")
+	if profile == "only" {
+		t.Run("pager-30", profileOnly(smallSize()))
+		t.Run("pager-500", profileOnly(mediumSize()))
+		t.Run("pager-5000", profileOnly(largeSize()))
+		return
+	}
+
+	b := &bench{releases: pair[release]{lastRelease(t), thisRelease(t)}, quick: os.Getenv("QUORATE_QUICK") != "", profile: profile != ""}
 	if b.quick {
 		fmt.Println("This is a quick run: its figures are rough.")
 	}
 	fmt.Printf(rowFormat, "", b.releases.last.name, b.releases.now.name, "goal", "")
 
-	// These need a small part of the machine, and their goals are ratios.
+	// These need a small part of the machine.
 	together(t, subtests{"vms": b.idleVMs, "scrape": b.scrapes})
 	t.Run("pve", b.dropIn)
+	t.Run("pager-30", b.pager30)
 	t.Run("pager-500", b.pager500)
 	t.Run("pager-5000", b.pager5000)
 	// These count events and bytes, not time.
@@ -40,6 +50,7 @@ func TestLabCost(t *testing.T) {
 type bench struct {
 	releases pair[release]
 	quick    bool
+	profile  bool
 	samples  pair[model.Vector] // that pager500 leaves for history
 }
 
@@ -96,8 +107,8 @@ const rowFormat = "%-52s %14s %14s %22s  %s\n"
 // A costRow is a line of the table.
 type costRow struct {
 	what      string
-	format    string // of a figure
-	last, now float64
+	format    string  // of a figure
+	last, now float64 // last is NaN if it was not measured
 }
 
 // A limitedRow is a row whose goal is known to be out of reach, or only just in reach.
@@ -109,8 +120,6 @@ type limitedRow struct {
 func (r costRow) limitedBy(reason string) limitedRow { return limitedRow{r, reason} }
 
 func (r limitedRow) printAtMost(goal float64) { r.explainUnless(r.costRow.printAtMost(goal)) }
-
-func (r limitedRow) printFraction(n float64) { r.explainUnless(r.costRow.printFraction(n)) }
 
 func (r limitedRow) explainUnless(met bool) {
 	if !met {
@@ -127,8 +136,8 @@ func (r costRow) printAtMost(goal float64) (met bool) {
 func (r costRow) printAtLeast(goal float64) { r.printGoal("at least ", goal, r.now >= goal) }
 
 // printFraction has the goal of an nth of the last release's figure.
-func (r costRow) printFraction(n float64) (met bool) {
-	return r.printGoal(fmt.Sprintf("1/%g: ", n), r.last/n, r.now <= r.last/n)
+func (r costRow) printFraction(n float64) {
+	r.printGoal(fmt.Sprintf("1/%g: ", n), r.last/n, r.now <= r.last/n)
 }
 
 func (r costRow) printGoal(prefix string, goal float64, met bool) bool {
@@ -141,7 +150,11 @@ func (r costRow) printGoal(prefix string, goal float64, met bool) bool {
 }
 
 func (r costRow) printWith(goal, verdict string) {
-	fmt.Printf(rowFormat, r.what, fmt.Sprintf(r.format, r.last), fmt.Sprintf(r.format, r.now), goal, verdict)
+	last := fmt.Sprintf(r.format, r.last)
+	if math.IsNaN(r.last) {
+		last = ""
+	}
+	fmt.Printf(rowFormat, r.what, last, fmt.Sprintf(r.format, r.now), goal, verdict)
 }
 
 func ms(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
