@@ -57,7 +57,10 @@ func (b *bench) compareRules(t *testing.T, size clusterSize, n float64) pair[pag
 func (b *bench) pager5000(t *testing.T) {
 	p := newAgedPager(t, b.releases.now, largeSize())
 	p.setSlowGroups(t, model.Duration(time.Minute)) // so that each runs during the measurement
-	_, c, _ := p.runForAMinute(t)
+	_, c, end := p.runForAMinute(t)
+	if c.missed == 0 { // otherwise the goal is missed, and results are missing too
+		p.checkData(t, end)
+	}
 	stopIfFailed(t)
 
 	unmeasured := math.NaN()
@@ -108,6 +111,7 @@ func measureRules(t *testing.T, p agedPager, profile bool) pagerCost {
 	p.setSlowGroups(t, model.Duration(never))
 	prometheus, cost, end := p.runForAMinute(t)
 	cost.ruleCores = cost.cores - prometheus.coresDuring(t, 3*scrapeInterval)
+	p.checkData(t, end)
 	cost.samples = p.query(t, historyMetrics, end)
 
 	p.clearConfig(t)
@@ -158,8 +162,6 @@ func (p agedPager) runForAMinute(t *testing.T) (prometheus *unitRun, cost pagerC
 
 	p.hideRules(t)
 	p.reload(t, prometheus)
-	p.checkData(t, end)
-	p.printOtherRecords(t, end)
 	return prometheus, cost, end
 }
 
@@ -222,6 +224,7 @@ func (p agedPager) checkData(t *testing.T, at time.Time) {
 	if active := p.query(t, `count by (alertname, alertstate) (ALERTS{severity=~"warning|critical"})`, at); len(active) > 0 {
 		fmt.Printf("  %s: alerts: %.500s\n", t.Name(), strings.ReplaceAll(active.String(), "\n", ", "))
 	}
+	p.printOtherRecords(t, at)
 }
 
 // printOtherRecords names the metrics of which Prometheus records another number of series than the made-up month has.
