@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 	"testing/fstest"
 	"time"
@@ -53,9 +52,9 @@ type settings struct {
 
 type shippedGroup struct {
 	file     string
+	name     string
 	interval time.Duration
 	rules    []*shippedRule
-	isPart   bool // was split from another group for Mimir
 }
 
 type shippedRule struct {
@@ -151,8 +150,7 @@ func (b *bundle) readRules(files map[string][]byte) error {
 func (b *bundle) setGroups(groups []alerts.Group) (err error) {
 	b.groups = nil
 	for _, g := range groups {
-		group := shippedGroup{file: path.Base(g.File)}
-		group.isPart = !slices.ContainsFunc(b.rules, func(whole alerts.Group) bool { return whole.Name == g.Name })
+		group := shippedGroup{file: path.Base(g.File), name: g.Name}
 		if group.interval, err = parseDuration(cmp.Or(g.Interval, usualInterval.String())); err != nil {
 			return err
 		}

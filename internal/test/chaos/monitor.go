@@ -170,7 +170,7 @@ func (m *monitor) install(number int) {
 	m.gaps = []span{{longAgo, m.world.now}}
 	m.targets = nil
 	m.relayDisk = relayDisk{}
-	e := newEngine(newStore(m.plain, max(never, m.plan.aftermath)), m.scrape)
+	e := newEngine(newStore(m.plain), m.scrape)
 	m.prometheus = newPrometheus(m.bundle.groups, m.settings, e, m.plan, func(a sentAlert, now time.Time) {
 		m.coverage.note(a, now)
 		if a.endsAt.Equal(now) {

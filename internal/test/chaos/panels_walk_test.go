@@ -17,7 +17,7 @@ import (
 // replayWalk runs the rules on the recording of a lab, which has metrics that the simulation lacks. It calls look in each state of the lab.
 func replayWalk(t *testing.T, b *bundle, look func(state string, r panelReader) error) {
 	t.Helper()
-	e := newEngine(newStore(false, never), usualInterval)
+	e := newEngine(newStore(false), usualInterval)
 	p := newPrometheus(b.groups, &b.plain, e, plan{seed: 1}, func(sentAlert, time.Time) {})
 	states, samples := readWalk(t, e)
 	for step := 0; len(states) > 0; step++ {

@@ -72,26 +72,45 @@ type sentAlert struct {
 func newPrometheus(shipped []shippedGroup, config *settings, e *engine, plan plan, send func(sentAlert, time.Time)) *prometheus {
 	p := &prometheus{engine: e, settings: config, origin: epoch(), send: send}
 	random := newRandom(plan.seed, "groups"+strings.Repeat(" again", plan.timing))
-	add := func(g shippedGroup) {
+	newGroup := func(g shippedGroup) *ruleGroup {
 		group := &ruleGroup{interval: g.interval, phase: time.Duration(random.IntN(int(g.interval/tick))) * tick}
 		for _, r := range g.rules {
 			group.rules = append(group.rules, &rule{shippedRule: r, query: p.newQuery(r.Expr, r.tree, g.interval), active: map[string]*activeAlert{}})
 		}
-		p.groups = append(p.groups, group)
+		return group
 	}
-	for _, g := range shipped {
-		if !g.isPart {
-			add(g)
+
+	first := firstGroups()
+	for _, name := range first {
+		g := shippedGroup{interval: time.Hour} // keeps the place of a group that no longer exists
+		if at := slices.IndexFunc(shipped, func(g shippedGroup) bool { return g.name == name }); at >= 0 {
+			g = shipped[at]
 		}
+		p.groups = append(p.groups, newGroup(g))
 	}
 	random.Shuffle(len(p.groups), func(i, j int) { p.groups[i], p.groups[j] = p.groups[j], p.groups[i] })
-	// The parts come last, so that the other groups have the same times with and without them.
+
 	for _, g := range shipped {
-		if g.isPart {
-			add(g)
+		if !slices.Contains(first, g.name) {
+			p.groups = append(p.groups, newGroup(g))
 		}
 	}
 	return p
+}
+
+// firstGroups returns the groups that get their random times first. So a new group, or a part that was split off for Mimir, does not
+// change the times of the others, and the stored results of a seed stay comparable. Do not change this list.
+func firstGroups() []string {
+	return []string{
+		"quorate-backups", "quorate-backup-ages", "quorate-backup-hours", "quorate-storages", "quorate-storage-space", "quorate-boot",
+		"quorate-guest-failures", "ceph-mon", "ceph-away", "ceph-context", "ceph-health", "ceph-osd", "ceph-space", "ceph-pg",
+		"quorate-ceph-rebuild", "ceph-recording", "quorate-exporter-memory", "quorate-scrapes", "quorate-exporter",
+		"quorate-exporter-lasting", "quorate-guests-off", "quorate-guests", "quorate-ha-forecast", "quorate-ha-forecast-hours",
+		"quorate-ha", "quorate-disk-lists", "quorate-disks", "quorate-local-pools", "quorate-temperatures", "quorate-history",
+		"quorate-links-facts", "quorate-links", "quorate-migration", "quorate-network", "quorate-network-speeds", "quorate-pager-facts",
+		"quorate-pager", "quorate-pager-health", "quorate-problems", "quorate-outage", "quorate-targets", "quorate-quorum",
+		"quorate-starts",
+	}
 }
 
 // stop drops all that Prometheus has in memory.

@@ -93,6 +93,7 @@ type query struct {
 	inputs   []*selection
 	changes  int // of the inputs, at the last evaluation
 	stays    bool
+	until    int64 // stays and ahead are valid before this time
 	last     promql.Vector
 	ahead    []promql.Vector
 	stride   int // number of results of the last evaluation
@@ -127,7 +128,7 @@ func (e *engine) evaluate(ctx context.Context, q *query, t time.Time) (result pr
 	for _, in := range q.inputs {
 		changes += in.changes
 	}
-	if changes != q.changes {
+	if changes != q.changes || t.UnixMilli() >= q.until {
 		q.changes = changes
 		q.stays = false
 		q.ahead = nil
@@ -149,6 +150,8 @@ func (e *engine) evaluate(ctx context.Context, q *query, t time.Time) (result pr
 
 func (e *engine) evaluateAhead(ctx context.Context, q *query, t time.Time) (err error) {
 	c := treeCopy{store: e.store, scrapes: e.scrapes, now: t.UnixMilli()}
+	q.until = forever
+	c.until = &q.until
 	tree, moves := c.of(q.tree, 0)
 	q.stays = !moves
 	q.stride = min(max(q.stride*3, 2), maxStride)
@@ -185,6 +188,7 @@ type treeCopy struct {
 	store   *store
 	scrapes time.Duration
 	now     int64
+	until   *int64 // is lowered to the time at which the copy can become wrong
 }
 
 // of returns a copy without the parts that have no series from now on, or nil if nothing is left. moves is true if the result can
@@ -273,12 +277,19 @@ func (c treeCopy) ofCall(n *parser.Call, reach int64) (parser.Expr, bool) {
 	return &call, moves
 }
 
-// keptRange returns the range of a call whose result no repeated sample changes, if no sample leaves that range during a sequence.
+// keptRange returns the range of a call whose result no repeated sample changes, if no sample has left that range yet.
 func (c treeCopy) keptRange(n *parser.Call) (*parser.MatrixSelector, bool) {
 	switch n.Func.Name {
 	case "last_over_time", "max_over_time", "min_over_time", "present_over_time":
 		m, is := n.Args[0].(*parser.MatrixSelector)
-		return m, is && m.Range >= c.store.lifetime
+		if !is || m.Range < time.Hour {
+			break
+		}
+		full := epoch().Add(m.Range).UnixMilli()
+		if c.now < full {
+			*c.until = min(*c.until, full)
+			return m, true
+		}
 	}
 	return nil, false
 }

@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"sort"
-	"time"
 
 	prommodel "github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/histogram"
@@ -82,8 +81,7 @@ func (s *selection) matches(l labels.Labels) bool {
 
 // A store is the database of Prometheus, in memory.
 type store struct {
-	lifetime   time.Duration // no sample gets older
-	plain      bool          // each sample is a run of its own
+	plain      bool // each sample is a run of its own
 	byLabels   map[string]*series
 	byName     map[string][]*series
 	selections map[string][]*selection // by metric name
@@ -92,9 +90,8 @@ type store struct {
 	key        []byte
 }
 
-func newStore(plain bool, lifetime time.Duration) *store {
+func newStore(plain bool) *store {
 	return &store{
-		lifetime:   lifetime,
 		plain:      plain,
 		byLabels:   map[string]*series{},
 		byName:     map[string][]*series{},
