@@ -252,7 +252,7 @@ var faults = []fault{
 	},
 	{
 		name:  "quorum is back, and requests to Ceph still wait",
-		fires: []string{`CephInOutage`, `CephClientsBlocked`, `CephSlowOps`, `CephOSDFull`},
+		fires: []string{`CephInOutage`, `CephClientsBlocked`, `CephSlowOps`, `CephMonDown{node="pve2"}`, `CephMonQuorumAtRisk`, `CephOSDHostDown{node="pve2"}`, `CephOSDFull`},
 		told:  []string{"CephOSDFull"},
 	},
 	{

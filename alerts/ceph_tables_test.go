@@ -78,7 +78,7 @@ func TestTheRulesReadTheOSDFlagsOfTheTable(t *testing.T) {
 	ignored := regexp.MustCompile(`flag!~"([^"]+)"`).FindStringSubmatch(exprOf(t, "quorate:ceph_flag"))[1]
 	for _, f := range cephhealth.Flags() {
 		label := strings.ReplaceAll(f.Name, "-", "_")
-		if strings.Contains(read, "ceph_osd_flag_"+label+",") != f.HasMetric {
+		if strings.Contains(read, "ceph_osd_flag_"+label+"{") != f.HasMetric {
 			t.Errorf("%s: the rules and the table differ in whether it has a metric", f.Name)
 		}
 		if f.HasMetric && slices.Contains(strings.Split(ignored, "|"), label) != (f.Effect == cephhealth.PostponesWork) {

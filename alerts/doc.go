@@ -1,7 +1,8 @@
 // Package alerts is the alert bundle: the rules, what the program and tests need to read them, and
 // the tests that hold every rule to the same conventions.
 //
-//	rules/SUBJECT.yaml        Prometheus rules, one file a subject, or several SUBJECT-PART.yaml
+//	source/SUBJECT.yaml       the rules, one file a subject, or several SUBJECT-PART.yaml; see ../docs/dev/alerts.md
+//	rules/SUBJECT.yaml        generated from it by make rules, for any Prometheus
 //	tests/SUBJECT_test.yaml   promtool unit tests of that file
 //	../docs/runbooks/NAME.md  one page an alert
 //
@@ -18,24 +19,16 @@
 //   - Metrics and labels that exist. Names of recording rules have a colon.
 //   - One cluster never meets another: by (…) and on (…) name cluster, which may be absent from all
 //     series. Values that several exporters have are aggregated, so that three copies are one alert.
-//   - No job is named but up{job="proxmox"}.
+//   - No job is named but up{job="proxmox"}. The generator adds our jobs to each other selector.
 //
-// A fault is 1, known health is 0, and unknown is absent. No rule reads itself: the exporters remember what they have seen.
-//
-// A node without quorum has old values of the cluster, and the last sample of a dead exporter can outlast a restart of Prometheus. A
-// rule in which such a value could hide, end or raise a fault drops it with
-//
-//	unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
-//
-// For the series of HA, pve_ha_quorate takes the place of pve_up. A setting that turns an alert off, such as an accepted risk,
-// still counts if no node has quorum.
+// A fault is 1, known health is 0, and unknown is absent. The states of the whole cluster come from source/witness.yaml.
 //
 // Each group has its own interval, so that the evaluation_interval of a Prometheus does not matter.
 //
 // A runbook page has the sections Meaning, Confirm (with a command), Likely causes, What to do,
 // Never and Over when, in this order.
 //
-// Recording rules of quorum.yaml that other files may use: quorate:node_up (cluster, node: 1 if the
+// Recording rules that many files use: quorate:node_up (cluster, node: 1 if the
 // node is a member of the quorate partition, 0 if not, absent while no partition is quorate) and
 // quorate:instance_node (cluster, instance, node: which node's exporter a target is).
 package alerts

@@ -3,9 +3,6 @@ package alerts
 import (
 	"cmp"
 	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +12,6 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/model/value"
 	"github.com/prometheus/prometheus/promql/parser"
-	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/test/testkit"
 )
@@ -43,6 +39,7 @@ var endsByItself = map[string]string{
 	"QuorateNoTargets":        "is about the absence itself",
 	"GuestRestartLoop":        "counts the restarts of the last 30 minutes",
 	"QuorateLinksNotMeasured": "nobody is told",
+	"QuorateJobNotRead":       "is about the configuration of Prometheus",
 	"QuorateClustersMixed":    "is about the configuration of Prometheus",
 
 	"NodeRebootedUnexpectedly": "tells of the past hour",
@@ -69,33 +66,16 @@ func TestAlertsEndOnlyWhenSomethingSaysSo(t *testing.T) {
 		}
 		t.Run(alert.subject()+"/"+alert.Alert, func(t *testing.T) {
 			t.Parallel()
-			f := shortestFiring(t, files, alert.Rule)
-			groups := groupsFor(alert, graph, f.order)
-			test := promtoolFile{
-				Rules: []string{writeYAML(t, map[string][]Group{"groups": groups})},
-				Step:  model.Duration(f.step),
-				Tests: []promtoolCase{f.thenNoData(t, alert.Alert)},
-			}
-			for _, g := range groups {
-				test.Order = append(test.Order, g.Name)
-			}
-			cmd := exec.CommandContext(t.Context(), promtool, "test", "rules", writeYAML(t, test))
-			cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400") // the tests run in parallel themselves
-			if out, err := cmd.CombinedOutput(); err != nil {
-				t.Errorf("%s, without data after %s: %v\n%s", f.name, f.at, err, out)
-			}
+			f := firings(t, files, alert.Rule)[0]
+			below := alert.below()
+			needed := slices.DeleteFunc(slices.Clone(graph), func(r *ruleNode) bool { return r != alert && !below[r] })
+			runPromtool(t, promtool, writeTest(t, groupsOf(needed, nil, f.order), model.Duration(f.step), f.thenNoData(t, alert.Alert)))
 		})
 	}
 }
 
-type promtoolFile struct {
-	Rules []string       `yaml:"rule_files"`
-	Step  model.Duration `yaml:"evaluation_interval"`
-	Order []string       `yaml:"group_eval_order"`
-	Tests []promtoolCase `yaml:"tests"`
-}
-
 type promtoolCase struct {
+	Name     string          `yaml:"name"`
 	Interval model.Duration  `yaml:"interval"`
 	Input    []inputSeries   `yaml:"input_series"`
 	Checks   []promtoolCheck `yaml:"promql_expr_test"`
@@ -117,6 +97,7 @@ type firing struct {
 	name     string
 	cluster  string
 	input    []inputSeries
+	rules    []string      // the files
 	order    []string      // of the groups
 	interval time.Duration // of the input
 	step     time.Duration // of the evaluation
@@ -134,7 +115,8 @@ const lookback = 5 * time.Minute
 
 func (f firing) evaluations() int { return int((f.at + noDataFor + removedFor) / f.step) }
 
-func shortestFiring(t *testing.T, files []unitTest, alert Rule) firing {
+// firings returns the first check of each test in which an alert fires, the shortest first.
+func firings(t *testing.T, files []unitTest, alert Rule) []firing {
 	t.Helper()
 	var all []firing
 	for _, u := range files {
@@ -155,18 +137,21 @@ func shortestFiring(t *testing.T, files []unitTest, alert Rule) firing {
 					name:     u.file + ": " + test.Name,
 					cluster:  have["cluster"],
 					input:    test.Input,
+					rules:    u.Rules,
 					order:    u.Order,
 					interval: time.Duration(cmp.Or(test.Interval, u.Step)),
 					step:     min(time.Duration(u.Step), lookback),
 					at:       time.Duration(at),
 				})
+				break
 			}
 		}
 	}
 	if len(all) == 0 {
 		t.Fatal("the alert fires in no test")
 	}
-	return slices.MinFunc(all, func(a, b firing) int { return cmp.Compare(a.evaluations(), b.evaluations()) })
+	slices.SortStableFunc(all, func(a, b firing) int { return cmp.Compare(a.evaluations(), b.evaluations()) })
+	return all
 }
 
 // thenNoData continues the test with scrapes that fail, and then without targets.
@@ -177,7 +162,7 @@ func (f firing) thenNoData(t *testing.T, alert string) promtoolCase {
 	repeat := int(f.interval / interval)
 	before := int(f.at/interval) + 1
 	failed := strings.Repeat("0 ", int((removed-f.at)/interval))
-	c := promtoolCase{Interval: model.Duration(interval)}
+	c := promtoolCase{Name: f.name, Interval: model.Duration(interval)}
 	targets := map[string]string{} // the values of up before the scrapes fail
 	for _, in := range f.input {
 		series, values, err := parser.NewParser(parser.Options{}).ParseSeriesDesc(in.Series + " " + in.Values)
@@ -223,37 +208,4 @@ func firstValues(values []parser.SequenceValue, repeat, n int) string {
 		}
 	}
 	return b.String()
-}
-
-// groupsFor returns the alert and its recording rules. Groups that order does not name come first.
-func groupsFor(alert *ruleNode, graph []*ruleNode, order []string) []Group {
-	needed := alert.below()
-	var groups []Group
-	for _, r := range graph {
-		if r != alert && !needed[r] {
-			continue
-		}
-		if len(groups) == 0 || groups[len(groups)-1].Name != r.group {
-			groups = append(groups, Group{Name: r.group})
-		}
-		rule := r.Rule
-		rule.Annotations = nil // they take time, and are not checked here
-		last := &groups[len(groups)-1]
-		last.Rules = append(last.Rules, rule)
-	}
-	slices.SortStableFunc(groups, func(a, b Group) int { return slices.Index(order, a.Name) - slices.Index(order, b.Name) })
-	return groups
-}
-
-func writeYAML[T promtoolFile | map[string][]Group](t *testing.T, content T) string {
-	t.Helper()
-	text, err := yaml.Marshal(content)
-	if err != nil {
-		t.Fatal(err)
-	}
-	name := filepath.Join(t.TempDir(), "file.yaml")
-	if err := os.WriteFile(name, text, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return name
 }

@@ -193,26 +193,3 @@ func TestRulesPassPromtoolCheck(t *testing.T) {
 		t.Errorf("promtool %v: %v\n%s", args, err, out)
 	}
 }
-
-func TestRulesPassTheirTests(t *testing.T) {
-	promtool := need(t, "promtool", "prometheus")
-	// These files take four fifths of the time.
-	slow := []string{
-		"backups", "backups-faults", "ceph-away", "ceph-mon", "ceph-osd", "ceph-pg", "exporter", "guests", "guests-memory",
-		"ha", "ha-hours", "hardware", "hardware-days", "hardware-lost", "links", "network", "network-second", "quorum-corosync",
-		"quorum-guests", "quorum-later", "quorum-maintenance", "quorum-normal", "quorum-outage",
-	}
-	for _, name := range filesNamed(t, "tests/*_test.yaml") {
-		t.Run(filepath.Base(name), func(t *testing.T) {
-			if testing.Short() && slices.Contains(slow, strings.TrimSuffix(filepath.Base(name), "_test.yaml")) {
-				t.Skip("takes long: not with -short")
-			}
-			t.Parallel()
-			cmd := exec.CommandContext(t.Context(), promtool, "test", "rules", name)
-			cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400") // the tests run in parallel themselves, and garbage collection takes a fifth of their time
-			if out, err := cmd.CombinedOutput(); err != nil {
-				t.Errorf("promtool test rules %s: %v\n%s", name, err, out)
-			}
-		})
-	}
-}

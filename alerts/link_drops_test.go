@@ -2,7 +2,6 @@ package alerts
 
 import (
 	"fmt"
-	"os/exec"
 	"slices"
 	"testing"
 	"time"
@@ -74,7 +73,7 @@ func TestALinkThatDropsForHoursGetsOneLastingWarning(t *testing.T) {
 			rules.Rules = append(rules.Rules, r.Rule)
 		}
 	}
-	ruleFile := writeYAML(t, map[string][]Group{"groups": {rules}})
+
 	every := func(pauses ...int) (all []int) {
 		for at := 5; at < 100; at += pauses[len(all)%len(pauses)] {
 			all = append(all, at)
@@ -109,10 +108,7 @@ func TestALinkThatDropsForHoursGetsOneLastingWarning(t *testing.T) {
 				{"changes(count(" + firing + " or vector(0))[70m:1m])", 175 * minute, []promtoolSample{{"{}", 0}}},
 				{firing, 200 * minute, nil},
 			}
-			test := promtoolFile{Rules: []string{ruleFile}, Step: minute, Tests: []promtoolCase{{minute, tt.story.input(200), checks}}}
-			if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", writeYAML(t, test)).CombinedOutput(); err != nil {
-				t.Errorf("%v\n%s", err, out)
-			}
+			runPromtool(t, promtool, writeTest(t, []Group{rules}, minute, promtoolCase{tt.name, minute, tt.story.input(200), checks}))
 		})
 	}
 }

@@ -1,26 +1,68 @@
 package alerts
 
 import (
+	"fmt"
 	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// Users build their own dashboards and rules on the recording rules that a release or its documentation had.
-func TestReleasedRecordingRulesStay(t *testing.T) {
+// promisedRecords returns the recording rules that the docs or dashboards of a release name. Users build their own on these.
+func promisedRecords(t *testing.T) []string {
+	t.Helper()
 	list, err := os.ReadFile("testdata/released_recording_rules.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
+	return strings.Fields(string(list))
+}
+
+func recordedNames(t *testing.T) map[string]bool {
+	t.Helper()
 	recorded := map[string]bool{}
 	for _, g := range loaded(t) {
 		for _, r := range g.Rules {
 			recorded[r.Record] = true
 		}
 	}
-	for _, name := range strings.Fields(string(list)) {
+	return recorded
+}
+
+func TestReleasedRecordingRulesStay(t *testing.T) {
+	recorded := recordedNames(t)
+	for _, name := range promisedRecords(t) {
 		if !recorded[name] {
-			t.Errorf("no rule records %s, which an earlier release had", name)
+			t.Errorf("no rule records %s, which an earlier release has promised", name)
 		}
 	}
+}
+
+// The next release promises each recording rule that its manual or its dashboards name.
+func TestNamedRecordingRulesArePromised(t *testing.T) {
+	recorded, promised := recordedNames(t), promisedRecords(t)
+	recordName := regexp.MustCompile(`[a-z_]+(:\w+)+`)
+	for _, pattern := range []string{"../docs/*.md", "../docs/reference/*.md", "../docs/runbooks/*.md", "../dashboards/json/*.json"} {
+		for _, file := range filesNamed(t, pattern) {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, name := range recordName.FindAllString(strings.ReplaceAll(string(text), `\n`, " "), -1) {
+				if recorded[name] && !slices.Contains(promised, name) {
+					t.Errorf("%s names %s: add it to testdata/released_recording_rules.txt", filepath.Base(file), name)
+				}
+			}
+		}
+	}
+}
+
+func TestPromisedRecordsDocIsCurrent(t *testing.T) {
+	var b strings.Builder
+	for _, name := range promisedRecords(t) {
+		fmt.Fprintf(&b, "- `%s`\n", name)
+	}
+	generated(t, "../docs/reference/recording-rules.md", b.String())
 }

@@ -183,6 +183,10 @@ func TestRuleTestsUseWhatExists(t *testing.T) {
 				if strings.HasPrefix(name, "ALERTS") { // each alert has other labels
 					continue
 				}
+				// The rules do not read other jobs, so a test that keeps an alert silent would prove nothing.
+				if have["job"] == "" {
+					t.Errorf("%s: %s: %s lacks label job", u.file, test.Name, in.Series)
+				}
 				for l := range have {
 					if !slices.Contains(labels, l) && !slices.Contains(targetLabels, l) {
 						t.Errorf("%s: %s: %s has no label %s", u.file, test.Name, name, l)
@@ -227,13 +231,6 @@ func TestRulesKeepClustersApart(t *testing.T) {
 				// That there are no targets at all can be said of no cluster.
 				if slices.Contains(read.Calls, call) && r.Alert != "QuorateNoTargets" {
 					t.Errorf("%s: %s() loses the cluster", name, call)
-				}
-			}
-			for _, s := range read.Selectors {
-				for _, m := range s.Matchers {
-					if m.Label == "job" && (s.Name != "up" || m.Value != "proxmox") {
-						t.Errorf("%s: %s is selected by job", name, s.Name)
-					}
 				}
 			}
 		}
@@ -384,7 +381,6 @@ func TestMessagesNameGuestsInOneForm(t *testing.T) {
 		// The name follows the ID in brackets, from a label or from a query. Proxmox VE reports VM 100 or CT101 for a guest without one.
 		realName  = regexp.QuoteMeta(` | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }})`)
 		idAndName = regexp.MustCompile(`GUEST ?\{\{-? with (?:[$.\w]+\.name` + realName + `|` +
-			`printf "pve_guest_info[^|]*\| query \}\} \{\{- with \. \| first \| label "name"` + realName + `|` +
 			`printf "pve_guest_info[^|]*name!~'\|\(VM \|CT\)\[1-9\]\[0-9\]\[0-9\]\+'.*?query \}\} \(\{\{ \. \| first \| label "name" \}\}\))`)
 	)
 	for _, a := range alertRules(t) {

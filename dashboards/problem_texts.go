@@ -123,6 +123,7 @@ func problemTexts() map[string]string {
 		"QuorateFactsOld":              "The exporter has old values",
 		"QuorateFaultsNotSaved":        "Quorate cannot save its state",
 		"QuorateLinksNotMeasured":      "Some links are not measured",
+		"QuorateJobNotRead":            "The rules do not read a job",
 		"QuorateNoTargets":             "Prometheus monitors no cluster",
 		"QuorateScrapeIntervalTooLong": "The scrape interval is too long",
 		"QuorateSourceDown":            "A source of the exporter is down",

@@ -92,7 +92,7 @@ or on (cluster, node) 3 * group by (cluster, node) (
        and on (cluster, id) (max by (cluster, id) (pve_ha_requested_state{state="started"}` + unlessOutvoted + `) == 1)) * 0 + 2
   or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="stopped"} * 0 + 1
   or (cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state=~"migrate|relocate|request_.+"}
-       and present_over_time(cluster_id_state:pve_ha_state:max{state=~"migrate|relocate|request_.+"}[30s])) * 0 + 2
+       and present_over_time(cluster_id_state:pve_ha_state:max{state=~"migrate|relocate|request_.+"}[45s])) * 0 + 2
   or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="freeze"} * 0 + 3
   or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="recovery"} * 0 + 4
   or cluster_id_state:pve_ha_state:max{CLUSTER, id!~"node/.+", state="fence"} * 0 + 4

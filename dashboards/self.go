@@ -14,7 +14,7 @@ func self() Dashboard {
 			{Title: "Exporters and data sources", Panels: []Panel{
 				timeline("Exporters", "Shows whether the exporter of the node answers Prometheus.",
 					`max by (cluster, node) (`+onNodes(`up{CLUSTER, job="proxmox"}`)+`)`, "{{node}}", upWords("up", "down", orange, "QuorateDown")...).
-					runbooks("ClusterUnreachable", "QuorateNoTargets", "QuorateClustersMixed", "QuorateScrapeIntervalTooLong", "QuorateCephScrapeFails"),
+					runbooks("ClusterUnreachable", "QuorateNoTargets", "QuorateJobNotRead", "QuorateClustersMixed", "QuorateScrapeIntervalTooLong", "QuorateCephScrapeFails"),
 				timeline("Data sources", "Shows whether the source answers on all nodes. If not, its metrics are missing.",
 					onAllNodes("quorate_source_up", "source"), "{{source}}", onAllNodesWords("up", "down", "QuorateSourceDown")...),
 				timeline("Collectors", "A collector reads one group of metrics. failed means that it had an error or took too long on at least one node.",

@@ -1,34 +1,26 @@
 # Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
 groups:
   - name: quorate-backups
-    interval: 15s
+    interval: 1m
     rules:
       - record: quorate:backups_failed:total
         expr: |-
           pve_task_failed_total{type="vzdump", job=~"proxmox|ceph|quorate-ceph"}
           * on (cluster, instance) group_left (node) group by (cluster, instance, node) (pve_vm_migrate_total{job=~"proxmox|ceph|quorate-ceph"})
+      - record: quorate:backup_failed:guest
+        expr: |-
+          group by (cluster, node, id, name, storage) (
+            quorate_guest_backup_failed{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, id) group_left (name) topk by (cluster, id) (1, quorate:guest_listed)
+            or on (cluster, id) quorate_guest_backup_failed{job=~"proxmox|ceph|quorate-ceph"}
+          )
       - record: quorate:backup_failed
         expr: |-
           max by (cluster, instance, node) (
             quorate_node_backup_failed{job=~"proxmox|ceph|quorate-ceph"}
             or on (cluster, instance) (increase(quorate:backups_failed:total[1d]) and quorate:backups_failed:total)
           )
-      - record: quorate:backup_failed:seen
-        expr: quorate:backup_failed > 0
-      - record: quorate:backup_failed:lasting
-        expr: quorate:backup_failed and last_over_time(quorate:backup_failed:seen[7d])
-      - record: quorate:backup_failed:guest
-        expr: |-
-          group by (cluster, node, id, name, storage) (
-            quorate_guest_backup_failed{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, id) group_left (name) topk by (cluster, id) (1, pve_guest_info{job=~"proxmox|ceph|quorate-ceph"})
-            or on (cluster, id) quorate_guest_backup_failed{job=~"proxmox|ceph|quorate-ceph"}
-          )
       - alert: BackupFailed
-        expr: |-
-          max by (cluster, node) (
-            quorate:backup_failed:seen
-            or last_over_time(quorate:backup_failed:lasting[7d]) > 0 and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
-          )
+        expr: max by (cluster, node) (quorate:backup_failed > 0 or (((last_over_time(quorate:backup_failed[2h]) or last_over_time(quorate:backup_failed:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 0s
         labels:
           severity: warning
@@ -40,8 +32,13 @@ groups:
   - name: quorate-backup-ages
     interval: 1m
     rules:
+      - record: quorate:not_backed_up
+        expr: |-
+          max by (cluster, id) ((pve_not_backed_up_info{job=~"proxmox|ceph|quorate-ceph"} or 0 * pve_not_backed_up_total{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, job, instance) (
+            up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
+          ))
       - record: quorate:guest_exists
-        expr: group by (cluster, id) (last_over_time(pve_up{id=~"(qemu|lxc)/.+", job=~"proxmox|ceph|quorate-ceph"}[10m]))
+        expr: group by (cluster, id) (present_over_time(quorate:guest_listed[10m]))
       - record: quorate:guest_backup_jobs:gone
         expr: |-
           max by (cluster, id) (
@@ -106,27 +103,22 @@ groups:
       - record: quorate:guest_status_unknown
         expr: |-
           group by (cluster, id) (
-            pve_guest_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id) pve_up{job=~"proxmox|ceph|quorate-ceph"}
-            or pve_guest_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, node) label_replace(pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 0, "node", "$1", "id", "node/(.+)")
+            quorate:guest_listed unless on (cluster, id) quorate:guest_up
+            or quorate:guest_listed and on (cluster, node) quorate:node_online == 0
           )
       - record: quorate:guest_not_backed_up:seen
-        expr: |-
-          (max by (cluster, id) (pve_not_backed_up_info{job=~"proxmox|ceph|quorate-ceph"}) == 1 or (quorate:guest_backup_jobs:max == 0) + 2)
-          unless on (cluster, id) pve_guest_info{template="1", job=~"proxmox|ceph|quorate-ceph"}
-          unless on (cluster, id) max by (cluster, id) (pve_up{job=~"proxmox|ceph|quorate-ceph"}) == 0
-          and on (cluster, id) (pve_not_backed_up_info{job=~"proxmox|ceph|quorate-ceph"} or quorate:guest_exists)
+        expr: (quorate:not_backed_up == 1 or (quorate:guest_backup_jobs:max == 0) + 2) and on (cluster, id) quorate:guest_up == 1
       - record: quorate:guest_not_backed_up:lasting
         expr: |-
-          quorate:guest_not_backed_up:seen and quorate:guest_not_backed_up:seen offset 1d
-          or 0 * (last_over_time(quorate:guest_not_backed_up:seen[2h]) or last_over_time(quorate:guest_not_backed_up:seen_hourly[7d]))
-          unless quorate:guest_not_backed_up:seen
-          and on (cluster) pve_not_backed_up_total{job=~"proxmox|ceph|quorate-ceph"}
-          unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
+          quorate:guest_not_backed_up:seen and quorate:guest_not_backed_up:seen offset 12h and quorate:guest_not_backed_up:seen offset 1d
+          or 0 * (
+            ((last_over_time(quorate:guest_not_backed_up:lasting[2h]) or last_over_time(quorate:guest_not_backed_up:lasting:last_7d[2h])) > 0) and on (cluster) quorate:not_backed_up and on (cluster) quorate:node_online
+            unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
+          ) unless quorate:guest_not_backed_up:seen
       - alert: GuestNotBackedUp
         expr: |-
           quorate:guest_not_backed_up:seen
-          or (last_over_time(quorate:guest_not_backed_up:lasting[2h]) or last_over_time(quorate:guest_not_backed_up:lasting_hourly[7d])) > 0
-          and on (cluster) up{job="proxmox"}
+          or ((last_over_time(quorate:guest_not_backed_up:lasting[2h]) or last_over_time(quorate:guest_not_backed_up:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 1d
         labels:
           severity: warning
@@ -149,6 +141,10 @@ groups:
               < on (cluster, id) group_left () quorate:guest_created_timestamp_seconds:max
             )
           )
+      - record: quorate:guest_backup_old:earlier
+        expr: |-
+          (last_over_time(quorate:guest_backup_old:lasting[2h]) or last_over_time(quorate:guest_backup_old:lasting:last_7d[2h])) > 0 and on (cluster) quorate:node_online
+          unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
       - record: quorate:guest_backup_old:seen
         expr: |-
           (
@@ -164,30 +160,24 @@ groups:
               unless on (cluster, id) quorate:guest_backup_jobs:max
             )
           )
-          and on (cluster, id) max by (cluster, id) (pve_up{job=~"proxmox|ceph|quorate-ceph"}) == 1
-      - record: quorate:guest_backup_old:earlier
-        expr: |-
-          0 * (last_over_time(quorate:guest_backup_old:seen[2h]) or last_over_time(quorate:guest_backup_old:seen_hourly[7d]))
-          unless quorate:guest_backup_old:seen
-          and on (cluster) pve_node_info{job=~"proxmox|ceph|quorate-ceph"}
-          unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
+          and on (cluster, id) quorate:guest_up == 1
       - record: quorate:guest_backup_old:lasting
         expr: |-
-          group by (cluster, id, storage) (quorate:guest_backup_old:seen and quorate:guest_backup_old:seen offset 1h)
-          or quorate:guest_backup_old:earlier{storage=""}
-          or quorate:guest_backup_old:earlier and (
-            quorate:guest_scheduled_backup_timestamp_seconds:max > time() - 86400
-            or quorate:guest_scheduled_backup_timestamp_seconds:max
-            >= max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} > 0)
-          )
-          or quorate:guest_backup_old:earlier unless on (cluster, id) pve_up{job=~"proxmox|ceph|quorate-ceph"} == 1
-          or quorate:guest_backup_old:earlier and on (cluster, id) quorate_guest_backup_jobs{job=~"proxmox|ceph|quorate-ceph"} > 0
-          unless on (cluster, id, storage) quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
+          group without () (quorate:guest_backup_old:seen) and quorate:guest_backup_old:seen offset 30m and quorate:guest_backup_old:seen offset 1h
+          or 0 * (
+            quorate:guest_backup_old:earlier{storage=""}
+            or quorate:guest_backup_old:earlier and (
+              quorate:guest_scheduled_backup_timestamp_seconds:max > time() - 86400
+              or quorate:guest_scheduled_backup_timestamp_seconds:max >= max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} > 0)
+            )
+            or quorate:guest_backup_old:earlier unless on (cluster, id) quorate:guest_up == 1
+            or quorate:guest_backup_old:earlier and on (cluster, id) quorate_guest_backup_jobs{job=~"proxmox|ceph|quorate-ceph"} > 0
+            unless on (cluster, id, storage) quorate_guest_backup_due_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
+          ) unless quorate:guest_backup_old:seen
       - alert: GuestBackupOld
         expr: |-
           quorate:guest_backup_old:seen
-          or 0 * ((last_over_time(quorate:guest_backup_old:lasting[2h]) or last_over_time(quorate:guest_backup_old:lasting_hourly[7d])) > 0)
-          and on (cluster) up{job="proxmox"}
+          or 0 * ((last_over_time(quorate:guest_backup_old:lasting[2h]) or last_over_time(quorate:guest_backup_old:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 1h
         labels:
           severity: warning
@@ -199,7 +189,7 @@ groups:
       - record: quorate:cluster_backup_age:seconds
         expr: max by (cluster) (time() - quorate_backup_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
       - alert: ClusterBackupOld
-        expr: last_over_time(quorate:cluster_backup_age:seconds[30d]) > 2 * 86400 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: (last_over_time(quorate:cluster_backup_age:seconds[2h]) or last_over_time(quorate:cluster_backup_age:seconds:last_30d[2h])) > 2 * 86400 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 1h
         labels:
           severity: warning
@@ -217,19 +207,17 @@ groups:
           )
       - record: quorate:replication_failed:lasting
         expr: |-
-          quorate:replication_failed:seen and quorate:replication_failed:seen offset 30m
-          or 0 * last_over_time(quorate:replication_failed:seen[7d]) unless quorate:replication_failed:seen
-          and on (cluster, id) max by (cluster, id) (pve_replication_failed_syncs{job=~"proxmox|ceph|quorate-ceph"}) == 0
-          or 0 * last_over_time(quorate:replication_failed:seen[7d])
-          unless on (cluster, id) present_over_time(pve_replication_failed_syncs{job=~"proxmox|ceph|quorate-ceph"}[2m])
-          and on (cluster, instance)
-          quorate_scrape_collector_success{collector="pve-node", job=~"proxmox|ceph|quorate-ceph"} * quorate_scrape_collector_success{collector="pve-node", job=~"proxmox|ceph|quorate-ceph"} offset 2m == 1
+          group without () (quorate:replication_failed:seen) and quorate:replication_failed:seen offset 15m and quorate:replication_failed:seen offset 30m
+          or 0 * (
+            ((last_over_time(quorate:replication_failed:lasting[2h]) or last_over_time(quorate:replication_failed:lasting:last_7d[2h])) > 0) and on (cluster, id) max by (cluster, id) (pve_replication_failed_syncs{job=~"proxmox|ceph|quorate-ceph"}) == 0
+            or ((last_over_time(quorate:replication_failed:lasting[2h]) or last_over_time(quorate:replication_failed:lasting:last_7d[2h])) > 0) unless on (cluster, id) present_over_time(pve_replication_failed_syncs{job=~"proxmox|ceph|quorate-ceph"}[2m])
+            and on (cluster, instance)
+            quorate_scrape_collector_success{collector="pve-node", job=~"proxmox|ceph|quorate-ceph"} * quorate_scrape_collector_success{collector="pve-node", job=~"proxmox|ceph|quorate-ceph"} offset 2m == 1
+          ) unless quorate:replication_failed:seen
       - alert: ReplicationFailed
         expr: |-
-          max by (cluster, id) (
-            quorate:replication_failed:seen
-            or 0 * (last_over_time(quorate:replication_failed:lasting[7d]) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
-          )
+          max by (cluster, id) ((quorate:replication_failed:seen
+          or 0 * ((last_over_time(quorate:replication_failed:lasting[2h]) or last_over_time(quorate:replication_failed:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 30m
         labels:
           severity: warning
@@ -238,47 +226,34 @@ groups:
           description: The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ReplicationFailed.md
           summary: Replication job {{ $labels.id }} fails{{ with $labels.cluster }} ({{ . }}){{ end }}
-  - name: quorate-backup-hours
-    interval: 1h
-    rules:
-      - record: quorate:guest_not_backed_up:seen_hourly
-        expr: last_over_time(quorate:guest_not_backed_up:seen[2h])
-      - record: quorate:guest_not_backed_up:lasting_hourly
-        expr: last_over_time(quorate:guest_not_backed_up:lasting[2h])
-      - record: quorate:guest_backup_old:seen_hourly
-        expr: last_over_time(quorate:guest_backup_old:seen[2h])
-      - record: quorate:guest_backup_old:lasting_hourly
-        expr: last_over_time(quorate:guest_backup_old:lasting[2h])
   - name: quorate-storages
     interval: 15s
     rules:
-      - record: quorate:storage_not_up
+      - record: quorate:storage_up
         expr: |-
-          group by (cluster, node, storage) (
-            pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
-            unless on (cluster, id) (pve_up{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0))
-          )
+          max by (cluster, node, storage) (pve_up{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} * on (cluster, job, instance, id) group_right () pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
+            unless on (cluster, instance, node) label_replace(pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 0, "node", "$1", "id", "node/(.+)") unless on (cluster, job, instance) (
+            up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
+          ))
+      - record: quorate:storage_listed
+        expr: |-
+          max by (cluster, node, storage, plugintype, content) ((pve_storage_shared{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, job, instance, id) group_right () pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} or 0 * pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, job, instance) (
+            up{job=~"proxmox|ceph|quorate-ceph"} == 0 or (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1) and on (cluster) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 1
+          ))
+      - record: quorate:storage_not_up
+        expr: group by (cluster, node, storage) (quorate:storage_listed) unless quorate:storage_up == 1
       - record: quorate:storage_away
         expr: |-
-          max by (cluster, node, storage) (
-            pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, id) (pve_up{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} == 0)
-            unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0) # without quorum, it has no values of other nodes
-            unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0)
-            unless on (cluster, instance, node) label_replace(pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 0, "node", "$1", "id", "node/(.+)")
-          )
-          unless on (cluster, node, storage)
-          (
-            pve_storage_info{plugintype=~"rbd|cephfs", job=~"proxmox|ceph|quorate-ceph"} and on (cluster) (avg by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}) < 0.5)
-            or
-            pve_storage_info{plugintype=~"rbd|cephfs", job=~"proxmox|ceph|quorate-ceph"}
-            and on (cluster, node)
-            (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}[1h]) == 0)
+          (quorate:storage_up == 0) + 1
+          unless on (cluster, node, storage) (
+            quorate:storage_listed{plugintype=~"rbd|cephfs"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}) < 0.5
+            or quorate:storage_listed{plugintype=~"rbd|cephfs"}
+            and on (cluster, node) (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}[1h]) == 0)
           )
       - record: quorate:storage_missed
         expr: |-
-          present_over_time(quorate:storage_away[7d]) and quorate:storage_not_up
-          or present_over_time(quorate:storage_away[7d]) and on (cluster, node)
-          (quorate:instance_node unless on (cluster, instance) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"})
+          (last_over_time(quorate:storage_away[2h]) or last_over_time(quorate:storage_away:last_7d[2h])) and quorate:storage_not_up
+          or (last_over_time(quorate:storage_away[2h]) or last_over_time(quorate:storage_away:last_7d[2h])) and on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, node) (quorate:storage_listed))
       - record: quorate:storage_not_back
         expr: |-
           group by (cluster, storage) (
@@ -286,45 +261,30 @@ groups:
             unless on (cluster, node, storage) (
               quorate:storage_missed
               and on (cluster, node) (quorate:node_up == 0)
-              and on (cluster, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, id) pve_storage_shared{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, node, storage) quorate:storage_not_up)
+              and on (cluster, storage) (quorate:storage_listed == 1 and on (cluster, node, storage) quorate:storage_up == 1)
             )
           )
-      - record: quorate:guest_storage_not_up
-        expr: |-
-          group by (cluster, id, name, node, storage) (
-            group by (cluster, id, storage) (quorate_guest_storage_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, storage) quorate:storage_not_up)
-            * on (cluster, id) group_left (node, name) topk by (cluster, id) (1, quorate:guest_ran)
-            or
-            quorate:guest_ran
-            * on (cluster, node) group_left (storage) topk by (cluster, node) (1,
-              quorate:storage_not_up
-              and on (cluster, node, storage) pve_storage_info{plugintype="rbd", job=~"proxmox|ceph|quorate-ceph"}
-              unless on (cluster) quorate_guest_storage_info{job=~"proxmox|ceph|quorate-ceph"}
-            )
-          )
-          and on (cluster, node, storage) quorate:storage_not_up
-          unless on (cluster, node) (quorate:node_up == 0)
       - record: quorate:storage_needed_away
-        expr: quorate:storage_away and on (cluster, node, storage) quorate:guest_storage_not_up
+        expr: quorate:storage_away and quorate:storage_needed unless on (cluster, node) quorate:node_up == 0
       - record: quorate:storage_needed_away:spread
         expr: |-
           count by (cluster, storage) (quorate:storage_needed_away) > 1
-          or 0 * group by (cluster, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, storage) quorate:storage_needed_away
-          and on (cluster, storage) present_over_time(quorate:storage_needed_away[7d])
+          or 0 * group by (cluster, storage) (quorate:storage_listed) unless on (cluster, storage) quorate:storage_needed_away
+          and on (cluster, storage) (last_over_time(quorate:storage_needed_away[2h]) or last_over_time(quorate:storage_needed_away:last_7d[2h]))
       - record: quorate:storage_needed_away:seen
         expr: |-
-          quorate:storage_needed_away unless on (cluster, storage) last_over_time(quorate:storage_needed_away:spread[7d]) > 0
-          or count by (cluster, storage) (quorate:storage_needed_away) and last_over_time(quorate:storage_needed_away:spread[7d]) > 0
+          quorate:storage_needed_away unless on (cluster, storage) (last_over_time(quorate:storage_needed_away:spread[2h]) or last_over_time(quorate:storage_needed_away:spread:last_7d[2h])) > 0
+          or count by (cluster, storage) (quorate:storage_needed_away) and (last_over_time(quorate:storage_needed_away:spread[2h]) or last_over_time(quorate:storage_needed_away:spread:last_7d[2h])) > 0
       - record: quorate:storage_needed_away:lasting
         expr: |-
-          quorate:storage_needed_away:seen and quorate:storage_needed_away:seen offset 90s and quorate:storage_needed_away:seen offset 3m
-          or 0 * last_over_time(quorate:storage_needed_away:seen[7d]) unless quorate:storage_needed_away:seen
-          and on (cluster) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
-          unless (quorate:storage_missed or quorate:storage_not_back)
+          group without () (quorate:storage_needed_away:seen) and quorate:storage_needed_away:seen offset 1m30s and quorate:storage_needed_away:seen offset 3m
+          or 0 * (
+            ((last_over_time(quorate:storage_needed_away:lasting[2h]) or last_over_time(quorate:storage_needed_away:lasting:last_7d[2h])) > 0) and on (cluster) quorate:storage_listed unless (quorate:storage_missed or quorate:storage_not_back)
+          ) unless quorate:storage_needed_away:seen
       - alert: GuestStorageLost
         expr: |-
           quorate:storage_needed_away:seen
-          or 0 * (last_over_time(quorate:storage_needed_away:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+          or ((last_over_time(quorate:storage_needed_away:lasting[2h]) or last_over_time(quorate:storage_needed_away:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 3m
         labels:
           severity: critical
@@ -336,22 +296,22 @@ groups:
       - record: quorate:storage_away:spread
         expr: |-
           count by (cluster, storage) (quorate:storage_away) > 1
-          or 0 * group by (cluster, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, storage) quorate:storage_away
-          and on (cluster, storage) present_over_time(quorate:storage_away[7d])
+          or 0 * group by (cluster, storage) (quorate:storage_listed) unless on (cluster, storage) quorate:storage_away
+          and on (cluster, storage) (last_over_time(quorate:storage_away[2h]) or last_over_time(quorate:storage_away:last_7d[2h]))
       - record: quorate:storage_away:seen
         expr: |-
-          quorate:storage_away unless on (cluster, storage) last_over_time(quorate:storage_away:spread[7d]) > 0
-          or count by (cluster, storage) (quorate:storage_away) and last_over_time(quorate:storage_away:spread[7d]) > 0
+          quorate:storage_away unless on (cluster, storage) (last_over_time(quorate:storage_away:spread[2h]) or last_over_time(quorate:storage_away:spread:last_7d[2h])) > 0
+          or count by (cluster, storage) (quorate:storage_away) and (last_over_time(quorate:storage_away:spread[2h]) or last_over_time(quorate:storage_away:spread:last_7d[2h])) > 0
       - record: quorate:storage_away:lasting
         expr: |-
-          quorate:storage_away:seen and quorate:storage_away:seen offset 15m
-          or 0 * last_over_time(quorate:storage_away:seen[7d]) unless quorate:storage_away:seen
-          and on (cluster) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
-          unless (quorate:storage_missed or quorate:storage_not_back)
+          group without () (quorate:storage_away:seen) and quorate:storage_away:seen offset 7m30s and quorate:storage_away:seen offset 15m
+          or 0 * (
+            ((last_over_time(quorate:storage_away:lasting[2h]) or last_over_time(quorate:storage_away:lasting:last_7d[2h])) > 0) and on (cluster) quorate:storage_listed unless (quorate:storage_missed or quorate:storage_not_back)
+          ) unless quorate:storage_away:seen
       - alert: StorageUnavailable
         expr: |-
           quorate:storage_away:seen
-          or 0 * (last_over_time(quorate:storage_away:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+          or 0 * ((last_over_time(quorate:storage_away:lasting[2h]) or last_over_time(quorate:storage_away:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 15m
         labels:
           severity: warning
@@ -360,13 +320,29 @@ groups:
           description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }}. Guests with disks there may hang, and backups to it fail.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageUnavailable.md
           summary: Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-storage-guests
+    interval: 1m
+    rules:
+      - record: quorate:guest_disk
+        expr: |-
+          group by (cluster, id, storage) (quorate_guest_storage_info{job=~"proxmox|ceph|quorate-ceph"})
+          * on (cluster, id) group_left (node, name) topk by (cluster, id) (1, quorate:guest_ran)
+          or quorate:guest_ran * on (cluster, node) group_left (storage) topk by (cluster, node) (1,
+            group by (cluster, node, storage) (quorate:storage_listed{plugintype="rbd"}) unless on (cluster) quorate_guest_storage_info{job=~"proxmox|ceph|quorate-ceph"}
+          )
+      - record: quorate:guest_storage_not_up
+        expr: |-
+          group by (cluster, id, name, node, storage) (quorate:guest_disk and on (cluster, node, storage) quorate:storage_not_up)
+          unless on (cluster, node) quorate:node_up == 0
+      - record: quorate:storage_needed
+        expr: group by (cluster, node, storage) (quorate:guest_disk)
   - name: quorate-storage-space
-    interval: 15s
+    interval: 1m
     rules:
       - record: quorate:storage_used:ratio
         expr: |-
           max by (cluster, node, storage) (
-            max by (cluster, id) (pve_disk_usage_bytes{job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{job=~"proxmox|ceph|quorate-ceph"} > 0))
+            max by (cluster, id) (pve_disk_usage_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} > 0))
             * on (cluster, id) group_left (node, storage)
             (
               (
@@ -379,14 +355,14 @@ groups:
               )
               unless on (cluster, id)
               (
-                (pve_disk_usage_bytes{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, id) pve_storage_info{plugintype=~"rbd|cephfs", job=~"proxmox|ceph|quorate-ceph"})
-                / (pve_disk_size_bytes{job=~"proxmox|ceph|quorate-ceph"} > 0)
+                (pve_disk_usage_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, id) pve_storage_info{plugintype=~"rbd|cephfs", job=~"proxmox|ceph|quorate-ceph"})
+                / (pve_disk_size_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} > 0)
                 < on (cluster) group_left ()
                 (max by (cluster) (ceph_pool_percent_used{job=~"proxmox|ceph|quorate-ceph"}) + 0.1)
               )
               unless on (cluster, id)
               (
-                max by (cluster, id, node) (pve_disk_size_bytes{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, instance, id) group_left (node) pve_storage_info{plugintype="dir", job=~"proxmox|ceph|quorate-ceph"})
+                max by (cluster, id, node) (pve_disk_size_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} * on (cluster, instance, id) group_left (node) pve_storage_info{plugintype="dir", job=~"proxmox|ceph|quorate-ceph"})
                 == on (cluster, node) group_left ()
                 max by (cluster, node) (label_replace(pve_disk_size_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)"))
               )
@@ -395,37 +371,39 @@ groups:
           or
           label_replace(
             max by (cluster, node) (
-              label_replace(pve_disk_usage_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{job=~"proxmox|ceph|quorate-ceph"} > 0), "node", "$1", "id", "node/(.+)")
+              label_replace(pve_disk_usage_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} / (pve_disk_size_bytes{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} > 0), "node", "$1", "id", "node/(.+)")
             ),
             "storage", "/", "", ""
           )
       - record: quorate:storage_unmeasured
         expr: |-
           (
-            group by (cluster, node, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id) (pve_disk_usage_bytes{job=~"proxmox|ceph|quorate-ceph"} and pve_disk_size_bytes{job=~"proxmox|ceph|quorate-ceph"} > 0))
-            or group by (cluster, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id) (pve_disk_usage_bytes{job=~"proxmox|ceph|quorate-ceph"} and pve_disk_size_bytes{job=~"proxmox|ceph|quorate-ceph"} > 0))
+            group by (cluster, node, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id) (pve_disk_usage_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} and pve_disk_size_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} > 0))
+            or group by (cluster, storage) (pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id) (pve_disk_usage_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} and pve_disk_size_bytes{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} > 0))
             or label_replace(group by (cluster, node) (label_replace(pve_node_info{job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)")), "storage", "/", "", "")
           )
           unless quorate:storage_used:ratio
       - record: quorate:storages_unlisted
-        expr: quorate:instance_node unless on (cluster, instance) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"}
+        expr: (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, node) (quorate:storage_used:ratio or quorate:storage_unmeasured))
       - record: quorate:storages_outdated
-        expr: quorate:node_up == 0 unless on (cluster, node) (quorate:instance_node and on (cluster, instance) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"})
+        expr: quorate:node_up == 0 unless on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 1)
       - record: quorate:storage_full:seen
         expr: |-
           quorate:storage_used:ratio > 0.98
-          and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or pve_storage_info{content=~".*(images|rootdir).*", job=~"proxmox|ceph|quorate-ceph"})
+          and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or quorate:storage_listed{content=~".*(images|rootdir).*"})
           unless on (cluster, node) quorate:storages_outdated
       - record: quorate:storage_full:lasting
         expr: |-
-          quorate:storage_full:seen and quorate:storage_full:seen offset 5m
-          or 0 * last_over_time(quorate:storage_full:seen[7d]) unless quorate:storage_full:seen
-          and on (cluster) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
-          unless quorate:storage_unmeasured unless on (cluster, node) (quorate:storages_unlisted or quorate:storages_outdated)
+          group without () (quorate:storage_full:seen) and quorate:storage_full:seen offset 2m30s and quorate:storage_full:seen offset 5m
+          or 0 * (
+            ((last_over_time(quorate:storage_full:lasting[2h]) or last_over_time(quorate:storage_full:lasting:last_7d[2h])) > 0) and on (cluster) (quorate:storage_used:ratio or quorate:storage_unmeasured)
+          unless (quorate:storage_used:ratio > 0.98 or quorate:storage_unmeasured)
+          unless on (cluster, node) quorate:storages_unlisted unless on (cluster, node) quorate:storages_outdated
+          ) unless quorate:storage_full:seen
       - alert: StorageFull
         expr: |-
           quorate:storage_full:seen
-          or 0 * (last_over_time(quorate:storage_full:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+          or 0 * ((last_over_time(quorate:storage_full:lasting[2h]) or last_over_time(quorate:storage_full:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 5m
         labels:
           severity: critical
@@ -438,14 +416,16 @@ groups:
         expr: quorate:storage_used:ratio > 0.9
       - record: quorate:storage_near_full:lasting
         expr: |-
-          quorate:storage_near_full:seen and quorate:storage_near_full:seen offset 6h
-          or 0 * last_over_time(quorate:storage_near_full:seen[7d]) unless quorate:storage_near_full:seen
-          and on (cluster) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
-          unless quorate:storage_unmeasured unless on (cluster, node) quorate:storages_unlisted
+          group without () (quorate:storage_near_full:seen) and quorate:storage_near_full:seen offset 3h and quorate:storage_near_full:seen offset 6h
+          or 0 * (
+            ((last_over_time(quorate:storage_near_full:lasting[2h]) or last_over_time(quorate:storage_near_full:lasting:last_7d[2h])) > 0) and on (cluster) (quorate:storage_used:ratio or quorate:storage_unmeasured)
+          unless (quorate:storage_used:ratio > 0.9 or quorate:storage_unmeasured)
+          unless on (cluster, node) quorate:storages_unlisted
+          ) unless quorate:storage_near_full:seen
       - alert: StorageNearFull
         expr: |-
           quorate:storage_near_full:seen
-          or 0 * (last_over_time(quorate:storage_near_full:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+          or 0 * ((last_over_time(quorate:storage_near_full:lasting[2h]) or last_over_time(quorate:storage_near_full:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 6h
         labels:
           severity: warning
@@ -468,15 +448,16 @@ groups:
         expr: quorate:storage_full:seconds < 4 * 86400 unless quorate:storage_used:ratio > 0.9
       - record: quorate:storage_growth:lasting
         expr: |-
-          quorate:storage_growth:seen and quorate:storage_growth:seen offset 3h
-          or 0 * last_over_time(quorate:storage_growth:seen[30d]) unless quorate:storage_growth:seen
-          and on (cluster) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
-          unless quorate:storage_unmeasured unless on (cluster, node) quorate:storages_unlisted
-          unless quorate:storage_used:ratio > 0.9
+          group without () (quorate:storage_growth:seen) and quorate:storage_growth:seen offset 1h30m and quorate:storage_growth:seen offset 3h
+          or 0 * (
+            ((last_over_time(quorate:storage_growth:lasting[2h]) or last_over_time(quorate:storage_growth:lasting:last_30d[2h])) > 0) and on (cluster) (quorate:storage_used:ratio or quorate:storage_unmeasured)
+          unless (quorate:storage_used:ratio > 0.9 or quorate:storage_unmeasured)
+          unless on (cluster, node) quorate:storages_unlisted
+          ) unless quorate:storage_growth:seen
       - alert: StorageGrowth
         expr: |-
           quorate:storage_growth:seen
-          or 0 * (last_over_time(quorate:storage_growth:lasting[30d]) > 0) and on (cluster) up{job="proxmox"}
+          or 0 * ((last_over_time(quorate:storage_growth:lasting[2h]) or last_over_time(quorate:storage_growth:lasting:last_30d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 3h
         labels:
           severity: warning
@@ -485,3 +466,34 @@ groups:
           description: It has grown for two days.{{ with $value }} At this rate it is full in {{ . | humanizeDuration }}.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StorageGrowth.md
           summary: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }} fills up{{ with $labels.cluster }} ({{ . }}){{ end }}'
+  - name: quorate-backups-last-known
+    interval: 4m
+    rules:
+      - record: quorate:backup_failed:last_7d
+        expr: last_over_time(quorate:backup_failed[6d22h])
+      - record: quorate:guest_not_backed_up:lasting:last_7d
+        expr: last_over_time(quorate:guest_not_backed_up:lasting[6d22h])
+      - record: quorate:guest_backup_old:lasting:last_7d
+        expr: last_over_time(quorate:guest_backup_old:lasting[6d22h])
+      - record: quorate:cluster_backup_age:seconds:last_30d
+        expr: last_over_time(quorate:cluster_backup_age:seconds[29d22h])
+      - record: quorate:replication_failed:lasting:last_7d
+        expr: last_over_time(quorate:replication_failed:lasting[6d22h])
+      - record: quorate:storage_away:last_7d
+        expr: last_over_time(quorate:storage_away[6d22h])
+      - record: quorate:storage_needed_away:last_7d
+        expr: last_over_time(quorate:storage_needed_away[6d22h])
+      - record: quorate:storage_needed_away:spread:last_7d
+        expr: last_over_time(quorate:storage_needed_away:spread[6d22h])
+      - record: quorate:storage_needed_away:lasting:last_7d
+        expr: last_over_time(quorate:storage_needed_away:lasting[6d22h])
+      - record: quorate:storage_away:spread:last_7d
+        expr: last_over_time(quorate:storage_away:spread[6d22h])
+      - record: quorate:storage_away:lasting:last_7d
+        expr: last_over_time(quorate:storage_away:lasting[6d22h])
+      - record: quorate:storage_full:lasting:last_7d
+        expr: last_over_time(quorate:storage_full:lasting[6d22h])
+      - record: quorate:storage_near_full:lasting:last_7d
+        expr: last_over_time(quorate:storage_near_full:lasting[6d22h])
+      - record: quorate:storage_growth:lasting:last_30d
+        expr: last_over_time(quorate:storage_growth:lasting[29d22h])

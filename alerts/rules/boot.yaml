@@ -16,7 +16,7 @@ groups:
           or
           (
             last_over_time(quorate:boot_unexpected:timestamp_seconds[1h]) > time() - 86400
-            unless present_over_time(quorate:boot_unexpected:timestamp_seconds[1d] offset 1h)
+            unless (last_over_time(quorate:boot_unexpected:timestamp_seconds[2h] offset 1h) or last_over_time(quorate:boot_unexpected:timestamp_seconds:last_1d[2h] offset 1h))
             and on (cluster, node) (quorate_boot_id{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance) (avg_over_time(up{job="proxmox"}[2h]) < 0.6))
           )
         for: 0s
@@ -24,7 +24,7 @@ groups:
           severity: warning
           subject: boot
         annotations:
-          description: '{{ $labels.node }} has booted again. {{- if eq $labels.reason "unknown" }} Its journal shows no reason: a power loss, a reset or a freeze.{{ end }} {{- with $labels.before }} In the last 3 minutes of its journal, {{ if eq . "hardware_error" }}the kernel logged a hardware error {{- else if eq . "network_driver" }}a network driver hung {{- else if eq . "out_of_memory" }}the kernel killed a process for lack of memory {{- else if eq . "disk_errors" }}a disk had I/O errors {{- else if eq . "hung_task" }}a CPU or a task hung {{- else if eq . "shutdown_begun" }}a shutdown had begun {{- else if eq . "corosync_stalled{job=~''proxmox|ceph|quorate-ceph''}" }}corosync got no CPU time {{- else if eq . "port_down" }}a network port lost its link {{- else if eq . "ha_daemon_died" }}an HA daemon ended without closing its watchdog {{- else if eq . "corosync_no_link{job=~''proxmox|ceph|quorate-ceph''}" }}corosync had no link to a node {{- else if eq . "corosync_link_down{job=~''proxmox|ceph|quorate-ceph''}" }}a corosync link went down {{- else if eq . "corosync_token_lost{job=~''proxmox|ceph|quorate-ceph''}" }}corosync lost its token {{- else if eq . "quorum_lost" }}the node lost quorum {{- else }}there was the fault {{ . }}{{ end }}.{{ end }}'
+          description: '{{ $labels.node }} has booted again. {{- if eq $labels.reason "unknown" }} Its journal shows no reason: a power loss, a reset or a freeze.{{ end }} {{- with $labels.before }} In the last 3 minutes of its journal, {{ if eq . "hardware_error" }}the kernel logged a hardware error {{- else if eq . "network_driver" }}a network driver hung {{- else if eq . "out_of_memory" }}the kernel killed a process for lack of memory {{- else if eq . "disk_errors" }}a disk had I/O errors {{- else if eq . "hung_task" }}a CPU or a task hung {{- else if eq . "shutdown_begun" }}a shutdown had begun {{- else if eq . "corosync_stalled" }}corosync got no CPU time {{- else if eq . "port_down" }}a network port lost its link {{- else if eq . "ha_daemon_died" }}an HA daemon ended without closing its watchdog {{- else if eq . "corosync_no_link" }}corosync had no link to a node {{- else if eq . "corosync_link_down" }}a corosync link went down {{- else if eq . "corosync_token_lost" }}corosync lost its token {{- else if eq . "quorum_lost" }}the node lost quorum {{- else }}there was the fault {{ . }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeRebootedUnexpectedly.md
           summary: Node {{ $labels.node }} {{ if eq $labels.reason "ha_watchdog" }}was reset by the HA watchdog {{- else if eq $labels.reason "panic" }}rebooted after a kernel panic {{- else if eq $labels.reason "hardware_error" }}rebooted after a hardware error {{- else }}rebooted without a shutdown{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: WatchdogNearlyExpired
@@ -37,10 +37,6 @@ groups:
           description: HA did not update the watchdog of {{ $labels.node }} for more than 50 s. After 60 s, the node and its guests are reset. The usual cause is a loss of quorum, or a node that hangs.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/WatchdogNearlyExpired.md
           summary: The HA watchdog nearly reset node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-      - record: quorate:guest_failure_outdated:timestamp_seconds
-        expr: |-
-          max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}) < time() - 120
-          and on (cluster, id) quorate:guest_runs
   - name: quorate-guest-failures
     interval: 5s
     rules:
@@ -51,13 +47,20 @@ groups:
               quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
               or label_replace(quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}, "cause", "oom_kill", "", "")
             )
-            and on (cluster, id, node) pve_guest_info{job=~"proxmox|ceph|quorate-ceph"}
+            and on (cluster, id, node) (quorate:guest_in_question or quorate_guest_off_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} > 0)
           )
-          unless on (cluster, id)
-          (
-            max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
-            < max by (cluster, id) (quorate_guest_start_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
-            or
-            max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
-            <= last_over_time(quorate:guest_failure_outdated:timestamp_seconds[1d])
-          )
+          unless on (cluster, id) max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}) <= (last_over_time(quorate:guest_failure_outdated:timestamp_seconds[2h]) or last_over_time(quorate:guest_failure_outdated:timestamp_seconds:last_1d[2h]))
+  - name: quorate-guest-starts
+    interval: 30s
+    rules:
+      - record: quorate:guest_failure_outdated:timestamp_seconds
+        expr: |-
+          max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}) < max by (cluster, id) (quorate_guest_start_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
+          or max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}) < time() - 120 and on (cluster, id) quorate:guest_runs
+  - name: quorate-boot-last-known
+    interval: 4m
+    rules:
+      - record: quorate:boot_unexpected:timestamp_seconds:last_1d
+        expr: last_over_time(quorate:boot_unexpected:timestamp_seconds[22h])
+      - record: quorate:guest_failure_outdated:timestamp_seconds:last_1d
+        expr: last_over_time(quorate:guest_failure_outdated:timestamp_seconds[22h])

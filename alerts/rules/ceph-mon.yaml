@@ -5,10 +5,6 @@ groups:
     rules:
       - record: quorate:ceph_unreachable
         expr: avg by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}) < bool 0.5
-      - record: quorate:ceph_unreachable:lasting
-        expr: |-
-          quorate:ceph_unreachable == 0
-          or min_over_time(quorate:ceph_unreachable[1m]) == 1 and quorate:ceph_unreachable and quorate:ceph_unreachable offset 1m unless max_over_time(quorate:outage:ceph[3m])
       - record: quorate:ceph_unreachable:began
         expr: time() * (quorate:ceph_unreachable == 1 unless quorate:ceph_unreachable offset 15s == 1)
         labels:
@@ -17,10 +13,18 @@ groups:
         expr: |-
           group by (cluster) (quorate_source_login_failed{source="ceph", job=~"proxmox|ceph|quorate-ceph"} == 1)
           unless on (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"} == 0 unless quorate_source_login_failed{job=~"proxmox|ceph|quorate-ceph"} == 1)
+      - record: quorate:ceph_unreachable:seen
+        expr: quorate:ceph_unreachable == 1 unless max_over_time(quorate:outage:ceph[2m])
+      - record: quorate:ceph_unreachable:lasting
+        expr: |-
+          group without () (quorate:ceph_unreachable:seen) and quorate:ceph_unreachable:seen offset 30s and quorate:ceph_unreachable:seen offset 1m
+          or 0 * (
+            ((last_over_time(quorate:ceph_unreachable:lasting[2h]) or last_over_time(quorate:ceph_unreachable:lasting:last_1d[2h])) > 0) and quorate:ceph_unreachable == 0
+          ) unless quorate:ceph_unreachable:seen
       - alert: CephMonitorsUnreachable
         expr: |-
-          quorate:ceph_unreachable == 1 unless max_over_time(quorate:outage:ceph[2m])
-          or last_over_time(quorate:ceph_unreachable:lasting[1d]) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+          (quorate:ceph_unreachable:seen
+          or ((last_over_time(quorate:ceph_unreachable:lasting[2h]) or last_over_time(quorate:ceph_unreachable:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless quorate:ceph_unreachable == 0
         for: 1m
         labels:
           severity: critical
@@ -36,11 +40,7 @@ groups:
             topk by (cluster, instance) (1, quorate:instance_node)
           )
       - record: quorate:ceph_storage_not_up
-        expr: |-
-          group by (cluster, node) (
-            pve_storage_info{plugintype="rbd", job=~"proxmox|ceph|quorate-ceph"}
-            unless on (cluster, id) (pve_up{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0))
-          )
+        expr: group by (cluster, node) (quorate:storage_listed{plugintype="rbd"} unless on (cluster, node, storage) quorate:storage_up == 1)
       - record: quorate:ceph_cut_off:seen
         expr: |-
           quorate:ceph_storage_not_up
@@ -49,26 +49,24 @@ groups:
           and on (cluster) quorate:ceph_reached == 1
       - record: quorate:ceph_cut_off:lasting
         expr: |-
-          quorate:ceph_cut_off:seen and quorate:ceph_cut_off:seen offset 90s
-          or 0 * last_over_time(quorate:ceph_cut_off:seen[7d]) and (
-            quorate:ceph_reached == 1
-            or last_over_time(quorate:ceph_cut_off:seen[7d]) and on (cluster) pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} unless quorate:ceph_storage_not_up
-          )
+          group without () (quorate:ceph_cut_off:seen) and quorate:ceph_cut_off:seen offset 45s and quorate:ceph_cut_off:seen offset 1m30s
+          or 0 * (
+            ((last_over_time(quorate:ceph_cut_off:lasting[2h]) or last_over_time(quorate:ceph_cut_off:lasting:last_7d[2h])) > 0) and quorate:ceph_reached == 1
+            or ((last_over_time(quorate:ceph_cut_off:lasting[2h]) or last_over_time(quorate:ceph_cut_off:lasting:last_7d[2h])) > 0) and on (cluster) quorate:storage_listed unless quorate:ceph_storage_not_up
+          ) unless quorate:ceph_cut_off:seen
       - alert: CephNodeCutOff
         expr: |-
-          (
-            quorate:ceph_cut_off:seen
-            or (max_over_time(quorate:ceph_cut_off:lasting[45s]) or last_over_time(quorate:ceph_cut_off:lasting[7d])) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
-          )
+          ((quorate:ceph_cut_off:seen
+          or ((last_over_time(quorate:ceph_cut_off:lasting[2h]) or last_over_time(quorate:ceph_cut_off:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) or max_over_time(quorate:ceph_cut_off:lasting[45s]) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"})
           unless min_over_time(quorate:ceph_reached[45s]) == 1
         for: 90s
         labels:
           severity: critical
           subject: ceph
         annotations:
-          description: 'Other nodes reach Ceph, so check the Ceph network of {{ $labels.node }}. HA does not move guests because of this. {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- $guests := printf "quorate:guest_storage_not_up{%s} and on (cluster, storage) pve_storage_info{plugintype=''rbd'', job=~''proxmox|ceph|quorate-ceph''}" $in }} {{- with printf "group by (id, name) (%s)" $guests | query | sortByLabel "id" }} Guests with disks in Ceph: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}'
+          description: 'Other nodes reach Ceph, so check the Ceph network of {{ $labels.node }}. HA does not move guests because of this. {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- $guests := printf "quorate:guest_storage_not_up{%s} and on (cluster, storage) quorate:storage_listed{plugintype=''rbd''}" $in }} {{- with printf "group by (id, name) (%s)" $guests | query | sortByLabel "id" }} Guests with disks in Ceph: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNodeCutOff.md
-          summary: Node {{ $labels.node }} cannot reach Ceph {{- $guests := printf "quorate:guest_storage_not_up{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node }} {{- if printf "%s and on (cluster, storage) pve_storage_info{plugintype='rbd', job=~'proxmox|ceph|quorate-ceph'}" $guests | query }}, and its guests hang{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Node {{ $labels.node }} cannot reach Ceph {{- $guests := printf "quorate:guest_storage_not_up{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node }} {{- if printf "%s and on (cluster, storage) quorate:storage_listed{plugintype='rbd'}" $guests | query }}, and its guests hang{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_mons_in_quorum
         expr: sum by (cluster) (ceph_daemon:ceph_mon_quorum_status:max)
       - record: quorate:ceph_mons_missing
@@ -76,7 +74,7 @@ groups:
       - record: quorate:ceph_mons_at_risk
         expr: |-
           0 * quorate:ceph_mons_in_quorum and (quorate:ceph_mons_missing == 0 or quorate:ceph_mons_in_quorum - 1 > quorate:ceph_mons_missing + 1)
-          or quorate:ceph_mons_in_quorum unless (cluster:ceph_maintenance:bool or quorate:outage)
+          or quorate:ceph_mons_in_quorum unless cluster:ceph_maintenance:bool
       - record: quorate:ceph_mons_at_risk:lasting
         expr: |-
           min_over_time(quorate:ceph_mons_at_risk[15m]) == 0
@@ -94,19 +92,17 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonQuorumAtRisk.md
           summary: Ceph loses quorum if one more monitor fails{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_mon_down:seen
-        expr: |-
-          group by (cluster, ceph_daemon, node) (ceph_daemon:ceph_mon_quorum_status:max == 0)
-          unless on (cluster) quorate:outage
-          unless on (cluster, node) quorate:ceph_network_mtu_new
+        expr: group by (cluster, ceph_daemon, node) (ceph_daemon:ceph_mon_quorum_status:max == 0)
       - record: quorate:ceph_mon_down:lasting
         expr: |-
-          0 * last_over_time(quorate:ceph_mon_down:seen[7d]) and on (cluster) ceph_daemon:ceph_mon_quorum_status:max
-          unless ceph_daemon:ceph_mon_quorum_status:max == 0
-          or quorate:ceph_mon_down:seen and quorate:ceph_mon_down:seen offset 5m
+          group without () (quorate:ceph_mon_down:seen) and quorate:ceph_mon_down:seen offset 2m30s and quorate:ceph_mon_down:seen offset 5m
+          or 0 * (
+            ((last_over_time(quorate:ceph_mon_down:lasting[2h]) or last_over_time(quorate:ceph_mon_down:lasting:last_7d[2h])) > 0) and on (cluster) ceph_daemon:ceph_mon_quorum_status:max
+          ) unless quorate:ceph_mon_down:seen
       - alert: CephMonDown
         expr: |-
-          (quorate:ceph_mon_down:seen or last_over_time(quorate:ceph_mon_down:lasting[7d]) > 0 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"})
-          unless ceph_daemon:ceph_mon_quorum_status:max == 1
+          (quorate:ceph_mon_down:seen
+          or ((last_over_time(quorate:ceph_mon_down:lasting[2h]) or last_over_time(quorate:ceph_mon_down:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless ceph_daemon:ceph_mon_quorum_status:max == 1
           unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN", job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
@@ -121,7 +117,7 @@ groups:
       - record: quorate:ceph_mon_check
         expr: |-
           quorate:ceph_check{name=~"MON_CLOCK_SKEW|MON_DISK_.+"}
-          unless last_over_time(quorate:ceph_mon_check:missing[1d]) < on (cluster) group_left () quorate:ceph_mons_missing
+          unless (last_over_time(quorate:ceph_mon_check:missing[2h]) or last_over_time(quorate:ceph_mon_check:missing:last_1d[2h])) < on (cluster) group_left () quorate:ceph_mons_missing
       - record: quorate:ceph_clock_skew
         expr: max by (cluster) (quorate:ceph_mon_check{name="MON_CLOCK_SKEW"})
       - record: quorate:ceph_clock_skew:lasting
@@ -143,7 +139,7 @@ groups:
       - alert: CephMonDiskLow
         expr: |-
           max by (cluster, name) (
-            label_replace(last_over_time(quorate:ceph_mon_check{name=~"MON_DISK_.+"}[1d]), "name", "MON_DISK_LOW", "name", "MON_DISK_CRIT")
+            label_replace((last_over_time(quorate:ceph_mon_check{name=~"MON_DISK_.+"}[2h]) or last_over_time(quorate:ceph_mon_check:last_1d{name=~"MON_DISK_.+"}[2h])), "name", "MON_DISK_LOW", "name", "MON_DISK_CRIT")
           ) == 1
           and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m
@@ -155,7 +151,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDiskLow.md
           summary: A Ceph monitor is running out of disk space{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephMonDiskCritical
-        expr: max by (cluster) (last_over_time(quorate:ceph_mon_check{name="MON_DISK_CRIT"}[1d])) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: max by (cluster) ((((last_over_time(quorate:ceph_mon_check{name="MON_DISK_CRIT"}[2h]) or last_over_time(quorate:ceph_mon_check:last_1d{name="MON_DISK_CRIT"}[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 1m
         labels:
           severity: critical
@@ -167,9 +163,13 @@ groups:
       - record: quorate:ceph_no_mgr
         expr: max by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"} == 1) - max by (cluster) (quorate_source_up{source="ceph_mgr", job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:ceph_no_mgr:lasting
-        expr: min_over_time(quorate:ceph_no_mgr[5m]) == 0 or quorate:ceph_no_mgr and quorate:ceph_no_mgr offset 5m > 0
+        expr: |-
+          min_over_time(quorate:ceph_no_mgr[5m]) == 0
+          or quorate:ceph_no_mgr and quorate:ceph_no_mgr offset 5m > 0
       - alert: CephNoActiveMgr
-        expr: (quorate:ceph_no_mgr or last_over_time(quorate:ceph_no_mgr:lasting[1d]) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) > 0
+        expr: |-
+          quorate:ceph_no_mgr > 0
+          or ((last_over_time(quorate:ceph_no_mgr:lasting[2h]) or last_over_time(quorate:ceph_no_mgr:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
           severity: critical
@@ -180,7 +180,7 @@ groups:
           summary: No Ceph manager answers{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_mgrs_missing
         expr: |-
-          count by (cluster) (quorate:ceph_mgr_missing) unless quorate:outage
+          count by (cluster) (quorate:ceph_mgr_missing)
           or 0 * group by (cluster) (quorate:ceph_mgr_node) unless on (cluster) quorate:ceph_mgr_missing
       - record: quorate:ceph_mgrs_missing:lasting
         expr: |-
@@ -199,7 +199,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMgrStandbyLost.md
           summary: A Ceph manager is missing{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephDaemonFlapping
-        expr: max by (cluster, node, ceph_daemon) (last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon!~"osd.+", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
+        expr: max by (cluster, node, ceph_daemon) ((last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon!~"osd.+", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:ceph_daemon_failure_periods:last_1d{ceph_daemon!~"osd.+"}[2h])) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
         for: 0s
         labels:
           severity: warning
@@ -213,7 +213,7 @@ groups:
           max by (cluster, name) (quorate:ceph_check{name=~"MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|RECENT_MGR_MODULE_CRASH"})
           unless on (cluster) min_over_time(quorate:ceph_mgr_up[1m]) == 0
       - alert: CephMgrModuleFailed
-        expr: last_over_time(quorate:ceph_mgr_check[1d]) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: ((last_over_time(quorate:ceph_mgr_check[2h]) or last_over_time(quorate:ceph_mgr_check:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m
         labels:
           severity: warning
@@ -236,19 +236,18 @@ groups:
         expr: |-
           min by (cluster, daemon) (
             quorate:ceph_daemon_missing and on (cluster, node) (min_over_time(quorate:node_up[2m]) == 0 or max_over_time(quorate:ceph_cut_off:lasting[2m]) == 1)
-            or quorate:ceph_daemon_missing and quorate:ceph_daemons_cut_off
             or 0 * quorate:ceph_daemon_missing unless on (cluster) max_over_time(quorate:outage[2m])
           )
       - record: quorate:ceph_daemons_away
         expr: |-
           quorate:ceph_daemons_away:seen
-          or 0 * last_over_time(quorate:ceph_daemons_away:seen[1d]) and on (cluster) ceph_daemon:ceph_osd_up:max
+          or 0 * (last_over_time(quorate:ceph_daemons_away:seen[2h]) or last_over_time(quorate:ceph_daemons_away:seen:last_1d[2h])) and on (cluster) ceph_daemon:ceph_osd_up:max
           unless on (cluster, daemon) quorate:ceph_daemon_missing
           unless label_replace(
             cluster:ceph_pg_undersized:sum > 0 and max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0, "daemon", "osd", "", ""
           )
       - alert: CephDaemonsAway
-        expr: (max_over_time(quorate:ceph_daemons_away[1m]) == 1 or last_over_time(quorate:ceph_daemons_away[1d] offset 1m) == 1) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: (max_over_time(quorate:ceph_daemons_away[1m]) == 1 or (last_over_time(quorate:ceph_daemons_away[2h] offset 1m) or last_over_time(quorate:ceph_daemons_away:last_1d[2h] offset 1m)) == 1) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 0s
         labels:
           severity: info
@@ -261,7 +260,7 @@ groups:
     interval: 15s
     rules:
       - alert: CephNotRead
-        expr: present_over_time(quorate:ceph_read[1d] offset 1m) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"} unless present_over_time(quorate:ceph_read[90s] offset 15s)
+        expr: (last_over_time(quorate:ceph_read[2h] offset 1m) or last_over_time(quorate:ceph_read:last_1d[2h] offset 1m)) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"} unless present_over_time(quorate:ceph_read[90s] offset 15s)
         for: 0s
         labels:
           severity: info
@@ -271,13 +270,13 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNotRead.md
           summary: Prometheus has no current data of Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephInOutage
-        expr: present_over_time(quorate:outage:ceph[2m]) and present_over_time(quorate:ceph_read[1d])
+        expr: present_over_time(quorate:outage[2m]) and (last_over_time(quorate:ceph_read[2h]) or last_over_time(quorate:ceph_read:last_1d[2h]))
         for: 0s
         labels:
           severity: info
           subject: ceph
         annotations:
-          description: Alerts about slow requests are not sent until 2 minutes after the outage.
+          description: Alerts about slow requests and missing daemons are not sent until 2 minutes after the outage.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephInOutage.md
           summary: An outage of the cluster can delay requests to Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: ceph-health
@@ -327,10 +326,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthWarning.md
           summary: 'Ceph reports a warning: {{ $labels.name }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - alert: CephKeysInsecure
-        expr: |-
-          max by (cluster) (last_over_time(quorate:ceph_check{
-            name=~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"}[1d])) == 1
-          and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: max by (cluster) ((((last_over_time(quorate:ceph_check{name=~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"}[2h]) or last_over_time(quorate:ceph_check:last_1d{name=~"AUTH_INSECURE_(KEYS_(ALLOWED|CREATABLE)|(CLIENT|SERVICE|ROTATING_SERVICE)_KEY_TYPE|SERVICE_TICKETS)"}[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 15m
         labels:
           severity: warning
@@ -350,7 +346,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephHealthMuted.md
           summary: Ceph health check {{ $labels.name }} is muted{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephDaemonCrash
-        expr: max by (cluster) (last_over_time(quorate:ceph_check{name="RECENT_CRASH"}[1d])) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: max by (cluster) ((((last_over_time(quorate:ceph_check{name="RECENT_CRASH"}[2h]) or last_over_time(quorate:ceph_check:last_1d{name="RECENT_CRASH"}[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 1m
         labels:
           severity: warning
@@ -380,14 +376,8 @@ groups:
           description: Such flags are for maintenance. While one is set, Ceph may not replace lost copies of data, or may not notice that an OSD has failed.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephFlagsLeftSet.md
           summary: '{{ if eq $labels.flag "of a host or OSD" }}An OSD flag of a host or OSD{{ else }}OSD flag {{ $labels.flag }}{{ end }} has been set for over 4 hours{{ with $labels.cluster }} ({{ . }}){{ end }}'
-      - record: quorate:ceph_paused:guess
-        expr: |-
-          0 * group by (cluster) (increase(ceph_pool_wr{job=~"proxmox|ceph|quorate-ceph"}[2m]) > 0 or ceph_health_status{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster) ceph_health_detail{name="OSDMAP_FLAGS", job=~"proxmox|ceph|quorate-ceph"} == 1)
-          or 2 * group by (cluster) (increase(ceph_pool_wr{job=~"proxmox|ceph|quorate-ceph"}[2m]) and ceph_pool_wr{job=~"proxmox|ceph|quorate-ceph"} and on (cluster) ceph_health_status{job=~"proxmox|ceph|quorate-ceph"})
-          and sum by (cluster) (max by (cluster, pool_id) (increase(ceph_pool_wr{job=~"proxmox|ceph|quorate-ceph"}[1d]))) > 100000 * max by (cluster) (cluster:ceph_osd_flag:max)
-          unless on (cluster) (cluster:ceph_pg_inactive:sum > 0 or ceph_health_detail{name="OSD_FULL", job=~"proxmox|ceph|quorate-ceph"} == 1)
       - record: quorate:ceph_paused
-        expr: max by (cluster) (quorate_ceph_paused{job=~"proxmox|ceph|quorate-ceph"}) or quorate:ceph_paused:guess unless on (cluster) present_over_time(quorate_ceph_paused{job=~"proxmox|ceph|quorate-ceph"}[1d])
+        expr: max by (cluster) (quorate_ceph_paused{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:ceph_paused:lasting
         expr: |-
           min_over_time(quorate:ceph_paused[3m]) == 0
@@ -401,18 +391,38 @@ groups:
           severity: critical
           subject: ceph
         annotations:
-          description: '{{ if lt $value 2.0 }}The OSD flag "pause" is set.{{ else }}An OSD flag is set, probably "pause", and guests have written nothing to Ceph for several minutes.{{ end }} All guests with disks in Ceph hang.'
+          description: The OSD flag "pause" is set. All guests with disks in Ceph hang.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephIOPaused.md
-          summary: Reads and writes in Ceph {{ if lt $value 2.0 }}are{{ else }}seem to be{{ end }} paused{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: Reads and writes in Ceph are paused{{ with $labels.cluster }} ({{ . }}){{ end }}
   - name: quorate-ceph-mon-last-known
     interval: 4m
     rules:
+      - record: quorate:ceph_unreachable:lasting:last_1d
+        expr: last_over_time(quorate:ceph_unreachable:lasting[22h])
+      - record: quorate:ceph_cut_off:lasting:last_7d
+        expr: last_over_time(quorate:ceph_cut_off:lasting[6d22h])
       - record: quorate:ceph_mons_at_risk:lasting:last_1d
         expr: last_over_time(quorate:ceph_mons_at_risk:lasting[22h])
+      - record: quorate:ceph_mon_down:lasting:last_7d
+        expr: last_over_time(quorate:ceph_mon_down:lasting[6d22h])
+      - record: quorate:ceph_mon_check:missing:last_1d
+        expr: last_over_time(quorate:ceph_mon_check:missing[22h])
       - record: quorate:ceph_clock_skew:lasting:last_1d
         expr: last_over_time(quorate:ceph_clock_skew:lasting[22h])
+      - record: quorate:ceph_mon_check:last_1d
+        expr: last_over_time(quorate:ceph_mon_check[22h])
+      - record: quorate:ceph_no_mgr:lasting:last_1d
+        expr: last_over_time(quorate:ceph_no_mgr:lasting[22h])
       - record: quorate:ceph_mgrs_missing:lasting:last_1d
         expr: last_over_time(quorate:ceph_mgrs_missing:lasting[22h])
+      - record: quorate:ceph_daemon_failure_periods:last_1d
+        expr: last_over_time(quorate_ceph_daemon_failure_periods{job=~"proxmox|ceph|quorate-ceph"}[22h])
+      - record: quorate:ceph_mgr_check:last_1d
+        expr: last_over_time(quorate:ceph_mgr_check[22h])
+      - record: quorate:ceph_daemons_away:seen:last_1d
+        expr: last_over_time(quorate:ceph_daemons_away:seen[22h])
+      - record: quorate:ceph_daemons_away:last_1d
+        expr: last_over_time(quorate:ceph_daemons_away[22h])
       - record: quorate:ceph_error:lasting:last_1d
         expr: last_over_time(quorate:ceph_error:lasting[22h])
       - record: quorate:ceph_warning:lasting:last_1d
@@ -421,3 +431,5 @@ groups:
         expr: last_over_time(quorate:ceph_flag:lasting[22h])
       - record: quorate:ceph_paused:lasting:last_1d
         expr: last_over_time(quorate:ceph_paused:lasting[22h])
+      - record: quorate:ceph_unreachable:began:last_1d
+        expr: last_over_time(quorate:ceph_unreachable:began[22h])

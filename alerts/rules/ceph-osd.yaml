@@ -4,22 +4,21 @@ groups:
     interval: 15s
     rules:
       - record: quorate:osd_down:since
-        expr: last_over_time(quorate:osd_down:began[14d]) unless ceph_daemon:ceph_osd_up:max == 1
+        expr: (last_over_time(quorate:osd_down:began[2h]) or last_over_time(quorate:osd_down:began:last_14d[2h])) unless ceph_daemon:ceph_osd_up:max == 1
       - record: quorate:osd_down:seen
         expr: |-
           group by (cluster, ceph_daemon, node) (ceph_daemon:ceph_osd_up:max == 0)
           unless on (cluster, node) max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 0
-      - record: quorate:osd_down:long
-        expr: quorate:osd_down:seen and quorate:osd_down:seen offset 5m
       - record: quorate:osd_down:lasting
         expr: |-
-          0 * last_over_time(quorate:osd_down:long[7d]) and on (cluster) ceph_daemon:ceph_osd_up:max
-          unless ceph_daemon:ceph_osd_up:max == 0
-          or quorate:osd_down:seen and quorate:osd_down:long
+          group without () (quorate:osd_down:seen) and quorate:osd_down:seen offset 2m30s and quorate:osd_down:seen offset 5m
+          or 0 * (
+            ((last_over_time(quorate:osd_down:lasting[2h]) or last_over_time(quorate:osd_down:lasting:last_7d[2h])) > 0) and on (cluster) ceph_daemon:ceph_osd_up:max unless ceph_daemon:ceph_osd_up:max == 0
+          ) unless quorate:osd_down:seen
       - alert: CephOSDDown
         expr: |-
-          (quorate:osd_down:seen or last_over_time(quorate:osd_down:lasting[7d]) > 0 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"})
-          unless ceph_daemon:ceph_osd_up:max == 1
+          (quorate:osd_down:seen
+          or ((last_over_time(quorate:osd_down:lasting[2h]) or last_over_time(quorate:osd_down:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless ceph_daemon:ceph_osd_up:max == 1
           unless on (cluster) quorate_ceph_health_muted{name="OSD_DOWN", job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
@@ -30,18 +29,17 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDDown.md
           summary: '{{ $labels.ceph_daemon }} is down{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:osd_host_down:seen
-        expr: |-
-          count by (cluster, node) (ceph_daemon:ceph_osd_up:max) and max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 0
-          unless on (cluster) quorate:outage
+        expr: count by (cluster, node) (ceph_daemon:ceph_osd_up:max) and max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 0
       - record: quorate:osd_host_down:lasting
         expr: |-
-          0 * last_over_time(quorate:osd_host_down:seen[7d]) and on (cluster) ceph_daemon:ceph_osd_up:max
-          unless max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 0
-          or quorate:osd_host_down:seen and quorate:osd_host_down:seen offset 5m
+          group without () (quorate:osd_host_down:seen) and quorate:osd_host_down:seen offset 2m30s and quorate:osd_host_down:seen offset 5m
+          or 0 * (
+            ((last_over_time(quorate:osd_host_down:lasting[2h]) or last_over_time(quorate:osd_host_down:lasting:last_7d[2h])) > 0) and on (cluster) ceph_daemon:ceph_osd_up:max
+          ) unless quorate:osd_host_down:seen
       - alert: CephOSDHostDown
         expr: |-
-          (quorate:osd_host_down:seen or 0 * (last_over_time(quorate:osd_host_down:lasting[7d]) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"})
-          unless on (cluster, node) ceph_daemon:ceph_osd_up:max == 1
+          (quorate:osd_host_down:seen
+          or 0 * ((last_over_time(quorate:osd_host_down:lasting[2h]) or last_over_time(quorate:osd_host_down:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, node) ceph_daemon:ceph_osd_up:max == 1
           unless on (cluster) quorate_ceph_health_muted{name=~"OSD_(HOST_)?DOWN", job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
@@ -54,20 +52,20 @@ groups:
       - record: quorate:osd_flaps:seen
         expr: changes(ceph_daemon:ceph_osd_up:max[30m]) >= 5 unless on (cluster, node) changes(quorate:node_up[30m]) > 0
       - record: quorate:osd_unstable
-        expr: max by (cluster, node, ceph_daemon) (last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon=~"osd.+", job=~"proxmox|ceph|quorate-ceph"}[1d])) >= bool 4
+        expr: max by (cluster, node, ceph_daemon) ((last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon=~"osd.+", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:ceph_daemon_failure_periods:last_1d{ceph_daemon=~"osd.+"}[2h]))) >= bool 4
       - record: quorate:osd_flaps
         expr: |-
           quorate:osd_flaps:seen
           or quorate:osd_unstable == 1
-          or 0 * (last_over_time(quorate:osd_flaps:seen[7d]) or last_over_time(quorate:osd_unstable[7d]))
+          or 0 * ((last_over_time(quorate:osd_flaps:seen[2h]) or last_over_time(quorate:osd_flaps:seen:last_7d[2h])) or (last_over_time(quorate:osd_unstable[2h]) or last_over_time(quorate:osd_unstable:last_7d[2h])))
           and on (cluster) ceph_daemon:ceph_osd_up:max unless ceph_daemon:ceph_osd_up:max == 0
           unless on (cluster, ceph_daemon) delta(quorate_ceph_daemon_failure_periods{job=~"proxmox|ceph|quorate-ceph"}[27m]) > 0
       - record: quorate:osd_flaps:began
-        expr: min_over_time(quorate:osd_down:began[30m]) and quorate:osd_flaps > 0 unless last_over_time(quorate:osd_flaps[7d] offset 15s) > 0
+        expr: min_over_time(quorate:osd_down:began[30m]) and quorate:osd_flaps > 0 unless (last_over_time(quorate:osd_flaps[2h] offset 15s) or last_over_time(quorate:osd_flaps:last_7d[2h] offset 15s)) > 0
       - record: quorate:osd_flaps:since
-        expr: max by (cluster, ceph_daemon) (last_over_time(quorate:osd_flaps:began[7d]))
+        expr: max by (cluster, ceph_daemon) ((last_over_time(quorate:osd_flaps:began[2h]) or last_over_time(quorate:osd_flaps:began:last_7d[2h])))
       - alert: CephOSDFlapping
-        expr: last_over_time(quorate:osd_flaps[7d]) > 0 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: ((last_over_time(quorate:osd_flaps[2h]) or last_over_time(quorate:osd_flaps:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 1m
         labels:
           severity: warning
@@ -84,11 +82,15 @@ groups:
           and on (cluster, device_class) count by (cluster, device_class) (ceph_daemon:ceph_osd_commit_latency_ms:avg10m) > 2
       - record: quorate:osd_slow:lasting
         expr: |-
-          0 * last_over_time(quorate:osd_slow:seen[7d]) and on (cluster) ceph_daemon:ceph_osd_commit_latency_ms:avg10m
-          unless on (cluster, ceph_daemon) (quorate:osd_slow:seen or ceph_daemon:ceph_osd_up:max == 0)
-          or quorate:osd_slow:seen and quorate:osd_slow:seen offset 15m
+          group without () (quorate:osd_slow:seen) and quorate:osd_slow:seen offset 7m30s and quorate:osd_slow:seen offset 15m
+          or 0 * (
+            ((last_over_time(quorate:osd_slow:lasting[2h]) or last_over_time(quorate:osd_slow:lasting:last_7d[2h])) > 0) and on (cluster) ceph_daemon:ceph_osd_commit_latency_ms:avg10m
+            unless on (cluster, ceph_daemon) (quorate:osd_slow:seen or ceph_daemon:ceph_osd_up:max == 0)
+          ) unless quorate:osd_slow:seen
       - alert: CephOSDSlow
-        expr: quorate:osd_slow:seen or 0 * (last_over_time(quorate:osd_slow:lasting[7d]) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: |-
+          quorate:osd_slow:seen
+          or 0 * ((last_over_time(quorate:osd_slow:lasting[2h]) or last_over_time(quorate:osd_slow:lasting:last_7d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 15m
         labels:
           severity: warning
@@ -104,7 +106,7 @@ groups:
         expr: |-
           max by (cluster) (
             quorate:ceph_check{name="OSD_FULL"}
-            or last_over_time(quorate:ceph_check{name="OSD_FULL"}[1d]) and on (cluster) present_over_time(up{job=~"proxmox|ceph|quorate-ceph"}[10m] offset 2m)
+            or (last_over_time(quorate:ceph_check{name="OSD_FULL"}[2h]) or last_over_time(quorate:ceph_check:last_1d{name="OSD_FULL"}[2h])) and on (cluster) present_over_time(up{job=~"proxmox|ceph|quorate-ceph"}[10m] offset 2m)
           ) == 1
           and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 0m
@@ -116,7 +118,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDFull.md
           summary: An OSD is full and Ceph refuses writes{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephOSDBackfillFull
-        expr: max by (cluster) (last_over_time(quorate:ceph_check{name=~"OSD_(BACKFILL)?FULL"}[1d])) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: max by (cluster) ((((last_over_time(quorate:ceph_check{name=~"OSD_(BACKFILL)?FULL"}[2h]) or last_over_time(quorate:ceph_check:last_1d{name=~"OSD_(BACKFILL)?FULL"}[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 5m
         labels:
           severity: warning
@@ -126,7 +128,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDBackfillFull.md
           summary: An OSD is too full for recovery{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephOSDNearFull
-        expr: max by (cluster) (last_over_time(quorate:ceph_check{name=~"OSD_(NEAR|BACKFILL)?FULL"}[1d])) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: max by (cluster) ((((last_over_time(quorate:ceph_check{name=~"OSD_(NEAR|BACKFILL)?FULL"}[2h]) or last_over_time(quorate:ceph_check:last_1d{name=~"OSD_(NEAR|BACKFILL)?FULL"}[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 30m
         labels:
           severity: warning
@@ -136,20 +138,20 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephOSDNearFull.md
           summary: An OSD is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_quota_used
-        expr: pool:ceph_pool_quota_used:max or 0 * last_over_time(pool:ceph_pool_quota_used:max[1d]) and on (cluster) pool:ceph_pool_percent_used:max
+        expr: pool:ceph_pool_quota_used:max or 0 * (last_over_time(pool:ceph_pool_quota_used:max[2h]) or last_over_time(pool:ceph_pool_quota_used:max:last_1d[2h])) and on (cluster) pool:ceph_pool_percent_used:max
       - record: quorate:ceph_pool_full
         expr: |-
           max by (cluster) (quorate:ceph_check{name="POOL_FULL"}) == 0
           or max by (cluster) (quorate:ceph_check{name="POOL_FULL"})
-          unless on (cluster) (last_over_time(quorate:ceph_quota_used[1d]) >= 1 or cluster_name:ceph_health_detail:max{name="OSD_FULL"} == 1)
+          unless on (cluster) ((last_over_time(quorate:ceph_quota_used[2h]) or last_over_time(quorate:ceph_quota_used:last_1d[2h])) >= 1 or cluster_name:ceph_health_detail:max{name="OSD_FULL"} == 1)
       - record: quorate:ceph_pool_full:lasting
         expr: |-
           min_over_time(quorate:ceph_pool_full[1m]) == 0
           or quorate:ceph_pool_full and quorate:ceph_pool_full offset 1m > 0
       - alert: CephPoolFull
         expr: |-
-          (last_over_time(quorate:ceph_quota_used[1d]) >= 1 or quorate:ceph_pool_full == 1 or last_over_time(quorate:ceph_pool_full:lasting[1d]) == 1)
-          and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+          (quorate:ceph_pool_full > 0
+          or ((last_over_time(quorate:ceph_pool_full:lasting[2h]) or last_over_time(quorate:ceph_pool_full:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) or (last_over_time(quorate:ceph_quota_used[2h]) or last_over_time(quorate:ceph_quota_used:last_1d[2h])) >= 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 1m
         labels:
           severity: critical
@@ -164,11 +166,15 @@ groups:
           or pool:ceph_pool_percent_used:max > 0.85 unless on (cluster) ceph_health_detail{name=~"OSD_(NEAR|BACKFILL)?FULL", job=~"proxmox|ceph|quorate-ceph"} == 1
       - record: quorate:ceph_pool_near_full:lasting
         expr: |-
-          0 * last_over_time(quorate:ceph_pool_near_full:seen[30d]) and on (cluster) pool:ceph_pool_percent_used:max
-          unless (pool:ceph_pool_quota_used:max > 0.85 or pool:ceph_pool_percent_used:max > 0.85)
-          or quorate:ceph_pool_near_full:seen and quorate:ceph_pool_near_full:seen offset 30m
+          group without () (quorate:ceph_pool_near_full:seen) and quorate:ceph_pool_near_full:seen offset 15m and quorate:ceph_pool_near_full:seen offset 30m
+          or 0 * (
+            ((last_over_time(quorate:ceph_pool_near_full:lasting[2h]) or last_over_time(quorate:ceph_pool_near_full:lasting:last_30d[2h])) > 0) and on (cluster) pool:ceph_pool_percent_used:max
+            unless (pool:ceph_pool_quota_used:max > 0.85 or pool:ceph_pool_percent_used:max > 0.85)
+          ) unless quorate:ceph_pool_near_full:seen
       - alert: CephPoolNearFull
-        expr: quorate:ceph_pool_near_full:seen or 0 * (last_over_time(quorate:ceph_pool_near_full:lasting[30d]) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: |-
+          quorate:ceph_pool_near_full:seen
+          or 0 * ((last_over_time(quorate:ceph_pool_near_full:lasting[2h]) or last_over_time(quorate:ceph_pool_near_full:lasting:last_30d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 30m
         labels:
           severity: warning
@@ -177,6 +183,9 @@ groups:
           description: Pool {{ $labels.pool }} is {{ with $value }}{{ . | humanizePercentage }}{{ else }}nearly{{ end }} full. Either its quota or the space on its OSDs is almost used up.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolNearFull.md
           summary: Ceph pool {{ $labels.pool }} is nearly full{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: ceph-growth
+    interval: 1m
+    rules:
       - record: quorate:ceph_pool_grows:trend
         expr: |-
           predict_linear(pool:ceph_pool_percent_used:max[2d], 5 * 86400) > 0.95
@@ -190,11 +199,15 @@ groups:
           )
       - record: quorate:ceph_pool_grows:lasting
         expr: |-
-          0 * last_over_time(quorate:ceph_pool_grows:seen[30d]) and on (cluster) pool:ceph_pool_percent_used:max
-          unless (quorate:ceph_pool_grows:trend or pool:ceph_pool_percent_used:max > 0.85)
-          or quorate:ceph_pool_grows:seen and quorate:ceph_pool_grows:seen offset 3h and quorate:ceph_pool_grows:seen offset 6h
+          group without () (quorate:ceph_pool_grows:seen) and quorate:ceph_pool_grows:seen offset 3h and quorate:ceph_pool_grows:seen offset 6h
+          or 0 * (
+            ((last_over_time(quorate:ceph_pool_grows:lasting[2h]) or last_over_time(quorate:ceph_pool_grows:lasting:last_30d[2h])) > 0) and on (cluster) pool:ceph_pool_percent_used:max
+            unless (quorate:ceph_pool_grows:trend or pool:ceph_pool_percent_used:max > 0.85)
+          ) unless quorate:ceph_pool_grows:seen
       - alert: CephPoolGrowth
-        expr: quorate:ceph_pool_grows:seen or last_over_time(quorate:ceph_pool_grows:lasting[30d]) > 0 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: |-
+          quorate:ceph_pool_grows:seen
+          or ((last_over_time(quorate:ceph_pool_grows:lasting[2h]) or last_over_time(quorate:ceph_pool_grows:lasting:last_30d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 6h
         labels:
           severity: warning
@@ -203,3 +216,28 @@ groups:
           description: Pool {{ $labels.pool }} keeps growing. At this rate it is full in five days.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPoolGrowth.md
           summary: Ceph pool {{ $labels.pool }} may be full in five days{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-ceph-osd-last-known
+    interval: 4m
+    rules:
+      - record: quorate:osd_down:lasting:last_7d
+        expr: last_over_time(quorate:osd_down:lasting[6d22h])
+      - record: quorate:osd_host_down:lasting:last_7d
+        expr: last_over_time(quorate:osd_host_down:lasting[6d22h])
+      - record: quorate:osd_flaps:seen:last_7d
+        expr: last_over_time(quorate:osd_flaps:seen[6d22h])
+      - record: quorate:osd_unstable:last_7d
+        expr: last_over_time(quorate:osd_unstable[6d22h])
+      - record: quorate:osd_flaps:last_7d
+        expr: last_over_time(quorate:osd_flaps[6d22h])
+      - record: quorate:osd_flaps:began:last_7d
+        expr: last_over_time(quorate:osd_flaps:began[6d22h])
+      - record: quorate:osd_slow:lasting:last_7d
+        expr: last_over_time(quorate:osd_slow:lasting[6d22h])
+      - record: quorate:ceph_quota_used:last_1d
+        expr: last_over_time(quorate:ceph_quota_used[22h])
+      - record: quorate:ceph_pool_full:lasting:last_1d
+        expr: last_over_time(quorate:ceph_pool_full:lasting[22h])
+      - record: quorate:ceph_pool_near_full:lasting:last_30d
+        expr: last_over_time(quorate:ceph_pool_near_full:lasting[29d22h])
+      - record: quorate:ceph_pool_grows:lasting:last_30d
+        expr: last_over_time(quorate:ceph_pool_grows:lasting[29d22h])

@@ -7,20 +7,24 @@ groups:
         expr: |-
           cluster:ceph_pg_inactive:sum
           or -group by (cluster) (quorate:ceph_pool_copies_left < max by (cluster, pool_id) (quorate_ceph_pool_min_copies{job=~"proxmox|ceph|quorate-ceph"}))
-      - record: quorate:ceph_data_blocked:lasting
-        expr: |-
-          quorate:ceph_data_blocked == 0
-          or abs(quorate:ceph_data_blocked) and quorate:ceph_data_blocked offset 1m != 0 unless max_over_time(quorate:outage:ceph[1m])
       - record: quorate:ceph_data_blocked:began
         expr: time() * group by (cluster) (quorate:ceph_data_blocked != 0 unless quorate:ceph_data_blocked offset 15s != 0)
         labels:
           alertname: CephPGsInactive
       - record: quorate:ceph_blocked:since
-        expr: last_over_time(quorate:ceph_data_blocked:began[1d]) or last_over_time(quorate:ceph_unreachable:began[1d])
+        expr: (last_over_time(quorate:ceph_data_blocked:began[2h]) or last_over_time(quorate:ceph_data_blocked:began:last_1d[2h])) or (last_over_time(quorate:ceph_unreachable:began[2h]) or last_over_time(quorate:ceph_unreachable:began:last_1d[2h]))
+      - record: quorate:ceph_data_blocked:seen
+        expr: quorate:ceph_data_blocked != 0 unless quorate:outage:ceph
+      - record: quorate:ceph_data_blocked:lasting
+        expr: |-
+          group without () (quorate:ceph_data_blocked:seen) and quorate:ceph_data_blocked:seen offset 30s and quorate:ceph_data_blocked:seen offset 1m
+          or 0 * (
+            ((last_over_time(quorate:ceph_data_blocked:lasting[2h]) or last_over_time(quorate:ceph_data_blocked:lasting:last_1d[2h])) > 0) and quorate:ceph_data_blocked == 0
+          ) unless quorate:ceph_data_blocked:seen
       - alert: CephPGsInactive
         expr: |-
-          quorate:ceph_data_blocked != 0 unless quorate:outage:ceph
-          or 0 * (last_over_time(quorate:ceph_data_blocked:lasting[1d]) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+          (quorate:ceph_data_blocked:seen
+          or 0 * ((last_over_time(quorate:ceph_data_blocked:lasting[2h]) or last_over_time(quorate:ceph_data_blocked:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) unless quorate:ceph_data_blocked == 0
         for: 1m
         labels:
           severity: critical
@@ -34,7 +38,7 @@ groups:
           cluster:ceph_pg_undersized:sum == 0
           or 0 * (min by (cluster) (quorate_ceph_osd_down_survivable{job=~"proxmox|ceph|quorate-ceph"}) > 0)
           or cluster:ceph_pg_undersized:sum and on (cluster) max by (cluster, failure_domain) (quorate_ceph_osd_down_survivable{job=~"proxmox|ceph|quorate-ceph"}) == 0
-          unless (max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0 or cluster:ceph_maintenance:bool or quorate:outage)
+          unless (max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0 or cluster:ceph_maintenance:bool)
       - record: quorate:ceph_no_spare_copy:lasting
         expr: |-
           min_over_time(quorate:ceph_no_spare_copy[15m]) == 0
@@ -55,7 +59,7 @@ groups:
         expr: |-
           cluster:ceph_pg_undersized:sum == 0
           or 0 * (cluster:ceph_pg_undersized:sum < cluster:ceph_pg_undersized:sum offset 20m)
-          or cluster:ceph_pg_undersized:sum unless (cluster:ceph_maintenance:bool or quorate:outage)
+          or cluster:ceph_pg_undersized:sum unless cluster:ceph_maintenance:bool
       - record: quorate:ceph_undersized:lasting
         expr: |-
           min_over_time(quorate:ceph_undersized[30m]) == 0
@@ -143,7 +147,7 @@ groups:
             quorate:ceph_check{name="OSD_SCRUB_ERRORS"} == 1 or quorate:ceph_check{name=~"PG_DAMAGED|OSD_SCRUB_ERRORS"} unless on (cluster) ceph_num_objects_unfound{job=~"proxmox|ceph|quorate-ceph"} > 0
           )
       - alert: CephPGsDamaged
-        expr: last_over_time(quorate:ceph_damaged[1d]) == 1 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: ((last_over_time(quorate:ceph_damaged[2h]) or last_over_time(quorate:ceph_damaged:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
           severity: warning
@@ -153,7 +157,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephPGsDamaged.md
           summary: Copies of data in Ceph differ{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CephPGRepairFailed
-        expr: last_over_time(cluster:ceph_pg_failed_repair:sum[1d]) > 0 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: ((last_over_time(cluster:ceph_pg_failed_repair:sum[2h]) or last_over_time(cluster:ceph_pg_failed_repair:sum:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 5m
         labels:
           severity: critical
@@ -167,7 +171,7 @@ groups:
           max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[2m])
           and (
             max by (cluster) (ceph_healthcheck_slow_ops{job=~"proxmox|ceph|quorate-ceph"}) > 0
-            or (cluster:ceph_osd_commit_latency_ms:avg > 20) > 4 * avg_over_time(cluster:ceph_osd_commit_latency_ms:avg[1d] offset 1h)
+            or (cluster:ceph_osd_commit_latency_ms:avg > 20) > 4 * quorate:ceph_usual_latency:ms
           )
           or 0 * cluster:quorate_ceph_recovery_bytes_per_second:max
       - record: quorate:ceph_starving_recovery:lasting
@@ -190,7 +194,7 @@ groups:
         expr: |-
           max by (cluster) (ceph_healthcheck_slow_ops{job=~"proxmox|ceph|quorate-ceph"}) == 0
           or max by (cluster) (ceph_healthcheck_slow_ops{job=~"proxmox|ceph|quorate-ceph"})
-          unless on (cluster) (changes(ceph_daemon:ceph_osd_up:max[10m]) > 0 or quorate:ceph_network_unsettled)
+          unless on (cluster) changes(ceph_daemon:ceph_osd_up:max[10m]) > 0
       - record: quorate:ceph_slow_ops:lasting
         expr: |-
           min_over_time(quorate:ceph_slow_ops[2m]) == 0
@@ -212,9 +216,13 @@ groups:
           sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*", job=~"proxmox|ceph|quorate-ceph"}))
           or 0 * max by (cluster) (ceph_healthcheck_slow_ops{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:ceph_clients_blocked:lasting
-        expr: min_over_time(quorate:ceph_clients_blocked[10m]) == 0 or quorate:ceph_clients_blocked and quorate:ceph_clients_blocked offset 10m > 0
+        expr: |-
+          min_over_time(quorate:ceph_clients_blocked[10m]) == 0
+          or quorate:ceph_clients_blocked and quorate:ceph_clients_blocked offset 10m > 0
       - alert: CephClientsBlocked
-        expr: (quorate:ceph_clients_blocked or last_over_time(quorate:ceph_clients_blocked:lasting[1d]) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}) > 0
+        expr: |-
+          quorate:ceph_clients_blocked > 0
+          or ((last_over_time(quorate:ceph_clients_blocked:lasting[2h]) or last_over_time(quorate:ceph_clients_blocked:lasting:last_1d[2h])) > 0) and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 10m
         labels:
           severity: critical
@@ -223,9 +231,18 @@ groups:
           description: 'For 10 minutes, some OSDs have had requests that wait for more than 30 s (number of OSDs: {{ $value }}). Guests with data there hang, although Ceph reports only a warning. {{- with printf "cluster:quorate_ceph_recovery_bytes_per_second:max{cluster=%q} > 0" (or $labels.cluster "") | query }} Recovery moves {{ . | first | value | humanize1024 }}B/s.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephClientsBlocked.md
           summary: Guests wait for their disks in Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: ceph-usual
+    interval: 1m
+    rules:
+      - record: quorate:ceph_usual_latency:ms
+        expr: avg_over_time(cluster:ceph_osd_commit_latency_ms:avg[1d] offset 1h)
   - name: quorate-ceph-pg-last-known
     interval: 4m
     rules:
+      - record: quorate:ceph_data_blocked:began:last_1d
+        expr: last_over_time(quorate:ceph_data_blocked:began[22h])
+      - record: quorate:ceph_data_blocked:lasting:last_1d
+        expr: last_over_time(quorate:ceph_data_blocked:lasting[22h])
       - record: quorate:ceph_no_spare_copy:lasting:last_7d
         expr: last_over_time(quorate:ceph_no_spare_copy:lasting[6d22h])
       - record: quorate:ceph_undersized:lasting:last_1d
@@ -236,7 +253,11 @@ groups:
         expr: last_over_time(quorate:ceph_stuck:lasting[6d22h])
       - record: quorate:ceph_unfound:lasting:last_1d
         expr: last_over_time(quorate:ceph_unfound:lasting[22h])
+      - record: quorate:ceph_damaged:last_1d
+        expr: last_over_time(quorate:ceph_damaged[22h])
       - record: quorate:ceph_starving_recovery:lasting:last_1d
         expr: last_over_time(quorate:ceph_starving_recovery:lasting[22h])
       - record: quorate:ceph_slow_ops:lasting:last_1d
         expr: last_over_time(quorate:ceph_slow_ops:lasting[22h])
+      - record: quorate:ceph_clients_blocked:lasting:last_1d
+        expr: last_over_time(quorate:ceph_clients_blocked:lasting[22h])

@@ -18,7 +18,7 @@ groups:
         expr: |-
           (
             max by (cluster, name, severity) (ceph_health_detail{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, name) quorate_ceph_health_muted{job=~"proxmox|ceph|quorate-ceph"}
-            or 0 * last_over_time(cluster_name:ceph_health_detail:max[1d])
+            or 0 * (last_over_time(cluster_name:ceph_health_detail:max[2h]) or last_over_time(cluster_name:ceph_health_detail:max:last_1d[2h]))
           )
           * on (cluster) group_left () sgn(max by (cluster) (ceph_health_status{job=~"proxmox|ceph|quorate-ceph"}))
       - record: cluster_name:ceph_health_detail:key_types
@@ -94,26 +94,23 @@ groups:
                   )
                 )
               )
-      - record: cluster:ceph_mgr_metadata:count
-        expr: count by (cluster) (max by (cluster, ceph_daemon) (ceph_mgr_metadata{job=~"proxmox|ceph|quorate-ceph"}))
       - record: quorate:ceph_mgr_node
         expr: |-
           group by (cluster, node) (
-            label_replace(label_replace(ceph_mgr_metadata{job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "ceph_daemon", "mgr[.]([^.]+).*"), "node", "$1", "hostname", "([^.]+).*")
-            unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1)
+            label_replace(label_replace((ceph_mgr_metadata{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1)), "node", "$1", "ceph_daemon", "mgr[.]([^.]+).*"), "node", "$1", "hostname", "([^.]+).*")
           )
+      - record: quorate:ceph_mgr_enabled
+        expr: max by (cluster, node) (quorate_ceph_mgr_enabled{job=~"proxmox|ceph|quorate-ceph"}) == 1
       - record: quorate:ceph_mgr_expected
         expr: |-
-          group by (cluster, node) (last_over_time(quorate_ceph_mgr_enabled{job=~"proxmox|ceph|quorate-ceph"}[1d]) == 1 and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"})
-          or present_over_time(quorate:ceph_mgr_node[12h]) unless on (cluster, node) max_over_time(quorate_ceph_mgr_enabled{job=~"proxmox|ceph|quorate-ceph"}[1d]) == 1
+          group by (cluster, node) ((last_over_time(quorate_ceph_mgr_enabled{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:ceph_mgr_enabled:last_1d[2h])) == 1 and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"})
+          or (last_over_time(quorate:ceph_mgr_node[2h]) or last_over_time(quorate:ceph_mgr_node:last_12h[2h])) unless (last_over_time(quorate:ceph_mgr_enabled[2h]) or last_over_time(quorate:ceph_mgr_enabled:last_1d[2h]))
       - record: quorate:ceph_mgr_missing
         expr: quorate:ceph_mgr_expected unless quorate:ceph_mgr_node and on (cluster) quorate:ceph_mgr_node
       - record: cluster:ceph_pg_undersized:sum
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_undersized{job=~"proxmox|ceph|quorate-ceph"}))
       - record: cluster:ceph_pg_degraded:sum
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_degraded{job=~"proxmox|ceph|quorate-ceph"}))
-      - record: cluster:ceph_pg_inconsistent:sum
-        expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_inconsistent{job=~"proxmox|ceph|quorate-ceph"}))
       - record: cluster:ceph_pg_failed_repair:sum
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_failed_repair{job=~"proxmox|ceph|quorate-ceph"}))
       - record: quorate:ceph_unfound
@@ -178,4 +175,25 @@ groups:
           or quorate:outage and quorate:outage offset 150s
           and max_over_time(cluster:ceph_pg_inactive:sum[1m]) + cluster:ceph_pg_inactive:sum offset 1m + cluster:ceph_pg_inactive:sum == 0
       - record: quorate:outage:ceph
-        expr: quorate:outage unless last_over_time(quorate:outage:ceph_worked[1d]) == 1
+        expr: quorate:outage unless (last_over_time(quorate:outage:ceph_worked[2h]) or last_over_time(quorate:outage:ceph_worked:last_1d[2h])) == 1
+  - name: quorate-ceph-recording-last-known
+    interval: 4m
+    rules:
+      - record: quorate:ceph_read:last_1d
+        expr: last_over_time(quorate:ceph_read[22h])
+      - record: quorate:ceph_check:last_1d
+        expr: last_over_time(quorate:ceph_check[22h])
+      - record: quorate:osd_down:began:last_14d
+        expr: last_over_time(quorate:osd_down:began[13d22h])
+      - record: pool:ceph_pool_quota_used:max:last_1d
+        expr: last_over_time(pool:ceph_pool_quota_used:max[22h])
+      - record: cluster:ceph_pg_failed_repair:sum:last_1d
+        expr: last_over_time(cluster:ceph_pg_failed_repair:sum[22h])
+      - record: cluster_name:ceph_health_detail:max:last_1d
+        expr: last_over_time(cluster_name:ceph_health_detail:max[22h])
+      - record: quorate:ceph_mgr_enabled:last_1d
+        expr: last_over_time(quorate_ceph_mgr_enabled{job=~"proxmox|ceph|quorate-ceph"}[22h])
+      - record: quorate:ceph_mgr_node:last_12h
+        expr: last_over_time(quorate:ceph_mgr_node[10h])
+      - record: quorate:outage:ceph_worked:last_1d
+        expr: last_over_time(quorate:outage:ceph_worked[22h])

@@ -10,19 +10,19 @@ groups:
             or group by (cluster, node) (pve_vm_migrate_total{job=~"proxmox|ceph|quorate-ceph"} or pve_onboot_status{job=~"proxmox|ceph|quorate-ceph"})
           )
       - alert: QuorateExporterTooOld
-        expr: last_over_time(quorate:faults_missing[1d]) == 1 and on (cluster) up{job="proxmox"}
+        expr: ((last_over_time(quorate:faults_missing[2h]) or last_over_time(quorate:faults_missing:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 30m
         labels:
           severity: warning
           subject: exporter
         annotations:
-          description: It lacks the collector faults or tasks, so a crash of a guest without HA is not reported on {{ $labels.node }}. If all exporters are too old, most alerts about HA and migrations cannot fire, a lost node is reported after 2 minutes, and a reboot counts as a loss.
+          description: It lacks the collector faults or tasks, so a crash of a guest without HA is not reported on {{ $labels.node }}. If all exporters are too old, most alerts about guests, HA and migrations cannot fire, a lost node is reported after 2 minutes, and a reboot counts as a loss.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
           summary: The exporter on node {{ $labels.node }} is too old for the alert rules, or lacks a collector{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:faults_unsaved
         expr: max by (cluster, node) (quorate_faults_unsaved{job=~"proxmox|ceph|quorate-ceph"} or quorate_pager_file_unsaved{job=~"proxmox|ceph|quorate-ceph"} or quorate_pager_file_unsaved{job="pager"})
       - alert: QuorateFaultsNotSaved
-        expr: last_over_time(quorate:faults_unsaved[1d]) == 1 and on (cluster) up{job="proxmox"}
+        expr: ((last_over_time(quorate:faults_unsaved[2h]) or last_over_time(quorate:faults_unsaved:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 30m
         labels:
           severity: warning
@@ -31,3 +31,10 @@ groups:
           description: Alerts still work. After a restart, the exporter can lack the time and the guests of a lost node, and which guests were stopped on purpose. A pager on this node can lose the messages that it has not sent yet.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateFaultsNotSaved.md
           summary: Quorate{{ with $labels.node }} on node {{ . }}{{ end }} cannot save its state{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-exporter-memory-last-known
+    interval: 4m
+    rules:
+      - record: quorate:faults_missing:last_1d
+        expr: last_over_time(quorate:faults_missing[22h])
+      - record: quorate:faults_unsaved:last_1d
+        expr: last_over_time(quorate:faults_unsaved[22h])

@@ -17,17 +17,30 @@ groups:
           description: 'Scrapes of an exporter in 10 minutes: {{ $value }}. The alert rules need at least 10. Alerts can come late, be false, or not end.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateScrapeIntervalTooLong.md
           summary: Prometheus scrapes the exporters too seldom{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - alert: QuorateJobNotRead
+        expr: |-
+          group by (cluster, job) (
+            quorate_scrape_collector_success{job!~"proxmox|ceph|quorate-ceph"} unless on (cluster, collector) quorate_scrape_collector_success{job=~"proxmox|ceph|quorate-ceph"}
+          )
+        for: 10m
+        labels:
+          severity: warning
+          subject: exporter
+        annotations:
+          description: The job {{ $labels.job }} scrapes the exporters of Quorate, but the rules and dashboards read only jobs with other names. Alerts about its metrics cannot fire.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateJobNotRead.md
+          summary: The alert rules do not read the job {{ $labels.job }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_target
         expr: group by (cluster, job, instance) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:ceph_scrape_fails
         expr: |-
           max by (cluster) (
             max_over_time(up{job=~"proxmox|ceph|quorate-ceph"}[5m])
-            and on (cluster, job, instance) present_over_time(quorate:ceph_target[7d])
+            and on (cluster, job, instance) (last_over_time(quorate:ceph_target[2h]) or last_over_time(quorate:ceph_target:last_7d[2h]))
             and on (cluster, instance) min_over_time(up{job="proxmox"}[5m]) == 1
           ) == bool 0
       - alert: QuorateCephScrapeFails
-        expr: last_over_time(quorate:ceph_scrape_fails[1d]) == 1 and on (cluster) up{job="proxmox"}
+        expr: ((last_over_time(quorate:ceph_scrape_fails[2h]) or last_over_time(quorate:ceph_scrape_fails:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 5m
         labels:
           severity: warning
@@ -36,3 +49,10 @@ groups:
           description: The scrape job for Ceph fails also on nodes whose exporter answers the job proxmox. No alert about Ceph can begin.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateCephScrapeFails.md
           summary: Prometheus cannot scrape the metrics of Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-exporter-scrapes-last-known
+    interval: 4m
+    rules:
+      - record: quorate:ceph_target:last_7d
+        expr: last_over_time(quorate:ceph_target[6d22h])
+      - record: quorate:ceph_scrape_fails:last_1d
+        expr: last_over_time(quorate:ceph_scrape_fails[22h])

@@ -21,12 +21,14 @@ groups:
           unless on (cluster, instance) quorate:standalone
           unless on (cluster, node) quorate:node_up == 0
           unless on (cluster) max by (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}) == 0
+      - record: quorate:exporter_down:lasting
+        expr: |-
+          min_over_time(quorate:exporter_down[5m]) == 0
+          or quorate:exporter_down and quorate:exporter_down offset 5m > 0
       - alert: QuorateDown
         expr: |-
-          max by (cluster, node) (
-            (quorate:exporter_down or last_over_time(quorate:exporter_down:lasting[7d])) > 0
-            and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
-          )
+          max by (cluster, node) ((quorate:exporter_down > 0
+          or ((last_over_time(quorate:exporter_down:lasting[2h]) or last_over_time(quorate:exporter_down:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 5m
         labels:
           severity: warning
@@ -42,14 +44,14 @@ groups:
           and on (cluster) corosync_quorate{job=~"proxmox|ceph|quorate-ceph"}
       - record: quorate:node_not_monitored:lasting
         expr: |-
-          quorate:node_not_monitored:seen and quorate:node_not_monitored:seen offset 30m
-          or 0 * last_over_time(quorate:node_not_monitored:seen[7d]) unless quorate:node_not_monitored:seen
-          and on (cluster) quorate:node_up
-          unless (quorate:node_up unless on (cluster, node) quorate:instance_node)
+          group without () (quorate:node_not_monitored:seen) and quorate:node_not_monitored:seen offset 15m and quorate:node_not_monitored:seen offset 30m
+          or 0 * (
+            ((last_over_time(quorate:node_not_monitored:lasting[2h]) or last_over_time(quorate:node_not_monitored:lasting:last_7d[2h])) > 0) and on (cluster) quorate:node_up unless (quorate:node_up unless on (cluster, node) quorate:instance_node)
+          ) unless quorate:node_not_monitored:seen
       - alert: NodeNotMonitored
         expr: |-
           quorate:node_not_monitored:seen
-          or 0 * (last_over_time(quorate:node_not_monitored:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+          or ((last_over_time(quorate:node_not_monitored:lasting[2h]) or last_over_time(quorate:node_not_monitored:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 30m
         labels:
           severity: warning
@@ -58,25 +60,24 @@ groups:
           description: '{{ $labels.node }} is a member of the cluster, but no target of Prometheus. A failing disk or a crashed guest without HA is not reported there.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotMonitored.md
           summary: Prometheus does not monitor node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-      - record: quorate:source_well
-        expr: |-
-          0 * (last_over_time(quorate_source_up{job=~"proxmox|ceph|quorate-ceph"}[10m]) or last_over_time(quorate:source_failed[7d])) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1
-          unless quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0
       - record: quorate:source_down
         expr: |-
-          1 - (quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0) unless quorate_source_stuck_seconds{job=~"proxmox|ceph|quorate-ceph"} > 30
+          quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0 unless quorate_source_stuck_seconds{job=~"proxmox|ceph|quorate-ceph"} > 30
           unless on (cluster) max by (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}) == 0
           unless (quorate_source_up{source=~"ceph|ceph_mgr", job=~"proxmox|ceph|quorate-ceph"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph", job=~"proxmox|ceph|quorate-ceph"}) < 0.5)
           unless (quorate_source_up{source="ceph_mgr", job=~"proxmox|ceph|quorate-ceph"} and on (cluster) max by (cluster) (quorate_source_up{source="ceph_mgr", job=~"proxmox|ceph|quorate-ceph"}) == 0)
-          or quorate:source_well
+          unless (last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0
+      - record: quorate:source_down:lasting
+        expr: |-
+          group without () (quorate:source_down) and quorate:source_down offset 3m30s and quorate:source_down offset 7m
+          or 0 * (
+            ((last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1 unless quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0
+          ) unless quorate:source_down
       - alert: QuorateSourceDown
         expr: |-
           max by (cluster, node, source) (
-            (
-              (quorate:source_down or last_over_time(quorate:source_down:lasting[7d]) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"}) > 0
-              unless last_over_time(quorate:source_stuck:lasting[7d]) > 0
-            )
-            * on (cluster, instance) group_left (node) quorate:instance_node
+            ((quorate:source_down
+          or ((last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 1) * on (cluster, instance) group_left (node) quorate:instance_node
           )
         for: 7m
         labels:
@@ -90,16 +91,18 @@ groups:
         expr: |-
           quorate_source_stuck_seconds{job=~"proxmox|ceph|quorate-ceph"} > 30
           unless on (cluster) max by (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}) == 0
-          unless last_over_time(quorate:source_down:lasting[7d]) > 0
-          or quorate:source_well
+          unless (last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0
+      - record: quorate:source_stuck:lasting
+        expr: |-
+          group without () (quorate:source_stuck) and quorate:source_stuck offset 3m30s and quorate:source_stuck offset 7m
+          or 0 * (
+            ((last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1 unless quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0
+          ) unless quorate:source_stuck
       - alert: QuorateSourceStuck
         expr: |-
           max by (cluster, node, source) (
-            (
-              quorate:source_stuck > 0
-              or 0 * (last_over_time(quorate:source_stuck:lasting[7d]) > 0) unless quorate:source_stuck and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"}
-            )
-            * on (cluster, instance) group_left (node) quorate:instance_node
+            ((quorate:source_stuck
+          or 0 * ((last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless (quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 1 and quorate_source_stuck_seconds{job=~"proxmox|ceph|quorate-ceph"} <= 30)) * on (cluster, instance) group_left (node) quorate:instance_node
           )
         for: 7m
         labels:
@@ -116,16 +119,15 @@ groups:
           unless on (cluster, instance) min_over_time(quorate_source_up{job=~"proxmox|ceph|quorate-ceph"}[10m]) == 0
       - record: quorate:collector_failing:lasting
         expr: |-
-          quorate:collector_failing:seen and quorate:collector_failing:seen offset 5m
-          or 0 * last_over_time(quorate:collector_failing:seen[7d]) unless quorate:collector_failing:seen
-          and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1
-          unless on (cluster, job, instance, collector) avg_over_time(quorate_scrape_collector_success{job=~"proxmox|ceph|quorate-ceph"}[10m]) < 0.5
+          group without () (quorate:collector_failing:seen) and quorate:collector_failing:seen offset 2m30s and quorate:collector_failing:seen offset 5m
+          or 0 * (
+            ((last_over_time(quorate:collector_failing:lasting[2h]) or last_over_time(quorate:collector_failing:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1
+            unless on (cluster, job, instance, collector) avg_over_time(quorate_scrape_collector_success{job=~"proxmox|ceph|quorate-ceph"}[10m]) < 0.5
+          ) unless quorate:collector_failing:seen
       - alert: QuorateCollectorFailing
         expr: |-
-          max by (cluster, node, collector) (
-            quorate:collector_failing:seen
-            or 0 * (last_over_time(quorate:collector_failing:lasting[7d]) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
-          )
+          max by (cluster, node, collector) ((quorate:collector_failing:seen
+          or 0 * ((last_over_time(quorate:collector_failing:lasting[2h]) or last_over_time(quorate:collector_failing:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 5m
         labels:
           severity: warning
@@ -134,26 +136,47 @@ groups:
           description: '{{ with $value }}{{ . | humanizePercentage }} of its runs failed in 10 minutes, although all sources answer.{{ else }}Most of its runs failed.{{ end }} Most of its metrics are missing, so alerts about them cannot fire.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateCollectorFailing.md
           summary: Collector {{ $labels.collector }} of the exporter on node {{ $labels.node }} fails{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - alert: QuorateClustersMixed
+        expr: |-
+          count by (cluster) (
+            group by (cluster, id) (
+              pve_cluster_info{job=~"proxmox|ceph|quorate-ceph"}
+              or on (cluster, instance)
+              pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, instance) quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"}
+            )
+          ) > 1
+          and on (cluster) pve_cluster_info{job=~"proxmox|ceph|quorate-ceph"}
+        for: 15m
+        labels:
+          severity: warning
+          subject: exporter
+        annotations:
+          description: Targets of {{ $value | humanize }} clusters have the same label cluster{{ with $labels.cluster }}="{{ . }}"{{ end }}, or none. The good state of one cluster can hide a failure of another.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateClustersMixed.md
+          summary: Prometheus treats {{ $value | humanize }} clusters as one{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-exporter-lasting
+    interval: 1m
+    rules:
       - record: quorate:node_status_unknown:seen
         expr: |-
-          max by (cluster, node) (
-            label_replace(pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, id) pve_uptime_seconds{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)")
+          quorate:node_online == 1 unless quorate:node_uptime:seconds
+          and on (cluster) (
+            quorate:node_uptime:seconds
+            or quorate:storage_listed unless on (cluster, node, storage) quorate:storage_up
+            or quorate:guest_listed unless on (cluster, id) quorate:guest_up
           )
-          and on (cluster)
-          (pve_uptime_seconds{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} or ((pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} or pve_guest_info{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, instance, id) pve_up{job=~"proxmox|ceph|quorate-ceph"}))
       - record: quorate:node_status_unknown:lasting
         expr: |-
-          quorate:node_status_unknown:seen and quorate:node_status_unknown:seen offset 10m
-          or 0 * last_over_time(quorate:node_status_unknown:seen[7d]) unless quorate:node_status_unknown:seen
-          and on (cluster) pve_node_info{job=~"proxmox|ceph|quorate-ceph"}
-          unless on (cluster, node)
-          label_replace(pve_node_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id) pve_uptime_seconds{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)")
-          unless on (cluster, node)
-          (quorate:instance_node unless on (cluster, instance) pve_node_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"})
+          group without () (quorate:node_status_unknown:seen) and quorate:node_status_unknown:seen offset 5m and quorate:node_status_unknown:seen offset 10m
+          or 0 * (
+            ((last_over_time(quorate:node_status_unknown:lasting[2h]) or last_over_time(quorate:node_status_unknown:lasting:last_7d[2h])) > 0) and on (cluster) quorate:node_online
+            unless (quorate:node_online unless quorate:node_uptime:seconds)
+            unless on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, node) (quorate:node_online))
+          ) unless quorate:node_status_unknown:seen
       - alert: NodeStatusUnknown
         expr: |-
           quorate:node_status_unknown:seen
-          or 0 * (last_over_time(quorate:node_status_unknown:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+          or ((last_over_time(quorate:node_status_unknown:lasting[2h]) or last_over_time(quorate:node_status_unknown:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 10m
         labels:
           severity: warning
@@ -177,49 +200,12 @@ groups:
           description: Delay and packet loss are unknown on {{ $value | humanize }} links that corosync uses. Probably a firewall between the nodes blocks UDP port 9921 and ICMP.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateLinksNotMeasured.md
           summary: The exporters cannot measure {{ $value | humanize }} corosync links{{ with $labels.cluster }} ({{ . }}){{ end }}
-      - alert: QuorateClustersMixed
-        expr: |-
-          count by (cluster) (
-            group by (cluster, id) (
-              pve_cluster_info{job=~"proxmox|ceph|quorate-ceph"}
-              or on (cluster, instance)
-              pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, instance) quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"}
-            )
-          ) > 1
-          and on (cluster) pve_cluster_info{job=~"proxmox|ceph|quorate-ceph"}
-        for: 15m
-        labels:
-          severity: warning
-          subject: exporter
-        annotations:
-          description: Targets of {{ $value | humanize }} clusters have the same label cluster{{ with $labels.cluster }}="{{ . }}"{{ end }}, or none. The good state of one cluster can hide a failure of another.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateClustersMixed.md
-          summary: Prometheus treats {{ $value | humanize }} clusters as one{{ with $labels.cluster }} ({{ . }}){{ end }}
-  - name: quorate-exporter-lasting
-    interval: 1m
-    rules:
-      - record: quorate:exporter_down:lasting
-        expr: min_over_time(quorate:exporter_down[4m]) == 0 or quorate:exporter_down and quorate:exporter_down offset 4m
-      - record: quorate:source_failed
-        expr: quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0
-      - record: quorate:source_down:long
-        expr: min_over_time(quorate:source_down[5m]) > 0
-      - record: quorate:source_down:lasting
-        expr: |-
-          (min_over_time(quorate:source_down[6m]) == 0 or quorate:source_down and quorate:source_down offset 6m)
-          and present_over_time(quorate:source_down:long[7d])
-      - record: quorate:source_stuck:long
-        expr: min_over_time(quorate:source_stuck[5m]) > 0
-      - record: quorate:source_stuck:lasting
-        expr: |-
-          (min_over_time(quorate:source_stuck[6m]) == 0 or quorate:source_stuck and quorate:source_stuck offset 6m)
-          and present_over_time(quorate:source_stuck:long[7d])
       - record: quorate:token_expiry_timestamp_seconds:min
         expr: |-
           min by (cluster) (quorate_pve_token_expiry_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
           or Inf * max by (cluster) (quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} * quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} offset 2m == 1)
       - alert: QuorateTokenExpires
-        expr: last_over_time(quorate:token_expiry_timestamp_seconds:min[30d]) - time() < 7 * 86400 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
+        expr: (last_over_time(quorate:token_expiry_timestamp_seconds:min[2h]) or last_over_time(quorate:token_expiry_timestamp_seconds:min:last_30d[2h])) - time() < 7 * 86400 and on (cluster) up{job=~"proxmox|ceph|quorate-ceph"}
         for: 10m
         labels:
           severity: warning
@@ -234,7 +220,7 @@ groups:
           * on (cluster, job, instance) group_left (node) quorate_node_info{job=~"proxmox|ceph|quorate-ceph"}
           unless on (cluster, instance) min_over_time(quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"}[2m]) == 0
       - alert: QuorateFactsOld
-        expr: max by (cluster, node) (last_over_time(quorate:facts_old[7d]) == 1 and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"})
+        expr: max by (cluster, node) ((((last_over_time(quorate:facts_old[2h]) or last_over_time(quorate:facts_old:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 5m
         labels:
           severity: warning
@@ -246,9 +232,13 @@ groups:
       - record: quorate:certificate_not_renewed
         expr: max by (cluster, node) (quorate_certificate_renewal_failed{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:certificate_not_renewed:lasting
-        expr: quorate:certificate_not_renewed == 0 or quorate:certificate_not_renewed == quorate:certificate_not_renewed offset 30m
+        expr: |-
+          min_over_time(quorate:certificate_not_renewed[12h]) == 0
+          or quorate:certificate_not_renewed and quorate:certificate_not_renewed offset 12h > 0
       - alert: QuorateCertificateNotRenewed
-        expr: last_over_time(quorate:certificate_not_renewed:lasting[1d]) == 1 and on (cluster) up{job="proxmox"}
+        expr: |-
+          quorate:certificate_not_renewed > 0
+          or ((last_over_time(quorate:certificate_not_renewed:lasting[2h]) or last_over_time(quorate:certificate_not_renewed:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 12h
         labels:
           severity: warning
@@ -257,3 +247,24 @@ groups:
           description: 'Safari can refuse its status page. The pagers can read it until its certificate expires: `quorate check` on that node shows when. `journalctl -u quorate -g certificate` shows the reason.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateCertificateNotRenewed.md
           summary: The exporter on node {{ $labels.node }} cannot renew its certificate{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-exporter-last-known
+    interval: 4m
+    rules:
+      - record: quorate:exporter_down:lasting:last_7d
+        expr: last_over_time(quorate:exporter_down:lasting[6d22h])
+      - record: quorate:node_not_monitored:lasting:last_7d
+        expr: last_over_time(quorate:node_not_monitored:lasting[6d22h])
+      - record: quorate:source_stuck:lasting:last_7d
+        expr: last_over_time(quorate:source_stuck:lasting[6d22h])
+      - record: quorate:source_down:lasting:last_7d
+        expr: last_over_time(quorate:source_down:lasting[6d22h])
+      - record: quorate:collector_failing:lasting:last_7d
+        expr: last_over_time(quorate:collector_failing:lasting[6d22h])
+      - record: quorate:node_status_unknown:lasting:last_7d
+        expr: last_over_time(quorate:node_status_unknown:lasting[6d22h])
+      - record: quorate:token_expiry_timestamp_seconds:min:last_30d
+        expr: last_over_time(quorate:token_expiry_timestamp_seconds:min[29d22h])
+      - record: quorate:facts_old:last_7d
+        expr: last_over_time(quorate:facts_old[6d22h])
+      - record: quorate:certificate_not_renewed:lasting:last_1d
+        expr: last_over_time(quorate:certificate_not_renewed:lasting[22h])

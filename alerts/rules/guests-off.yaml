@@ -17,8 +17,10 @@ groups:
           unless quorate:node_left
           unless (
             quorate:node_alive == 1
-            unless (max by (cluster, node) (quorate_guests_running{job=~"proxmox|ceph|quorate-ceph"}) or 1 - last_over_time(quorate:node_lost_with_guests[1d])) == 0
+            unless (max by (cluster, node) (quorate_guests_running{job=~"proxmox|ceph|quorate-ceph"}) or 1 - (last_over_time(quorate:node_lost_with_guests[2h]) or last_over_time(quorate:node_lost_with_guests:last_1d[2h]))) == 0
           )
+      - record: quorate:guest_runs_again
+        expr: quorate:guest_in_question == 1 unless on (cluster, node) (quorate:node_off or quorate:node_up == 0)
       - record: quorate:guest_node_lost
         expr: |-
           topk by (cluster, id) (1, group by (cluster, id, node, name) (quorate:guest_of_absent_node and on (cluster, node) quorate:node_off))
@@ -31,25 +33,25 @@ groups:
             quorate_guest_off_timestamp_seconds{cause!~"ended|node_lost", job=~"proxmox|ceph|quorate-ceph"} > 0 unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0
             or topk by (cluster, id) (1, quorate_guest_off_timestamp_seconds{cause="node_lost", job=~"proxmox|ceph|quorate-ceph"} > 0 unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
             unless (
-              quorate_guest_off_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} < on (cluster, node) group_left () last_over_time(quorate:node_runs_apart:at[14d])
+              quorate_guest_off_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} < on (cluster, node) group_left () (last_over_time(quorate:node_runs_apart:at[2h]) or last_over_time(quorate:node_runs_apart:at:last_14d[2h]))
               and on (cluster, id) (quorate_guest_off_timestamp_seconds{cause!~"ended|node_lost", job=~"proxmox|ceph|quorate-ceph"} > 0 unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
             )
             or on (cluster, id)
-            last_over_time(quorate_guest_off_timestamp_seconds{cause=~"onboot|oom_kill|interrupted", job=~"proxmox|ceph|quorate-ceph"}[1d]) > 0 and on (cluster, node) quorate:node_offline:since
-            and on (cluster, id, node) pve_guest_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id) quorate:guest_of_absent_node{outcome="no-ha"}
+            (last_over_time(quorate_guest_off_timestamp_seconds{cause=~"onboot|oom_kill|interrupted", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:guest_off_timestamp_seconds:last_1d{cause=~"onboot|oom_kill|interrupted"}[2h])) > 0 and on (cluster, node) quorate:node_offline:since
+            and on (cluster, id, node) quorate:guest_in_question unless on (cluster, id) quorate:guest_of_absent_node{outcome="no-ha"}
           )
-          unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_should_run == 0)
+          unless on (cluster, id) (quorate:guest_runs_again or quorate:guest_in_question:excused)
       - record: quorate:guest_off
         expr: |-
           (bottomk by (cluster, id) (1, quorate:guest_not_running < time() - 30) or on (cluster, id) quorate:guest_node_lost)
-          unless on (cluster, id) quorate:guest_up == 1
+          unless on (cluster, id) quorate:guest_runs_again
           or on (cluster, id)
           min by (cluster, id) (
-            quorate:alert:since{alertname=~"GuestDown|GuestStillDown|HAServiceError"} unless on (cluster, id) quorate:guest_up == 1
+            quorate:alert:since{alertname=~"GuestDown|GuestStillDown|HAServiceError"} unless on (cluster, id) quorate:guest_runs_again
             or label_replace(quorate:alert:since{alertname=~"VMStoppedByError|VMPausedAfterMigration"}, "id", "qemu/$1", "vmid", "(.+)")
           )
           * on (cluster, id) group_left (node, name)
-          topk by (cluster, id) (1, group by (cluster, id, node, name) (pve_guest_info{name!="", job=~"proxmox|ceph|quorate-ceph"}) or on (cluster, id) pve_guest_info{name="", job=~"proxmox|ceph|quorate-ceph"})
+          topk by (cluster, id) (1, group by (cluster, id, node, name) (quorate:guest_in_question{name!=""} or on (cluster, id) quorate:guest_in_question))
       - record: quorate:guest_restart:seconds
         expr: |-
           clamp_min(
@@ -57,3 +59,10 @@ groups:
             0
           )
           unless on (cluster, id) quorate:guest_outlook{outcome!="starts"}
+  - name: quorate-guests-off-last-known
+    interval: 4m
+    rules:
+      - record: quorate:node_runs_apart:at:last_14d
+        expr: last_over_time(quorate:node_runs_apart:at[13d22h])
+      - record: quorate:guest_off_timestamp_seconds:last_1d
+        expr: last_over_time(quorate_guest_off_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[22h])

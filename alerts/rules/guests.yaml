@@ -1,84 +1,71 @@
 # Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
 groups:
   - name: quorate-guests
-    interval: 15s
+    interval: 30s
     rules:
       - record: quorate:guest_up
         expr: |-
-          max by (cluster, id, node, name) (
-            (
-              pve_guest_info{template!="1", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, id) (pve_up{id=~"(qemu|lxc)/.+", job=~"proxmox|ceph|quorate-ceph"} == 1)
-              or 0 * pve_guest_info{template!="1", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, id) (pve_up{id=~"(qemu|lxc)/.+", job=~"proxmox|ceph|quorate-ceph"} == 0)
-            )
-            unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0)
-            unless on (cluster, job, instance) (quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1)
-          )
-          unless on (cluster, node) (quorate:node_up == 0)
+          max by (cluster, id, node, name) (pve_up{id=~"(qemu|lxc)/.+", job=~"proxmox|ceph|quorate-ceph"} * on (cluster, job, instance, id) group_right () pve_guest_info{template!="1", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (
+            up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
+          ))
+          unless on (cluster, node) quorate:node_up == 0
+      - record: quorate:guest_listed
+        expr: |-
+          group by (cluster, id, node, name, tags) (pve_guest_info{template!="1", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (
+            up{job=~"proxmox|ceph|quorate-ceph"} == 0 or (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1) and on (cluster) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 1
+          ))
+      - record: quorate:guest_in_backup
+        expr: |-
+          group by (cluster, id) (pve_lock_state{state="backup", job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) (
+            up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
+          ))
+      - record: quorate:node_uptime:seconds
+        expr: |-
+          max by (cluster, node) (label_replace((pve_uptime_seconds{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (
+            up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
+          )), "node", "$1", "id", "node/(.+)"))
+      - record: quorate:node_online
+        expr: |-
+          max by (cluster, node) (label_replace((pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (
+            up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
+          )), "node", "$1", "id", "node/(.+)"))
       - record: quorate:guest_runs
         expr: |-
           max by (cluster, id) (
             quorate:guest_up == 1
-            unless on (cluster, node) (min_over_time(quorate:node_up[45s]) == 0)
+            unless on (cluster, node) min_over_time(quorate:node_up[45s]) == 0
             unless on (cluster) max_over_time(quorate:outage[45s])
-            unless on (cluster, id) (
-              max_over_time(pve_lock_state{state="backup", job=~"proxmox|ceph|quorate-ceph"}[2m]) == 1
-              unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0)
-            )
+            unless on (cluster, id) present_over_time(quorate:guest_in_backup[2m])
           )
       - record: quorate:guest_up:last
         expr: last_over_time(quorate:guest_up[2m]) unless on (cluster, id) quorate:guest_up
       - record: quorate:guest_ran
-        expr: (quorate:guest_up or on (cluster, id) last_over_time(quorate:guest_up:last[1d]) and on (cluster, id, node) pve_guest_info{job=~"proxmox|ceph|quorate-ceph"}) == 1
-      - record: quorate:guest_boot_timestamp_seconds
+        expr: (quorate:guest_up or on (cluster, id) (last_over_time(quorate:guest_up:last[2h]) or last_over_time(quorate:guest_up:last:last_1d[2h])) and on (cluster, id, node) quorate:guest_listed) == 1
+      - record: quorate:guest_excused
         expr: |-
-          max by (cluster, id) (
-            group by (cluster, id, node) (quorate:guest_up)
-            * on (cluster, node) group_left ()
-            min by (cluster, node) (
-              label_replace(time() - (pve_uptime_seconds{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} <= 900), "node", "$1", "id", "node/(.+)")
-              unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0)
-            )
+          group by (cluster, id) (
+            quorate:guest_listed{tags=~"(.*;)?no-alert(;.*)?"}
+            or quorate:ha_requested{state=~"stopped|disabled"}
+            or quorate_guest_should_run{job=~"proxmox|ceph|quorate-ceph"} == 0 and on (cluster, id, node) quorate:guest_up
+            unless on (cluster, id) quorate:ha_requested{state="started"}
           )
-      - record: quorate:guest_should_run
+      - record: quorate:guest_fine
+        expr: quorate:guest_runs or quorate:guest_excused
+      - record: quorate:guest_reported_off
         expr: |-
-          0 * group by (cluster, id) (
-            pve_guest_info{tags=~"(.*;)?no-alert(;.*)?", job=~"proxmox|ceph|quorate-ceph"}
-            unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0)
+          group by (cluster, id, cause) (
+            last_over_time(quorate_guest_off_timestamp_seconds{cause!~"ended|node_lost", job=~"proxmox|ceph|quorate-ceph"}[90s]) > 0
+            or quorate_guest_off_timestamp_seconds{cause="node_lost", job=~"proxmox|ceph|quorate-ceph"} > 0 and on (cluster, instance, node) quorate_node_info{job=~"proxmox|ceph|quorate-ceph"}
           )
-          or max by (cluster, id) (
-            (pve_ha_requested_state{state="started", job=~"proxmox|ceph|quorate-ceph"} == 1 or 0 * (pve_ha_requested_state{state=~"stopped|disabled", job=~"proxmox|ceph|quorate-ceph"} == 1))
-            unless on (cluster, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0)
-          )
-          or max by (cluster, id) (last_over_time(quorate_guest_should_run{job=~"proxmox|ceph|quorate-ceph"}[90s]) and on (cluster, id, node) quorate:guest_up)
-      - record: quorate:guest_wanted
-        expr: |-
-          quorate:guest_should_run == 1
-          unless on (cluster, id) (
-            (
-              pve_ha_state{id!~"node/.+", state!~"started|freeze", job=~"proxmox|ceph|quorate-ceph"} == 1
-              or pve_ha_state{state="freeze", job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, id) quorate_guest_off_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"} > 0
-            )
-            unless on (cluster, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0)
-          )
-      - record: quorate:guest_lock
-        expr: group by (cluster, id, state) (pve_lock_state{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0))
-      - record: quorate:guest_locked
-        expr: |-
-          group by (cluster, id) (quorate:guest_lock{state!="suspended"})
-          unless on (cluster, id) (quorate:guest_up and on (cluster, node) (sum by (cluster, node) (quorate_guest_tasks_running{job=~"proxmox|ceph|quorate-ceph"}) == 0))
-          unless on (cluster, id)
-          (
-            quorate:guest_up and on (cluster, node) (quorate_guest_tasks_running{kind="other", job=~"proxmox|ceph|quorate-ceph"} == 0)
-            unless on (cluster, id) quorate:guest_lock{state="backup"}
-          )
-          or group by (cluster, id) (quorate:guest_lock{state="suspended"})
       - record: quorate:guest_missing
         expr: |-
           (quorate:guest_up{name!=""} == 0) + 1
-          and on (cluster, id) quorate:guest_wanted
-          unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_locked)
+          and on (cluster, id) quorate:guest_reported_off
+          unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_excused or cluster_id_state:pve_ha_state:max{state!~"started|freeze"})
       - record: quorate:guest_interrupted
-        expr: quorate:guest_missing and on (cluster, id) last_over_time(quorate_guest_off_timestamp_seconds{cause="interrupted", job=~"proxmox|ceph|quorate-ceph"}[90s]) > 0
+        expr: quorate:guest_missing and on (cluster, id) quorate:guest_reported_off{cause="interrupted"}
+      - record: quorate:guest_boot_timestamp_seconds
+        expr: max by (cluster, id) (quorate:guest_missing * on (cluster, node) group_left () (time() - (quorate:node_uptime:seconds <= 900)))
       - record: quorate:guest_down:seen
         expr: |-
           quorate:guest_missing unless quorate:guest_interrupted
@@ -86,7 +73,13 @@ groups:
           (
             quorate:guest_boot_timestamp_seconds
             unless quorate:guest_boot_timestamp_seconds - 90 < max by (cluster, id) (quorate_guest_start_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
-            unless on (cluster, id) (pve_ha_state{state="freeze", job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0))
+            unless on (cluster, id) cluster_id_state:pve_ha_state:max{state="freeze"}
+          )
+      - record: quorate:guest_lost
+        expr: |-
+          group by (cluster, id, node, name) (
+            quorate:guest_of_absent_node{outcome="no-ha"} unless on (cluster, node) (quorate:node_left or quorate:node_alive == 1)
+            or quorate:guest_interrupted
           )
       - record: quorate:guest_down
         expr: |-
@@ -96,42 +89,38 @@ groups:
           and on (cluster, node) quorate:node_left
           and on (cluster, id, node) last_over_time(quorate_guest_off_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[6m]) > 0
           unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_of_absent_node)
-      - record: quorate:guest_back
-        expr: |-
-          0 * last_over_time(quorate:guest_missing[14d])
-          and on (cluster) (pve_node_info{job=~"proxmox|ceph|quorate-ceph"} or pve_guest_info{job=~"proxmox|ceph|quorate-ceph"})
-          unless on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, instance) pve_node_info{job=~"proxmox|ceph|quorate-ceph"})
-          unless on (cluster, id) (pve_guest_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, id) (quorate:guest_runs or quorate:guest_should_run == 0))
       - record: quorate:guest_down:lasting
         expr: |-
-          quorate:guest_back unless quorate:guest_back offset 2m
-          or quorate:guest_down and quorate:guest_down offset 3m unless (quorate:guest_back or max_over_time(quorate:guest_up[3m]) == 1)
-      - record: quorate:guest_interrupted:lasting
-        expr: |-
-          quorate:guest_back unless quorate:guest_back offset 2m
-          or quorate:guest_interrupted and quorate:guest_interrupted offset 2m unless quorate:guest_back
-      - record: quorate:guest_lost
-        expr: |-
-          group by (cluster, id, node, name) (
-            quorate:guest_of_absent_node{outcome="no-ha"} unless on (cluster, node) (quorate:node_left or quorate:node_alive == 1)
-            or quorate:guest_interrupted
-          )
+          group without () (quorate:guest_down) and quorate:guest_down offset 1m30s and quorate:guest_down offset 3m
+          or 0 * (
+            ((last_over_time(quorate:guest_down:lasting[2h]) or last_over_time(quorate:guest_down:lasting:last_14d[2h])) > 0) and on (cluster) (quorate:node_online or quorate:guest_listed)
+          unless on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, node) (quorate:node_online))
+          unless on (cluster, id) (quorate:guest_listed unless on (cluster, id) quorate:guest_fine)
+          ) unless quorate:guest_down
       - alert: GuestDown
         expr: |-
-          (last_over_time(quorate:guest_down:lasting[14d]) == 1 and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_down)
-          unless quorate:guest_back
+          (((last_over_time(quorate:guest_down:lasting[2h]) or last_over_time(quorate:guest_down:lasting:last_14d[2h])) > 0) and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_down)
+          unless on (cluster, id) quorate:guest_fine
         for: 3m
         labels:
           severity: critical
           subject: guests
         annotations:
-          description: '{{ if printf "quorate_shutdown_timestamp_seconds{cluster=%q, job=''pager'', state=''off''}" (or $labels.cluster "") | query -}} `quorate shutdown` has stopped it, and the start of the cluster is not complete. `quorate status` shows what is missing. {{- else -}} It should run on {{ with printf "quorate:guest_up{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }} {{- . | first | label "node" }}{{ else }}{{ $labels.node }}{{ end }}, and no task has stopped it.{{ with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }} {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory. {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}{{ else }} It crashed, was killed for lack of memory, did not start, or was shut down from inside.{{ end }} {{- end }}'
+          description: '{{ if printf "quorate_shutdown_timestamp_seconds{cluster=%q, job=''pager'', state=''off''}" (or $labels.cluster "") | query -}} `quorate shutdown` has stopped it, and the start of the cluster is not complete. `quorate status` shows what is missing. {{- else -}} It should run on {{ with printf "quorate:guest_up{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }} {{- . | first | label "node" }}{{ else }}{{ $labels.node }}{{ end }}, and no task has stopped it.{{ with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }} {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory. {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }} {{- else }} It crashed, was killed for lack of memory, did not start, or was shut down from inside.{{ end }} {{- end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestDown.md
           summary: Guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} does not run{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - record: quorate:guest_interrupted:lasting
+        expr: |-
+          group without () (quorate:guest_interrupted) and quorate:guest_interrupted offset 1m and quorate:guest_interrupted offset 2m
+          or 0 * (
+            ((last_over_time(quorate:guest_interrupted:lasting[2h]) or last_over_time(quorate:guest_interrupted:lasting:last_14d[2h])) > 0) and on (cluster) (quorate:node_online or quorate:guest_listed)
+          unless on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, node) (quorate:node_online))
+          unless on (cluster, id) (quorate:guest_listed unless on (cluster, id) quorate:guest_fine)
+          ) unless quorate:guest_interrupted
       - alert: GuestStillDown
         expr: |-
-          (last_over_time(quorate:guest_interrupted:lasting[14d]) == 1 and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_interrupted)
-          unless quorate:guest_back
+          (((last_over_time(quorate:guest_interrupted:lasting[2h]) or last_over_time(quorate:guest_interrupted:lasting:last_14d[2h])) > 0) and on (cluster) up{job="proxmox"} or on (cluster, id) quorate:guest_interrupted)
+          unless on (cluster, id) quorate:guest_fine
         for: 2m
         labels:
           severity: warning
@@ -143,11 +132,8 @@ groups:
       - alert: GuestRestartLoop
         expr: |-
           max by (cluster, id) (changes(quorate_guest_restart_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[30m])) >= 3
-          and on (cluster, id) (pve_ha_requested_state{state="started", job=~"proxmox|ceph|quorate-ceph"} == 1)
-          unless on (cluster, id) (
-            pve_guest_info{tags=~"(.*;)?no-alert(;.*)?", job=~"proxmox|ceph|quorate-ceph"}
-            unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 and on (cluster) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 1 or up{job="proxmox"} == 0)
-          )
+          and on (cluster, id) last_over_time(quorate:ha_requested{state="started"}[2m])
+          unless on (cluster, id) quorate:guest_excused
         for: 0s
         labels:
           severity: warning
@@ -155,4 +141,28 @@ groups:
         annotations:
           description: It has ended at least {{ $value }} times in 30 minutes, although no task has stopped it. HA started it again each time. {{- with printf "quorate_guest_oom_kill_timestamp_seconds{cluster=%q, id=%q, job=~'proxmox|ceph|quorate-ceph'} > time() - 1800" (or $labels.cluster "") $labels.id | query }} The kernel of {{ . | first | label "node" }} killed it for lack of memory.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/GuestRestartLoop.md
-          summary: HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} {{- with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.id | query }} ({{ . | first | label "name" }}){{ end }} ends again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.id | query }} ({{ . | first | label "name" }}){{ end }} ends again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - record: quorate:guest_in_question
+        expr: |-
+          max by (cluster, id, node, name) (
+            (quorate:guest_up == 1 or 0 * quorate:guest_listed)
+            and on (cluster, id) (
+              label_replace(ALERTS{subject=~"guests|ha|backups|migration"} or qemu_paused_after_migration_seconds{job=~"proxmox|ceph|quorate-ceph"}, "id", "qemu/$1", "vmid", "(.+)")
+              or (last_over_time(quorate_guest_off_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:guest_off_timestamp_seconds:last_1d[2h]))
+              or quorate_guest_lost_info{job=~"proxmox|ceph|quorate-ceph"}
+              or quorate_ha_condition_seconds{id!="", job=~"proxmox|ceph|quorate-ceph"}
+              or quorate_guest_start_failed_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
+              or quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}
+            )
+          )
+      - record: quorate:guest_in_question:excused
+        expr: quorate:guest_excused and on (cluster, id) quorate:guest_in_question
+  - name: quorate-guests-last-known
+    interval: 4m
+    rules:
+      - record: quorate:guest_up:last:last_1d
+        expr: last_over_time(quorate:guest_up:last[22h])
+      - record: quorate:guest_down:lasting:last_14d
+        expr: last_over_time(quorate:guest_down:lasting[13d22h])
+      - record: quorate:guest_interrupted:lasting:last_14d
+        expr: last_over_time(quorate:guest_interrupted:lasting[13d22h])

@@ -3,51 +3,25 @@ groups:
   - name: quorate-ha
     interval: 15s
     rules:
-      - record: cluster_id_state:pve_ha_state:max
-        expr: max by (cluster, id, state) ((pve_ha_state{job=~"proxmox|ceph|quorate-ceph"} == 1) and on (cluster, job, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1)))
-      - record: cluster_node_state:pve_ha_state:max
-        expr: |-
-          max by (cluster, node, state) (
-            label_replace(pve_ha_state{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 1, "node", "$1", "id", "node/(.+)")
-            and on (cluster, job, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1))
-          )
-      - record: cluster_id_node:pve_ha_service_node_info:topk
-        expr: |-
-          topk by (cluster, id) (1,
-            max by (cluster, id, node) (
-              pve_ha_service_node_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1))
-              unless (
-                pve_ha_service_node_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance, id) (count without (node) (pve_ha_service_node_info{job=~"proxmox|ceph|quorate-ceph"}) > 1)
-                unless present_over_time(pve_ha_service_node_info{job=~"proxmox|ceph|quorate-ceph"}[90s])
-              )
-            )
-          )
-      - record: cluster:pve_ha_requested_state_started:count
-        expr: |-
-          count by (cluster) (
-            max by (cluster, id) ((pve_ha_requested_state{state="started", job=~"proxmox|ceph|quorate-ceph"} == 1) and on (cluster, job, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1)))
-          )
+      - record: quorate:ha_disarmed
+        expr: max by (cluster) (pve_ha_disarmed{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
+      - record: quorate:ha_failover:seconds
+        expr: max by (cluster, id) (pve_ha_failover_in_progress_seconds{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
       - record: cluster:pve_ha_manager_last_update_timestamp_seconds:max
         expr: max by (cluster) (pve_ha_manager_last_update_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
-      - record: quorate:ha_manager_stopped
-        expr: |-
-          cluster:pve_ha_manager_last_update_timestamp_seconds:max
-          == cluster:pve_ha_manager_last_update_timestamp_seconds:max offset 2m
-      - record: cluster:pve_ha_disarmed:group
-        expr: group by (cluster) ((pve_ha_disarmed{job=~"proxmox|ceph|quorate-ceph"} == 1) and on (cluster, job, instance) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1)))
       - record: quorate:ha_condition:seconds
         expr: max by (cluster, condition, node) (last_over_time(quorate_ha_condition_seconds{id="", job=~"proxmox|ceph|quorate-ceph"}[90s]))
       - record: quorate:ha_guest_condition:seconds
         expr: |-
           max by (cluster, condition, id, node) (
             last_over_time(quorate_ha_condition_seconds{id!="", job=~"proxmox|ceph|quorate-ceph"}[90s])
-            or 0 * last_over_time(quorate_ha_condition_seconds{id!="", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster) last_over_time(quorate_ha_condition_seconds{id="", job=~"proxmox|ceph|quorate-ceph"}[90s])
+            or 0 * (last_over_time(quorate_ha_condition_seconds{id!="", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:ha_condition_seconds:last_1d{id!=""}[2h])) and on (cluster) last_over_time(quorate_ha_condition_seconds{id="", job=~"proxmox|ceph|quorate-ceph"}[90s])
           )
       - alert: HAServiceError
         expr: |-
           max by (cluster, id) (
             quorate:ha_guest_condition:seconds{condition="error"}
-            or last_over_time(quorate:ha_guest_condition:seconds{condition="error"}[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 75s)
+            or (last_over_time(quorate:ha_guest_condition:seconds{condition="error"}[2h]) or last_over_time(quorate:ha_guest_condition:seconds:last_1d{condition="error"}[2h])) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 75s)
           ) > 0
         for: 0s
         labels:
@@ -56,11 +30,11 @@ groups:
         annotations:
           description: 'The HA manager could not start, stop or move {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}, and has given up. It ignores this guest until you disable it and start it again.{{ with printf "quorate:guest_failure:timestamp_seconds{cluster=%q, id=%q}" (or $labels.cluster "") $labels.id | query }}{{ with first . }} {{ if eq .Labels.cause "oom_kill" }}The kernel of {{ .Labels.node }} killed it for lack of memory. {{- else }}Its start on {{ .Labels.node }} failed, class of the error: {{ .Labels.cause }}. `quorate status` shows the error.{{ end }}{{ end }}{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAServiceError.md
-          summary: HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }} {{- with printf "pve_guest_info{cluster=%q, id=%q, name!='', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.id | query }} {{- with . | first | label "name" | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} on {{ . | first | label "node" }}{{ end }} is in state error{{ with $labels.cluster }} ({{ . }}){{ end }}
+          summary: HA guest {{ $labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.id | query }} ({{ . | first | label "name" }}){{ end }} {{- with printf "pve_guest_info{cluster=%q, id=%q, name!='', job=~'proxmox|ceph|quorate-ceph'}" (or $labels.cluster "") $labels.id | query }} on {{ . | first | label "node" }}{{ end }} is in state error{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ha_recovery_stuck
         expr: quorate:ha_guest_condition:seconds{condition="recovery"} >= 30 or quorate:ha_guest_condition:seconds{condition="recovery"} == 0
       - alert: HARecoveryStuck
-        expr: max by (cluster, id, node) (last_over_time(quorate:ha_recovery_stuck[1d])) > 0 and on (cluster) up{job="proxmox"}
+        expr: max by (cluster, id, node) ((((last_over_time(quorate:ha_recovery_stuck[2h]) or last_over_time(quorate:ha_recovery_stuck:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}))
         for: 30s
         labels:
           severity: critical
@@ -72,7 +46,7 @@ groups:
       - record: quorate:ha_fence_not_confirmed
         expr: quorate:ha_condition:seconds{condition="fence"} >= 120 or quorate:ha_condition:seconds{condition="fence"} == 0
       - alert: HAFenceNotConfirmed
-        expr: max by (cluster, node) (last_over_time(quorate:ha_fence_not_confirmed[1d])) > 0 and on (cluster) up{job="proxmox"}
+        expr: max by (cluster, node) ((((last_over_time(quorate:ha_fence_not_confirmed[2h]) or last_over_time(quorate:ha_fence_not_confirmed:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}))
         for: 1m
         labels:
           severity: critical
@@ -84,17 +58,14 @@ groups:
       - record: quorate:ha_failover_disarmed
         expr: |-
           0 * quorate:ha_guest_condition:seconds{condition="disarmed"}
-            and on (cluster, id) (
-              pve_guest_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, id) pve_up{job=~"proxmox|ceph|quorate-ceph"} == 1 and on (cluster, node) quorate:node_up == 1
-              unless on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or up{job="proxmox"} == 0)
-            )
+            and on (cluster, id) (quorate:guest_in_question == 1 and on (cluster, node) quorate:node_up == 1)
           or quorate:ha_guest_condition:seconds{condition="disarmed"} >= 60
           or quorate:ha_guest_condition:seconds{condition="disarmed"} == 0
       - alert: HAFailoverDisarmed
         expr: |-
           max by (cluster, id) (
             quorate:ha_failover_disarmed
-            or last_over_time(quorate:ha_failover_disarmed[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 75s)
+            or (last_over_time(quorate:ha_failover_disarmed[2h]) or last_over_time(quorate:ha_failover_disarmed:last_1d[2h])) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 75s)
           ) > 0
           and on (cluster) up{job="proxmox"}
         for: 0s
@@ -108,7 +79,7 @@ groups:
       - record: quorate:ha_service_frozen
         expr: quorate:ha_guest_condition:seconds{condition="unfenced"} >= 120 or quorate:ha_guest_condition:seconds{condition="unfenced"} == 0
       - alert: HAServiceFrozenOnDeadNode
-        expr: max by (cluster, id, node) (last_over_time(quorate:ha_service_frozen[1d])) > 0 and on (cluster) up{job="proxmox"}
+        expr: max by (cluster, id, node) ((((last_over_time(quorate:ha_service_frozen[2h]) or last_over_time(quorate:ha_service_frozen:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}))
         for: 1m
         labels:
           severity: critical
@@ -120,7 +91,7 @@ groups:
       - record: quorate:ha_manager_dead
         expr: quorate:ha_condition:seconds{condition="manager"} >= 165 or quorate:ha_condition:seconds{condition="manager"} == 0
       - alert: HAManagerDead
-        expr: max by (cluster) (last_over_time(quorate:ha_manager_dead[1d])) > 0 and on (cluster) up{job="proxmox"}
+        expr: max by (cluster) ((((last_over_time(quorate:ha_manager_dead[2h]) or last_over_time(quorate:ha_manager_dead:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}))
         for: 15s
         labels:
           severity: critical
@@ -132,7 +103,7 @@ groups:
       - record: quorate:ha_no_master
         expr: quorate:ha_condition:seconds{condition="no_master"} >= 60 or quorate:ha_condition:seconds{condition="no_master"} == 0
       - alert: HANoMaster
-        expr: max by (cluster) (last_over_time(quorate:ha_no_master[1d])) > 0 and on (cluster) up{job="proxmox"}
+        expr: max by (cluster) ((((last_over_time(quorate:ha_no_master[2h]) or last_over_time(quorate:ha_no_master:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}))
         for: 1m
         labels:
           severity: critical
@@ -144,7 +115,7 @@ groups:
       - record: quorate:ha_lrm_dead
         expr: quorate:ha_condition:seconds{condition="agent"} >= 120 or quorate:ha_condition:seconds{condition="agent"} == 0
       - alert: HALRMDead
-        expr: max by (cluster, node) (last_over_time(quorate:ha_lrm_dead[1d])) > 0 and on (cluster) up{job="proxmox"}
+        expr: max by (cluster, node) ((((last_over_time(quorate:ha_lrm_dead[2h]) or last_over_time(quorate:ha_lrm_dead:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}))
         for: 1m
         labels:
           severity: warning
@@ -155,15 +126,12 @@ groups:
           summary: The HA agent of node {{ $labels.node }} does not work{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ha_failover_slow
         expr: |-
-          max by (cluster, id) (
-            pve_ha_failover_in_progress_seconds{job=~"proxmox|ceph|quorate-ceph"} > 240
-              and on (cluster, id) quorate:ha_guest_condition:seconds{condition="failover"} >= 120
-              unless on (cluster, instance, id) pve_ha_state{state="fence", job=~"proxmox|ceph|quorate-ceph"} == 1
-              unless on (cluster, id) quorate:ha_guest_condition:seconds{condition="unfenced"} > 0
-            or quorate:ha_guest_condition:seconds{condition="failover"} == 0
-          )
+          quorate:ha_failover:seconds > 240
+          and on (cluster, id) quorate:ha_guest_condition:seconds{condition="failover"} >= 120
+          unless on (cluster, id) (cluster_id_state:pve_ha_state:max{state="fence"} or quorate:ha_guest_condition:seconds{condition="unfenced"} > 0)
+          or max by (cluster, id) (quorate:ha_guest_condition:seconds{condition="failover"} == 0)
       - alert: HAFailoverSlow
-        expr: last_over_time(quorate:ha_failover_slow[1d]) > 0 and on (cluster) up{job="proxmox"}
+        expr: ((last_over_time(quorate:ha_failover_slow[2h]) or last_over_time(quorate:ha_failover_slow:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 0s
         labels:
           severity: warning
@@ -185,10 +153,8 @@ groups:
           description: 'In the last 15 minutes, guests of {{ $labels.node }} were not restarted on another node in time (number: {{ $value }}).'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAFailoverFailed.md
           summary: HA failover of guests of node {{ $labels.node }} failed{{ with $labels.cluster }} ({{ . }}){{ end }}
-      - record: quorate:ha_disarmed
-        expr: max by (cluster) (pve_ha_disarmed{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance) last_over_time(pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"}[90s]) == 1)
       - alert: HADisarmed
-        expr: last_over_time(quorate:ha_disarmed[1d]) == 1 and on (cluster) up{job="proxmox"}
+        expr: ((last_over_time(quorate:ha_disarmed[2h]) or last_over_time(quorate:ha_disarmed:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 1h
         labels:
           severity: warning
@@ -198,13 +164,9 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HADisarmed.md
           summary: HA has been disarmed for over an hour{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ha_maintenance
-        expr: |-
-          max by (cluster, node) (
-            label_replace(pve_ha_state{id=~"node/.+", state="maintenance", job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)")
-            and on (cluster, instance) last_over_time(pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"}[90s]) == 1
-          )
+        expr: max by (cluster, node) (cluster_node_state:pve_ha_state:max{state="maintenance"} or 0 * cluster_node_state:pve_ha_state:max)
       - alert: HAMaintenanceLeftOn
-        expr: (quorate:ha_maintenance or on (cluster) last_over_time(quorate:ha_maintenance[1d])) == 1 and on (cluster) up{job="proxmox"}
+        expr: (quorate:ha_maintenance or on (cluster) (last_over_time(quorate:ha_maintenance[2h]) or last_over_time(quorate:ha_maintenance:last_1d[2h]))) == 1 and on (cluster) up{job="proxmox"}
         for: 8h
         labels:
           severity: warning
@@ -213,3 +175,46 @@ groups:
           description: No HA guest runs on {{ $labels.node }} during maintenance. If another node fails, there is less room for its guests.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/HAMaintenanceLeftOn.md
           summary: Node {{ $labels.node }} has been in HA maintenance for over 8 hours{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-ha-guests
+    interval: 30s
+    rules:
+      - record: quorate:ha_requested
+        expr: group by (cluster, id, state) (pve_ha_requested_state{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
+      - record: cluster_id_state:pve_ha_state:max
+        expr: max by (cluster, id, state) (pve_ha_state{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
+      - record: cluster_id_node:pve_ha_service_node_info:topk
+        expr: |-
+          group by (cluster, id, node) (
+            topk by (cluster, id) (1, (timestamp(pve_ha_service_node_info{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0)))
+          )
+      - record: quorate:ha_read
+        expr: group by (cluster) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
+      - record: cluster:pve_ha_requested_state_started:count
+        expr: count by (cluster) (quorate:ha_requested{state="started"})
+  - name: quorate-ha-last-known
+    interval: 4m
+    rules:
+      - record: quorate:ha_condition_seconds:last_1d
+        expr: last_over_time(quorate_ha_condition_seconds{job=~"proxmox|ceph|quorate-ceph"}[22h])
+      - record: quorate:ha_guest_condition:seconds:last_1d
+        expr: last_over_time(quorate:ha_guest_condition:seconds[22h])
+      - record: quorate:ha_recovery_stuck:last_1d
+        expr: last_over_time(quorate:ha_recovery_stuck[22h])
+      - record: quorate:ha_fence_not_confirmed:last_1d
+        expr: last_over_time(quorate:ha_fence_not_confirmed[22h])
+      - record: quorate:ha_failover_disarmed:last_1d
+        expr: last_over_time(quorate:ha_failover_disarmed[22h])
+      - record: quorate:ha_service_frozen:last_1d
+        expr: last_over_time(quorate:ha_service_frozen[22h])
+      - record: quorate:ha_manager_dead:last_1d
+        expr: last_over_time(quorate:ha_manager_dead[22h])
+      - record: quorate:ha_no_master:last_1d
+        expr: last_over_time(quorate:ha_no_master[22h])
+      - record: quorate:ha_lrm_dead:last_1d
+        expr: last_over_time(quorate:ha_lrm_dead[22h])
+      - record: quorate:ha_failover_slow:last_1d
+        expr: last_over_time(quorate:ha_failover_slow[22h])
+      - record: quorate:ha_disarmed:last_1d
+        expr: last_over_time(quorate:ha_disarmed[22h])
+      - record: quorate:ha_maintenance:last_1d
+        expr: last_over_time(quorate:ha_maintenance[22h])

@@ -109,7 +109,7 @@ groups:
       - record: quorate:disk_errors:growth1w
         expr: |-
           max by (cluster, node, model, serial, type) (last_over_time(quorate_disk_errors{job=~"proxmox|ceph|quorate-ceph"}[1h]))
-          - min by (cluster, node, model, serial, type) (min_over_time(quorate_disk_errors{job=~"proxmox|ceph|quorate-ceph"}[1w:1h]))
+          - last_over_time(quorate:disk_errors:min1w[2h])
       - alert: DiskErrors
         expr: |-
           (
@@ -119,7 +119,10 @@ groups:
           + on (cluster, node, model, serial, type) group_left ()
           (quorate:disk_errors:growth1w{type="media"} > 0 or quorate:disk_errors:growth1w{type="link"} > 10)
           or on (cluster, node, serial, type)
-          (quorate:disk_alert:labels{alertname="DiskErrors"} unless on (cluster, node, serial, type) quorate_disk_errors{job=~"proxmox|ceph|quorate-ceph"})
+          (
+            quorate:disk_alert:labels{alertname="DiskErrors"}
+            unless on (cluster, node, serial, type) (quorate:disk_errors:growth1w and on (cluster, node, serial, type) quorate_disk_errors{job=~"proxmox|ceph|quorate-ceph"})
+          )
         for: 10m
         labels:
           severity: warning
@@ -161,6 +164,8 @@ groups:
           summary: 'Disk{{ with $labels.use }} of {{ . }}{{ end }} on {{ $labels.node }} has too few spare blocks: {{ $labels.path }}, {{ $labels.model }}, serial {{ $labels.serial }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:disk_wear:ratio
         expr: max by (cluster, node, model, serial) (last_over_time(quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"}[1h]))
+      - record: quorate:disk_wear:in90d
+        expr: quorate:disk_wear:ratio + 90 * last_over_time(quorate:disk_wear:per_day[2h])
       - alert: DiskWearOut
         expr: |-
           (
@@ -168,16 +173,12 @@ groups:
             or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"})
           )
           + on (cluster, node, model, serial) group_left ()
-          (
-            quorate:disk_wear:ratio
-            and
-            quorate:disk_wear:ratio
-              + (quorate:disk_wear:ratio - min by (cluster, node, model, serial) (min_over_time(quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"}[2w:6h]))) * 90
-                / clamp_min(max by (cluster, node, model, serial) (count_over_time(quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"}[2w:6h])) / 4, 7)
-            >= 0.99
-          )
+          (quorate:disk_wear:ratio and quorate:disk_wear:in90d >= 0.99)
           or on (cluster, node, serial)
-          (quorate:disk_alert:labels{alertname="DiskWearOut"} unless on (cluster, node, serial) quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"})
+          (
+            quorate:disk_alert:labels{alertname="DiskWearOut"}
+            unless on (cluster, node, serial) (quorate:disk_wear:in90d and on (cluster, node, serial) quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"})
+          )
         for: 1h
         labels:
           severity: warning
@@ -216,21 +217,22 @@ groups:
         expr: max by (cluster, instance, node, pool, state) (timestamp(quorate_zfs_pool_state{job=~"proxmox|ceph|quorate-ceph"}))
       - record: quorate:zfs_pool_removed
         expr: |-
-          max by (cluster, instance, node, pool) (last_over_time(quorate:zfs_pool_state:seen_at[7d]))
-          < on (cluster, instance) group_left () last_over_time(quorate:pools_complete:seen_at[7d])
+          max by (cluster, instance, node, pool) ((last_over_time(quorate:zfs_pool_state:seen_at[2h]) or last_over_time(quorate:zfs_pool_state:seen_at:last_7d[2h])))
+          < on (cluster, instance) group_left () (last_over_time(quorate:pools_complete:seen_at[2h]) or last_over_time(quorate:pools_complete:seen_at:last_7d[2h]))
+      - record: quorate:zfs_pool_state
+        expr: topk by (cluster, node, pool) (1, quorate:zfs_pool_state:seen_at)
+      - record: quorate:zfs_pool_degraded:seen
+        expr: group by (cluster, instance, node, pool) (quorate:zfs_pool_state{state!="online"})
       - record: quorate:zfs_pool_degraded:lasting
         expr: |-
-          quorate_zfs_pool_state{state!="online", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance, pool) quorate_zfs_pool_state{state!="online", job=~"proxmox|ceph|quorate-ceph"} offset 15m
-          or 0 * last_over_time(quorate_zfs_pool_state{state!="online", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state="online", job=~"proxmox|ceph|quorate-ceph"}
+          group without () (quorate:zfs_pool_degraded:seen) and quorate:zfs_pool_degraded:seen offset 7m30s and quorate:zfs_pool_degraded:seen offset 15m
+          or 0 * (
+            ((last_over_time(quorate:zfs_pool_degraded:lasting[2h]) or last_over_time(quorate:zfs_pool_degraded:lasting:last_7d[2h])) > 0) and on (cluster, instance, pool) (quorate:zfs_pool_state{state="online"} or quorate:zfs_pool_removed)
+          ) unless quorate:zfs_pool_degraded:seen
       - alert: ZFSPoolDegraded
         expr: |-
-          group by (cluster, node, pool) (
-            topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
-            and on (cluster, instance, pool, state)
-            (quorate_zfs_pool_state{state!="online", job=~"proxmox|ceph|quorate-ceph"} or last_over_time(quorate:zfs_pool_degraded:lasting[7d]) == 1)
-            and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
-            unless on (cluster, instance, pool) quorate:zfs_pool_removed
-          )
+          group by (cluster, node, pool) ((quorate:zfs_pool_degraded:seen
+          or ((last_over_time(quorate:zfs_pool_degraded:lasting[2h]) or last_over_time(quorate:zfs_pool_degraded:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, instance, pool) (quorate:zfs_pool_state{state="online"} or quorate:zfs_pool_removed))
         for: 15m
         labels:
           severity: warning
@@ -239,20 +241,18 @@ groups:
           description: A disk of {{ $labels.pool }} has failed or is offline. If another one fails, the data of the pool can be lost.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ZFSPoolDegraded.md
           summary: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is degraded{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - record: quorate:zfs_pool_unavailable:seen
+        expr: group by (cluster, instance, node, pool) (quorate:zfs_pool_state{state=~"suspended|faulted|unavail"})
       - record: quorate:zfs_pool_unavailable:lasting
         expr: |-
-          quorate_zfs_pool_state{state=~"suspended|faulted|unavail", job=~"proxmox|ceph|quorate-ceph"}
-          and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"suspended|faulted|unavail", job=~"proxmox|ceph|quorate-ceph"} offset 2m
-          or 0 * last_over_time(quorate_zfs_pool_state{state!="online", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"online|degraded", job=~"proxmox|ceph|quorate-ceph"}
+          group without () (quorate:zfs_pool_unavailable:seen) and quorate:zfs_pool_unavailable:seen offset 1m and quorate:zfs_pool_unavailable:seen offset 2m
+          or 0 * (
+            ((last_over_time(quorate:zfs_pool_unavailable:lasting[2h]) or last_over_time(quorate:zfs_pool_unavailable:lasting:last_7d[2h])) > 0) and on (cluster, instance, pool) (quorate:zfs_pool_state{state=~"online|degraded"} or quorate:zfs_pool_removed)
+          ) unless quorate:zfs_pool_unavailable:seen
       - alert: ZFSPoolUnavailable
         expr: |-
-          group by (cluster, node, pool) (
-            topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
-            and on (cluster, instance, pool, state)
-            (quorate_zfs_pool_state{state=~"suspended|faulted|unavail", job=~"proxmox|ceph|quorate-ceph"} or last_over_time(quorate:zfs_pool_unavailable:lasting[7d]) == 1)
-            and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
-            unless on (cluster, instance, pool) quorate:zfs_pool_removed
-          )
+          group by (cluster, node, pool) ((quorate:zfs_pool_unavailable:seen
+          or ((last_over_time(quorate:zfs_pool_unavailable:lasting[2h]) or last_over_time(quorate:zfs_pool_unavailable:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, instance, pool) (quorate:zfs_pool_state{state=~"online|degraded"} or quorate:zfs_pool_removed))
         for: 2m
         labels:
           severity: critical
@@ -265,20 +265,20 @@ groups:
         expr: max by (cluster, instance, node, pool) (timestamp(quorate_thin_pool_failed{job=~"proxmox|ceph|quorate-ceph"}))
       - record: quorate:thin_pool_removed
         expr: |-
-          last_over_time(quorate:thin_pool:seen_at[7d])
-          < on (cluster, instance) group_left () last_over_time(quorate:pools_complete:seen_at[7d])
+          (last_over_time(quorate:thin_pool:seen_at[2h]) or last_over_time(quorate:thin_pool:seen_at:last_7d[2h]))
+          < on (cluster, instance) group_left () (last_over_time(quorate:pools_complete:seen_at[2h]) or last_over_time(quorate:pools_complete:seen_at:last_7d[2h]))
       - record: quorate:thin_pool_metadata:ratio
         expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio{job=~"proxmox|ceph|quorate-ceph"})
-      - record: quorate:thin_pool_metadata:min30m
-        expr: min_over_time(quorate:thin_pool_metadata:ratio[30m]) and count_over_time(quorate:thin_pool_metadata:ratio[30m]) >= 29
+      - record: quorate:thin_pool_near_full
+        expr: quorate:thin_pool_metadata:ratio > 0.8 or 0 * quorate:thin_pool_metadata:ratio
+      - record: quorate:thin_pool_near_full:lasting
+        expr: |-
+          min_over_time(quorate:thin_pool_near_full[30m]) == 0
+          or quorate:thin_pool_near_full and quorate:thin_pool_near_full offset 30m > 0
       - alert: ThinPoolMetadataNearFull
         expr: |-
-          max by (cluster, node, pool) (
-            (quorate:thin_pool_metadata:ratio
-            or last_over_time(quorate:thin_pool_metadata:ratio[7d]) < last_over_time(quorate:thin_pool_metadata:min30m[7d])
-            or last_over_time(quorate:thin_pool_metadata:min30m[7d])) > 0.8
-            and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"} unless quorate:thin_pool_removed
-          )
+          max by (cluster, node, pool) ((quorate:thin_pool_near_full > 0
+          or ((last_over_time(quorate:thin_pool_near_full:lasting[2h]) or last_over_time(quorate:thin_pool_near_full:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless quorate:thin_pool_removed)
         for: 30m
         labels:
           severity: warning
@@ -290,13 +290,13 @@ groups:
       - record: quorate:thin_pool_full
         expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio{job=~"proxmox|ceph|quorate-ceph"} > 0.95 or quorate_thin_pool_failed{job=~"proxmox|ceph|quorate-ceph"})
       - record: quorate:thin_pool_full:lasting
-        expr: quorate:thin_pool_full == 0 or quorate:thin_pool_full and quorate:thin_pool_full offset 2m > 0
+        expr: |-
+          min_over_time(quorate:thin_pool_full[2m]) == 0
+          or quorate:thin_pool_full and quorate:thin_pool_full offset 2m > 0
       - alert: ThinPoolMetadataFull
         expr: |-
-          max by (cluster, node, pool) (
-            (quorate:thin_pool_full or last_over_time(quorate:thin_pool_full:lasting[7d])) > 0
-            and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"} unless quorate:thin_pool_removed
-          )
+          max by (cluster, node, pool) ((quorate:thin_pool_full > 0
+          or ((last_over_time(quorate:thin_pool_full:lasting[2h]) or last_over_time(quorate:thin_pool_full:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless quorate:thin_pool_removed)
         for: 2m
         labels:
           severity: critical
@@ -308,6 +308,11 @@ groups:
   - name: quorate-temperatures
     interval: 1m
     rules:
+      - record: quorate:node_cpu:ratio
+        expr: |-
+          max by (cluster, node) (label_replace((pve_cpu_usage_ratio{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (
+            up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
+          )), "node", "$1", "id", "node/(.+)"))
       - record: quorate:sensor_critical:celsius
         expr: |-
           node_hwmon_temp_crit_celsius{job=~"proxmox|ceph|quorate-ceph"} > 50
@@ -325,15 +330,14 @@ groups:
           * on (cluster, instance) group_left (node) quorate:instance_node
       - record: quorate:temperature_critical:lasting
         expr: |-
-          quorate:temperature_critical:seen and quorate:temperature_critical:seen offset 2m
-          or 0 * last_over_time(quorate:temperature_critical:seen[7d]) unless quorate:temperature_critical:seen
-          and on (cluster, instance) node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"}
+          group without () (quorate:temperature_critical:seen) and quorate:temperature_critical:seen offset 1m and quorate:temperature_critical:seen offset 2m
+          or 0 * (
+            ((last_over_time(quorate:temperature_critical:lasting[2h]) or last_over_time(quorate:temperature_critical:lasting:last_7d[2h])) > 0) and on (cluster, instance) node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"}
+          ) unless quorate:temperature_critical:seen
       - alert: TemperatureCritical
         expr: |-
-          max by (cluster, node, chip, sensor) (
-            quorate:temperature_critical:seen
-            or 0 * (last_over_time(quorate:temperature_critical:lasting[7d]) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
-          )
+          max by (cluster, node, chip, sensor) ((quorate:temperature_critical:seen
+          or 0 * ((last_over_time(quorate:temperature_critical:lasting[2h]) or last_over_time(quorate:temperature_critical:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 2m
         labels:
           severity: critical
@@ -345,29 +349,25 @@ groups:
       - record: quorate:temperature_high
         expr: |-
           (
-            node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} > 10 + max_over_time(node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"}[1w:15m] offset 1d)
+            node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} > 10 + last_over_time(quorate:temperature_of_week:max[2h])
             and on (cluster, job, instance, chip, sensor)
             (node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} > on (cluster, job, instance, chip, sensor) (0.75 * quorate:sensor_critical:celsius))
           )
           * on (cluster, instance) group_left (node) quorate:instance_node
       - record: quorate:temperature_unusual:seen
         expr: |-
-          quorate:temperature_high unless on (cluster, node) label_replace(
-            avg_over_time(pve_cpu_usage_ratio{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}[10m]) > 0.15 + avg_over_time(pve_cpu_usage_ratio{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}[1d:15m]),
-            "node", "$1", "id", "node/(.+)"
-          )
+          quorate:temperature_high
+          unless on (cluster, node) avg_over_time(quorate:node_cpu:ratio[10m]) > 0.15 + avg_over_time(quorate:node_cpu:ratio[1d:15m])
       - record: quorate:temperature_unusual:lasting
         expr: |-
-          quorate:temperature_unusual:seen and quorate:temperature_unusual:seen offset 30m
-          or 0 * last_over_time(quorate:temperature_unusual:seen[7d]) unless quorate:temperature_high
-          and on (cluster, instance) node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"}
+          group without () (quorate:temperature_unusual:seen) and quorate:temperature_unusual:seen offset 15m and quorate:temperature_unusual:seen offset 30m
+          or 0 * (
+            ((last_over_time(quorate:temperature_unusual:lasting[2h]) or last_over_time(quorate:temperature_unusual:lasting:last_7d[2h])) > 0) and on (cluster, instance) node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} unless quorate:temperature_high
+          ) unless quorate:temperature_unusual:seen
       - alert: TemperatureUnusual
         expr: |-
-          max by (cluster, node, chip, sensor) (
-            quorate:temperature_unusual:seen
-            or quorate:temperature_high and last_over_time(quorate:temperature_unusual:lasting[7d]) > 0
-            or 0 * (last_over_time(quorate:temperature_unusual:lasting[7d]) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}
-          )
+          max by (cluster, node, chip, sensor) (quorate:temperature_high and ((last_over_time(quorate:temperature_unusual:lasting[2h]) or last_over_time(quorate:temperature_unusual:lasting:last_7d[2h])) > 0) or (quorate:temperature_unusual:seen
+          or 0 * ((last_over_time(quorate:temperature_unusual:lasting[2h]) or last_over_time(quorate:temperature_unusual:lasting:last_7d[2h])) > 0) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}))
         for: 30m
         labels:
           severity: warning
@@ -383,7 +383,7 @@ groups:
             or on (cluster, job, instance) quorate_build_info{job=~"proxmox|ceph|quorate-ceph"} # the collector is switched off
           )
       - alert: DisksNotRead
-        expr: count by (cluster) (last_over_time(quorate:disks_read:ratio[7d]) < 0.5 and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"})
+        expr: count by (cluster) ((last_over_time(quorate:disks_read:ratio[2h]) or last_over_time(quorate:disks_read:ratio:last_7d[2h])) < 0.5 and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"})
         for: 1h
         labels:
           severity: warning
@@ -392,3 +392,40 @@ groups:
           description: 'Number of nodes: {{ $value }}. No alert about the health of their disks can fire.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/DisksNotRead.md
           summary: The exporters cannot read disks on some nodes{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-hardware-weeks
+    interval: 1h
+    rules:
+      - record: quorate:disk_errors:min1w
+        expr: min by (cluster, node, model, serial, type) (min_over_time(quorate_disk_errors{job=~"proxmox|ceph|quorate-ceph"}[1w:1h]))
+      - record: quorate:disk_wear:per_day
+        expr: |-
+          (
+            max by (cluster, node, model, serial) (last_over_time(quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"}[1h]))
+            - min by (cluster, node, model, serial) (min_over_time(quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"}[2w:6h]))
+          )
+          / clamp_min(max by (cluster, node, model, serial) (count_over_time(quorate_disk_wear_ratio{job=~"proxmox|ceph|quorate-ceph"}[2w:6h])) / 4, 7)
+      - record: quorate:temperature_of_week:max
+        expr: max_over_time(node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"}[1w:15m] offset 1d)
+  - name: quorate-hardware-last-known
+    interval: 4m
+    rules:
+      - record: quorate:zfs_pool_state:seen_at:last_7d
+        expr: last_over_time(quorate:zfs_pool_state:seen_at[6d22h])
+      - record: quorate:pools_complete:seen_at:last_7d
+        expr: last_over_time(quorate:pools_complete:seen_at[6d22h])
+      - record: quorate:zfs_pool_degraded:lasting:last_7d
+        expr: last_over_time(quorate:zfs_pool_degraded:lasting[6d22h])
+      - record: quorate:zfs_pool_unavailable:lasting:last_7d
+        expr: last_over_time(quorate:zfs_pool_unavailable:lasting[6d22h])
+      - record: quorate:thin_pool:seen_at:last_7d
+        expr: last_over_time(quorate:thin_pool:seen_at[6d22h])
+      - record: quorate:thin_pool_near_full:lasting:last_7d
+        expr: last_over_time(quorate:thin_pool_near_full:lasting[6d22h])
+      - record: quorate:thin_pool_full:lasting:last_7d
+        expr: last_over_time(quorate:thin_pool_full:lasting[6d22h])
+      - record: quorate:temperature_critical:lasting:last_7d
+        expr: last_over_time(quorate:temperature_critical:lasting[6d22h])
+      - record: quorate:temperature_unusual:lasting:last_7d
+        expr: last_over_time(quorate:temperature_unusual:lasting[6d22h])
+      - record: quorate:disks_read:ratio:last_7d
+        expr: last_over_time(quorate:disks_read:ratio[6d22h])

@@ -3,12 +3,6 @@ groups:
   - name: quorate-links-facts
     interval: 15s
     rules:
-      - record: quorate:link_configured
-        expr: |-
-          group by (cluster, node, link) (
-            label_replace(corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"} unless corosync_link_enabled{job=~"proxmox|ceph|quorate-ceph"} == 0, "node", "$1", "peer", "(.+)")
-            or (corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"} unless corosync_link_enabled{job=~"proxmox|ceph|quorate-ceph"} == 0) * on (cluster, instance) group_left (node) quorate:instance_node
-          )
       - record: quorate:link_port_down
         expr: |-
           max by (cluster, instance, node, link) (
@@ -32,12 +26,12 @@ groups:
             quorate:link_port_down == 1
             or count by (cluster, instance, link) (quorate:link_down unless on (cluster, node, link) quorate:link_port_down == 1) > 1
           )
-      - record: quorate:link_down:isolated:lasting
+      - record: quorate:link_down:isolated:confirmed
         expr: min_over_time(quorate:link_down:isolated[90s]) and quorate:link_down:isolated
       - record: quorate:link_down:own
         expr: |-
           quorate:link_down:isolated
-          or last_over_time(quorate:link_down:isolated:lasting[1d]) == 1 and on (cluster, instance, link) quorate:link_down
+          or (last_over_time(quorate:link_down:isolated:confirmed[2h]) or last_over_time(quorate:link_down:isolated:confirmed:last_1d[2h])) == 1 and on (cluster, instance, link) quorate:link_down
       - record: quorate:link_down:share
         expr: |-
           max by (cluster, node, link) (
@@ -111,45 +105,6 @@ groups:
           )
       - record: quorate:link_unstable
         expr: present_over_time(quorate:link_drops:again[90m])
-      - record: quorate:link_rtt:p95
-        expr: |-
-          max by (cluster, instance, node, link) (
-            label_replace(
-              histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds_bucket{job=~"proxmox|ceph|quorate-ceph"}[5m]))
-              or histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds{job=~"proxmox|ceph|quorate-ceph"}[5m])),
-              "node", "$1", "peer", "(.+)"
-            )
-          )
-          unless on (cluster, instance, node, link) (quorate:link_down == 1)
-          and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
-          and on (cluster, node) (quorate:node_up == 1)
-      - record: quorate:link_slow:share
-        expr: |-
-          avg by (cluster, node, link) (
-            quorate:link_rtt:p95 > bool 0.005
-            or
-            min by (cluster, instance, link) (quorate:link_rtt:p95 > bool 0.005) * on (cluster, instance) group_left (node) quorate:instance_node
-          )
-      - record: quorate:link_loss:ratio
-        expr: |-
-          max by (cluster, instance, node, link) (
-            label_replace(
-              rate(corosync_link_probe_lost_total{job=~"proxmox|ceph|quorate-ceph"}[5m]) / (rate(corosync_link_probe_sent_total{job=~"proxmox|ceph|quorate-ceph"}[5m]) > 0),
-              "node", "$1", "peer", "(.+)"
-            )
-          )
-          unless on (cluster, instance, node, link) (quorate:link_down == 1)
-          and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
-          and on (cluster, node) (quorate:node_up == 1)
-          unless on (cluster, instance, node) (min_over_time(corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}[5m]) == 0)
-      - record: quorate:link_lossy:share
-        expr: |-
-          avg by (cluster, node, link) (
-            (quorate:link_loss:ratio > bool 0.01) * (quorate:link_loss:ratio < bool 0.95)
-            or
-            min by (cluster, instance, link) ((quorate:link_loss:ratio > bool 0.01) * (quorate:link_loss:ratio < bool 0.95))
-            * on (cluster, instance) group_left (node) quorate:instance_node
-          )
       - record: quorate:token_lost:increase15m
         expr: |-
           max by (cluster) (
@@ -172,19 +127,18 @@ groups:
             quorate:link_down:share > 0 and on (cluster, node, link)
             (label_replace(quorate:link_fell, "node", "$1", "peer", "(.+)") or quorate:link_fell * on (cluster, instance) group_left (node) quorate:instance_node) == 1
           )
-      - record: quorate:link_broken:lasting
-        expr: quorate:link_broken and quorate:link_broken offset 1m > 0 and min_over_time(quorate:link_broken[1m]) > 0
-      - record: quorate:link_broken:state
-        expr: |-
-          quorate:link_broken and quorate:link_broken:lasting
-          or 0 * last_over_time(quorate:link_broken:lasting[7d]) and on (cluster) quorate:link_configured
-          unless (quorate:link_configured unless quorate:link_broken == 0)
       - record: quorate:link_unstable:up
         expr: quorate:link_unstable and quorate:link_broken == 0
+      - record: quorate:link_broken:lasting
+        expr: |-
+          quorate:link_broken and quorate:link_broken offset 1m > 0 and min_over_time(quorate:link_broken[1m]) > 0
+          or 0 * (
+            ((last_over_time(quorate:link_broken:lasting[2h]) or last_over_time(quorate:link_broken:lasting:last_7d[2h])) > 0) and quorate:link_broken == 0 or ((last_over_time(quorate:link_broken:lasting[2h]) or last_over_time(quorate:link_broken:lasting:last_7d[2h])) > 0) and on (cluster) quorate:link_configured unless quorate:link_configured
+          )
       - alert: CorosyncLinkDown
         expr: |-
-          (quorate:link_broken or last_over_time(quorate:link_broken:state[7d]) and on (cluster) up{job="proxmox"}) > 0
-          unless present_over_time(quorate:link_unstable:up[4m])
+          (quorate:link_broken > 0
+          or ((last_over_time(quorate:link_broken:lasting[2h]) or last_over_time(quorate:link_broken:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless present_over_time(quorate:link_unstable:up[4m])
         for: 1m
         labels:
           severity: warning
@@ -193,29 +147,29 @@ groups:
           description: '{{ $value | humanizePercentage }} of the other nodes do not reach {{ $labels.node }} on this link. Guests are not affected while another link works. If the last link fails, the cluster loses {{ $labels.node }}{{ if printf "corosync_total_votes{job=~''proxmox|ceph|quorate-ceph''} - on (cluster, job, instance) corosync_member_votes{cluster=%q, node=%q, job=~''proxmox|ceph|quorate-ceph''} < on (cluster, job, instance) corosync_quorum_votes{job=~''proxmox|ceph|quorate-ceph''} and on (cluster, job, instance) corosync_quorate{job=~''proxmox|ceph|quorate-ceph''} == 1" (or $labels.cluster "") $labels.node | query }} and its quorum{{ end }}.{{ range printf "topk(1, timestamp(quorate_network_fault_info{cluster=%q, node=%q, network=`corosync%s`, job=~''proxmox|ceph|quorate-ceph''}))" (or $labels.cluster "") $labels.node $labels.link | query }} Cause: {{ .Labels.text }}.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkDown.md
           summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} is down{{ with $labels.cluster }} ({{ . }}){{ end }}
-      - record: quorate:link_flapping:lasting
+      - record: quorate:link_flapping:seen
         expr: |-
           max by (cluster, node, link) (quorate:link_down:increase10m > 2)
           and (quorate:link_flaps:share == 1 or min_over_time(quorate:link_flaps:worst[1m]) == 1 or max without (instance) (changes(quorate:link_port_down[10m])) > 4)
           unless avg_over_time(quorate:link_fell:worst[10m]) < 0.1
           unless (max_over_time(quorate:link_fell:worst[2m]) == 0 and on (cluster) min_over_time(quorate:node_up[10m]) == 0)
           unless on (cluster, node) min_over_time(quorate:node_up[10m]) == 0
-          unless on (cluster, node) label_replace(resets(pve_uptime_seconds{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}[10m]) > 0, "node", "$1", "id", "node/(.+)")
+          unless on (cluster, node) quorate:node_uptime:seconds < 600
           unless on (cluster) max_over_time(quorate:outage[10m])
       - record: quorate:link_flapping:state
         expr: |-
-          max by (cluster, node, link) (quorate:link_down:increase10m > 2) and quorate:link_flapping:lasting
+          max by (cluster, node, link) (quorate:link_down:increase10m > 2) and quorate:link_flapping:seen
           or quorate:link_unstable
-          or 0 * (last_over_time(quorate:link_flapping:lasting[7d]) or last_over_time(quorate:link_drops:again[7d])) and on (cluster) quorate:node_up
+          or 0 * ((last_over_time(quorate:link_flapping:seen[2h]) or last_over_time(quorate:link_flapping:seen:last_7d[2h])) or (last_over_time(quorate:link_drops:again[2h]) or last_over_time(quorate:link_drops:again:last_7d[2h]))) and on (cluster) quorate:node_up
           unless (present_over_time(quorate:link_drops:own[7m]) and on (cluster, node, link) quorate:link_down:increase10m > 0)
           unless
           (
-            present_over_time(quorate:link_flapping:lasting[10m]) and on (cluster, node, link) quorate:link_down:increase10m > 2
+            present_over_time(quorate:link_flapping:seen[10m]) and on (cluster, node, link) quorate:link_down:increase10m > 2
             unless avg_over_time(quorate:link_fell:worst[10m]) < 0.1
           )
           unless on (cluster, node) quorate:node_up == 0
       - alert: CorosyncLinkFlapping
-        expr: last_over_time(quorate:link_flapping:state[7d]) > 0 and on (cluster) up{job="proxmox"}
+        expr: ((last_over_time(quorate:link_flapping:state[2h]) or last_over_time(quorate:link_flapping:state:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 0s
         labels:
           severity: warning
@@ -224,50 +178,6 @@ groups:
           description: The link went down {{ if gt $value 1.0 }}{{ $value | humanize }} times in 10 minutes{{ else }}at least 4 times in 4 hours{{ end }}. Each time the cluster can stop for some seconds. This does not stop guests. {{- range printf "quorate_port_failure_periods{cluster=%q, node=%q, link=%q, job=~'proxmox|ceph|quorate-ceph'} > 2" (or $labels.cluster "") $labels.node $labels.link | query }} Its port {{ .Labels.device }} went down too.{{ end }}
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkFlapping.md
           summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} goes down again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
-      - record: quorate:link_slow
-        expr: |-
-          max by (cluster, node, link) (quorate:link_rtt:p95 >= 0)
-          * (quorate:link_slow:share > bool 0)
-          * (quorate:link_slow:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_slow:share))
-      - record: quorate:link_slow:lasting
-        expr: quorate:link_slow and quorate:link_slow offset 10m > 0 and min_over_time(quorate:link_slow[10m]) > 0
-      - record: quorate:link_slow:state
-        expr: |-
-          quorate:link_slow and quorate:link_slow:lasting
-          or 0 * last_over_time(quorate:link_slow:lasting[7d]) and on (cluster) quorate:link_configured
-          unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total{job=~"proxmox|ceph|quorate-ceph"} unless quorate:link_slow == 0)
-      - alert: CorosyncLinkSlow
-        expr: (quorate:link_slow or last_over_time(quorate:link_slow:state[7d]) and on (cluster) up{job="proxmox"}) > 0
-        for: 10m
-        labels:
-          severity: warning
-          subject: links
-        annotations:
-          description: 5 % of the round trips to {{ $labels.node }} take longer than {{ with $value }}{{ . | humanizeDuration }}. The limit is {{ end }}5 ms. Guests are not affected yet, but the cluster can become unstable.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSlow.md
-          summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} is slow{{ with $labels.cluster }} ({{ . }}){{ end }}
-      - record: quorate:link_lossy
-        expr: |-
-          max by (cluster, node, link) (quorate:link_loss:ratio >= 0)
-          * (quorate:link_lossy:share > bool 0)
-          * (quorate:link_lossy:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_lossy:share))
-      - record: quorate:link_lossy:lasting
-        expr: quorate:link_lossy and quorate:link_lossy offset 10m > 0 and min_over_time(quorate:link_lossy[10m]) > 0
-      - record: quorate:link_lossy:state
-        expr: |-
-          quorate:link_lossy and quorate:link_lossy:lasting
-          or 0 * last_over_time(quorate:link_lossy:lasting[7d]) and on (cluster) quorate:link_configured
-          unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total{job=~"proxmox|ceph|quorate-ceph"} unless quorate:link_lossy == 0)
-      - alert: CorosyncLinkLossy
-        expr: (quorate:link_lossy or last_over_time(quorate:link_lossy:state[7d]) and on (cluster) up{job="proxmox"}) > 0
-        for: 10m
-        labels:
-          severity: warning
-          subject: links
-        annotations:
-          description: '{{ $value | humanizePercentage }} of the packets to {{ $labels.node }} are lost. Guests are not affected yet. If the loss increases, the cluster can lose {{ $labels.node }}.'
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkLossy.md
-          summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} loses packets{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CorosyncTokenLosses
         expr: |-
           quorate:token_lost:increase15m
@@ -307,3 +217,116 @@ groups:
           description: Corosync waited for {{ $value | humanizeDuration }} in the last 10 minutes. The guests on {{ $labels.node }} probably stood still too. If it waits longer, the cluster loses {{ $labels.node }}.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncStarved.md
           summary: Corosync on node {{ $labels.node }} had to wait for a CPU{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-links-probes
+    interval: 1m
+    rules:
+      - record: quorate:link_configured
+        expr: |-
+          group by (cluster, node, link) (
+            label_replace(corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"} unless corosync_link_enabled{job=~"proxmox|ceph|quorate-ceph"} == 0, "node", "$1", "peer", "(.+)")
+            or (corosync_link_connected{job=~"proxmox|ceph|quorate-ceph"} unless corosync_link_enabled{job=~"proxmox|ceph|quorate-ceph"} == 0) * on (cluster, instance) group_left (node) quorate:instance_node
+          )
+      - record: quorate:link_rtt:p95
+        expr: |-
+          max by (cluster, instance, node, link) (
+            label_replace(
+              histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds_bucket{job=~"proxmox|ceph|quorate-ceph"}[5m]))
+              or histogram_quantile(0.95, rate(corosync_link_probe_rtt_seconds{job=~"proxmox|ceph|quorate-ceph"}[5m])),
+              "node", "$1", "peer", "(.+)"
+            )
+          )
+          unless on (cluster, instance, node, link) (quorate:link_down == 1)
+          and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
+          and on (cluster, node) (quorate:node_up == 1)
+      - record: quorate:link_slow:share
+        expr: |-
+          avg by (cluster, node, link) (
+            quorate:link_rtt:p95 > bool 0.005
+            or
+            min by (cluster, instance, link) (quorate:link_rtt:p95 > bool 0.005) * on (cluster, instance) group_left (node) quorate:instance_node
+          )
+      - record: quorate:link_loss:ratio
+        expr: |-
+          max by (cluster, instance, node, link) (
+            label_replace(
+              rate(corosync_link_probe_lost_total{job=~"proxmox|ceph|quorate-ceph"}[5m]) / (rate(corosync_link_probe_sent_total{job=~"proxmox|ceph|quorate-ceph"}[5m]) > 0),
+              "node", "$1", "peer", "(.+)"
+            )
+          )
+          unless on (cluster, instance, node, link) (quorate:link_down == 1)
+          and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
+          and on (cluster, node) (quorate:node_up == 1)
+          unless on (cluster, instance, node) (min_over_time(corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}[5m]) == 0)
+      - record: quorate:link_lossy:share
+        expr: |-
+          avg by (cluster, node, link) (
+            (quorate:link_loss:ratio > bool 0.01) * (quorate:link_loss:ratio < bool 0.95)
+            or
+            min by (cluster, instance, link) ((quorate:link_loss:ratio > bool 0.01) * (quorate:link_loss:ratio < bool 0.95))
+            * on (cluster, instance) group_left (node) quorate:instance_node
+          )
+      - record: quorate:link_slow
+        expr: |-
+          max by (cluster, node, link) (quorate:link_rtt:p95 >= 0)
+          * (quorate:link_slow:share > bool 0)
+          * (quorate:link_slow:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_slow:share))
+      - record: quorate:link_slow:lasting
+        expr: |-
+          quorate:link_slow and quorate:link_slow offset 10m > 0 and min_over_time(quorate:link_slow[10m]) > 0
+          or 0 * (
+            ((last_over_time(quorate:link_slow:lasting[2h]) or last_over_time(quorate:link_slow:lasting:last_7d[2h])) > 0) and on (cluster) quorate:link_configured
+            unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total{job=~"proxmox|ceph|quorate-ceph"} unless quorate:link_slow == 0)
+          )
+      - alert: CorosyncLinkSlow
+        expr: |-
+          quorate:link_slow > 0
+          or ((last_over_time(quorate:link_slow:lasting[2h]) or last_over_time(quorate:link_slow:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
+        for: 10m
+        labels:
+          severity: warning
+          subject: links
+        annotations:
+          description: 5 % of the round trips to {{ $labels.node }} take longer than {{ with $value }}{{ . | humanizeDuration }}. The limit is {{ end }}5 ms. Guests are not affected yet, but the cluster can become unstable.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSlow.md
+          summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} is slow{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - record: quorate:link_lossy
+        expr: |-
+          max by (cluster, node, link) (quorate:link_loss:ratio >= 0)
+          * (quorate:link_lossy:share > bool 0)
+          * (quorate:link_lossy:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_lossy:share))
+      - record: quorate:link_lossy:lasting
+        expr: |-
+          quorate:link_lossy and quorate:link_lossy offset 10m > 0 and min_over_time(quorate:link_lossy[10m]) > 0
+          or 0 * (
+            ((last_over_time(quorate:link_lossy:lasting[2h]) or last_over_time(quorate:link_lossy:lasting:last_7d[2h])) > 0) and on (cluster) quorate:link_configured
+            unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total{job=~"proxmox|ceph|quorate-ceph"} unless quorate:link_lossy == 0)
+          )
+      - alert: CorosyncLinkLossy
+        expr: |-
+          quorate:link_lossy > 0
+          or ((last_over_time(quorate:link_lossy:lasting[2h]) or last_over_time(quorate:link_lossy:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
+        for: 10m
+        labels:
+          severity: warning
+          subject: links
+        annotations:
+          description: '{{ $value | humanizePercentage }} of the packets to {{ $labels.node }} are lost. Guests are not affected yet. If the loss increases, the cluster can lose {{ $labels.node }}.'
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkLossy.md
+          summary: Corosync link {{ $labels.link }} of node {{ $labels.node }} loses packets{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-links-last-known
+    interval: 4m
+    rules:
+      - record: quorate:link_down:isolated:confirmed:last_1d
+        expr: last_over_time(quorate:link_down:isolated:confirmed[22h])
+      - record: quorate:link_broken:lasting:last_7d
+        expr: last_over_time(quorate:link_broken:lasting[6d22h])
+      - record: quorate:link_flapping:seen:last_7d
+        expr: last_over_time(quorate:link_flapping:seen[6d22h])
+      - record: quorate:link_drops:again:last_7d
+        expr: last_over_time(quorate:link_drops:again[6d22h])
+      - record: quorate:link_flapping:state:last_7d
+        expr: last_over_time(quorate:link_flapping:state[6d22h])
+      - record: quorate:link_slow:lasting:last_7d
+        expr: last_over_time(quorate:link_slow:lasting[6d22h])
+      - record: quorate:link_lossy:lasting:last_7d
+        expr: last_over_time(quorate:link_lossy:lasting[6d22h])

@@ -10,7 +10,7 @@ groups:
           )
       - record: quorate:network_known
         expr: |-
-          present_over_time(quorate:node_up[1d]) and on (cluster) quorate:node_up unless quorate:node_up
+          group by (cluster, node) (last_over_time(quorate:node_up[2h]) or last_over_time(quorate:node_up:last_1d[2h])) and on (cluster) quorate:node_up unless quorate:node_up
           or max by (cluster, node) (quorate_network_read{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, job, instance) group_left () max by (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"}))
           or max by (cluster, node) (quorate:instance_node * on (cluster, instance) group_left () up{job="proxmox"})
       - record: quorate:network_up
@@ -26,7 +26,7 @@ groups:
         expr: |-
           max by (cluster, node, network) (
             quorate_network_mtu_bytes{network=~"ceph-.+", job=~"proxmox|ceph|quorate-ceph"}
-            or last_over_time(quorate_network_mtu_bytes{network=~"ceph-.+", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, node) quorate:network_known == 0
+            or (last_over_time(quorate_network_mtu_bytes{network=~"ceph-.+", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:network_mtu_bytes:last_1d{network=~"ceph-.+"}[2h])) and on (cluster, node) quorate:network_known == 0
           )
       - record: quorate:ceph_network_peer_state
         expr: |-
@@ -58,6 +58,8 @@ groups:
           or 1 - (quorate:ceph_network_member == 0) and on (cluster, network) quorate:ceph_network_member == 1
       - record: quorate:ceph_network_first
         expr: quorate:ceph_network_alone == 0 or quorate:ceph_network_alone * quorate:ceph_network_alone offset 1m
+      - record: quorate:ceph_network_failed_first
+        expr: (last_over_time(quorate:ceph_network_first[2h]) or last_over_time(quorate:ceph_network_first:last_1d[2h])) == 1
       - record: quorate:ceph_network_harmed
         expr: |-
           group by (cluster, node) (quorate:ceph_network_small_only)
@@ -79,7 +81,7 @@ groups:
           group by (cluster, node, network) (
             quorate:ceph_network_member == 0
             or quorate:ceph_network_bad_path
-            unless on (cluster, peer, network) label_replace(last_over_time(quorate:ceph_network_first[1d]) == 1, "peer", "$1", "node", "(.+)")
+            unless on (cluster, peer, network) label_replace(quorate:ceph_network_failed_first, "peer", "$1", "node", "(.+)")
           )
           and quorate:ceph_network_works == 0
       - record: quorate:ceph_network_outage
@@ -88,27 +90,26 @@ groups:
             count by (cluster, network) (quorate:ceph_network_down)
             > on (cluster) group_left ()
             sum by (cluster) (quorate:node_up unless quorate:network_known * quorate:network_reports == 1 or 0 * quorate:node_up)
-            and count by (cluster, network) (quorate:ceph_network_down unless last_over_time(quorate:ceph_network_first[1d]) == 1) > 1
+            and count by (cluster, network) (quorate:ceph_network_down unless quorate:ceph_network_failed_first) > 1
             unless on (cluster, network) (
               quorate:ceph_network_member and on (cluster, node) quorate:network_reports == 1
               unless (quorate:ceph_network_down and quorate:ceph_network_works == 0)
             )
           )
           or 0 * group by (cluster, network) (quorate:ceph_network_works)
-      - record: quorate:ceph_network_outage:lasting
-        expr: quorate:ceph_network_outage == 1 and quorate:ceph_network_outage offset 30s == 1
-      - record: quorate:ceph_network_outage:state
-        expr: |-
-          quorate:ceph_network_outage == 1 and quorate:ceph_network_outage:lasting
-          or 0 * last_over_time(quorate:ceph_network_outage:lasting[7d]) and on (cluster, network) quorate:ceph_network_works == 1
-          or 0 * last_over_time(quorate:ceph_network_outage:lasting[7d]) and on (cluster) min by (cluster) (quorate:network_known) == 1
-          unless on (cluster, network) quorate:network_up
       - record: quorate:ceph_network_out
         expr: |-
           quorate:ceph_network_outage == 1
-          or max_over_time(quorate:ceph_network_outage:state[2m])
-          or last_over_time(quorate:ceph_network_outage:state[7d])
+          or max_over_time(quorate:ceph_network_outage:lasting[2m])
+          or (last_over_time(quorate:ceph_network_outage:lasting[2h]) or last_over_time(quorate:ceph_network_outage:lasting:last_7d[2h]))
           or quorate:ceph_network_outage
+      - record: quorate:ceph_network_outage:lasting
+        expr: |-
+          quorate:ceph_network_outage and quorate:ceph_network_outage offset 30s > 0 and min_over_time(quorate:ceph_network_outage[30s]) > 0
+          or 0 * (
+            ((last_over_time(quorate:ceph_network_outage:lasting[2h]) or last_over_time(quorate:ceph_network_outage:lasting:last_7d[2h])) > 0) and on (cluster, network) quorate:ceph_network_works == 1
+            or ((last_over_time(quorate:ceph_network_outage:lasting[2h]) or last_over_time(quorate:ceph_network_outage:lasting:last_7d[2h])) > 0) and on (cluster) min by (cluster) (quorate:network_known) == 1 unless on (cluster, network) quorate:network_up
+          )
       - alert: CephNetworkOutage
         expr: |-
           (quorate:ceph_network_out{network="ceph-public"} == 1 or on (cluster) quorate:ceph_network_out == 1)
@@ -125,21 +126,21 @@ groups:
         expr: |-
           (quorate:ceph_network_down{network="ceph-public"} or on (cluster, node) quorate:ceph_network_down)
           and quorate:ceph_network_works == 0
-          unless on (cluster, network) (quorate:ceph_network_outage == 1 or last_over_time(quorate:ceph_network_outage:state[7d]) == 1)
-          unless on (cluster, network) last_over_time(quorate:ceph_network_outage:state[7d] offset 30s) == 1 # the nodes report its end one by one
+          unless on (cluster, network) (quorate:ceph_network_outage == 1 or (last_over_time(quorate:ceph_network_outage:lasting[2h]) or last_over_time(quorate:ceph_network_outage:lasting:last_7d[2h])) == 1)
+          unless on (cluster, network) (last_over_time(quorate:ceph_network_outage:lasting[2h] offset 30s) or last_over_time(quorate:ceph_network_outage:lasting:last_7d[2h] offset 30s)) == 1 # the nodes report its end one by one
           unless on (cluster, node) (min_over_time(quorate:node_up[45s]) == 0 or quorate:network_reports == 0)
           or 0 * last_over_time(quorate:ceph_network_works[5m])
       - record: quorate:ceph_network_cut:lasting
-        expr: quorate:ceph_network_cut == 1 and quorate:ceph_network_cut offset 1m == 1
-      - record: quorate:ceph_network_cut:state
         expr: |-
-          quorate:ceph_network_cut == 1 and quorate:ceph_network_cut:lasting
-          or 0 * last_over_time(quorate:ceph_network_cut:lasting[7d]) and on (cluster, node) quorate:network_known == 1
-          unless (quorate:network_up unless quorate:ceph_network_works == 1)
-      - record: quorate:ceph_network_lost
-        expr: max_over_time(quorate:ceph_network_cut:state[2m]) or last_over_time(quorate:ceph_network_cut:state[7d])
+          quorate:ceph_network_cut and quorate:ceph_network_cut offset 1m > 0 and min_over_time(quorate:ceph_network_cut[1m]) > 0
+          or 0 * (
+            ((last_over_time(quorate:ceph_network_cut:lasting[2h]) or last_over_time(quorate:ceph_network_cut:lasting:last_7d[2h])) > 0) and on (cluster, node) quorate:network_known == 1
+            unless (quorate:network_up unless quorate:ceph_network_works == 1)
+          )
       - alert: CephNetworkDown
-        expr: (quorate:ceph_network_cut == 1 or quorate:ceph_network_lost == 1) and on (cluster) up{job="proxmox"}
+        expr: |-
+          (quorate:ceph_network_cut > 0
+          or ((last_over_time(quorate:ceph_network_cut:lasting[2h]) or last_over_time(quorate:ceph_network_cut:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}) or max_over_time(quorate:ceph_network_cut:lasting[2m]) == 1 and on (cluster) up{job="proxmox"}
         for: 1m
         labels:
           severity: critical
@@ -148,12 +149,8 @@ groups:
           description: '{{ $on := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- if eq $labels.network "ceph-cluster" }}The OSDs of {{ $labels.node }} cannot reach the others, so Ceph marks them as down. {{- else }}Guests on {{ $labels.node }} with disks in Ceph hang, and its OSDs and its monitor are cut off. HA does not move the guests.{{ end }} {{- range printf "quorate_network_info{%s, network=%q, unknown!='''', job=~''proxmox|ceph|quorate-ceph''}" $on $labels.network | query }} The ports below {{ .Labels.device }} are unknown ({{ .Labels.unknown }}).{{ end }} {{- range printf "quorate:link_shares_fault{%s}" $on | query | sortByLabel "link" }} Corosync link {{ .Labels.link }} is down too.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkDown.md
           summary: 'The Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network of {{ $labels.node }} is down {{- $in := printf "cluster=%q, node=%q, network=%q" (or $labels.cluster "") $labels.node $labels.network }} {{- with printf "topk(1, timestamp(quorate_network_fault_info{%s, job=~''proxmox|ceph|quorate-ceph''}))" $in | query }}: {{ . | first | label "text" }} {{- else }}{{ if printf "quorate:ceph_network_small_only{%s}" $in | query }}: it loses full-size packets, so an MTU is wrong {{- else if printf "quorate:ceph_network_bad_path{%s}" $in | query }}: no other node answers{{ end }}{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
-      - record: quorate:ceph_daemons_cut_off
-        expr: |-
-          group by (cluster, node, daemon) (
-            quorate:ceph_daemon_missing and on (cluster, node) quorate:ceph_network_lost{network="ceph-public"} == 1
-            or quorate:ceph_daemon_missing{daemon="osd"} and on (cluster, node) quorate:ceph_network_lost == 1
-          )
+      - record: quorate:ceph_network_lost
+        expr: max_over_time(quorate:ceph_network_cut:lasting[2m]) or (last_over_time(quorate:ceph_network_cut:lasting[2h]) or last_over_time(quorate:ceph_network_cut:lasting:last_7d[2h]))
       - record: quorate:link_shares_fault
         expr: |-
           group by (cluster, node, link) (
@@ -170,6 +167,12 @@ groups:
           description: Both use the same ports, so only the message about Ceph is sent.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncLinkSharesFault.md
           summary: Corosync link {{ $labels.link }} of {{ $labels.node }} is down together with a network of Ceph{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - record: quorate:ceph_network_way_back
+        expr: |-
+          group by (cluster, node, network, peer) (
+            label_replace(label_replace(label_replace(
+              quorate:ceph_network_peer_state == 1, "from", "$1", "node", "(.+)"), "node", "$1", "peer", "(.+)"), "peer", "$1", "from", "(.+)")
+          )
       - record: quorate:ceph_network_split
         expr: |-
           1 - (quorate:ceph_network_path_up == 1)
@@ -178,40 +181,30 @@ groups:
           and on (cluster, peer, network) label_replace(quorate:ceph_network_works == 1, "peer", "$1", "node", "(.+)")
           and on (cluster, peer) label_replace(quorate:network_reports == 1, "peer", "$1", "node", "(.+)")
       - record: quorate:ceph_network_split:lasting
-        expr: quorate:ceph_network_split and quorate:ceph_network_split offset 90s == 1 and min_over_time(quorate:ceph_network_split[90s]) == 1
-      - record: quorate:ceph_network_way_back
         expr: |-
-          group by (cluster, node, network, peer) (
-            label_replace(label_replace(label_replace(
-              quorate:ceph_network_peer_state == 1, "from", "$1", "node", "(.+)"), "node", "$1", "peer", "(.+)"), "peer", "$1", "from", "(.+)")
+          quorate:ceph_network_split and quorate:ceph_network_split offset 1m30s > 0 and min_over_time(quorate:ceph_network_split[1m30s]) > 0
+          or 0 * (
+            ((last_over_time(quorate:ceph_network_split:lasting[2h]) or last_over_time(quorate:ceph_network_split:lasting:last_7d[2h])) > 0) and (quorate:ceph_network_split == 0 or quorate:ceph_network_way_back unless quorate:ceph_network_peer_state)
+            or ((last_over_time(quorate:ceph_network_split:lasting[2h]) or last_over_time(quorate:ceph_network_split:lasting:last_7d[2h])) > 0) unless quorate:ceph_network_path_up
+            and on (cluster, node) (min_over_time(quorate:network_known[2m]) == 1 and quorate:network_known offset 2m)
           )
-      - record: quorate:ceph_network_split:state
-        expr: |-
-          quorate:ceph_network_split and quorate:ceph_network_split:lasting
-          or 0 * last_over_time(quorate:ceph_network_split:lasting[7d])
-          and (quorate:ceph_network_split == 0 or quorate:ceph_network_way_back unless quorate:ceph_network_peer_state)
-          or 0 * last_over_time(quorate:ceph_network_split:lasting[7d]) unless quorate:ceph_network_path_up
-          and on (cluster, node) (min_over_time(quorate:network_known[2m]) == 1 and quorate:network_known offset 2m)
       - alert: CephNetworkPartial
         expr: |-
-          group by (cluster, network) (
-            quorate:ceph_network_split == 1 and present_over_time(quorate:ceph_network_split[1m])
-            or last_over_time(quorate:ceph_network_split:state[7d]) == 1
-          )
+          group by (cluster, network) (quorate:ceph_network_split == 1 and present_over_time(quorate:ceph_network_split[1m]) or ((last_over_time(quorate:ceph_network_split:lasting[2h]) or last_over_time(quorate:ceph_network_split:lasting:last_7d[2h])) > 0))
           and on (cluster) up{job="proxmox"}
         for: 90s
         labels:
           severity: critical
           subject: network
         annotations:
-          description: '{{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- range printf "label_join((quorate:ceph_network_split{%s} or last_over_time(quorate:ceph_network_split:state{%[1]s}[7d])) == 1, ''path'', '' to '', ''node'', ''peer'')" $in | query | sortByLabel "path" }}No way from {{ .Labels.path }}. {{ end }} {{- range printf "quorate_network_port_up{job=~''proxmox|ceph|quorate-ceph''} == 0 and on (cluster, node, device) quorate_network_port_info{%s, job=~''proxmox|ceph|quorate-ceph''}" $in | query | sortByLabel "node" }}Port {{ .Labels.device }} of {{ .Labels.node }} is down. {{ end }}OSDs can go down and come back again and again, and guests can hang.'
+          description: '{{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- range printf "label_join((quorate:ceph_network_split{%s} or (last_over_time(quorate:ceph_network_split:lasting{%[1]s}[2h]) or last_over_time(quorate:ceph_network_split:lasting:last_7d{%[1]s}[2h]))) == 1, ''path'', '' to '', ''node'', ''peer'')" $in | query | sortByLabel "path" }}No way from {{ .Labels.path }}. {{ end }} {{- range printf "quorate_network_port_up{job=~''proxmox|ceph|quorate-ceph''} == 0 and on (cluster, node, device) quorate_network_port_info{%s, job=~''proxmox|ceph|quorate-ceph''}" $in | query | sortByLabel "node" }}Port {{ .Labels.device }} of {{ .Labels.node }} is down. {{ end }}OSDs can go down and come back again and again, and guests can hang.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkPartial.md
           summary: Some nodes do not reach each other on the Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:ceph_network_drops_large
         expr: |-
           group by (cluster, node, network) (
             quorate:ceph_network_small_only and on (cluster, node, network) quorate:ceph_network_works == 0
-            unless on (cluster, peer, network) label_replace(last_over_time(quorate:ceph_network_first[1d]) == 1, "peer", "$1", "node", "(.+)")
+            unless on (cluster, peer, network) label_replace(quorate:ceph_network_failed_first, "peer", "$1", "node", "(.+)")
             or on (cluster, network)
             quorate:ceph_network_small_only
             and on (cluster, peer, network) label_replace(quorate:ceph_network_works == 1, "peer", "$1", "node", "(.+)")
@@ -228,16 +221,18 @@ groups:
           and on (cluster, node) quorate:network_reports == 1
           or 0 * (quorate:ceph_network_works == 1)
           or 0 * (changes(quorate:ceph_network_mtu[2m]) > 0) and on (cluster, node) quorate:network_reports == 1
-          unless present_over_time(quorate:ceph_network_drops_large[1d])
+          unless (last_over_time(quorate:ceph_network_drops_large[2h]) or last_over_time(quorate:ceph_network_drops_large:last_1d[2h]))
       - record: quorate:ceph_network_mtu_wrong:lasting
-        expr: quorate:ceph_network_mtu_wrong == 1 and quorate:ceph_network_mtu_wrong offset 2m == 1
-      - record: quorate:ceph_network_mtu_wrong:state
         expr: |-
-          quorate:ceph_network_mtu_wrong and quorate:ceph_network_mtu_wrong:lasting
-          or 0 * last_over_time(quorate:ceph_network_mtu_wrong:lasting[7d]) and on (cluster, node) quorate:network_known == 1
-          unless (quorate:network_up unless quorate:ceph_network_mtu_wrong == 0)
+          quorate:ceph_network_mtu_wrong and quorate:ceph_network_mtu_wrong offset 2m > 0 and min_over_time(quorate:ceph_network_mtu_wrong[2m]) > 0
+          or 0 * (
+            ((last_over_time(quorate:ceph_network_mtu_wrong:lasting[2h]) or last_over_time(quorate:ceph_network_mtu_wrong:lasting:last_7d[2h])) > 0) and on (cluster, node) quorate:network_known == 1
+            unless (quorate:network_up unless quorate:ceph_network_mtu_wrong == 0)
+          )
       - alert: CephNetworkMTUWrong
-        expr: (quorate:ceph_network_mtu_wrong or last_over_time(quorate:ceph_network_mtu_wrong:state[7d]) and on (cluster) up{job="proxmox"}) == 1
+        expr: |-
+          quorate:ceph_network_mtu_wrong > 0
+          or ((last_over_time(quorate:ceph_network_mtu_wrong:lasting[2h]) or last_over_time(quorate:ceph_network_mtu_wrong:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 2m
         labels:
           severity: warning
@@ -246,10 +241,6 @@ groups:
           description: '{{ range printf "quorate:ceph_network_mtu{cluster=%q, network=%q}" (or $labels.cluster "") $labels.network | query | sortByLabel "node" }} {{- .Labels.node }} has {{ .Value }}. {{ end }}All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works. {{- if printf "ceph_healthcheck_slow_ops{cluster=%q, job=~''proxmox|ceph|quorate-ceph''} > 0" (or $labels.cluster "") | query }} Requests to Ceph hang now.{{ end }} {{- if printf "ceph_daemon:ceph_mon_quorum_status:max{cluster=%q, node=%q} == 0" (or $labels.cluster "") $labels.node | query }} The monitor of {{ $labels.node }} is not in quorum.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
           summary: 'The MTU of {{ $labels.node }} on the Ceph {{ if eq $labels.network "ceph-cluster" }}cluster {{ end }}network is wrong: {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }} {{- $own := printf "quorate:ceph_network_mtu{%s, node=%q}" $in $labels.node }} {{- with printf "%s != on () quantile(0.5, quorate:ceph_network_mtu{%s})" $own $in | query }}{{ . | first | value }} differs from other nodes {{- else }}full-size packets are lost{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
-      - record: quorate:ceph_network_mtu_new
-        expr: group by (cluster, node) (quorate:ceph_network_mtu_wrong == 1 unless last_over_time(quorate:ceph_network_mtu_wrong[1h] offset 15m) == 1)
-      - record: quorate:ceph_network_unsettled
-        expr: quorate:ceph_network_mtu_new or group by (cluster) (max_over_time(quorate:ceph_network_outage:state[12m]) == 1)
       - record: quorate:port_up
         expr: |-
           min by (cluster, node, device) (quorate_network_port_up{job=~"proxmox|ceph|quorate-ceph"} and present_over_time(quorate_network_port_up{job=~"proxmox|ceph|quorate-ceph"}[90s]))
@@ -260,6 +251,8 @@ groups:
             (quorate_network_port_direct{job=~"proxmox|ceph|quorate-ceph"} or quorate_network_port_up{bond="", job=~"proxmox|ceph|quorate-ceph"} and on (cluster) count by (cluster) (quorate:node_up) == 2)
             and on (cluster) (quorate:node_up == 0 or quorate:ceph_network_peer_state == 0)
           )
+      - record: quorate:port_unstable:up
+        expr: quorate:port_up == 1 and on (cluster, node, device) quorate_port_failure_periods{job=~"proxmox|ceph|quorate-ceph"} >= 4
       - record: quorate:port_down
         expr: |-
           1 - (quorate:port_up == 1)
@@ -274,17 +267,15 @@ groups:
           unless on (cluster, node) quorate:node_up == 0
           unless quorate:port_explained
       - record: quorate:port_down:lasting
-        expr: quorate:port_down and quorate:port_down offset 2m == 1 and min_over_time(quorate:port_down[2m]) == 1
-      - record: quorate:port_down:state
         expr: |-
-          quorate:port_down and quorate:port_down:lasting
-          or 0 * last_over_time(quorate:port_down:lasting[7d]) and on (cluster, node) quorate:network_known == 1 unless quorate:port_up == 0
-      - record: quorate:port_unstable:up
-        expr: quorate:port_up == 1 and on (cluster, node, device) quorate_port_failure_periods{job=~"proxmox|ceph|quorate-ceph"} >= 4
+          quorate:port_down and quorate:port_down offset 2m > 0 and min_over_time(quorate:port_down[2m]) > 0
+          or 0 * (
+            ((last_over_time(quorate:port_down:lasting[2h]) or last_over_time(quorate:port_down:lasting:last_7d[2h])) > 0) and on (cluster, node) quorate:network_known == 1 unless quorate:port_up == 0
+          )
       - alert: NetworkPortDown
         expr: |-
-          (quorate:port_down or last_over_time(quorate:port_down:state[7d]) and on (cluster) up{job="proxmox"}) == 1
-          unless present_over_time(quorate:port_unstable:up[3m])
+          (quorate:port_down > 0
+          or ((last_over_time(quorate:port_down:lasting[2h]) or last_over_time(quorate:port_down:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless present_over_time(quorate:port_unstable:up[3m])
         for: 2m
         labels:
           severity: warning
@@ -294,7 +285,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NetworkPortDown.md
           summary: '{{ with printf "quorate_network_port_up{cluster=%q, node=%q, device=%q, bond!='''', job=~''proxmox|ceph|quorate-ceph''}" (or $labels.cluster "") $labels.node $labels.device | query }} {{- . | first | label "bond" }} of {{ $labels.node }} has lost its port {{ $labels.device }} {{- else }}Port {{ $labels.device }} of {{ $labels.node }} is down{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - alert: NetworkPortFlapping
-        expr: max by (cluster, node, device, link) (last_over_time(quorate_port_failure_periods{job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
+        expr: max by (cluster, node, device, link) ((last_over_time(quorate_port_failure_periods{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:port_failure_periods:last_1d[2h])) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
         for: 15m
         labels:
           severity: warning
@@ -310,10 +301,10 @@ groups:
       - record: quorate:port_missing:state
         expr: |-
           quorate:port_missing and present_over_time(quorate:port_missing[1m])
-          or 0 * last_over_time(quorate:port_missing[7d]) and on (cluster, node) quorate:network_known == 1
+          or 0 * (last_over_time(quorate:port_missing[2h]) or last_over_time(quorate:port_missing:last_7d[2h])) and on (cluster, node) quorate:network_known == 1
           unless on (cluster, node, device) (quorate_network_port_missing{job=~"proxmox|ceph|quorate-ceph"} and present_over_time(quorate_network_port_missing{job=~"proxmox|ceph|quorate-ceph"}[90s]))
       - alert: NetworkPortMissing
-        expr: last_over_time(quorate:port_missing:state[7d]) == 1 and on (cluster) up{job="proxmox"}
+        expr: ((last_over_time(quorate:port_missing:state[2h]) or last_over_time(quorate:port_missing:state:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 5m
         labels:
           severity: warning
@@ -334,14 +325,16 @@ groups:
           quorate:port_speed < quorate:port_speed:max7d unless quorate:port_explained
           or 0 * (quorate:port_speed >= quorate:port_speed:max7d)
       - record: quorate:port_slow:lasting
-        expr: quorate:port_slow and quorate:port_slow offset 5m > 0 and min_over_time(quorate:port_slow[5m]) > 0
-      - record: quorate:port_slow:state
         expr: |-
-          quorate:port_slow and quorate:port_slow:lasting
-          or 0 * last_over_time(quorate:port_slow:lasting[7d]) and on (cluster, node) quorate:network_known == 1
-          unless (quorate:port_up unless quorate:port_slow == 0)
+          quorate:port_slow and quorate:port_slow offset 5m > 0 and min_over_time(quorate:port_slow[5m]) > 0
+          or 0 * (
+            ((last_over_time(quorate:port_slow:lasting[2h]) or last_over_time(quorate:port_slow:lasting:last_7d[2h])) > 0) and on (cluster, node) quorate:network_known == 1
+            unless (quorate:port_up unless quorate:port_slow == 0)
+          )
       - alert: NetworkPortSlow
-        expr: (quorate:port_slow or last_over_time(quorate:port_slow:state[7d]) and on (cluster) up{job="proxmox"}) > 0
+        expr: |-
+          quorate:port_slow > 0
+          or ((last_over_time(quorate:port_slow:lasting[2h]) or last_over_time(quorate:port_slow:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 5m
         labels:
           severity: warning
@@ -362,12 +355,12 @@ groups:
       - record: quorate:port_errors:state
         expr: |-
           quorate:port_errors
-          or 0 * last_over_time(quorate:port_errors[7d]) and on (cluster, node) quorate:network_known == 1
+          or 0 * (last_over_time(quorate:port_errors[2h]) or last_over_time(quorate:port_errors:last_7d[2h])) and on (cluster, node) quorate:network_known == 1
           unless quorate:port_up == 0
           unless on (cluster, node, device)
           (quorate_network_port_up{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance, device) increase(node_network_receive_crc_errors_total{job=~"proxmox|ceph|quorate-ceph"}[1h]) > 0)
       - alert: NetworkPortErrors
-        expr: last_over_time(quorate:port_errors:state[7d]) > 0 and on (cluster) up{job="proxmox"}
+        expr: ((last_over_time(quorate:port_errors:state[2h]) or last_over_time(quorate:port_errors:state:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 0s
         labels:
           severity: warning
@@ -387,15 +380,16 @@ groups:
           unless on (cluster, network) (quorate_network_port_info{job=~"proxmox|ceph|quorate-ceph"} and on (cluster, node, device) last_over_time(quorate:port_errors:state[1h]) > 0)
           or 0 * (min by (cluster, network) (quorate:ceph_network_works) == 1) unless on (cluster, network) quorate:ceph_network_loss:ratio > 0.005
       - record: quorate:ceph_network_lossy:lasting
-        expr: quorate:ceph_network_lossy and quorate:ceph_network_lossy offset 15m == 1 and min_over_time(quorate:ceph_network_lossy[15m]) == 1
-      - record: quorate:ceph_network_lossy:state
         expr: |-
-          quorate:ceph_network_lossy and quorate:ceph_network_lossy:lasting
-          or 0 * last_over_time(quorate:ceph_network_lossy:lasting[7d]) and quorate:ceph_network_lossy == 0
-          or 0 * last_over_time(quorate:ceph_network_lossy:lasting[7d]) and on (cluster) min by (cluster) (quorate:network_known) == 1
-          unless on (cluster, network) quorate:network_up
+          quorate:ceph_network_lossy and quorate:ceph_network_lossy offset 15m > 0 and min_over_time(quorate:ceph_network_lossy[15m]) > 0
+          or 0 * (
+            ((last_over_time(quorate:ceph_network_lossy:lasting[2h]) or last_over_time(quorate:ceph_network_lossy:lasting:last_7d[2h])) > 0) and quorate:ceph_network_lossy == 0
+            or ((last_over_time(quorate:ceph_network_lossy:lasting[2h]) or last_over_time(quorate:ceph_network_lossy:lasting:last_7d[2h])) > 0) and on (cluster) min by (cluster) (quorate:network_known) == 1 unless on (cluster, network) quorate:network_up
+          )
       - alert: CephNetworkLossy
-        expr: (quorate:ceph_network_lossy or last_over_time(quorate:ceph_network_lossy:state[7d]) and on (cluster) up{job="proxmox"}) == 1
+        expr: |-
+          quorate:ceph_network_lossy > 0
+          or ((last_over_time(quorate:ceph_network_lossy:lasting[2h]) or last_over_time(quorate:ceph_network_lossy:lasting:last_7d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 15m
         labels:
           severity: warning
@@ -411,3 +405,36 @@ groups:
         expr: quorate:port_speed
       - record: quorate:port_speed:max7d
         expr: max_over_time(quorate:port_speed:sampled[7d])
+  - name: quorate-network-last-known
+    interval: 4m
+    rules:
+      - record: quorate:network_mtu_bytes:last_1d
+        expr: last_over_time(quorate_network_mtu_bytes{job=~"proxmox|ceph|quorate-ceph"}[22h])
+      - record: quorate:ceph_network_first:last_1d
+        expr: last_over_time(quorate:ceph_network_first[22h])
+      - record: quorate:ceph_network_outage:lasting:last_7d
+        expr: last_over_time(quorate:ceph_network_outage:lasting[6d22h])
+      - record: quorate:ceph_network_cut:lasting:last_7d
+        expr: last_over_time(quorate:ceph_network_cut:lasting[6d22h])
+      - record: quorate:ceph_network_split:lasting:last_7d
+        expr: last_over_time(quorate:ceph_network_split:lasting[6d22h])
+      - record: quorate:ceph_network_drops_large:last_1d
+        expr: last_over_time(quorate:ceph_network_drops_large[22h])
+      - record: quorate:ceph_network_mtu_wrong:lasting:last_7d
+        expr: last_over_time(quorate:ceph_network_mtu_wrong:lasting[6d22h])
+      - record: quorate:port_down:lasting:last_7d
+        expr: last_over_time(quorate:port_down:lasting[6d22h])
+      - record: quorate:port_failure_periods:last_1d
+        expr: last_over_time(quorate_port_failure_periods{job=~"proxmox|ceph|quorate-ceph"}[22h])
+      - record: quorate:port_missing:last_7d
+        expr: last_over_time(quorate:port_missing[6d22h])
+      - record: quorate:port_missing:state:last_7d
+        expr: last_over_time(quorate:port_missing:state[6d22h])
+      - record: quorate:port_slow:lasting:last_7d
+        expr: last_over_time(quorate:port_slow:lasting[6d22h])
+      - record: quorate:port_errors:last_7d
+        expr: last_over_time(quorate:port_errors[6d22h])
+      - record: quorate:port_errors:state:last_7d
+        expr: last_over_time(quorate:port_errors:state[6d22h])
+      - record: quorate:ceph_network_lossy:lasting:last_7d
+        expr: last_over_time(quorate:ceph_network_lossy:lasting[6d22h])

@@ -54,7 +54,7 @@ groups:
               quorate:alert:since{subject="ceph", alertname!~"CephNotRead|CephMonitorsUnreachable|CephNodeCutOff|CephPGsInactive"}
               and on (cluster) quorate:alert:since{alertname="CephNotRead"}
               or
-              quorate:alert:since{alertname=~"CephClientsBlocked|CephSlowOps|CephRecoveryStarvesClients"}
+              quorate:alert:since{alertname=~"CephClientsBlocked|CephSlowOps|CephRecoveryStarvesClients|CephMonDown|CephMonQuorumAtRisk|CephMgrStandbyLost|CephOSDHostDown|CephNextHostLossInactive|CephPGsUndersized"}
               and on (cluster) quorate:alert:since{alertname="CephInOutage"}
               or
               quorate:alert:since{subject="exporter", source="ceph_mgr"}
@@ -262,7 +262,7 @@ groups:
           + on (cluster, id) group_left () min by (cluster, id) (quorate:guest_not_running)
           or min without (from) (
             label_replace(quorate:problem:cause, "from", "alert", "", "")
-            or label_replace(last_over_time(quorate:problem:began[14d]) and quorate:problem:cause, "from", "before", "", "")
+            or label_replace((last_over_time(quorate:problem:began[2h]) or last_over_time(quorate:problem:began:last_14d[2h])) and quorate:problem:cause, "from", "before", "", "")
             or label_replace(
               0 * quorate:problem:cause + on (cluster, alertname) group_left () quorate:ceph_blocked:since
               or 0 * quorate:problem:cause{alertname="CephOSDDown"} + on (cluster, ceph_daemon) group_left () min by (cluster, ceph_daemon) (quorate:osd_down:since)
@@ -279,7 +279,7 @@ groups:
         expr: |-
           label_replace(label_replace(label_replace(label_replace(label_replace(label_replace(
             label_join(
-              quorate:problem:since * on (cluster, id) group_left (name) topk by (cluster, id) (1, max by (cluster, id, name) (pve_guest_info{job=~"proxmox|ceph|quorate-ceph"}) == 1)
+              quorate:problem:since * on (cluster, id) group_left (name) topk by (cluster, id) (1, group by (cluster, id, name) (quorate:guest_in_question))
               or on (cluster, severity, alertname, node, link, ceph_daemon, id)
               quorate:problem:since,
               "what", ";", "id", "name", "link", "ceph_daemon", "node"
@@ -290,3 +290,8 @@ groups:
             "what", "link $1 of $2", "what", ";;([^;]+);;(.*)"),
             "what", "$1 $2", "what", "(?:(?:qemu|lxc)/)?([^;]+);([^;]*);.*"),
             "what", "cluster", "what", "")
+  - name: quorate-problems-last-known
+    interval: 4m
+    rules:
+      - record: quorate:problem:began:last_14d
+        expr: last_over_time(quorate:problem:began[13d22h])

@@ -17,27 +17,44 @@ groups:
           )
           or on (cluster)
           (max by (cluster) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"})
-      - record: quorate:cluster_removed
-        expr: group by (cluster) (max_over_time(up{job="proxmox"}[10m])) unless on (cluster) up{job="proxmox"}
       - record: quorate:targets
         expr: count by (cluster) (up{job="proxmox"})
+      - record: quorate:evaluated_slowly
+        expr: |-
+          group by (cluster) (count_over_time(present_over_time(up{job="proxmox"}[75s])[3m:15s]) >= 12)
+          and count_over_time(quorate:targets[3m]) < 12 and quorate:targets
       - record: quorate:watched
         expr: |-
-          count_over_time(present_over_time(quorate:targets[16s])[1m:5s]) >= bool 6 and on (cluster) count_over_time(up{job="proxmox"}[135s]) > 1
+          quorate:evaluated_slowly
+          or count_over_time(present_over_time(quorate:targets[16s])[1m:5s]) >= bool 6 and on (cluster) count_over_time(up{job="proxmox"}[135s]) > 1
           or 0 * quorate:targets
       - record: quorate:cluster_silent
         expr: |-
           max by (cluster) (up{job="proxmox"}) == bool 0 and on (cluster) count_over_time(up{job="proxmox"}[135s]) > 1
           and (quorate:targets > 1 or max by (cluster) (max_over_time(up{job="proxmox"}[10m])) == 0)
-          unless (last_over_time(quorate:cluster_quorate[1d]) == 0 unless on (cluster) last_over_time(quorate:guests_without_quorum[1d]) > 0)
+          unless ((last_over_time(quorate:cluster_quorate[2h]) or last_over_time(quorate:cluster_quorate:last_1d[2h])) == 0 unless on (cluster) (last_over_time(quorate:guests_without_quorum[2h]) or last_over_time(quorate:guests_without_quorum:last_1d[2h])) > 0)
           or 0 * quorate:targets
-      - record: quorate:cluster_unreachable
+      - record: quorate:cluster_silent:lasting
         expr: |-
-          0 * (quorate:cluster_quorate == 1 and on (cluster) up{job="proxmox"} == 1)
-          or 0 * group by (cluster) (up{job="proxmox"} == 1 unless on (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} or pve_up{id=~"(cluster|node|storage)/.+", job=~"proxmox|ceph|quorate-ceph"}))
-          or min_over_time(quorate:cluster_silent[2m]) == 1 and quorate:cluster_silent offset 2m == 1
+          quorate:cluster_silent and quorate:cluster_silent offset 2m > 0 and min_over_time(quorate:cluster_silent[2m]) > 0
+          or 0 * (
+            ((last_over_time(quorate:cluster_silent:lasting[2h]) or last_over_time(quorate:cluster_silent:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"} == 1
+            unless on (cluster) ((pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} or pve_up{id=~"(cluster|node|storage)/.+", job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster) quorate:cluster_quorate == 1)
+          )
+      - alert: ClusterUnreachable
+        expr: |-
+          quorate:cluster_silent > 0
+          or ((last_over_time(quorate:cluster_silent:lasting[2h]) or last_over_time(quorate:cluster_silent:lasting:last_1d[2h])) > 0) and quorate:targets
+        for: 2m
+        labels:
+          severity: critical
+          subject: quorum
+        annotations:
+          description: All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.
+          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
+          summary: No node of the cluster answers{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:quorum_lost
-        expr: (1 - quorate:cluster_quorate) unless (quorate:cluster_quorate == 0 and last_over_time(quorate:cluster_unreachable[1d]) == 1)
+        expr: (1 - quorate:cluster_quorate) unless (quorate:cluster_quorate == 0 and (last_over_time(quorate:cluster_silent:lasting[2h]) or last_over_time(quorate:cluster_silent:lasting:last_1d[2h])) == 1)
       - record: quorate:quorum_elsewhere
         expr: |-
           max by (cluster) (ceil(corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"} / 2) and corosync_tie_breaker_node_id{job=~"proxmox|ceph|quorate-ceph"} or corosync_configured_votes{job=~"proxmox|ceph|quorate-ceph"} - corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"})
@@ -48,7 +65,7 @@ groups:
           or avg by (cluster) (up{job="proxmox"}) <= 0.5
           and max by (cluster) (quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1) == 0
       - alert: ClusterQuorumLost
-        expr: last_over_time(quorate:quorum_lost[1d]) == 1 and quorate:watched == 1
+        expr: ((last_over_time(quorate:quorum_lost[2h]) or last_over_time(quorate:quorum_lost:last_1d[2h])) > 0) and quorate:watched == 1
         for: 0s
         labels:
           severity: critical
@@ -57,18 +74,8 @@ groups:
           description: '{{ $in := printf "cluster=%q" (or $labels.cluster "") }} {{- $silent := printf "quorate:instance_node{%s} and on (cluster, instance) (up{job=''proxmox''} == 0)" $in }} {{- $alive := printf "quorate_node_alive{%s, job=~''proxmox|ceph|quorate-ceph''} == 1 and on (cluster, instance) up{job=''proxmox''} == 1" $in }} {{- $reached := printf "corosync_member_up{%s, job=~''proxmox|ceph|quorate-ceph''} == 1 and on (cluster, instance) up{job=''proxmox''} > corosync_quorate{job=~''proxmox|ceph|quorate-ceph''}" $in }} {{- with query $silent | sortByLabel "node" }}Nodes that do not answer: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. {{ with printf "%s and on (node) (%s)" $silent $alive | query | sortByLabel "node" }}Nodes that still answer in Ceph: {{ range $i, $n := . }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }}. {{ end }} {{- with printf "group by (id, name) ((quorate_guest_lost_info{job=~''proxmox|ceph|quorate-ceph''} or on (cluster) quorate:guest_ran) and on (cluster, node) (%s) unless on (node) (%s or %s))" $silent $alive $reached | query | sortByLabel "id" }}Guests that may be off: {{ range $i, $g := . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}. {{ end }}Guests on other nodes run while they can use their disks{{ else }}Guests continue to run{{ end }}, but you cannot start, change or migrate them. Nodes with active HA guests reset themselves 60 s after the loss. {{- $faults := printf "group by (node, text) (quorate_network_fault_info{cluster=%q, network=~''corosync.+'', job=~''proxmox|ceph|quorate-ceph''})" (or $labels.cluster "") }} {{- range query $faults | sortByLabel "node" }} On {{ .Labels.node }}, {{ .Labels.text }}.{{ end }} {{- if printf "count(group by (node) (%s)) > 1" $faults | query }} A switch has probably failed.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterQuorumLost.md
           summary: '{{ $in := printf "cluster=%q" (or $labels.cluster "") }} {{- $answers := printf "group by (node) (quorate:instance_node{%s} and on (cluster, instance) up{job=''proxmox''} == 1)" $in }} {{- if printf "quorate:quorum_elsewhere{%s}" $in | query }}No quorum: {{ range $i, $n := query $answers | sortByLabel "node" }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }} {{ if gt (len (query $answers)) 1 }}are{{ else }}is{{ end }} cut off from {{ range $i, $n := printf "group by (node) (corosync_member_up{%s, job=~''proxmox|ceph|quorate-ceph''} or on () quorate:instance_node{%[1]s}) unless %s" $in $answers | query | sortByLabel "node" }} {{- if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }} {{- else }}The cluster has no quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
-      - alert: ClusterUnreachable
-        expr: (quorate:cluster_silent == 1 or last_over_time(quorate:cluster_unreachable[1d]) == 1) and quorate:targets
-        for: 2m
-        labels:
-          severity: critical
-          subject: quorum
-        annotations:
-          description: All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.
-          runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ClusterUnreachable.md
-          summary: No node of the cluster answers{{ with $labels.cluster }} ({{ . }}){{ end }}
       - record: quorate:outage
-        expr: (last_over_time(quorate:quorum_lost[1d]) == 1 or last_over_time(quorate:cluster_unreachable[1d]) == 1) and quorate:targets
+        expr: ((last_over_time(quorate:quorum_lost[2h]) or last_over_time(quorate:quorum_lost:last_1d[2h])) == 1 or (last_over_time(quorate:cluster_silent:lasting[2h]) or last_over_time(quorate:cluster_silent:lasting:last_1d[2h])) == 1) and quorate:targets
   - name: quorate-targets
     interval: 4m
     rules:
@@ -77,6 +84,22 @@ groups:
   - name: quorate-quorum
     interval: 15s
     rules:
+      - record: quorate:node_up
+        expr: |-
+          max by (cluster, node) (
+            corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}
+            and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
+            unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"} == 0)
+            unless on (cluster, instance) (
+              corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"} < on (cluster) group_left () max by (cluster) (corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"} and corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} * up{job=~"proxmox|ceph|quorate-ceph"} == 1)
+            )
+          )
+          or max by (cluster, node) (label_replace(pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"}, "node", "$1", "id", "node/(.+)") and on (cluster, instance) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 1)
+          unless on (cluster) corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}
+      - record: cluster_node_state:pve_ha_state:max
+        expr: max by (cluster, node, state) (label_replace((pve_ha_state{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0)), "node", "$1", "id", "node/(.+)"))
+      - record: quorate:ha_master
+        expr: group by (cluster, node) (pve_ha_manager_info{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
       - record: quorate:instance_node:seen
         expr: |-
           group by (cluster, instance, node) (
@@ -93,7 +116,7 @@ groups:
           group by (cluster, instance, node) (
             topk by (cluster, instance) (1,
               timestamp(quorate:instance_node:seen)
-              or last_over_time(quorate:instance_node:seen_at[30d])
+              or (last_over_time(quorate:instance_node:seen_at[2h]) or last_over_time(quorate:instance_node:seen_at:last_30d[2h]))
               or last_over_time(quorate:instance_node:seen[1h])
             )
             and on (cluster, instance) (up{job=~"proxmox|ceph|quorate-ceph"} or quorate:instance_node:seen)
@@ -115,29 +138,8 @@ groups:
       - record: quorate:standalone
         expr: |-
           quorate:standalone:seen
-          or last_over_time(quorate:standalone:seen[7d]) and on (cluster, instance) up{job="proxmox"} == 0
-          unless on (cluster, instance) last_over_time(quorate:instance_node:seen_at[7d])
-      - record: quorate:node_up
-        expr: |-
-          max by (cluster, node) (
-            corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}
-            and on (cluster, instance) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
-            unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="corosync", job=~"proxmox|ceph|quorate-ceph"} == 0)
-            unless on (cluster, instance) (
-              corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"} < on (cluster) group_left () max by (cluster) (corosync_quorum_votes{job=~"proxmox|ceph|quorate-ceph"} and corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} * up{job=~"proxmox|ceph|quorate-ceph"} == 1)
-            )
-          )
-          or on (cluster, node)
-          (
-              max by (cluster, node) (
-                label_replace(
-                  pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} and on (cluster, instance) (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 1),
-                  "node", "$1", "id", "node/(.+)"
-                )
-              )
-            unless on (cluster)
-              corosync_member_up{job=~"proxmox|ceph|quorate-ceph"}
-          )
+          or (last_over_time(quorate:standalone:seen[2h]) or last_over_time(quorate:standalone:seen:last_7d[2h])) and on (cluster, instance) up{job="proxmox"} == 0
+          unless on (cluster, instance) (last_over_time(quorate:instance_node:seen_at[2h]) or last_over_time(quorate:instance_node:seen_at:last_7d[2h]))
       - record: quorate:node_corosync_down
         expr: |-
           max by (cluster, node) (
@@ -151,7 +153,7 @@ groups:
           )
           and on (cluster, node) (quorate:node_up == 0)
       - record: quorate:node_absent
-        expr: 1 - quorate:node_up or 0 * last_over_time(quorate:node_up[1d]) and on (cluster) quorate:node_up
+        expr: 1 - quorate:node_up or 0 * (last_over_time(quorate:node_up[2h]) or last_over_time(quorate:node_up:last_1d[2h])) and on (cluster) quorate:node_up
       - record: quorate:node_failed
         expr: max by (cluster, node) (quorate_node_failed{job=~"proxmox|ceph|quorate-ceph"} and ignoring (node_id) corosync_member_up{job=~"proxmox|ceph|quorate-ceph"} == 0 unless on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 0)
       - record: quorate:node_alive
@@ -171,8 +173,8 @@ groups:
         expr: 1 - quorate:node_failed or quorate:node_absent == 0
       - record: quorate:node_left
         expr: |-
-          (1 - quorate:node_failed or last_over_time(quorate:node_shut_down[1d])) == 1 and on (cluster) up{job="proxmox"}
-          unless last_over_time(quorate:node_stayed[1d]) == 1
+          (1 - quorate:node_failed or (last_over_time(quorate:node_shut_down[2h]) or last_over_time(quorate:node_shut_down:last_1d[2h]))) == 1 and on (cluster) up{job="proxmox"}
+          unless (last_over_time(quorate:node_stayed[2h]) or last_over_time(quorate:node_stayed:last_1d[2h])) == 1
       - record: quorate:guest_of_absent_node
         expr: |-
           group by (cluster, node, id, name, outcome) (
@@ -198,16 +200,10 @@ groups:
             max by (cluster, node) (quorate:guest_outlook * on (cluster, id) group_left () max by (cluster, id) (quorate_guest_expected_restart_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}))
             - max by (cluster, node) (quorate_node_absent_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"})
           ) / 60) >= 2
-          or 3 * group by (cluster, node) (pve_ha_manager_info{job=~"proxmox|ceph|quorate-ceph"}) and quorate:node_up == 0
+          or 3 * quorate:ha_master and quorate:node_up == 0
       - record: quorate:node_maintenance
         expr: |-
-          max by (cluster, node) (
-            label_replace(
-              pve_ha_state{id=~"node/.+", state="maintenance", job=~"proxmox|ceph|quorate-ceph"} == 1 and on (cluster, instance) pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1
-              unless on (cluster, instance) up{job="proxmox"} == 0,
-              "node", "$1", "id", "node/(.+)"
-            )
-          )
+          max by (cluster, node) (cluster_node_state:pve_ha_state:max{state="maintenance"})
           unless on (cluster, node) (quorate:guest_of_absent_node unless on (cluster, node) quorate:node_left)
       - record: quorate:node_boots
         expr: |-
@@ -244,24 +240,7 @@ groups:
             (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}[31s]) == 0))
             unless on (cluster, node) quorate:node_reset
           )
-          unless (quorate:node_left or last_over_time(quorate:node_lost_without_quorum[1d]) == 1)
-      - record: quorate:node_missing
-        expr: |-
-          quorate:node_absent == 1 and quorate:node_excused == 0
-          unless (quorate:node_corosync_down and quorate:node_corosync_down offset 75s)
-          unless (last_over_time(quorate:node_lost_with_guests[1d]) == 1 or last_over_time(quorate:node_lost_without_quorum[1d]) == 1)
-          or 0 * quorate:node_absent
-      - record: quorate:node_missing:lasting
-        expr: quorate:node_absent == 0 or min_over_time(quorate:node_missing[2m]) == 1 and quorate:node_missing offset 2m == 1 and quorate:node_missing
-      - record: quorate:node_corosync_down:lasting
-        expr: |-
-          quorate:node_absent == 0
-          or group by (cluster, node) (quorate:node_corosync_down and quorate:node_corosync_down offset 90s) unless quorate:node_maintenance
-      - record: quorate:node_left:lasting
-        expr: |-
-          quorate:node_absent == 0
-          or quorate:node_left and quorate:node_left offset 15m and quorate:node_up == 0
-          unless (quorate:node_maintenance or max_over_time(quorate:node_up[14m]) == 1)
+          unless (quorate:node_left or (last_over_time(quorate:node_lost_without_quorum[2h]) or last_over_time(quorate:node_lost_without_quorum:last_1d[2h])) == 1)
       - record: quorate:votes_read
         expr: 0 * group by (cluster) (corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1 unless up{job=~"proxmox|ceph|quorate-ceph"} == 0)
       - record: quorate:quorum_at_risk
@@ -287,7 +266,7 @@ groups:
           )
           or quorate:votes_read
       - alert: ClusterQuorumAtRisk
-        expr: last_over_time(quorate:quorum_at_risk[1d]) == 1 and on (cluster) up{job="proxmox"}
+        expr: ((last_over_time(quorate:quorum_at_risk[2h]) or last_over_time(quorate:quorum_at_risk:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 15m
         labels:
           severity: warning
@@ -308,10 +287,18 @@ groups:
             )
           )
           or 0 * group by (cluster) (up{job="proxmox"})
-      - record: quorate:quorate_partitions:lasting
-        expr: min_over_time(quorate:quorate_partitions[90s]) and quorate:quorate_partitions > 0
+      - record: quorate:split_partitions
+        expr: quorate:quorate_partitions > 1 or 0 * quorate:quorate_partitions
+      - record: quorate:split_partitions:lasting
+        expr: |-
+          quorate:split_partitions and quorate:split_partitions offset 1m15s > 0 and min_over_time(quorate:split_partitions[1m15s]) > 0
+          or 0 * (
+            ((last_over_time(quorate:split_partitions:lasting[2h]) or last_over_time(quorate:split_partitions:lasting:last_1d[2h])) > 0) and quorate:quorate_partitions == 1
+          )
       - alert: ClusterSplitView
-        expr: (quorate:quorate_partitions > 0 or last_over_time(quorate:quorate_partitions:lasting[1d])) > 1 and on (cluster) up{job="proxmox"}
+        expr: |-
+          quorate:split_partitions > 0
+          or ((last_over_time(quorate:split_partitions:lasting[2h]) or last_over_time(quorate:split_partitions:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 75s
         labels:
           severity: critical
@@ -329,7 +316,7 @@ groups:
           unless on (cluster) (corosync_last_man_standing{job=~"proxmox|ceph|quorate-ceph"} == 1)
           or quorate:votes_read
       - alert: CorosyncExpectedVotesForced
-        expr: last_over_time(quorate:forced_votes[1d]) > 0 and on (cluster) up{job="proxmox"}
+        expr: ((last_over_time(quorate:forced_votes[2h]) or last_over_time(quorate:forced_votes:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 1m
         labels:
           severity: warning
@@ -347,7 +334,7 @@ groups:
       - record: quorate:nodes_without_qdevice
         expr: count by (cluster) (quorate:instance_without_qdevice) or quorate:votes_read
       - alert: CorosyncQdeviceLost
-        expr: last_over_time(quorate:nodes_without_qdevice[1d]) > 0 and on (cluster) up{job="proxmox"}
+        expr: ((last_over_time(quorate:nodes_without_qdevice[2h]) or last_over_time(quorate:nodes_without_qdevice:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 5m
         labels:
           severity: warning
@@ -357,7 +344,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncQdeviceLost.md
           summary: The quorum device does not vote{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: CorosyncQdeviceFlapping
-        expr: max by (cluster) (last_over_time(quorate_service_failure_periods{daemon="corosync-qdevice", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
+        expr: max by (cluster) ((last_over_time(quorate_service_failure_periods{daemon="corosync-qdevice", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:service_failure_periods:last_1d{daemon="corosync-qdevice"}[2h])) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
         for: 0s
         labels:
           severity: warning
@@ -369,9 +356,9 @@ groups:
       - record: quorate:config_outdated
         expr: |-
           min by (cluster) (corosync_config_version{job=~"proxmox|ceph|quorate-ceph"} and corosync_quorate{job=~"proxmox|ceph|quorate-ceph"} == 1)
-          < bool max by (cluster) (last_over_time(corosync_config_version{job=~"proxmox|ceph|quorate-ceph"}[1d]) and up{job=~"proxmox|ceph|quorate-ceph"})
+          < bool max by (cluster) ((last_over_time(corosync_config_version{job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:corosync_config_version:last_1d[2h])) and up{job=~"proxmox|ceph|quorate-ceph"})
       - alert: CorosyncConfigDiffers
-        expr: last_over_time(quorate:config_outdated[1d]) == 1 and on (cluster) up{job="proxmox"}
+        expr: ((last_over_time(quorate:config_outdated[2h]) or last_over_time(quorate:config_outdated:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 5m
         labels:
           severity: warning
@@ -380,10 +367,18 @@ groups:
           description: Some nodes use an older corosync.conf than others. The cluster still works, but these nodes may not find the others after their next restart.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CorosyncConfigDiffers.md
           summary: Nodes use different versions of corosync.conf{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - record: quorate:node_corosync_down:seen
+        expr: quorate:node_corosync_down unless quorate:node_maintenance
+      - record: quorate:node_corosync_down:lasting
+        expr: |-
+          group without () (quorate:node_corosync_down:seen) and quorate:node_corosync_down:seen offset 45s and quorate:node_corosync_down:seen offset 1m30s
+          or 0 * (
+            ((last_over_time(quorate:node_corosync_down:lasting[2h]) or last_over_time(quorate:node_corosync_down:lasting:last_1d[2h])) > 0) and quorate:node_absent == 0
+          ) unless quorate:node_corosync_down:seen
       - alert: NodeCorosyncDown
         expr: |-
-          quorate:node_corosync_down unless (quorate:node_maintenance or quorate:node_absent == 0)
-          or 0 * (last_over_time(quorate:node_corosync_down:lasting[1d]) == 1) and on (cluster) up{job="proxmox"}
+          (quorate:node_corosync_down:seen
+          or 0 * ((last_over_time(quorate:node_corosync_down:lasting[2h]) or last_over_time(quorate:node_corosync_down:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless quorate:node_absent == 0
         for: 90s
         labels:
           severity: critical
@@ -393,7 +388,7 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeCorosyncDown.md
           summary: Corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} on node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: NodeServiceFlapping
-        expr: max by (cluster, node, daemon) (last_over_time(quorate_service_failure_periods{daemon!="corosync-qdevice", job=~"proxmox|ceph|quorate-ceph"}[1d]) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
+        expr: max by (cluster, node, daemon) ((last_over_time(quorate_service_failure_periods{daemon!="corosync-qdevice", job=~"proxmox|ceph|quorate-ceph"}[2h]) or last_over_time(quorate:service_failure_periods:last_1d{daemon!="corosync-qdevice"}[2h])) and on (cluster, instance) up{job=~"proxmox|ceph|quorate-ceph"}) >= 4
         for: 0s
         labels:
           severity: warning
@@ -402,8 +397,22 @@ groups:
           description: It failed at least {{ $value }} times. Read its journal on {{ $labels.node }}.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeServiceFlapping.md
           summary: Service {{ $labels.daemon }} of node {{ $labels.node }} fails again and again{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - record: quorate:node_missing
+        expr: |-
+          quorate:node_absent == 1 and quorate:node_excused == 0
+          unless (quorate:node_corosync_down and quorate:node_corosync_down offset 75s)
+          unless ((last_over_time(quorate:node_lost_with_guests[2h]) or last_over_time(quorate:node_lost_with_guests:last_1d[2h])) == 1 or (last_over_time(quorate:node_lost_without_quorum[2h]) or last_over_time(quorate:node_lost_without_quorum:last_1d[2h])) == 1)
+          or 0 * quorate:node_absent
+      - record: quorate:node_missing:lasting
+        expr: |-
+          quorate:node_missing and quorate:node_missing offset 2m > 0 and min_over_time(quorate:node_missing[2m]) > 0
+          or 0 * (
+            ((last_over_time(quorate:node_missing:lasting[2h]) or last_over_time(quorate:node_missing:lasting:last_1d[2h])) > 0) and quorate:node_absent == 0
+          )
       - alert: NodeDown
-        expr: (quorate:node_missing == 1 or last_over_time(quorate:node_missing:lasting[1d]) == 1) and on (cluster) up{job="proxmox"}
+        expr: |-
+          quorate:node_missing > 0
+          or ((last_over_time(quorate:node_missing:lasting[2h]) or last_over_time(quorate:node_missing:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}
         for: 2m
         labels:
           severity: critical
@@ -413,18 +422,18 @@ groups:
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
           summary: Node {{ $labels.node }} is {{ if printf "quorate:node_alive{cluster=%q, node=%q} == 1" (or $labels.cluster "") $labels.node | query }}cut off from the cluster {{- else }}down{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: NodeDown
-        expr: last_over_time(quorate:node_lost_with_guests[1d]) == 1 and on (cluster) last_over_time(quorate:watched[1m]) == 1
+        expr: ((last_over_time(quorate:node_lost_with_guests[2h]) or last_over_time(quorate:node_lost_with_guests:last_1d[2h])) > 0) and on (cluster) (last_over_time(quorate:watched[1m]) == 1 or quorate:evaluated_slowly)
         for: 0s
         labels:
           guests: "off"
           severity: critical
           subject: quorum
         annotations:
-          description: '{{ define "guests" }}{{ range $i, $g := sortByLabel "id" . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }} {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}} The cluster lost contact with {{ $labels.node }}{{ if not (printf "quorate:node_alive{%s} == 1" $of | query) }}, and it does not answer Prometheus{{ end }}. {{- if printf "quorate:node_reset{%s}" $of | query }} {{ $labels.node }} has booted again, without quorum.{{ end }} {{- with printf $lost $of "starts" | query }}{{ if printf "pve_ha_manager_info{%s, job=~''proxmox|ceph|quorate-ceph''}" $of | query }} Another node becomes HA master.{{ end }} About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "disarmed" | query }} HA is disarmed, and does not restart {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "may-not-start" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }}, unless {{ $labels.node }} still runs{{ end }}: {{ template "guests" . }}{{ end }} {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s}[1m])" $of | query }} Ceph has no place for a third copy until the node is back.{{ end }}'
+          description: '{{ define "guests" }}{{ range $i, $g := sortByLabel "id" . }}{{ if $i }}, {{ end }}{{ $g.Labels.id | reReplaceAll "qemu/" "vm:" | reReplaceAll "lxc/" "ct:" }}{{ with $g.Labels.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}{{ end }}.{{ end }} {{- $of := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }} {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}} The cluster lost contact with {{ $labels.node }}{{ if not (printf "quorate:node_alive{%s} == 1" $of | query) }}, and it does not answer Prometheus{{ end }}. {{- if printf "quorate:node_reset{%s}" $of | query }} {{ $labels.node }} has booted again, without quorum.{{ end }} {{- with printf $lost $of "starts" | query }}{{ if printf "quorate:ha_master{%s}" $of | query }} Another node becomes HA master.{{ end }} About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "disarmed" | query }} HA is disarmed, and does not restart {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "may-not-start" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} may not start on another node: {{ template "guests" . }}{{ end }} {{- with printf $lost $of "no-ha" | query }} {{ len . }} guest{{ if gt (len .) 1 }}s without HA stay{{ else }} without HA stays{{ end }} off {{- if not (printf "quorate:node_alive{%s} == 0 or quorate:node_reset{%[1]s}" $of | query) }}, unless {{ $labels.node }} still runs{{ end }}: {{ template "guests" . }}{{ end }} {{- if printf "last_over_time(quorate:ceph_third_copy_needs{%s}[1m])" $of | query }} Ceph has no place for a third copy until the node is back.{{ end }}'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeDown.md
           summary: Node {{ $labels.node }} is {{ if printf "quorate:node_alive{cluster=%q, node=%q} == 1" (or $labels.cluster "") $labels.node | query }}cut off from the cluster {{- else }}down{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: NodeDown
-        expr: last_over_time(quorate:node_lost_without_quorum[1d]) == 1 and on (cluster) last_over_time(quorate:watched[1m]) == 1
+        expr: ((last_over_time(quorate:node_lost_without_quorum[2h]) or last_over_time(quorate:node_lost_without_quorum:last_1d[2h])) > 0) and on (cluster) (last_over_time(quorate:watched[1m]) == 1 or quorate:evaluated_slowly)
         for: 0s
         labels:
           guests: "off"
@@ -450,10 +459,18 @@ groups:
           description: '{{ $labels.node }} belongs to no cluster, and has not answered Prometheus for 10 minutes. It is off or cannot be reached, or its exporter does not run.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/StandaloneNodeDown.md
           summary: Node {{ $labels.node }} does not answer{{ with $labels.cluster }} ({{ . }}){{ end }}
+      - record: quorate:node_left:seen
+        expr: quorate:node_left and quorate:node_up == 0 unless quorate:node_maintenance
+      - record: quorate:node_left:lasting
+        expr: |-
+          group without () (quorate:node_left:seen) and quorate:node_left:seen offset 7m30s and quorate:node_left:seen offset 15m
+          or 0 * (
+            ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and quorate:node_absent == 0
+          ) unless quorate:node_left:seen
       - alert: NodeNotBack
         expr: |-
-          quorate:node_left and quorate:node_up == 0 unless quorate:node_maintenance
-          or last_over_time(quorate:node_left:lasting[1d]) == 1 and on (cluster) up{job="proxmox"}
+          (quorate:node_left:seen
+          or ((last_over_time(quorate:node_left:lasting[2h]) or last_over_time(quorate:node_left:lasting:last_1d[2h])) > 0) and on (cluster) up{job="proxmox"}) unless quorate:node_absent == 0
         for: 15m
         labels:
           severity: warning
@@ -464,9 +481,9 @@ groups:
           summary: Node {{ $labels.node }} was shut down and is not back{{ with $labels.cluster }} ({{ . }}){{ end }}
       - alert: NodeAway
         expr: |-
-          last_over_time(quorate:node_excused[1d]) == 1 and on (cluster) up{job="proxmox"}
+          (last_over_time(quorate:node_excused[2h]) or last_over_time(quorate:node_excused:last_1d[2h])) == 1 and on (cluster) up{job="proxmox"}
           or max_over_time(quorate:node_boots[3m]) and quorate:node_up == 0
-          or quorate:node_absent == 0 and (min_over_time(quorate:node_up[2m]) == 0 or quorate:node_up and last_over_time(quorate:node_up[1d] offset 2m) == 0)
+          or quorate:node_absent == 0 and (min_over_time(quorate:node_up[2m]) == 0 or quorate:node_up and (last_over_time(quorate:node_up[2h] offset 2m) or last_over_time(quorate:node_up:last_1d[2h] offset 2m)) == 0)
           unless quorate:node_up == 0
           or quorate:node_up == 1 and on (cluster) max_over_time(quorate:outage[2m])
           and on (cluster, node) (quorate:instance_node and on (cluster, instance) min_over_time(up{job="proxmox"}[2m]) == 0)
@@ -478,3 +495,52 @@ groups:
           description: '{{ $labels.node }} is in maintenance mode, was shut down or rebooted, or is not back yet after an outage of the cluster. Alerts that follow from this are not sent.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeAway.md
           summary: Node {{ $labels.node }} is away on purpose or still boots{{ with $labels.cluster }} ({{ . }}){{ end }}
+  - name: quorate-quorum-last-known
+    interval: 4m
+    rules:
+      - record: quorate:node_lost_with_guests:last_1d
+        expr: last_over_time(quorate:node_lost_with_guests[22h])
+      - record: quorate:node_up:last_1d
+        expr: last_over_time(quorate:node_up[22h])
+      - record: quorate:cluster_quorate:last_1d
+        expr: last_over_time(quorate:cluster_quorate[22h])
+      - record: quorate:guests_without_quorum:last_1d
+        expr: last_over_time(quorate:guests_without_quorum[22h])
+      - record: quorate:cluster_silent:lasting:last_1d
+        expr: last_over_time(quorate:cluster_silent:lasting[22h])
+      - record: quorate:quorum_lost:last_1d
+        expr: last_over_time(quorate:quorum_lost[22h])
+      - record: quorate:instance_node:seen_at:last_30d
+        expr: last_over_time(quorate:instance_node:seen_at[29d22h])
+      - record: quorate:standalone:seen:last_7d
+        expr: last_over_time(quorate:standalone:seen[6d22h])
+      - record: quorate:instance_node:seen_at:last_7d
+        expr: last_over_time(quorate:instance_node:seen_at[6d22h])
+      - record: quorate:node_shut_down:last_1d
+        expr: last_over_time(quorate:node_shut_down[22h])
+      - record: quorate:node_stayed:last_1d
+        expr: last_over_time(quorate:node_stayed[22h])
+      - record: quorate:node_lost_without_quorum:last_1d
+        expr: last_over_time(quorate:node_lost_without_quorum[22h])
+      - record: quorate:quorum_at_risk:last_1d
+        expr: last_over_time(quorate:quorum_at_risk[22h])
+      - record: quorate:split_partitions:lasting:last_1d
+        expr: last_over_time(quorate:split_partitions:lasting[22h])
+      - record: quorate:forced_votes:last_1d
+        expr: last_over_time(quorate:forced_votes[22h])
+      - record: quorate:nodes_without_qdevice:last_1d
+        expr: last_over_time(quorate:nodes_without_qdevice[22h])
+      - record: quorate:service_failure_periods:last_1d
+        expr: last_over_time(quorate_service_failure_periods{job=~"proxmox|ceph|quorate-ceph"}[22h])
+      - record: quorate:corosync_config_version:last_1d
+        expr: last_over_time(corosync_config_version{job=~"proxmox|ceph|quorate-ceph"}[22h])
+      - record: quorate:config_outdated:last_1d
+        expr: last_over_time(quorate:config_outdated[22h])
+      - record: quorate:node_corosync_down:lasting:last_1d
+        expr: last_over_time(quorate:node_corosync_down:lasting[22h])
+      - record: quorate:node_missing:lasting:last_1d
+        expr: last_over_time(quorate:node_missing:lasting[22h])
+      - record: quorate:node_left:lasting:last_1d
+        expr: last_over_time(quorate:node_left:lasting[22h])
+      - record: quorate:node_excused:last_1d
+        expr: last_over_time(quorate:node_excused[22h])

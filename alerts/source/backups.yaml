@@ -1,48 +1,48 @@
 # Storages, backups and storage replication. The data comes from the task logs of the nodes and from the API of Proxmox VE.
-#
-# A series :seen exists while a fault is seen. A series :lasting is above 0 if the fault has lasted about as long as the for of its
-# alert, 0 if it is known to be over, and else absent. Its last value keeps the alert firing for 7 days without data, with the value 0.
 macros:
+  - name: without_numbers
+    text: pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes{id=~"storage/.+"} and pve_disk_size_bytes{id=~"storage/.+"} > 0)
+
+  # The storages that an alert holds, and that are now used to at most this share, or were removed.
+  - name: storage_has_room
+    parameters: [SHARE]
+    text: |
+      $held() and on (cluster) (quorate:storage_used:ratio or quorate:storage_unmeasured)
+      unless (quorate:storage_used:ratio > SHARE or quorate:storage_unmeasured)
+      unless on (cluster, node) quorate:storages_unlisted
+
   - name: storage
     text: '{{ if eq $labels.storage "/" }}The root file system{{ else }}Storage {{ $labels.storage }}{{ end }}{{ with $labels.node }} of {{ . }}{{ end }}'
 
 groups:
   - name: quorate-backups
-    interval: 15s
+    interval: 1m
     rules:
       - record: quorate:backups_failed:total
         expr: |
           pve_task_failed_total{type="vzdump"}
           * on (cluster, instance) group_left (node) group by (cluster, instance, node) (pve_vm_migrate_total)
 
-      # An exporter of an earlier release only counts the failed tasks. Then each counts for a day.
-      - record: quorate:backup_failed
-        expr: |
-          max by (cluster, instance, node) (
-            quorate_node_backup_failed
-            or on (cluster, instance) (increase(quorate:backups_failed:total[1d]) and quorate:backups_failed:total)
-          )
-
-      - record: quorate:backup_failed:seen
-        expr: quorate:backup_failed > 0
-
-      - record: quorate:backup_failed:lasting
-        expr: quorate:backup_failed and last_over_time(quorate:backup_failed:seen[7d])
-
       # The guests with their names, for the text.
       - record: quorate:backup_failed:guest
         expr: |
           group by (cluster, node, id, name, storage) (
-            quorate_guest_backup_failed * on (cluster, id) group_left (name) topk by (cluster, id) (1, pve_guest_info)
+            quorate_guest_backup_failed * on (cluster, id) group_left (name) topk by (cluster, id) (1, quorate:guest_listed)
             or on (cluster, id) quorate_guest_backup_failed
           )
 
+      # An exporter of an earlier release only counts the failed tasks. Then each counts for a day.
       - alert: BackupFailed
-        expr: |
-          max by (cluster, node) (
-            quorate:backup_failed:seen
-            or last_over_time(quorate:backup_failed:lasting[7d]) > 0 and on (cluster, instance) up
+        fault: |
+          max by (cluster, instance, node) (
+            quorate_node_backup_failed
+            or on (cluster, instance) (increase(quorate:backups_failed:total[1d]) and quorate:backups_failed:total)
           )
+        recorded_as: quorate:backup_failed
+        steady: true
+        hold: 7d
+        while: on (cluster, instance) up
+        expr: max by (cluster, node) (quorate:backup_failed > 0 or $firing())
         for: 0s # the task has ended with an error
         severity: warning
         title: >-
@@ -61,12 +61,13 @@ groups:
           Failed backup tasks in the last day: {{ $value | printf "%.0f" }}. {{ end }}Some guests of {{ $labels.node }} may have no new backup.{{ end }}
 
   # Each exporter knows the backup tasks of its own node, and the schedules of its own guests. A node can be off, and Proxmox VE
+
   # removes old task logs. So a series :gone has the last value of one that has just ended, and counts for 30 days. It has few samples.
   - name: quorate-backup-ages
     interval: 1m
     rules:
       - record: quorate:guest_exists
-        expr: group by (cluster, id) (last_over_time(pve_up{id=~"(qemu|lxc)/.+"}[10m]))
+        expr: group by (cluster, id) (present_over_time(quorate:guest_listed[10m]))
 
       - record: quorate:guest_backup_jobs:gone
         expr: |
@@ -146,32 +147,20 @@ groups:
       - record: quorate:guest_status_unknown
         expr: |
           group by (cluster, id) (
-            pve_guest_info unless on (cluster, id) pve_up
-            or pve_guest_info and on (cluster, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")
+            quorate:guest_listed unless on (cluster, id) quorate:guest_up
+            or quorate:guest_listed and on (cluster, node) quorate:node_online == 0
           )
 
       # Without templates and guests that are off: they do not change, so an old backup is enough. Proxmox VE does not list a guest
       # whose jobs are all disabled; such a guest has the value 2.
-      - record: quorate:guest_not_backed_up:seen
-        expr: |
-          (max by (cluster, id) (pve_not_backed_up_info) == 1 or (quorate:guest_backup_jobs:max == 0) + 2)
-          unless on (cluster, id) pve_guest_info{template="1"}
-          unless on (cluster, id) max by (cluster, id) (pve_up) == 0
-          and on (cluster, id) (pve_not_backed_up_info or quorate:guest_exists)
-
-      - record: quorate:guest_not_backed_up:lasting
-        expr: |
-          quorate:guest_not_backed_up:seen and quorate:guest_not_backed_up:seen offset 1d
-          or 0 * (last_over_time(quorate:guest_not_backed_up:seen[2h]) or last_over_time(quorate:guest_not_backed_up:seen_hourly[7d]))
-          unless quorate:guest_not_backed_up:seen
-          and on (cluster) pve_not_backed_up_total
-          unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
-
       - alert: GuestNotBackedUp
-        expr: |
-          quorate:guest_not_backed_up:seen
-          or (last_over_time(quorate:guest_not_backed_up:lasting[2h]) or last_over_time(quorate:guest_not_backed_up:lasting_hourly[7d])) > 0
-          and on (cluster) up{job="proxmox"}
+        fault: (quorate:not_backed_up == 1 or (quorate:guest_backup_jobs:max == 0) + 2) and on (cluster, id) quorate:guest_up == 1
+        recorded_as: quorate:guest_not_backed_up:seen
+        healthy: |
+          $held() and on (cluster) quorate:not_backed_up and on (cluster) quorate:node_online
+          unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
+        hold: 7d
+        keeps_value: true
         for: 1d # time to add a new guest to a backup job
         severity: warning
         title: >-
@@ -199,10 +188,16 @@ groups:
             )
           )
 
+      # The guests that the next alert holds, and whose status is known.
+      - record: quorate:guest_backup_old:earlier
+        expr: |
+          $last_known(quorate:guest_backup_old:lasting, 7d) > 0 and on (cluster) quorate:node_online
+          unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
+
       # The second part is for guests whose schedules no exporter reports. It assumes that a backup is missing after two intervals and
       # at least two days. If only one backup is known, it may be weekly.
-      - record: quorate:guest_backup_old:seen
-        expr: |
+      - alert: GuestBackupOld
+        fault: |
           (
             quorate:guest_backup_missed:seconds
             or (
@@ -216,35 +211,19 @@ groups:
               unless on (cluster, id) quorate:guest_backup_jobs:max
             )
           )
-          and on (cluster, id) max by (cluster, id) (pve_up) == 1
-
-      # 0 if the fault is no longer seen, although the status of the guest is known.
-      - record: quorate:guest_backup_old:earlier
-        expr: |
-          0 * (last_over_time(quorate:guest_backup_old:seen[2h]) or last_over_time(quorate:guest_backup_old:seen_hourly[7d]))
-          unless quorate:guest_backup_old:seen
-          and on (cluster) pve_node_info
-          unless on (cluster, id) present_over_time(quorate:guest_status_unknown[15m])
-
-      # It is over with a new backup, if the guest is off or gone, or if its enabled jobs all use other storages.
-      - record: quorate:guest_backup_old:lasting
-        expr: |
-          group by (cluster, id, storage) (quorate:guest_backup_old:seen and quorate:guest_backup_old:seen offset 1h)
-          or quorate:guest_backup_old:earlier{storage=""}
+          and on (cluster, id) quorate:guest_up == 1
+        recorded_as: quorate:guest_backup_old:seen
+        # It is over with a new backup, if the guest is off or gone, or if its enabled jobs all use other storages.
+        healthy: |
+          quorate:guest_backup_old:earlier{storage=""}
           or quorate:guest_backup_old:earlier and (
             quorate:guest_scheduled_backup_timestamp_seconds:max > time() - 86400
-            or quorate:guest_scheduled_backup_timestamp_seconds:max
-            >= max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds > 0)
+            or quorate:guest_scheduled_backup_timestamp_seconds:max >= max by (cluster, id, storage) (quorate_guest_backup_due_timestamp_seconds > 0)
           )
-          or quorate:guest_backup_old:earlier unless on (cluster, id) pve_up == 1
+          or quorate:guest_backup_old:earlier unless on (cluster, id) quorate:guest_up == 1
           or quorate:guest_backup_old:earlier and on (cluster, id) quorate_guest_backup_jobs > 0
           unless on (cluster, id, storage) quorate_guest_backup_due_timestamp_seconds
-
-      - alert: GuestBackupOld
-        expr: |
-          quorate:guest_backup_old:seen
-          or 0 * ((last_over_time(quorate:guest_backup_old:lasting[2h]) or last_over_time(quorate:guest_backup_old:lasting_hourly[7d])) > 0)
-          and on (cluster) up{job="proxmox"}
+        hold: 7d
         for: 1h # time for a node that has the log of the last backup to reboot
         severity: warning
         title: >-
@@ -264,7 +243,7 @@ groups:
         expr: max by (cluster) (time() - quorate_backup_timestamp_seconds)
 
       - alert: ClusterBackupOld
-        expr: last_over_time(quorate:cluster_backup_age:seconds[30d]) > $threshold(ClusterBackupOld) * 86400 and on (cluster) up
+        expr: $last_known(quorate:cluster_backup_age:seconds, 30d) > $threshold(ClusterBackupOld) * 86400 and on (cluster) up
         for: 1h # after an outage the timer first makes the backup that it missed
         threshold: {value: 2, min: 1, max: 365, meaning: 'age, in days'}
         severity: warning
@@ -274,31 +253,23 @@ groups:
 
       # The number of failures, or 1 if the job is an hour behind its schedule: the scheduler does not run, or a replication hangs. The
       # first one copies whole disks, and gets a day.
-      - record: quorate:replication_failed:seen
-        expr: |
+      - alert: ReplicationFailed
+        fault: |
           max by (cluster, instance, id) (pve_replication_failed_syncs) >= $threshold(ReplicationFailed)
           or group by (cluster, instance, id) (
             time() - quorate_replication_due_timestamp_seconds > 3600
             unless (pve_replication_last_sync_timestamp_seconds == 0 and time() - pve_replication_last_try_timestamp_seconds < 86400)
           )
-
-      # It is over with a successful replication, or if its node answers and no node has the job.
-      - record: quorate:replication_failed:lasting
-        expr: |
-          quorate:replication_failed:seen and quorate:replication_failed:seen offset 30m
-          or 0 * last_over_time(quorate:replication_failed:seen[7d]) unless quorate:replication_failed:seen
-          and on (cluster, id) max by (cluster, id) (pve_replication_failed_syncs) == 0
-          or 0 * last_over_time(quorate:replication_failed:seen[7d])
-          unless on (cluster, id) present_over_time(pve_replication_failed_syncs[2m])
+        recorded_as: quorate:replication_failed:seen
+        # It is over with a successful replication, or if its node answers and no node has the job.
+        healthy: |
+          $held() and on (cluster, id) max by (cluster, id) (pve_replication_failed_syncs) == 0
+          or $held() unless on (cluster, id) present_over_time(pve_replication_failed_syncs[2m])
           and on (cluster, instance)
           quorate_scrape_collector_success{collector="pve-node"} * quorate_scrape_collector_success{collector="pve-node"} offset 2m == 1
-
-      - alert: ReplicationFailed
-        expr: |
-          max by (cluster, id) (
-            quorate:replication_failed:seen
-            or 0 * (last_over_time(quorate:replication_failed:lasting[7d]) > 0) and on (cluster, instance) up
-          )
+        hold: 7d
+        while: on (cluster, instance) up
+        expr: max by (cluster, id) ($firing())
         for: 30m # Proxmox VE retries after 5, 10 and 15 minutes; by then the other node has rebooted
         threshold: {value: 2, min: 1, max: 100, meaning: 'failed runs in a row'}
         severity: warning
@@ -306,59 +277,29 @@ groups:
         end: Replication job {{ $labels.id }} works again
         description: 'The job {{ if gt $value 1.0 }}failed {{ $value }} times in a row{{ else if $value }}is more than an hour behind its schedule{{ else }}has not succeeded again{{ end }}, so the copy of the guest on the other node gets older. If the node of the guest fails, all newer data is lost.'
 
-  # Thousands of guests can lack a backup. The ranges of days read these copies, which have one sample in an hour.
-  - name: quorate-backup-hours
-    interval: 1h
-    rules:
-      - record: quorate:guest_not_backed_up:seen_hourly
-        expr: last_over_time(quorate:guest_not_backed_up:seen[2h])
-
-      - record: quorate:guest_not_backed_up:lasting_hourly
-        expr: last_over_time(quorate:guest_not_backed_up:lasting[2h])
-
-      - record: quorate:guest_backup_old:seen_hourly
-        expr: last_over_time(quorate:guest_backup_old:seen[2h])
-
-      - record: quorate:guest_backup_old:lasting_hourly
-        expr: last_over_time(quorate:guest_backup_old:lasting[2h])
-
   - name: quorate-storages
     interval: 15s
     rules:
-      # Storages that are not known to be available on a node, also because the node is offline or reports nothing. Proxmox VE does
-      # not list disabled storages.
+      # Storages that are not known to be available on a node, also because the node is offline or reports nothing.
       - record: quorate:storage_not_up
-        expr: |
-          group by (cluster, node, storage) (
-            pve_storage_info
-            unless on (cluster, id) (pve_up{id=~"storage/.+"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0))
-          )
+        expr: group by (cluster, node, storage) (quorate:storage_listed) unless quorate:storage_up == 1
 
       # Storages without an answer, on nodes that are online. If Ceph does not answer most nodes or this node, its own alerts fire.
       # The hour bridges a failure of the exporter.
       - record: quorate:storage_away
         expr: |
-          max by (cluster, node, storage) (
-            pve_storage_info and on (cluster, instance, id) (pve_up{id=~"storage/.+"} == 0)
-            unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0) # without quorum, it has no values of other nodes
-            unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="pve"} == 0)
-            unless on (cluster, instance, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")
-          )
-          unless on (cluster, node, storage)
-          (
-            pve_storage_info{plugintype=~"rbd|cephfs"} and on (cluster) (avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5)
-            or
-            pve_storage_info{plugintype=~"rbd|cephfs"}
-            and on (cluster, node)
-            (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph"}[1h]) == 0)
+          (quorate:storage_up == 0) + 1
+          unless on (cluster, node, storage) (
+            quorate:storage_listed{plugintype=~"rbd|cephfs"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5
+            or quorate:storage_listed{plugintype=~"rbd|cephfs"}
+            and on (cluster, node) (quorate:instance_node and on (cluster, instance) last_over_time(quorate_source_up{source="ceph"}[1h]) == 0)
           )
 
-      # Storages that were away, and are not known to be available. A node without a cluster is listed only by its own exporter.
+      # Storages that were away, and are not known to be available.
       - record: quorate:storage_missed
         expr: |
-          present_over_time(quorate:storage_away[7d]) and quorate:storage_not_up
-          or present_over_time(quorate:storage_away[7d]) and on (cluster, node)
-          (quorate:instance_node unless on (cluster, instance) pve_storage_info unless on (cluster) pve_up{id=~"cluster/.+"})
+          $last_known(quorate:storage_away, 7d) and quorate:storage_not_up
+          or $last_known(quorate:storage_away, 7d) and on (cluster, node) $unlisted(quorate:storage_listed)
 
       # Storages that are not back on all nodes. A node that is offline does not count if the storage is shared and works on another.
       - record: quorate:storage_not_back
@@ -368,55 +309,28 @@ groups:
             unless on (cluster, node, storage) (
               quorate:storage_missed
               and on (cluster, node) (quorate:node_up == 0)
-              and on (cluster, storage) (pve_storage_info and on (cluster, id) pve_storage_shared == 1 unless on (cluster, node, storage) quorate:storage_not_up)
+              and on (cluster, storage) (quorate:storage_listed == 1 and on (cluster, node, storage) quorate:storage_up == 1)
             )
           )
-
-      # Guests that ran when their status was last known, with each storage of their disks that is not known to be available on their
-      # node. If no exporter reports the disks of any guest, they count as on Ceph.
-      - record: quorate:guest_storage_not_up
-        expr: |
-          group by (cluster, id, name, node, storage) (
-            group by (cluster, id, storage) (quorate_guest_storage_info and on (cluster, storage) quorate:storage_not_up)
-            * on (cluster, id) group_left (node, name) topk by (cluster, id) (1, quorate:guest_ran)
-            or
-            quorate:guest_ran
-            * on (cluster, node) group_left (storage) topk by (cluster, node) (1,
-              quorate:storage_not_up
-              and on (cluster, node, storage) pve_storage_info{plugintype="rbd"}
-              unless on (cluster) quorate_guest_storage_info
-            )
-          )
-          and on (cluster, node, storage) quorate:storage_not_up
-          unless on (cluster, node) (quorate:node_up == 0)
 
       - record: quorate:storage_needed_away
-        expr: quorate:storage_away and on (cluster, node, storage) quorate:guest_storage_not_up
+        expr: quorate:storage_away and quorate:storage_needed unless on (cluster, node) quorate:node_up == 0
 
       # The number of nodes if there are several, and 0 if there is none.
       - record: quorate:storage_needed_away:spread
         expr: |
           count by (cluster, storage) (quorate:storage_needed_away) > 1
-          or 0 * group by (cluster, storage) (pve_storage_info) unless on (cluster, storage) quorate:storage_needed_away
-          and on (cluster, storage) present_over_time(quorate:storage_needed_away[7d])
+          or 0 * group by (cluster, storage) (quorate:storage_listed) unless on (cluster, storage) quorate:storage_needed_away
+          and on (cluster, storage) $last_known(quorate:storage_needed_away, 7d)
 
       # The labels are as for StorageUnavailable. Stopping the guests does not end the alert.
-      - record: quorate:storage_needed_away:seen
-        expr: |
-          quorate:storage_needed_away unless on (cluster, storage) last_over_time(quorate:storage_needed_away:spread[7d]) > 0
-          or count by (cluster, storage) (quorate:storage_needed_away) and last_over_time(quorate:storage_needed_away:spread[7d]) > 0
-
-      - record: quorate:storage_needed_away:lasting
-        expr: |
-          quorate:storage_needed_away:seen and quorate:storage_needed_away:seen offset 90s and quorate:storage_needed_away:seen offset 3m
-          or 0 * last_over_time(quorate:storage_needed_away:seen[7d]) unless quorate:storage_needed_away:seen
-          and on (cluster) pve_storage_info
-          unless (quorate:storage_missed or quorate:storage_not_back)
-
       - alert: GuestStorageLost
-        expr: |
-          quorate:storage_needed_away:seen
-          or 0 * (last_over_time(quorate:storage_needed_away:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+        fault: |
+          quorate:storage_needed_away unless on (cluster, storage) $last_known(quorate:storage_needed_away:spread, 7d) > 0
+          or count by (cluster, storage) (quorate:storage_needed_away) and $last_known(quorate:storage_needed_away:spread, 7d) > 0
+        recorded_as: quorate:storage_needed_away:seen
+        healthy: $held() and on (cluster) quorate:storage_listed unless (quorate:storage_missed or quorate:storage_not_back)
+        hold: 7d
         for: 3m # guests report hung tasks after 2 minutes, and pvestatd needs up to a minute to see that a storage is back
         severity: critical
         title: 'Guests{{ with $labels.node }} on {{ . }}{{ end }} have lost their storage {{ $labels.storage }}'
@@ -432,35 +346,49 @@ groups:
       - record: quorate:storage_away:spread
         expr: |
           count by (cluster, storage) (quorate:storage_away) > 1
-          or 0 * group by (cluster, storage) (pve_storage_info) unless on (cluster, storage) quorate:storage_away
-          and on (cluster, storage) present_over_time(quorate:storage_away[7d])
+          or 0 * group by (cluster, storage) (quorate:storage_listed) unless on (cluster, storage) quorate:storage_away
+          and on (cluster, storage) $last_known(quorate:storage_away, 7d)
 
       # It has the label node if only one node is affected. If the fault spreads, that alert stays, and one without the label is added.
       # If it shrinks, no new alert begins.
-      - record: quorate:storage_away:seen
-        expr: |
-          quorate:storage_away unless on (cluster, storage) last_over_time(quorate:storage_away:spread[7d]) > 0
-          or count by (cluster, storage) (quorate:storage_away) and last_over_time(quorate:storage_away:spread[7d]) > 0
-
-      - record: quorate:storage_away:lasting
-        expr: |
-          quorate:storage_away:seen and quorate:storage_away:seen offset 15m
-          or 0 * last_over_time(quorate:storage_away:seen[7d]) unless quorate:storage_away:seen
-          and on (cluster) pve_storage_info
-          unless (quorate:storage_missed or quorate:storage_not_back)
-
       - alert: StorageUnavailable
-        expr: |
-          quorate:storage_away:seen
-          or 0 * (last_over_time(quorate:storage_away:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+        fault: |
+          quorate:storage_away unless on (cluster, storage) $last_known(quorate:storage_away:spread, 7d) > 0
+          or count by (cluster, storage) (quorate:storage_away) and $last_known(quorate:storage_away:spread, 7d) > 0
+        recorded_as: quorate:storage_away:seen
+        healthy: $held() and on (cluster) quorate:storage_listed unless (quorate:storage_missed or quorate:storage_not_back)
+        hold: 7d
         for: 15m # longer than a file server or a backup server takes to reboot
         severity: warning
         title: 'Storage {{ $labels.storage }} is not available{{ with $labels.node }} on {{ . }}{{ end }}'
         end: Storage {{ $labels.storage }} is available again{{ with $labels.node }} on {{ . }}{{ end }}
         description: '{{ with $labels.node }}{{ . }} has{{ else }}{{ if gt $value 1.0 }}{{ $value }} nodes{{ else }}Nodes{{ end }} have{{ end }} no access to storage {{ $labels.storage }}. Guests with disks there may hang, and backups to it fail.'
 
+  # Which guest needs which storage changes seldom.
+  - name: quorate-storage-guests
+    interval: 1m
+    rules:
+      # The guests that ran when their status was last known, with each storage of their disks. If no exporter reports the disks of any guest,
+      # they count as on Ceph.
+      - record: quorate:guest_disk
+        expr: |
+          group by (cluster, id, storage) (quorate_guest_storage_info)
+          * on (cluster, id) group_left (node, name) topk by (cluster, id) (1, quorate:guest_ran)
+          or quorate:guest_ran * on (cluster, node) group_left (storage) topk by (cluster, node) (1,
+            group by (cluster, node, storage) (quorate:storage_listed{plugintype="rbd"}) unless on (cluster) quorate_guest_storage_info
+          )
+
+      # Those of them whose storage is not known to be available on their node, for the texts of alerts.
+      - record: quorate:guest_storage_not_up
+        expr: |
+          group by (cluster, id, name, node, storage) (quorate:guest_disk and on (cluster, node, storage) quorate:storage_not_up)
+          unless on (cluster, node) quorate:node_up == 0
+
+      - record: quorate:storage_needed
+        expr: group by (cluster, node, storage) (quorate:guest_disk)
+
   - name: quorate-storage-space
-    interval: 15s
+    interval: 1m
     rules:
       # Used share of the file systems and storages for disks of guests or for backups. A shared storage has one series, without
       # the label node. The root file system has the storage "/", and a directory on it is left out. LVM without thin
@@ -469,7 +397,7 @@ groups:
       - record: quorate:storage_used:ratio
         expr: |
           max by (cluster, node, storage) (
-            max by (cluster, id) (pve_disk_usage_bytes / (pve_disk_size_bytes > 0))
+            max by (cluster, id) (pve_disk_usage_bytes{id=~"storage/.+"} / (pve_disk_size_bytes{id=~"storage/.+"} > 0))
             * on (cluster, id) group_left (node, storage)
             (
               (
@@ -482,14 +410,14 @@ groups:
               )
               unless on (cluster, id)
               (
-                (pve_disk_usage_bytes and on (cluster, instance, id) pve_storage_info{plugintype=~"rbd|cephfs"})
-                / (pve_disk_size_bytes > 0)
+                (pve_disk_usage_bytes{id=~"storage/.+"} and on (cluster, instance, id) pve_storage_info{plugintype=~"rbd|cephfs"})
+                / (pve_disk_size_bytes{id=~"storage/.+"} > 0)
                 < on (cluster) group_left ()
                 (max by (cluster) (ceph_pool_percent_used) + 0.1)
               )
               unless on (cluster, id)
               (
-                max by (cluster, id, node) (pve_disk_size_bytes * on (cluster, instance, id) group_left (node) pve_storage_info{plugintype="dir"})
+                max by (cluster, id, node) (pve_disk_size_bytes{id=~"storage/.+"} * on (cluster, instance, id) group_left (node) pve_storage_info{plugintype="dir"})
                 == on (cluster, node) group_left ()
                 max by (cluster, node) (label_replace(pve_disk_size_bytes{id=~"node/.+"}, "node", "$1", "id", "node/(.+)"))
               )
@@ -498,7 +426,7 @@ groups:
           or
           label_replace(
             max by (cluster, node) (
-              label_replace(pve_disk_usage_bytes{id=~"node/.+"} / (pve_disk_size_bytes > 0), "node", "$1", "id", "node/(.+)")
+              label_replace(pve_disk_usage_bytes{id=~"node/.+"} / (pve_disk_size_bytes{id=~"node/.+"} > 0), "node", "$1", "id", "node/(.+)")
             ),
             "storage", "/", "", ""
           )
@@ -508,38 +436,28 @@ groups:
       - record: quorate:storage_unmeasured
         expr: |
           (
-            group by (cluster, node, storage) (pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes and pve_disk_size_bytes > 0))
-            or group by (cluster, storage) (pve_storage_info unless on (cluster, id) (pve_disk_usage_bytes and pve_disk_size_bytes > 0))
-            or label_replace(group by (cluster, node) (label_replace(pve_node_info, "node", "$1", "id", "node/(.+)")), "storage", "/", "", "")
+            group by (cluster, node, storage) ($without_numbers())
+            or group by (cluster, storage) ($without_numbers())
+            or label_replace(group by (cluster, node) ($with_label_node(pve_node_info)), "storage", "/", "", "")
           )
           unless quorate:storage_used:ratio
 
-      # A node without a cluster is listed only by its own exporter.
       - record: quorate:storages_unlisted
-        expr: quorate:instance_node unless on (cluster, instance) pve_storage_info unless on (cluster) pve_up{id=~"cluster/.+"}
+        expr: $unlisted(quorate:storage_used:ratio or quorate:storage_unmeasured)
 
-      # Proxmox VE shows the last values of a lost node for 5 minutes.
+      # Proxmox VE shows the last values of a lost node for 5 minutes. Only its own exporter has new ones.
       - record: quorate:storages_outdated
-        expr: quorate:node_up == 0 unless on (cluster, node) (quorate:instance_node and on (cluster, instance) pve_storage_info)
+        expr: quorate:node_up == 0 unless on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate_source_up{source="pve"} == 1)
 
       # Only storages for disks of guests, and root file systems. If a storage for backups is full, StorageNearFull fires.
-      - record: quorate:storage_full:seen
-        expr: |
-          quorate:storage_used:ratio > $threshold(StorageFull)
-          and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or pve_storage_info{content=~".*(images|rootdir).*"})
-          unless on (cluster, node) quorate:storages_outdated
-
-      - record: quorate:storage_full:lasting
-        expr: |
-          quorate:storage_full:seen and quorate:storage_full:seen offset 5m
-          or 0 * last_over_time(quorate:storage_full:seen[7d]) unless quorate:storage_full:seen
-          and on (cluster) pve_storage_info
-          unless quorate:storage_unmeasured unless on (cluster, node) (quorate:storages_unlisted or quorate:storages_outdated)
-
       - alert: StorageFull
-        expr: |
-          quorate:storage_full:seen
-          or 0 * (last_over_time(quorate:storage_full:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+        fault: |
+          quorate:storage_used:ratio > $threshold(StorageFull)
+          and on (cluster, storage) (quorate:storage_used:ratio{storage="/"} or quorate:storage_listed{content=~".*(images|rootdir).*"})
+          unless on (cluster, node) quorate:storages_outdated
+        recorded_as: quorate:storage_full:seen
+        healthy: $storage_has_room($threshold(StorageFull)) unless on (cluster, node) quorate:storages_outdated
+        hold: 7d
         for: 5m # a disk that is being moved or deleted needs space in both places for a moment
         threshold: {value: 98, min: 50, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
         severity: critical
@@ -547,20 +465,11 @@ groups:
         end: $storage() is no longer full
         description: '{{ with $value }}{{ . | humanizePercentage }} of the space is used. {{ end }}{{ if eq $labels.storage "/" }}Without free space, services of the node fail.{{ else }}Guests with disks there stop at their next write, and can lose data.{{ end }}'
 
-      - record: quorate:storage_near_full:seen
-        expr: quorate:storage_used:ratio > $threshold(StorageNearFull)
-
-      - record: quorate:storage_near_full:lasting
-        expr: |
-          quorate:storage_near_full:seen and quorate:storage_near_full:seen offset 6h
-          or 0 * last_over_time(quorate:storage_near_full:seen[7d]) unless quorate:storage_near_full:seen
-          and on (cluster) pve_storage_info
-          unless quorate:storage_unmeasured unless on (cluster, node) quorate:storages_unlisted
-
       - alert: StorageNearFull
-        expr: |
-          quorate:storage_near_full:seen
-          or 0 * (last_over_time(quorate:storage_near_full:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+        fault: quorate:storage_used:ratio > $threshold(StorageNearFull)
+        recorded_as: quorate:storage_near_full:seen
+        healthy: $storage_has_room($threshold(StorageNearFull))
+        hold: 7d
         for: 6h # longer than the backups of a night, after which old ones are removed
         threshold: {value: 90, min: 10, max: 99.9, scale: 0.01, meaning: 'used space, in percent'}
         severity: warning
@@ -581,22 +490,12 @@ groups:
             ) > 0
           )
 
-      - record: quorate:storage_growth:seen
-        expr: quorate:storage_full:seconds < $threshold(StorageGrowth) * 86400 unless quorate:storage_used:ratio > $threshold(StorageNearFull)
-
-      # If the storage becomes nearly full, the alert goes on for 30 days.
-      - record: quorate:storage_growth:lasting
-        expr: |
-          quorate:storage_growth:seen and quorate:storage_growth:seen offset 3h
-          or 0 * last_over_time(quorate:storage_growth:seen[30d]) unless quorate:storage_growth:seen
-          and on (cluster) pve_storage_info
-          unless quorate:storage_unmeasured unless on (cluster, node) quorate:storages_unlisted
-          unless quorate:storage_used:ratio > $threshold(StorageNearFull)
-
       - alert: StorageGrowth
-        expr: |
-          quorate:storage_growth:seen
-          or 0 * (last_over_time(quorate:storage_growth:lasting[30d]) > 0) and on (cluster) up{job="proxmox"}
+        fault: quorate:storage_full:seconds < $threshold(StorageGrowth) * 86400 unless quorate:storage_used:ratio > $threshold(StorageNearFull)
+        recorded_as: quorate:storage_growth:seen
+        # If the storage becomes nearly full, the alert goes on.
+        healthy: $storage_has_room($threshold(StorageNearFull))
+        hold: 30d
         for: 3h # longer than a backup takes, after which old ones are removed
         threshold: {value: 4, min: 1, max: 365, meaning: 'time until the storage is full, in days'}
         severity: warning

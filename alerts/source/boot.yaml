@@ -1,5 +1,9 @@
 # What the journals of the nodes show. The alerts are about events: they fire for an hour, and their end solves nothing. They also
 # fire during an outage of the cluster, because they name its cause.
+macros:
+  - name: last_failure
+    text: max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds)
+
 groups:
   - name: quorate-boot
     interval: 15s
@@ -22,7 +26,7 @@ groups:
           or
           (
             last_over_time(quorate:boot_unexpected:timestamp_seconds[1h]) > time() - 86400
-            unless present_over_time(quorate:boot_unexpected:timestamp_seconds[1d] offset 1h)
+            unless $last_known(quorate:boot_unexpected:timestamp_seconds, 1d, offset 1h)
             and on (cluster, node) (quorate_boot_id and on (cluster, job, instance) (avg_over_time(up{job="proxmox"}[2h]) < 0.6))
           )
         for: 0s # the journal has the reason already
@@ -59,12 +63,6 @@ groups:
         title: 'The HA watchdog nearly reset node {{ $labels.node }}'
         description: 'HA did not update the watchdog of {{ $labels.node }} for more than 50 s. After 60 s, the node and its guests are reset. The usual cause is a loss of quorum, or a node that hangs.'
 
-      # The time of a failure after which the guest has run, such as a start that was refused because it ran already.
-      - record: quorate:guest_failure_outdated:timestamp_seconds
-        expr: |
-          max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds) < time() - 120
-          and on (cluster, id) quorate:guest_runs
-
   - name: quorate-guest-failures
     interval: 5s # HAServiceError has it in its first message
     rules:
@@ -77,13 +75,15 @@ groups:
               quorate_guest_start_failed_timestamp_seconds
               or label_replace(quorate_guest_oom_kill_timestamp_seconds, "cause", "oom_kill", "", "")
             )
-            and on (cluster, id, node) pve_guest_info
+            and on (cluster, id, node) (quorate:guest_in_question or quorate_guest_off_timestamp_seconds > 0)
           )
-          unless on (cluster, id)
-          (
-            max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds)
-            < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
-            or
-            max by (cluster, id) (quorate_guest_start_failed_timestamp_seconds or quorate_guest_oom_kill_timestamp_seconds)
-            <= last_over_time(quorate:guest_failure_outdated:timestamp_seconds[1d])
-          )
+          unless on (cluster, id) $last_failure() <= $last_known(quorate:guest_failure_outdated:timestamp_seconds, 1d)
+
+  - name: quorate-guest-starts
+    interval: 30s
+    rules:
+      # The time of a failure after which the guest was started, or has run. A start can be refused because the guest runs already.
+      - record: quorate:guest_failure_outdated:timestamp_seconds
+        expr: |
+          $last_failure() < max by (cluster, id) (quorate_guest_start_timestamp_seconds)
+          or $last_failure() < time() - 120 and on (cluster, id) quorate:guest_runs

@@ -7,10 +7,6 @@ groups:
       # or QuorateSourceDown fires instead. The alert does not begin in an outage that explains it, nor in the 2 minutes after that.
       - record: quorate:ceph_unreachable
         expr: avg by (cluster) (quorate_source_up{source="ceph"}) < bool 0.5
-      - record: quorate:ceph_unreachable:lasting
-        expr: |
-          quorate:ceph_unreachable == 0
-          or min_over_time(quorate:ceph_unreachable[1m]) == 1 and quorate:ceph_unreachable and quorate:ceph_unreachable offset 1m unless max_over_time(quorate:outage:ceph[3m])
       # The time at which it began, for dashboards.
       - record: quorate:ceph_unreachable:began
         expr: time() * (quorate:ceph_unreachable == 1 unless quorate:ceph_unreachable offset 15s == 1)
@@ -20,10 +16,14 @@ groups:
         expr: |
           group by (cluster) (quorate_source_login_failed{source="ceph"} == 1)
           unless on (cluster) (quorate_source_up{source="ceph"} == 0 unless quorate_source_login_failed == 1)
+
       - alert: CephMonitorsUnreachable
-        expr: |
-          quorate:ceph_unreachable == 1 unless max_over_time(quorate:outage:ceph[2m])
-          or last_over_time(quorate:ceph_unreachable:lasting[1d]) == 1 and on (cluster) up
+        fault: quorate:ceph_unreachable == 1 unless max_over_time(quorate:outage:ceph[2m])
+        recorded_as: quorate:ceph_unreachable:seen
+        healthy: $held() and quorate:ceph_unreachable == 0
+        hold: 1d
+        while: on (cluster) up
+        expr: $firing() unless quorate:ceph_unreachable == 0
         for: 1m # the election after the loss of a leader takes up to 30 s; after an outage the monitors start first
         severity: critical
         title: >-
@@ -55,45 +55,37 @@ groups:
           )
       # Nodes with a storage in Ceph that is not known to be available.
       - record: quorate:ceph_storage_not_up
-        expr: |
-          group by (cluster, node) (
-            pve_storage_info{plugintype="rbd"}
-            unless on (cluster, id) (pve_up{id=~"storage/.+"} == 1 unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0))
-          )
+        expr: group by (cluster, node) (quorate:storage_listed{plugintype="rbd"} unless on (cluster, node, storage) quorate:storage_up == 1)
+
       # The exporter of a node reaches no monitor although others do, and Proxmox VE on this node has no access to a storage in Ceph
       # either. The alert ends when one of them has access again, or the node is removed.
-      - record: quorate:ceph_cut_off:seen
-        expr: |
+      # It ends 45 s late, so that the alerts about the daemons of the node end first.
+      - alert: CephNodeCutOff
+        fault: |
           quorate:ceph_storage_not_up
           unless quorate:node_up == 0
           and quorate:ceph_reached == 0
           and on (cluster) quorate:ceph_reached == 1
-      - record: quorate:ceph_cut_off:lasting
+        recorded_as: quorate:ceph_cut_off:seen
+        healthy: |
+          $held() and quorate:ceph_reached == 1
+          or $held() and on (cluster) quorate:storage_listed unless quorate:ceph_storage_not_up
+        hold: 7d
+        while: on (cluster) up
         expr: |
-          quorate:ceph_cut_off:seen and quorate:ceph_cut_off:seen offset 90s
-          or 0 * last_over_time(quorate:ceph_cut_off:seen[7d]) and (
-            quorate:ceph_reached == 1
-            or last_over_time(quorate:ceph_cut_off:seen[7d]) and on (cluster) pve_storage_info unless quorate:ceph_storage_not_up
-          )
-      # It ends 45 s late, so that the alerts about the daemons of the node end first.
-      - alert: CephNodeCutOff
-        expr: |
-          (
-            quorate:ceph_cut_off:seen
-            or (max_over_time(quorate:ceph_cut_off:lasting[45s]) or last_over_time(quorate:ceph_cut_off:lasting[7d])) == 1 and on (cluster) up
-          )
+          ($firing() or max_over_time(quorate:ceph_cut_off:lasting[45s]) == 1 and on (cluster) up)
           unless min_over_time(quorate:ceph_reached[45s]) == 1
         for: 90s # longer than an election of the monitors; shorter than the 2 minutes in which NodeAway suppresses its effects after a boot
         severity: critical
         title: >-
           Node {{ $labels.node }} cannot reach Ceph
           {{- $guests := printf "quorate:guest_storage_not_up{cluster=%q, node=%q}" (or $labels.cluster "") $labels.node }}
-          {{- if printf "%s and on (cluster, storage) pve_storage_info{plugintype='rbd'}" $guests | query }}, and its guests hang{{ end }}
+          {{- if printf "%s and on (cluster, storage) quorate:storage_listed{plugintype='rbd'}" $guests | query }}, and its guests hang{{ end }}
         end: Node {{ $labels.node }} reaches Ceph again
         description: >-
           Other nodes reach Ceph, so check the Ceph network of {{ $labels.node }}. HA does not move guests because of this.
           {{- $in := printf "cluster=%q, node=%q" (or $labels.cluster "") $labels.node }}
-          {{- $guests := printf "quorate:guest_storage_not_up{%s} and on (cluster, storage) pve_storage_info{plugintype='rbd'}" $in }}
+          {{- $guests := printf "quorate:guest_storage_not_up{%s} and on (cluster, storage) quorate:storage_listed{plugintype='rbd'}" $in }}
           {{- with printf "group by (id, name) (%s)" $guests | query | sortByLabel "id" }} Guests with disks in Ceph:
           $guests(.).{{ end }}
 
@@ -103,11 +95,11 @@ groups:
         expr: sum by (cluster) (1 - ceph_daemon:ceph_mon_quorum_status:max)
 
       # The number of monitors in quorum, if some are missing and the next loss ends the majority. It does not begin during a
-      # maintenance (noout) or an outage.
+      # maintenance (noout).
       - alert: CephMonQuorumAtRisk
         fault: |
           0 * quorate:ceph_mons_in_quorum and (quorate:ceph_mons_missing == 0 or quorate:ceph_mons_in_quorum - 1 > quorate:ceph_mons_missing + 1)
-          or quorate:ceph_mons_in_quorum unless (cluster:ceph_maintenance:bool or quorate:outage)
+          or quorate:ceph_mons_in_quorum unless cluster:ceph_maintenance:bool
         recorded_as: quorate:ceph_mons_at_risk
         hold: 1d
         while: on (cluster) up
@@ -119,26 +111,18 @@ groups:
           {{ with $value }}Only {{ . }} monitors are in quorum. {{ end }}If one more fails, no guest can start or
           migrate, and running guests hang as soon as an OSD fails.
 
-      # It does not begin in an outage, or right after a change of the MTU.
-      - record: quorate:ceph_mon_down:seen
-        expr: |
-          group by (cluster, ceph_daemon, node) (ceph_daemon:ceph_mon_quorum_status:max == 0)
-          unless on (cluster) quorate:outage
-          unless on (cluster, node) quorate:ceph_network_mtu_new
-      - record: quorate:ceph_mon_down:lasting
-        expr: |
-          0 * last_over_time(quorate:ceph_mon_down:seen[7d]) and on (cluster) ceph_daemon:ceph_mon_quorum_status:max
-          unless ceph_daemon:ceph_mon_quorum_status:max == 0
-          or quorate:ceph_mon_down:seen and quorate:ceph_mon_down:seen offset 5m
       - alert: CephMonDown
+        fault: group by (cluster, ceph_daemon, node) (ceph_daemon:ceph_mon_quorum_status:max == 0)
+        recorded_as: quorate:ceph_mon_down:seen
+        healthy: $held() and on (cluster) ceph_daemon:ceph_mon_quorum_status:max
+        hold: 7d
+        while: on (cluster) up
         expr: |
-          (quorate:ceph_mon_down:seen or last_over_time(quorate:ceph_mon_down:lasting[7d]) > 0 and on (cluster) up)
-          unless ceph_daemon:ceph_mon_quorum_status:max == 1
+          $firing() unless ceph_daemon:ceph_mon_quorum_status:max == 1
           unless on (cluster) quorate_ceph_health_muted{name="MON_DOWN"}
         for: 5m # a monitor that was away for long first copies the database of another one
         severity: warning
-        title: >-
-          Ceph monitor {{ $labels.ceph_daemon }} is not in quorum
+        title: Ceph monitor {{ $labels.ceph_daemon }} is not in quorum
         end: Ceph monitor {{ $labels.ceph_daemon }} is in quorum again
         description: >-
           {{ $labels.ceph_daemon }} on {{ $labels.node }} is in the monitor map, but not in quorum. The other monitors
@@ -150,7 +134,7 @@ groups:
       - record: quorate:ceph_mon_check
         expr: |
           quorate:ceph_check{name=~"MON_CLOCK_SKEW|MON_DISK_.+"}
-          unless last_over_time(quorate:ceph_mon_check:missing[1d]) < on (cluster) group_left () quorate:ceph_mons_missing
+          unless $last_known(quorate:ceph_mon_check:missing, 1d) < on (cluster) group_left () quorate:ceph_mons_missing
 
       - alert: CephMonClockSkew
         fault: max by (cluster) (quorate:ceph_mon_check{name="MON_CLOCK_SKEW"})
@@ -169,7 +153,7 @@ groups:
       - alert: CephMonDiskLow
         expr: |
           max by (cluster, name) (
-            label_replace(last_over_time(quorate:ceph_mon_check{name=~"MON_DISK_.+"}[1d]), "name", "MON_DISK_LOW", "name", "MON_DISK_CRIT")
+            label_replace($last_known(quorate:ceph_mon_check{name=~"MON_DISK_.+"}, 1d), "name", "MON_DISK_LOW", "name", "MON_DISK_CRIT")
           ) == 1
           and on (cluster) up
         for: 15m # a compaction of the database needs extra space for some minutes
@@ -181,23 +165,25 @@ groups:
           system of a monitor has less than 30% free space.{{ end }} A monitor stops when less than 5% is free.
 
       - alert: CephMonDiskCritical
-        expr: max by (cluster) (last_over_time(quorate:ceph_mon_check{name="MON_DISK_CRIT"}[1d])) == 1 and on (cluster) up
+        fault: quorate:ceph_mon_check{name="MON_DISK_CRIT"}
+        steady: true
+        hold: 1d
+        while: on (cluster) up
+        expr: max by (cluster) ($firing())
         for: 1m # no short event raises this check, and the monitor is about to stop
         severity: critical
-        title: >-
-          A Ceph monitor is about to stop because its disk is almost full
+        title: A Ceph monitor is about to stop because its disk is almost full
         end: No Ceph monitor is about to stop for lack of disk space
         description: >-
           The file system of a monitor has less than 5% free space. The monitor stops itself to protect its database. If
           the disks of other nodes fill up too, Ceph loses quorum.
 
       # Only the manager counts PGs, space and latencies. Without it, the monitors show its last numbers.
-      - record: quorate:ceph_no_mgr
-        expr: max by (cluster) (quorate_source_up{source="ceph"} == 1) - max by (cluster) (quorate_source_up{source="ceph_mgr"})
-      - record: quorate:ceph_no_mgr:lasting
-        expr: min_over_time(quorate:ceph_no_mgr[5m]) == 0 or quorate:ceph_no_mgr and quorate:ceph_no_mgr offset 5m > 0
       - alert: CephNoActiveMgr
-        expr: (quorate:ceph_no_mgr or last_over_time(quorate:ceph_no_mgr:lasting[1d]) and on (cluster) up) > 0
+        fault: max by (cluster) (quorate_source_up{source="ceph"} == 1) - max by (cluster) (quorate_source_up{source="ceph_mgr"})
+        recorded_as: quorate:ceph_no_mgr
+        hold: 1d
+        while: on (cluster) up
         for: 5m # the monitors notice a dead manager after 30 s, then the standby loads its modules
         severity: critical
         title: "No Ceph manager answers"
@@ -206,10 +192,10 @@ groups:
           This does not stop guests. But Ceph no longer updates its numbers about data and space, so alerts about lost
           data and full pools cannot fire.
 
-      # The number of missing managers, while another one runs. It does not begin in an outage.
+      # The number of missing managers, while another one runs.
       - alert: CephMgrStandbyLost
         fault: |
-          count by (cluster) (quorate:ceph_mgr_missing) unless quorate:outage
+          count by (cluster) (quorate:ceph_mgr_missing)
           or 0 * group by (cluster) (quorate:ceph_mgr_node) unless on (cluster) quorate:ceph_mgr_missing
         recorded_as: quorate:ceph_mgrs_missing
         hold: 1d
@@ -223,7 +209,7 @@ groups:
           The manager on {{ .Labels.node }} is missing. {{ end }}If the last manager fails, Ceph no longer updates its numbers about data and space.
 
       - alert: CephDaemonFlapping
-        expr: max by (cluster, node, ceph_daemon) (last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon!~"osd.+"}[1d]) and on (cluster, instance) up) >= 4
+        expr: max by (cluster, node, ceph_daemon) ($last_known(quorate_ceph_daemon_failure_periods{ceph_daemon!~"osd.+"}, 1d) and on (cluster, instance) up) >= 4
         for: 0s # the value already covers 45 minutes
         severity: warning
         title: Ceph daemon {{ $labels.ceph_daemon }} fails again and again
@@ -231,12 +217,14 @@ groups:
         description: It failed at least {{ $value }} times. Read its journal on {{ $labels.node }}.
 
       # Without a manager there are no checks of its modules, and a new one loads them first.
-      - record: quorate:ceph_mgr_check
-        expr: |
+      - alert: CephMgrModuleFailed
+        fault: |
           max by (cluster, name) (quorate:ceph_check{name=~"MGR_MODULE_ERROR|MGR_MODULE_DEPENDENCY|RECENT_MGR_MODULE_CRASH"})
           unless on (cluster) min_over_time(quorate:ceph_mgr_up[1m]) == 0
-      - alert: CephMgrModuleFailed
-        expr: last_over_time(quorate:ceph_mgr_check[1d]) == 1 and on (cluster) up
+        recorded_as: quorate:ceph_mgr_check
+        steady: true
+        hold: 1d
+        while: on (cluster) up
         for: 15m # modules can fail and recover while another manager takes over
         severity: warning
         title: "A module of the Ceph manager has failed"
@@ -246,6 +234,7 @@ groups:
           autoscaling, crash reports or scheduled snapshots.
 
   # What a node that is off explains in Ceph: only the loss of its own daemons.
+
   - name: ceph-away
     interval: 15s
     rules:
@@ -263,14 +252,13 @@ groups:
         expr: |
           min by (cluster, daemon) (
             quorate:ceph_daemon_missing and on (cluster, node) (min_over_time(quorate:node_up[2m]) == 0 or max_over_time(quorate:ceph_cut_off:lasting[2m]) == 1)
-            or quorate:ceph_daemon_missing and quorate:ceph_daemons_cut_off
             or 0 * quorate:ceph_daemon_missing unless on (cluster) max_over_time(quorate:outage[2m])
           )
       # Also 0 if none is missing, but for OSDs only when recovery has brought their copies back.
       - record: quorate:ceph_daemons_away
         expr: |
           quorate:ceph_daemons_away:seen
-          or 0 * last_over_time(quorate:ceph_daemons_away:seen[1d]) and on (cluster) ceph_daemon:ceph_osd_up:max
+          or 0 * $last_known(quorate:ceph_daemons_away:seen, 1d) and on (cluster) ceph_daemon:ceph_osd_up:max
           unless on (cluster, daemon) quorate:ceph_daemon_missing
           unless label_replace(
             cluster:ceph_pg_undersized:sum > 0 and max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0, "daemon", "osd", "", ""
@@ -279,31 +267,31 @@ groups:
       # No message is sent for this alert. It fires for one more minute, so that the alerts that it suppresses end first.
       - alert: CephDaemonsAway
         expr: |
-          (max_over_time(quorate:ceph_daemons_away[1m]) == 1 or last_over_time(quorate:ceph_daemons_away[1d] offset 1m) == 1) and on (cluster) up
+          (max_over_time(quorate:ceph_daemons_away[1m]) == 1 or $last_known(quorate:ceph_daemons_away, 1d, offset 1m) == 1) and on (cluster) up
         for: 0s # at once, because the alerts that it suppresses must not fire earlier
         severity: info
-        title: >-
-          Ceph daemons of the kind {{ $labels.daemon }} are missing only on nodes that are off
+        title: Ceph daemons of the kind {{ $labels.daemon }} are missing only on nodes that are off
         description: Alerts that follow from the loss of these daemons are not sent.
 
   # These send no message. They suppress other alerts.
+
   - name: ceph-context
     interval: 15s
     rules:
       # It ends one evaluation after the data is back, so that the alerts about faults that are over end first.
       - alert: CephNotRead
-        expr: present_over_time(quorate:ceph_read[1d] offset 1m) and on (cluster) up unless present_over_time(quorate:ceph_read[90s] offset 15s)
+        expr: $last_known(quorate:ceph_read, 1d, offset 1m) and on (cluster) up unless present_over_time(quorate:ceph_read[90s] offset 15s)
         for: 0s # the range is already longer than an election of the monitors
         severity: info
         title: "Prometheus has no current data of Ceph"
         description: Alerts about the last known state of Ceph are not sent.
 
       - alert: CephInOutage
-        expr: present_over_time(quorate:outage:ceph[2m]) and present_over_time(quorate:ceph_read[1d])
+        expr: present_over_time(quorate:outage[2m]) and $last_known(quorate:ceph_read, 1d)
         for: 0s # at once, because the alerts that it suppresses must not fire earlier
         severity: info
         title: "An outage of the cluster can delay requests to Ceph"
-        description: Alerts about slow requests are not sent until 2 minutes after the outage.
+        description: Alerts about slow requests and missing daemons are not sent until 2 minutes after the outage.
 
   - name: ceph-health
     interval: 15s
@@ -342,10 +330,11 @@ groups:
           Health check {{ $labels.name }} has the status HEALTH_WARN. No other alert covers this check.
 
       - alert: CephKeysInsecure
-        expr: |
-          max by (cluster) (last_over_time(quorate:ceph_check{
-            name=~"$key_type_checks()"}[1d])) == 1
-          and on (cluster) up
+        fault: quorate:ceph_check{name=~"$key_type_checks()"}
+        steady: true
+        hold: 1d
+        while: on (cluster) up
+        expr: max by (cluster) ($firing())
         for: 15m # as for other warnings of Ceph
         severity: warning
         title: "Ceph uses or allows keys of an insecure type"
@@ -364,7 +353,11 @@ groups:
           is, and no message about this check is sent.
 
       - alert: CephDaemonCrash
-        expr: max by (cluster) (last_over_time(quorate:ceph_check{name="RECENT_CRASH"}[1d])) == 1 and on (cluster) up
+        fault: quorate:ceph_check{name="RECENT_CRASH"}
+        steady: true
+        hold: 1d
+        while: on (cluster) up
+        expr: max by (cluster) ($firing())
         for: 1m # no short event raises this check: a crash counts as recent for two weeks, or until its report is archived
         severity: warning
         title: "A Ceph daemon has crashed"
@@ -389,26 +382,14 @@ groups:
           Such flags are for maintenance. While one is set, Ceph may not replace lost copies of data, or may not notice
           that an OSD has failed.
 
-      # Ceph's own module has no series for the flag pause. This is 2 if some flag is set and writes have stopped. With a known flag,
-      # such as noout, that can be the maintenance of a quiet cluster, so it then needs 100,000 writes in the last day.
-      - record: quorate:ceph_paused:guess
-        expr: |
-          0 * group by (cluster) (increase(ceph_pool_wr[2m]) > 0 or ceph_health_status unless on (cluster) ceph_health_detail{name="OSDMAP_FLAGS"} == 1)
-          or 2 * group by (cluster) (increase(ceph_pool_wr[2m]) and ceph_pool_wr and on (cluster) ceph_health_status)
-          and sum by (cluster) (max by (cluster, pool_id) (increase(ceph_pool_wr[1d]))) > 100000 * max by (cluster) (cluster:ceph_osd_flag:max)
-          unless on (cluster) (cluster:ceph_pg_inactive:sum > 0 or ceph_health_detail{name="OSD_FULL"} == 1)
-
       # The flag pause stops every read and write, while PGs stay active+clean and OSDs stay up.
       - alert: CephIOPaused
-        fault: max by (cluster) (quorate_ceph_paused) or quorate:ceph_paused:guess unless on (cluster) present_over_time(quorate_ceph_paused[1d])
+        fault: max by (cluster) (quorate_ceph_paused)
         recorded_as: quorate:ceph_paused
         hold: 1d
         while: on (cluster) up
-        keeps_value: true
         for: 3m # a planned shutdown of the whole cluster with this flag is usually over by then
         severity: critical
-        title: "Reads and writes in Ceph {{ if lt $value 2.0 }}are{{ else }}seem to be{{ end }} paused"
+        title: Reads and writes in Ceph are paused
         end: Reads and writes in Ceph are no longer paused
-        description: >-
-          {{ if lt $value 2.0 }}The OSD flag "pause" is set.{{ else }}An OSD flag is set, probably "pause", and guests have written
-          nothing to Ceph for several minutes.{{ end }} All guests with disks in Ceph hang.
+        description: The OSD flag "pause" is set. All guests with disks in Ceph hang.

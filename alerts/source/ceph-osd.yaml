@@ -5,26 +5,20 @@ groups:
     rules:
       # The time since which an OSD is down, for dashboards.
       - record: quorate:osd_down:since
-        expr: last_over_time(quorate:osd_down:began[14d]) unless ceph_daemon:ceph_osd_up:max == 1
+        expr: $last_known(quorate:osd_down:began, 14d) unless ceph_daemon:ceph_osd_up:max == 1
 
       # Ceph's own check OSD_DOWN ends when the OSD is marked out, 10 minutes after it failed. The health is then
       # HEALTH_OK, although a disk is dead. So this alert uses the OSD map. It does not end if the other OSDs of the node fail too.
-      - record: quorate:osd_down:seen
-        expr: |
+      - alert: CephOSDDown
+        fault: |
           group by (cluster, ceph_daemon, node) (ceph_daemon:ceph_osd_up:max == 0)
           unless on (cluster, node) max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 0
-      # Only these get a 0, or the alert would read a week of samples of each OSD after an upgrade.
-      - record: quorate:osd_down:long
-        expr: quorate:osd_down:seen and quorate:osd_down:seen offset 5m
-      - record: quorate:osd_down:lasting
+        recorded_as: quorate:osd_down:seen
+        healthy: $held() and on (cluster) ceph_daemon:ceph_osd_up:max unless ceph_daemon:ceph_osd_up:max == 0
+        hold: 7d
+        while: on (cluster) up
         expr: |
-          0 * last_over_time(quorate:osd_down:long[7d]) and on (cluster) ceph_daemon:ceph_osd_up:max
-          unless ceph_daemon:ceph_osd_up:max == 0
-          or quorate:osd_down:seen and quorate:osd_down:long
-      - alert: CephOSDDown
-        expr: |
-          (quorate:osd_down:seen or last_over_time(quorate:osd_down:lasting[7d]) > 0 and on (cluster) up)
-          unless ceph_daemon:ceph_osd_up:max == 1
+          $firing() unless ceph_daemon:ceph_osd_up:max == 1
           unless on (cluster) quorate_ceph_health_muted{name="OSD_DOWN"}
         for: 5m # a restart takes a minute; after 10 minutes Ceph marks the OSD out and moves its data
         severity: warning
@@ -34,20 +28,14 @@ groups:
           {{ $labels.ceph_daemon }}{{ with $labels.node }} on {{ . }}{{ end }} is down.{{ with $labels.node }} Other
           OSDs of this node are up.{{ end }}
 
-      # It does not begin in an outage.
-      - record: quorate:osd_host_down:seen
-        expr: |
-          count by (cluster, node) (ceph_daemon:ceph_osd_up:max) and max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 0
-          unless on (cluster) quorate:outage
-      - record: quorate:osd_host_down:lasting
-        expr: |
-          0 * last_over_time(quorate:osd_host_down:seen[7d]) and on (cluster) ceph_daemon:ceph_osd_up:max
-          unless max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 0
-          or quorate:osd_host_down:seen and quorate:osd_host_down:seen offset 5m
       - alert: CephOSDHostDown
+        fault: count by (cluster, node) (ceph_daemon:ceph_osd_up:max) and max by (cluster, node) (ceph_daemon:ceph_osd_up:max{node!=""}) == 0
+        recorded_as: quorate:osd_host_down:seen
+        healthy: $held() and on (cluster) ceph_daemon:ceph_osd_up:max
+        hold: 7d
+        while: on (cluster) up
         expr: |
-          (quorate:osd_host_down:seen or 0 * (last_over_time(quorate:osd_host_down:lasting[7d]) > 0) and on (cluster) up)
-          unless on (cluster, node) ceph_daemon:ceph_osd_up:max == 1
+          $firing() unless on (cluster, node) ceph_daemon:ceph_osd_up:max == 1
           unless on (cluster) quorate_ceph_health_muted{name=~"OSD_(HOST_)?DOWN"}
         for: 5m # like CephOSDDown
         severity: warning
@@ -62,22 +50,26 @@ groups:
         expr: changes(ceph_daemon:ceph_osd_up:max[30m]) >= $threshold(CephOSDFlapping) unless on (cluster, node) changes(quorate:node_up[30m]) > 0
       # 1 for an OSD that fails seldom, but for long, else 0.
       - record: quorate:osd_unstable
-        expr: max by (cluster, node, ceph_daemon) (last_over_time(quorate_ceph_daemon_failure_periods{ceph_daemon=~"osd.+"}[1d])) >= bool 4
+        expr: max by (cluster, node, ceph_daemon) ($last_known(quorate_ceph_daemon_failure_periods{ceph_daemon=~"osd.+"}, 1d)) >= bool 4
       # It does not end while the exporter counts further failures.
       - record: quorate:osd_flaps
         expr: |
           quorate:osd_flaps:seen
           or quorate:osd_unstable == 1
-          or 0 * (last_over_time(quorate:osd_flaps:seen[7d]) or last_over_time(quorate:osd_unstable[7d]))
+          or 0 * ($last_known(quorate:osd_flaps:seen, 7d) or $last_known(quorate:osd_unstable, 7d))
           and on (cluster) ceph_daemon:ceph_osd_up:max unless ceph_daemon:ceph_osd_up:max == 0
           unless on (cluster, ceph_daemon) delta(quorate_ceph_daemon_failure_periods[27m]) > 0
       - record: quorate:osd_flaps:began
-        expr: min_over_time(quorate:osd_down:began[30m]) and quorate:osd_flaps > 0 unless last_over_time(quorate:osd_flaps[7d] offset 15s) > 0
+        expr: min_over_time(quorate:osd_down:began[30m]) and quorate:osd_flaps > 0 unless $last_known(quorate:osd_flaps, 7d, offset 15s) > 0
       # The time of the first failure that was counted, for dashboards.
       - record: quorate:osd_flaps:since
-        expr: max by (cluster, ceph_daemon) (last_over_time(quorate:osd_flaps:began[7d]))
+        expr: max by (cluster, ceph_daemon) ($last_known(quorate:osd_flaps:began, 7d))
+
       - alert: CephOSDFlapping
-        expr: last_over_time(quorate:osd_flaps[7d]) > 0 and on (cluster) up
+        fault: quorate:osd_flaps
+        steady: true
+        hold: 7d
+        while: on (cluster) up
         for: 1m # the expression already counts over 30 minutes
         threshold: {value: 5, min: 2, max: 100, meaning: 'changes between up and down in 30 minutes'}
         severity: warning
@@ -88,20 +80,19 @@ groups:
           {{ $labels.ceph_daemon }} on {{ $labels.node }} {{ if gt $value 1.0 }}changed between up and down
           {{ $value }} times in 30 minutes{{ else }}went down at least 4 times in 5 hours{{ end }}.
 
-      # An OSD that is down is not repaired.
-      - record: quorate:osd_slow:seen
-        expr: |
+      - alert: CephOSDSlow
+        fault: |
           ceph_daemon:ceph_osd_commit_latency_ms:avg10m > $threshold(CephOSDSlow)
           and ceph_daemon:ceph_osd_commit_latency_ms:avg10m > on (cluster, device_class) group_left ()
             5 * quantile by (cluster, device_class) (0.5, ceph_daemon:ceph_osd_commit_latency_ms:avg10m)
           and on (cluster, device_class) count by (cluster, device_class) (ceph_daemon:ceph_osd_commit_latency_ms:avg10m) > 2
-      - record: quorate:osd_slow:lasting
-        expr: |
-          0 * last_over_time(quorate:osd_slow:seen[7d]) and on (cluster) ceph_daemon:ceph_osd_commit_latency_ms:avg10m
+        recorded_as: quorate:osd_slow:seen
+        # An OSD that is down is not repaired.
+        healthy: |
+          $held() and on (cluster) ceph_daemon:ceph_osd_commit_latency_ms:avg10m
           unless on (cluster, ceph_daemon) (quorate:osd_slow:seen or ceph_daemon:ceph_osd_up:max == 0)
-          or quorate:osd_slow:seen and quorate:osd_slow:seen offset 15m
-      - alert: CephOSDSlow
-        expr: quorate:osd_slow:seen or 0 * (last_over_time(quorate:osd_slow:lasting[7d]) > 0) and on (cluster) up
+        hold: 7d
+        while: on (cluster) up
         for: 15m # a deep scrub of a PG takes minutes, and OSDs take turns
         threshold: {value: 20, min: 1, max: 10000, meaning: 'write latency above which an OSD can count as slow, in ms'}
         severity: warning
@@ -122,7 +113,7 @@ groups:
         expr: |
           max by (cluster) (
             quorate:ceph_check{name="OSD_FULL"}
-            or last_over_time(quorate:ceph_check{name="OSD_FULL"}[1d]) and on (cluster) present_over_time(up[10m] offset 2m)
+            or $last_known(quorate:ceph_check{name="OSD_FULL"}, 1d) and on (cluster) present_over_time(up[10m] offset 2m)
           ) == 1
           and on (cluster) up
         for: 0m # Ceph refuses writes from this moment on
@@ -135,7 +126,11 @@ groups:
           full OSD hang at their next write.
 
       - alert: CephOSDBackfillFull
-        expr: max by (cluster) (last_over_time(quorate:ceph_check{name=~"OSD_(BACKFILL)?FULL"}[1d])) == 1 and on (cluster) up
+        fault: quorate:ceph_check{name=~"OSD_(BACKFILL)?FULL"}
+        steady: true
+        hold: 1d
+        while: on (cluster) up
+        expr: max by (cluster) ($firing())
         for: 5m # Ceph may still move other data away from the OSD
         severity: warning
         title: "An OSD is too full for recovery"
@@ -146,7 +141,11 @@ groups:
           data to it. If a host fails now, there may be no space for its data. At 95% Ceph refuses writes.
 
       - alert: CephOSDNearFull
-        expr: max by (cluster) (last_over_time(quorate:ceph_check{name=~"OSD_(NEAR|BACKFILL)?FULL"}[1d])) == 1 and on (cluster) up
+        fault: quorate:ceph_check{name=~"OSD_(NEAR|BACKFILL)?FULL"}
+        steady: true
+        hold: 1d
+        while: on (cluster) up
+        expr: max by (cluster) ($firing())
         for: 30m # recovery fills OSDs unevenly for a while
         severity: warning
         title: "An OSD is nearly full"
@@ -159,21 +158,18 @@ groups:
       # 0 after the quota or the pool was removed.
       - record: quorate:ceph_quota_used
         expr: |
-          pool:ceph_pool_quota_used:max or 0 * last_over_time(pool:ceph_pool_quota_used:max[1d]) and on (cluster) pool:ceph_pool_percent_used:max
+          pool:ceph_pool_quota_used:max or 0 * $last_known(pool:ceph_pool_quota_used:max, 1d) and on (cluster) pool:ceph_pool_percent_used:max
+
       # Without a manager, only the health check shows that some pool is full.
-      - record: quorate:ceph_pool_full
-        expr: |
+      - alert: CephPoolFull
+        fault: |
           max by (cluster) (quorate:ceph_check{name="POOL_FULL"}) == 0
           or max by (cluster) (quorate:ceph_check{name="POOL_FULL"})
-          unless on (cluster) (last_over_time(quorate:ceph_quota_used[1d]) >= 1 or cluster_name:ceph_health_detail:max{name="OSD_FULL"} == 1)
-      - record: quorate:ceph_pool_full:lasting
-        expr: |
-          min_over_time(quorate:ceph_pool_full[1m]) == 0
-          or quorate:ceph_pool_full and quorate:ceph_pool_full offset 1m > 0
-      - alert: CephPoolFull
-        expr: |
-          (last_over_time(quorate:ceph_quota_used[1d]) >= 1 or quorate:ceph_pool_full == 1 or last_over_time(quorate:ceph_pool_full:lasting[1d]) == 1)
-          and on (cluster) up
+          unless on (cluster) ($last_known(quorate:ceph_quota_used, 1d) >= 1 or cluster_name:ceph_health_detail:max{name="OSD_FULL"} == 1)
+        recorded_as: quorate:ceph_pool_full
+        hold: 1d
+        while: on (cluster) up
+        expr: $firing() or $last_known(quorate:ceph_quota_used, 1d) >= 1 and on (cluster) up
         for: 1m # Ceph checks quotas every few seconds, and deleted data is counted a moment later
         severity: critical
         title: >-
@@ -185,17 +181,16 @@ groups:
           POOL_FULL.{{ end }} Guests with disks in this pool cannot write.
 
       # ceph_pool_percent_used is a ratio from 0 to 1. This alert and the next one do not end because the next limit is reached.
-      - record: quorate:ceph_pool_near_full:seen
-        expr: |
+      - alert: CephPoolNearFull
+        fault: |
           (pool:ceph_pool_quota_used:max < 1) > $threshold(CephPoolNearFull)
           or pool:ceph_pool_percent_used:max > $threshold(CephPoolNearFull) unless on (cluster) ceph_health_detail{name=~"OSD_(NEAR|BACKFILL)?FULL"} == 1
-      - record: quorate:ceph_pool_near_full:lasting
-        expr: |
-          0 * last_over_time(quorate:ceph_pool_near_full:seen[30d]) and on (cluster) pool:ceph_pool_percent_used:max
+        recorded_as: quorate:ceph_pool_near_full:seen
+        healthy: |
+          $held() and on (cluster) pool:ceph_pool_percent_used:max
           unless (pool:ceph_pool_quota_used:max > $threshold(CephPoolNearFull) or pool:ceph_pool_percent_used:max > $threshold(CephPoolNearFull))
-          or quorate:ceph_pool_near_full:seen and quorate:ceph_pool_near_full:seen offset 30m
-      - alert: CephPoolNearFull
-        expr: quorate:ceph_pool_near_full:seen or 0 * (last_over_time(quorate:ceph_pool_near_full:lasting[30d]) > 0) and on (cluster) up
+        hold: 30d
+        while: on (cluster) up
         for: 30m # like CephOSDNearFull
         threshold: {value: 85, min: 51, max: 99, scale: 0.01, meaning: 'used space, in percent'}
         severity: warning
@@ -205,28 +200,30 @@ groups:
           Pool {{ $labels.pool }} is {{ with $value }}{{ . | humanizePercentage }}{{ else }}nearly{{ end }} full. Either
           its quota or the space on its OSDs is almost used up.
 
+  - name: ceph-growth
+    interval: 1m
+    rules:
       - record: quorate:ceph_pool_grows:trend
         expr: |
           predict_linear(pool:ceph_pool_percent_used:max[2d], 5 * 86400) > 0.95
           and $threshold(CephPoolNearFull) >= pool:ceph_pool_percent_used:max > 0.5
+
       # One import also makes such a trend. So the pool must still grow that fast, or have done so on each of the last two days.
-      - record: quorate:ceph_pool_grows:seen
-        expr: |
+      - alert: CephPoolGrowth
+        fault: |
           quorate:ceph_pool_grows:trend and (
             predict_linear(pool:ceph_pool_percent_used:max[2h], 5 * 86400) > 0.95
             or pool:ceph_pool_percent_used:max + 5 * delta(pool:ceph_pool_percent_used:max[1d]) > 0.95
             and pool:ceph_pool_percent_used:max + 5 * delta(pool:ceph_pool_percent_used:max[1d] offset 1d) > 0.95
           )
-      - record: quorate:ceph_pool_grows:lasting
-        expr: |
-          0 * last_over_time(quorate:ceph_pool_grows:seen[30d]) and on (cluster) pool:ceph_pool_percent_used:max
+        recorded_as: quorate:ceph_pool_grows:seen
+        healthy: |
+          $held() and on (cluster) pool:ceph_pool_percent_used:max
           unless (quorate:ceph_pool_grows:trend or pool:ceph_pool_percent_used:max > $threshold(CephPoolNearFull))
-          or quorate:ceph_pool_grows:seen and quorate:ceph_pool_grows:seen offset 3h and quorate:ceph_pool_grows:seen offset 6h
-      - alert: CephPoolGrowth
-        expr: quorate:ceph_pool_grows:seen or last_over_time(quorate:ceph_pool_grows:lasting[30d]) > 0 and on (cluster) up
+        hold: 30d
+        while: on (cluster) up
         for: 6h # longer than a large import takes
         severity: warning
-        title: >-
-          Ceph pool {{ $labels.pool }} may be full in five days
+        title: Ceph pool {{ $labels.pool }} may be full in five days
         end: Ceph pool {{ $labels.pool }} no longer grows that fast
         description: "Pool {{ $labels.pool }} keeps growing. At this rate it is full in five days."

@@ -8,38 +8,37 @@ groups:
         expr: |
           cluster:ceph_pg_inactive:sum
           or -group by (cluster) (quorate:ceph_pool_copies_left < max by (cluster, pool_id) (quorate_ceph_pool_min_copies))
-      - record: quorate:ceph_data_blocked:lasting
-        expr: |
-          quorate:ceph_data_blocked == 0
-          or abs(quorate:ceph_data_blocked) and quorate:ceph_data_blocked offset 1m != 0 unless max_over_time(quorate:outage:ceph[1m])
       # The time at which it began, for dashboards.
       - record: quorate:ceph_data_blocked:began
         expr: time() * group by (cluster) (quorate:ceph_data_blocked != 0 unless quorate:ceph_data_blocked offset 15s != 0)
         labels: {alertname: CephPGsInactive}
       - record: quorate:ceph_blocked:since
-        expr: last_over_time(quorate:ceph_data_blocked:began[1d]) or last_over_time(quorate:ceph_unreachable:began[1d])
+        expr: $last_known(quorate:ceph_data_blocked:began, 1d) or $last_known(quorate:ceph_unreachable:began, 1d)
+
       # It does not begin during an outage that explains it.
       - alert: CephPGsInactive
-        expr: |
-          quorate:ceph_data_blocked != 0 unless quorate:outage:ceph
-          or 0 * (last_over_time(quorate:ceph_data_blocked:lasting[1d]) > 0) and on (cluster) up
+        fault: quorate:ceph_data_blocked != 0 unless quorate:outage:ceph
+        recorded_as: quorate:ceph_data_blocked:seen
+        healthy: $held() and quorate:ceph_data_blocked == 0
+        hold: 1d
+        while: on (cluster) up
+        expr: $firing() unless quorate:ceph_data_blocked == 0
         for: 1m # peering takes seconds, and guests report hung tasks after 2 minutes
         severity: critical
-        title: >-
-          Guests cannot read or write some of the data in Ceph
+        title: Guests cannot read or write some of the data in Ceph
         end: All placement groups of Ceph are active again
         description: >-
           Guests hang when they use data in an inactive placement group (PG).{{ if gt $value 0.0 }} Inactive PGs:
           {{ $value }}.{{ else if $value }} No manager counts them, but OSDs are down on more hosts than a pool can lose.{{ end }} Ceph itself may report only a warning.
 
-      # No copy can be spared, and Ceph does not rebuild any. It does not begin while recovery runs, during a maintenance (noout)
-      # or an outage. Pools with different failure domains give one alert.
+      # No copy can be spared, and Ceph does not rebuild any. It does not begin while recovery runs, or during a maintenance (noout).
+      # Pools with different failure domains give one alert.
       - alert: CephNextHostLossInactive
         fault: |
           cluster:ceph_pg_undersized:sum == 0
           or 0 * (min by (cluster) (quorate_ceph_osd_down_survivable) > 0)
           or cluster:ceph_pg_undersized:sum and on (cluster) max by (cluster, failure_domain) (quorate_ceph_osd_down_survivable) == 0
-          unless (max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0 or cluster:ceph_maintenance:bool or quorate:outage)
+          unless (max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[5m]) > 0 or cluster:ceph_maintenance:bool)
         recorded_as: quorate:ceph_no_spare_copy
         hold: 7d
         while: on (cluster) up
@@ -51,12 +50,12 @@ groups:
           Some placement groups (PGs) have only the minimum number of copies (min_size){{ if $value }}, and no recovery runs{{ end }}.
           They become inactive if one more host or OSD with such a copy fails.
 
-      # Silent while recovery makes progress, however long it takes. It does not begin during a maintenance (noout) or an outage.
+      # Silent while recovery makes progress, however long it takes. It does not begin during a maintenance (noout).
       - alert: CephPGsUndersized
         fault: |
           cluster:ceph_pg_undersized:sum == 0
           or 0 * (cluster:ceph_pg_undersized:sum < cluster:ceph_pg_undersized:sum offset 20m)
-          or cluster:ceph_pg_undersized:sum unless (cluster:ceph_maintenance:bool or quorate:outage)
+          or cluster:ceph_pg_undersized:sum unless cluster:ceph_maintenance:bool
         recorded_as: quorate:ceph_undersized
         hold: 1d
         while: on (cluster) up
@@ -126,14 +125,16 @@ groups:
           that read them hang. The data is lost if the OSD that has it does not come back.
 
       # Ceph raises PG_DAMAGED also for unfound objects, which have their own alert.
-      - record: quorate:ceph_damaged
-        expr: |
+      # A warning only, because Ceph reads from a good copy until the repair.
+      - alert: CephPGsDamaged
+        fault: |
           max by (cluster) (
             quorate:ceph_check{name="OSD_SCRUB_ERRORS"} == 1 or quorate:ceph_check{name=~"PG_DAMAGED|OSD_SCRUB_ERRORS"} unless on (cluster) ceph_num_objects_unfound > 0
           )
-      # A warning only, because Ceph reads from a good copy until the repair.
-      - alert: CephPGsDamaged
-        expr: last_over_time(quorate:ceph_damaged[1d]) == 1 and on (cluster) up
+        recorded_as: quorate:ceph_damaged
+        steady: true
+        hold: 1d
+        while: on (cluster) up
         for: 5m # a scrub with automatic repair corrects what it finds
         severity: warning
         title: "Copies of data in Ceph differ"
@@ -143,7 +144,10 @@ groups:
           one.
 
       - alert: CephPGRepairFailed
-        expr: last_over_time(cluster:ceph_pg_failed_repair:sum[1d]) > 0 and on (cluster) up
+        fault: cluster:ceph_pg_failed_repair:sum
+        steady: true
+        hold: 1d
+        while: on (cluster) up
         for: 5m # the state remains until another repair
         severity: critical
         title: "Ceph could not repair damaged data"
@@ -158,7 +162,7 @@ groups:
           max_over_time(cluster:quorate_ceph_recovery_bytes_per_second:max[2m])
           and (
             max by (cluster) (ceph_healthcheck_slow_ops) > 0
-            or (cluster:ceph_osd_commit_latency_ms:avg > 20) > 4 * avg_over_time(cluster:ceph_osd_commit_latency_ms:avg[1d] offset 1h)
+            or (cluster:ceph_osd_commit_latency_ms:avg > 20) > 4 * quorate:ceph_usual_latency:ms
           )
           or 0 * cluster:quorate_ceph_recovery_bytes_per_second:max
         recorded_as: quorate:ceph_starving_recovery
@@ -177,7 +181,7 @@ groups:
         fault: |
           max by (cluster) (ceph_healthcheck_slow_ops) == 0
           or max by (cluster) (ceph_healthcheck_slow_ops)
-          unless on (cluster) (changes(ceph_daemon:ceph_osd_up:max[10m]) > 0 or quorate:ceph_network_unsettled)
+          unless on (cluster) changes(ceph_daemon:ceph_osd_up:max[10m]) > 0
         recorded_as: quorate:ceph_slow_ops
         hold: 1d
         while: on (cluster) up
@@ -193,14 +197,14 @@ groups:
 
       # The number of OSDs with slow requests. Those of monitors are left out, because they do not block the disks of guests.
       # A scrape with states=seen has no series for healthy OSDs.
-      - record: quorate:ceph_clients_blocked
-        expr: |
+      - alert: CephClientsBlocked
+        fault: |
           sum by (cluster) (max by (cluster, ceph_daemon) (ceph_daemon_health_metrics{type="SLOW_OPS", ceph_daemon=~"osd[.].*"}))
           or 0 * max by (cluster) (ceph_healthcheck_slow_ops)
-      - record: quorate:ceph_clients_blocked:lasting
-        expr: min_over_time(quorate:ceph_clients_blocked[10m]) == 0 or quorate:ceph_clients_blocked and quorate:ceph_clients_blocked offset 10m > 0
-      - alert: CephClientsBlocked
-        expr: (quorate:ceph_clients_blocked or last_over_time(quorate:ceph_clients_blocked:lasting[1d]) and on (cluster) up) > 0
+        recorded_as: quorate:ceph_clients_blocked
+        hold: 1d
+        while: on (cluster) up
+        keeps_value: true
         for: 10m # scrubs and recovery on slow disks cause slow requests that come and go
         severity: critical
         title: "Guests wait for their disks in Ceph"
@@ -210,3 +214,9 @@ groups:
           {{ $value }}). Guests with data there hang, although Ceph reports only a warning.
           {{- with printf "cluster:quorate_ceph_recovery_bytes_per_second:max{cluster=%q} > 0" (or $labels.cluster "") | query }}
           Recovery moves {{ . | first | value | humanize1024 }}B/s.{{ end }}
+
+  - name: ceph-usual
+    interval: 1m
+    rules:
+      - record: quorate:ceph_usual_latency:ms
+        expr: avg_over_time(cluster:ceph_osd_commit_latency_ms:avg[1d] offset 1h)

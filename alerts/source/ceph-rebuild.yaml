@@ -1,7 +1,7 @@
 # Whether Ceph has room for the copies of an OSD or a host that fails.
 groups:
   - name: quorate-ceph-rebuild
-    interval: 15s
+    interval: 1m
     rules:
       # By how much the fullest OSD of a device class would be above the limit, after the worst loss. Copies that have no other place,
       # as with three copies on three nodes, are not moved and have no series.
@@ -13,30 +13,20 @@ groups:
 
       # It ends 2 % below the limit, or if the manager reports and no copy would move. It does not begin while an OSD is down and in:
       # that is a loss already, with its own alerts.
-      - record: quorate:ceph_no_room
-        expr: |
+      - alert: CephRebuildImpossible
+        fault: |
           0 * group by (cluster, device_class) (quorate:ceph_rebuild_excess < -0.02)
           or (
             quorate:ceph_rebuild_excess > 0
-            or 0 * last_over_time(quorate:ceph_rebuild_excess[7d]) and on (cluster) quorate_ceph_backfillfull_ratio
+            or 0 * $last_known(quorate:ceph_rebuild_excess, 7d) and on (cluster) quorate_ceph_backfillfull_ratio
             unless on (cluster, device_class) quorate_ceph_rebuild_fill_ratio
           )
           unless on (cluster) (ceph_osd_up == 0 and ceph_osd_in == 1)
-      - record: quorate:ceph_no_room:lasting
+        recorded_as: quorate:ceph_no_room
+        hold: 7d
+        while: on (cluster) up
         expr: |
-          min_over_time(quorate:ceph_no_room[1h]) == 0
-          or quorate:ceph_no_room and quorate:ceph_no_room offset 1h > 0
-      # A node without quorum has an old list, which counts only if no node has quorum.
-      - record: quorate:ceph_no_room_accepted
-        expr: |
-          group by (cluster, of) (
-            quorate_risk_accepted{risk="CephRebuildImpossible"}
-            unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 and on (cluster) pve_up{id=~"cluster/.+"} == 1 or up{job="proxmox"} == 0)
-          )
-      - alert: CephRebuildImpossible
-        expr: |
-          (quorate:ceph_no_room > 0 or last_over_time(quorate:ceph_no_room:lasting[7d]) > 0 and on (cluster) up)
-          unless on (cluster) quorate:ceph_no_room_accepted{of=""}
+          $firing() unless on (cluster) quorate:ceph_no_room_accepted{of=""}
           unless on (cluster, device_class) label_replace(quorate:ceph_no_room_accepted, "device_class", "$1", "of", "(.+)")
         for: 1h # while Ceph moves data, some of it is on two OSDs
         severity: warning

@@ -1,18 +1,8 @@
 # Recording rules for the Ceph alerts and dashboards. Each exporter exports every Ceph series. The rules merge
 # these copies with "max by (cluster, ...)", so the restart of one exporter does not restart an alert.
-# If an exporter ends or begins to omit its copies while Prometheus restarts, its last values stay for 5 minutes. They must not
-# hide a fault.
 # The label node is the host of a daemon, with the name that it has in Proxmox VE.
 #
-# In all files about Ceph, a state is above 0 for a fault, 0 for known health, and absent if it is unknown or another fault hides it.
-# An alert reads the last value, so it goes on without data, for at most its window. "and on (cluster) up" ends it if the cluster is
-# removed. It names no job, because the series of Ceph can come from any.
-#
-# Some states are normal for a while, such as an OSD that restarts. If Ceph falls silent just then, "for" must not go on counting.
-# So their alerts read the last value of NAME:lasting, which has a fault only if it has lasted for one "for". If you change "for",
-# change the times in that rule too. "0 *" in such an alert keeps an old number out of its text.
-#
-# NAME:seen exists only during a fault. It is for subjects that can be removed, and a second rule writes their last 0.
+# The alerts about Ceph go on without data while any job of ours has a target in their cluster, also if that is only the job for Ceph.
 macros:
   # The health checks that only say that keys of the type aes are used or allowed. Two of them are errors for Ceph.
   - name: key_type_checks
@@ -26,8 +16,8 @@ groups:
         expr: max by (cluster) (quorate_source_up{source="ceph_mgr"})
       - record: quorate:ceph_read
         expr: group by (cluster) (ceph_health_status)
-      # A muted health check is a known problem, so no warnings about it are sent. Ceph's own module does not export
-      # mutes: there, a check that is raised while the health is HEALTH_OK must be muted.
+      # A muted health check is a known problem, so no warnings about it are sent. A check that is raised while the health is HEALTH_OK is
+      # muted too.
       - record: cluster_name:ceph_health_detail:unmuted
         expr: |
           max by (cluster, name, severity) (ceph_health_detail)
@@ -41,7 +31,7 @@ groups:
         expr: |
           (
             max by (cluster, name, severity) (ceph_health_detail) unless on (cluster, name) quorate_ceph_health_muted
-            or 0 * last_over_time(cluster_name:ceph_health_detail:max[1d])
+            or 0 * $last_known(cluster_name:ceph_health_detail:max, 1d)
           )
           * on (cluster) group_left () sgn(max by (cluster) (ceph_health_status))
       - record: cluster_name:ceph_health_detail:key_types
@@ -56,10 +46,10 @@ groups:
       # An OSD that has never started has no metadata, and so no label node.
       - record: ceph_daemon:ceph_osd_up:max
         expr: |
-          max by (cluster, ceph_daemon) (ceph_osd_up unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
+          max by (cluster, ceph_daemon) $answering(ceph_osd_up)
             * on (cluster, ceph_daemon) group_left (node) ceph_daemon:ceph_osd_metadata:info
           or on (cluster, ceph_daemon)
-          max by (cluster, ceph_daemon) (ceph_osd_up unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
+          max by (cluster, ceph_daemon) $answering(ceph_osd_up)
       # The time, in the first evaluation in which an OSD is down. Ceph's own down_stamp is not set for an OSD that was killed.
       - record: quorate:osd_down:began
         expr: time() + (ceph_daemon:ceph_osd_up:max == 0) unless last_over_time(ceph_daemon:ceph_osd_up:max[2h] offset 10s) == 0
@@ -118,7 +108,7 @@ groups:
       # Proxmox VE gives a monitor the name of its node. That name is used if the metadata has no host name.
       - record: ceph_daemon:ceph_mon_quorum_status:max
         expr: |
-          max by (cluster, ceph_daemon) (ceph_mon_quorum_status unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
+          max by (cluster, ceph_daemon) $answering(ceph_mon_quorum_status)
             * on (cluster, ceph_daemon) group_left (node) topk by (cluster, ceph_daemon) (1,
                 max by (cluster, ceph_daemon, node) (
                   label_replace(
@@ -127,20 +117,19 @@ groups:
                   )
                 )
               )
-      - record: cluster:ceph_mgr_metadata:count
-        expr: count by (cluster) (max by (cluster, ceph_daemon) (ceph_mgr_metadata))
       # Nodes on which a manager runs. It is named like a monitor.
       - record: quorate:ceph_mgr_node
         expr: |
           group by (cluster, node) (
-            label_replace(label_replace(ceph_mgr_metadata, "node", "$1", "ceph_daemon", "mgr[.]([^.]+).*"), "node", "$1", "hostname", "([^.]+).*")
-            unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1)
+            label_replace(label_replace($answering(ceph_mgr_metadata), "node", "$1", "ceph_daemon", "mgr[.]([^.]+).*"), "node", "$1", "hostname", "([^.]+).*")
           )
+      - record: quorate:ceph_mgr_enabled
+        expr: max by (cluster, node) (quorate_ceph_mgr_enabled) == 1
       # Nodes on which a manager should run. Ceph forgets one that is down. If no exporter has reported its unit, it is expected for 12 hours.
       - record: quorate:ceph_mgr_expected
         expr: |
-          group by (cluster, node) (last_over_time(quorate_ceph_mgr_enabled[1d]) == 1 and on (cluster, instance) up)
-          or present_over_time(quorate:ceph_mgr_node[12h]) unless on (cluster, node) max_over_time(quorate_ceph_mgr_enabled[1d]) == 1
+          group by (cluster, node) ($last_known(quorate_ceph_mgr_enabled, 1d) == 1 and on (cluster, instance) up)
+          or $last_known(quorate:ceph_mgr_node, 12h) unless $last_known(quorate:ceph_mgr_enabled, 1d)
       - record: quorate:ceph_mgr_missing
         expr: quorate:ceph_mgr_expected unless quorate:ceph_mgr_node and on (cluster) quorate:ceph_mgr_node
 
@@ -148,8 +137,6 @@ groups:
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_undersized))
       - record: cluster:ceph_pg_degraded:sum
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_degraded))
-      - record: cluster:ceph_pg_inconsistent:sum
-        expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_inconsistent))
       - record: cluster:ceph_pg_failed_repair:sum
         expr: sum by (cluster) (max by (cluster, pool_id) (ceph_pg_failed_repair))
       - record: quorate:ceph_unfound
@@ -168,10 +155,10 @@ groups:
         expr: |
           (
             max by (cluster, pool_id) (ceph_pg_total)
-              - max by (cluster, pool_id) (ceph_pg_active unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
+              - max by (cluster, pool_id) $answering(ceph_pg_active)
               - max by (cluster, pool_id) (ceph_pg_creating)
           ) >= max by (cluster, pool_id) (ceph_pg_stale)
-          or max by (cluster, pool_id) (ceph_pg_stale unless on (cluster, job, instance) (up == 0 or quorate_scrape_copies_omitted == 1))
+          or max by (cluster, pool_id) $answering(ceph_pg_stale)
       - record: cluster:ceph_pg_inactive:sum
         expr: sum by (cluster) (pool:ceph_pg_inactive:max)
       - record: cluster:quorate_ceph_recovery_bytes_per_second:max
@@ -225,4 +212,4 @@ groups:
           and max_over_time(cluster:ceph_pg_inactive:sum[1m]) + cluster:ceph_pg_inactive:sum offset 1m + cluster:ceph_pg_inactive:sum == 0
       # Exists while an outage explains that Ceph does not work.
       - record: quorate:outage:ceph
-        expr: quorate:outage unless last_over_time(quorate:outage:ceph_worked[1d]) == 1
+        expr: quorate:outage unless $last_known(quorate:outage:ceph_worked, 1d) == 1

@@ -4,26 +4,26 @@ groups:
     interval: 1m
     rules:
       # 1 for a node whose exporter lacks the faults, or the tasks that these need.
-      - record: quorate:faults_missing
-        expr: |
+      - alert: QuorateExporterTooOld
+        fault: |
           min by (cluster, node) (
             0 * pve_vm_migrate_total and on (cluster, instance) quorate_faults_known_since_timestamp_seconds
             or group by (cluster, node) (pve_vm_migrate_total or pve_onboot_status)
           )
-
-      - alert: QuorateExporterTooOld
-        expr: last_over_time(quorate:faults_missing[1d]) == 1 and on (cluster) up{job="proxmox"}
+        recorded_as: quorate:faults_missing
+        steady: true
+        hold: 1d
         for: 30m # time to upgrade the exporters of all nodes
         severity: warning
         title: 'The exporter on node {{ $labels.node }} is too old for the alert rules, or lacks a collector'
         end: The exporter on node {{ $labels.node }} has all that the alert rules need
-        description: 'It lacks the collector faults or tasks, so a crash of a guest without HA is not reported on {{ $labels.node }}. If all exporters are too old, most alerts about HA and migrations cannot fire, a lost node is reported after 2 minutes, and a reboot counts as a loss.'
-
-      - record: quorate:faults_unsaved
-        expr: max by (cluster, node) (quorate_faults_unsaved or quorate_pager_file_unsaved or quorate_pager_file_unsaved{job="pager"})
+        description: 'It lacks the collector faults or tasks, so a crash of a guest without HA is not reported on {{ $labels.node }}. If all exporters are too old, most alerts about guests, HA and migrations cannot fire, a lost node is reported after 2 minutes, and a reboot counts as a loss.'
 
       - alert: QuorateFaultsNotSaved
-        expr: last_over_time(quorate:faults_unsaved[1d]) == 1 and on (cluster) up{job="proxmox"}
+        fault: max by (cluster, node) (quorate_faults_unsaved or quorate_pager_file_unsaved or quorate_pager_file_unsaved{job="pager"})
+        recorded_as: quorate:faults_unsaved
+        steady: true
+        hold: 1d
         for: 30m # the alert about a full disk comes first
         severity: warning
         title: 'Quorate{{ with $labels.node }} on node {{ . }}{{ end }} cannot save its state'

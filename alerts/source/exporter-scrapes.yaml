@@ -4,7 +4,7 @@ groups:
     interval: 1m
     rules:
       - alert: QuorateScrapeIntervalTooLong
-        # 10 minutes have at least 10 scrapes, and one can fall outside. A scrape that fails counts too. The job for Ceph can have any name.
+        # 10 minutes have at least 10 scrapes, and one can fall outside. A scrape that fails counts too.
         expr: |
           min by (cluster) (
             count_over_time(up[10m])
@@ -18,21 +18,33 @@ groups:
         end: Prometheus scrapes the exporters often enough
         description: 'Scrapes of an exporter in 10 minutes: {{ $value }}. The alert rules need at least 10. Alerts can come late, be false, or not end.'
 
+      # Only this rule reads other jobs. A further scrape of what the rules already get does no harm.
+      - alert: QuorateJobNotRead
+        expr: |
+          group by (cluster, job) (
+            quorate_scrape_collector_success{job!~"$jobs()"} unless on (cluster, collector) quorate_scrape_collector_success
+          )
+        for: 10m # after a job was renamed, Prometheus keeps its old series for 5 minutes
+        severity: warning
+        title: 'The alert rules do not read the job {{ $labels.job }}'
+        end: 'The alert rules no longer miss the data of job {{ $labels.job }}'
+        description: 'The job {{ $labels.job }} scrapes the exporters of Quorate, but the rules and dashboards read only jobs with other names. Alerts about its metrics cannot fire.'
+
       # The targets that have the metrics of Ceph.
       - record: quorate:ceph_target
         expr: group by (cluster, job, instance) (quorate_source_up{source="ceph"})
 
       # 1 if the job for Ceph has failed for 5 minutes on each exporter that has answered the job proxmox in that time.
-      - record: quorate:ceph_scrape_fails
-        expr: |
+      - alert: QuorateCephScrapeFails
+        fault: |
           max by (cluster) (
             max_over_time(up[5m])
-            and on (cluster, job, instance) present_over_time(quorate:ceph_target[7d])
+            and on (cluster, job, instance) $last_known(quorate:ceph_target, 7d)
             and on (cluster, instance) min_over_time(up{job="proxmox"}[5m]) == 1
           ) == bool 0
-
-      - alert: QuorateCephScrapeFails
-        expr: last_over_time(quorate:ceph_scrape_fails[1d]) == 1 and on (cluster) up{job="proxmox"}
+        recorded_as: quorate:ceph_scrape_fails
+        steady: true
+        hold: 1d
         for: 5m # after a start of Prometheus, the range above has only a few scrapes
         severity: warning
         title: 'Prometheus cannot scrape the metrics of Ceph'

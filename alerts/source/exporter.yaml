@@ -1,9 +1,6 @@
 # The exporter itself. If the exporter or one of its sources does not work, the metrics for other alerts are missing.
 #
 # A scrape fails while the exporter restarts (one second) or the node reboots.
-#
-# A series :seen exists while a fault is seen. A series :lasting is above 0 if the fault has lasted about as long as the for of its
-# alert, 0 if it is known to be over, and else absent. Its last value keeps the alert firing for 7 days without data, with the value 0.
 groups:
   - name: quorate-exporter
     interval: 15s
@@ -19,21 +16,18 @@ groups:
 
       # 1 only for nodes that are members of the cluster, or whose state is unknown. up == 0 alone can also be a dead node.
       # If the only nodes that answer have lost a network, Prometheus probably runs there and is cut off itself.
-      - record: quorate:exporter_down
-        expr: |
+      - alert: QuorateDown
+        fault: |
           0 * quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 1
           or quorate:instance_node and on (cluster, instance) up{job="proxmox"} == 0
           and on (cluster) (up{job="proxmox"} == 1 unless on (cluster, instance) quorate_network_up{network=~"corosync.*"} == 0)
           unless on (cluster, instance) quorate:standalone
           unless on (cluster, node) quorate:node_up == 0
           unless on (cluster) max by (cluster) (pve_cluster_quorum) == 0
-
-      - alert: QuorateDown
-        expr: |
-          max by (cluster, node) (
-            (quorate:exporter_down or last_over_time(quorate:exporter_down:lasting[7d])) > 0
-            and on (cluster, instance) up
-          )
+        recorded_as: quorate:exporter_down
+        hold: 7d
+        while: on (cluster, instance) up
+        expr: max by (cluster, node) ($firing())
         # 20 scrapes. When a node boots, its exporter starts later than corosync, and an upgrade stops the exporter for some
         # seconds. Both take less time.
         for: 5m
@@ -44,55 +38,39 @@ groups:
 
       # A member of the cluster is no target of Prometheus. The node of a target that has never answered can be unknown, so there must
       # also be fewer targets than nodes.
-      - record: quorate:node_not_monitored:seen
-        expr: |
+      - alert: NodeNotMonitored
+        fault: |
           quorate:node_up == 1 unless on (cluster, node) quorate:instance_node
           and on (cluster) count by (cluster) (up{job="proxmox"}) < count by (cluster) (quorate:node_up)
           and on (cluster) corosync_quorate
-
-      # It is over when the node has a target, or is removed.
-      - record: quorate:node_not_monitored:lasting
-        expr: |
-          quorate:node_not_monitored:seen and quorate:node_not_monitored:seen offset 30m
-          or 0 * last_over_time(quorate:node_not_monitored:seen[7d]) unless quorate:node_not_monitored:seen
-          and on (cluster) quorate:node_up
-          unless (quorate:node_up unless on (cluster, node) quorate:instance_node)
-
-      - alert: NodeNotMonitored
-        expr: |
-          quorate:node_not_monitored:seen
-          or 0 * (last_over_time(quorate:node_not_monitored:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+        recorded_as: quorate:node_not_monitored:seen
+        # It is over when the node has a target, or is removed.
+        healthy: $held() and on (cluster) quorate:node_up unless (quorate:node_up unless on (cluster, node) quorate:instance_node)
+        hold: 7d
         for: 30m # time to install the exporter on a node that has just joined
         severity: warning
         title: 'Prometheus does not monitor node {{ $labels.node }}'
         end: Prometheus monitors node {{ $labels.node }}
         description: '{{ $labels.node }} is a member of the cluster, but no target of Prometheus. A failing disk or a crashed guest without HA is not reported there.'
 
-      # 0 for each source that answers, or that the exporter no longer has.
-      - record: quorate:source_well
-        expr: |
-          0 * (last_over_time(quorate_source_up[10m]) or last_over_time(quorate:source_failed[7d])) and on (cluster, job, instance) up == 1
-          unless quorate_source_up == 0
-
       # If the source hangs, QuorateSourceStuck fires instead. The time for Ceph begins when monitors and manager answer other
       # exporters. Otherwise this alert would be sent at the end of their outage, for the node that is scraped last.
-      - record: quorate:source_down
-        expr: |
-          1 - (quorate_source_up == 0) unless quorate_source_stuck_seconds > 30
+      # A source that fails and then hangs, or the other way round, is still the same fault, and keeps its first alert.
+      - alert: QuorateSourceDown
+        fault: |
+          quorate_source_up == 0 unless quorate_source_stuck_seconds > 30
           unless on (cluster) max by (cluster) (pve_cluster_quorum) == 0
           unless (quorate_source_up{source=~"ceph|ceph_mgr"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5)
           unless (quorate_source_up{source="ceph_mgr"} and on (cluster) max by (cluster) (quorate_source_up{source="ceph_mgr"}) == 0)
-          or quorate:source_well
-
-      # A source that fails and then hangs, or the other way round, is still the same fault, and keeps its first alert.
-      - alert: QuorateSourceDown
+          unless $last_known(quorate:source_stuck:lasting, 7d) > 0
+        recorded_as: quorate:source_down
+        # The source answers, or the exporter no longer has it.
+        healthy: $held() and on (cluster, job, instance) up == 1 unless quorate_source_up == 0
+        hold: 7d
+        while: on (cluster, job, instance) up
         expr: |
           max by (cluster, node, source) (
-            (
-              (quorate:source_down or last_over_time(quorate:source_down:lasting[7d]) and on (cluster, job, instance) up) > 0
-              unless last_over_time(quorate:source_stuck:lasting[7d]) > 0
-            )
-            * on (cluster, instance) group_left (node) quorate:instance_node
+            ($firing() unless quorate_source_up == 1) * on (cluster, instance) group_left (node) quorate:instance_node
           )
         # An upgrade restarts the services of a node over some minutes. In addition, this alert must fire later than the one
         # that names the cause and suppresses it. CephOSDHostDown, for example, needs 5 minutes, and Ceph up to one more to
@@ -104,21 +82,18 @@ groups:
         description: 'The metrics of {{ $labels.source }} are missing for {{ $labels.node }}, so alerts about them cannot fire. The service may be down, or the exporter has no access.'
 
       # A call normally takes less than 3 s. If it has not returned after 30 s, the service hangs.
-      - record: quorate:source_stuck
-        expr: |
+      - alert: QuorateSourceStuck
+        fault: |
           quorate_source_stuck_seconds > 30
           unless on (cluster) max by (cluster) (pve_cluster_quorum) == 0
-          unless last_over_time(quorate:source_down:lasting[7d]) > 0
-          or quorate:source_well
-
-      - alert: QuorateSourceStuck
+          unless $last_known(quorate:source_down:lasting, 7d) > 0
+        recorded_as: quorate:source_stuck
+        healthy: $held() and on (cluster, job, instance) up == 1 unless quorate_source_up == 0
+        hold: 7d
+        while: on (cluster, job, instance) up
         expr: |
           max by (cluster, node, source) (
-            (
-              quorate:source_stuck > 0
-              or 0 * (last_over_time(quorate:source_stuck:lasting[7d]) > 0) unless quorate:source_stuck and on (cluster, job, instance) up
-            )
-            * on (cluster, instance) group_left (node) quorate:instance_node
+            ($firing() unless (quorate_source_up == 1 and quorate_source_stuck_seconds <= 30)) * on (cluster, instance) group_left (node) quorate:instance_node
           )
         # As long as for QuorateSourceDown: the alert about the effect on the cluster (NodeCorosyncDown, CephNoActiveMgr) must
         # fire first, because it suppresses this one.
@@ -130,25 +105,18 @@ groups:
 
       # All sources answer, so the cause is the exporter itself, or the answers come too late. If a source is down, only
       # QuorateSourceDown fires. For disks, DisksNotRead fires.
-      - record: quorate:collector_failing:seen
-        expr: |
+      - alert: QuorateCollectorFailing
+        fault: |
           (1 - avg_over_time(quorate_scrape_collector_success{collector!="disk"}[10m]) > 0.5)
           * on (cluster, instance) group_left (node) quorate:instance_node
           unless on (cluster, instance) min_over_time(quorate_source_up[10m]) == 0
-
-      - record: quorate:collector_failing:lasting
-        expr: |
-          quorate:collector_failing:seen and quorate:collector_failing:seen offset 5m
-          or 0 * last_over_time(quorate:collector_failing:seen[7d]) unless quorate:collector_failing:seen
-          and on (cluster, job, instance) up == 1
+        recorded_as: quorate:collector_failing:seen
+        healthy: |
+          $held() and on (cluster, job, instance) up == 1
           unless on (cluster, job, instance, collector) avg_over_time(quorate_scrape_collector_success[10m]) < 0.5
-
-      - alert: QuorateCollectorFailing
-        expr: |
-          max by (cluster, node, collector) (
-            quorate:collector_failing:seen
-            or 0 * (last_over_time(quorate:collector_failing:lasting[7d]) > 0) and on (cluster, instance) up
-          )
+        hold: 7d
+        while: on (cluster, instance) up
+        expr: max by (cluster, node, collector) ($firing())
         # The value covers 10 minutes. A fault that ends by itself after 5 more needs no message.
         for: 5m
         severity: warning
@@ -156,31 +124,47 @@ groups:
         end: Collector {{ $labels.collector }} of the exporter on node {{ $labels.node }} works again
         description: '{{ with $value }}{{ . | humanizePercentage }} of its runs failed in 10 minutes, although all sources answer.{{ else }}Most of its runs failed.{{ end }} Most of its metrics are missing, so alerts about them cannot fire.'
 
+      - alert: QuorateClustersMixed
+        # All rules use the label cluster to separate clusters. Without it, the quorum of one cluster hides the loss of quorum
+        # in another. A node that belongs to no cluster always reports quorum, and counts as a cluster of its own.
+        expr: |
+          count by (cluster) (
+            group by (cluster, id) (
+              pve_cluster_info
+              or on (cluster, instance)
+              pve_up{id=~"node/.+"} unless on (cluster, instance) quorate_source_up{source="corosync"}
+            )
+          ) > 1
+          and on (cluster) pve_cluster_info
+        # When a cluster is renamed, Prometheus sees both names for one scrape.
+        for: 15m
+        severity: warning
+        title: 'Prometheus treats {{ $value | humanize }} clusters as one'
+        end: Prometheus keeps the clusters apart
+        description: 'Targets of {{ $value | humanize }} clusters have the same label cluster{{ with $labels.cluster }}="{{ . }}"{{ end }}, or none. The good state of one cluster can hide a failure of another.'
+
+  # Faults that must last for long.
+
+  - name: quorate-exporter-lasting
+    interval: 1m
+    rules:
       # The node is online, but Proxmox VE has had no numbers from its pvestatd for five minutes. If that is true of all nodes, the
       # guests and storages without a status show that the list of resources was read.
-      - record: quorate:node_status_unknown:seen
-        expr: |
-          max by (cluster, node) (
-            label_replace(pve_up{id=~"node/.+"} == 1 unless on (cluster, id) pve_uptime_seconds{id=~"node/.+"}, "node", "$1", "id", "node/(.+)")
-          )
-          and on (cluster)
-          (pve_uptime_seconds{id=~"node/.+"} or ((pve_storage_info or pve_guest_info) unless on (cluster, instance, id) pve_up))
-
-      # It is over with new numbers, or when the node is removed. A node without a cluster is listed only by its own exporter.
-      - record: quorate:node_status_unknown:lasting
-        expr: |
-          quorate:node_status_unknown:seen and quorate:node_status_unknown:seen offset 10m
-          or 0 * last_over_time(quorate:node_status_unknown:seen[7d]) unless quorate:node_status_unknown:seen
-          and on (cluster) pve_node_info
-          unless on (cluster, node)
-          label_replace(pve_node_info unless on (cluster, id) pve_uptime_seconds{id=~"node/.+"}, "node", "$1", "id", "node/(.+)")
-          unless on (cluster, node)
-          (quorate:instance_node unless on (cluster, instance) pve_node_info unless on (cluster) pve_up{id=~"cluster/.+"})
-
       - alert: NodeStatusUnknown
-        expr: |
-          quorate:node_status_unknown:seen
-          or 0 * (last_over_time(quorate:node_status_unknown:lasting[7d]) > 0) and on (cluster) up{job="proxmox"}
+        fault: |
+          quorate:node_online == 1 unless quorate:node_uptime:seconds
+          and on (cluster) (
+            quorate:node_uptime:seconds
+            or quorate:storage_listed unless on (cluster, node, storage) quorate:storage_up
+            or quorate:guest_listed unless on (cluster, id) quorate:guest_up
+          )
+        recorded_as: quorate:node_status_unknown:seen
+        # It is over with new numbers, or when the node is removed.
+        healthy: |
+          $held() and on (cluster) quorate:node_online
+          unless (quorate:node_online unless quorate:node_uptime:seconds)
+          unless on (cluster, node) $unlisted(quorate:node_online)
+        hold: 7d
         # When a node boots, pvestatd starts some minutes after corosync if a storage is slow.
         for: 10m
         severity: warning
@@ -202,53 +186,6 @@ groups:
         title: 'The exporters cannot measure {{ $value | humanize }} corosync links'
         description: 'Delay and packet loss are unknown on {{ $value | humanize }} links that corosync uses. Probably a firewall between the nodes blocks UDP port 9921 and ICMP.'
 
-      - alert: QuorateClustersMixed
-        # All rules use the label cluster to separate clusters. Without it, the quorum of one cluster hides the loss of quorum
-        # in another. A node that belongs to no cluster always reports quorum, and counts as a cluster of its own.
-        expr: |
-          count by (cluster) (
-            group by (cluster, id) (
-              pve_cluster_info
-              or on (cluster, instance)
-              pve_up{id=~"node/.+"} unless on (cluster, instance) quorate_source_up{source="corosync"}
-            )
-          ) > 1
-          and on (cluster) pve_cluster_info
-        # When a cluster is renamed, Prometheus sees both names for one scrape.
-        for: 15m
-        severity: warning
-        title: 'Prometheus treats {{ $value | humanize }} clusters as one'
-        end: Prometheus keeps the clusters apart
-        description: 'Targets of {{ $value | humanize }} clusters have the same label cluster{{ with $labels.cluster }}="{{ . }}"{{ end }}, or none. The good state of one cluster can hide a failure of another.'
-
-  # Most of these series also exist without a fault. The long interval keeps a range of days cheap.
-  - name: quorate-exporter-lasting
-    interval: 1m
-    rules:
-      - record: quorate:exporter_down:lasting
-        expr: min_over_time(quorate:exporter_down[4m]) == 0 or quorate:exporter_down and quorate:exporter_down offset 4m
-
-      # For the last 0 of a source that is removed while its exporter or Prometheus is off.
-      - record: quorate:source_failed
-        expr: quorate_source_up == 0
-
-      # Only a source that has had a long fault gets a series :lasting. A week of 0 for all sources is slow to read.
-      - record: quorate:source_down:long
-        expr: min_over_time(quorate:source_down[5m]) > 0
-
-      - record: quorate:source_down:lasting
-        expr: |
-          (min_over_time(quorate:source_down[6m]) == 0 or quorate:source_down and quorate:source_down offset 6m)
-          and present_over_time(quorate:source_down:long[7d])
-
-      - record: quorate:source_stuck:long
-        expr: min_over_time(quorate:source_stuck[5m]) > 0
-
-      - record: quorate:source_stuck:lasting
-        expr: |
-          (min_over_time(quorate:source_stuck[6m]) == 0 or quorate:source_stuck and quorate:source_stuck offset 6m)
-          and present_over_time(quorate:source_stuck:long[7d])
-
       # Infinite if the API has answered for 2 minutes, and the token has no such time. Unknown after the token has expired.
       - record: quorate:token_expiry_timestamp_seconds:min
         expr: |
@@ -258,7 +195,7 @@ groups:
       # `quorate setup` renews a token when a third of its time is left, which is a week if it is valid for three. After the token has
       # expired, QuorateSourceDown fires too.
       - alert: QuorateTokenExpires
-        expr: last_over_time(quorate:token_expiry_timestamp_seconds:min[30d]) - time() < 7 * 86400 and on (cluster) up
+        expr: $last_known(quorate:token_expiry_timestamp_seconds:min, 30d) - time() < 7 * 86400 and on (cluster) up
         for: 10m # while the token is renewed, some exporters still have the old one
         severity: warning
         title: 'The API token of the exporters {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}expires soon or has expired{{ end }}'
@@ -267,14 +204,16 @@ groups:
 
       # The exporter reads these values once a minute from the API. If the API is down, only QuorateSourceDown fires. A time that
       # changes is new, even if the clock of the node is wrong.
-      - record: quorate:facts_old
-        expr: |
+      - alert: QuorateFactsOld
+        fault: |
           (quorate_pve_facts_read_timestamp_seconds == bool quorate_pve_facts_read_timestamp_seconds offset 10m)
           * on (cluster, job, instance) group_left (node) quorate_node_info
           unless on (cluster, instance) min_over_time(quorate_source_up{source="pve"}[2m]) == 0
-
-      - alert: QuorateFactsOld
-        expr: max by (cluster, node) (last_over_time(quorate:facts_old[7d]) == 1 and on (cluster, instance) up)
+        recorded_as: quorate:facts_old
+        steady: true
+        hold: 7d
+        while: on (cluster, instance) up
+        expr: max by (cluster, node) ($firing())
         # The expression waits for ten missed readings. After the API was down, the exporter has 5 minutes for a new one.
         for: 5m
         severity: warning
@@ -283,15 +222,10 @@ groups:
         description: 'The exporter read the backup jobs, the version, the quorum device and the subscription more than 10 minutes ago. A guest without a backup may not be reported.'
 
       # With `quorate setup --secure`, each exporter renews its own certificate. Without it, the metric is 0.
-      - record: quorate:certificate_not_renewed
-        expr: max by (cluster, node) (quorate_certificate_renewal_failed)
-
-      # Unknown for a node that fails briefly, as at its start, and is then off.
-      - record: quorate:certificate_not_renewed:lasting
-        expr: quorate:certificate_not_renewed == 0 or quorate:certificate_not_renewed == quorate:certificate_not_renewed offset 30m
-
       - alert: QuorateCertificateNotRenewed
-        expr: last_over_time(quorate:certificate_not_renewed:lasting[1d]) == 1 and on (cluster) up{job="proxmox"}
+        fault: max by (cluster, node) (quorate_certificate_renewal_failed)
+        recorded_as: quorate:certificate_not_renewed
+        hold: 1d
         for: 12h # time to replace the CA, or to repair /etc/pve; months remain
         severity: warning
         title: 'The exporter on node {{ $labels.node }} cannot renew its certificate'

@@ -19,8 +19,12 @@ groups:
           unless quorate:node_left
           unless (
             quorate:node_alive == 1
-            unless (max by (cluster, node) (quorate_guests_running) or 1 - last_over_time(quorate:node_lost_with_guests[1d])) == 0
+            unless (max by (cluster, node) (quorate_guests_running) or 1 - $last_known(quorate:node_lost_with_guests, 1d)) == 0
           )
+
+      # The guests in question that run. That series is up to 30 s old, so the loss of their node counts before it.
+      - record: quorate:guest_runs_again
+        expr: quorate:guest_in_question == 1 unless on (cluster, node) (quorate:node_off or quorate:node_up == 0)
 
       # The time at which a running guest lost its node.
       - record: quorate:guest_node_lost
@@ -40,27 +44,27 @@ groups:
             quorate_guest_off_timestamp_seconds{cause!~"ended|node_lost"} > 0 unless on (cluster, job, instance) up == 0
             or topk by (cluster, id) (1, quorate_guest_off_timestamp_seconds{cause="node_lost"} > 0 unless on (cluster, job, instance) up == 0)
             unless (
-              quorate_guest_off_timestamp_seconds < on (cluster, node) group_left () last_over_time(quorate:node_runs_apart:at[14d])
+              quorate_guest_off_timestamp_seconds < on (cluster, node) group_left () $last_known(quorate:node_runs_apart:at, 14d)
               and on (cluster, id) (quorate_guest_off_timestamp_seconds{cause!~"ended|node_lost"} > 0 unless on (cluster, job, instance) up == 0)
             )
             or on (cluster, id)
-            last_over_time(quorate_guest_off_timestamp_seconds{cause=~"onboot|oom_kill|interrupted"}[1d]) > 0 and on (cluster, node) quorate:node_offline:since
-            and on (cluster, id, node) pve_guest_info unless on (cluster, id) quorate:guest_of_absent_node{outcome="no-ha"}
+            $last_known(quorate_guest_off_timestamp_seconds{cause=~"onboot|oom_kill|interrupted"}, 1d) > 0 and on (cluster, node) quorate:node_offline:since
+            and on (cluster, id, node) quorate:guest_in_question unless on (cluster, id) quorate:guest_of_absent_node{outcome="no-ha"}
           )
-          unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_should_run == 0)
+          unless on (cluster, id) (quorate:guest_runs_again or quorate:guest_in_question:excused)
 
       # The time since which a guest is off or does not answer, for any reason. A container that moves is off for a moment.
       - record: quorate:guest_off
         expr: |
           (bottomk by (cluster, id) (1, quorate:guest_not_running < time() - 30) or on (cluster, id) quorate:guest_node_lost)
-          unless on (cluster, id) quorate:guest_up == 1
+          unless on (cluster, id) quorate:guest_runs_again
           or on (cluster, id)
           min by (cluster, id) (
-            quorate:alert:since{alertname=~"GuestDown|GuestStillDown|HAServiceError"} unless on (cluster, id) quorate:guest_up == 1
+            quorate:alert:since{alertname=~"GuestDown|GuestStillDown|HAServiceError"} unless on (cluster, id) quorate:guest_runs_again
             or label_replace(quorate:alert:since{alertname=~"VMStoppedByError|VMPausedAfterMigration"}, "id", "qemu/$1", "vmid", "(.+)")
           )
           * on (cluster, id) group_left (node, name)
-          topk by (cluster, id) (1, group by (cluster, id, node, name) (pve_guest_info{name!=""}) or on (cluster, id) pve_guest_info{name=""})
+          topk by (cluster, id) (1, group by (cluster, id, node, name) (quorate:guest_in_question{name!=""} or on (cluster, id) quorate:guest_in_question))
 
       # The time in which HA restarts a guest of a lost node. Absent if the exporters do not expect that.
       - record: quorate:guest_restart:seconds

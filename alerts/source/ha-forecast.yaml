@@ -1,7 +1,7 @@
 # HA guests that would not start on another node. The exporters make this forecast in each scrape.
 groups:
   - name: quorate-ha-forecast
-    interval: 15s
+    interval: 30s
     rules:
       # The known reasons that are not accepted. One exporter is enough: some needs of guests are seen only on the node itself.
       # An HA agent that does not work and a storage that is not active have their own alerts.
@@ -40,68 +40,36 @@ groups:
 
       # HA guests that may not start on another node. The last forecast stays for up to a week, for the text of NodeDown.
       - record: quorate:guest_may_stay_off
-        expr: group by (cluster, id, node) ((quorate:guest_failover_risk or on (cluster, id) last_over_time(quorate:guest_failover_risk:last[7d])) >= 1)
+        expr: group by (cluster, id, node) ((quorate:guest_failover_risk or on (cluster, id) $last_known(quorate:guest_failover_risk:last, 7d)) >= 1)
 
       # While a node is offline or in maintenance mode, rules, memory and replicas are short because of that. It does not explain a
       # local disk.
-      - record: quorate:failover_impossible:seen
-        expr: |
+      - alert: HAFailoverImpossible
+        fault: |
           group by (cluster, id) (
             quorate:failover_issue{reason=~"LocalDisk|LocalPath"}
-            or
-            quorate:failover_issue
-            unless on (cluster) (
-              (pve_ha_state{id=~"node/.+", state=~"maintenance|unknown|fence"} == 1 or corosync_member_up == 0)
-              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
-            )
+            or quorate:failover_issue
+            unless on (cluster) (cluster_node_state:pve_ha_state:max{state=~"maintenance|unknown|fence"} or quorate:node_up == 0)
           )
-
-      # Only an issue that has lasted continues without a forecast. One of the moment in which a node fails must not.
-      - record: quorate:failover_impossible:lasting
-        expr: quorate:failover_impossible:seen and count_over_time(quorate:failover_impossible:seen[8m:1m]) >= 8
-
-      # 0 if an exporter has a forecast without an open issue, or if HA no longer has to run the guest. While HA is disarmed, the
-      # forecast does not look for issues. What only another exporter checks is not open, if that exporter has answered.
-      - record: quorate:failover_impossible
-        expr: |
-          quorate:failover_impossible:lasting
-          or 0 * (last_over_time(quorate:failover_impossible:lasting[2h]) or last_over_time(quorate:failover_impossible:lasting_hourly[7d]))
-            and on (cluster, id) (
-              quorate_guest_failover_info
-              unless on (cluster, instance, id) (quorate_guest_failover_issue == 1 unless on (cluster, instance, id, reason) quorate_guest_failover_targets_needed)
-              unless on (cluster, instance, id) (quorate_guest_failover_targets_needed unless on (cluster, id, target) quorate_guest_failover_blocked)
-            )
-            unless on (cluster, id) quorate:failover_issue
-            unless on (cluster) pve_ha_disarmed == 1
-          or 0 * (last_over_time(quorate:failover_impossible:lasting[2h]) or last_over_time(quorate:failover_impossible:lasting_hourly[7d]))
-            and on (cluster) pve_ha_quorate == 1
-            unless on (cluster, id) pve_ha_requested_state{state="started"} == 1
-
-      # It continues for up to a week while a node or the forecast is missing.
-      - alert: HAFailoverImpossible
-        expr: |
-          quorate:failover_impossible:seen
-          or (last_over_time(quorate:failover_impossible[2h]) or last_over_time(quorate:failover_impossible:hourly[7d])) == 1
-          and on (cluster) up{job="proxmox"}
+        recorded_as: quorate:failover_impossible:seen
+        # An exporter has a forecast without an open issue, or HA no longer has to run the guest. While HA is disarmed, the forecast does not
+        # look for issues. What only another exporter checks is not open, if that exporter has answered.
+        healthy: |
+          $held() and on (cluster, id) (
+            quorate_guest_failover_info
+            unless on (cluster, instance, id) (quorate_guest_failover_issue == 1 unless on (cluster, instance, id, reason) quorate_guest_failover_targets_needed)
+            unless on (cluster, instance, id) (quorate_guest_failover_targets_needed unless on (cluster, id, target) quorate_guest_failover_blocked)
+          )
+          unless on (cluster, id) quorate:failover_issue
+          unless on (cluster) pve_ha_disarmed == 1
+          or $held() and on (cluster) quorate:ha_read unless on (cluster, id) quorate:ha_requested{state="started"}
+        hold: 7d
         for: 8m # an ISO image can be in a guest for some minutes; the exporter needs up to 5 minutes to notice a change on another node
         severity: warning
-        title: >-
-          Guest $id($labels.id) may not start on another node
+        title: Guest $id($labels.id) may not start on another node
         end: Guest $id($labels.id) can start on another node
         description: >-
-          If the node of $id($labels.id)
-          {{- with printf "pve_guest_info{cluster=%q,id=%q,name!~'|(VM |CT)[1-9][0-9][0-9]+'}" $labels.cluster $labels.id | query }}
-          ({{ . | first | label "name" }}){{ end }}
+          If the node of $id($labels.id)$name_of($labels.id)
           fails, HA cannot be relied on to start it
           {{- range printf "quorate:failover_issue{cluster=%q,id=%q}" $labels.cluster $labels.id | query | sortByLabel "reason" }}: {{ .Labels.text }} ({{ .Labels.reason }}){{ end }}.
           `quorate what-if` shows the forecast.
-
-  # Many guests can have an issue. The ranges of days read these copies, which have one sample in an hour.
-  - name: quorate-ha-forecast-hours
-    interval: 1h
-    rules:
-      - record: quorate:failover_impossible:lasting_hourly
-        expr: last_over_time(quorate:failover_impossible:lasting[2h])
-
-      - record: quorate:failover_impossible:hourly
-        expr: last_over_time(quorate:failover_impossible[2h])

@@ -1,9 +1,10 @@
-# High availability (HA) of Proxmox VE. A node without quorum shows old HA states, so the rules use only exporters
-# on nodes with quorum. Times of the HA manager: it marks a lost node "fence" after 60 s. Fencing is confirmed
+# High availability (HA) of Proxmox VE.
+#
+# Times of the HA manager: it marks a lost node "fence" after 60 s. Fencing is confirmed
 # when the lock of that node expires, after 120 s. The guests get a new node in the next round, 10 s later.
 #
 # The exporters measure for how long a condition such as "fence" has lasted. The value is 1 while its time does not run. Most
-# conditions are normal for a moment. So the rule before an alert records a condition only from a limit on, and the 0 at its end.
+# conditions are normal for a moment. So the fault of an alert has a condition only from a limit on, and the 0 at its end.
 # "for" is added to that limit. The alert continues for up to a day without data, while its cluster has a target.
 #
 # A Prometheus that was off for long has only old values at first. So critical alerts with "for: 0s" do not use these for 75 s.
@@ -11,53 +12,9 @@ groups:
   - name: quorate-ha
     interval: 15s
     rules:
-      # The HA states of nodes (id="node/NAME") and guests.
-      - record: cluster_id_state:pve_ha_state:max
-        expr: max by (cluster, id, state) ((pve_ha_state == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)))
-
-      # The HA states of nodes, with the label node.
-      - record: cluster_node_state:pve_ha_state:max
-        expr: |
-          max by (cluster, node, state) (
-            label_replace(pve_ha_state{id=~"node/.+"} == 1, "node", "$1", "id", "node/(.+)")
-            and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1))
-          )
-
-      # The node of a guest. While a guest moves, exporters can disagree: then one of the nodes is chosen. After a restart,
-      # Prometheus still has the node from before for 5 minutes, beside the new one of the same exporter.
-      - record: cluster_id_node:pve_ha_service_node_info:topk
-        expr: |
-          topk by (cluster, id) (1,
-            max by (cluster, id, node) (
-              pve_ha_service_node_info and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1))
-              unless (
-                pve_ha_service_node_info and on (cluster, job, instance, id) (count without (node) (pve_ha_service_node_info) > 1)
-                unless present_over_time(pve_ha_service_node_info[90s])
-              )
-            )
-          )
-
-      # Number of guests that HA must keep running.
-      - record: cluster:pve_ha_requested_state_started:count
-        expr: |
-          count by (cluster) (
-            max by (cluster, id) ((pve_ha_requested_state{state="started"} == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)))
-          )
-
       # The last time at which the HA master wrote its status.
       - record: cluster:pve_ha_manager_last_update_timestamp_seconds:max
         expr: max by (cluster) (pve_ha_manager_last_update_timestamp_seconds)
-
-      # The time of the last update does not change. Its age is not enough, because the clock of the master can be wrong.
-      - record: quorate:ha_manager_stopped
-        expr: |
-          cluster:pve_ha_manager_last_update_timestamp_seconds:max
-          == cluster:pve_ha_manager_last_update_timestamp_seconds:max offset 2m
-
-      # Exists only while HA is disarmed. pve_ha_armed == 0 is not enough: a node with a wrong clock also reports 0,
-      # because it takes the master for dead.
-      - record: cluster:pve_ha_disarmed:group
-        expr: group by (cluster) ((pve_ha_disarmed == 1) and on (cluster, job, instance) (pve_ha_quorate == 1 unless (up == 0 or quorate_scrape_copies_omitted == 1)))
 
       # For how long a condition has lasted, 0 for health. 90 s are more than one scrape, and less than the 5 minutes for which
       # Prometheus keeps a series that has ended during its restart.
@@ -69,33 +26,34 @@ groups:
         expr: |
           max by (cluster, condition, id, node) (
             last_over_time(quorate_ha_condition_seconds{id!=""}[90s])
-            or 0 * last_over_time(quorate_ha_condition_seconds{id!=""}[1d]) and on (cluster) last_over_time(quorate_ha_condition_seconds{id=""}[90s])
+            or 0 * $last_known(quorate_ha_condition_seconds{id!=""}, 1d) and on (cluster) last_over_time(quorate_ha_condition_seconds{id=""}[90s])
           )
 
       - alert: HAServiceError
         expr: |
           max by (cluster, id) (
             quorate:ha_guest_condition:seconds{condition="error"}
-            or last_over_time(quorate:ha_guest_condition:seconds{condition="error"}[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 75s)
+            or $last_known(quorate:ha_guest_condition:seconds{condition="error"}, 1d) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 75s)
           ) > 0
         for: 0s # the manager has given up: the state changes only when you act
         severity: critical
         title: >-
-          HA guest $id($labels.id)
+          HA guest $id($labels.id)$name_of($labels.id)
           {{- with printf "pve_guest_info{cluster=%q, id=%q, name!=''}" (or $labels.cluster "") $labels.id | query }}
-          {{- with . | first | label "name" | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }} on {{ . | first | label "node" }}{{ end }} is in state error
+          on {{ . | first | label "node" }}{{ end }} is in state error
         end: HA guest $id($labels.id) has left the state error
         description: >-
           The HA manager could not start, stop or move $id($labels.id), and
           has given up. It ignores this guest until you disable it and start it again.$with_guest_failure(){{ end }}
 
       # The guest of a fenced node gets a new node within one round of 10 s, or never.
-      - record: quorate:ha_recovery_stuck
-        expr: quorate:ha_guest_condition:seconds{condition="recovery"} >= 30 or quorate:ha_guest_condition:seconds{condition="recovery"} == 0
-
       - alert: HARecoveryStuck
-        expr: max by (cluster, id, node) (last_over_time(quorate:ha_recovery_stuck[1d])) > 0 and on (cluster) up{job="proxmox"}
-        for: 30s # a minute with the limit above
+        fault: quorate:ha_guest_condition:seconds{condition="recovery"} >= 30 or quorate:ha_guest_condition:seconds{condition="recovery"} == 0
+        recorded_as: quorate:ha_recovery_stuck
+        steady: true
+        hold: 1d
+        expr: max by (cluster, id, node) ($firing())
+        for: 30s # a minute with the limit in the fault
         severity: critical
         title: >-
           HA guest $id($labels.id) is off:
@@ -106,15 +64,15 @@ groups:
           $id($labels.id). The guest stays off until there is one.
 
       # Fencing usually takes 60 to 70 s; the lock of the lost node expires after 120 s.
-      - record: quorate:ha_fence_not_confirmed
-        expr: quorate:ha_condition:seconds{condition="fence"} >= 120 or quorate:ha_condition:seconds{condition="fence"} == 0
-
       - alert: HAFenceNotConfirmed
-        expr: max by (cluster, node) (last_over_time(quorate:ha_fence_not_confirmed[1d])) > 0 and on (cluster) up{job="proxmox"}
-        for: 1m # 3 minutes with the limit above
+        fault: quorate:ha_condition:seconds{condition="fence"} >= 120 or quorate:ha_condition:seconds{condition="fence"} == 0
+        recorded_as: quorate:ha_fence_not_confirmed
+        steady: true
+        hold: 1d
+        expr: max by (cluster, node) ($firing())
+        for: 1m # 3 minutes with the limit in the fault
         severity: critical
-        title: >-
-          Fencing of node {{ $labels.node }} is not confirmed
+        title: Fencing of node {{ $labels.node }} is not confirmed
         end: HA no longer waits for the fencing of node {{ $labels.node }}
         description: >-
           The HA manager has tried to fence {{ $labels.node }} for more than 3 minutes. The node may still run and write
@@ -126,10 +84,7 @@ groups:
       - record: quorate:ha_failover_disarmed
         expr: |
           0 * quorate:ha_guest_condition:seconds{condition="disarmed"}
-            and on (cluster, id) (
-              pve_guest_info and on (cluster, instance, id) pve_up == 1 and on (cluster, node) quorate:node_up == 1
-              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
-            )
+            and on (cluster, id) (quorate:guest_in_question == 1 and on (cluster, node) quorate:node_up == 1)
           or quorate:ha_guest_condition:seconds{condition="disarmed"} >= 60
           or quorate:ha_guest_condition:seconds{condition="disarmed"} == 0
 
@@ -137,25 +92,25 @@ groups:
         expr: |
           max by (cluster, id) (
             quorate:ha_failover_disarmed
-            or last_over_time(quorate:ha_failover_disarmed[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 75s)
+            or $last_known(quorate:ha_failover_disarmed, 1d) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 75s)
           ) > 0
           and on (cluster) up{job="proxmox"}
         for: 0s # the limit is in quorate:ha_failover_disarmed
         severity: critical
-        title: >-
-          HA guest $id($labels.id) is off because HA is disarmed
+        title: HA guest $id($labels.id) is off because HA is disarmed
         end: HA guest $id($labels.id) no longer waits for HA to be armed
         description: >-
           The node of $id($labels.id) was lost, and HA was disarmed before
           the guest ran on another node. The guest stays off until you run "ha-manager crm-command arm-ha".
 
       # The HA manager marks a lost node "fence" after 60 s.
-      - record: quorate:ha_service_frozen
-        expr: quorate:ha_guest_condition:seconds{condition="unfenced"} >= 120 or quorate:ha_guest_condition:seconds{condition="unfenced"} == 0
-
       - alert: HAServiceFrozenOnDeadNode
-        expr: max by (cluster, id, node) (last_over_time(quorate:ha_service_frozen[1d])) > 0 and on (cluster) up{job="proxmox"}
-        for: 1m # 3 minutes with the limit above
+        fault: quorate:ha_guest_condition:seconds{condition="unfenced"} >= 120 or quorate:ha_guest_condition:seconds{condition="unfenced"} == 0
+        recorded_as: quorate:ha_service_frozen
+        steady: true
+        hold: 1d
+        expr: max by (cluster, id, node) ($firing())
+        for: 1m # 3 minutes with the limit in the fault
         severity: critical
         title: >-
           HA guest $id($labels.id) is stuck on the offline node
@@ -167,12 +122,13 @@ groups:
           It will not do this later either: you must act.
 
       # The lock of the old master expires after 120 s, also after an outage; then the next master needs a round of 10 s.
-      - record: quorate:ha_manager_dead
-        expr: quorate:ha_condition:seconds{condition="manager"} >= 165 or quorate:ha_condition:seconds{condition="manager"} == 0
-
       - alert: HAManagerDead
-        expr: max by (cluster) (last_over_time(quorate:ha_manager_dead[1d])) > 0 and on (cluster) up{job="proxmox"}
-        for: 15s # 3 minutes with the limit above
+        fault: quorate:ha_condition:seconds{condition="manager"} >= 165 or quorate:ha_condition:seconds{condition="manager"} == 0
+        recorded_as: quorate:ha_manager_dead
+        steady: true
+        hold: 1d
+        expr: max by (cluster) ($firing())
+        for: 15s # 3 minutes with the limit in the fault
         severity: critical
         title: "The HA manager does not work"
         end: The HA manager works again
@@ -181,12 +137,13 @@ groups:
           its HA guests are not restarted.
 
       # The first master needs a round of 10 s, or 120 s if the lock of a former master must expire first.
-      - record: quorate:ha_no_master
-        expr: quorate:ha_condition:seconds{condition="no_master"} >= 60 or quorate:ha_condition:seconds{condition="no_master"} == 0
-
       - alert: HANoMaster
-        expr: max by (cluster) (last_over_time(quorate:ha_no_master[1d])) > 0 and on (cluster) up{job="proxmox"}
-        for: 1m # 2 minutes with the limit above
+        fault: quorate:ha_condition:seconds{condition="no_master"} >= 60 or quorate:ha_condition:seconds{condition="no_master"} == 0
+        recorded_as: quorate:ha_no_master
+        steady: true
+        hold: 1d
+        expr: max by (cluster) ($firing())
+        for: 1m # 2 minutes with the limit in the fault
         severity: critical
         title: "HA has no master"
         end: HA has a master
@@ -197,15 +154,15 @@ groups:
           does not start these guests, and does not restart them when a node fails.
 
       # Proxmox VE calls the agent dead after 30 s; if it manages guests, the watchdog resets the node within 60 s more.
-      - record: quorate:ha_lrm_dead
-        expr: quorate:ha_condition:seconds{condition="agent"} >= 120 or quorate:ha_condition:seconds{condition="agent"} == 0
-
       - alert: HALRMDead
-        expr: max by (cluster, node) (last_over_time(quorate:ha_lrm_dead[1d])) > 0 and on (cluster) up{job="proxmox"}
-        for: 1m # 3 minutes with the limit above
+        fault: quorate:ha_condition:seconds{condition="agent"} >= 120 or quorate:ha_condition:seconds{condition="agent"} == 0
+        recorded_as: quorate:ha_lrm_dead
+        steady: true
+        hold: 1d
+        expr: max by (cluster, node) ($firing())
+        for: 1m # 3 minutes with the limit in the fault
         severity: warning
-        title: >-
-          The HA agent of node {{ $labels.node }} does not work
+        title: The HA agent of node {{ $labels.node }} does not work
         end: The HA agent of node {{ $labels.node }} works again
         description: >-
           {{ $labels.node }} is online, but its HA agent (pve-ha-lrm) has not reported for at least
@@ -213,22 +170,18 @@ groups:
 
       # 140 s since the loss are usual, 200 s if the HA master was on the lost node. HA must have worked for 2 minutes of that time:
       # it cannot during an outage. Until the node is fenced, HAServiceFrozenOnDeadNode or HAFenceNotConfirmed fires instead.
-      - record: quorate:ha_failover_slow
-        expr: |
-          max by (cluster, id) (
-            pve_ha_failover_in_progress_seconds > 240
-              and on (cluster, id) quorate:ha_guest_condition:seconds{condition="failover"} >= 120
-              unless on (cluster, instance, id) pve_ha_state{state="fence"} == 1
-              unless on (cluster, id) quorate:ha_guest_condition:seconds{condition="unfenced"} > 0
-            or quorate:ha_guest_condition:seconds{condition="failover"} == 0
-          )
-
       - alert: HAFailoverSlow
-        expr: last_over_time(quorate:ha_failover_slow[1d]) > 0 and on (cluster) up{job="proxmox"}
-        for: 0s # the limit is in quorate:ha_failover_slow
+        fault: |
+          quorate:ha_failover:seconds > 240
+          and on (cluster, id) quorate:ha_guest_condition:seconds{condition="failover"} >= 120
+          unless on (cluster, id) (cluster_id_state:pve_ha_state:max{state="fence"} or quorate:ha_guest_condition:seconds{condition="unfenced"} > 0)
+          or max by (cluster, id) (quorate:ha_guest_condition:seconds{condition="failover"} == 0)
+        recorded_as: quorate:ha_failover_slow
+        steady: true
+        hold: 1d
+        for: 0s # the limit is in the fault
         severity: warning
-        title: >-
-          Failover of HA guest $id($labels.id) takes longer than 4 minutes
+        title: Failover of HA guest $id($labels.id) takes longer than 4 minutes
         end: The failover of HA guest $id($labels.id) is over
         description: >-
           The node of $id($labels.id) was lost
@@ -242,16 +195,14 @@ groups:
           )
         for: 1m # the guests of a node start one after the other
         severity: warning
-        title: >-
-          HA failover of guests of node {{ $labels.node }} failed
+        title: HA failover of guests of node {{ $labels.node }} failed
         description: >-
           In the last 15 minutes, guests of {{ $labels.node }} were not restarted on another node in time (number: {{ $value }}).
 
-      - record: quorate:ha_disarmed
-        expr: max by (cluster) (pve_ha_disarmed and on (cluster, instance) last_over_time(pve_ha_quorate[90s]) == 1)
-
       - alert: HADisarmed
-        expr: last_over_time(quorate:ha_disarmed[1d]) == 1 and on (cluster) up{job="proxmox"}
+        fault: quorate:ha_disarmed
+        steady: true
+        hold: 1d
         for: 1h # HA is disarmed for work on the cluster network, which takes less than an hour
         severity: warning
         title: "HA has been disarmed for over an hour"
@@ -260,20 +211,24 @@ groups:
           HA was disarmed by hand and is not armed again. If a node fails now, its HA guests are not restarted.
 
       - record: quorate:ha_maintenance
-        expr: |
-          max by (cluster, node) (
-            label_replace(pve_ha_state{id=~"node/.+", state="maintenance"}, "node", "$1", "id", "node/(.+)")
-            and on (cluster, instance) last_over_time(pve_ha_quorate[90s]) == 1
-          )
+        expr: max by (cluster, node) (cluster_node_state:pve_ha_state:max{state="maintenance"} or 0 * cluster_node_state:pve_ha_state:max)
 
       # Old values count only while no node has a new one, so the alert of a removed node ends.
       - alert: HAMaintenanceLeftOn
-        expr: (quorate:ha_maintenance or on (cluster) last_over_time(quorate:ha_maintenance[1d])) == 1 and on (cluster) up{job="proxmox"}
+        expr: (quorate:ha_maintenance or on (cluster) $last_known(quorate:ha_maintenance, 1d)) == 1 and on (cluster) up{job="proxmox"}
         for: 8h # a working day
         severity: warning
-        title: >-
-          Node {{ $labels.node }} has been in HA maintenance for over 8 hours
+        title: Node {{ $labels.node }} has been in HA maintenance for over 8 hours
         end: Node {{ $labels.node }} has left HA maintenance
         description: >-
           No HA guest runs on {{ $labels.node }} during maintenance. If another node fails, there is less room for its
           guests.
+
+  # The states of each HA guest are recorded in this group.
+
+  - name: quorate-ha-guests
+    interval: 30s
+    rules:
+      # Number of guests that HA must keep running.
+      - record: cluster:pve_ha_requested_state_started:count
+        expr: count by (cluster) (quorate:ha_requested{state="started"})

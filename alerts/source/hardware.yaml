@@ -1,7 +1,4 @@
 # Disks, local pools and temperatures.
-#
-# A series :seen exists while a fault is seen. A series :lasting is above 0 if the fault has lasted about as long as the for of its
-# alert, 0 if it is known to be over, and else absent. Its last value keeps the alert firing for 7 days without data, with the value 0.
 macros:
   # The label disk is the serial number, or the device if there is none.
   - name: with_label_disk
@@ -32,6 +29,7 @@ groups:
         expr: last_over_time(quorate:disk:seen_at[30d])
 
   # The exporter reads the disks every 5 minutes. A disk is identified by its serial number, because names such as sda can change at
+
   # each boot. An alert that fires keeps its labels, or its end would be reported as solved. It ends only with a good value, or when
   # the exporter has forgotten the disk.
   - name: quorate-disks
@@ -158,7 +156,7 @@ groups:
       - record: quorate:disk_errors:growth1w
         expr: |
           max by (cluster, node, model, serial, type) (last_over_time(quorate_disk_errors[1h]))
-          - min by (cluster, node, model, serial, type) (min_over_time(quorate_disk_errors[1w:1h]))
+          - last_over_time(quorate:disk_errors:min1w[2h])
 
       # A few damaged transfers happen when a disk is connected. The first operand has only the labels.
       - alert: DiskErrors
@@ -170,7 +168,10 @@ groups:
           + on (cluster, node, model, serial, type) group_left ()
           (quorate:disk_errors:growth1w{type="media"} > 0 or quorate:disk_errors:growth1w{type="link"} > 10)
           or on (cluster, node, serial, type)
-          (quorate:disk_alert:labels{alertname="DiskErrors"} unless on (cluster, node, serial, type) quorate_disk_errors)
+          (
+            quorate:disk_alert:labels{alertname="DiskErrors"}
+            unless on (cluster, node, serial, type) (quorate:disk_errors:growth1w and on (cluster, node, serial, type) quorate_disk_errors)
+          )
         for: 10m # two readings of the disk; a bad sector can disappear when it is written again
         severity: warning
         title: >-
@@ -219,8 +220,11 @@ groups:
       - record: quorate:disk_wear:ratio
         expr: max by (cluster, node, model, serial) (last_over_time(quorate_disk_wear_ratio[1h]))
 
-      # The wear now, plus 90 days at the rate of the last 2 weeks. Prometheus can have fewer days; they count as at least 7, because
-      # the wear has steps of 1%. Some disks stop at 99%.
+      # The wear in 90 days.
+      - record: quorate:disk_wear:in90d
+        expr: quorate:disk_wear:ratio + 90 * last_over_time(quorate:disk_wear:per_day[2h])
+
+      # Some disks stop at 99%.
       - alert: DiskWearOut
         expr: |
           (
@@ -228,16 +232,12 @@ groups:
             or on (cluster, node, serial) 0 * max without (instance, job) (quorate_disk_wear_ratio)
           )
           + on (cluster, node, model, serial) group_left ()
-          (
-            quorate:disk_wear:ratio
-            and
-            quorate:disk_wear:ratio
-              + (quorate:disk_wear:ratio - min by (cluster, node, model, serial) (min_over_time(quorate_disk_wear_ratio[2w:6h]))) * 90
-                / clamp_min(max by (cluster, node, model, serial) (count_over_time(quorate_disk_wear_ratio[2w:6h])) / 4, 7)
-            >= 0.99
-          )
+          (quorate:disk_wear:ratio and quorate:disk_wear:in90d >= 0.99)
           or on (cluster, node, serial)
-          (quorate:disk_alert:labels{alertname="DiskWearOut"} unless on (cluster, node, serial) quorate_disk_wear_ratio)
+          (
+            quorate:disk_alert:labels{alertname="DiskWearOut"}
+            unless on (cluster, node, serial) (quorate:disk_wear:in90d and on (cluster, node, serial) quorate_disk_wear_ratio)
+          )
         for: 1h # disks report the wear in steps of 1%, so this value changes seldom
         severity: warning
         title: >-
@@ -271,6 +271,7 @@ groups:
           {{ with $value }}The temperature is {{ . | printf "%.0f" }} °C.{{ else }}It was too hot when it was last read.{{ end }} Heat makes disks slow and shortens their life.
 
   # A damaged pool is often not imported or activated at the next boot. So its last state counts for 7 days, unless a later, complete
+
   # list of its node lacks it. Only a fault that has lasted counts without data, or a pager that is cut off would report an old one.
   - name: quorate-local-pools
     interval: 1m
@@ -284,51 +285,40 @@ groups:
 
       - record: quorate:zfs_pool_removed
         expr: |
-          max by (cluster, instance, node, pool) (last_over_time(quorate:zfs_pool_state:seen_at[7d]))
-          < on (cluster, instance) group_left () last_over_time(quorate:pools_complete:seen_at[7d])
+          max by (cluster, instance, node, pool) ($last_known(quorate:zfs_pool_state:seen_at, 7d))
+          < on (cluster, instance) group_left () $last_known(quorate:pools_complete:seen_at, 7d)
 
-      - record: quorate:zfs_pool_degraded:lasting
-        expr: |
-          quorate_zfs_pool_state{state!="online"} and on (cluster, instance, pool) quorate_zfs_pool_state{state!="online"} offset 15m
-          or 0 * last_over_time(quorate_zfs_pool_state{state!="online"}[1d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state="online"}
+      # The newest state of each pool. After a restart, Prometheus still has the one from before.
+      - record: quorate:zfs_pool_state
+        expr: topk by (cluster, node, pool) (1, quorate:zfs_pool_state:seen_at)
 
-      # The newest state is not online. It also fires in the worse states, so that it does not end when the next disk fails.
+      # It also fires in the worse states, so that it does not end when the next disk fails.
       - alert: ZFSPoolDegraded
+        fault: group by (cluster, instance, node, pool) (quorate:zfs_pool_state{state!="online"})
+        recorded_as: quorate:zfs_pool_degraded:seen
+        healthy: $held() and on (cluster, instance, pool) (quorate:zfs_pool_state{state="online"} or quorate:zfs_pool_removed)
+        hold: 7d
+        while: on (cluster, instance) up
         expr: |
-          group by (cluster, node, pool) (
-            topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
-            and on (cluster, instance, pool, state)
-            (quorate_zfs_pool_state{state!="online"} or last_over_time(quorate:zfs_pool_degraded:lasting[7d]) == 1)
-            and on (cluster, instance) up
-            unless on (cluster, instance, pool) quorate:zfs_pool_removed
-          )
+          group by (cluster, node, pool) ($firing() unless on (cluster, instance, pool) (quorate:zfs_pool_state{state="online"} or quorate:zfs_pool_removed))
         for: 15m # if the cause is a lost disk, DiskLost fires before and names it
         severity: warning
-        title: >-
-          ZFS pool {{ $labels.pool }} on {{ $labels.node }} is degraded
+        title: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is degraded
         end: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is online again
         description: >-
           A disk of {{ $labels.pool }} has failed or is offline. If another one fails, the data of the pool can be lost.
 
-      - record: quorate:zfs_pool_unavailable:lasting
-        expr: |
-          quorate_zfs_pool_state{state=~"suspended|faulted|unavail"}
-          and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} offset 2m
-          or 0 * last_over_time(quorate_zfs_pool_state{state!="online"}[1d]) and on (cluster, instance, pool) quorate_zfs_pool_state{state=~"online|degraded"}
-
       - alert: ZFSPoolUnavailable
+        fault: group by (cluster, instance, node, pool) (quorate:zfs_pool_state{state=~"suspended|faulted|unavail"})
+        recorded_as: quorate:zfs_pool_unavailable:seen
+        healthy: $held() and on (cluster, instance, pool) (quorate:zfs_pool_state{state=~"online|degraded"} or quorate:zfs_pool_removed)
+        hold: 7d
+        while: on (cluster, instance) up
         expr: |
-          group by (cluster, node, pool) (
-            topk by (cluster, node, pool) (1, last_over_time(quorate:zfs_pool_state:seen_at[7d]))
-            and on (cluster, instance, pool, state)
-            (quorate_zfs_pool_state{state=~"suspended|faulted|unavail"} or last_over_time(quorate:zfs_pool_unavailable:lasting[7d]) == 1)
-            and on (cluster, instance) up
-            unless on (cluster, instance, pool) quorate:zfs_pool_removed
-          )
+          group by (cluster, node, pool) ($firing() unless on (cluster, instance, pool) (quorate:zfs_pool_state{state=~"online|degraded"} or quorate:zfs_pool_removed))
         for: 2m # two readings of the pool
         severity: critical
-        title: >-
-          ZFS pool {{ $labels.pool }} on {{ $labels.node }} is not available
+        title: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is not available
         end: ZFS pool {{ $labels.pool }} on {{ $labels.node }} is available again
         description: >-
           Too many disks of {{ $labels.pool }} have failed. Guests with disks in this pool hang.
@@ -338,51 +328,38 @@ groups:
 
       - record: quorate:thin_pool_removed
         expr: |
-          last_over_time(quorate:thin_pool:seen_at[7d])
-          < on (cluster, instance) group_left () last_over_time(quorate:pools_complete:seen_at[7d])
+          $last_known(quorate:thin_pool:seen_at, 7d)
+          < on (cluster, instance) group_left () $last_known(quorate:pools_complete:seen_at, 7d)
 
       # Proxmox VE shows only the space for data as the usage of the storage.
       - record: quorate:thin_pool_metadata:ratio
         expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio)
 
-      - record: quorate:thin_pool_metadata:min30m
-        expr: min_over_time(quorate:thin_pool_metadata:ratio[30m]) and count_over_time(quorate:thin_pool_metadata:ratio[30m]) >= 29
-
-      # Without data, the lower one counts: the last value, or the last one that has lasted.
       - alert: ThinPoolMetadataNearFull
-        expr: |
-          max by (cluster, node, pool) (
-            (quorate:thin_pool_metadata:ratio
-            or last_over_time(quorate:thin_pool_metadata:ratio[7d]) < last_over_time(quorate:thin_pool_metadata:min30m[7d])
-            or last_over_time(quorate:thin_pool_metadata:min30m[7d])) > $threshold(ThinPoolMetadataNearFull)
-            and on (cluster, instance) up unless quorate:thin_pool_removed
-          )
+        fault: quorate:thin_pool_metadata:ratio > $threshold(ThinPoolMetadataNearFull) or 0 * quorate:thin_pool_metadata:ratio
+        recorded_as: quorate:thin_pool_near_full
+        hold: 7d
+        while: on (cluster, instance) up
+        keeps_value: true
+        expr: max by (cluster, node, pool) ($firing() unless quorate:thin_pool_removed)
         for: 30m # the snapshot of a backup needs metadata for a while
         threshold: {value: 80, min: 10, max: 95, scale: 0.01, meaning: 'used metadata, in percent'}
         severity: warning
-        title: >-
-          The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is nearly full
+        title: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is nearly full
         end: Thin pool {{ $labels.pool }} on {{ $labels.node }} has enough space for metadata again
         description: >-
           At least {{ $value | humanizePercentage }} of the metadata is used. If the rest is used up, the pool becomes read-only
           and needs a repair.
 
-      - record: quorate:thin_pool_full
-        expr: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio > 0.95 or quorate_thin_pool_failed)
-
-      - record: quorate:thin_pool_full:lasting
-        expr: quorate:thin_pool_full == 0 or quorate:thin_pool_full and quorate:thin_pool_full offset 2m > 0
-
       - alert: ThinPoolMetadataFull
-        expr: |
-          max by (cluster, node, pool) (
-            (quorate:thin_pool_full or last_over_time(quorate:thin_pool_full:lasting[7d])) > 0
-            and on (cluster, instance) up unless quorate:thin_pool_removed
-          )
+        fault: max by (cluster, instance, node, pool) (quorate_thin_pool_metadata_ratio > 0.95 or quorate_thin_pool_failed)
+        recorded_as: quorate:thin_pool_full
+        hold: 7d
+        while: on (cluster, instance) up
+        expr: max by (cluster, node, pool) ($firing() unless quorate:thin_pool_removed)
         for: 2m # two readings of the pool
         severity: critical
-        title: >-
-          The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is full or damaged
+        title: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is full or damaged
         end: The metadata of thin pool {{ $labels.pool }} on {{ $labels.node }} is usable again
         description: >-
           Writes of guests with disks in {{ $labels.pool }} fail now or soon, even if the storage shows free space.
@@ -405,24 +382,16 @@ groups:
             (node_hwmon_sensor_label{label="Tctl"} and on (cluster, instance, chip) node_hwmon_sensor_label{label="Tdie"})
           )
 
-      - record: quorate:temperature_critical:seen
-        expr: |
+      - alert: TemperatureCritical
+        fault: |
           (node_hwmon_temp_celsius >= on (cluster, job, instance, chip, sensor) quorate:sensor_critical:celsius)
           * on (cluster, instance) group_left (node) quorate:instance_node
-
-      # A node that is off may have switched itself off because of the heat.
-      - record: quorate:temperature_critical:lasting
-        expr: |
-          quorate:temperature_critical:seen and quorate:temperature_critical:seen offset 2m
-          or 0 * last_over_time(quorate:temperature_critical:seen[7d]) unless quorate:temperature_critical:seen
-          and on (cluster, instance) node_hwmon_temp_celsius
-
-      - alert: TemperatureCritical
-        expr: |
-          max by (cluster, node, chip, sensor) (
-            quorate:temperature_critical:seen
-            or 0 * (last_over_time(quorate:temperature_critical:lasting[7d]) > 0) and on (cluster, instance) up
-          )
+        recorded_as: quorate:temperature_critical:seen
+        # A node that is off may have switched itself off because of the heat.
+        healthy: $held() and on (cluster, instance) node_hwmon_temp_celsius
+        hold: 7d
+        while: on (cluster, instance) up
+        expr: max by (cluster, node, chip, sensor) ($firing())
         for: 2m # a CPU reaches this temperature for seconds under load, and then becomes slower
         severity: critical
         title: "{{ $labels.node }} is too hot"
@@ -436,33 +405,22 @@ groups:
       - record: quorate:temperature_high
         expr: |
           (
-            node_hwmon_temp_celsius > $threshold(TemperatureUnusual) + max_over_time(node_hwmon_temp_celsius[1w:15m] offset 1d)
+            node_hwmon_temp_celsius > $threshold(TemperatureUnusual) + last_over_time(quorate:temperature_of_week:max[2h])
             and on (cluster, job, instance, chip, sensor)
             (node_hwmon_temp_celsius > on (cluster, job, instance, chip, sensor) (0.75 * quorate:sensor_critical:celsius))
           )
           * on (cluster, instance) group_left (node) quorate:instance_node
 
       # A rare load is not in that week, such as the first weekly backup. With a failed fan, the node is also hot at its usual load.
-      - record: quorate:temperature_unusual:seen
-        expr: |
-          quorate:temperature_high unless on (cluster, node) label_replace(
-            avg_over_time(pve_cpu_usage_ratio{id=~"node/.+"}[10m]) > 0.15 + avg_over_time(pve_cpu_usage_ratio{id=~"node/.+"}[1d:15m]),
-            "node", "$1", "id", "node/(.+)"
-          )
-
-      - record: quorate:temperature_unusual:lasting
-        expr: |
-          quorate:temperature_unusual:seen and quorate:temperature_unusual:seen offset 30m
-          or 0 * last_over_time(quorate:temperature_unusual:seen[7d]) unless quorate:temperature_high
-          and on (cluster, instance) node_hwmon_temp_celsius
-
       - alert: TemperatureUnusual
-        expr: |
-          max by (cluster, node, chip, sensor) (
-            quorate:temperature_unusual:seen
-            or quorate:temperature_high and last_over_time(quorate:temperature_unusual:lasting[7d]) > 0
-            or 0 * (last_over_time(quorate:temperature_unusual:lasting[7d]) > 0) and on (cluster, instance) up
-          )
+        fault: |
+          quorate:temperature_high
+          unless on (cluster, node) avg_over_time(quorate:node_cpu:ratio[10m]) > 0.15 + avg_over_time(quorate:node_cpu:ratio[1d:15m])
+        recorded_as: quorate:temperature_unusual:seen
+        healthy: $held() and on (cluster, instance) node_hwmon_temp_celsius unless quorate:temperature_high
+        hold: 7d
+        while: on (cluster, instance) up
+        expr: max by (cluster, node, chip, sensor) (quorate:temperature_high and $held() or $firing())
         for: 30m # longer than a short load
         threshold: {value: 10, min: 1, max: 100, meaning: 'difference from the week before, in °C'}
         severity: warning
@@ -482,9 +440,28 @@ groups:
           )
 
       - alert: DisksNotRead
-        expr: count by (cluster) (last_over_time(quorate:disks_read:ratio[7d]) < 0.5 and on (cluster, job, instance) up)
+        expr: count by (cluster) ($last_known(quorate:disks_read:ratio, 7d) < 0.5 and on (cluster, job, instance) up)
         for: 1h # time to upgrade all nodes
         severity: warning
         title: "The exporters cannot read disks on some nodes"
         end: The exporters read the disks of all nodes again
         description: "Number of nodes: {{ $value }}. No alert about the health of their disks can fire."
+
+  # Ranges of weeks are dear, and their results change slowly.
+  - name: quorate-hardware-weeks
+    interval: 1h
+    rules:
+      - record: quorate:disk_errors:min1w
+        expr: min by (cluster, node, model, serial, type) (min_over_time(quorate_disk_errors[1w:1h]))
+
+      # The rate of the last 2 weeks. Prometheus can have fewer days; they count as at least 7, because the wear has steps of 1%.
+      - record: quorate:disk_wear:per_day
+        expr: |
+          (
+            max by (cluster, node, model, serial) (last_over_time(quorate_disk_wear_ratio[1h]))
+            - min by (cluster, node, model, serial) (min_over_time(quorate_disk_wear_ratio[2w:6h]))
+          )
+          / clamp_min(max by (cluster, node, model, serial) (count_over_time(quorate_disk_wear_ratio[2w:6h])) / 4, 7)
+
+      - record: quorate:temperature_of_week:max
+        expr: max_over_time(node_hwmon_temp_celsius[1w:15m] offset 1d)

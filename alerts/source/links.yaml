@@ -4,23 +4,10 @@
 #
 # Only nodes with quorum count as observers, and only links between members of the cluster are checked. A node that is not a
 # member is NodeDown, and not a problem of a link.
-#
-# The links of a node that fails look bad for a moment, and then are unknown. So a fault has three rules:
-#   FAULT          above 0 for the fault, 0 for health, absent if that is unknown
-#   FAULT:lasting  exists if the fault has lasted as long as "for" of its alert
-#   FAULT:state    the lasting fault, then 0 if the link is healthy or removed. Without data, its last value counts for 7 days.
 groups:
   - name: quorate-links-facts
     interval: 15s
     rules:
-      # The links of each node, also of one that is off.
-      - record: quorate:link_configured
-        expr: |
-          group by (cluster, node, link) (
-            label_replace(corosync_link_connected unless corosync_link_enabled == 0, "node", "$1", "peer", "(.+)")
-            or (corosync_link_connected unless corosync_link_enabled == 0) * on (cluster, instance) group_left (node) quorate:instance_node
-          )
-
       # 1 if the node has no working port for the link, else 0.
       - record: quorate:link_port_down
         expr: |
@@ -51,14 +38,14 @@ groups:
           )
 
       # The same, if it has lasted. A good node can reach no other one at the moment at which a node fails.
-      - record: quorate:link_down:isolated:lasting
+      - record: quorate:link_down:isolated:confirmed
         expr: min_over_time(quorate:link_down:isolated[90s]) and quorate:link_down:isolated
 
       # If only two nodes are left, both ends of a link look the same. The fault stays where it was before.
       - record: quorate:link_down:own
         expr: |
           quorate:link_down:isolated
-          or last_over_time(quorate:link_down:isolated:lasting[1d]) == 1 and on (cluster, instance, link) quorate:link_down
+          or $last_known(quorate:link_down:isolated:confirmed, 1d) == 1 and on (cluster, instance, link) quorate:link_down
 
       # Share of the other nodes that do not reach the node. An observer with a fault of its own reports only about itself.
       - record: quorate:link_down:share
@@ -163,6 +150,144 @@ groups:
       - record: quorate:link_unstable
         expr: present_over_time(quorate:link_drops:again[90m])
 
+      # How often the token was lost in 15 minutes, on the node with the most losses. Losses in a gap of the data do not count,
+      # because nodes may have failed in it.
+      - record: quorate:token_lost:increase15m
+        expr: |
+          max by (cluster) (
+            (
+              sum_over_time(clamp_min(corosync_token_lost_total - last_over_time(corosync_token_lost_total[75s] offset 1m), 0)[15m:1m])
+              or 0 * corosync_token_lost_total # in the first minute with data
+            )
+            and on (cluster, instance) (corosync_quorate == 1)
+          )
+
+  - name: quorate-links
+    interval: 15s
+    rules:
+      # The share, for the nodes with the largest one. The link must stay down from one scrape to the next: one that flaps can be
+      # down at each scrape.
+      - record: quorate:link_broken
+        expr: |
+          quorate:link_down:share
+          * (quorate:link_down:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_down:share))
+          and present_over_time(quorate:link_down:share[1m]) # not from before a restart of Prometheus
+          unless
+          (
+            quorate:link_down:share > 0 and on (cluster, node, link)
+            (label_replace(quorate:link_fell, "node", "$1", "peer", "(.+)") or quorate:link_fell * on (cluster, instance) group_left (node) quorate:instance_node) == 1
+          )
+
+      # Such a link has the alert CorosyncLinkFlapping. Its next failure gets a message of its own only after 5 minutes.
+      - record: quorate:link_unstable:up
+        expr: quorate:link_unstable and quorate:link_broken == 0
+
+      - alert: CorosyncLinkDown
+        fault: quorate:link_broken
+        zero_without_fault: true
+        healthy: $held() and quorate:link_broken == 0 or $held() and on (cluster) quorate:link_configured unless quorate:link_configured
+        hold: 7d
+        keeps_value: true
+        expr: $firing() unless present_over_time(quorate:link_unstable:up[4m])
+        # The links of a dead node go down before corosync removes the node: up to 32 s earlier (token + consensus timeout).
+        # Two scrapes of 15 s are added.
+        for: 1m
+        severity: warning
+        title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} is down'
+        end: Corosync link {{ $labels.link }} of node {{ $labels.node }} works again
+        description: '{{ $value | humanizePercentage }} of the other nodes do not reach {{ $labels.node }} on this link. Guests are not affected while another link works. If the last link fails, the cluster loses {{ $labels.node }}{{ if printf "corosync_total_votes - on (cluster, job, instance) corosync_member_votes{cluster=%q, node=%q} < on (cluster, job, instance) corosync_quorum_votes and on (cluster, job, instance) corosync_quorate == 1" (or $labels.cluster "") $labels.node | query }} and its quorum{{ end }}.{{ range printf "topk(1, timestamp(quorate_network_fault_info{cluster=%q, node=%q, network=`corosync%s`}))" (or $labels.cluster "") $labels.node $labels.link | query }} Cause: {{ .Labels.text }}.{{ end }}'
+
+      # A node is named at once if all its connections flap. Otherwise it must have had the largest share for a minute, because the
+      # observers are scraped at different times. If it left the cluster, as in a reboot or an outage, its links went down with that.
+      # The pager on that node has not seen it leave. If another node leaves, the shares change, so then a new drop is needed.
+      - record: quorate:link_flapping:seen
+        expr: |
+          max by (cluster, node, link) (quorate:link_down:increase10m > 2)
+          and (quorate:link_flaps:share == 1 or min_over_time(quorate:link_flaps:worst[1m]) == 1 or max without (instance) (changes(quorate:link_port_down[10m])) > 4)
+          unless avg_over_time(quorate:link_fell:worst[10m]) < 0.1
+          unless (max_over_time(quorate:link_fell:worst[2m]) == 0 and on (cluster) min_over_time(quorate:node_up[10m]) == 0)
+          unless on (cluster, node) min_over_time(quorate:node_up[10m]) == 0
+          unless on (cluster, node) quorate:node_uptime:seconds < 600
+          unless on (cluster) max_over_time(quorate:outage[10m])
+
+      # A node that was named stays so while any observer counts more than 2, unless that comes from the link of another node.
+      # It also stays so for 10 minutes after each drop of its own. The value is 1 for a link that drops seldom, but for long.
+      - alert: CorosyncLinkFlapping
+        fault: |
+          max by (cluster, node, link) (quorate:link_down:increase10m > 2) and quorate:link_flapping:seen
+          or quorate:link_unstable
+          or 0 * ($last_known(quorate:link_flapping:seen, 7d) or $last_known(quorate:link_drops:again, 7d)) and on (cluster) quorate:node_up
+          unless (present_over_time(quorate:link_drops:own[7m]) and on (cluster, node, link) quorate:link_down:increase10m > 0)
+          unless
+          (
+            present_over_time(quorate:link_flapping:seen[10m]) and on (cluster, node, link) quorate:link_down:increase10m > 2
+            unless avg_over_time(quorate:link_fell:worst[10m]) < 0.1
+          )
+          unless on (cluster, node) quorate:node_up == 0
+        recorded_as: quorate:link_flapping:state
+        steady: true
+        hold: 7d
+        # The value already covers 10 minutes.
+        for: 0s
+        severity: warning
+        title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} goes down again and again'
+        end: Corosync link {{ $labels.link }} of node {{ $labels.node }} is stable again
+        description: >-
+          The link went down {{ if gt $value 1.0 }}{{ $value | humanize }} times in 10 minutes{{ else }}at least 4 times in 4 hours{{ end }}.
+          Each time the cluster can stop for some seconds. This does not stop guests.
+          {{- range printf "quorate_port_failure_periods{cluster=%q, node=%q, link=%q} > 2" (or $labels.cluster "") $labels.node $labels.link | query }}
+          Its port {{ .Labels.device }} went down too.{{ end }}
+
+      - alert: CorosyncTokenLosses
+        # The loss of a node explains up to 3 losses of the token, one in each state of the protocol. A single loss without a
+        # lost node can be a switch that changed its paths. After a loss of quorum the lost nodes are unknown, and
+        # ClusterQuorumLost has already fired.
+        expr: |
+          quorate:token_lost:increase15m
+          > on (cluster)
+          (
+            1 + 3 * (
+              count by (cluster) (min_over_time(quorate:node_up[15m]) == 0)
+              or on (cluster)
+              0 * max by (cluster) (quorate:node_up)
+            )
+          )
+          unless on (cluster)
+          (min_over_time(quorate:cluster_quorate[15m]) == 0)
+        # The value already covers 15 minutes. NodeDown suppresses this alert, and needs 2 minutes to fire.
+        for: 3m
+        severity: warning
+        title: 'Corosync loses its token again and again'
+        description: 'Corosync lost its token {{ $value | humanize }} times in 15 minutes, although no node failed. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.'
+
+      - alert: CorosyncStarved
+        expr: |
+          max by (cluster, node) (
+            (
+              last_over_time(corosync_schedule_miss_last_delay_seconds[10m])
+              and time() - last_over_time(corosync_schedule_miss_last_timestamp_seconds[10m]) < 600
+            )
+            * on (cluster, instance) group_left (node)
+            quorate:instance_node
+          )
+        # At once: corosync reports a wait only if it took most of the token timeout.
+        for: 0s
+        severity: warning
+        title: 'Corosync on node {{ $labels.node }} had to wait for a CPU'
+        description: 'Corosync waited for {{ $value | humanizeDuration }} in the last 10 minutes. The guests on {{ $labels.node }} probably stood still too. If it waits longer, the cluster loses {{ $labels.node }}.'
+
+  # With 20 nodes, each of these metrics has 760 series. Their values cover 5 minutes.
+  - name: quorate-links-probes
+    interval: 1m
+    rules:
+      # The links of each node, also of one that is off.
+      - record: quorate:link_configured
+        expr: |
+          group by (cluster, node, link) (
+            label_replace(corosync_link_connected unless corosync_link_enabled == 0, "node", "$1", "peer", "(.+)")
+            or (corosync_link_connected unless corosync_link_enabled == 0) * on (cluster, instance) group_left (node) quorate:instance_node
+          )
+
       # 95 % of the round trips are faster than this. The second half is for a Prometheus that stores only native histograms.
       - record: quorate:link_rtt:p95
         expr: |
@@ -212,118 +337,19 @@ groups:
             * on (cluster, instance) group_left (node) quorate:instance_node
           )
 
-      # How often the token was lost in 15 minutes, on the node with the most losses. Losses in a gap of the data do not count,
-      # because nodes may have failed in it.
-      - record: quorate:token_lost:increase15m
-        expr: |
-          max by (cluster) (
-            (
-              sum_over_time(clamp_min(corosync_token_lost_total - last_over_time(corosync_token_lost_total[75s] offset 1m), 0)[15m:1m])
-              or 0 * corosync_token_lost_total # in the first minute with data
-            )
-            and on (cluster, instance) (corosync_quorate == 1)
-          )
-
-  - name: quorate-links
-    interval: 15s
-    rules:
-      # The share, for the nodes with the largest one. The link must stay down from one scrape to the next: one that flaps can be
-      # down at each scrape.
-      - record: quorate:link_broken
-        expr: |
-          quorate:link_down:share
-          * (quorate:link_down:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_down:share))
-          and present_over_time(quorate:link_down:share[1m]) # not from before a restart of Prometheus
-          unless
-          (
-            quorate:link_down:share > 0 and on (cluster, node, link)
-            (label_replace(quorate:link_fell, "node", "$1", "peer", "(.+)") or quorate:link_fell * on (cluster, instance) group_left (node) quorate:instance_node) == 1
-          )
-
-      - record: quorate:link_broken:lasting
-        expr: quorate:link_broken and quorate:link_broken offset 1m > 0 and min_over_time(quorate:link_broken[1m]) > 0
-
-      - record: quorate:link_broken:state
-        expr: |
-          quorate:link_broken and quorate:link_broken:lasting
-          or 0 * last_over_time(quorate:link_broken:lasting[7d]) and on (cluster) quorate:link_configured
-          unless (quorate:link_configured unless quorate:link_broken == 0)
-
-      # Such a link has the alert CorosyncLinkFlapping. Its next failure gets a message of its own only after 5 minutes.
-      - record: quorate:link_unstable:up
-        expr: quorate:link_unstable and quorate:link_broken == 0
-
-      - alert: CorosyncLinkDown
-        expr: |
-          (quorate:link_broken or last_over_time(quorate:link_broken:state[7d]) and on (cluster) up{job="proxmox"}) > 0
-          unless present_over_time(quorate:link_unstable:up[4m])
-        # The links of a dead node go down before corosync removes the node: up to 32 s earlier (token + consensus timeout).
-        # Two scrapes of 15 s are added.
-        for: 1m
-        severity: warning
-        title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} is down'
-        end: Corosync link {{ $labels.link }} of node {{ $labels.node }} works again
-        description: '{{ $value | humanizePercentage }} of the other nodes do not reach {{ $labels.node }} on this link. Guests are not affected while another link works. If the last link fails, the cluster loses {{ $labels.node }}{{ if printf "corosync_total_votes - on (cluster, job, instance) corosync_member_votes{cluster=%q, node=%q} < on (cluster, job, instance) corosync_quorum_votes and on (cluster, job, instance) corosync_quorate == 1" (or $labels.cluster "") $labels.node | query }} and its quorum{{ end }}.{{ range printf "topk(1, timestamp(quorate_network_fault_info{cluster=%q, node=%q, network=`corosync%s`}))" (or $labels.cluster "") $labels.node $labels.link | query }} Cause: {{ .Labels.text }}.{{ end }}'
-
-      # A node is named at once if all its connections flap. Otherwise it must have had the largest share for a minute, because the
-      # observers are scraped at different times. If it left the cluster, as in a reboot or an outage, its links went down with that.
-      # The pager on that node has not seen it leave. If another node leaves, the shares change, so then a new drop is needed.
-      - record: quorate:link_flapping:lasting
-        expr: |
-          max by (cluster, node, link) (quorate:link_down:increase10m > 2)
-          and (quorate:link_flaps:share == 1 or min_over_time(quorate:link_flaps:worst[1m]) == 1 or max without (instance) (changes(quorate:link_port_down[10m])) > 4)
-          unless avg_over_time(quorate:link_fell:worst[10m]) < 0.1
-          unless (max_over_time(quorate:link_fell:worst[2m]) == 0 and on (cluster) min_over_time(quorate:node_up[10m]) == 0)
-          unless on (cluster, node) min_over_time(quorate:node_up[10m]) == 0
-          unless on (cluster, node) label_replace(resets(pve_uptime_seconds{id=~"node/.+"}[10m]) > 0, "node", "$1", "id", "node/(.+)")
-          unless on (cluster) max_over_time(quorate:outage[10m])
-
-      # A node that was named stays so while any observer counts more than 2, unless that comes from the link of another node.
-      # It also stays so for 10 minutes after each drop of its own. The value is 1 for a link that drops seldom, but for long.
-      - record: quorate:link_flapping:state
-        expr: |
-          max by (cluster, node, link) (quorate:link_down:increase10m > 2) and quorate:link_flapping:lasting
-          or quorate:link_unstable
-          or 0 * (last_over_time(quorate:link_flapping:lasting[7d]) or last_over_time(quorate:link_drops:again[7d])) and on (cluster) quorate:node_up
-          unless (present_over_time(quorate:link_drops:own[7m]) and on (cluster, node, link) quorate:link_down:increase10m > 0)
-          unless
-          (
-            present_over_time(quorate:link_flapping:lasting[10m]) and on (cluster, node, link) quorate:link_down:increase10m > 2
-            unless avg_over_time(quorate:link_fell:worst[10m]) < 0.1
-          )
-          unless on (cluster, node) quorate:node_up == 0
-
-      - alert: CorosyncLinkFlapping
-        expr: last_over_time(quorate:link_flapping:state[7d]) > 0 and on (cluster) up{job="proxmox"}
-        # The value already covers 10 minutes.
-        for: 0s
-        severity: warning
-        title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} goes down again and again'
-        end: Corosync link {{ $labels.link }} of node {{ $labels.node }} is stable again
-        description: >-
-          The link went down {{ if gt $value 1.0 }}{{ $value | humanize }} times in 10 minutes{{ else }}at least 4 times in 4 hours{{ end }}.
-          Each time the cluster can stop for some seconds. This does not stop guests.
-          {{- range printf "quorate_port_failure_periods{cluster=%q, node=%q, link=%q} > 2" (or $labels.cluster "") $labels.node $labels.link | query }}
-          Its port {{ .Labels.device }} went down too.{{ end }}
-
       # The round-trip time, for the nodes with the largest share.
-      - record: quorate:link_slow
-        expr: |
+      - alert: CorosyncLinkSlow
+        fault: |
           max by (cluster, node, link) (quorate:link_rtt:p95 >= 0)
           * (quorate:link_slow:share > bool 0)
           * (quorate:link_slow:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_slow:share))
-
-      - record: quorate:link_slow:lasting
-        expr: quorate:link_slow and quorate:link_slow offset 10m > 0 and min_over_time(quorate:link_slow[10m]) > 0
-
-      - record: quorate:link_slow:state
-        expr: |
-          quorate:link_slow and quorate:link_slow:lasting
-          or 0 * last_over_time(quorate:link_slow:lasting[7d]) and on (cluster) quorate:link_configured
+        recorded_as: quorate:link_slow
+        zero_without_fault: true
+        healthy: |
+          $held() and on (cluster) quorate:link_configured
           unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total unless quorate:link_slow == 0)
-
-      - alert: CorosyncLinkSlow
-        expr: (quorate:link_slow or last_over_time(quorate:link_slow:state[7d]) and on (cluster) up{job="proxmox"}) > 0
+        hold: 7d
+        keeps_value: true
         # The value covers 5 minutes. A migration or a backup that fills the network for a short time is over after 10 more. A
         # slow link is not urgent: a cluster of 3 nodes still works at 800 ms.
         for: 10m
@@ -334,23 +360,18 @@ groups:
         description: '5 % of the round trips to {{ $labels.node }} take longer than {{ with $value }}{{ . | humanizeDuration }}. The limit is {{ end }}$threshold_text(CorosyncLinkSlow) ms. Guests are not affected yet, but the cluster can become unstable.'
 
       # The loss, for the nodes with the largest share.
-      - record: quorate:link_lossy
-        expr: |
+      - alert: CorosyncLinkLossy
+        fault: |
           max by (cluster, node, link) (quorate:link_loss:ratio >= 0)
           * (quorate:link_lossy:share > bool 0)
           * (quorate:link_lossy:share == bool on (cluster, link) group_left () max by (cluster, link) (quorate:link_lossy:share))
-
-      - record: quorate:link_lossy:lasting
-        expr: quorate:link_lossy and quorate:link_lossy offset 10m > 0 and min_over_time(quorate:link_lossy[10m]) > 0
-
-      - record: quorate:link_lossy:state
-        expr: |
-          quorate:link_lossy and quorate:link_lossy:lasting
-          or 0 * last_over_time(quorate:link_lossy:lasting[7d]) and on (cluster) quorate:link_configured
+        recorded_as: quorate:link_lossy
+        zero_without_fault: true
+        healthy: |
+          $held() and on (cluster) quorate:link_configured
           unless (quorate:link_configured and on (cluster) corosync_link_probe_sent_total unless quorate:link_lossy == 0)
-
-      - alert: CorosyncLinkLossy
-        expr: (quorate:link_lossy or last_over_time(quorate:link_lossy:state[7d]) and on (cluster) up{job="proxmox"}) > 0
+        hold: 7d
+        keeps_value: true
         # The value covers 5 minutes, in which 1 % is 3 of 300 probes. A restart of the exporter on the other node loses as
         # many, but does not count after 10 minutes.
         for: 10m
@@ -359,41 +380,3 @@ groups:
         title: 'Corosync link {{ $labels.link }} of node {{ $labels.node }} loses packets'
         end: Corosync link {{ $labels.link }} of node {{ $labels.node }} no longer loses packets
         description: '{{ $value | humanizePercentage }} of the packets to {{ $labels.node }} are lost. Guests are not affected yet. If the loss increases, the cluster can lose {{ $labels.node }}.'
-
-      - alert: CorosyncTokenLosses
-        # The loss of a node explains up to 3 losses of the token, one in each state of the protocol. A single loss without a
-        # lost node can be a switch that changed its paths. After a loss of quorum the lost nodes are unknown, and
-        # ClusterQuorumLost has already fired.
-        expr: |
-          quorate:token_lost:increase15m
-          > on (cluster)
-          (
-            1 + 3 * (
-              count by (cluster) (min_over_time(quorate:node_up[15m]) == 0)
-              or on (cluster)
-              0 * max by (cluster) (quorate:node_up)
-            )
-          )
-          unless on (cluster)
-          (min_over_time(quorate:cluster_quorate[15m]) == 0)
-        # The value already covers 15 minutes. NodeDown suppresses this alert, and needs 2 minutes to fire.
-        for: 3m
-        severity: warning
-        title: 'Corosync loses its token again and again'
-        description: 'Corosync lost its token {{ $value | humanize }} times in 15 minutes, although no node failed. Each time the cluster stops for some seconds. If it stops for longer, nodes with HA guests reset themselves.'
-
-      - alert: CorosyncStarved
-        expr: |
-          max by (cluster, node) (
-            (
-              last_over_time(corosync_schedule_miss_last_delay_seconds[10m])
-              and time() - last_over_time(corosync_schedule_miss_last_timestamp_seconds[10m]) < 600
-            )
-            * on (cluster, instance) group_left (node)
-            quorate:instance_node
-          )
-        # At once: corosync reports a wait only if it took most of the token timeout.
-        for: 0s
-        severity: warning
-        title: 'Corosync on node {{ $labels.node }} had to wait for a CPU'
-        description: 'Corosync waited for {{ $value | humanizeDuration }} in the last 10 minutes. The guests on {{ $labels.node }} probably stood still too. If it waits longer, the cluster loses {{ $labels.node }}.'

@@ -19,9 +19,7 @@ groups:
           {{- $cluster := or $labels.cluster "" }}
           {{- $failed := printf "group by (id) (quorate_guest_migration_failed_timestamp_seconds{cluster=%q, node=%q})" $cluster $labels.node }}
           {{- range $i, $guest := $failed | query | sortByLabel "id" }}
-          {{- if $i }},{{ else }}, of{{ end }} $id(.Labels.id)
-          {{- with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+'}" $cluster .Labels.id | query }}
-          ({{ . | first | label "name" }}){{ end }}
+          {{- if $i }},{{ else }}, of{{ end }} $id(.Labels.id)$name_of(.Labels.id)
           {{- end }}. The guests usually still run on {{ $labels.node }}. HA does not report this error.
 
       - alert: MigrationFailing
@@ -41,8 +39,7 @@ groups:
       - record: quorate:vm_accounted_for
         expr: |
           group by (cluster, vmid) (label_replace(
-            pve_guest_info{id=~"qemu/.+"}
-              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
+            quorate:guest_in_question{id=~"qemu/.+"}
               and on (cluster) up{job="proxmox"} == 0
               and on (cluster, node) ((quorate_node_info or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1),
             "vmid", "$1", "id", "qemu/(.+)"
@@ -63,10 +60,10 @@ groups:
           qemu_paused_after_migration_seconds
             unless timestamp(qemu_paused_after_migration_seconds) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
             unless on (cluster, vmid) quorate:vm_arrived
-          or 0 * last_over_time(qemu_paused_after_migration_seconds[1d])
+          or 0 * $last_known(qemu_paused_after_migration_seconds, 1d)
             unless on (cluster, instance, vmid) (qemu_vm_silent_seconds or qemu_vm_halted{status="paused"})
             unless (
-              last_over_time(qemu_paused_after_migration_seconds[1d]) and on (cluster, instance) up{job="proxmox"} == 0
+              $last_known(qemu_paused_after_migration_seconds, 1d) and on (cluster, instance) up{job="proxmox"} == 0
               unless on (cluster, vmid) quorate:vm_accounted_for
             )
 
@@ -84,23 +81,20 @@ groups:
           0 * quorate:vm_arrived
           or group by (cluster, vmid) (quorate:vm_left and qemu_migration_source_paused_timestamp_seconds)
           or 0 * group by (cluster, vmid) (quorate:vm_left)
-          or max by (cluster, vmid) (last_over_time(quorate:vm_paused:seconds[1d])) == 0
-            and on (cluster, vmid) present_over_time(qemu_migration_source_paused_timestamp_seconds[30d])
+          or max by (cluster, vmid) ($last_known(quorate:vm_paused:seconds, 1d)) == 0
+            and on (cluster, vmid) $last_known(qemu_migration_source_paused_timestamp_seconds, 30d)
 
       - alert: VMPausedAfterMigration
         # A Prometheus that was off for long does not use its old value for 2 minutes.
         expr: |
           max by (cluster, vmid) (
             quorate:vm_paused:seconds
-            or last_over_time(quorate:vm_paused:seconds[1d]) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
+            or $last_known(quorate:vm_paused:seconds, 1d) and on (cluster) present_over_time(up{job="proxmox"}[10m] offset 2m)
           ) > 30
-          unless last_over_time(quorate:vm_paused_on_purpose[30d]) == 1
+          unless $last_known(quorate:vm_paused_on_purpose, 30d) == 1
         for: 0s # the limit is in the expression: Proxmox VE resumes the VM within about 1 s, or within 6 s if it also moved disks
         severity: critical
-        title: >-
-          vm:{{ $labels.vmid }}
-          {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }}
-          ({{ . | first | label "name" }}){{ end }} has been paused since its migration
+        title: vm:{{ $labels.vmid }}$name_of((print "qemu/" $labels.vmid)) has been paused since its migration
         end: vm:{{ $labels.vmid }} is no longer paused
         description: 'vm:{{ $labels.vmid }} has not answered for {{ $value | humanizeDuration }}. Do not stop it: you can resume it without data loss.'
 
@@ -109,22 +103,12 @@ groups:
         expr: |
           qemu_vm_halted{status!~"debug|paused|suspended"}
             unless timestamp(qemu_vm_halted) < on (cluster, job, instance) group_left () max by (cluster, job, instance) (timestamp(up))
-          or 0 * last_over_time(qemu_vm_halted{status!~"debug|paused|suspended"}[1d])
+          or 0 * $last_known(qemu_vm_halted{status!~"debug|paused|suspended"}, 1d)
             unless on (cluster, instance, vmid) qemu_vm_silent_seconds
             unless (
-              last_over_time(qemu_vm_halted[1d]) and on (cluster, instance) up{job="proxmox"} == 0
+              $last_known(qemu_vm_halted, 1d) and on (cluster, instance) up{job="proxmox"} == 0
               unless on (cluster, vmid) quorate:vm_accounted_for
             )
-
-      # Proxmox VE lists such a status too. So the alert also comes for a node whose exporter does not answer.
-      - record: quorate:vm_halted:listed
-        expr: |
-          max by (cluster, vmid, status) (label_replace(
-            quorate_guest_status{status=~"guest-panicked|internal-error|io-error|watchdog"}
-              unless on (cluster, instance) (pve_up{id=~"cluster/.+"} == 0 or up{job="proxmox"} == 0)
-              unless on (cluster, node) (quorate:node_up == 0),
-            "vmid", "$1", "id", "qemu/(.+)"
-          ))
 
       # A QEMU that hangs has no status. The exporter asks it at least every 5 minutes, so 10 minutes are two requests.
       - record: quorate:vm_hangs:seen
@@ -133,24 +117,23 @@ groups:
       - record: quorate:vm_hangs
         expr: |
           quorate:vm_hangs:seen
-          or 0 * last_over_time(quorate:vm_hangs:seen[1d])
+          or 0 * $last_known(quorate:vm_hangs:seen, 1d)
             unless on (cluster, instance, vmid) qemu_vm_silent_seconds
             unless (
-              last_over_time(quorate:vm_hangs:seen[1d]) and on (cluster, instance) up{job="proxmox"} == 0
+              $last_known(quorate:vm_hangs:seen, 1d) and on (cluster, instance) up{job="proxmox"} == 0
               unless on (cluster, vmid) quorate:vm_accounted_for
             )
 
+      # Proxmox VE lists such a status too. So the alert also comes for a node whose exporter does not answer.
       - alert: VMStoppedByError
         expr: |
-          max by (cluster, vmid, status) (last_over_time(quorate:vm_halted[1d])) == 1
+          max by (cluster, vmid, status) ($last_known(quorate:vm_halted, 1d)) == 1
           or on (cluster, vmid) quorate:vm_halted:listed
-          or on (cluster, vmid) label_replace(max by (cluster, vmid) (last_over_time(quorate:vm_hangs[1d])) > 0, "status", "no-answer", "", "")
+          or on (cluster, vmid) label_replace(max by (cluster, vmid) ($last_known(quorate:vm_hangs, 1d)) > 0, "status", "no-answer", "", "")
         for: 30s # two scrapes; the VM does not continue by itself
         severity: critical
         title: >-
-          vm:{{ $labels.vmid }}
-          {{- with printf "pve_guest_info{cluster=%q, id='qemu/%s', name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") $labels.vmid | query }}
-          ({{ . | first | label "name" }}){{ end }} {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}
+          vm:{{ $labels.vmid }}$name_of((print "qemu/" $labels.vmid)) {{ if eq $labels.status "no-answer" }}seems to hang{{ else }}was stopped by an error{{ end }}
         end: vm:{{ $labels.vmid }} no longer {{ if eq $labels.status "no-answer" }}hangs{{ else }}has the status {{ $labels.status }}{{ end }}
         description: '{{ if eq $labels.status "no-answer" }}The QEMU monitor of vm:{{ $labels.vmid }} has not answered for more than 10 minutes. Usually a storage hangs, and the VM too. Proxmox VE shows it as running.{{ else }}QEMU has stopped vm:{{ $labels.vmid }} with the status {{ $labels.status }}{{ if eq $labels.status "io-error" }}, because it could not write to a disk. Usually the storage is full{{ end }}. The VM does not answer.{{ end }}'
 

@@ -1,11 +1,6 @@
 # The ports of the nodes, and the networks of Ceph. Each node reports its own ports, and which other nodes it reaches. Only its
 # own report can blame a node, so a node that is off, or whose exporter does not report this, is never blamed.
 #
-# Ports and paths fail for a moment when a node boots or goes off. So a fault has up to three rules:
-#   FAULT          the fault is seen now
-#   FAULT:lasting  exists if it has lasted as long as "for" of its alert
-#   FAULT:state    the lasting fault, then 0 if the subject works or is removed. Without data, its last value counts for 7 days.
-#
 # A series that ends during a restart of Prometheus stays for 5 minutes. So a rule that reads a fault also reads a series that has a
 # value for health, such as quorate:ceph_network_works. The metrics node_* count only together with quorate_network_port_up of the
 # same target, so those of node_exporter do not.
@@ -27,7 +22,7 @@ groups:
       # 1 if what is not reported of a node does not exist: the node was removed, its exporter knows all networks, or the collector is off.
       - record: quorate:network_known
         expr: |
-          present_over_time(quorate:node_up[1d]) and on (cluster) quorate:node_up unless quorate:node_up
+          group by (cluster, node) $last_known(quorate:node_up, 1d) and on (cluster) quorate:node_up unless quorate:node_up
           or max by (cluster, node) (quorate_network_read * on (cluster, job, instance) group_left () max by (cluster, job, instance) (up))
           or max by (cluster, node) (quorate:instance_node * on (cluster, instance) group_left () up{job="proxmox"})
 
@@ -49,7 +44,7 @@ groups:
         expr: |
           max by (cluster, node, network) (
             quorate_network_mtu_bytes{network=~"ceph-.+"}
-            or last_over_time(quorate_network_mtu_bytes{network=~"ceph-.+"}[1d]) and on (cluster, node) quorate:network_known == 0
+            or $last_known(quorate_network_mtu_bytes{network=~"ceph-.+"}, 1d) and on (cluster, node) quorate:network_known == 0
           )
 
       # The window bridges the seconds that the probes need after the start of an exporter.
@@ -95,6 +90,9 @@ groups:
       - record: quorate:ceph_network_first
         expr: quorate:ceph_network_alone == 0 or quorate:ceph_network_alone * quorate:ceph_network_alone offset 1m
 
+      - record: quorate:ceph_network_failed_first
+        expr: $last_known(quorate:ceph_network_first, 1d) == 1
+
       # Nodes that lose full-size packets, and on which Ceph does not work. A firewall can drop only large probes.
       - record: quorate:ceph_network_harmed
         expr: |
@@ -121,7 +119,7 @@ groups:
           group by (cluster, node, network) (
             quorate:ceph_network_member == 0
             or quorate:ceph_network_bad_path
-            unless on (cluster, peer, network) label_replace(last_over_time(quorate:ceph_network_first[1d]) == 1, "peer", "$1", "node", "(.+)")
+            unless on (cluster, peer, network) label_replace(quorate:ceph_network_failed_first, "peer", "$1", "node", "(.+)")
           )
           and quorate:ceph_network_works == 0
 
@@ -132,7 +130,7 @@ groups:
             count by (cluster, network) (quorate:ceph_network_down)
             > on (cluster) group_left ()
             sum by (cluster) (quorate:node_up unless quorate:network_known * quorate:network_reports == 1 or 0 * quorate:node_up)
-            and count by (cluster, network) (quorate:ceph_network_down unless last_over_time(quorate:ceph_network_first[1d]) == 1) > 1
+            and count by (cluster, network) (quorate:ceph_network_down unless quorate:ceph_network_failed_first) > 1
             unless on (cluster, network) (
               quorate:ceph_network_member and on (cluster, node) quorate:network_reports == 1
               unless (quorate:ceph_network_down and quorate:ceph_network_works == 0)
@@ -140,27 +138,23 @@ groups:
           )
           or 0 * group by (cluster, network) (quorate:ceph_network_works)
 
-      - record: quorate:ceph_network_outage:lasting
-        expr: quorate:ceph_network_outage == 1 and quorate:ceph_network_outage offset 30s == 1
-
-      # It is over if the network works on one node, or no node uses it.
-      - record: quorate:ceph_network_outage:state
-        expr: |
-          quorate:ceph_network_outage == 1 and quorate:ceph_network_outage:lasting
-          or 0 * last_over_time(quorate:ceph_network_outage:lasting[7d]) and on (cluster, network) quorate:ceph_network_works == 1
-          or 0 * last_over_time(quorate:ceph_network_outage:lasting[7d]) and on (cluster) min by (cluster) (quorate:network_known) == 1
-          unless on (cluster, network) quorate:network_up
-
       # 1 from the first sign of an outage until 2 minutes after it. The daemons connect again in this time, and their alerts end.
       - record: quorate:ceph_network_out
         expr: |
           quorate:ceph_network_outage == 1
-          or max_over_time(quorate:ceph_network_outage:state[2m])
-          or last_over_time(quorate:ceph_network_outage:state[7d])
+          or max_over_time(quorate:ceph_network_outage:lasting[2m])
+          or $last_known(quorate:ceph_network_outage:lasting, 7d)
           or quorate:ceph_network_outage
 
       # If both networks fail, the alert is about the public one.
       - alert: CephNetworkOutage
+        fault: quorate:ceph_network_outage
+        zero_without_fault: true
+        # It is over if the network works on one node, or no node uses it.
+        healthy: |
+          $held() and on (cluster, network) quorate:ceph_network_works == 1
+          or $held() and on (cluster) min by (cluster) (quorate:network_known) == 1 unless on (cluster, network) quorate:network_up
+        hold: 7d
         expr: |
           (quorate:ceph_network_out{network="ceph-public"} == 1 or on (cluster) quorate:ceph_network_out == 1)
           and on (cluster) up{job="proxmox"}
@@ -183,30 +177,22 @@ groups:
 
       # 1 if the network of a node is down, and no outage explains it. After a boot, a port needs up to a minute. If both networks
       # fail, only the public one counts.
-      - record: quorate:ceph_network_cut
-        expr: |
+      - alert: CephNetworkDown
+        fault: |
           (quorate:ceph_network_down{network="ceph-public"} or on (cluster, node) quorate:ceph_network_down)
           and quorate:ceph_network_works == 0
-          unless on (cluster, network) (quorate:ceph_network_outage == 1 or last_over_time(quorate:ceph_network_outage:state[7d]) == 1)
-          unless on (cluster, network) last_over_time(quorate:ceph_network_outage:state[7d] offset 30s) == 1 # the nodes report its end one by one
+          unless on (cluster, network) (quorate:ceph_network_outage == 1 or $last_known(quorate:ceph_network_outage:lasting, 7d) == 1)
+          unless on (cluster, network) $last_known(quorate:ceph_network_outage:lasting, 7d, offset 30s) == 1 # the nodes report its end one by one
           unless on (cluster, node) (min_over_time(quorate:node_up[45s]) == 0 or quorate:network_reports == 0)
           or 0 * last_over_time(quorate:ceph_network_works[5m])
-
-      - record: quorate:ceph_network_cut:lasting
-        expr: quorate:ceph_network_cut == 1 and quorate:ceph_network_cut offset 1m == 1
-
-      - record: quorate:ceph_network_cut:state
-        expr: |
-          quorate:ceph_network_cut == 1 and quorate:ceph_network_cut:lasting
-          or 0 * last_over_time(quorate:ceph_network_cut:lasting[7d]) and on (cluster, node) quorate:network_known == 1
+        recorded_as: quorate:ceph_network_cut
+        zero_without_fault: true
+        healthy: |
+          $held() and on (cluster, node) quorate:network_known == 1
           unless (quorate:network_up unless quorate:ceph_network_works == 1)
-
-      # 1 from the message until 2 minutes after the repair, as for an outage.
-      - record: quorate:ceph_network_lost
-        expr: max_over_time(quorate:ceph_network_cut:state[2m]) or last_over_time(quorate:ceph_network_cut:state[7d])
-
-      - alert: CephNetworkDown
-        expr: (quorate:ceph_network_cut == 1 or quorate:ceph_network_lost == 1) and on (cluster) up{job="proxmox"}
+        hold: 7d
+        # It ends 2 minutes after the repair, as the alert about an outage does.
+        expr: $firing() or max_over_time(quorate:ceph_network_cut:lasting[2m]) == 1 and on (cluster) up{job="proxmox"}
         # In this time all nodes are scraped, which shows an outage, and a port negotiates again. CephNodeCutOff, an effect, needs 90 s.
         for: 1m
         severity: critical
@@ -225,13 +211,9 @@ groups:
           {{ .Labels.device }} are unknown ({{ .Labels.unknown }}).{{ end }}
           {{- range printf "quorate:link_shares_fault{%s}" $on | query | sortByLabel "link" }} Corosync link {{ .Labels.link }} is down too.{{ end }}
 
-      # The kinds of daemons whose loss that alert explains, for CephDaemonsAway. Only OSDs use the cluster network.
-      - record: quorate:ceph_daemons_cut_off
-        expr: |
-          group by (cluster, node, daemon) (
-            quorate:ceph_daemon_missing and on (cluster, node) quorate:ceph_network_lost{network="ceph-public"} == 1
-            or quorate:ceph_daemon_missing{daemon="osd"} and on (cluster, node) quorate:ceph_network_lost == 1
-          )
+      # 1 from the message until 2 minutes after the repair, as for an outage.
+      - record: quorate:ceph_network_lost
+        expr: max_over_time(quorate:ceph_network_cut:lasting[2m]) or $last_known(quorate:ceph_network_cut:lasting, 7d)
 
       # Corosync links that are down for the same reason as a network of Ceph.
       - record: quorate:link_shares_fault
@@ -249,18 +231,6 @@ groups:
         title: Corosync link {{ $labels.link }} of {{ $labels.node }} is down together with a network of Ceph
         description: Both use the same ports, so only the message about Ceph is sent.
 
-      # 1 for bad paths between nodes that reach others, as in a mesh. 0 for paths that work.
-      - record: quorate:ceph_network_split
-        expr: |
-          1 - (quorate:ceph_network_path_up == 1)
-          or quorate:ceph_network_bad_path
-          and on (cluster, node, network) quorate:ceph_network_works == 1
-          and on (cluster, peer, network) label_replace(quorate:ceph_network_works == 1, "peer", "$1", "node", "(.+)")
-          and on (cluster, peer) label_replace(quorate:network_reports == 1, "peer", "$1", "node", "(.+)")
-
-      - record: quorate:ceph_network_split:lasting
-        expr: quorate:ceph_network_split and quorate:ceph_network_split offset 90s == 1 and min_over_time(quorate:ceph_network_split[90s]) == 1
-
       # Paths whose peer reaches the node. Each probe needs both directions.
       - record: quorate:ceph_network_way_back
         expr: |
@@ -269,30 +239,32 @@ groups:
               quorate:ceph_network_peer_state == 1, "from", "$1", "node", "(.+)"), "node", "$1", "peer", "(.+)"), "peer", "$1", "from", "(.+)")
           )
 
-      # The peer decides for a node that does not report. A path is removed if its node has reported for 2 minutes without it.
-      - record: quorate:ceph_network_split:state
-        expr: |
-          quorate:ceph_network_split and quorate:ceph_network_split:lasting
-          or 0 * last_over_time(quorate:ceph_network_split:lasting[7d])
-          and (quorate:ceph_network_split == 0 or quorate:ceph_network_way_back unless quorate:ceph_network_peer_state)
-          or 0 * last_over_time(quorate:ceph_network_split:lasting[7d]) unless quorate:ceph_network_path_up
-          and on (cluster, node) (min_over_time(quorate:network_known[2m]) == 1 and quorate:network_known offset 2m)
-
+      # 1 for bad paths between nodes that reach others, as in a mesh. 0 for paths that work.
       - alert: CephNetworkPartial
+        fault: |
+          1 - (quorate:ceph_network_path_up == 1)
+          or quorate:ceph_network_bad_path
+          and on (cluster, node, network) quorate:ceph_network_works == 1
+          and on (cluster, peer, network) label_replace(quorate:ceph_network_works == 1, "peer", "$1", "node", "(.+)")
+          and on (cluster, peer) label_replace(quorate:network_reports == 1, "peer", "$1", "node", "(.+)")
+        recorded_as: quorate:ceph_network_split
+        zero_without_fault: true
+        # The peer decides for a node that does not report. A path is removed if its node has reported for 2 minutes without it.
+        healthy: |
+          $held() and (quorate:ceph_network_split == 0 or quorate:ceph_network_way_back unless quorate:ceph_network_peer_state)
+          or $held() unless quorate:ceph_network_path_up
+          and on (cluster, node) (min_over_time(quorate:network_known[2m]) == 1 and quorate:network_known offset 2m)
+        hold: 7d
         expr: |
-          group by (cluster, network) (
-            quorate:ceph_network_split == 1 and present_over_time(quorate:ceph_network_split[1m])
-            or last_over_time(quorate:ceph_network_split:state[7d]) == 1
-          )
+          group by (cluster, network) (quorate:ceph_network_split == 1 and present_over_time(quorate:ceph_network_split[1m]) or $held())
           and on (cluster) up{job="proxmox"}
         for: 90s # a routing protocol finds another way within 40 s, and the scrapes of both ends are added
         severity: critical
-        title: >-
-          Some nodes do not reach each other on the Ceph $network()
+        title: Some nodes do not reach each other on the Ceph $network()
         end: All nodes reach each other on the Ceph $network() again
         description: >-
           {{ $in := printf "cluster=%q, network=%q" (or $labels.cluster "") $labels.network }}
-          {{- range printf "label_join((quorate:ceph_network_split{%s} or last_over_time(quorate:ceph_network_split:state{%[1]s}[7d])) == 1, 'path', ' to ', 'node', 'peer')" $in | query | sortByLabel "path" }}No way from
+          {{- range printf "label_join((quorate:ceph_network_split{%s} or $last_known(quorate:ceph_network_split:lasting{%[1]s}, 7d)) == 1, 'path', ' to ', 'node', 'peer')" $in | query | sortByLabel "path" }}No way from
           {{ .Labels.path }}. {{ end }}
           {{- range printf "quorate_network_port_up == 0 and on (cluster, node, device) quorate_network_port_info{%s}" $in | query | sortByLabel "node" }}Port
           {{ .Labels.device }} of {{ .Labels.node }} is down. {{ end }}OSDs can go down and come back again and again, and guests can hang.
@@ -303,7 +275,7 @@ groups:
         expr: |
           group by (cluster, node, network) (
             quorate:ceph_network_small_only and on (cluster, node, network) quorate:ceph_network_works == 0
-            unless on (cluster, peer, network) label_replace(last_over_time(quorate:ceph_network_first[1d]) == 1, "peer", "$1", "node", "(.+)")
+            unless on (cluster, peer, network) label_replace(quorate:ceph_network_failed_first, "peer", "$1", "node", "(.+)")
             or on (cluster, network)
             quorate:ceph_network_small_only
             and on (cluster, peer, network) label_replace(quorate:ceph_network_works == 1, "peer", "$1", "node", "(.+)")
@@ -314,8 +286,8 @@ groups:
 
       # 1 if the MTU of a node is wrong, 0 if it is right and the network works, or if only the setting was wrong and is corrected.
       # The MTU of most nodes is the median.
-      - record: quorate:ceph_network_mtu_wrong
-        expr: |
+      - alert: CephNetworkMTUWrong
+        fault: |
           group by (cluster, node, network) (
             quorate:ceph_network_mtu != on (cluster, network) group_left () quantile by (cluster, network) (0.5, quorate:ceph_network_mtu)
             or quorate:ceph_network_drops_large and on (cluster, node, network) quorate:ceph_network_peer_state == 3
@@ -323,19 +295,13 @@ groups:
           and on (cluster, node) quorate:network_reports == 1
           or 0 * (quorate:ceph_network_works == 1)
           or 0 * (changes(quorate:ceph_network_mtu[2m]) > 0) and on (cluster, node) quorate:network_reports == 1
-          unless present_over_time(quorate:ceph_network_drops_large[1d])
-
-      - record: quorate:ceph_network_mtu_wrong:lasting
-        expr: quorate:ceph_network_mtu_wrong == 1 and quorate:ceph_network_mtu_wrong offset 2m == 1
-
-      - record: quorate:ceph_network_mtu_wrong:state
-        expr: |
-          quorate:ceph_network_mtu_wrong and quorate:ceph_network_mtu_wrong:lasting
-          or 0 * last_over_time(quorate:ceph_network_mtu_wrong:lasting[7d]) and on (cluster, node) quorate:network_known == 1
+          unless $last_known(quorate:ceph_network_drops_large, 1d)
+        recorded_as: quorate:ceph_network_mtu_wrong
+        zero_without_fault: true
+        healthy: |
+          $held() and on (cluster, node) quorate:network_known == 1
           unless (quorate:network_up unless quorate:ceph_network_mtu_wrong == 0)
-
-      - alert: CephNetworkMTUWrong
-        expr: (quorate:ceph_network_mtu_wrong or last_over_time(quorate:ceph_network_mtu_wrong:state[7d]) and on (cluster) up{job="proxmox"}) == 1
+        hold: 7d
         for: 2m # if Ceph fails because of it, CephNetworkDown fires before
         severity: warning
         title: >-
@@ -353,15 +319,6 @@ groups:
           {{- if printf "ceph_daemon:ceph_mon_quorum_status:max{cluster=%q, node=%q} == 0" (or $labels.cluster "") $labels.node | query }} The
           monitor of {{ $labels.node }} is not in quorum.{{ end }}
 
-      # Connections that were open before an MTU changed hang until they time out, which takes Ceph 15 minutes. So in this time
-      # CephSlowOps does not begin, nor CephMonDown for that node. The critical alerts about these effects do. After an outage,
-      # the monitors have slow requests for some minutes too.
-      - record: quorate:ceph_network_mtu_new
-        expr: |
-          group by (cluster, node) (quorate:ceph_network_mtu_wrong == 1 unless last_over_time(quorate:ceph_network_mtu_wrong[1h] offset 15m) == 1)
-      - record: quorate:ceph_network_unsettled
-        expr: quorate:ceph_network_mtu_new or group by (cluster) (max_over_time(quorate:ceph_network_outage:state[12m]) == 1)
-
       # 1 if the port works, else 0.
       - record: quorate:port_up
         expr: |
@@ -377,10 +334,14 @@ groups:
             and on (cluster) (quorate:node_up == 0 or quorate:ceph_network_peer_state == 0)
           )
 
+      # Such a port gets the alert NetworkPortFlapping. Its next failure gets a message of its own only after 5 minutes.
+      - record: quorate:port_unstable:up
+        expr: quorate:port_up == 1 and on (cluster, node, device) quorate_port_failure_periods >= 4
+
       # 1 if a port is down that is needed, 0 if it works. Bridges can have ports without a cable on purpose. If corosync or Ceph has
       # no port left, their alerts name the ports.
-      - record: quorate:port_down
-        expr: |
+      - alert: NetworkPortDown
+        fault: |
           1 - (quorate:port_up == 1)
           or 1 - quorate:port_up
           and on (cluster, node, device)
@@ -392,23 +353,11 @@ groups:
           unless on (cluster, node, device) (quorate_network_port_info{network!="migration"} and on (cluster, node, network) quorate:network_up == 0)
           unless on (cluster, node) quorate:node_up == 0
           unless quorate:port_explained
-
-      - record: quorate:port_down:lasting
-        expr: quorate:port_down and quorate:port_down offset 2m == 1 and min_over_time(quorate:port_down[2m]) == 1
-
-      - record: quorate:port_down:state
-        expr: |
-          quorate:port_down and quorate:port_down:lasting
-          or 0 * last_over_time(quorate:port_down:lasting[7d]) and on (cluster, node) quorate:network_known == 1 unless quorate:port_up == 0
-
-      # Such a port gets the alert NetworkPortFlapping. Its next failure gets a message of its own only after 5 minutes.
-      - record: quorate:port_unstable:up
-        expr: quorate:port_up == 1 and on (cluster, node, device) quorate_port_failure_periods >= 4
-
-      - alert: NetworkPortDown
-        expr: |
-          (quorate:port_down or last_over_time(quorate:port_down:state[7d]) and on (cluster) up{job="proxmox"}) == 1
-          unless present_over_time(quorate:port_unstable:up[3m])
+        recorded_as: quorate:port_down
+        zero_without_fault: true
+        healthy: $held() and on (cluster, node) quorate:network_known == 1 unless quorate:port_up == 0
+        hold: 7d
+        expr: $firing() unless present_over_time(quorate:port_unstable:up[3m])
         for: 2m # after a boot or a change, a port needs up to a minute for its carrier and for LACP
         severity: warning
         title: >-
@@ -426,7 +375,7 @@ groups:
           port too, so check whether they use the same switch.{{ else }}Check the cable and the port of the switch.{{ end }}
 
       - alert: NetworkPortFlapping
-        expr: max by (cluster, node, device, link) (last_over_time(quorate_port_failure_periods[1d]) and on (cluster, instance) up) >= 4
+        expr: max by (cluster, node, device, link) ($last_known(quorate_port_failure_periods, 1d) and on (cluster, instance) up) >= 4
         for: 15m # if a corosync link fails with the port, CorosyncLinkFlapping fires before
         severity: warning
         title: Port {{ $labels.device }} of {{ $labels.node }} goes down again and again
@@ -439,14 +388,14 @@ groups:
           group by (cluster, node, device) (quorate_network_port_missing and present_over_time(quorate_network_port_missing[90s]))
           unless on (cluster, node) quorate_network_fault_info{network!="migration", text=~".*does not exist.*"}
 
-      - record: quorate:port_missing:state
-        expr: |
-          quorate:port_missing and present_over_time(quorate:port_missing[1m])
-          or 0 * last_over_time(quorate:port_missing[7d]) and on (cluster, node) quorate:network_known == 1
-          unless on (cluster, node, device) (quorate_network_port_missing and present_over_time(quorate_network_port_missing[90s]))
-
       - alert: NetworkPortMissing
-        expr: last_over_time(quorate:port_missing:state[7d]) == 1 and on (cluster) up{job="proxmox"}
+        fault: |
+          quorate:port_missing and present_over_time(quorate:port_missing[1m])
+          or 0 * $last_known(quorate:port_missing, 7d) and on (cluster, node) quorate:network_known == 1
+          unless on (cluster, node, device) (quorate_network_port_missing and present_over_time(quorate_network_port_missing[90s]))
+        recorded_as: quorate:port_missing:state
+        steady: true
+        hold: 7d
         for: 5m # time to correct a typing error in the file
         severity: warning
         title: Port {{ $labels.device }} of {{ $labels.node }} is configured, but does not exist
@@ -466,22 +415,17 @@ groups:
           and quorate:port_up
 
       # The speed if it is lower than before, else 0.
-      - record: quorate:port_slow
-        expr: |
+      - alert: NetworkPortSlow
+        fault: |
           quorate:port_speed < quorate:port_speed:max7d unless quorate:port_explained
           or 0 * (quorate:port_speed >= quorate:port_speed:max7d)
-
-      - record: quorate:port_slow:lasting
-        expr: quorate:port_slow and quorate:port_slow offset 5m > 0 and min_over_time(quorate:port_slow[5m]) > 0
-
-      - record: quorate:port_slow:state
-        expr: |
-          quorate:port_slow and quorate:port_slow:lasting
-          or 0 * last_over_time(quorate:port_slow:lasting[7d]) and on (cluster, node) quorate:network_known == 1
+        recorded_as: quorate:port_slow
+        zero_without_fault: true
+        healthy: |
+          $held() and on (cluster, node) quorate:network_known == 1
           unless (quorate:port_up unless quorate:port_slow == 0)
-
-      - alert: NetworkPortSlow
-        expr: (quorate:port_slow or last_over_time(quorate:port_slow:state[7d]) and on (cluster) up{job="proxmox"}) > 0
+        hold: 7d
+        keeps_value: true
         for: 5m # a switch that boots can offer a low speed at first
         severity: warning
         title: Port {{ $labels.device }} of {{ $labels.node }} is slower than before
@@ -504,16 +448,16 @@ groups:
           )
 
       # It is over after an hour without an error.
-      - record: quorate:port_errors:state
-        expr: |
+      - alert: NetworkPortErrors
+        fault: |
           quorate:port_errors
-          or 0 * last_over_time(quorate:port_errors[7d]) and on (cluster, node) quorate:network_known == 1
+          or 0 * $last_known(quorate:port_errors, 7d) and on (cluster, node) quorate:network_known == 1
           unless quorate:port_up == 0
           unless on (cluster, node, device)
           (quorate_network_port_up and on (cluster, job, instance, device) increase(node_network_receive_crc_errors_total[1h]) > 0)
-
-      - alert: NetworkPortErrors
-        expr: last_over_time(quorate:port_errors:state[7d]) > 0 and on (cluster) up{job="proxmox"}
+        recorded_as: quorate:port_errors:state
+        steady: true
+        hold: 7d
         for: 0s # the value already covers 15 minutes
         severity: warning
         title: Port {{ $labels.device }} of {{ $labels.node }} receives damaged packets
@@ -530,24 +474,17 @@ groups:
           )
 
       # 1 above the limit, unless the errors of a port explain the loss. 0 below half of the limit, if the network works on all nodes.
-      - record: quorate:ceph_network_lossy
-        expr: |
+      - alert: CephNetworkLossy
+        fault: |
           group by (cluster, network) (quorate:ceph_network_loss:ratio > 0.01)
           unless on (cluster, network) (quorate_network_port_info and on (cluster, node, device) last_over_time(quorate:port_errors:state[1h]) > 0)
           or 0 * (min by (cluster, network) (quorate:ceph_network_works) == 1) unless on (cluster, network) quorate:ceph_network_loss:ratio > 0.005
-
-      - record: quorate:ceph_network_lossy:lasting
-        expr: quorate:ceph_network_lossy and quorate:ceph_network_lossy offset 15m == 1 and min_over_time(quorate:ceph_network_lossy[15m]) == 1
-
-      - record: quorate:ceph_network_lossy:state
-        expr: |
-          quorate:ceph_network_lossy and quorate:ceph_network_lossy:lasting
-          or 0 * last_over_time(quorate:ceph_network_lossy:lasting[7d]) and quorate:ceph_network_lossy == 0
-          or 0 * last_over_time(quorate:ceph_network_lossy:lasting[7d]) and on (cluster) min by (cluster) (quorate:network_known) == 1
-          unless on (cluster, network) quorate:network_up
-
-      - alert: CephNetworkLossy
-        expr: (quorate:ceph_network_lossy or last_over_time(quorate:ceph_network_lossy:state[7d]) and on (cluster) up{job="proxmox"}) == 1
+        recorded_as: quorate:ceph_network_lossy
+        zero_without_fault: true
+        healthy: |
+          $held() and quorate:ceph_network_lossy == 0
+          or $held() and on (cluster) min by (cluster) (quorate:network_known) == 1 unless on (cluster, network) quorate:network_up
+        hold: 7d
         for: 15m # the value covers 10 minutes, so a single event of less than 5 minutes is over by then
         severity: warning
         title: The Ceph $network() loses packets

@@ -66,7 +66,7 @@ groups:
               quorate:alert:since{subject="ceph", alertname!~"CephNotRead|CephMonitorsUnreachable|CephNodeCutOff|CephPGsInactive"}
               and on (cluster) quorate:alert:since{alertname="CephNotRead"}
               or
-              quorate:alert:since{alertname=~"CephClientsBlocked|CephSlowOps|CephRecoveryStarvesClients"}
+              quorate:alert:since{alertname=~"CephClientsBlocked|CephSlowOps|CephRecoveryStarvesClients|CephMonDown|CephMonQuorumAtRisk|CephMgrStandbyLost|CephOSDHostDown|CephNextHostLossInactive|CephPGsUndersized"}
               and on (cluster) quorate:alert:since{alertname="CephInOutage"}
               or
               quorate:alert:since{subject="exporter", source="ceph_mgr"}
@@ -284,7 +284,7 @@ groups:
           + on (cluster, id) group_left () min by (cluster, id) (quorate:guest_not_running)
           or min without (from) (
             label_replace(quorate:problem:cause, "from", "alert", "", "")
-            or label_replace(last_over_time(quorate:problem:began[14d]) and quorate:problem:cause, "from", "before", "", "")
+            or label_replace($last_known(quorate:problem:began, 14d) and quorate:problem:cause, "from", "before", "", "")
             or label_replace(
               0 * quorate:problem:cause + on (cluster, alertname) group_left () quorate:ceph_blocked:since
               or 0 * quorate:problem:cause{alertname="CephOSDDown"} + on (cluster, ceph_daemon) group_left () min by (cluster, ceph_daemon) (quorate:osd_down:since)
@@ -303,7 +303,7 @@ groups:
         expr: |
           label_replace(label_replace(label_replace(label_replace(label_replace(label_replace(
             label_join(
-              quorate:problem:since * on (cluster, id) group_left (name) topk by (cluster, id) (1, max by (cluster, id, name) (pve_guest_info) == 1)
+              quorate:problem:since * on (cluster, id) group_left (name) topk by (cluster, id) (1, group by (cluster, id, name) (quorate:guest_in_question))
               or on (cluster, severity, alertname, node, link, ceph_daemon, id)
               quorate:problem:since,
               "what", ";", "id", "name", "link", "ceph_daemon", "node"

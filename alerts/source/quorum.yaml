@@ -6,6 +6,11 @@
 # same time.
 #
 # If an exporter ends while Prometheus restarts, its last values stay for 5 minutes. So rules leave out targets with up == 0.
+macros:
+  # For other groups: the clusters whose last values are not from before a long pause of Prometheus.
+  - name: watched
+    text: (last_over_time(quorate:watched[1m]) == 1 or quorate:evaluated_slowly)
+
 groups:
   # The outage of a whole cluster. HA resets the nodes 60 s after the loss of quorum. If Prometheus runs on the nodes, the
   # message must leave before that, so this group is evaluated every 5 s. Its alerts fire until a node has quorum again: if
@@ -34,20 +39,23 @@ groups:
           or on (cluster)
           (max by (cluster) (pve_up{id=~"cluster/.+"}) unless on (cluster) pve_cluster_quorum)
 
-      # Exists for 10 minutes after all targets of a cluster were removed from Prometheus.
-      - record: quorate:cluster_removed
-        expr: |
-          group by (cluster) (max_over_time(up{job="proxmox"}[10m])) unless on (cluster) up{job="proxmox"}
-
       # The number of targets of a cluster.
       - record: quorate:targets
         expr: count by (cluster) (up{job="proxmox"})
+
+      # Exists if Prometheus has scraped without a pause for 3 minutes, but evaluates this group less often than every 15 s. It is overloaded,
+      # or it is a ruler with a shortest interval.
+      - record: quorate:evaluated_slowly
+        expr: |
+          group by (cluster) (count_over_time(present_over_time(up{job="proxmox"}[75s])[3m:15s]) >= 12)
+          and count_over_time(quorate:targets[3m]) < 12 and quorate:targets
 
       # 1 if Prometheus has run for half of the last minute, and has scraped all targets: one of them twice. Before that, its last values
       # can be from before a long pause.
       - record: quorate:watched
         expr: |
-          count_over_time(present_over_time(quorate:targets[16s])[1m:5s]) >= bool 6 and on (cluster) count_over_time(up{job="proxmox"}[135s]) > 1
+          quorate:evaluated_slowly
+          or count_over_time(present_over_time(quorate:targets[16s])[1m:5s]) >= bool 6 and on (cluster) count_over_time(up{job="proxmox"}[135s]) > 1
           or 0 * quorate:targets
 
       # 1 while no node answers. With a single target, a planned reboot looks the same as a failure, so that needs 10 minutes. One outage is
@@ -56,19 +64,28 @@ groups:
         expr: |
           max by (cluster) (up{job="proxmox"}) == bool 0 and on (cluster) count_over_time(up{job="proxmox"}[135s]) > 1
           and (quorate:targets > 1 or max by (cluster) (max_over_time(up{job="proxmox"}[10m])) == 0)
-          unless (last_over_time(quorate:cluster_quorate[1d]) == 0 unless on (cluster) last_over_time(quorate:guests_without_quorum[1d]) > 0)
+          unless ($last_known(quorate:cluster_quorate, 1d) == 0 unless on (cluster) $last_known(quorate:guests_without_quorum, 1d) > 0)
           or 0 * quorate:targets
 
-      # 1 if that has lasted. It is over when a node has quorum, or answers without a source for the quorum.
-      - record: quorate:cluster_unreachable
-        expr: |
-          0 * (quorate:cluster_quorate == 1 and on (cluster) up{job="proxmox"} == 1)
-          or 0 * group by (cluster) (up{job="proxmox"} == 1 unless on (cluster) (pve_cluster_quorum or pve_up{id=~"(cluster|node|storage)/.+"}))
-          or min_over_time(quorate:cluster_silent[2m]) == 1 and quorate:cluster_silent offset 2m == 1
+      - alert: ClusterUnreachable
+        fault: quorate:cluster_silent
+        zero_without_fault: true
+        # It is over when a node has quorum, or answers without a source for the quorum.
+        healthy: |
+          $held() and on (cluster) up{job="proxmox"} == 1
+          unless on (cluster) ((pve_cluster_quorum or pve_up{id=~"(cluster|node|storage)/.+"}) unless on (cluster) quorate:cluster_quorate == 1)
+        hold: 1d
+        while: quorate:targets
+        # 8 scrapes. A router between Prometheus and the cluster can restart in this time.
+        for: 2m
+        severity: critical
+        title: 'No node of the cluster answers'
+        end: The cluster answers again
+        description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
 
       # 1 if no node that answers has quorum, unless the outage has begun with the silence of all nodes.
       - record: quorate:quorum_lost
-        expr: (1 - quorate:cluster_quorate) unless (quorate:cluster_quorate == 0 and last_over_time(quorate:cluster_unreachable[1d]) == 1)
+        expr: (1 - quorate:cluster_quorate) unless (quorate:cluster_quorate == 0 and $last_known(quorate:cluster_silent:lasting, 1d) == 1)
 
       # Exists if the nodes that do not answer have enough votes for a quorum of their own. If no exporter can read the votes, each node counts
       # as one. With a tie breaker, half of the votes can be enough.
@@ -84,7 +101,10 @@ groups:
 
       - alert: ClusterQuorumLost
         # If a node that answers has quorum, NodeDown fires for the others.
-        expr: last_over_time(quorate:quorum_lost[1d]) == 1 and quorate:watched == 1
+        fault: quorate:quorum_lost
+        steady: true
+        hold: 1d
+        while: quorate:watched == 1
         # At once, because the message must leave before HA resets the last node.
         for: 0s
         severity: critical
@@ -116,20 +136,12 @@ groups:
           {{- range query $faults | sortByLabel "node" }} On {{ .Labels.node }}, {{ .Labels.text }}.{{ end }}
           {{- if printf "count(group by (node) (%s)) > 1" $faults | query }} A switch has probably failed.{{ end }}
 
-      - alert: ClusterUnreachable
-        expr: (quorate:cluster_silent == 1 or last_over_time(quorate:cluster_unreachable[1d]) == 1) and quorate:targets
-        # 8 scrapes. A router between Prometheus and the cluster can restart in this time.
-        for: 2m
-        severity: critical
-        title: 'No node of the cluster answers'
-        end: The cluster answers again
-        description: 'All nodes are down, or Prometheus cannot reach them. The state of the guests is unknown. No other alert of this cluster can fire.'
-
       # Exists while the cluster has no quorum, or does not answer.
       - record: quorate:outage
-        expr: (last_over_time(quorate:quorum_lost[1d]) == 1 or last_over_time(quorate:cluster_unreachable[1d]) == 1) and quorate:targets
+        expr: ($last_known(quorate:quorum_lost, 1d) == 1 or $last_known(quorate:cluster_silent:lasting, 1d) == 1) and quorate:targets
 
   # Seldom, so that a range of weeks is cheap.
+
   - name: quorate-targets
     interval: 4m
     rules:
@@ -137,6 +149,7 @@ groups:
         expr: timestamp(quorate:instance_node:seen)
 
   # One group, so that alerts use new values at once: groups are evaluated up to 15 s after each other.
+
   - name: quorate-quorum
     interval: 15s
     rules:
@@ -160,7 +173,7 @@ groups:
           group by (cluster, instance, node) (
             topk by (cluster, instance) (1,
               timestamp(quorate:instance_node:seen)
-              or last_over_time(quorate:instance_node:seen_at[30d])
+              or $last_known(quorate:instance_node:seen_at, 30d)
               or last_over_time(quorate:instance_node:seen[1h])
             )
             and on (cluster, instance) (up or quorate:instance_node:seen)
@@ -186,33 +199,8 @@ groups:
       - record: quorate:standalone
         expr: |
           quorate:standalone:seen
-          or last_over_time(quorate:standalone:seen[7d]) and on (cluster, instance) up{job="proxmox"} == 0
-          unless on (cluster, instance) last_over_time(quorate:instance_node:seen_at[7d])
-
-      # 1 if the node is a member of the partition with quorum, 0 if not. Absent while no partition has quorum. If no
-      # exporter can read corosync, the value comes from the API of Proxmox VE. After a restart, Prometheus still has the
-      # last values of a node that failed in the meantime; they do not count. Nor does a forced quorum beside a real one.
-      - record: quorate:node_up
-        expr: |
-          max by (cluster, node) (
-            corosync_member_up
-            and on (cluster, instance) (corosync_quorate == 1)
-            unless on (cluster, instance) (up{job="proxmox"} == 0 or quorate_source_up{source="corosync"} == 0)
-            unless on (cluster, instance) (
-              corosync_quorum_votes < on (cluster) group_left () max by (cluster) (corosync_quorum_votes and corosync_quorate * up == 1)
-            )
-          )
-          or on (cluster, node)
-          (
-              max by (cluster, node) (
-                label_replace(
-                  pve_up{id=~"node/.+"} and on (cluster, instance) (pve_up{id=~"cluster/.+"} == 1),
-                  "node", "$1", "id", "node/(.+)"
-                )
-              )
-            unless on (cluster)
-              corosync_member_up
-          )
+          or $last_known(quorate:standalone:seen, 7d) and on (cluster, instance) up{job="proxmox"} == 0
+          unless on (cluster, instance) $last_known(quorate:instance_node:seen_at, 7d)
 
       # Nodes that the cluster lost because corosync does not answer there. Their exporter does, which can reach
       # Prometheus on another network. The value is the time in seconds for which corosync hangs, 0 if it does not run.
@@ -231,7 +219,7 @@ groups:
 
       # 0 for a node that is a member, or was removed from the cluster. That ends each alert about its absence. Else 1.
       - record: quorate:node_absent
-        expr: 1 - quorate:node_up or 0 * last_over_time(quorate:node_up[1d]) and on (cluster) quorate:node_up
+        expr: 1 - quorate:node_up or 0 * $last_known(quorate:node_up, 1d) and on (cluster) quorate:node_up
 
       # For a node that is not a member: 1 if an exporter saw it fail, 0 if it was shut down. Absent if none saw it leave.
       - record: quorate:node_failed
@@ -261,8 +249,8 @@ groups:
       # 1 for a node that was shut down or rebooted.
       - record: quorate:node_left
         expr: |
-          (1 - quorate:node_failed or last_over_time(quorate:node_shut_down[1d])) == 1 and on (cluster) up{job="proxmox"}
-          unless last_over_time(quorate:node_stayed[1d]) == 1
+          (1 - quorate:node_failed or $last_known(quorate:node_shut_down, 1d)) == 1 and on (cluster) up{job="proxmox"}
+          unless $last_known(quorate:node_stayed, 1d) == 1
 
       # The guests that ran on a node that is not a member. Exporters that saw the node leave know them best.
       - record: quorate:guest_of_absent_node
@@ -294,19 +282,13 @@ groups:
             max by (cluster, node) (quorate:guest_outlook * on (cluster, id) group_left () max by (cluster, id) (quorate_guest_expected_restart_timestamp_seconds))
             - max by (cluster, node) (quorate_node_absent_timestamp_seconds)
           ) / 60) >= 2
-          or 3 * group by (cluster, node) (pve_ha_manager_info) and quorate:node_up == 0
+          or 3 * quorate:ha_master and quorate:node_up == 0
 
       # 1 for a node in maintenance mode: enabled by a command, or by a shutdown with the policy "migrate". HA keeps this
       # state while the node is off, also after a failure. So it does not count for a node that was lost with running guests.
       - record: quorate:node_maintenance
         expr: |
-          max by (cluster, node) (
-            label_replace(
-              pve_ha_state{id=~"node/.+", state="maintenance"} == 1 and on (cluster, instance) pve_ha_quorate == 1
-              unless on (cluster, instance) up{job="proxmox"} == 0,
-              "node", "$1", "id", "node/(.+)"
-            )
-          )
+          max by (cluster, node) (cluster_node_state:pve_ha_state:max{state="maintenance"})
           unless on (cluster, node) (quorate:guest_of_absent_node unless on (cluster, node) quorate:node_left)
 
       # 1 for a node that has not been online since an outage of the whole cluster. Servers boot within 10 minutes, and not all at the
@@ -358,28 +340,7 @@ groups:
             (quorate:node_alive == 1 or quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 1 or last_over_time(pve_cluster_quorum[31s]) == 0))
             unless on (cluster, node) quorate:node_reset
           )
-          unless (quorate:node_left or last_over_time(quorate:node_lost_without_quorum[1d]) == 1)
-
-      # 1 for a node that is not a member, has no excuse, and no alert that says more.
-      - record: quorate:node_missing
-        expr: |
-          quorate:node_absent == 1 and quorate:node_excused == 0
-          unless (quorate:node_corosync_down and quorate:node_corosync_down offset 75s)
-          unless (last_over_time(quorate:node_lost_with_guests[1d]) == 1 or last_over_time(quorate:node_lost_without_quorum[1d]) == 1)
-          or 0 * quorate:node_absent
-
-      # These three are 1 if the fault has lasted for the `for` of its alert. Then the alert ends only when the node is back.
-      - record: quorate:node_missing:lasting
-        expr: quorate:node_absent == 0 or min_over_time(quorate:node_missing[2m]) == 1 and quorate:node_missing offset 2m == 1 and quorate:node_missing
-      - record: quorate:node_corosync_down:lasting
-        expr: |
-          quorate:node_absent == 0
-          or group by (cluster, node) (quorate:node_corosync_down and quorate:node_corosync_down offset 90s) unless quorate:node_maintenance
-      - record: quorate:node_left:lasting
-        expr: |
-          quorate:node_absent == 0
-          or quorate:node_left and quorate:node_left offset 15m and quorate:node_up == 0
-          unless (quorate:node_maintenance or max_over_time(quorate:node_up[14m]) == 1)
+          unless (quorate:node_left or $last_known(quorate:node_lost_without_quorum, 1d) == 1)
 
       # 0 for a cluster in which a node with quorum answers. Only then is it known that a fault of its votes is over.
       - record: quorate:votes_read
@@ -388,8 +349,8 @@ groups:
       # Votes are missing, and the loss of a node or of the quorum device would end the quorum. A complete cluster that is too
       # small to lose a node does not count. Nor does one in which only nodes in maintenance mode are missing. For an exporter
       # of an earlier release, which has no corosync_quorum_at_risk, the rule counts the votes.
-      - record: quorate:quorum_at_risk
-        expr: |
+      - alert: ClusterQuorumAtRisk
+        fault: |
           group by (cluster) (
             (corosync_quorate == 1 unless on (cluster, job, instance) (up == 0))
             and (corosync_total_votes < corosync_configured_votes)
@@ -410,9 +371,9 @@ groups:
             unless on (cluster) (corosync_qdevice_configured == 1 and corosync_quorate == 1 unless corosync_qdevice_cast_vote == 1)
           )
           or quorate:votes_read
-
-      - alert: ClusterQuorumAtRisk
-        expr: last_over_time(quorate:quorum_at_risk[1d]) == 1 and on (cluster) up{job="proxmox"}
+        recorded_as: quorate:quorum_at_risk
+        steady: true
+        hold: 1d
         # While one of three nodes reboots, quorum is at risk. A big server needs up to 10 minutes for that, and 5 minutes are
         # a reserve. If a node fails, NodeDown fires earlier.
         for: 15m
@@ -435,12 +396,13 @@ groups:
           )
           or 0 * group by (cluster) (up{job="proxmox"})
 
-      # The same, unless it has just changed, or no node with quorum answers.
-      - record: quorate:quorate_partitions:lasting
-        expr: min_over_time(quorate:quorate_partitions[90s]) and quorate:quorate_partitions > 0
-
       - alert: ClusterSplitView
-        expr: (quorate:quorate_partitions > 0 or last_over_time(quorate:quorate_partitions:lasting[1d])) > 1 and on (cluster) up{job="proxmox"}
+        fault: quorate:quorate_partitions > 1 or 0 * quorate:quorate_partitions
+        recorded_as: quorate:split_partitions
+        zero_without_fault: true
+        healthy: $held() and quorate:quorate_partitions == 1
+        hold: 1d
+        keeps_value: true
         # After a change of membership, Prometheus has old values of some nodes and new values of others for one scrape, which can
         # take a minute.
         for: 75s
@@ -452,17 +414,17 @@ groups:
       # The expected votes if they were lowered, else 0. They are compared with the votes of the nodes, without the quorum device: corosync
       # leaves out the votes of the device when it starts or reloads its configuration while a node is off. After a restart, Prometheus can
       # still have the votes of a removed node.
-      - record: quorate:forced_votes
-        expr: |
+      - alert: CorosyncExpectedVotesForced
+        fault: |
           min by (cluster) (
             corosync_expected_votes < sum without (node, node_id) (corosync_member_votes)
             unless corosync_expected_votes >= corosync_configured_votes
           )
           unless on (cluster) (corosync_last_man_standing == 1)
           or quorate:votes_read
-
-      - alert: CorosyncExpectedVotesForced
-        expr: last_over_time(quorate:forced_votes[1d]) > 0 and on (cluster) up{job="proxmox"}
+        recorded_as: quorate:forced_votes
+        steady: true
+        hold: 1d
         # When a node joins or is removed, the configuration and the expected votes change within seconds. Two scrapes of
         # 15 s see both, two more confirm the alert.
         for: 1m
@@ -479,11 +441,11 @@ groups:
             unless (2 * corosync_total_votes <= corosync_configured_votes and on (cluster) corosync_qdevice_cast_vote == 1)
           )
 
-      - record: quorate:nodes_without_qdevice
-        expr: count by (cluster) (quorate:instance_without_qdevice) or quorate:votes_read
-
       - alert: CorosyncQdeviceLost
-        expr: last_over_time(quorate:nodes_without_qdevice[1d]) > 0 and on (cluster) up{job="proxmox"}
+        fault: count by (cluster) (quorate:instance_without_qdevice) or quorate:votes_read
+        recorded_as: quorate:nodes_without_qdevice
+        steady: true
+        hold: 1d
         # The server of the device can reboot in about 4 minutes. corosync-qdevice then connects again within 8 s.
         for: 5m
         severity: warning
@@ -498,7 +460,7 @@ groups:
           Guests are not affected now, but the next failure of a node can end the quorum.
 
       - alert: CorosyncQdeviceFlapping
-        expr: max by (cluster) (last_over_time(quorate_service_failure_periods{daemon="corosync-qdevice"}[1d]) and on (cluster, instance) up) >= 4
+        expr: max by (cluster) ($last_known(quorate_service_failure_periods{daemon="corosync-qdevice"}, 1d) and on (cluster, instance) up) >= 4
         for: 0s # the value already covers 45 minutes
         severity: warning
         title: The vote of the quorum device is lost again and again
@@ -508,13 +470,13 @@ groups:
           {{- .Labels.node }} lost it at least {{ .Value }} times. {{ end }}If a node fails at such a time, the cluster can lose quorum.
 
       # 1 if a node with quorum has an older corosync.conf than another one has, or last had while it answered.
-      - record: quorate:config_outdated
-        expr: |
-          min by (cluster) (corosync_config_version and corosync_quorate == 1)
-          < bool max by (cluster) (last_over_time(corosync_config_version[1d]) and up)
-
       - alert: CorosyncConfigDiffers
-        expr: last_over_time(quorate:config_outdated[1d]) == 1 and on (cluster) up{job="proxmox"}
+        fault: |
+          min by (cluster) (corosync_config_version and corosync_quorate == 1)
+          < bool max by (cluster) ($last_known(corosync_config_version, 1d) and up)
+        recorded_as: quorate:config_outdated
+        steady: true
+        hold: 1d
         # pmxcfs writes a new corosync.conf to all nodes and loads it within seconds. While a node joins, the versions can
         # differ for one or two minutes.
         for: 5m
@@ -525,9 +487,11 @@ groups:
 
       - alert: NodeCorosyncDown
         # If the node stops answering, NodeDown suppresses it.
-        expr: |
-          quorate:node_corosync_down unless (quorate:node_maintenance or quorate:node_absent == 0)
-          or 0 * (last_over_time(quorate:node_corosync_down:lasting[1d]) == 1) and on (cluster) up{job="proxmox"}
+        fault: quorate:node_corosync_down unless quorate:node_maintenance
+        recorded_as: quorate:node_corosync_down:seen
+        healthy: $held() and quorate:node_absent == 0
+        hold: 1d
+        expr: $firing() unless quorate:node_absent == 0
         # A node with active HA guests resets itself 60 s after it lost the cluster, and is NodeDown then. That is over
         # after 90 s, and NodeDown, which this alert replaces, does not fire before 2 minutes.
         for: 90s
@@ -537,15 +501,24 @@ groups:
         description: 'The cluster lost {{ $labels.node }}, because corosync {{ if gt $value 0.0 }}hangs{{ else }}does not run{{ end }} there. Guests on {{ $labels.node }} still run, but Proxmox VE cannot manage them. Do not reset {{ $labels.node }}: {{ if gt $value 0.0 }}re{{ end }}start corosync.'
 
       - alert: NodeServiceFlapping
-        expr: max by (cluster, node, daemon) (last_over_time(quorate_service_failure_periods{daemon!="corosync-qdevice"}[1d]) and on (cluster, instance) up) >= 4
+        expr: max by (cluster, node, daemon) ($last_known(quorate_service_failure_periods{daemon!="corosync-qdevice"}, 1d) and on (cluster, instance) up) >= 4
         for: 0s # the value already covers 45 minutes
         severity: warning
         title: Service {{ $labels.daemon }} of node {{ $labels.node }} fails again and again
         end: Service {{ $labels.daemon }} of node {{ $labels.node }} is stable again
         description: It failed at least {{ $value }} times. Read its journal on {{ $labels.node }}.
 
+      # 1 for a node that is not a member, has no excuse, and no alert that says more.
       - alert: NodeDown
-        expr: (quorate:node_missing == 1 or last_over_time(quorate:node_missing:lasting[1d]) == 1) and on (cluster) up{job="proxmox"}
+        fault: |
+          quorate:node_absent == 1 and quorate:node_excused == 0
+          unless (quorate:node_corosync_down and quorate:node_corosync_down offset 75s)
+          unless ($last_known(quorate:node_lost_with_guests, 1d) == 1 or $last_known(quorate:node_lost_without_quorum, 1d) == 1)
+          or 0 * quorate:node_absent
+        recorded_as: quorate:node_missing
+        zero_without_fault: true
+        healthy: $held() and quorate:node_absent == 0
+        hold: 1d
         # HA fences a dead node and starts its guests elsewhere within 140 s, without help. A node that resets itself
         # can be back by then.
         for: 2m
@@ -566,7 +539,10 @@ groups:
 
       - alert: NodeDown
         # The same at once, if guests ran on the node and it shows no sign of life.
-        expr: last_over_time(quorate:node_lost_with_guests[1d]) == 1 and on (cluster) last_over_time(quorate:watched[1m]) == 1
+        fault: quorate:node_lost_with_guests
+        steady: true
+        hold: 1d
+        while: on (cluster) $watched()
         # Corosync has waited already, and an orderly shutdown is known when the node leaves. From the loss to the message: up
         # to 25 s until the scrape of the node has failed, 15 s until this rule, and 5 s in Alertmanager.
         for: 0s
@@ -583,7 +559,7 @@ groups:
           {{- $lost := "quorate:guest_outlook{%s, outcome=%q}" -}}
           The cluster lost contact with {{ $labels.node }}{{ if not (printf "quorate:node_alive{%s} == 1" $of | query) }}, and it does not answer Prometheus{{ end }}.
           {{- if printf "quorate:node_reset{%s}" $of | query }} {{ $labels.node }} has booted again, without quorum.{{ end }}
-          {{- with printf $lost $of "starts" | query }}{{ if printf "pve_ha_manager_info{%s}" $of | query }} Another node becomes HA master.{{ end }}
+          {{- with printf $lost $of "starts" | query }}{{ if printf "quorate:ha_master{%s}" $of | query }} Another node becomes HA master.{{ end }}
           About {{ printf "quorate:failover:minutes{%s} or on () vector(2)" $of | query | first | value }} minutes after the loss, HA restarts {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }}
           {{- with printf $lost $of "disarmed" | query }} HA is disarmed, and does not restart {{ len . }} guest{{ if gt (len .) 1 }}s{{ end }}: {{ template "guests" . }}{{ end }}
           {{- with printf $lost $of "stays-off" | query }} {{ len . }} HA guest{{ if gt (len .) 1 }}s{{ end }} cannot start on another node: {{ template "guests" . }}{{ end }}
@@ -595,7 +571,10 @@ groups:
 
       - alert: NodeDown
         # The same while the cluster has no quorum. ClusterQuorumLost has said that the guests of this node run, and does not suppress it.
-        expr: last_over_time(quorate:node_lost_without_quorum[1d]) == 1 and on (cluster) last_over_time(quorate:watched[1m]) == 1
+        fault: quorate:node_lost_without_quorum
+        steady: true
+        hold: 1d
+        while: on (cluster) $watched()
         for: 0s # the expression waits for two scrapes, in which an exporter restarts
         severity: critical
         labels: {guests: 'off', quorum: lost}
@@ -628,9 +607,11 @@ groups:
         description: '{{ $labels.node }} belongs to no cluster, and has not answered Prometheus for 10 minutes. It is off or cannot be reached, or its exporter does not run.'
 
       - alert: NodeNotBack
-        expr: |
-          quorate:node_left and quorate:node_up == 0 unless quorate:node_maintenance
-          or last_over_time(quorate:node_left:lasting[1d]) == 1 and on (cluster) up{job="proxmox"}
+        fault: quorate:node_left and quorate:node_up == 0 unless quorate:node_maintenance
+        recorded_as: quorate:node_left:seen
+        healthy: $held() and quorate:node_absent == 0
+        hold: 1d
+        expr: $firing() unless quorate:node_absent == 0
         # A big server needs up to 10 minutes for a reboot: firmware, memory test, boot. 5 minutes are a reserve.
         for: 15m
         severity: warning
@@ -644,9 +625,9 @@ groups:
       # removed counts for two more minutes, in which the alerts about its daemons end.
       - alert: NodeAway
         expr: |
-          last_over_time(quorate:node_excused[1d]) == 1 and on (cluster) up{job="proxmox"}
+          $last_known(quorate:node_excused, 1d) == 1 and on (cluster) up{job="proxmox"}
           or max_over_time(quorate:node_boots[3m]) and quorate:node_up == 0
-          or quorate:node_absent == 0 and (min_over_time(quorate:node_up[2m]) == 0 or quorate:node_up and last_over_time(quorate:node_up[1d] offset 2m) == 0)
+          or quorate:node_absent == 0 and (min_over_time(quorate:node_up[2m]) == 0 or quorate:node_up and $last_known(quorate:node_up, 1d, offset 2m) == 0)
           unless quorate:node_up == 0
           or quorate:node_up == 1 and on (cluster) max_over_time(quorate:outage[2m])
           and on (cluster, node) (quorate:instance_node and on (cluster, instance) min_over_time(up{job="proxmox"}[2m]) == 0)

@@ -6,11 +6,11 @@ groups:
     rules:
       # The last time at which Prometheus saw a node in the cluster.
       - record: quorate:node_seen_at
-        expr: timestamp(quorate:node_up == 1) and on (cluster) last_over_time(quorate:watched[1m]) == 1
+        expr: timestamp(quorate:node_up == 1) and on (cluster) $watched()
 
-      # The same for a day after the node has left. The range has 17,000 samples for each node, so only this rule reads it.
+      # The same for a day after the node has left.
       - record: quorate:node_seen_at:last
-        expr: last_over_time(quorate:node_seen_at[1d])
+        expr: $last_known(quorate:node_seen_at, 1d)
 
       # The time since which a node is not in the cluster, or does not answer in an outage. Of the exporters, the one that had contact
       # for the longest time is right. If none saw the loss, Prometheus has the last sign of life.
@@ -28,7 +28,7 @@ groups:
       # The time at which the last node lost quorum. If it went off at once, Prometheus has had its values for up to 30 s longer.
       - record: quorate:quorum_lost:since
         expr: |
-          (max by (cluster) (last_over_time(quorate_quorum_lost_timestamp_seconds[1d]) or quorate:node_seen_at:last - 30)) and quorate:outage
+          (max by (cluster) ($last_known(quorate_quorum_lost_timestamp_seconds, 1d) or quorate:node_seen_at:last - 30)) and quorate:outage
 
       # A node that is cut off itself also loses contact. So the time of an exporter counts only if it saw how the node left the
       # cluster, or if the last status of the node's HA agent confirms it.
@@ -45,6 +45,6 @@ groups:
       # The last loss of quorum on any node, unless the cluster had quorum after it. Prometheus has old values for up to 100 s.
       - record: quorate:quorum_lost:start
         expr: |
-          max by (cluster) (last_over_time(quorate_quorum_lost_timestamp_seconds[1d]))
+          max by (cluster) ($last_known(quorate_quorum_lost_timestamp_seconds, 1d))
           unless
-          max by (cluster) (last_over_time(quorate_quorum_lost_timestamp_seconds[1d])) < max by (cluster) (quorate:node_seen_at:last) - 100
+          max by (cluster) ($last_known(quorate_quorum_lost_timestamp_seconds, 1d)) < max by (cluster) (quorate:node_seen_at:last) - 100

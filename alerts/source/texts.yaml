@@ -10,6 +10,13 @@ macros:
     parameters: [LABELS]
     text: '$id(LABELS.id){{ with LABELS.name | reReplaceAll "^(VM |CT)[1-9][0-9][0-9]+$" "" }} ({{ . }}){{ end }}'
 
+  # The name in brackets, for an alert that has only the ID.
+  - name: name_of
+    parameters: [ID]
+    text: >-
+      {{ with printf "pve_guest_info{cluster=%q, id=%q, name!~'|(VM |CT)[1-9][0-9][0-9]+'}" (or $labels.cluster "") ID | query }}
+      ({{ . | first | label "name" }}){{ end }}
+
   # The guests in the result of a query, with commas between them.
   - name: guests
     parameters: [SERIES]

@@ -1,6 +1,7 @@
 # Failed backups, as the exporter of their node reports them.
-rule_files: [../rules/backups.yaml]
+rule_files: [../rules/backups.yaml, ../rules/guests.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-guests, quorate-storages, quorate-backups, quorate-backup-ages, quorate-storage-guests, quorate-storage-space]
 tests:
   - name: two guests fail and are saved one after the other; then the exporter stops
     interval: 1m

@@ -1,7 +1,8 @@
 # Faults of storages, backups and replication that spread, or whose node fails.
 rule_files: [../rules/quorum.yaml, ../rules/guests.yaml, ../rules/backups.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-backups, quorate-storages]
+group_eval_order: [quorate-targets, quorate-backup-ages, quorate-storage-guests, quorate-storage-space, quorate-outage, quorate-quorum,
+  quorate-guests, quorate-backups, quorate-storages]
 tests:
   - name: a storage with disks of guests fails on one node, then on all, and comes back on one after the other
     interval: 1m
@@ -213,6 +214,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{job="proxmox",instance="pve2:9921"}', values: '1x10'}
+      - {series: 'quorate_source_up{source="pve",job="proxmox",instance="pve2:9921"}', values: '1x10'}
       - {series: 'pve_storage_info{job="proxmox",instance="pve2:9921",id="storage/pve2/local",node="pve2",storage="local",content="images"}', values: '1x10'}
       - {series: 'pve_disk_size_bytes{job="proxmox",instance="pve2:9921",id="storage/pve2/local"}', values: '100x10'}
       - {series: 'pve_disk_usage_bytes{job="proxmox",instance="pve2:9921",id="storage/pve2/local"}', values: '50x2 100x7'}

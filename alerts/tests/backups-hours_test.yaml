@@ -1,6 +1,7 @@
 # Storages that fill up take hours or days.
 rule_files: [../rules/backups.yaml]
 evaluation_interval: 30m
+group_eval_order: [quorate-storages, quorate-backups, quorate-backup-ages, quorate-storage-guests, quorate-storage-space]
 tests:
   - name: storages that are full, each told once
     interval: 30m
@@ -179,6 +180,7 @@ tests:
       - {series: 'pve_disk_size_bytes{job="proxmox",instance="pve1:9221",id="storage/pve1/own"}', values: '100x20'}
       - {series: 'pve_disk_usage_bytes{job="proxmox",instance="pve1:9221",id="storage/pve1/own"}', values: '40x20'}
       - {series: 'pve_node_info{job="proxmox",instance="pve1:9221",id="node/pve1",name="pve1"}', values: '1x20'}
+      - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '1x20'}
       - {series: 'ceph_pool_percent_used{job="proxmox",instance="pve1:9221",pool_id="1"}', values: '0.4x20'}
     alert_rule_test:
       - eval_time: 2h

@@ -1,6 +1,7 @@
 # A replication stops without a failure.
 rule_files: [../rules/backups.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-storages, quorate-backups, quorate-backup-ages, quorate-storage-guests, quorate-storage-space]
 tests:
   - name: the scheduler stops, while another job runs in time and a third makes its first copy
     interval: 1m

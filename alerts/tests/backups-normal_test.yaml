@@ -1,12 +1,15 @@
 # Backups that work cause no alert.
 rule_files: [../rules/guests.yaml, ../rules/migration.yaml, ../rules/backups.yaml]
 evaluation_interval: 5m
+group_eval_order: [quorate-guests, quorate-storages, quorate-migration, quorate-backups, quorate-backup-ages, quorate-storage-guests,
+  quorate-storage-space]
 tests:
   - name: a monthly job locks guests for 6 hours in the modes snapshot (100), suspend (101) and stop (102)
     interval: 5m
     input_series:
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x80'}
       - {series: 'pve_node_info{job="proxmox",instance="pve1:9921",id="node/pve1",name="pve1"}', values: '1x80'}
+      - {series: 'pve_up{job="proxmox",instance="pve1:9921",id="node/pve1"}', values: '1x80'}
       - {series: 'pve_uptime_seconds{job="proxmox",instance="pve1:9921",id="node/pve1"}', values: '5000+300x80'}
       - {series: 'quorate_node_backup_failed{job="proxmox",instance="pve1:9921",node="pve1"}', values: '0x80'}
       - {series: 'quorate_guest_tasks_running{job="proxmox",instance="pve1:9921",node="pve1",kind="backup"}', values: '0 1x72 0x6'}

@@ -1,6 +1,7 @@
 # A node without quorum has no values of the others.
 rule_files: [../rules/backups.yaml]
 evaluation_interval: 15s
+group_eval_order: [quorate-storages, quorate-backups, quorate-backup-ages, quorate-storage-guests, quorate-storage-space]
 tests:
   - name: its view of their storages does not count
     interval: 15s

@@ -1,13 +1,17 @@
 # Backups against the schedules of their jobs. A sample is 5 minutes. The run that is due began at 600.
-rule_files: [../rules/backups.yaml]
+rule_files: [../rules/backups.yaml, ../rules/guests.yaml]
 evaluation_interval: 5m
+group_eval_order: [quorate-guests, quorate-storages, quorate-backups, quorate-backup-ages, quorate-storage-guests, quorate-storage-space]
 tests:
   - name: a job for work days on a weekend, and two weekly jobs in one night
     interval: 5m
     input_series:
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '1x120'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/100",node="pve1"}', values: '1x120'}
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/101"}', values: '1x120'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/101",node="pve1"}', values: '1x120'}
       - {series: 'pve_node_info{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '1x120'}
+      - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '1x120'}
       - {series: 'quorate_guest_backup_jobs{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '1x30'}
       - {series: 'quorate_guest_backup_due_timestamp_seconds{job="proxmox",instance="pve1:9221",id="qemu/100",storage="pbs"}', values: '-250000x30'}
       - {series: 'quorate_guest_backup_storage_timestamp_seconds{job="proxmox",instance="pve1:9221",id="qemu/100",storage="pbs"}', values: '-249000x30'}
@@ -26,7 +30,9 @@ tests:
     input_series:
       - {series: 'up{job="proxmox",instance="pve1:9221"}', values: 1x120}
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '1x120'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/100",node="pve1"}', values: '1x120'}
       - {series: 'pve_node_info{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '1x120'}
+      - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '1x120'}
       - {series: 'quorate_guest_backup_jobs{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '2x19 0x40'}
       - {series: 'quorate_guest_backup_due_timestamp_seconds{job="proxmox",instance="pve1:9221",id="qemu/100",storage="local"}', values: '600x19 stale'}
       - {series: 'quorate_guest_backup_scheduled_timestamp_seconds{job="proxmox",instance="pve1:9221",id="qemu/100",storage="local"}', values: '1x19 stale'}
@@ -59,10 +65,15 @@ tests:
     interval: 5m
     input_series:
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '1x120'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/100",node="pve1"}', values: '1x120'}
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/101"}', values: '1x120'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/101",node="pve1"}', values: '1x120'}
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/102"}', values: '1x120'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/102",node="pve1"}', values: '1x120'}
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/103"}', values: '1x120'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/103",node="pve1"}', values: '1x120'}
       - {series: 'pve_node_info{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '1x120'}
+      - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '1x120'}
       - {series: 'quorate_guest_backup_due_timestamp_seconds{job="proxmox",instance="pve1:9221",id="qemu/100",storage="pbs"}', values: '600x30'}
       - {series: 'quorate_guest_backup_scheduled_timestamp_seconds{job="proxmox",instance="pve1:9221",id="qemu/100",storage="pbs"}', values: '1x120'}
       - {series: 'quorate_guest_backup_jobs{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '1x30'}
@@ -102,8 +113,11 @@ tests:
     interval: 5m
     input_series:
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '1x120'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/100",node="pve1"}', values: '1x120'}
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/101"}', values: '1x120'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/101",node="pve1"}', values: '1x120'}
       - {series: 'pve_node_info{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '1x120'}
+      - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="node/pve1"}', values: '1x120'}
       - {series: 'quorate_guest_backup_due_timestamp_seconds{job="proxmox",instance="pve1:9221",id="qemu/100",storage="pbs"}', values: '600x40'}
       - {series: 'quorate_guest_backup_scheduled_timestamp_seconds{job="proxmox",instance="pve1:9221",id="qemu/100",storage="pbs"}', values: '1x120'}
       - {series: 'quorate_guest_backup_jobs{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '1x40'}
@@ -131,7 +145,9 @@ tests:
     interval: 5m
     input_series:
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '1x310'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/100",node="pve1"}', values: '1x310'}
       - {series: 'pve_up{job="proxmox",instance="pve1:9221",id="qemu/101"}', values: '0x310'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve1:9221",id="qemu/101",node="pve1"}', values: '1x310'}
       - {series: 'pve_not_backed_up_total{job="proxmox",instance="pve1:9221",id="cluster/a"}', values: '0x310'}
       - {series: 'quorate_guest_backup_jobs{job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '0x99 stale _x9 0x189 1x10'}
       - {series: 'quorate_guest_backup_jobs{job="proxmox",instance="pve1:9221",id="qemu/101"}', values: '0x310'}

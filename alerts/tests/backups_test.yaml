@@ -1,6 +1,7 @@
 # Tasks and replication are told by a node's own exporter, backup jobs by all of them.
-rule_files: [../rules/backups.yaml]
+rule_files: [../rules/backups.yaml, ../rules/guests.yaml]
 evaluation_interval: 5m
+group_eval_order: [quorate-guests, quorate-storages, quorate-backups, quorate-backup-ages, quorate-storage-guests, quorate-storage-space]
 tests:
   - name: a failed backup is told until somebody is at work, with the name of the node
     interval: 5m
@@ -39,6 +40,8 @@ tests:
       - {series: 'pve_not_backed_up_info{cluster="east",job="proxmox",instance="pve1:9221",id="qemu/100"}', values: '_x3 1x400'}
       - {series: 'pve_not_backed_up_info{cluster="east",job="proxmox",instance="pve2:9221",id="qemu/100"}', values: '_x3 1x400'}
       - {series: 'pve_not_backed_up_info{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/100"}', values: '_x3 1x400'}
+      - {series: 'pve_up{cluster="east",job="proxmox",instance="pve3:9221",id="qemu/100"}', values: '_x3 1x400'}
+      - {series: 'pve_guest_info{node="pve1",cluster="east",job="proxmox",instance="pve3:9221",id="qemu/100"}', values: '_x3 1x400'}
     alert_rule_test:
       - {eval_time: 24h10m, alertname: GuestNotBackedUp, exp_alerts: []}
       - eval_time: 24h15m
@@ -205,6 +208,7 @@ tests:
       - {series: 'quorate_guest_backup_timestamp_seconds{job="proxmox",instance="pve2:9921",id="qemu/100"}', values: '-2592000x100'}
       - {series: 'quorate_guest_backup_interval_seconds{job="proxmox",instance="pve2:9921",id="qemu/100"}', values: '86400x100'}
       - {series: 'pve_up{job="proxmox",instance="pve2:9921",id="qemu/100"}', values: '1x100'}
+      - {series: 'pve_guest_info{job="proxmox",instance="pve2:9921",id="qemu/100",node="pve1"}', values: '1x100'}
     alert_rule_test:
       - {eval_time: 8h, alertname: GuestBackupOld, exp_alerts: []}
 
@@ -214,9 +218,11 @@ tests:
       - {series: 'quorate_guest_backup_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0x620'}
       - {series: 'quorate_guest_backup_interval_seconds{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '86400x620'}
       - {series: 'pve_up{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x620'}
+      - {series: 'pve_guest_info{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1"}', values: '1x620'}
       - {series: 'quorate_guest_backup_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9921",id="lxc/101"}', values: '0x620'}
       - {series: 'quorate_guest_backup_interval_seconds{cluster="east",job="proxmox",instance="pve1:9921",id="lxc/101"}', values: '604800x620'}
       - {series: 'pve_up{cluster="east",job="proxmox",instance="pve1:9921",id="lxc/101"}', values: '1x620'}
+      - {series: 'pve_guest_info{cluster="east",job="proxmox",instance="pve1:9921",id="lxc/101",node="pve1"}', values: '1x620'}
     alert_rule_test:
       - {eval_time: 48h, alertname: GuestBackupOld, exp_alerts: []}
       - eval_time: 50h

@@ -1,5 +1,6 @@
 rule_files: [../rules/boot.yaml, ../rules/guests.yaml, ../rules/ha.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-ha-guests, quorate-guests, quorate-boot, quorate-guest-failures, quorate-ha, quorate-guest-starts]
 tests:
   - name: the kernel has killed a guest
     interval: 1m
@@ -10,6 +11,7 @@ tests:
       - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '-900x40'}
       - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '10x40'}
       - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x40'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",name="web",cause="onboot"}', values: '60x40'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
       - eval_time: 6m
@@ -31,6 +33,7 @@ tests:
       - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '10x40'}
       - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",cause="memory"}', values: '50x40'}
       - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x40'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",name="web",cause="onboot"}', values: '60x40'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
       - eval_time: 6m
@@ -51,6 +54,7 @@ tests:
       - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '50x40'}
       - {series: 'quorate_guest_oom_kill_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '10x40'}
       - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x40'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",name="web",cause="onboot"}', values: '60x40'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
       - eval_time: 6m
@@ -72,6 +76,7 @@ tests:
       - {series: 'quorate_guest_start_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921",id="qemu/100"}', values: '50x40'}
       - {series: 'quorate_guest_start_failed_timestamp_seconds{cluster="a",job="proxmox",instance="pve2:9921",node="pve2",id="qemu/100",cause="storage"}', values: '50x40'}
       - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x40'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",name="web",cause="onboot"}', values: '60x40'}
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x40'}
     alert_rule_test:
       - eval_time: 6m

@@ -1,5 +1,6 @@
 rule_files: [../rules/boot.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-boot, quorate-guest-failures, quorate-guest-starts]
 tests:
   - name: a fence is one alert for an hour, also while the exporter restarts and the clock is set
     interval: 1m

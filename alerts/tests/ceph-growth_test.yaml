@@ -1,6 +1,6 @@
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-osd.yaml]
 evaluation_interval: 1h
-group_eval_order: [ceph-recording, ceph-osd, ceph-space]
+group_eval_order: [ceph-recording, ceph-osd, ceph-space, ceph-growth]
 tests:
   - name: an import on the first day is no growth
     interval: 1h

@@ -1,7 +1,7 @@
 # What takes hours to show.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-pg.yaml, ../rules/ceph-osd.yaml]
 evaluation_interval: 5m
-group_eval_order: [ceph-recording, ceph-pg, ceph-osd, ceph-space]
+group_eval_order: [ceph-recording, ceph-pg, ceph-osd, ceph-space, ceph-growth, ceph-usual]
 tests:
   - name: 'recovery runs and writes take ten times as long as before'
     interval: 5m

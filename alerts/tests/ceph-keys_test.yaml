@@ -1,7 +1,7 @@
 # Ceph's health checks about the types of its keys.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-mon.yaml]
-group_eval_order: [ceph-recording, ceph-mon, ceph-health]
 evaluation_interval: 1m
+group_eval_order: [ceph-away, ceph-context, ceph-recording, ceph-mon, ceph-health]
 tests:
   - name: six checks are one warning, which ends with the last of them
     interval: 1m

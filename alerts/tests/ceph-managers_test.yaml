@@ -1,7 +1,7 @@
 # The exporter on a node reports whether a manager should run there.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-mon.yaml]
 evaluation_interval: 1m
-group_eval_order: [ceph-recording, ceph-mon]
+group_eval_order: [ceph-away, ceph-context, ceph-health, ceph-recording, ceph-mon]
 tests:
   - name: a manager has failed before Prometheus was installed
     interval: 1m

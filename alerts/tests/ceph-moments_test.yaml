@@ -1,6 +1,7 @@
 # A fault that comes and goes has not lasted.
 rule_files: [../rules/ceph-pg.yaml]
 evaluation_interval: 1m
+group_eval_order: [ceph-pg, ceph-usual]
 tests:
   - name: requests are slow twice, and then Ceph falls silent
     interval: 1m

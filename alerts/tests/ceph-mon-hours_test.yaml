@@ -1,7 +1,7 @@
 # Alerts of monitors and flags that take hours. They are evaluated less often, which makes the test quick.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-mon.yaml]
 evaluation_interval: 5m
-group_eval_order: [ceph-recording, ceph-mon, ceph-health]
+group_eval_order: [ceph-away, ceph-context, ceph-recording, ceph-mon, ceph-health]
 tests:
   - name: 'a monitor is down in a planned maintenance, then the flag is forgotten'
     interval: 1m

@@ -1,7 +1,7 @@
 # Copies of three exporters, of one, and of two clusters must all give one alert a fault.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-mon.yaml]
 evaluation_interval: 1m
-group_eval_order: [ceph-recording, ceph-mon, ceph-health]
+group_eval_order: [ceph-away, ceph-context, ceph-recording, ceph-mon, ceph-health]
 tests:
   - name: 'no exporter reaches monitors with quorum, in one of two clusters'
     interval: 1m

@@ -1,6 +1,7 @@
 # A fault that was seen once, before the data ended, has not lasted.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-pg.yaml, ../rules/ceph-mon.yaml]
 evaluation_interval: 1m
+group_eval_order: [ceph-recording, ceph-pg, ceph-mon, ceph-away, ceph-context, ceph-health, ceph-usual]
 tests:
   - name: unfound objects
     interval: 1m

@@ -1,7 +1,7 @@
 # Copies of three exporters, of one, and of two clusters must all give one alert a fault.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-osd.yaml]
 evaluation_interval: 1m
-group_eval_order: [ceph-recording, ceph-osd, ceph-space]
+group_eval_order: [ceph-recording, ceph-osd, ceph-space, ceph-growth]
 tests:
   - name: 'an OSD is down and stays a worry when it is marked out'
     interval: 1m

@@ -1,7 +1,7 @@
 # Copies of three exporters, of one, and of two clusters must all give one alert a fault.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-pg.yaml]
 evaluation_interval: 1m
-group_eval_order: [ceph-recording, ceph-pg]
+group_eval_order: [ceph-recording, ceph-pg, ceph-usual]
 tests:
   - name: 'two hosts down: all PGs are inactive, in one of two clusters'
     interval: 1m

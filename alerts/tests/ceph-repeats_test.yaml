@@ -1,7 +1,7 @@
 # Faults that come and go.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-mon.yaml, ../rules/ceph-osd.yaml]
 evaluation_interval: 1m
-group_eval_order: [ceph-recording, ceph-mon, ceph-osd]
+group_eval_order: [ceph-away, ceph-context, ceph-health, ceph-space, ceph-recording, ceph-mon, ceph-osd, ceph-growth]
 tests:
   - name: 'CephDaemonFlapping fires from the fourth period until the exporter reports the end'
     interval: 1m

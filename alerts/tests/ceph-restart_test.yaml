@@ -1,7 +1,7 @@
 # The restart of all OSDs must not make a range of days expensive.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-osd.yaml]
 evaluation_interval: 1m
-group_eval_order: [ceph-recording, ceph-osd]
+group_eval_order: [ceph-space, ceph-recording, ceph-osd, ceph-growth]
 tests:
   - name: an OSD that restarts leaves no series
     interval: 1m

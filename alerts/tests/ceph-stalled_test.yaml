@@ -1,5 +1,6 @@
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-pg.yaml]
 evaluation_interval: 1m
+group_eval_order: [ceph-recording, ceph-pg, ceph-usual]
 tests:
   - name: a recovery restores most copies, and stops after 25 minutes
     interval: 1m

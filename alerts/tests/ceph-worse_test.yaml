@@ -1,7 +1,7 @@
 # Faults of Ceph that come without a manager, or that get worse.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-mon.yaml, ../rules/ceph-osd.yaml, ../rules/ceph-pg.yaml]
-group_eval_order: [ceph-recording, ceph-mon, ceph-away, ceph-health, ceph-osd, ceph-space, ceph-pg]
 evaluation_interval: 1m
+group_eval_order: [ceph-context, ceph-recording, ceph-mon, ceph-away, ceph-health, ceph-osd, ceph-space, ceph-pg, ceph-growth, ceph-usual]
 tests:
   - name: without a manager, one of three hosts is down and out, then a second one fails
     interval: 1m

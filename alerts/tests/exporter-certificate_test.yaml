@@ -1,5 +1,6 @@
 rule_files: [../rules/exporter.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-exporter, quorate-exporter-lasting]
 tests:
   - name: pve1 cannot renew and then lacks only this metric; pve2 fails once and is then off; pve3 renews after two hours
     interval: 1m
@@ -10,7 +11,7 @@ tests:
       - {series: 'quorate_certificate_renewal_failed{cluster="a",job="proxmox",instance="pve2:9921",node="pve2"}', values: '1 stale'}
       - {series: 'quorate_certificate_renewal_failed{cluster="a",job="proxmox",instance="pve3:9921",node="pve3"}', values: '1x120 0x670'}
     alert_rule_test:
-      - {eval_time: 12h, alertname: QuorateCertificateNotRenewed}
+      - {eval_time: 11h55m, alertname: QuorateCertificateNotRenewed}
       - eval_time: 12h55m
         alertname: QuorateCertificateNotRenewed
         exp_alerts:

@@ -1,6 +1,7 @@
 # An alert about an exporter does not end because its node fails.
 rule_files: [../rules/quorum.yaml, ../rules/exporter.yaml]
 evaluation_interval: 15s
+group_eval_order: [quorate-outage, quorate-quorum, quorate-targets, quorate-exporter, quorate-exporter-lasting]
 tests:
   - name: the exporter is down, and then its node
     interval: 15s
@@ -52,9 +53,9 @@ tests:
       - {series: 'quorate_source_up{cluster="a",job="proxmox",instance="pve1:9921",source="qmp"}', values: '1 0x9 1x9'}
       - {series: 'quorate_source_stuck_seconds{cluster="a",job="proxmox",instance="pve1:9921",source="qmp"}', values: '0 40+60x9 0x9'}
     promql_expr_test:
-      - expr: max by (source) (quorate:source_down:lasting)
+      - expr: max by (source) (last_over_time(quorate:source_down:lasting[20m]))
         eval_time: 20m
         exp_samples: [{labels: '{source="pve"}', value: 0}]
-      - expr: max by (source) (quorate:source_stuck:lasting)
+      - expr: max by (source) (last_over_time(quorate:source_stuck:lasting[20m]))
         eval_time: 20m
         exp_samples: [{labels: '{source="qmp"}', value: 0}]

@@ -17,7 +17,7 @@ tests:
           - exp_labels: {cluster: a, node: pve2, severity: warning, subject: exporter}
             exp_annotations:
               summary: 'The exporter on node pve2 is too old for the alert rules, or lacks a collector (a)'
-              description: 'It lacks the collector faults or tasks, so a crash of a guest without HA is not reported on pve2. If all exporters are too old, most alerts about HA and migrations cannot fire, a lost node is reported after 2 minutes, and a reboot counts as a loss.'
+              description: 'It lacks the collector faults or tasks, so a crash of a guest without HA is not reported on pve2. If all exporters are too old, most alerts about guests, HA and migrations cannot fire, a lost node is reported after 2 minutes, and a reboot counts as a loss.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateExporterTooOld.md
       - {eval_time: 50m, alertname: QuorateExporterTooOld}
 

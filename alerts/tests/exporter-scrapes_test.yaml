@@ -71,8 +71,8 @@ tests:
     interval: 1m
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x29 0x9 1x20'}
-      - {series: 'up{cluster="a",job="storage",instance="pve1:9921"}', values: '1x9 0x39 1x10'}
-      - {series: 'quorate_source_up{cluster="a",job="storage",instance="pve1:9921",source="ceph"}', values: '1x9 stale _x39 1x10'}
+      - {series: 'up{cluster="a",job="quorate-ceph",instance="pve1:9921"}', values: '1x9 0x39 1x10'}
+      - {series: 'quorate_source_up{cluster="a",job="quorate-ceph",instance="pve1:9921",source="ceph"}', values: '1x9 stale _x39 1x10'}
     alert_rule_test:
       - {eval_time: 18m, alertname: QuorateCephScrapeFails, exp_alerts: []}
       - eval_time: 21m
@@ -94,3 +94,22 @@ tests:
       - {series: 'quorate_source_up{cluster="a",job="ceph",instance="pve1:9921",source="ceph"}', values: '1x9 stale'}
     alert_rule_test:
       - {eval_time: 35m, alertname: QuorateCephScrapeFails, exp_alerts: []}
+
+  - name: the job for Ceph has a name that the rules do not read, until it is renamed; a further scrape of corosync does no harm
+    interval: 1m
+    input_series:
+      - {series: 'quorate_scrape_collector_success{cluster="a",job="proxmox",instance="pve1:9921",collector="corosync"}', values: '1x30'}
+      - {series: 'quorate_scrape_collector_success{cluster="a",job="long-term",instance="pve1:9921",collector="corosync"}', values: '1x30'}
+      - {series: 'quorate_scrape_collector_success{cluster="a",job="storage",instance="pve1:9921",collector="ceph"}', values: '1x19 stale'}
+      - {series: 'quorate_scrape_collector_success{cluster="a",job="ceph",instance="pve1:9921",collector="ceph"}', values: '_x20 1x10'}
+      - {series: 'quorate_scrape_collector_success{cluster="b",job="ceph",instance="pve9:9921",collector="ceph"}', values: '1x30'}
+    alert_rule_test:
+      - eval_time: 11m
+        alertname: QuorateJobNotRead
+        exp_alerts:
+          - exp_labels: {severity: warning, subject: exporter, cluster: a, job: storage}
+            exp_annotations:
+              summary: The alert rules do not read the job storage (a)
+              description: The job storage scrapes the exporters of Quorate, but the rules and dashboards read only jobs with other names. Alerts about its metrics cannot fire.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateJobNotRead.md
+      - {eval_time: 21m, alertname: QuorateJobNotRead, exp_alerts: []}

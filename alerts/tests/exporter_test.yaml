@@ -1,10 +1,11 @@
 # Unit tests of rules/exporter.yaml: promtool test rules exporter_test.yaml
 rule_files:
+  - ../rules/guests.yaml
   - ../rules/quorum.yaml
   - ../rules/exporter.yaml
 evaluation_interval: 30s
-group_eval_order: [quorate-quorum, quorate-exporter]
 
+group_eval_order: [quorate-outage, quorate-guests, quorate-targets, quorate-exporter-lasting, quorate-quorum, quorate-exporter]
 tests:
   - name: all exporters of a cluster are unreachable, those of another are not
     interval: 15s
@@ -317,12 +318,12 @@ tests:
       - {eval_time: 2m, alertname: QuorateSourceStuck}
       - {eval_time: 8m, alertname: QuorateSourceDown}
 
-  - name: an exporter without a label cluster under another job
+  - name: an exporter without a label cluster
     interval: 15s
     input_series:
-      - {series: 'quorate_build_info{instance="monitor.example.org:9921", job="quorate", version="1.0.0"}', values: '1x60'}
-      - {series: 'quorate_source_up{instance="monitor.example.org:9921", job="quorate", source="pve"}', values: '1x4 0x50'}
-      - {series: 'quorate_source_stuck_seconds{instance="monitor.example.org:9921", job="quorate", source="pve"}', values: '0x60'}
+      - {series: 'quorate_build_info{instance="monitor.example.org:9921", job="proxmox", version="1.0.0"}', values: '1x60'}
+      - {series: 'quorate_source_up{instance="monitor.example.org:9921", job="proxmox", source="pve"}', values: '1x4 0x50'}
+      - {series: 'quorate_source_stuck_seconds{instance="monitor.example.org:9921", job="proxmox", source="pve"}', values: '0x60'}
     alert_rule_test:
       - eval_time: 8m30s
         alertname: QuorateSourceDown

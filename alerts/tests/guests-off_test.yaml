@@ -1,28 +1,28 @@
-rule_files: [../rules/quorum.yaml, ../rules/starts.yaml, ../rules/guests-off.yaml]
-group_eval_order: [quorate-outage, quorate-quorum, quorate-guests-off]
+rule_files: [../rules/quorum.yaml, ../rules/starts.yaml, ../rules/guests-off.yaml, ../rules/guests.yaml, ../rules/ha.yaml]
 evaluation_interval: 15s
+group_eval_order: [quorate-ha-guests, quorate-guests, quorate-targets, quorate-starts, quorate-ha, quorate-outage, quorate-quorum, quorate-guests-off]
 tests:
   - name: the guests of a lost node keep their names, until they run again
     interval: 15s
     input_series:
-      - {series: 'pve_cluster_quorum{cluster="east"}', values: '1x60'}
-      - {series: 'corosync_quorate{cluster="east"}', values: '1x60'}
-      - {series: 'corosync_member_up{cluster="east",node="pve1",node_id="1"}', values: '1x60'}
-      - {series: 'corosync_member_up{cluster="east",node="pve2",node_id="2"}', values: '1x3 0x56'}
-      - {series: 'pve_guest_info{cluster="east",id="qemu/100",node="pve2",name="web"}', values: '1x12 stale'}
-      - {series: 'pve_guest_info{cluster="east",id="qemu/100",node="pve1",name="web"}', values: '_x13 1x47'}
-      - {series: 'pve_up{cluster="east",id="qemu/100"}', values: '1x60'}
-      - {series: 'pve_ha_requested_state{cluster="east",id="qemu/100",state="started"}', values: '1x60'}
-      - {series: 'pve_guest_info{cluster="east",id="qemu/104",node="pve2",name="db"}', values: '1x23 stale'}
-      - {series: 'pve_guest_info{cluster="east",id="qemu/104",node="pve2"}', values: '_x24 1x36'}
-      - {series: 'pve_up{cluster="east",id="qemu/104"}', values: '1x23 0x36'}
-      - {series: 'pve_guest_info{cluster="east",id="qemu/105",node="pve2",name="old"}', values: '1x60'}
-      - {series: 'pve_up{cluster="east",id="qemu/105"}', values: '0x60'}
-      - {series: 'quorate_node_failed{cluster="east",node="pve2"}', values: '_x4 1x56'}
-      - {series: 'quorate_guest_lost_info{cluster="east",node="pve2",id="qemu/100",name="web",outcome="starts"}', values: '_x4 1x8 stale'}
-      - {series: 'quorate_guest_lost_info{cluster="east",node="pve2",id="qemu/104",name="db",outcome="no-ha"}', values: '_x4 1x56'}
-      - {series: 'quorate_node_absent_timestamp_seconds{cluster="east",node="pve2"}', values: '_x4 60x56'}
-      - {series: 'quorate_guest_expected_restart_timestamp_seconds{cluster="east",id="qemu/100"}', values: '_x4 190x8 stale'}
+      - {series: 'pve_cluster_quorum{job="proxmox",cluster="east"}', values: '1x60'}
+      - {series: 'corosync_quorate{job="proxmox",cluster="east"}', values: '1x60'}
+      - {series: 'corosync_member_up{job="proxmox",cluster="east",node="pve1",node_id="1"}', values: '1x60'}
+      - {series: 'corosync_member_up{job="proxmox",cluster="east",node="pve2",node_id="2"}', values: '1x3 0x56'}
+      - {series: 'pve_guest_info{job="proxmox",cluster="east",id="qemu/100",node="pve2",name="web"}', values: '1x12 stale'}
+      - {series: 'pve_guest_info{job="proxmox",cluster="east",id="qemu/100",node="pve1",name="web"}', values: '_x13 1x47'}
+      - {series: 'pve_up{job="proxmox",cluster="east",id="qemu/100"}', values: '1x60'}
+      - {series: 'pve_ha_requested_state{job="proxmox",cluster="east",id="qemu/100",state="started"}', values: '1x60'}
+      - {series: 'pve_guest_info{job="proxmox",cluster="east",id="qemu/104",node="pve2",name="db"}', values: '1x23 stale'}
+      - {series: 'pve_guest_info{job="proxmox",cluster="east",id="qemu/104",node="pve2"}', values: '_x24 1x36'}
+      - {series: 'pve_up{job="proxmox",cluster="east",id="qemu/104"}', values: '1x23 0x36'}
+      - {series: 'pve_guest_info{job="proxmox",cluster="east",id="qemu/105",node="pve2",name="old"}', values: '1x60'}
+      - {series: 'pve_up{job="proxmox",cluster="east",id="qemu/105"}', values: '0x60'}
+      - {series: 'quorate_node_failed{job="proxmox",cluster="east",node="pve2"}', values: '_x4 1x56'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",cluster="east",node="pve2",id="qemu/100",name="web",outcome="starts"}', values: '_x4 1x8 stale'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",cluster="east",node="pve2",id="qemu/104",name="db",outcome="no-ha"}', values: '_x4 1x56'}
+      - {series: 'quorate_node_absent_timestamp_seconds{job="proxmox",cluster="east",node="pve2"}', values: '_x4 60x56'}
+      - {series: 'quorate_guest_expected_restart_timestamp_seconds{job="proxmox",cluster="east",id="qemu/100"}', values: '_x4 190x8 stale'}
     promql_expr_test:
       - {expr: 'quorate:guest_off', eval_time: 45s, exp_samples: []}
       - expr: quorate:guest_off
@@ -41,15 +41,15 @@ tests:
   - name: without quorum, the guests of nodes that do not answer are off, and nothing restarts them
     interval: 15s
     input_series:
-      - {series: 'pve_cluster_quorum{cluster="east",instance="pve1:9921"}', values: '1x3 0x20'}
+      - {series: 'pve_cluster_quorum{job="proxmox",cluster="east",instance="pve1:9921"}', values: '1x3 0x20'}
       - {series: 'up{cluster="east",job="proxmox",instance="pve1:9921"}', values: '1x20'}
       - {series: 'up{cluster="east",job="proxmox",instance="pve2:9921"}', values: '1x3 0x20'}
-      - {series: 'pve_guest_info{cluster="east",id="qemu/100",node="pve2",name="web"}', values: '1x20'}
-      - {series: 'pve_guest_info{cluster="east",id="qemu/101",node="pve1",name="dns"}', values: '1x20'}
-      - {series: 'pve_up{cluster="east",id="qemu/100"}', values: '1x20'}
-      - {series: 'pve_up{cluster="east",id="qemu/101"}', values: '1x20'}
-      - {series: 'pve_ha_requested_state{cluster="east",id="qemu/100",state="started"}', values: '1x20'}
-      - {series: 'quorate_node_absent_timestamp_seconds{cluster="east",node="pve2"}', values: '_x4 60x56'}
+      - {series: 'pve_guest_info{job="proxmox",cluster="east",id="qemu/100",node="pve2",name="web"}', values: '1x20'}
+      - {series: 'pve_guest_info{job="proxmox",cluster="east",id="qemu/101",node="pve1",name="dns"}', values: '1x20'}
+      - {series: 'pve_up{job="proxmox",cluster="east",id="qemu/100"}', values: '1x20'}
+      - {series: 'pve_up{job="proxmox",cluster="east",id="qemu/101"}', values: '1x20'}
+      - {series: 'pve_ha_requested_state{job="proxmox",cluster="east",id="qemu/100",state="started"}', values: '1x20'}
+      - {series: 'quorate_node_absent_timestamp_seconds{job="proxmox",cluster="east",node="pve2"}', values: '_x4 60x56'}
       - {series: 'quorate_guest_lost_info{cluster="east",job="proxmox",instance="pve1",node="pve2",id="qemu/100",name="web",outcome="unknown"}', values: '_x4 1x16'}
     promql_expr_test:
       - expr: quorate:guest_off
@@ -60,17 +60,17 @@ tests:
   - name: an exporter that was off does not date the loss of a guest back
     interval: 15s
     input_series:
-      - {series: 'quorate_guest_off_timestamp_seconds{cluster="east",instance="pve1",node="pve3",id="qemu/100",name="web",cause="node_lost"}', values: '700'}
-      - {series: 'quorate_guest_off_timestamp_seconds{cluster="east",instance="pve2",node="pve3",id="qemu/100",name="web",cause="node_lost"}', values: '500'}
-      - {series: 'quorate_guest_off_timestamp_seconds{cluster="east",instance="pve3",node="pve3",id="qemu/100",name="web",cause="interrupted"}', values: '900'}
+      - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",cluster="east",instance="pve1",node="pve3",id="qemu/100",name="web",cause="node_lost"}', values: '700'}
+      - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",cluster="east",instance="pve2",node="pve3",id="qemu/100",name="web",cause="node_lost"}', values: '500'}
+      - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",cluster="east",instance="pve3",node="pve3",id="qemu/100",name="web",cause="interrupted"}', values: '900'}
     promql_expr_test:
       - {expr: 'max(quorate:guest_not_running)', eval_time: 0s, exp_samples: [{labels: '{}', value: 700}]}
   - name: a guest is not off since the loss of its node if the node ran on
     interval: 15s
     input_series:
-      - {series: 'pve_cluster_quorum{cluster="east",instance="pve3"}', values: '1 0x2 stale 1'}
-      - {series: 'quorate_guests_running{cluster="east",instance="pve3",node="pve3"}', values: '1x3 stale 0'}
-      - {series: 'quorate_guest_off_timestamp_seconds{cluster="east",instance="pve1",node="pve3",id="qemu/100",name="web",cause="node_lost"}', values: '_x5 10'}
-      - {series: 'quorate_guest_off_timestamp_seconds{cluster="east",instance="pve3",node="pve3",id="qemu/100",name="web",cause="interrupted"}', values: '_x5 70'}
+      - {series: 'pve_cluster_quorum{job="proxmox",cluster="east",instance="pve3"}', values: '1 0x2 stale 1'}
+      - {series: 'quorate_guests_running{job="proxmox",cluster="east",instance="pve3",node="pve3"}', values: '1x3 stale 0'}
+      - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",cluster="east",instance="pve1",node="pve3",id="qemu/100",name="web",cause="node_lost"}', values: '_x5 10'}
+      - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",cluster="east",instance="pve3",node="pve3",id="qemu/100",name="web",cause="interrupted"}', values: '_x5 70'}
     promql_expr_test:
       - {expr: 'max(quorate:guest_not_running)', eval_time: 75s, exp_samples: [{labels: '{}', value: 70}]}

@@ -1,8 +1,8 @@
 # Three guests are off from 1:00. Their node is shut down at 2:00, and is back at 12:00.
 # vm:100 has crashed, a task has stopped vm:101, and HA will move vm:102.
 rule_files: [../rules/quorum.yaml, ../rules/guests.yaml]
-group_eval_order: [quorate-quorum, quorate-guests]
 evaluation_interval: 30s
+group_eval_order: [quorate-outage, quorate-targets, quorate-quorum, quorate-guests]
 tests:
   - name: a guest that was down before the shutdown of its node is down until it runs
     interval: 30s

@@ -1,5 +1,6 @@
-rule_files: [../rules/guests.yaml, ../rules/quorum.yaml]
+rule_files: [../rules/guests.yaml, ../rules/quorum.yaml, ../rules/ha.yaml]
 evaluation_interval: 15s
+group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, quorate-guests, quorate-targets, quorate-ha]
 tests:
   - name: only a guest that should run, and that no task has stopped, causes an alert
     interval: 15s
@@ -28,8 +29,10 @@ tests:
       - {series: 'pve_onboot_status{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/104",node="pve1",type="qemu"}', values: '1x80'}
       - {series: 'pve_lock_state{cluster="east",job="proxmox",instance="pve1:9921",id="qemu/104",state="backup"}', values: '1x80'}
       - {series: 'quorate_guest_should_run{cluster="east",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x80'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",name="mail",cause="onboot"}', values: '_x5 60x75'}
       - {series: 'quorate_guest_should_run{cluster="east",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/101"}', values: '1x3 0x76'}
       - {series: 'quorate_guest_should_run{cluster="east",job="proxmox",instance="pve1:9921",node="pve1",id="lxc/102"}', values: '1x80'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9921",node="pve1",id="lxc/102",name="ci",cause="onboot"}', values: '60x80'}
       - {series: 'quorate_guest_should_run{cluster="east",job="proxmox",instance="pve1:9921",node="pve1",id="lxc/103"}', values: '0x80'}
       - {series: 'quorate_guest_should_run{cluster="east",job="proxmox",instance="pve1:9921",node="pve1",id="qemu/104"}', values: '1x80'}
       - {series: 'up{cluster="east",job="proxmox",instance="pve1:9921"}', values: '1x85'}
@@ -49,12 +52,14 @@ tests:
     interval: 15s
     input_series:
       - {series: 'pve_node_info{job="proxmox",instance="pve1:9921",id="node/pve1",name="pve1"}', values: '1x100'}
+      - {series: 'pve_up{job="proxmox",instance="pve1:9921",id="node/pve1"}', values: '1x100'}
       - {series: 'pve_uptime_seconds{job="proxmox",instance="pve1:9921",id="node/pve1"}', values: '5000+15x100'}
       - {series: 'pve_guest_info{job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",name="mail",template="0",tags=""}', values: '1x100'}
       - {series: 'pve_onboot_status{job="proxmox",instance="pve1:9921",id="qemu/100",node="pve1",type="qemu"}', values: '1x100'}
       - {series: 'pve_up{job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '0x24 1x30 0x44'}
       - {series: 'pve_lock_state{job="proxmox",instance="pve1:9921",id="qemu/100",state="backup"}', values: '_x24 1x30 stale'}
       - {series: 'quorate_guest_should_run{job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x100'}
+      - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",name="mail",cause="onboot"}', values: '60x54 0 60x44'}
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
     alert_rule_test:
       - eval_time: 5m
@@ -81,6 +86,7 @@ tests:
       - {series: 'pve_ha_requested_state{job="proxmox",instance="pve1:9921",id="qemu/101",state="started"}', values: '1x100'}
       - {series: 'pve_ha_state{job="proxmox",instance="pve1:9921",id="qemu/101",state="recovery"}', values: '1x100'}
       - {series: 'quorate_guest_should_run{job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100"}', values: '1x100'}
+      - {series: 'quorate_guest_off_timestamp_seconds{job="proxmox",instance="pve1:9921",node="pve1",id="qemu/100",name="mail",cause="onboot"}', values: '60x100'}
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x100'}
     alert_rule_test:
       - {eval_time: 15m, alertname: GuestDown, exp_alerts: []}

@@ -1,6 +1,7 @@
 # One fault must not be taken for another.
 rule_files: [../rules/hardware.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-hardware-weeks, quorate-disk-lists, quorate-disks, quorate-local-pools, quorate-temperatures]
 tests:
   - name: a pool that was repaired is seen suspended once more
     interval: 1m

@@ -1,7 +1,7 @@
 # Disks that die or change their names, disks without health data, and local pools.
 rule_files: [../rules/hardware.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-disk-lists, quorate-disks]
+group_eval_order: [quorate-hardware-weeks, quorate-local-pools, quorate-temperatures, quorate-disk-lists, quorate-disks]
 tests:
   - name: a failing disk stops answering, vanishes, and is forgotten two hours later
     interval: 1m
@@ -263,7 +263,7 @@ tests:
           - exp_labels: {severity: warning, subject: hardware, node: 'pve1', pool: 'pve/data'}
             exp_annotations:
               summary: 'The metadata of thin pool pve/data on pve1 is nearly full'
-              description: 'At least 85% of the metadata is used. If the rest is used up, the pool becomes read-only and needs a repair.'
+              description: 'At least 97% of the metadata is used. If the rest is used up, the pool becomes read-only and needs a repair.'
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/ThinPoolMetadataNearFull.md
       - {eval_time: 67m, alertname: ThinPoolMetadataNearFull, exp_alerts: []}
       - {eval_time: 67m, alertname: ThinPoolMetadataFull, exp_alerts: []}

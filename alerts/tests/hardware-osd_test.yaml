@@ -1,7 +1,7 @@
 # A dead disk and its OSDs are one message.
 rule_files: [../rules/ceph-recording.yaml, ../rules/hardware.yaml]
 evaluation_interval: 1m
-group_eval_order: [ceph-recording, quorate-disk-lists, quorate-disks]
+group_eval_order: [quorate-hardware-weeks, quorate-local-pools, quorate-temperatures, ceph-recording, quorate-disk-lists, quorate-disks]
 tests:
   - name: a disk of two OSDs dies, the exporter stops for a while, and the disk is back without its OSDs
     interval: 1m

@@ -1,5 +1,6 @@
 rule_files: [../rules/hardware.yaml]
 evaluation_interval: 1m
+group_eval_order: [quorate-hardware-weeks, quorate-disk-lists, quorate-disks, quorate-local-pools, quorate-temperatures]
 tests:
   - name: a disk fails and has new errors, and its node reboots
     interval: 5m

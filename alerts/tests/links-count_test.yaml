@@ -1,6 +1,7 @@
 # The number of drops is never more than corosync has counted. Its counter begins at 1.
 rule_files: [../rules/links.yaml]
 evaluation_interval: 15s
+group_eval_order: [quorate-links-facts, quorate-links, quorate-links-probes]
 tests:
   - name: one or two drops in the first scrapes of a new Prometheus are no flapping
     interval: 15s

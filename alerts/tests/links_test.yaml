@@ -3,8 +3,8 @@ rule_files:
   - ../rules/quorum.yaml
   - ../rules/links.yaml
 evaluation_interval: 30s
-group_eval_order: [quorate-quorum, quorate-links-facts, quorate-links]
 
+group_eval_order: [quorate-outage, quorate-targets, quorate-quorum, quorate-links-facts, quorate-links, quorate-links-probes]
 tests:
   - name: 'a cable of one node is pulled: one alert, though five of six views of the link are of others'
     interval: 15s

@@ -1,7 +1,6 @@
 # A QEMU that does not answer.
 rule_files: [../rules/migration.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-migration]
 tests:
   - name: a VM hangs
     interval: 1m

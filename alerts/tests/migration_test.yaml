@@ -24,11 +24,11 @@ tests:
     input_series:
       - {series: 'quorate_migration_failed_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1",task="qemu/100@65"}', values: '_x5 70x239 stale'}
       - {series: 'quorate_migration_failed_timestamp_seconds{cluster="east",job="proxmox",instance="pve1:9221",node="pve1",task="qemu/100@66"}', values: '_x5 71x239 stale'}
-      - {series: 'quorate_guest_migration_failed_timestamp_seconds{cluster="east",node="pve1",id="qemu/100"}', values: '_x5 70x20'}
-      - {series: 'quorate_guest_migration_failed_timestamp_seconds{cluster="east",node="pve1",id="lxc/101"}', values: '_x5 70x20'}
-      - {series: 'quorate_guest_migration_failed_timestamp_seconds{cluster="east",node="pve2",id="qemu/102"}', values: '_x5 70x20'}
-      - {series: 'quorate_guest_migration_failed_timestamp_seconds{cluster="west",node="pve1",id="qemu/103"}', values: '_x5 70x20'}
-      - {series: 'pve_guest_info{cluster="east",node="pve1",id="qemu/100",name="mail"}', values: '1x25'}
+      - {series: 'quorate_guest_migration_failed_timestamp_seconds{job="proxmox",cluster="east",node="pve1",id="qemu/100"}', values: '_x5 70x20'}
+      - {series: 'quorate_guest_migration_failed_timestamp_seconds{job="proxmox",cluster="east",node="pve1",id="lxc/101"}', values: '_x5 70x20'}
+      - {series: 'quorate_guest_migration_failed_timestamp_seconds{job="proxmox",cluster="east",node="pve2",id="qemu/102"}', values: '_x5 70x20'}
+      - {series: 'quorate_guest_migration_failed_timestamp_seconds{job="proxmox",cluster="west",node="pve1",id="qemu/103"}', values: '_x5 70x20'}
+      - {series: 'pve_guest_info{job="proxmox",cluster="east",node="pve1",id="qemu/100",name="mail"}', values: '1x25'}
     alert_rule_test:
       - eval_time: 2m
         alertname: HAMigrationFailed

@@ -10,6 +10,9 @@ rule_files:
   - ../rules/migration.yaml
   - ../rules/quorum.yaml
 evaluation_interval: 15s
+group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, quorate-guests, quorate-storages, quorate-backups, quorate-backup-ages,
+  quorate-storage-guests, quorate-storage-space, ceph-mon, ceph-away, ceph-context, ceph-health, quorate-ceph-rebuild, quorate-ha,
+  quorate-ha-forecast, quorate-migration, quorate-targets]
 tests:
   - name: a storage is lost, and pve3 reports its node as offline
     interval: 15s
@@ -133,6 +136,7 @@ tests:
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/100",node="pve1",name="mail"}', values: '1x8'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="qemu/100"}', values: '0x8'}
       - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1",node="pve1",id="qemu/100"}', values: '1x8'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1",node="pve1",id="qemu/100",name="mail",cause="onboot"}', values: '60x8'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve3",id="qemu/100",node="pve1",name="mail",tags="no-alert"}', values: '1x8'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve3",id="qemu/100"}', values: '0x8'}
     promql_expr_test:
@@ -162,6 +166,7 @@ tests:
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/100",node="pve1",name="mail"}', values: '1x8'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="qemu/100"}', values: '0x8'}
       - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1",node="pve1",id="qemu/100"}', values: '1x8'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1",node="pve1",id="qemu/100",name="mail",cause="onboot"}', values: '60x8'}
       - {series: 'pve_lock_state{cluster="a",job="proxmox",instance="pve3",state="suspended",id="qemu/100"}', values: '1x8'}
     promql_expr_test:
       - {expr: 'count(quorate:guest_down:seen)', eval_time: 2m, exp_samples: [{labels: '{}', value: 1}]}
@@ -176,6 +181,7 @@ tests:
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/100",node="pve1",name="mail"}', values: '1x8'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="qemu/100"}', values: '0x8'}
       - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1",node="pve1",id="qemu/100"}', values: '1x8'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1",node="pve1",id="qemu/100",name="mail",cause="onboot"}', values: '60x8'}
       - {series: 'pve_lock_state{cluster="a",job="proxmox",instance="pve3",state="migrate",id="qemu/100"}', values: '1x8'}
     promql_expr_test:
       - {expr: 'count(quorate:guest_down:seen)', eval_time: 2m, exp_samples: [{labels: '{}', value: 1}]}
@@ -203,6 +209,7 @@ tests:
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/100",node="pve1",name="mail"}', values: '1x8'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="qemu/100"}', values: '0x8'}
       - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1",node="pve1",id="qemu/100"}', values: '1x8'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1",node="pve1",id="qemu/100",name="mail",cause="onboot"}', values: '60x8'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve3"}', values: '0x8'}
       - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve3",state="freeze",id="qemu/100"}', values: '1x8'}
     promql_expr_test:
@@ -218,6 +225,7 @@ tests:
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1",id="qemu/100",node="pve1",name="mail"}', values: '1x8'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1",id="qemu/100"}', values: '0x8'}
       - {series: 'quorate_guest_should_run{cluster="a",job="proxmox",instance="pve1",node="pve1",id="qemu/100"}', values: '1x8'}
+      - {series: 'quorate_guest_off_timestamp_seconds{cluster="a",job="proxmox",instance="pve1",node="pve1",id="qemu/100",name="mail",cause="onboot"}', values: '60x8'}
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve3"}', values: '1x8'}
       - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve3",state="migrate",id="qemu/100"}', values: '1x8'}
     promql_expr_test:

@@ -1,7 +1,9 @@
 rule_files: [../rules/quorum.yaml, ../rules/network.yaml, ../rules/ceph-recording.yaml, ../rules/ceph-mon.yaml, ../rules/ceph-pg.yaml]
 evaluation_interval: 15s
+group_eval_order: [quorate-outage, quorate-quorum, ceph-recording, quorate-targets, quorate-network, quorate-network-speeds, ceph-mon, ceph-away,
+  ceph-context, ceph-health, ceph-pg, ceph-usual]
 tests:
-  - name: "a new wrong MTU explains slow requests and its monitor for 15 minutes"
+  - name: "a wrong MTU names slow requests and a lost monitor, and does not delay their alerts"
     interval: 15s
     input_series:
       - {series: 'up{cluster="a",job="proxmox",instance="pve2:9921"}', values: '1x80'}
@@ -32,9 +34,15 @@ tests:
               summary: "The MTU of pve2 on the Ceph network is wrong: 1500 differs from other nodes (a)"
               description: "pve1 has 9000. pve2 has 1500. pve3 has 9000. All nodes need the same MTU, and the switch at least as much. Else connections of Ceph can hang, although ping works. Requests to Ceph hang now. The monitor of pve2 is not in quorum."
               runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephNetworkMTUWrong.md
-      - {eval_time: 15m, alertname: CephSlowOps}
-      - {eval_time: 15m, alertname: CephMonDown}
-      - eval_time: 20m
+      - eval_time: 8m
+        alertname: CephMonDown
+        exp_alerts:
+          - exp_labels: {cluster: a, ceph_daemon: mon.pve2, node: pve2, severity: warning, subject: ceph}
+            exp_annotations:
+              summary: Ceph monitor mon.pve2 is not in quorum (a)
+              description: mon.pve2 on pve2 is in the monitor map, but not in quorum. The other monitors have quorum, so guests are not affected.
+              runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/CephMonDown.md
+      - eval_time: 5m
         alertname: CephSlowOps
         exp_alerts:
           - exp_labels: {cluster: a, severity: warning, subject: ceph}

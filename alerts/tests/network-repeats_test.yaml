@@ -1,7 +1,7 @@
 # Faults that come and go.
 rule_files: [../rules/network.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-network]
+group_eval_order: [quorate-network-speeds, quorate-network]
 tests:
   - name: 'NetworkPortFlapping fires from the fourth period until the exporter reports the end'
     interval: 1m

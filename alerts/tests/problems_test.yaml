@@ -1,5 +1,7 @@
 rule_files: [../rules/problems.yaml, ../rules/guests.yaml, ../rules/quorum.yaml, ../rules/starts.yaml, ../rules/links.yaml]
 evaluation_interval: 15s
+group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-problems, quorate-targets, quorate-starts, quorate-links-facts,
+  quorate-links, quorate-links-probes]
 tests:
   - name: a problem has a subject with a name, and is there before its alert fires
     interval: 15s
@@ -52,7 +54,7 @@ tests:
   - name: a pager that sees an HA error late takes the time of the exporters, and does not call it the start
     interval: 1m
     input_series:
-      - {series: 'quorate_ha_condition_seconds{cluster="east",instance="pve1",condition="error",node="",id="qemu/100"}', values: '_ _ 95'}
+      - {series: 'quorate_ha_condition_seconds{job="proxmox",cluster="east",instance="pve1",condition="error",node="",id="qemu/100"}', values: '_ _ 95'}
       - {series: 'ALERTS{cluster="east",alertname="HAServiceError",alertstate="firing",severity="critical",subject="ha",id="qemu/100"}', values: '_ _ 1'}
       - {series: 'ALERTS_FOR_STATE{cluster="east",alertname="HAServiceError",severity="critical",subject="ha",id="qemu/100"}', values: '_ _ 120'}
     promql_expr_test:

@@ -1,6 +1,7 @@
 # A node fails while guests run on it. In all tests, that is pve2 after 5 minutes.
 rule_files: [../rules/ceph-recording.yaml, ../rules/guests.yaml, ../rules/quorum.yaml]
 evaluation_interval: 15s
+group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, ceph-recording, quorate-targets]
 tests:
   - name: the alert fires at once, names the guests, and says what happens next
     interval: 15s
@@ -265,11 +266,11 @@ tests:
   - name: the time until the restart is that of the exporters, and their worst outcome counts
     interval: 15s
     input_series:
-      - {series: 'quorate_node_absent_timestamp_seconds{instance="pve1:9921",node="pve2"}', values: '10x4'}
-      - {series: 'quorate_guest_expected_restart_timestamp_seconds{instance="pve1:9921",id="qemu/100"}', values: '730x4'}
-      - {series: 'quorate_guest_lost_info{instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="starts"}', values: '1x4'}
-      - {series: 'quorate_guest_lost_info{instance="pve1:9921",node="pve2",id="qemu/101",name="web",outcome="starts"}', values: '1x4'}
-      - {series: 'quorate_guest_lost_info{instance="pve3:9921",node="pve2",id="qemu/101",name="web",outcome="unknown"}', values: '1x4'}
+      - {series: 'quorate_node_absent_timestamp_seconds{job="proxmox",instance="pve1:9921",node="pve2"}', values: '10x4'}
+      - {series: 'quorate_guest_expected_restart_timestamp_seconds{job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '730x4'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve1:9921",node="pve2",id="qemu/100",name="mail",outcome="starts"}', values: '1x4'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve1:9921",node="pve2",id="qemu/101",name="web",outcome="starts"}', values: '1x4'}
+      - {series: 'quorate_guest_lost_info{job="proxmox",instance="pve3:9921",node="pve2",id="qemu/101",name="web",outcome="unknown"}', values: '1x4'}
     promql_expr_test:
       - {expr: 'sum(quorate:failover:minutes)', eval_time: 1m, exp_samples: [{labels: '{}', value: 12}]}
       - expr: count by (name, outcome) (quorate:guest_outlook)

@@ -1,6 +1,7 @@
 # HA keeps the state "maintenance" of a node that is lost. In each test, pve3 is in maintenance mode, and goes offline after 5 minutes.
 rule_files: [../rules/quorum.yaml, ../rules/guests.yaml]
 evaluation_interval: 15s
+group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-targets]
 tests:
   - name: it loses power with a running guest
     interval: 15s
@@ -15,6 +16,7 @@ tests:
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
       - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve3",state="maintenance"}', values: '1x80'}
       - {series: 'pve_node_info{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1",name="pve1"}', values: '1x80'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve3",name="mail",template="0",tags=""}', values: '1x80'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x39 0x40'}
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x20 1x60'}
@@ -52,6 +54,7 @@ tests:
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
       - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve3",state="maintenance"}', values: '1x80'}
       - {series: 'pve_node_info{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1",name="pve1"}', values: '1x80'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve3",name="mail",template="0",tags=""}', values: '1x80'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x9 0x70'}
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x20 1x60'}
@@ -72,6 +75,7 @@ tests:
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
       - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve3",state="maintenance"}', values: '1x80'}
       - {series: 'pve_node_info{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1",name="pve1"}', values: '1x80'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve3",name="mail",template="0",tags=""}', values: '1x80'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x19 0x60'}
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x20 0x60'}
@@ -93,6 +97,7 @@ tests:
       - {series: 'pve_ha_quorate{cluster="a",job="proxmox",instance="pve1:9921"}', values: '1x80'}
       - {series: 'pve_ha_state{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve3",state="maintenance"}', values: '1x80'}
       - {series: 'pve_node_info{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1",name="pve1"}', values: '1x80'}
+      - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="node/pve1"}', values: '1x80'}
       - {series: 'pve_guest_info{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100",node="pve3",name="mail",template="0",tags=""}', values: '1x80'}
       - {series: 'pve_up{cluster="a",job="proxmox",instance="pve1:9921",id="qemu/100"}', values: '1x11 stale'}
       - {series: 'quorate_node_failed{cluster="a",job="proxmox",instance="pve1:9921",node="pve3"}', values: '_x20 1x60'}

@@ -1,8 +1,8 @@
 # Votes of a quorum device, and the first values after a start of Prometheus.
 rule_files: [../rules/quorum.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum]
 
+group_eval_order: [quorate-targets, quorate-outage, quorate-quorum]
 tests:
   # Seen on corosync 3.1.7: node 2 is off, and node 1 reloads its configuration. The expected votes change from 3 to 2.
   - name: 'corosync leaves out the vote of the quorum device, and nobody changed the expected votes'
@@ -162,13 +162,13 @@ tests:
   - name: two majorities with different leaders are one partition
     interval: 15s
     input_series:
-      - {series: 'corosync_configured_votes{instance="pve2:9921"}', values: '3'}
-      - {series: 'corosync_total_votes{instance="pve2:9921"}', values: '2'}
-      - {series: 'corosync_total_votes{instance="pve3:9921"}', values: '3'}
-      - {series: 'corosync_quorate{instance="pve2:9921"}', values: '1'}
-      - {series: 'corosync_quorate{instance="pve3:9921"}', values: '1'}
-      - {series: 'corosync_ring_leader_node_id{instance="pve2:9921"}', values: '2'}
-      - {series: 'corosync_ring_leader_node_id{instance="pve3:9921"}', values: '1'}
+      - {series: 'corosync_configured_votes{job="proxmox",instance="pve2:9921"}', values: '3'}
+      - {series: 'corosync_total_votes{job="proxmox",instance="pve2:9921"}', values: '2'}
+      - {series: 'corosync_total_votes{job="proxmox",instance="pve3:9921"}', values: '3'}
+      - {series: 'corosync_quorate{job="proxmox",instance="pve2:9921"}', values: '1'}
+      - {series: 'corosync_quorate{job="proxmox",instance="pve3:9921"}', values: '1'}
+      - {series: 'corosync_ring_leader_node_id{job="proxmox",instance="pve2:9921"}', values: '2'}
+      - {series: 'corosync_ring_leader_node_id{job="proxmox",instance="pve3:9921"}', values: '1'}
     promql_expr_test:
       - {expr: 'sum(quorate:quorate_partitions)', eval_time: 15s, exp_samples: [{labels: '{}', value: 1}]}
 

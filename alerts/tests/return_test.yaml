@@ -1,7 +1,7 @@
 # Prometheus was off for a long time, and has only old values at first.
-rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-osd.yaml, ../rules/ha.yaml]
+rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-osd.yaml, ../rules/ha.yaml, ../rules/quorum.yaml]
 evaluation_interval: 1m
-group_eval_order: [ceph-recording, ceph-space]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, ceph-osd, quorate-ha, quorate-targets, ceph-recording, ceph-space, ceph-growth]
 tests:
   - name: old faults are not reported before the exporters can answer
     interval: 1m
@@ -32,7 +32,7 @@ tests:
       - {series: 'up{job="proxmox",instance="pve1:9921"}', values: '1x3 stale _x20 1x4'}
       - {series: 'pve_ha_quorate{job="proxmox",instance="pve1:9921"}', values: '1x3 stale _x20 1x4'}
       - {series: 'pve_ha_state{job="proxmox",instance="pve1:9921",id="node/pve4",state="maintenance"}', values: '1x3 stale'}
-      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9921",id="node/pve1",state="maintenance"}', values: '0x3 stale _x20 0x4'}
+      - {series: 'pve_ha_state{job="proxmox",instance="pve1:9921",id="node/pve1",state="online"}', values: '1x3 stale _x20 1x4'}
     promql_expr_test:
       - eval_time: 3m
         expr: 'count(ALERTS{alertname="HAMaintenanceLeftOn"})'

@@ -58,13 +58,21 @@ func holdOf(rule sourceRule, wait time.Duration) (hold, error) {
 		withoutData = "0 * $held()" // the text must not give an old number as the present one
 	}
 
-	if rule.Healthy == "" {
-		h.records = append(h.records, alerts.Rule{Record: lasting, Expr: lastingState(fault, wait)})
-		h.firing = fmt.Sprintf("%s > 0\nor %s and %s", fault, withoutData, while)
-	} else {
-		h.records = append(h.records, alerts.Rule{Record: lasting, Expr: lastingFault(fault, rule.Healthy, wait)})
-		h.firing = fmt.Sprintf("%s\nor %s and %s", fault, withoutData, while)
+	seen := fault + " > 0"
+	var expr string
+	switch {
+	case rule.Healthy == "":
+		expr = fmt.Sprintf("min_over_time(%[1]s[%[2]s]) == 0\nor %[1]s and %[1]s offset %[2]s > 0", fault, inSeconds(wait))
+	case rule.ZeroWithoutFault:
+		expr = fmt.Sprintf("%[1]s and %[1]s offset %[2]s > 0 and min_over_time(%[1]s[%[2]s]) > 0\n%[3]s", fault, inSeconds(wait), orEnd(rule))
+	default:
+		seen = fault
+		expr = fmt.Sprintf("%[1]s and %[2]s offset %[3]s and %[2]s offset %[4]s\n%[5]s unless %[2]s",
+			positive(fault, rule.KeepsValue), fault, inSeconds(wait/2), inSeconds(wait), orEnd(rule))
 	}
+
+	h.records = append(h.records, alerts.Rule{Record: lasting, Expr: expr})
+	h.firing = fmt.Sprintf("%s\nor %s and %s", seen, withoutData, while)
 	return h, nil
 }
 
@@ -80,16 +88,18 @@ func checkHold(rule sourceRule, fault string) error {
 	return errors.New("the fault is an expression, so it needs recorded_as: a name with a colon")
 }
 
-// lastingState is for a series that is above 0 for the fault, and 0 for health.
-func lastingState(state string, wait time.Duration) string {
-	return fmt.Sprintf("min_over_time(%[1]s[%[2]s]) == 0\nor %[1]s and %[1]s offset %[2]s > 0", state, inSeconds(wait))
+// orEnd returns the part of a rule :lasting that writes the end. healthy reads $held(), so the rule reads itself: it writes a 0 only
+// until it finds that 0. A healthy cluster has no such series.
+func orEnd(rule sourceRule) string {
+	return "or 0 * (\n  " + strings.ReplaceAll(strings.TrimSpace(rule.Healthy), "\n", "\n  ") + "\n)"
 }
 
-// lastingFault is for a series that exists only during the fault. healthy reads $held(), so the rule reads itself. It writes a 0 only
-// until it finds that 0, and a healthy cluster has no such series.
-func lastingFault(fault, healthy string, wait time.Duration) string {
-	return fmt.Sprintf("%[1]s and %[1]s offset %[2]s and %[1]s offset %[3]s\nor 0 * (\n  %[4]s\n) unless %[1]s",
-		fault, inSeconds(wait/2), inSeconds(wait), strings.ReplaceAll(strings.TrimSpace(healthy), "\n", "\n  "))
+// positive returns the series of a fault with a value above 0.
+func positive(fault string, keepsValue bool) string {
+	if keepsValue {
+		return fault
+	}
+	return "group without () (" + fault + ")"
 }
 
 // inSeconds returns a duration that is valid as a range and as an offset, which 0 is not.

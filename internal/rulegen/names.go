@@ -30,7 +30,9 @@ func DefaultNames() Names {
 func (n Names) Jobs() []string { return append([]string{n.NodeJob}, n.OtherJobs...) }
 
 // IsDefault reports whether n are the DefaultNames.
-func (n Names) IsDefault() bool { return n.Prefix == "" && slices.Equal(n.Jobs(), DefaultNames().Jobs()) }
+func (n Names) IsDefault() bool {
+	return n.Prefix == "" && slices.Equal(n.Jobs(), DefaultNames().Jobs())
+}
 
 var (
 	jobName    = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_./-]{0,99}$`)
@@ -69,6 +71,7 @@ var (
 	compatibleMetric = lazyregexp.New(`^` + CompatibleMetrics + `$`)
 	jobMatcher       = lazyregexp.New(`\bjob(=~|!~|!=|=)["']([^"']*)["']`)
 	templateAction   = lazyregexp.New(`\{\{(?:[^"` + "`" + `]|"(?:[^"\\]|\\.)*"|` + "`[^`]*`" + `)*?\}\}`)
+	singleWord       = lazyregexp.New(`^.\w+.$`)
 	templateString   = lazyregexp.New(`"(?:[^"\\]|\\.)*"|` + "`[^`]*`")
 )
 
@@ -76,10 +79,13 @@ var (
 // have the DefaultNames. It can name no job, the default NodeJob, or all default jobs. Any other job stays as it is.
 func (n Names) Query(query string) string { return n.query(query, `"`) }
 
-// Template is Query for each string in a template of Prometheus.
+// Template is Query for each string in a template of Prometheus. A single word is the value of a label, unless its action has a query.
 func (n Names) Template(text string) string {
 	return templateAction.ReplaceAllStringFunc(text, func(action string) string {
 		return templateString.ReplaceAllStringFunc(action, func(literal string) string {
+			if singleWord.MatchString(literal) && !strings.Contains(action, "query") {
+				return literal
+			}
 			last := len(literal) - 1
 			return literal[:1] + n.query(literal[1:last], "'") + literal[last:]
 		})
@@ -126,4 +132,3 @@ func (n Names) withJob(matchers, quote string) string {
 	quote = whole[len(whole)-1:]
 	return strings.Replace(matchers, whole, "job"+operator+quote+value+quote, 1)
 }
-

@@ -38,20 +38,21 @@ type sourceRule struct {
 	Expr   string
 	Labels map[string]string
 
-	Alert       string
-	Fault       string
-	RecordedAs  string `yaml:"recorded_as"`
-	Healthy     string
-	For         string
-	Hold        string
-	While       string
-	Steady      bool
-	KeepsValue  bool `yaml:"keeps_value"`
-	Threshold   *Threshold
-	Severity    string
-	Title       string
-	End         string
-	Description string
+	Alert            string
+	Fault            string
+	RecordedAs       string `yaml:"recorded_as"`
+	Healthy          string
+	For              string
+	Hold             string
+	While            string
+	Steady           bool
+	ZeroWithoutFault bool `yaml:"zero_without_fault"`
+	KeepsValue       bool `yaml:"keeps_value"`
+	Threshold        *Threshold
+	Severity         string
+	Title            string
+	End              string
+	Description      string
 }
 
 // readSource returns the files in the order of their names, with each state in its group.

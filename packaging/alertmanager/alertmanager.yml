@@ -83,7 +83,7 @@ inhibit_rules:
     target_matchers: [subject = ceph, 'alertname !~ "CephNotRead|CephMonitorsUnreachable|CephNodeCutOff|CephPGsInactive"']
     equal: [cluster]
   - source_matchers: [alertname = CephInOutage]
-    target_matchers: ['alertname =~ "CephClientsBlocked|CephSlowOps|CephRecoveryStarvesClients"']
+    target_matchers: ['alertname =~ "CephClientsBlocked|CephSlowOps|CephRecoveryStarvesClients|CephMonDown|CephMonQuorumAtRisk|CephMgrStandbyLost|CephOSDHostDown|CephNextHostLossInactive|CephPGsUndersized"']
     equal: [cluster]
   - source_matchers: [alertname = CephNoActiveMgr]
     target_matchers: [subject = exporter, source = ceph_mgr]

@@ -120,7 +120,10 @@ func (s standIn) query(_ context.Context, expr string, _ time.Time) (promql.Vect
 
 	var answer promql.Vector
 	for range sizes[s.random.IntN(len(sizes))] {
-		answer = append(answer, s.sample())
+		sample := s.sample()
+		if sample.Metric.Has("name") || !strings.Contains(expr, "name!~") { // that query finds only guests with a name
+			answer = append(answer, sample)
+		}
 	}
 	s.answers[expr] = answer
 	return answer, nil

@@ -9,7 +9,6 @@ func cephForms() []form {
 	const unknownLoss = `(it is unknown )?whether the cluster survives the loss of {N}( or {N})?: `
 	return []form{
 		says(`guests cannot read or write: the OSD flag pause is set`, thereIs(cephPaused)),
-		says(`An OSD flag is set, probably "pause", and guests have written nothing to Ceph for several minutes`, thereIs(cephPaused)),
 		says(`Ceph monitors do not answer or have no quorum`, alert("CephMonitorsUnreachable")),
 		says(`No node can reach Ceph monitors that have quorum|Only {X}% of the nodes can reach Ceph monitors that have quorum`,
 			thereIs(monsLost, cephNetworkDown, firewalled)),
@@ -38,7 +37,7 @@ func cephForms() []form {
 		says(unknownLoss + `Ceph was not asked whether its OSDs can stop`),
 		says(`Ceph reports an error: MDS_DAMAGE`, alert("CephHealthError")),
 		says(`Ceph reports [A-Z_]+(: .*)?`, cephRaises),
-		says(`Reads and writes in Ceph (are|seem to be) paused`, alert("CephIOPaused")),
+		says(`Reads and writes in Ceph are paused`, alert("CephIOPaused")),
 
 		says(`{D}( on {N})? (is|are) down( and out)?`, daemonsAreDown),
 		says(`All OSDs of {N} are down( \(number: {X}\))?`, alert("CephOSDHostDown"), nodesHold(osdsUpOnNode.is(0)), countsOnNodes(osdsDownOnNode)),

@@ -4,20 +4,21 @@ package mutants
 //
 // If the code changes, adapt its fault. Do not replace a fault because the test misses it.
 func Faults() []Fault {
+	const jobs = `job=~"proxmox|ceph|quorate-ceph"` // of each selector in the generated rules
+
 	return []Fault{
 		// These twelve were chosen with knowledge of the exemptions of the test.
 		{
 			Name: "node_up trusts a minority",
 			File: "alerts/rules/quorum.yaml",
-			Old: `corosync_member_up
-            and on (cluster, instance) (corosync_quorate == 1)`,
-			New: `corosync_member_up`,
+			Old:  `and on (cluster, instance) (corosync_quorate{` + jobs + `} == 1)`,
+			New:  ``,
 		},
 		{
 			Name: "guest_up forgets stopped containers",
 			File: "alerts/rules/guests.yaml",
-			Old:  `(pve_up{id=~"(qemu|lxc)/.+"} == 0)`,
-			New:  `(pve_up{id=~"qemu/.+"} == 0)`,
+			Old:  `pve_up{id=~"(qemu|lxc)/.+", ` + jobs + `} *`,
+			New:  `(pve_up{id=~"qemu/.+"} or pve_up{id=~"lxc/.+"} == 1) *`,
 		},
 		{
 			Name: "NodeDown suppresses the alerts of all nodes",
@@ -54,13 +55,13 @@ func Faults() []Fault {
 		{
 			Name: "CephOSDDown ends when Ceph is silent",
 			File: "alerts/rules/ceph-osd.yaml",
-			Old:  `last_over_time(quorate:osd_down:lasting[7d])`,
-			New:  `quorate:osd_down:lasting`,
+			Old:  `or ((last_over_time(quorate:osd_down:lasting[2h]) or last_over_time(quorate:osd_down:lasting:last_7d[2h])) > 0)`,
+			New:  `or (quorate:osd_down:lasting > 0)`,
 		},
 		{
 			Name: "old OSD values of a dead exporter count",
 			File: "alerts/rules/ceph-recording.yaml",
-			Old: `(up == 0 or quorate_scrape_copies_omitted == 1))
+			Old: `(up{` + jobs + `} == 0 or quorate_scrape_copies_omitted{` + jobs + `} == 1))
             * on (cluster, ceph_daemon) group_left (node) ceph_daemon:ceph_osd_metadata:info`,
 			New: `(quorate_scrape_copies_omitted == 1))
             * on (cluster, ceph_daemon) group_left (node) ceph_daemon:ceph_osd_metadata:info`,
@@ -88,22 +89,22 @@ func Faults() []Fault {
 		{
 			Name: "a node without quorum hides each lost storage",
 			File: "alerts/rules/backups.yaml",
-			Old:  `unless on (cluster, instance, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")`,
-			New:  `unless on (cluster, node) label_replace(pve_up{id=~"node/.+"} == 0, "node", "$1", "id", "node/(.+)")`,
+			Old:  `unless on (cluster, instance, node) label_replace(pve_up`,
+			New:  `unless on (cluster, node) label_replace(pve_up`,
 		},
 
 		// The other eighteen were chosen without a look at the test. First the rules, their texts and the inhibition rules.
 		{
 			Name: "ClusterQuorumLost also names nodes that answer",
 			File: "alerts/rules/quorum.yaml",
-			Old:  `(up{job='proxmox'} == 0)`,
-			New:  `up{job='proxmox'}`,
+			Old:  `(up{job=''proxmox''} == 0)`,
+			New:  `up{job=''proxmox''}`,
 		},
 		{
 			Name: "NodeDown takes each lost node for the HA master",
 			File: "alerts/rules/quorum.yaml",
-			Old:  `printf "pve_ha_manager_info{%s}" $of`,
-			New:  `"pve_ha_manager_info"`,
+			Old:  `printf "quorate:ha_master{%s}" $of`,
+			New:  `"quorate:ha_master"`,
 		},
 		{
 			Name: "a crash of a node counts as a shutdown",
@@ -114,20 +115,20 @@ func Faults() []Fault {
 		{
 			Name: "CorosyncLinkDown leaves out the enabled links",
 			File: "alerts/rules/links.yaml",
-			Old:  `1 - (corosync_link_connected unless corosync_link_enabled == 0)`,
+			Old:  `1 - (corosync_link_connected{` + jobs + `} unless corosync_link_enabled{` + jobs + `} == 0)`,
 			New:  `1 - (corosync_link_connected unless corosync_link_enabled)`,
 		},
 		{
 			Name: "HARecoveryStuck waits for an hour",
 			File: "alerts/rules/ha.yaml",
-			Old:  `for: 30s # a minute with the limit`,
-			New:  `for: 1h # a minute with the limit`,
+			Old:  `for: 30s`,
+			New:  `for: 1h`,
 		},
 		{
 			Name: "GuestDown does not end when the guest runs again",
 			File: "alerts/rules/guests.yaml",
-			Old:  `(quorate:guest_runs or quorate:guest_should_run == 0)`,
-			New:  `(quorate:guest_should_run == 0)`,
+			Old:  `quorate:guest_runs or quorate:guest_excused`,
+			New:  `quorate:guest_excused`,
 		},
 		{
 			Name: "CephOSDHostDown fires for a single OSD",
