@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
@@ -57,16 +58,12 @@ func Render(s Settings) (c Content, err error) {
 }
 
 // splitGroups splits the shipped groups for Mimir. The user's own rules stay as they are.
-func (c *Content) splitGroups() (err error) {
-	for name, rules := range c.Rules {
-		if name == alertconfig.OwnFile {
-			continue
-		}
-		if c.Rules[name], err = mimir.SplitFile(rules); err != nil {
-			return fmt.Errorf("rule file %s: %w", name, err)
-		}
-	}
-	return nil
+func (c *Content) splitGroups() error {
+	shipped := maps.Clone(c.Rules)
+	delete(shipped, alertconfig.OwnFile)
+	split, err := mimir.SplitFiles(shipped)
+	maps.Copy(c.Rules, split)
+	return err
 }
 
 // changeAlerts applies the text of the user's file. That file can also name the alerts that only a pager has.

@@ -7,8 +7,11 @@ func parts() map[string][]part {
 	reports := []string{"quorate:network_reports", "quorate:network_known", "quorate:network_up"}
 
 	return map[string][]part{
-		"quorate-backup-ages": {{name: "cluster", rules: []string{"quorate:cluster_backup_age:seconds", "quorate:replication_failed:*"}}},
-		"ceph-mon":            {{name: "quorum", rules: []string{"quorate:ceph_mon*", "quorate:ceph_clock_skew*"}}},
+		"quorate-backup-ages": {{name: "cluster", copies: []string{"quorate:guest_status_unknown"}, rules: []string{
+			"quorate:cluster_backup_age:seconds", "quorate:replication_failed:*", "quorate:not_backed_up", "quorate:guest_not_backed_up:*",
+		}}},
+		"quorate-guests": {{name: "other", rules: []string{"quorate:guest_up:last", "quorate:guest_ran", "quorate:guest_lost", "GuestRestartLoop"}}},
+		"ceph-mon":       {{name: "quorum", rules: []string{"quorate:ceph_mon*", "quorate:ceph_clock_skew*"}}},
 		"ceph-pg": {{name: "copies", rules: []string{
 			"quorate:ceph_no_spare_copy*", "quorate:ceph_undersized*", "quorate:ceph_copies_return", "quorate:ceph_degraded*", "quorate:ceph_stuck*",
 		}}},
@@ -16,23 +19,20 @@ func parts() map[string][]part {
 		"ceph-recording": {{name: "other", copies: []string{"ceph_daemon:ceph_osd_metadata:info"}, rules: []string{
 			"cluster_name:ceph_health_detail:unmuted", "cluster_name:ceph_health_detail:key_types",
 			"cluster:ceph_osd_flag:max", "cluster:ceph_noout:max", "cluster:ceph_maintenance:bool",
-			"cluster:ceph_mgr_metadata:count", "quorate:ceph_mgr_node", "quorate:ceph_mgr_expected", "quorate:ceph_mgr_missing",
+			"quorate:ceph_mgr_node", "quorate:ceph_mgr_enabled", "quorate:ceph_mgr_expected", "quorate:ceph_mgr_missing",
 			"ceph_daemon:ceph_osd_commit_latency_ms:avg10m", "cluster:ceph_osd_commit_latency_ms:avg", "cluster:ceph_osd_use:max",
-			"cluster:ceph_pg_inconsistent:sum", "cluster:ceph_pg_failed_repair:sum", "quorate:ceph_unfound", "pool:ceph_pool_*",
+			"cluster:ceph_pg_failed_repair:sum", "quorate:ceph_unfound", "pool:ceph_pool_*",
 		}}},
-		"quorate-ha": {{name: "guests", rules: []string{
-			"quorate:ha_guest_condition:seconds", "quorate:ha_recovery_stuck", "quorate:ha_service_frozen", "quorate:ha_failover_*", "HAFailoverFailed",
+		"quorate-ha": {{name: "failovers", rules: []string{
+			"quorate:ha_guest_condition:seconds", "quorate:ha_recovery_stuck", "quorate:ha_service_frozen", "quorate:ha_failover*", "HAFailoverFailed",
 		}}},
-		"quorate-disks": {{name: "wear", rules: []string{"quorate:disk_wear:ratio"}}},
-		"quorate-links-facts": {{name: "probes", copies: []string{"quorate:link_down"}, rules: []string{
-			"quorate:link_rtt:p95", "quorate:link_slow:share", "quorate:link_loss*",
-		}}},
+		"quorate-disks": {{name: "wear", rules: []string{"quorate:disk_wear:*"}}},
 		// The rules that start CephNetworkOutage and CephNetworkDown stay.
 		"quorate-network": {
 			{name: "paths", rules: []string{
-				"quorate:ceph_network_first", "quorate:ceph_network_cut:*", "quorate:ceph_network_lost", "quorate:ceph_daemons_cut_off",
+				"quorate:ceph_network_first", "quorate:ceph_network_failed_first", "quorate:ceph_network_lost",
 				"quorate:ceph_network_split*", "quorate:ceph_network_way_back",
-				"quorate:ceph_network_drops_large", "quorate:ceph_network_mtu_*", "quorate:ceph_network_unsettled",
+				"quorate:ceph_network_drops_large", "quorate:ceph_network_mtu_*",
 			}},
 			{name: "ports", copies: reports, rules: []string{
 				"quorate:port_up", "quorate:port_explained", "quorate:port_down*", "quorate:port_unstable:up",
@@ -43,12 +43,12 @@ func parts() map[string][]part {
 		// The rules from the loss of a node with guests to NodeDown stay, and so does NodeAway, which must fire before other alerts.
 		"quorate-quorum": {
 			{name: "votes", rules: []string{
-				"quorate:instance_node*", "quorate:standalone*", "quorate:votes_read", "quorate:quorum_at_risk", "quorate:quorate_partitions*",
+				"quorate:instance_node*", "quorate:standalone*", "quorate:votes_read", "quorate:quorum_at_risk", "quorate:quorate_partitions", "quorate:split_partitions*",
 				"quorate:forced_votes", "quorate:instance_without_qdevice", "quorate:nodes_without_qdevice", "quorate:config_outdated", "CorosyncQdeviceFlapping",
 			}},
 			{name: "lasting", rules: []string{
-				"quorate:node_shut_down", "quorate:node_missing*", "quorate:node_corosync_down:lasting", "quorate:node_left:lasting",
-				"NodeCorosyncDown", "NodeNotBack", "NodeServiceFlapping",
+				"quorate:node_shut_down", "quorate:node_missing*", "quorate:node_corosync_down:*", "quorate:node_left:*",
+				"NodeServiceFlapping", "cluster_node_state:pve_ha_state:max", "quorate:ha_master",
 			}},
 		},
 	}

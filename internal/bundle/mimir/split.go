@@ -6,6 +6,8 @@ package mimir
 
 import (
 	"bytes"
+	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,34 +15,77 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/rulegen"
 )
 
 // recordName matches the name of a recording rule in an expression.
 var recordName = regexp.MustCompile(`\w+(:\w+)+`)
 
+// maxRules is the default of Mimir's limit for a group.
+const maxRules = 20
+
+// memoryFile gets the rules that keep last known values. With such a group in each file, there would be too many groups for Mimir.
+const memoryFile = "last-known.yaml"
+
 // Split returns the same rules in smaller groups. A group that is split keeps its name, and is followed by its parts.
 func Split(groups []alerts.Group) []alerts.Group {
 	var all []alerts.Group
+	memory := alerts.Group{File: memoryFile}
 	byGroup := parts()
 	for _, g := range groups {
-		all = append(all, splitGroup(g, byGroup[g.Name])...)
+		if strings.HasSuffix(g.Name, rulegen.MemoryGroupSuffix) {
+			memory.Interval = g.Interval
+			memory.Rules = append(memory.Rules, g.Rules...)
+		} else {
+			all = append(all, splitGroup(g, byGroup[g.Name])...)
+		}
 	}
+
+	// These rules do not read each other.
+	for i, rules := range slices.Collect(slices.Chunk(memory.Rules, maxRules)) {
+		memory.Name = fmt.Sprintf("quorate%s-%d", rulegen.MemoryGroupSuffix, i+1)
+		memory.Rules = rules
+		all = append(all, memory)
+	}
+
 	// Mimir refuses a group without rules, which is left if the user switches off all its alerts.
 	return slices.DeleteFunc(all, func(g alerts.Group) bool { return len(g.Rules) == 0 })
 }
 
-// SplitFile is Split for the text of a rule file. The result has no comments.
-func SplitFile(text []byte) ([]byte, error) {
-	var file struct {
+// SplitFiles is Split for the texts of rule files by name. The result has no comments.
+func SplitFiles(texts map[string][]byte) (map[string][]byte, error) {
+	type ruleFile struct {
 		Groups []alerts.Group `yaml:"groups"`
 	}
-	d := yaml.NewDecoder(bytes.NewReader(text))
-	d.KnownFields(true)
-	if err := d.Decode(&file); err != nil {
-		return nil, err
+
+	var groups []alerts.Group
+	for _, name := range slices.Sorted(maps.Keys(texts)) {
+		var file ruleFile
+		d := yaml.NewDecoder(bytes.NewReader(texts[name]))
+		d.KnownFields(true)
+		if err := d.Decode(&file); err != nil {
+			return nil, fmt.Errorf("rule file %s: %w", name, err)
+		}
+		for _, g := range file.Groups {
+			g.File = name
+			groups = append(groups, g)
+		}
 	}
-	file.Groups = Split(file.Groups)
-	return yaml.Marshal(file)
+
+	byFile := map[string][]alerts.Group{}
+	for _, g := range Split(groups) {
+		byFile[g.File] = append(byFile[g.File], g)
+	}
+
+	split := map[string][]byte{}
+	for name, groups := range byFile {
+		text, err := yaml.Marshal(ruleFile{groups})
+		if err != nil {
+			return nil, fmt.Errorf("rule file %s: %w", name, err)
+		}
+		split[name] = text
+	}
+	return split, nil
 }
 
 func splitGroup(whole alerts.Group, parts []part) []alerts.Group {

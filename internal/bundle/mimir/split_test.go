@@ -12,13 +12,11 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/packaging"
 )
 
-// The defaults of -ruler.max-rules-per-rule-group and -ruler.max-rule-groups-per-tenant.
-const (
-	maxRules  = 20
-	maxGroups = 70
-)
+// maxGroups is the default of -ruler.max-rule-groups-per-tenant.
+const maxGroups = 70
 
 func load(t *testing.T, dir fs.FS) []alerts.Group {
 	t.Helper()
@@ -94,14 +92,18 @@ func TestPartsNameRulesThatExist(t *testing.T) {
 func TestOnlyKnownValuesAreOld(t *testing.T) {
 	want := map[string][]string{
 		// The wear changes over months.
-		"quorate-disks": {"disk_wear:ratio"},
-		// Only a description reads link_shares_fault. The others are about faults that have lasted for a minute.
-		"quorate-network": {"ceph_network_first", "ceph_network_lost", "link_shares_fault"},
+		"quorate-disks": {"disk_wear:ratio", "disk_wear:in90d"},
+		// It changes when a person edits a job, and its alert waits for a day.
+		"quorate-backup-ages-cluster": {"guest_backup_jobs:max"},
+		// All are from the same evaluation.
+		"quorate-guests-other": {"guest_up", "guest_listed", "guest_excused", "guest_interrupted"},
+		// Only a description reads link_shares_fault. The other one is about a fault that has lasted for a minute.
+		"quorate-network": {"ceph_network_failed_first", "link_shares_fault"},
 		// All are from the same evaluation, and the part compares them with no scraped value. So it is only late.
 		"quorate-network-paths": {
 			"network_reports", "network_known", "network_up", "ceph_network_member", "ceph_network_mtu", "ceph_network_peer_state",
 			"ceph_network_path_up", "ceph_network_small_only", "ceph_network_works", "ceph_network_alone", "ceph_network_bad_path",
-			"ceph_network_down", "ceph_network_outage:state", "ceph_network_out", "ceph_network_cut",
+			"ceph_network_down", "ceph_network_out", "ceph_network_cut:lasting",
 		},
 		// The same.
 		"quorate-quorum-lasting": {
@@ -112,8 +114,9 @@ func TestOnlyKnownValuesAreOld(t *testing.T) {
 		"quorate-network-ports": {"network_up", "ceph_network_peer_state"},
 		"quorate-network-other": {"ceph_network_works", "port_errors:state"},
 		"quorate-quorum-votes":  {"node_up", "node_maintenance"},
-		// The node of a target does not change, and node_shut_down counts only while the current value is absent.
-		"quorate-quorum": {"instance_node", "node_shut_down"},
+		// The node of a target does not change, and node_shut_down counts only while the current value is absent. Maintenance
+		// mode and the HA master are known long before a node leaves.
+		"quorate-quorum": {"cluster_node_state:pve_ha_state:max", "ha_master", "instance_node", "node_shut_down"},
 	}
 	got := map[string][]string{}
 	for _, whole := range load(t, alerts.Rules()) {
@@ -145,18 +148,20 @@ func recordsRead(g alerts.Group) (names []string) {
 
 func TestSplitFilesHaveTheSplitGroups(t *testing.T) {
 	whole := load(t, alerts.Rules())
-	files := fstest.MapFS{}
-	for _, g := range whole {
-		text, err := fs.ReadFile(alerts.Rules(), g.File)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if text, err = SplitFile(text); err != nil {
-			t.Fatal(err)
-		}
-		files[g.File] = &fstest.MapFile{Data: text}
+	texts, err := packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"})
+	if err == nil {
+		texts, err = SplitFiles(texts)
 	}
-	if diff := cmp.Diff(Split(whole), load(t, files)); diff != "" {
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := fstest.MapFS{}
+	for name, text := range texts {
+		files[name] = &fstest.MapFile{Data: text}
+	}
+
+	byName := cmpopts.SortSlices(func(a, b alerts.Group) bool { return a.Name < b.Name })
+	if diff := cmp.Diff(Split(whole), load(t, files), byName); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

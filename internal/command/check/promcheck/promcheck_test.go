@@ -70,8 +70,8 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 			RunbookURL: "https://wiki.example/quorate",
 			AlertsFile: s.write("changes", "alerts: {GuestNotBackedUp: {enabled: false}, StorageNearFull: {threshold: 95}, DiskLost: {for: 1m}}"),
 		})
-		for name, text := range s.rules {
-			s.rules[name] = bytes.ReplaceAll(must(mimir.SplitFile(text)), []byte("- name: "), []byte("- name: my-"))
+		for name, text := range must(mimir.SplitFiles(s.rules)) {
+			s.rules[name] = bytes.ReplaceAll(text, []byte("- name: "), []byte("- name: my-"))
 		}
 		own := fmt.Appendf(nil, "route:\n  receiver: me\nreceivers:\n  - {name: me, webhook_configs: [{url: 'http://%s'}]}\n", testkit.Address(s))
 		s.routing = string(must(ammerge.Merge(own, ammerge.Choice{})).Text)
