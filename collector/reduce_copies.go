@@ -90,19 +90,18 @@ func (s *Scrape) mayOmitCopies(r *ring, n int) bool {
 	return r != nil && r.self != "" && len(r.nodes) > n && s.exporter.opts.Clusters == ScopeAll
 }
 
-// omitsPVE reports whether omitCopies will remove the metrics of the collector pve.
+// omitsPVE reports whether omitCopies is known to remove the metrics of the collector pve, before Ceph was read.
 func (s *Scrape) omitsPVE(r *ring, n int) bool {
-	hasPVE := slices.Contains(s.exporter.Names(), "pve") && s.filter.selects("pve")
-	return hasPVE && s.mayOmitCopies(r, n) && !r.isAmongFirst(n, r.candidates())
+	return s.hasCollector("pve") && !s.hasCollector("ceph") && s.mayOmitCopies(r, n) && !r.isAmongFirst(n, r.candidates())
 }
 
-// omitCopies removes the metrics of the whole cluster, unless this node is one of the n that export them. It removes nothing
-// if the other nodes are unknown.
-func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
-	if !s.mayOmitCopies(r, n) {
-		return false
-	}
-	ownGuests := r.guestsToKeep(facts)
+func (s *Scrape) hasCollector(name string) bool {
+	return slices.Contains(s.exporter.Names(), name) && s.filter.selects(name)
+}
+
+// isChosen reports whether this node exports the metrics of the whole cluster. Those of Ceph come from nodes with a monitor, if
+// possible. A scrape has only one mark for omitted copies, so one with both kinds has both or none.
+func (s *Scrape) isChosen(r *ring, facts Facts, n int) bool {
 	for _, c := range s.exporter.runners {
 		if c.Scope != Cluster || !s.filter.selects(c.Name) {
 			continue
@@ -112,6 +111,21 @@ func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
 			order = append(r.monitorHosts(facts), order...)
 		}
 		if r.isAmongFirst(n, order) {
+			return true
+		}
+	}
+	return false
+}
+
+// omitCopies removes the metrics of the whole cluster, unless this node is one of the n that export them. It removes nothing
+// if the other nodes are unknown.
+func (s *Scrape) omitCopies(r *ring, facts Facts, n int) (omitted bool) {
+	if !s.mayOmitCopies(r, n) || s.isChosen(r, facts, n) {
+		return false
+	}
+	ownGuests := r.guestsToKeep(facts)
+	for _, c := range s.exporter.runners {
+		if c.Scope != Cluster || !s.filter.selects(c.Name) {
 			continue
 		}
 		omitted = true

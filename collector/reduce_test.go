@@ -176,3 +176,15 @@ func TestParametersOfAReduction(t *testing.T) {
 		}
 	}
 }
+
+// The rules do not believe a scrape that has the mark for omitted copies.
+func TestAScrapeWithCephAndGuestsHasAllCopiesOrNone(t *testing.T) {
+	for n, want := range map[int]bool{1: true, 3: true, 4: false, 6: true} {
+		c := sixNodes{self: n, monitors: []int{5, 6}}
+		f := c.exporter(t)(Filter{}, Reduction{Copies: 3})
+		hasGuests, hasCeph := f.Sum("pve_guest_info") == 6, f["ceph_health_status"] != nil
+		if hasGuests != want || hasCeph != want || f.Is("quorate_scrape_copies_omitted", 1) == want {
+			t.Errorf("pve%d has guests: %t, Ceph: %t, the mark: %v; want all copies: %t", n, hasGuests, hasCeph, f["quorate_scrape_copies_omitted"], want)
+		}
+	}
+}
