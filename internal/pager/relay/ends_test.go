@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -24,6 +25,8 @@ type endLab struct {
 	old      string            // the result for alerts from before a restart
 	nodesNow string            // the result for the nodes now, if it differs from that at the end of the alert
 	messages []string          // title|body
+
+	age time.Duration // of the series in old, if it is not 0
 
 	truncated int // alerts that each webhook leaves out
 }
@@ -53,6 +56,10 @@ func newEndLab(t *testing.T) *endLab {
 		}
 		if strings.Contains(req.FormValue("query"), `alertstate="pending"`) {
 			fmt.Fprintf(w, `{"data":{"resultType":"vector","result":%s}}`, cmp.Or(l.pending, "[]"))
+			return
+		}
+		if result, is := l.answerByAge(req.FormValue("query")); is {
+			fmt.Fprintf(w, `{"data":{"resultType":"vector","result":%s}}`, result)
 			return
 		}
 		if strings.HasSuffix(req.FormValue("query"), "[45s])") {
@@ -341,6 +348,19 @@ func TestAnAlertFromBeforeARestartOfPrometheusWaits(t *testing.T) {
 	}
 }
 
+// answerByAge answers the queries for whether an alert has a sample in a range, or has none.
+func (l *endLab) answerByAge(query string) (result string, is bool) {
+	found := regexp.MustCompile(`present_over_time\(ALERTS\{.*\}\[(\d+s)\]\)$`).FindStringSubmatch(query)
+	if found == nil || l.age == 0 {
+		return "", false
+	}
+	window, _ := time.ParseDuration(found[1])
+	if isFresh := l.age < window; isFresh == strings.Contains(query, " unless ") {
+		return "[]", true
+	}
+	return l.old, true
+}
+
 func TestAnAlertOfASlowGroupIsNotTakenForAnOldOne(t *testing.T) {
 	groups, err := alerts.Load(alerts.Rules())
 	if err != nil {
@@ -357,12 +377,13 @@ func TestAnAlertOfASlowGroupIsNotTakenForAnOldOne(t *testing.T) {
 			a := Alert{Labels: map[string]string{"alertname": r.Alert, "subject": r.Labels["subject"]}}
 			l := newEndLab(t)
 			l.old = samples(fmt.Sprintf(`"alertname":%q,"subject":%q`, r.Alert, r.Labels["subject"]), 1)
+			l.age = interval + 20*time.Second // an evaluation can be late
 			l.results["(up["] = samples("", 1)
 			if newEvidence(l.relay).isFromBeforeRestart(t.Context(), a) {
-				t.Errorf("%s waits whenever its series is 45 s old", r.Alert)
+				t.Errorf("%s waits whenever its series is %s old", r.Alert, l.age)
 			}
 			if newEvidence(l.relay).endOfExpired(t.Context(), a) == endSolved {
-				t.Errorf("%s is solved if it has expired, and its series is 30 s old", r.Alert)
+				t.Errorf("%s is solved if it has expired, and its series is %s old", r.Alert, l.age)
 			}
 		}
 	}

@@ -94,21 +94,28 @@ func (e *evidence) isOver(ctx context.Context, a Alert) bool {
 // isSlow returns whether the rule of an alert runs only once a minute. Its series is often older than 45 s.
 func (a Alert) isSlow() bool { return a.timing().interval >= time.Minute }
 
+// evaluations returns a range or an offset in which the rule of an alert runs n times, with a further time.
+func (a Alert) evaluations(n int, further time.Duration) string {
+	const usualInterval = 15 * time.Second
+	return fmt.Sprintf("%.0fs", (time.Duration(n)*max(a.timing().interval, usualInterval) + further).Seconds())
+}
+
 // isFromBeforeRestart returns whether an alert has ended during a restart of Prometheus. Alertmanager keeps it for some minutes, and
 // sends it if another alert no longer suppresses it.
 func (e *evidence) isFromBeforeRestart(ctx context.Context, a Alert) bool {
 	if a.isSlow() {
 		return false
 	}
-	const old = `ALERTS{alertname=%[1]q, alertstate="firing"} unless ignoring (alertstate) present_over_time(ALERTS{alertname=%[1]q}[45s])`
+	old := `ALERTS{alertname=%[1]q, alertstate="firing"} unless ignoring (alertstate) present_over_time(ALERTS{alertname=%[1]q}[` + a.evaluations(3, 0) + `])`
 	is, err := e.has(ctx, a, old, e.now)
-	return is && err == nil && e.writesAlerts(ctx)
+	return is && err == nil && e.writesAlerts(ctx, a)
 }
 
 // writesAlerts returns whether Prometheus has run long enough: after its start, it needs a scrape and three evaluations until it
 // writes its alerts again.
-func (e *evidence) writesAlerts(ctx context.Context) bool {
-	ran, err := e.query(ctx, `group(present_over_time(up[20s] offset 70s))`, e.now)
+func (e *evidence) writesAlerts(ctx context.Context, a Alert) bool {
+	const firstScrape = 25 * time.Second
+	ran, err := e.query(ctx, `group(present_over_time(up[20s] offset `+a.evaluations(3, firstScrape)+`))`, e.now)
 	return len(ran) > 0 && err == nil
 }
 
@@ -208,10 +215,10 @@ func (e *evidence) guestsOff(ctx context.Context, cluster string) (names []strin
 }
 
 func (e *evidence) endOfExpired(ctx context.Context, a Alert) end {
-	if active, err := e.has(ctx, a, `present_over_time(ALERTS{alertname=%q}[30s])`, e.now); active && err == nil {
+	if active, err := e.has(ctx, a, `present_over_time(ALERTS{alertname=%q}[`+a.evaluations(2, 0)+`])`, e.now); active && err == nil {
 		return endNotOver
 	}
-	if a.isSlow() || !e.writesAlerts(ctx) {
+	if a.isSlow() || !e.writesAlerts(ctx, a) {
 		return endUnknown
 	}
 	return endSolved
