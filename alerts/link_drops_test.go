@@ -59,7 +59,7 @@ func (s dropStory) input(end int) (all []inputSeries) {
 		}
 	}
 	if s.port {
-		add(func(minute int) int { return (minute + 7) / 15 }, `quorate_port_failure_periods{node="pve2",device="eno2",link="1"}`)
+		add(func(minute int) int { return (minute + 7) / 15 }, `quorate_port_failure_periods{job="proxmox",node="pve2",device="eno2",link="1"}`)
 	}
 	return all
 }

@@ -231,13 +231,13 @@ groups:
     rules:
       - record: quorate:storage_up
         expr: |-
-          max by (cluster, node, storage) (pve_up{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"} * on (cluster, job, instance, id) group_right () pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
+          max by (cluster, node, storage) (max by (cluster, job, instance, id) (pve_up{id=~"storage/.+", job=~"proxmox|ceph|quorate-ceph"}) * on (cluster, job, instance, id) group_right () pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}
             unless on (cluster, instance, node) label_replace(pve_up{id=~"node/.+", job=~"proxmox|ceph|quorate-ceph"} == 0, "node", "$1", "id", "node/(.+)") unless on (cluster, job, instance) (
             up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
           ))
       - record: quorate:storage_listed
         expr: |-
-          max by (cluster, node, storage, plugintype, content) ((pve_storage_shared{job=~"proxmox|ceph|quorate-ceph"} * on (cluster, job, instance, id) group_right () pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} or 0 * pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, job, instance) (
+          max by (cluster, node, storage, plugintype, content) ((max by (cluster, job, instance, id) (pve_storage_shared{job=~"proxmox|ceph|quorate-ceph"}) * on (cluster, job, instance, id) group_right () pve_storage_info{job=~"proxmox|ceph|quorate-ceph"} or 0 * pve_storage_info{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, job, instance) (
             up{job=~"proxmox|ceph|quorate-ceph"} == 0 or (pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1) and on (cluster) pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 1
           ))
       - record: quorate:storage_not_up
@@ -253,7 +253,7 @@ groups:
       - record: quorate:storage_missed
         expr: |-
           (last_over_time(quorate:storage_away[2h]) or last_over_time(quorate:storage_away:last_7d[2h])) and quorate:storage_not_up
-          or (last_over_time(quorate:storage_away[2h]) or last_over_time(quorate:storage_away:last_7d[2h])) and on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, node) (quorate:storage_listed))
+          or (last_over_time(quorate:storage_away[2h]) or last_over_time(quorate:storage_away:last_7d[2h])) and on (cluster, node) (quorate:instance_node unless on (cluster, node) (quorate:storage_listed) unless on (cluster) quorate:node_up)
       - record: quorate:storage_not_back
         expr: |-
           group by (cluster, storage) (
@@ -384,7 +384,7 @@ groups:
           )
           unless quorate:storage_used:ratio
       - record: quorate:storages_unlisted
-        expr: (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, node) (quorate:storage_used:ratio or quorate:storage_unmeasured))
+        expr: (quorate:instance_node unless on (cluster, node) (quorate:storage_used:ratio or quorate:storage_unmeasured) unless on (cluster) quorate:node_up)
       - record: quorate:storages_outdated
         expr: quorate:node_up == 0 unless on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 1)
       - record: quorate:storage_full:seen

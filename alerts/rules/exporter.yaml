@@ -60,7 +60,7 @@ groups:
           description: '{{ $labels.node }} is a member of the cluster, but no target of Prometheus. A failing disk or a crashed guest without HA is not reported there.'
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/NodeNotMonitored.md
           summary: Prometheus does not monitor node {{ $labels.node }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-      - record: quorate:source_down
+      - record: quorate:source_down:seen
         expr: |-
           quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0 unless quorate_source_stuck_seconds{job=~"proxmox|ceph|quorate-ceph"} > 30
           unless on (cluster) max by (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}) == 0
@@ -69,14 +69,14 @@ groups:
           unless (last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0
       - record: quorate:source_down:lasting
         expr: |-
-          group without () (quorate:source_down) and quorate:source_down offset 3m30s and quorate:source_down offset 7m
+          group without () (quorate:source_down:seen) and quorate:source_down:seen offset 3m30s and quorate:source_down:seen offset 7m
           or 0 * (
             ((last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1 unless quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0
-          ) unless quorate:source_down
+          ) unless quorate:source_down:seen
       - alert: QuorateSourceDown
         expr: |-
           max by (cluster, node, source) (
-            ((quorate:source_down
+            ((quorate:source_down:seen
           or ((last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 1) * on (cluster, instance) group_left (node) quorate:instance_node
           )
         for: 7m
@@ -87,21 +87,21 @@ groups:
           description: The metrics of {{ $labels.source }} are missing for {{ $labels.node }}, so alerts about them cannot fire. The service may be down, or the exporter has no access.
           runbook_url: https://github.com/quorate/quorate/blob/main/docs/runbooks/QuorateSourceDown.md
           summary: The exporter on node {{ $labels.node }} gets no data from {{ $labels.source }}{{ with $labels.cluster }} ({{ . }}){{ end }}
-      - record: quorate:source_stuck
+      - record: quorate:source_stuck:seen
         expr: |-
           quorate_source_stuck_seconds{job=~"proxmox|ceph|quorate-ceph"} > 30
           unless on (cluster) max by (cluster) (pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"}) == 0
           unless (last_over_time(quorate:source_down:lasting[2h]) or last_over_time(quorate:source_down:lasting:last_7d[2h])) > 0
       - record: quorate:source_stuck:lasting
         expr: |-
-          group without () (quorate:source_stuck) and quorate:source_stuck offset 3m30s and quorate:source_stuck offset 7m
+          group without () (quorate:source_stuck:seen) and quorate:source_stuck:seen offset 3m30s and quorate:source_stuck:seen offset 7m
           or 0 * (
             ((last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"} == 1 unless quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 0
-          ) unless quorate:source_stuck
+          ) unless quorate:source_stuck:seen
       - alert: QuorateSourceStuck
         expr: |-
           max by (cluster, node, source) (
-            ((quorate:source_stuck
+            ((quorate:source_stuck:seen
           or 0 * ((last_over_time(quorate:source_stuck:lasting[2h]) or last_over_time(quorate:source_stuck:lasting:last_7d[2h])) > 0) and on (cluster, job, instance) up{job=~"proxmox|ceph|quorate-ceph"}) unless (quorate_source_up{job=~"proxmox|ceph|quorate-ceph"} == 1 and quorate_source_stuck_seconds{job=~"proxmox|ceph|quorate-ceph"} <= 30)) * on (cluster, instance) group_left (node) quorate:instance_node
           )
         for: 7m
@@ -171,7 +171,7 @@ groups:
           or 0 * (
             ((last_over_time(quorate:node_status_unknown:lasting[2h]) or last_over_time(quorate:node_status_unknown:lasting:last_7d[2h])) > 0) and on (cluster) quorate:node_online
             unless (quorate:node_online unless quorate:node_uptime:seconds)
-            unless on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, node) (quorate:node_online))
+            unless on (cluster, node) (quorate:instance_node unless on (cluster, node) (quorate:node_online) unless on (cluster) quorate:node_up)
           ) unless quorate:node_status_unknown:seen
       - alert: NodeStatusUnknown
         expr: |-

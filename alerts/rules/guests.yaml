@@ -3,9 +3,13 @@ groups:
   - name: quorate-guests
     interval: 30s
     rules:
+      - record: quorate:ha_requested
+        expr: group by (cluster, id, state) (pve_ha_requested_state{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
+      - record: quorate:ha_read
+        expr: group by (cluster) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
       - record: quorate:guest_up
         expr: |-
-          max by (cluster, id, node, name) (pve_up{id=~"(qemu|lxc)/.+", job=~"proxmox|ceph|quorate-ceph"} * on (cluster, job, instance, id) group_right () pve_guest_info{template!="1", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (
+          max by (cluster, id, node, name) (max by (cluster, job, instance, id) (pve_up{id=~"(qemu|lxc)/.+", job=~"proxmox|ceph|quorate-ceph"}) * on (cluster, job, instance, id) group_right () pve_guest_info{template!="1", job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (
             up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or quorate_source_up{source="pve", job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_up{id=~"cluster/.+", job=~"proxmox|ceph|quorate-ceph"} == 0
           ))
           unless on (cluster, node) quorate:node_up == 0
@@ -94,7 +98,7 @@ groups:
           group without () (quorate:guest_down) and quorate:guest_down offset 1m30s and quorate:guest_down offset 3m
           or 0 * (
             ((last_over_time(quorate:guest_down:lasting[2h]) or last_over_time(quorate:guest_down:lasting:last_14d[2h])) > 0) and on (cluster) (quorate:node_online or quorate:guest_listed)
-          unless on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, node) (quorate:node_online))
+          unless on (cluster, node) (quorate:instance_node unless on (cluster, node) (quorate:node_online) unless on (cluster) quorate:node_up)
           unless on (cluster, id) (quorate:guest_listed unless on (cluster, id) quorate:guest_fine)
           ) unless quorate:guest_down
       - alert: GuestDown
@@ -114,7 +118,7 @@ groups:
           group without () (quorate:guest_interrupted) and quorate:guest_interrupted offset 1m and quorate:guest_interrupted offset 2m
           or 0 * (
             ((last_over_time(quorate:guest_interrupted:lasting[2h]) or last_over_time(quorate:guest_interrupted:lasting:last_14d[2h])) > 0) and on (cluster) (quorate:node_online or quorate:guest_listed)
-          unless on (cluster, node) (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, node) (quorate:node_online))
+          unless on (cluster, node) (quorate:instance_node unless on (cluster, node) (quorate:node_online) unless on (cluster) quorate:node_up)
           unless on (cluster, id) (quorate:guest_listed unless on (cluster, id) quorate:guest_fine)
           ) unless quorate:guest_interrupted
       - alert: GuestStillDown

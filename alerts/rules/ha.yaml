@@ -178,8 +178,6 @@ groups:
   - name: quorate-ha-guests
     interval: 30s
     rules:
-      - record: quorate:ha_requested
-        expr: group by (cluster, id, state) (pve_ha_requested_state{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
       - record: cluster_id_state:pve_ha_state:max
         expr: max by (cluster, id, state) (pve_ha_state{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
       - record: cluster_id_node:pve_ha_service_node_info:topk
@@ -187,8 +185,6 @@ groups:
           group by (cluster, id, node) (
             topk by (cluster, id) (1, (timestamp(pve_ha_service_node_info{job=~"proxmox|ceph|quorate-ceph"}) unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0)))
           )
-      - record: quorate:ha_read
-        expr: group by (cluster) (pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))
       - record: cluster:pve_ha_requested_state_started:count
         expr: count by (cluster) (quorate:ha_requested{state="started"})
   - name: quorate-ha-last-known

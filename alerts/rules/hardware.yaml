@@ -362,7 +362,8 @@ groups:
         expr: |-
           group without () (quorate:temperature_unusual:seen) and quorate:temperature_unusual:seen offset 15m and quorate:temperature_unusual:seen offset 30m
           or 0 * (
-            ((last_over_time(quorate:temperature_unusual:lasting[2h]) or last_over_time(quorate:temperature_unusual:lasting:last_7d[2h])) > 0) and on (cluster, instance) node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} unless quorate:temperature_high
+            ((last_over_time(quorate:temperature_unusual:lasting[2h]) or last_over_time(quorate:temperature_unusual:lasting:last_7d[2h])) > 0) and on (cluster, instance) (node_hwmon_temp_celsius{job=~"proxmox|ceph|quorate-ceph"} and last_over_time(quorate:temperature_of_week:max[2h]))
+            unless quorate:temperature_high
           ) unless quorate:temperature_unusual:seen
       - alert: TemperatureUnusual
         expr: |-

@@ -76,6 +76,13 @@ groups:
           summary: '{{ $in := printf "cluster=%q" (or $labels.cluster "") }} {{- $answers := printf "group by (node) (quorate:instance_node{%s} and on (cluster, instance) up{job=''proxmox''} == 1)" $in }} {{- if printf "quorate:quorum_elsewhere{%s}" $in | query }}No quorum: {{ range $i, $n := query $answers | sortByLabel "node" }}{{ if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }} {{ if gt (len (query $answers)) 1 }}are{{ else }}is{{ end }} cut off from {{ range $i, $n := printf "group by (node) (corosync_member_up{%s, job=~''proxmox|ceph|quorate-ceph''} or on () quorate:instance_node{%[1]s}) unless %s" $in $answers | query | sortByLabel "node" }} {{- if $i }}, {{ end }}{{ $n.Labels.node }}{{ end }} {{- else }}The cluster has no quorum{{ end }}{{ with $labels.cluster }} ({{ . }}){{ end }}'
       - record: quorate:outage
         expr: ((last_over_time(quorate:quorum_lost[2h]) or last_over_time(quorate:quorum_lost:last_1d[2h])) == 1 or (last_over_time(quorate:cluster_silent:lasting[2h]) or last_over_time(quorate:cluster_silent:lasting:last_1d[2h])) == 1) and quorate:targets
+  - name: quorate-pause
+    interval: 30s
+    rules:
+      - record: quorate:outage_before_pause
+        expr: |-
+          last_over_time(quorate:quorum_lost[1d] offset 10m) == 1
+          unless present_over_time(quorate:targets[2h] offset 10m)
   - name: quorate-targets
     interval: 4m
     rules:
@@ -208,7 +215,7 @@ groups:
       - record: quorate:node_boots
         expr: |-
           quorate:node_absent == 1
-          and on (cluster) max_over_time(quorate:outage[10m])
+          and on (cluster) (max_over_time(quorate:outage[10m]) or quorate:outage_before_pause)
           unless (quorate:node_failed or min_over_time(quorate:node_alive[3m]) == 1 and quorate:node_alive offset 3m == 1)
       - record: quorate:node_excused
         expr: |-

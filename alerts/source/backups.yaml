@@ -61,7 +61,6 @@ groups:
           Failed backup tasks in the last day: {{ $value | printf "%.0f" }}. {{ end }}Some guests of {{ $labels.node }} may have no new backup.{{ end }}
 
   # Each exporter knows the backup tasks of its own node, and the schedules of its own guests. A node can be off, and Proxmox VE
-
   # removes old task logs. So a series :gone has the last value of one that has just ended, and counts for 30 days. It has few samples.
   - name: quorate-backup-ages
     interval: 1m

@@ -234,7 +234,6 @@ groups:
           autoscaling, crash reports or scheduled snapshots.
 
   # What a node that is off explains in Ceph: only the loss of its own daemons.
-
   - name: ceph-away
     interval: 15s
     rules:
@@ -274,7 +273,6 @@ groups:
         description: Alerts that follow from the loss of these daemons are not sent.
 
   # These send no message. They suppress other alerts.
-
   - name: ceph-context
     interval: 15s
     rules:

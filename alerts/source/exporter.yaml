@@ -63,7 +63,7 @@ groups:
           unless (quorate_source_up{source=~"ceph|ceph_mgr"} and on (cluster) avg by (cluster) (quorate_source_up{source="ceph"}) < 0.5)
           unless (quorate_source_up{source="ceph_mgr"} and on (cluster) max by (cluster) (quorate_source_up{source="ceph_mgr"}) == 0)
           unless $last_known(quorate:source_stuck:lasting, 7d) > 0
-        recorded_as: quorate:source_down
+        recorded_as: quorate:source_down:seen
         # The source answers, or the exporter no longer has it.
         healthy: $held() and on (cluster, job, instance) up == 1 unless quorate_source_up == 0
         hold: 7d
@@ -87,7 +87,7 @@ groups:
           quorate_source_stuck_seconds > 30
           unless on (cluster) max by (cluster) (pve_cluster_quorum) == 0
           unless $last_known(quorate:source_down:lasting, 7d) > 0
-        recorded_as: quorate:source_stuck
+        recorded_as: quorate:source_stuck:seen
         healthy: $held() and on (cluster, job, instance) up == 1 unless quorate_source_up == 0
         hold: 7d
         while: on (cluster, job, instance) up
@@ -144,7 +144,6 @@ groups:
         description: 'Targets of {{ $value | humanize }} clusters have the same label cluster{{ with $labels.cluster }}="{{ . }}"{{ end }}, or none. The good state of one cluster can hide a failure of another.'
 
   # Faults that must last for long.
-
   - name: quorate-exporter-lasting
     interval: 1m
     rules:

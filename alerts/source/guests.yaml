@@ -93,14 +93,14 @@ groups:
           )
 
       # The shutdown of a node explains only the guests that it has stopped. One that was down before has no status now, and stays down
-      # unless HA moves it. The ranges only have to be longer than "for".
+      # unless HA moves it. The ranges last until the alert is held.
       - alert: GuestDown
         fault: |
           quorate:guest_down:seen
           or on (cluster, id)
-          last_over_time(quorate:guest_down:seen[6m])
+          last_over_time(quorate:guest_down:seen[$twice_for()])
           and on (cluster, node) quorate:node_left
-          and on (cluster, id, node) last_over_time(quorate_guest_off_timestamp_seconds[6m]) > 0
+          and on (cluster, id, node) last_over_time(quorate_guest_off_timestamp_seconds[$twice_for()]) > 0
           unless on (cluster, id) (quorate:guest_up == 1 or quorate:guest_of_absent_node)
         recorded_as: quorate:guest_down
         healthy: $guest_is_back()

@@ -225,7 +225,6 @@ groups:
           guests.
 
   # The states of each HA guest are recorded in this group.
-
   - name: quorate-ha-guests
     interval: 30s
     rules:

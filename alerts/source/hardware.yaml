@@ -29,7 +29,6 @@ groups:
         expr: last_over_time(quorate:disk:seen_at[30d])
 
   # The exporter reads the disks every 5 minutes. A disk is identified by its serial number, because names such as sda can change at
-
   # each boot. An alert that fires keeps its labels, or its end would be reported as solved. It ends only with a good value, or when
   # the exporter has forgotten the disk.
   - name: quorate-disks
@@ -271,7 +270,6 @@ groups:
           {{ with $value }}The temperature is {{ . | printf "%.0f" }} °C.{{ else }}It was too hot when it was last read.{{ end }} Heat makes disks slow and shortens their life.
 
   # A damaged pool is often not imported or activated at the next boot. So its last state counts for 7 days, unless a later, complete
-
   # list of its node lacks it. Only a fault that has lasted counts without data, or a pager that is cut off would report an old one.
   - name: quorate-local-pools
     interval: 1m
@@ -417,7 +415,9 @@ groups:
           quorate:temperature_high
           unless on (cluster, node) avg_over_time(quorate:node_cpu:ratio[10m]) > 0.15 + avg_over_time(quorate:node_cpu:ratio[1d:15m])
         recorded_as: quorate:temperature_unusual:seen
-        healthy: $held() and on (cluster, instance) node_hwmon_temp_celsius unless quorate:temperature_high
+        healthy: |
+          $held() and on (cluster, instance) (node_hwmon_temp_celsius and last_over_time(quorate:temperature_of_week:max[2h]))
+          unless quorate:temperature_high
         hold: 7d
         while: on (cluster, instance) up
         expr: max by (cluster, node, chip, sensor) (quorate:temperature_high and $held() or $firing())

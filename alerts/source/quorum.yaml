@@ -140,8 +140,17 @@ groups:
       - record: quorate:outage
         expr: ($last_known(quorate:quorum_lost, 1d) == 1 or $last_known(quorate:cluster_silent:lasting, 1d) == 1) and quorate:targets
 
-  # Seldom, so that a range of weeks is cheap.
+  - name: quorate-pause
+    interval: 30s
+    rules:
+      # Exists for 10 minutes after a long pause of Prometheus that has begun without quorum, as in a shutdown of the cluster. The quorum
+      # can be back before the group with the last known values has run.
+      - record: quorate:outage_before_pause
+        expr: |
+          last_over_time(quorate:quorum_lost[1d] offset 10m) == 1
+          unless present_over_time(quorate:targets[2h] offset 10m)
 
+  # Seldom, so that a range of weeks is cheap.
   - name: quorate-targets
     interval: 4m
     rules:
@@ -149,7 +158,6 @@ groups:
         expr: timestamp(quorate:instance_node:seen)
 
   # One group, so that alerts use new values at once: groups are evaluated up to 15 s after each other.
-
   - name: quorate-quorum
     interval: 15s
     rules:
@@ -296,7 +304,7 @@ groups:
       - record: quorate:node_boots
         expr: |
           quorate:node_absent == 1
-          and on (cluster) max_over_time(quorate:outage[10m])
+          and on (cluster) (max_over_time(quorate:outage[10m]) or quorate:outage_before_pause)
           unless (quorate:node_failed or min_over_time(quorate:node_alive[3m]) == 1 and quorate:node_alive offset 3m == 1)
 
       # 1 for a node that is away on purpose or still boots, else 0.

@@ -34,10 +34,15 @@ macros:
         up == 0 or (pve_up{id=~"cluster/.+"} == 0 or quorate_scrape_copies_omitted == 1) and on (cluster) pve_up{id=~"cluster/.+"} == 1
       ))
 
-  # The nodes that belong to no cluster, and are missing in a list. Only their own exporter lists them, so they were not removed.
+  # The nodes that are missing in a list, and belong to no cluster with quorum. Only their own exporter lists them, so they were not removed.
   - name: unlisted
     parameters: [LIST]
-    text: (quorate:instance_node and on (cluster, instance) quorate:standalone unless on (cluster, node) (LIST))
+    text: (quorate:instance_node unless on (cluster, node) (LIST) unless on (cluster) quorate:node_up)
+
+  # The values of a metric with the labels of its series _info. After a target has got another label, it has two series for 5 minutes.
+  - name: with_info
+    parameters: [VALUES, INFO]
+    text: max by (cluster, job, instance, id) (VALUES) * on (cluster, job, instance, id) group_right () INFO
 
   # Adds the label node to series with the label id="node/NAME".
   - name: with_label_node
@@ -81,11 +86,6 @@ states:
     record: quorate:ha_failover:seconds
     expr: max by (cluster, id) $witnessed_by_ha(pve_ha_failover_in_progress_seconds)
 
-  # The requested state of each HA guest.
-  - group: quorate-ha-guests
-    record: quorate:ha_requested
-    expr: group by (cluster, id, state) $witnessed_by_ha(pve_ha_requested_state == 1)
-
   # The HA state of each guest, and of each node (id="node/NAME").
   - group: quorate-ha-guests
     record: cluster_id_state:pve_ha_state:max
@@ -100,8 +100,13 @@ states:
         topk by (cluster, id) (1, $witnessed_by_ha(timestamp(pve_ha_service_node_info)))
       )
 
-  # Exists if the states of HA above were read. They can be empty.
-  - group: quorate-ha-guests
+  # The requested state of each HA guest.
+  - group: quorate-guests
+    record: quorate:ha_requested
+    expr: group by (cluster, id, state) $witnessed_by_ha(pve_ha_requested_state == 1)
+
+  # Exists if these requests were read. They can be empty.
+  - group: quorate-guests
     record: quorate:ha_read
     expr: group by (cluster) $witnessed_by_ha(pve_ha_quorate)
 
@@ -110,7 +115,7 @@ states:
     record: quorate:guest_up
     expr: |
       max by (cluster, id, node, name) $witnessed(
-        pve_up{id=~"(qemu|lxc)/.+"} * on (cluster, job, instance, id) group_right () pve_guest_info{template!="1"}
+        $with_info(pve_up{id=~"(qemu|lxc)/.+"}, pve_guest_info{template!="1"})
       )
       unless on (cluster, node) quorate:node_up == 0
 
@@ -150,7 +155,7 @@ states:
     record: quorate:storage_up
     expr: |
       max by (cluster, node, storage) $witnessed(
-        pve_up{id=~"storage/.+"} * on (cluster, job, instance, id) group_right () pve_storage_info
+        $with_info(pve_up{id=~"storage/.+"}, pve_storage_info)
         unless on (cluster, instance, node) $with_label_node(pve_up{id=~"node/.+"} == 0)
       )
 
@@ -159,7 +164,7 @@ states:
     record: quorate:storage_listed
     expr: |
       max by (cluster, node, storage, plugintype, content) $listed(
-        (pve_storage_shared * on (cluster, job, instance, id) group_right () pve_storage_info or 0 * pve_storage_info)
+        ($with_info(pve_storage_shared, pve_storage_info) or 0 * pve_storage_info)
       )
 
   # 1 for each guest that is in no backup job. The ID of the cluster has 0, so the series exists if that list was read.

@@ -1,7 +1,7 @@
 # Faults of storages, backups and replication that spread, or whose node fails.
 rule_files: [../rules/quorum.yaml, ../rules/guests.yaml, ../rules/backups.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-targets, quorate-backup-ages, quorate-storage-guests, quorate-storage-space, quorate-outage, quorate-quorum,
+group_eval_order: [quorate-pause, quorate-targets, quorate-backup-ages, quorate-storage-guests, quorate-storage-space, quorate-outage, quorate-quorum,
   quorate-guests, quorate-backups, quorate-storages]
 tests:
   - name: a storage with disks of guests fails on one node, then on all, and comes back on one after the other

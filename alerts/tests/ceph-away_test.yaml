@@ -1,7 +1,7 @@
 # In each test, pve3 is shut down after 2 minutes.
 rule_files: [../rules/quorum.yaml, ../rules/ceph-recording.yaml, ../rules/ceph-mon.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, ceph-recording, quorate-targets, ceph-mon, ceph-away, ceph-context, ceph-health]
+group_eval_order: [quorate-outage, quorate-quorum, ceph-recording, quorate-pause, quorate-targets, ceph-mon, ceph-away, ceph-context, ceph-health]
 tests:
   - name: the node explains its own daemons, until a monitor and an OSD of another node fail after 10 minutes
     interval: 15s

@@ -1,7 +1,7 @@
 # The alerts that suppress others while Ceph is not read, and after an outage.
 rule_files: [../rules/quorum.yaml, ../rules/ceph-recording.yaml, ../rules/ceph-mon.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-quorum, quorate-targets, ceph-mon, ceph-away, ceph-health, quorate-outage, ceph-recording, ceph-context]
+group_eval_order: [quorate-quorum, quorate-pause, quorate-targets, ceph-mon, ceph-away, ceph-health, quorate-outage, ceph-recording, ceph-context]
 tests:
   - name: Ceph is silent from minute 1 to minute 4
     interval: 15s

@@ -1,8 +1,8 @@
 # An alert about Ceph does not end because a second fault comes. It neither ends nor begins because Ceph falls silent.
 rule_files: [../rules/ceph-recording.yaml, ../rules/quorum.yaml, ../rules/ceph-osd.yaml, ../rules/ceph-mon.yaml, ../rules/ceph-pg.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, ceph-recording, quorate-targets, ceph-osd, ceph-space, ceph-mon, ceph-away, ceph-context,
-  ceph-health, ceph-pg, ceph-growth, ceph-usual]
+group_eval_order: [quorate-outage, quorate-quorum, ceph-recording, quorate-pause, quorate-targets, ceph-osd, ceph-space, ceph-mon, ceph-away,
+  ceph-context, ceph-health, ceph-pg, ceph-growth, ceph-usual]
 tests:
   - name: an OSD is down, and then the other one of its node
     interval: 15s

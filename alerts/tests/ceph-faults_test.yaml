@@ -1,8 +1,8 @@
 # A node cannot reach Ceph.
 rule_files: [../rules/quorum.yaml, ../rules/guests.yaml, ../rules/backups.yaml, ../rules/ceph-mon.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-targets, quorate-backup-ages, quorate-storage-guests, quorate-storage-space, ceph-context, quorate-outage, quorate-quorum,
-  quorate-guests, quorate-backups, quorate-storages, ceph-mon, ceph-away, ceph-health]
+group_eval_order: [quorate-pause, quorate-targets, quorate-backup-ages, quorate-storage-guests, quorate-storage-space, ceph-context, quorate-outage,
+  quorate-quorum, quorate-guests, quorate-backups, quorate-storages, ceph-mon, ceph-away, ceph-health]
 tests:
   - name: a node with a running guest loses the Ceph network for 25 minutes
     interval: 1m

@@ -1,7 +1,7 @@
 # Without monitors, nothing replaces an OSD that is lost.
 rule_files: [../rules/quorum.yaml, ../rules/ceph-recording.yaml, ../rules/ceph-mon.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-targets, ceph-context, quorate-outage, quorate-quorum, ceph-recording, ceph-mon, ceph-away, ceph-health]
+group_eval_order: [quorate-pause, quorate-targets, ceph-context, quorate-outage, quorate-quorum, ceph-recording, ceph-mon, ceph-away, ceph-health]
 tests:
   - name: 'the monitors lose quorum with a node whose OSD was up; that of another lost node was down before'
     interval: 1m

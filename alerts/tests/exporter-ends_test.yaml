@@ -1,7 +1,7 @@
 # An alert about an exporter does not end because its node fails.
 rule_files: [../rules/quorum.yaml, ../rules/exporter.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-targets, quorate-exporter, quorate-exporter-lasting]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-targets, quorate-exporter, quorate-exporter-lasting]
 tests:
   - name: the exporter is down, and then its node
     interval: 15s

@@ -1,7 +1,7 @@
 # Faults of the monitoring that spread or change.
 rule_files: [../rules/quorum.yaml, ../rules/exporter.yaml, ../rules/guests.yaml, ../rules/backups.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-guests, quorate-storages, quorate-targets, quorate-exporter-lasting, quorate-backups, quorate-backup-ages,
+group_eval_order: [quorate-guests, quorate-storages, quorate-pause, quorate-targets, quorate-exporter-lasting, quorate-backups, quorate-backup-ages,
   quorate-storage-guests, quorate-storage-space, quorate-outage, quorate-quorum, quorate-exporter]
 tests:
   - name: pvestatd is silent on one node, then on all, and comes back

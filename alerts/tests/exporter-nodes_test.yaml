@@ -1,7 +1,7 @@
 # The targets of Prometheus are not the nodes of the cluster.
 rule_files: [../rules/quorum.yaml, ../rules/exporter.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-targets, quorate-exporter-lasting, quorate-outage, quorate-quorum, quorate-exporter]
+group_eval_order: [quorate-pause, quorate-targets, quorate-exporter-lasting, quorate-outage, quorate-quorum, quorate-exporter]
 tests:
   - name: a node joins without a target, fails, comes back, and gets a target
     interval: 1m

@@ -1,7 +1,7 @@
 # A source that fails can be removed.
 rule_files: [../rules/quorum.yaml, ../rules/exporter.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-outage, quorate-quorum, quorate-targets, quorate-exporter, quorate-exporter-lasting]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-targets, quorate-exporter, quorate-exporter-lasting]
 tests:
   - name: the exporter is off for 20 minutes, and comes back without the source
     interval: 1m

@@ -5,7 +5,7 @@ rule_files:
   - ../rules/exporter.yaml
 evaluation_interval: 30s
 
-group_eval_order: [quorate-outage, quorate-guests, quorate-targets, quorate-exporter-lasting, quorate-quorum, quorate-exporter]
+group_eval_order: [quorate-outage, quorate-guests, quorate-pause, quorate-targets, quorate-exporter-lasting, quorate-quorum, quorate-exporter]
 tests:
   - name: all exporters of a cluster are unreachable, those of another are not
     interval: 15s

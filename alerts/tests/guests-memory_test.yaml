@@ -1,7 +1,7 @@
 # What Proxmox VE or an exporter forgets, and what is not a sign that a guest runs.
 rule_files: [../rules/guests.yaml, ../rules/quorum.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-targets]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-pause, quorate-targets]
 tests:
   - name: after a boot, a guest counts as soon as its start was tried
     interval: 15s

@@ -1,6 +1,7 @@
 rule_files: [../rules/quorum.yaml, ../rules/starts.yaml, ../rules/guests-off.yaml, ../rules/guests.yaml, ../rules/ha.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-ha-guests, quorate-guests, quorate-targets, quorate-starts, quorate-ha, quorate-outage, quorate-quorum, quorate-guests-off]
+group_eval_order: [quorate-ha-guests, quorate-guests, quorate-pause, quorate-targets, quorate-starts, quorate-ha, quorate-outage, quorate-quorum,
+  quorate-guests-off]
 tests:
   - name: the guests of a lost node keep their names, until they run again
     interval: 15s

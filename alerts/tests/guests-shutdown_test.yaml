@@ -2,7 +2,7 @@
 # vm:100 has crashed, a task has stopped vm:101, and HA will move vm:102.
 rule_files: [../rules/quorum.yaml, ../rules/guests.yaml]
 evaluation_interval: 30s
-group_eval_order: [quorate-outage, quorate-targets, quorate-quorum, quorate-guests]
+group_eval_order: [quorate-outage, quorate-pause, quorate-targets, quorate-quorum, quorate-guests]
 tests:
   - name: a guest that was down before the shutdown of its node is down until it runs
     interval: 30s

@@ -1,6 +1,6 @@
 rule_files: [../rules/guests.yaml, ../rules/quorum.yaml, ../rules/ha.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, quorate-guests, quorate-targets, quorate-ha]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, quorate-guests, quorate-pause, quorate-targets, quorate-ha]
 tests:
   - name: only a guest that should run, and that no task has stopped, causes an alert
     interval: 15s

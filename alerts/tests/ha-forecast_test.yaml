@@ -1,6 +1,6 @@
-rule_files: [../rules/ha-forecast.yaml, ../rules/ha.yaml, ../rules/quorum.yaml]
+rule_files: [../rules/ha-forecast.yaml, ../rules/ha.yaml, ../rules/quorum.yaml, ../rules/guests.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, quorate-ha-forecast, quorate-ha, quorate-targets]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, quorate-guests, quorate-ha-forecast, quorate-ha, quorate-pause, quorate-targets]
 tests:
   - name: a local disk is named once, and its repair ends the alert
     interval: 1m

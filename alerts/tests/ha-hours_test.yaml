@@ -1,7 +1,7 @@
 # Alerts of HA that take an hour or more. They are evaluated less often, which makes the test quick.
 rule_files: [../rules/ha.yaml, ../rules/quorum.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, quorate-ha, quorate-targets]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, quorate-ha, quorate-pause, quorate-targets]
 tests:
   - name: disarmed for over an hour
     interval: 15s

@@ -1,7 +1,7 @@
 # The same facts come from one exporter or from three, with or without a label cluster.
-rule_files: [../rules/ha.yaml]
+rule_files: [../rules/ha.yaml, ../rules/guests.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-ha-guests, quorate-ha]
+group_eval_order: [quorate-ha-guests, quorate-guests, quorate-ha]
 tests:
   - name: a guest in error is one page, however many exporters tell, and in its own cluster only
     interval: 15s

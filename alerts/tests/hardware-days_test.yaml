@@ -1,8 +1,8 @@
 # Alerts that compare with the values of days ago.
 rule_files: [../rules/quorum.yaml, ../rules/hardware.yaml]
 evaluation_interval: 1h
-group_eval_order: [quorate-outage, quorate-hardware-weeks, quorate-targets, quorate-disk-lists, quorate-local-pools, quorate-quorum, quorate-disks,
-  quorate-temperatures]
+group_eval_order: [quorate-outage, quorate-hardware-weeks, quorate-pause, quorate-targets, quorate-disk-lists, quorate-local-pools, quorate-quorum,
+  quorate-disks, quorate-temperatures]
 tests:
   - name: of three SSDs, one wears out soon, one is old but idle, and one is new and busy
     interval: 1h

@@ -1,8 +1,8 @@
 # A node that is too hot switches itself off.
 rule_files: [../rules/quorum.yaml, ../rules/hardware.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-hardware-weeks, quorate-targets, quorate-disk-lists, quorate-local-pools, quorate-outage, quorate-quorum, quorate-disks,
-  quorate-temperatures]
+group_eval_order: [quorate-hardware-weeks, quorate-pause, quorate-targets, quorate-disk-lists, quorate-local-pools, quorate-outage, quorate-quorum,
+  quorate-disks, quorate-temperatures]
 tests:
   - name: the alerts stay until the node is back and cool
     interval: 1m

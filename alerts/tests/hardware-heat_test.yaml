@@ -1,7 +1,7 @@
 rule_files: [../rules/quorum.yaml, ../rules/hardware.yaml]
 evaluation_interval: 15m
-group_eval_order: [quorate-outage, quorate-hardware-weeks, quorate-targets, quorate-disk-lists, quorate-local-pools, quorate-quorum, quorate-disks,
-  quorate-temperatures]
+group_eval_order: [quorate-outage, quorate-hardware-weeks, quorate-pause, quorate-targets, quorate-disk-lists, quorate-local-pools, quorate-quorum,
+  quorate-disks, quorate-temperatures]
 tests:
   - name: the first long backup heats the CPU
     interval: 5m

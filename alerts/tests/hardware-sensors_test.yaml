@@ -1,8 +1,8 @@
 # Sensors with wrong values or limits.
 rule_files: [../rules/quorum.yaml, ../rules/hardware.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-outage, quorate-hardware-weeks, quorate-targets, quorate-disk-lists, quorate-disks, quorate-local-pools, quorate-quorum,
-  quorate-temperatures]
+group_eval_order: [quorate-outage, quorate-hardware-weeks, quorate-pause, quorate-targets, quorate-disk-lists, quorate-disks, quorate-local-pools,
+  quorate-quorum, quorate-temperatures]
 tests:
   - name: of open inputs, wrong limits, a busy CPU and a hot network card, only the card is too hot
     interval: 1m

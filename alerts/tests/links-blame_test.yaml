@@ -1,6 +1,6 @@
 rule_files: [../rules/quorum.yaml, ../rules/links.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-targets, quorate-links-facts, quorate-links, quorate-links-probes]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-targets, quorate-links-facts, quorate-links, quorate-links-probes]
 tests:
   - name: Prometheus reads only the node that reaches no other one
     interval: 15s

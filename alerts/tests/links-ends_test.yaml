@@ -1,7 +1,7 @@
 # A bad link looks the same from both ends.
 rule_files: [../rules/quorum.yaml, ../rules/links.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-outage, quorate-quorum, quorate-targets, quorate-links-facts, quorate-links, quorate-links-probes]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-targets, quorate-links-facts, quorate-links, quorate-links-probes]
 tests:
   - name: the link of pve1 is lossy and slow, and pve2 is not named although the exporter of pve3 does not answer
     interval: 1m

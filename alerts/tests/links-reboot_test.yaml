@@ -1,7 +1,7 @@
 # A link flaps shortly after the reboot of another node.
 rule_files: [../rules/quorum.yaml, ../rules/links.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-targets, quorate-links-facts, quorate-links, quorate-links-probes]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-targets, quorate-links-facts, quorate-links, quorate-links-probes]
 tests:
   - name: only the node with the broken link is named
     interval: 15s

@@ -4,7 +4,7 @@ rule_files:
   - ../rules/links.yaml
 evaluation_interval: 30s
 
-group_eval_order: [quorate-outage, quorate-targets, quorate-quorum, quorate-links-facts, quorate-links, quorate-links-probes]
+group_eval_order: [quorate-outage, quorate-pause, quorate-targets, quorate-quorum, quorate-links-facts, quorate-links, quorate-links-probes]
 tests:
   - name: 'a cable of one node is pulled: one alert, though five of six views of the link are of others'
     interval: 15s

@@ -1,7 +1,7 @@
 # An alert about a VM does not end because the exporter of its node is down.
 rule_files: [../rules/quorum.yaml, ../rules/guests.yaml, ../rules/migration.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-targets, quorate-migration]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-pause, quorate-targets, quorate-migration]
 tests:
   - name: a VM is halted while the exporter restarts
     interval: 15s

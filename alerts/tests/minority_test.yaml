@@ -12,7 +12,7 @@ rule_files:
 evaluation_interval: 15s
 group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, quorate-guests, quorate-storages, quorate-backups, quorate-backup-ages,
   quorate-storage-guests, quorate-storage-space, ceph-mon, ceph-away, ceph-context, ceph-health, quorate-ceph-rebuild, quorate-ha,
-  quorate-ha-forecast, quorate-migration, quorate-targets]
+  quorate-ha-forecast, quorate-migration, quorate-pause, quorate-targets]
 tests:
   - name: a storage is lost, and pve3 reports its node as offline
     interval: 15s

@@ -1,7 +1,7 @@
 # Reports that are late or missing.
 rule_files: [../rules/quorum.yaml, ../rules/network.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-targets, quorate-network, quorate-network-speeds]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-targets, quorate-network, quorate-network-speeds]
 tests:
   - name: a path is repaired while one of its ends does not report
     interval: 15s

@@ -1,7 +1,7 @@
 rule_files: [../rules/quorum.yaml, ../rules/network.yaml, ../rules/ceph-recording.yaml, ../rules/ceph-mon.yaml, ../rules/ceph-pg.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, ceph-recording, quorate-targets, quorate-network, quorate-network-speeds, ceph-mon, ceph-away,
-  ceph-context, ceph-health, ceph-pg, ceph-usual]
+group_eval_order: [quorate-outage, quorate-quorum, ceph-recording, quorate-pause, quorate-targets, quorate-network, quorate-network-speeds, ceph-mon,
+  ceph-away, ceph-context, ceph-health, ceph-pg, ceph-usual]
 tests:
   - name: "a wrong MTU names slow requests and a lost monitor, and does not delay their alerts"
     interval: 15s

@@ -1,7 +1,7 @@
 # A second fault, and meshes without a switch.
 rule_files: [../rules/quorum.yaml, ../rules/network.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-targets, quorate-network, quorate-network-speeds]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-targets, quorate-network, quorate-network-speeds]
 tests:
   - name: 3 of 6 nodes have OSDs, the switch of the cluster network dies
     interval: 15s

@@ -1,6 +1,6 @@
 rule_files: [../rules/quorum.yaml, ../rules/network.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-targets, quorate-network, quorate-network-speeds]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-targets, quorate-network, quorate-network-speeds]
 tests:
   - name: "a port falls from 1 Gbit/s to 100 Mbit/s"
     interval: 15s

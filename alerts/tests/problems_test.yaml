@@ -1,7 +1,7 @@
 rule_files: [../rules/problems.yaml, ../rules/guests.yaml, ../rules/quorum.yaml, ../rules/starts.yaml, ../rules/links.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-problems, quorate-targets, quorate-starts, quorate-links-facts,
-  quorate-links, quorate-links-probes]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-problems, quorate-pause, quorate-targets, quorate-starts,
+  quorate-links-facts, quorate-links, quorate-links-probes]
 tests:
   - name: a problem has a subject with a name, and is there before its alert fires
     interval: 15s

@@ -2,7 +2,7 @@
 rule_files: [../rules/quorum.yaml]
 evaluation_interval: 15s
 
-group_eval_order: [quorate-targets, quorate-outage, quorate-quorum]
+group_eval_order: [quorate-pause, quorate-targets, quorate-outage, quorate-quorum]
 tests:
   - name: 'corosync is killed, everything else on the node runs, and corosync is started after 20 minutes'
     interval: 15s

@@ -1,7 +1,7 @@
 # A node says only what it knows. After 5 minutes, pve1 is cut off from corosync and from the management network. Ceph still works.
 rule_files: [../rules/quorum.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-targets]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-targets]
 tests:
   - name: on pve1, the other two can have quorum
     interval: 15s

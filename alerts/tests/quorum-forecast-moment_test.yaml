@@ -1,7 +1,7 @@
 # Ceph and corosync miss a node some seconds before Proxmox VE calls it offline. A forecast of that moment counts the loss twice.
 rule_files: [../rules/quorum.yaml, ../rules/guests.yaml, ../rules/ha-forecast.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-targets, quorate-outage, quorate-guests, quorate-ha-forecast, quorate-quorum]
+group_eval_order: [quorate-pause, quorate-targets, quorate-outage, quorate-guests, quorate-ha-forecast, quorate-quorum]
 tests:
   - name: an outcome counts for the message if it lasted for three scrapes
     interval: 15s

@@ -1,7 +1,7 @@
 # The message about a lost node promises no restart that the forecast rules out.
 rule_files: [../rules/quorum.yaml, ../rules/guests.yaml, ../rules/ha-forecast.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-targets, quorate-outage, quorate-guests, quorate-ha-forecast, quorate-quorum]
+group_eval_order: [quorate-pause, quorate-targets, quorate-outage, quorate-guests, quorate-ha-forecast, quorate-quorum]
 tests:
   - name: one of two HA guests has a local disk
     interval: 1m

@@ -1,7 +1,7 @@
 # A node fails while guests run on it. In all tests, that is pve2 after 5 minutes.
 rule_files: [../rules/ceph-recording.yaml, ../rules/guests.yaml, ../rules/quorum.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, ceph-recording, quorate-targets]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, ceph-recording, quorate-pause, quorate-targets]
 tests:
   - name: the alert fires at once, names the guests, and says what happens next
     interval: 15s

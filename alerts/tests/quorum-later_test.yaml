@@ -1,7 +1,7 @@
 # Faults during a loss of quorum. In all tests, the quorum is lost after 2 minutes, and the second fault comes after 6.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-pg.yaml, ../rules/guests.yaml, ../rules/quorum.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, ceph-recording, ceph-pg, quorate-targets, ceph-usual]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, ceph-recording, ceph-pg, quorate-pause, quorate-targets, ceph-usual]
 tests:
   - name: a node with a running guest fails
     interval: 15s

@@ -1,7 +1,7 @@
 # pve3 leaves the cluster after 5 minutes. The exporters of the other nodes can have seen how.
 rule_files: [../rules/quorum.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-targets]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-targets]
 tests:
   - name: both saw a shutdown
     interval: 15s

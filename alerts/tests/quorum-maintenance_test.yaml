@@ -1,7 +1,7 @@
 # HA keeps the state "maintenance" of a node that is lost. In each test, pve3 is in maintenance mode, and goes offline after 5 minutes.
 rule_files: [../rules/quorum.yaml, ../rules/guests.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-targets]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-guests, quorate-pause, quorate-targets]
 tests:
   - name: it loses power with a running guest
     interval: 15s

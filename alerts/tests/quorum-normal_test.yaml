@@ -2,10 +2,10 @@
 rule_files: [../rules/quorum.yaml, ../rules/links.yaml, ../rules/exporter.yaml, ../rules/ha.yaml, ../rules/ceph-recording.yaml, ../rules/ceph-osd.yaml, ../rules/ceph-mon.yaml, ../rules/ceph-pg.yaml, ../rules/backups.yaml, ../rules/migration.yaml, ../rules/guests.yaml]
 evaluation_interval: 1m
 
-group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, quorate-guests, quorate-storages, ceph-recording, quorate-targets,
-  quorate-links-facts, quorate-links, quorate-exporter, quorate-exporter-lasting, quorate-ha, ceph-osd, ceph-space, ceph-mon, ceph-away, ceph-context,
-  ceph-health, ceph-pg, quorate-backups, quorate-backup-ages, quorate-storage-guests, quorate-storage-space, quorate-migration, ceph-growth,
-  quorate-links-probes, ceph-usual]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, quorate-guests, quorate-storages, ceph-recording, quorate-pause,
+  quorate-targets, quorate-links-facts, quorate-links, quorate-exporter, quorate-exporter-lasting, quorate-ha, ceph-osd, ceph-space, ceph-mon,
+  ceph-away, ceph-context, ceph-health, ceph-pg, quorate-backups, quorate-backup-ages, quorate-storage-guests, quorate-storage-space,
+  quorate-migration, ceph-growth, quorate-links-probes, ceph-usual]
 tests:
   - name: 'a node is booted on purpose twice in half an hour'
     interval: 30s

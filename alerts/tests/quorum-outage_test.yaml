@@ -3,8 +3,8 @@
 rule_files: [../rules/quorum.yaml, ../rules/links.yaml, ../rules/exporter.yaml, ../rules/ha.yaml]
 evaluation_interval: 15s
 
-group_eval_order: [quorate-ha-guests, quorate-targets, quorate-exporter-lasting, quorate-outage, quorate-quorum, quorate-links-facts, quorate-links,
-  quorate-exporter, quorate-ha, quorate-links-probes]
+group_eval_order: [quorate-ha-guests, quorate-pause, quorate-targets, quorate-exporter-lasting, quorate-outage, quorate-quorum, quorate-links-facts,
+  quorate-links, quorate-exporter, quorate-ha, quorate-links-probes]
 tests:
   - name: 'nodes are lost one by one, HA resets the last one, all is dark for 5 minutes, and they come back one by one'
     interval: 15s

@@ -1,7 +1,7 @@
 # Planned maintenance sends no message.
 rule_files: [../rules/quorum.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-targets]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-targets]
 tests:
   - name: quorum is not at risk because of a node in maintenance mode
     interval: 15s

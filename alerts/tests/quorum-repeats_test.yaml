@@ -1,7 +1,7 @@
 # Faults that come and go.
 rule_files: [../rules/quorum.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-outage, quorate-targets, quorate-quorum]
+group_eval_order: [quorate-pause, quorate-outage, quorate-targets, quorate-quorum]
 tests:
   - name: 'NodeServiceFlapping fires from the fourth period until the exporter reports the end'
     interval: 1m

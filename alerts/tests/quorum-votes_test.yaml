@@ -2,7 +2,7 @@
 rule_files: [../rules/quorum.yaml]
 evaluation_interval: 15s
 
-group_eval_order: [quorate-targets, quorate-outage, quorate-quorum]
+group_eval_order: [quorate-pause, quorate-targets, quorate-outage, quorate-quorum]
 tests:
   # Seen on corosync 3.1.7: node 2 is off, and node 1 reloads its configuration. The expected votes change from 3 to 2.
   - name: 'corosync leaves out the vote of the quorum device, and nobody changed the expected votes'

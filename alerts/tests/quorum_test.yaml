@@ -3,7 +3,7 @@ rule_files:
   - ../rules/quorum.yaml
 evaluation_interval: 30s
 
-group_eval_order: [quorate-outage, quorate-targets, quorate-quorum]
+group_eval_order: [quorate-outage, quorate-pause, quorate-targets, quorate-quorum]
 tests:
   - name: all three nodes lose quorum and the page comes once, for their cluster only
     interval: 15s

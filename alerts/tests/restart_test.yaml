@@ -1,7 +1,7 @@
 # A series that ends while Prometheus restarts gets no mark of its end, so queries find its last value for 5 minutes.
 rule_files: [../rules/quorum.yaml, ../rules/ha.yaml, ../rules/ceph-recording.yaml, ../rules/problems.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, ceph-recording, quorate-targets, quorate-ha, quorate-problems]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, ceph-recording, quorate-pause, quorate-targets, quorate-ha, quorate-problems]
 tests:
   - name: the old ring of a node that is off is no split brain
     interval: 15s

@@ -1,7 +1,8 @@
 # Prometheus was off for a long time, and has only old values at first.
 rule_files: [../rules/ceph-recording.yaml, ../rules/ceph-osd.yaml, ../rules/ha.yaml, ../rules/quorum.yaml]
 evaluation_interval: 1m
-group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, ceph-osd, quorate-ha, quorate-targets, ceph-recording, ceph-space, ceph-growth]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-ha-guests, ceph-osd, quorate-ha, quorate-pause, quorate-targets, ceph-recording,
+  ceph-space, ceph-growth]
 tests:
   - name: old faults are not reported before the exporters can answer
     interval: 1m

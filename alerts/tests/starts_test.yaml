@@ -1,6 +1,6 @@
 rule_files: [../rules/quorum.yaml, ../rules/starts.yaml]
 evaluation_interval: 15s
-group_eval_order: [quorate-outage, quorate-quorum, quorate-targets, quorate-starts]
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause, quorate-targets, quorate-starts]
 tests:
   - name: the loss of a node has a start if an exporter saw how it left, or its HA agent stopped then
     interval: 1m

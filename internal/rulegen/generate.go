@@ -159,6 +159,7 @@ func (g generator) alertRules(file string, source sourceRule, functions map[stri
 	if err != nil {
 		return nil, fmt.Errorf("for: %w", err)
 	}
+	functions["twice_for"] = constant(inSeconds(2 * time.Duration(wait)).String())
 	functions["unless_for_is_changed"] = macro{Parameters: []string{"TEXT"}, Text: "TEXT"}.call
 	if changedFor != "" {
 		functions["unless_for_is_changed"] = macro{Parameters: []string{"TEXT"}}.call

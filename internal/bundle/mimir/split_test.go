@@ -96,7 +96,7 @@ func TestOnlyKnownValuesAreOld(t *testing.T) {
 		// It changes when a person edits a job, and its alert waits for a day.
 		"quorate-backup-ages-cluster": {"guest_backup_jobs:max"},
 		// All are from the same evaluation.
-		"quorate-guests-other": {"guest_up", "guest_listed", "guest_excused", "guest_interrupted"},
+		"quorate-guests-other": {"ha_requested", "guest_up", "guest_listed", "guest_excused", "guest_interrupted"},
 		// Only a description reads link_shares_fault. The other one is about a fault that has lasted for a minute.
 		"quorate-network": {"ceph_network_failed_first", "link_shares_fault"},
 		// All are from the same evaluation, and the part compares them with no scraped value. So it is only late.

@@ -1,0 +1,27 @@
+# Prometheus was off for 3 hours, and the group with the last known values has not run yet. The test writes rules.yaml without that group.
+rule_files: [rules.yaml]
+evaluation_interval: 1m
+group_eval_order: [quorate-outage, quorate-quorum, quorate-pause]
+tests:
+  - name: after a shutdown of the cluster, a slow node has 10 minutes
+    interval: 1m
+    input_series:
+      - {series: 'quorate:quorum_lost{cluster="a"}', values: '1'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '_x180 1x15'}
+      - {series: 'pve_cluster_quorum{cluster="a",job="proxmox",instance="pve1"}', values: '_x180 1x15'}
+      - {series: 'corosync_quorate{cluster="a",job="proxmox",instance="pve1"}', values: '_x180 1x15'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1",node="pve1"}', values: '_x180 1x15'}
+      - {series: 'corosync_member_up{cluster="a",job="proxmox",instance="pve1",node="pve3"}', values: '_x180 0x15'}
+    promql_expr_test:
+      - {eval_time: 188m, expr: 'count(ALERTS{alertname="NodeDown",alertstate="firing"})', exp_samples: []}
+      - {eval_time: 188m, expr: 'count(ALERTS{alertname="NodeAway",alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 194m, expr: 'count(ALERTS{alertname="NodeDown",alertstate="firing"})', exp_samples: [{value: 1}]}
+
+  - name: a hot sensor is not healthy because its usual temperature is unknown
+    interval: 1m
+    input_series:
+      - {series: 'quorate:temperature_unusual:lasting{cluster="a",job="proxmox",instance="pve1",chip="a",sensor="t",node="pve1"}', values: '1'}
+      - {series: 'up{cluster="a",job="proxmox",instance="pve1"}', values: '1x5'}
+      - {series: 'node_hwmon_temp_celsius{cluster="a",job="proxmox",instance="pve1",chip="a",sensor="t"}', values: '90x5'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'count(ALERTS{alertname="TemperatureUnusual"})', exp_samples: [{value: 1}]}
