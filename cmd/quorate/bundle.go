@@ -26,6 +26,7 @@ func newBundleCommand(app *kingpin.Application) subcommand {
 		if err != nil {
 			return exitFailed, err
 		}
+		settings.ChooseNames = settings.ChooseNames || bundle.IsNew(*dir)
 		if settings, err = flags.apply(settings); err != nil {
 			return exitSyntax, err
 		}
@@ -33,34 +34,46 @@ func newBundleCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
-func writeBundle(stdout, stderr io.Writer, dir string, settings bundle.Settings, force, compose bool) error {
-	if _, err := os.Stat(filepath.Join(dir, "compose.yaml")); err == nil {
-		compose = true
+func hasComposeFile(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "compose.yaml"))
+	return err == nil
+}
+
+// writeBundleFiles writes the generated files and the settings.
+func writeBundleFiles(stdout io.Writer, dir string, settings bundle.Settings, force, compose bool) (content bundle.Content, r packaging.Report, err error) {
+	if content, err = bundle.Render(settings); err != nil {
+		return content, r, err
 	}
-	content, err := bundle.Render(settings)
-	if err != nil {
-		return err
-	}
-	if compose {
+	if compose || settings.MountedAt != "" {
 		outside, err := content.UseContainerPaths(dir)
 		if err != nil {
-			return err
+			return content, r, err
 		}
 		for _, file := range outside {
-			say(stdout, "%s: compose.yaml does not mount this file; move it into %s, and run this command with the new path\n", file, dir)
+			say(stdout, "%s: the containers do not get this file with the bundle; move it into %s, and run this command with the new path\n", file, dir)
 		}
 	}
+
 	files, err := content.Files(compose)
 	if err != nil {
-		return err
+		return content, r, err
 	}
-	r, err := packaging.WriteBundleFiles(dir, files, force)
+	if r, err = packaging.WriteBundleFiles(dir, files, force); err != nil {
+		return content, r, err
+	}
+	return content, r, settings.Write(dir)
+}
+
+func writeBundle(stdout, stderr io.Writer, dir string, settings bundle.Settings, force, compose bool) error {
+	compose = compose || hasComposeFile(dir)
+	if compose {
+		settings.ChooseNames = false // its prometheus.yml has no other jobs
+	}
+	content, r, err := writeBundleFiles(stdout, dir, settings, force, compose)
 	if err != nil {
 		return err
 	}
-	if err := settings.Write(dir); err != nil {
-		return err
-	}
+
 	say(stdout, "%s: %d new files, %d updated, %d unchanged, %d removed\n", dir, len(r.New), len(r.Updated), len(r.Same), len(r.Removed))
 	for _, name := range r.Kept {
 		say(stdout, "%s/%s: no longer part of the bundle; kept because you changed it\n", dir, name)

@@ -1,24 +1,25 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 
 	"github.com/alecthomas/kingpin/v2"
 
+	"github.com/quorate/quorate/internal/bundle"
 	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
 func newBundleAlertmanagerCommand(app *kingpin.Application) subcommand {
-	c := app.GetCommand("bundle").Command("alertmanager", "Add the routes of Quorate to your alertmanager.yml. Also adds inhibition rules and templates, and prints the result. Your settings and comments stay. Run it again after you update Quorate or change a receiver.")
+	c := app.GetCommand("bundle").Command("alertmanager", "Add the inhibition rules of Quorate to your alertmanager.yml. Also adds a route that drops its info alerts, and prints the result. Your routes and receivers send all other alerts. Run it again after you update Quorate.")
 	file := c.Arg("file", "Read this file, for example /etc/prometheus/alertmanager.yml.").Required().String()
 	write := c.Flag("write", "Replace the file and keep a backup, instead of printing the result.").Bool()
 	var choice ammerge.Choice
-	c.Flag("critical-receiver", "Send critical alerts to this receiver, instead of the one that your routes select. Can be repeated. Later runs keep the choice.").PlaceHolder("NAME").StringsVar(&choice.Critical)
-	c.Flag("warning-receiver", "Send warnings to this receiver, instead of the one that your routes select. Can be repeated. Later runs keep the choice.").PlaceHolder("NAME").StringsVar(&choice.Warning)
+	c.Flag("critical-receiver", "Send critical alerts to this receiver, instead of the one that your routes select. Can be repeated. Later runs keep the choice, until you give an empty name.").PlaceHolder("NAME").StringsVar(&choice.Critical)
+	c.Flag("warning-receiver", "Send warnings to this receiver, instead of the one that your routes select. Can be repeated. Later runs keep the choice, until you give an empty name.").PlaceHolder("NAME").StringsVar(&choice.Warning)
 	c.Flag("bundle", "Use the bundle in this directory, instead of the directory quorate beside the file. Later runs keep the choice.").PlaceHolder("DIR").StringVar(&choice.Bundle)
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		return 0, mergeAlertmanager(stdout, stderr, *file, choice, *write)
@@ -35,16 +36,19 @@ func mergeAlertmanager(stdout, stderr io.Writer, file string, choice ammerge.Cho
 			return err
 		}
 	}
-	merged, err := ammerge.Merge(text, choice)
+	if err := choice.CompleteFrom(text); err != nil {
+		return fmt.Errorf("%s: %w", file, err)
+	}
+	settings, err := bundle.ReadSettings(cmp.Or(choice.Bundle, filepath.Join(filepath.Dir(file), "quorate")))
+	if err != nil {
+		return err
+	}
+
+	merged, err := ammerge.Merge(text, choice, settings.MountedAt)
 	if err != nil {
 		return fmt.Errorf("%s: %w", file, err)
 	}
-	if err := checkTemplateFile(file, merged.Template); err != nil {
-		if write {
-			return err
-		}
-		merged.Warnings = append(merged.Warnings, err.Error())
-	}
+
 	if write {
 		err = replaceConfig(stdout, "Alertmanager", file, merged.Text)
 	} else {
@@ -58,17 +62,6 @@ func mergeAlertmanager(stdout, stderr io.Writer, file string, choice ammerge.Cho
 	}
 	for _, warning := range merged.Warnings {
 		say(stderr, "warning: %s\n", warning)
-	}
-	return nil
-}
-
-// checkTemplateFile is needed because Alertmanager accepts a missing template file, and then fails to send each message.
-func checkTemplateFile(config, template string) error {
-	if !filepath.IsAbs(template) {
-		template = filepath.Join(filepath.Dir(config), template)
-	}
-	if _, err := os.Stat(template); err != nil {
-		return fmt.Errorf("the messages need the templates of the bundle (%w): run `quorate bundle write`, and give its directory with --bundle", err)
 	}
 	return nil
 }

@@ -3,34 +3,43 @@ package main
 import (
 	"errors"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
 
-func TestBundleAlertmanagerWritesOnlyAFileThatCanSend(t *testing.T) {
-	dir := t.TempDir()
-	file := filepath.Join(dir, "alertmanager.yml")
-	if err := os.WriteFile(file, []byte("route: {receiver: a}\nreceivers: [{name: a, webhook_configs: [{url: 'http://localhost/'}]}]\n"), 0o600); err != nil {
-		t.Fatal(err)
+func TestBundleIsAddedAndRemovedInPlace(t *testing.T) {
+	t.Chdir(t.TempDir())
+	files := map[string]string{
+		"alertmanager.yml": "route: {receiver: a}\nreceivers: [{name: a, slack_configs: [{api_url: 'http://localhost/'}]}]\n",
+		"prometheus.yml":   "rule_files:\nscrape_configs:\n- job_name: proxmox",
 	}
-	template := filepath.Join(dir, "templates", "quorate.tmpl")
-	if err := errors.Join(os.Mkdir(filepath.Dir(template), 0o700), os.WriteFile(template, nil, 0o600)); err != nil {
-		t.Fatal(err)
+	for name, text := range files {
+		// The link stands for the mount of a single file.
+		if err := errors.Join(os.WriteFile(name, []byte(text), 0o600), os.Link(name, name+".mounted")); err != nil {
+			t.Fatal(err)
+		}
 	}
-	for _, step := range []struct {
-		args []string
-		code int
-		want string
-	}{
-		{[]string{"alertmanager", file}, 0, "warning: the messages need the templates"},
-		{[]string{"alertmanager", file, "--write"}, exitFailed, "the messages need the templates"},
-		{[]string{"alertmanager", file, "--write", "--bundle", dir}, 0, "alertmanager.yml: updated"},
-		{[]string{"alertmanager", file, "--write"}, 0, "alertmanager.yml: unchanged"},
+
+	for _, step := range []struct{ args, output, file, content string }{
+		{"write quorate --cluster pve --nodes a --alerts= --mounted-at /in --label env=prod", "Cluster pve", "quorate/rules/boot.yaml", "env: prod"},
+		{"prometheus prometheus.yml", "warning: the rules of the bundle do not read these jobs yet", "quorate/rules/quorum.yaml", `job="proxmox"`},
+		{"prometheus prometheus.yml --write", "now read the jobs quorate, quorate-ceph", "quorate/rules/quorum.yaml", `job="quorate"`},
+		{"prometheus prometheus.yml --write", "unchanged", "prometheus.yml.mounted", "/in/rules/*.yaml"},
+		{"write quorate", "0 new files, 0 updated", "quorate/rules/names.yaml", "quorate_compat_"},
+		{"alertmanager alertmanager.yml --write", "updated", "alertmanager.yml.mounted", "/in/templates/slack.tmpl"},
+		{"remove prometheus.yml alertmanager.yml --write", "Reload Alertmanager", "prometheus.yml", "rule_files:"},
 	} {
 		var out strings.Builder
-		if code := run(append([]string{"bundle"}, step.args...), &out, &out); code != step.code || !strings.Contains(out.String(), step.want) {
-			t.Fatalf("%v: exit %d, %q", step.args, code, out.String())
+		code := run(strings.Fields("bundle "+step.args), &out, &out)
+		text, err := os.ReadFile(step.file)
+		if code != 0 || err != nil || !strings.Contains(out.String(), step.output) || !strings.Contains(string(text), step.content) {
+			t.Fatalf("%s: exit %d, %v, %q", step.args, code, err, out.String())
+		}
+	}
+
+	for name, want := range files {
+		if got, err := os.ReadFile(name + ".mounted"); err != nil || string(got) != want {
+			t.Errorf("%s: %v\n%s", name, err, got)
 		}
 	}
 }

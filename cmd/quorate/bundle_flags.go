@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -40,17 +41,25 @@ func (f *settingFlag) update(setting *string) {
 // bundleFlags change bundle.Settings.
 type bundleFlags struct {
 	cluster, nodes, caFile, passwordFile, runbookURL, alertsFile settingFlag
+	jobs, metricPrefix, mountedAt, severity                      settingFlag
+
+	labels map[string]string
 
 	mimir, mimirGiven bool
 }
 
 func newBundleFlags(c *kingpin.CmdClause) *bundleFlags {
 	path := settingFlag{isPath: true}
-	f := &bundleFlags{caFile: path, passwordFile: path, alertsFile: path}
+	f := &bundleFlags{caFile: path, passwordFile: path, alertsFile: path, labels: map[string]string{}}
 	c.Flag("cluster", "Name of the cluster to add or change, as `pvecm status` shows it.").PlaceHolder("NAME").SetValue(&f.cluster)
 	c.Flag("nodes", "All nodes of this cluster, as HOST or HOST:PORT, separated by commas.").PlaceHolder("HOSTS").SetValue(&f.nodes)
 	c.Flag("ca-file", "Scrape this cluster with TLS, and trust the CA in this file.").PlaceHolder("FILE").SetValue(&f.caFile)
 	c.Flag("password-file", "Log in to the exporters of this cluster with the password in this file.").PlaceHolder("FILE").SetValue(&f.passwordFile)
+	c.Flag("label", "Give the alerts of this cluster a label. An empty value removes it. Can be repeated.").PlaceHolder("KEY=VALUE").StringMapVar(&f.labels)
+	c.Flag("severity", "Give all alerts of this cluster this severity: critical or warning.").PlaceHolder("SEVERITY").SetValue(&f.severity)
+	c.Flag("mounted-at", "Path of this directory in your containers, if they mount it at another path.").PlaceHolder("DIR").SetValue(&f.mountedAt)
+	c.Flag("jobs", "Values of the label job, separated by commas: that for the nodes, that for Ceph, and further ones that the rules read.").PlaceHolder("NAMES").SetValue(&f.jobs)
+	c.Flag("metric-prefix", "Put this before the metric names that other exporters have too. An empty value keeps these names (default for a new bundle: quorate_compat_, if your Prometheus has other jobs).").PlaceHolder("PREFIX").SetValue(&f.metricPrefix)
 	c.Flag("runbook-url", "Link to the runbooks of the exporter at this address (default: a node that runs).").PlaceHolder("URL").SetValue(&f.runbookURL)
 	c.Flag("alerts", "Read thresholds and switched-off alerts from this file (default for a new bundle: "+alertconfig.Path+", if it can be read).").PlaceHolder("FILE").SetValue(&f.alertsFile)
 	c.Flag("mimir", "Split the rule groups that are too large for Mimir's default limit. Some alerts then come later.").IsSetByUser(&f.mimirGiven).BoolVar(&f.mimir)
@@ -70,7 +79,14 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 	if f.mimirGiven {
 		s.Mimir = f.mimir
 	}
-	if !f.cluster.given && !f.nodes.given && !f.caFile.given && !f.passwordFile.given {
+	f.mountedAt.update(&s.MountedAt)
+	f.metricPrefix.update(&s.MetricPrefix)
+	s.ChooseNames = s.ChooseNames && !f.metricPrefix.given
+	if f.jobs.given {
+		s.JobLabels = list(f.jobs.value)
+	}
+
+	if !f.cluster.given && !f.nodes.given && !f.caFile.given && !f.passwordFile.given && !f.severity.given && len(f.labels) == 0 {
 		return s, s.Validate()
 	}
 	if !f.cluster.given {
@@ -88,5 +104,13 @@ func (f *bundleFlags) apply(s bundle.Settings) (bundle.Settings, error) {
 	}
 	f.caFile.update(&c.CAFile)
 	f.passwordFile.update(&c.PasswordFile)
+	f.severity.update(&c.Severity)
+	if len(f.labels) > 0 {
+		labels := map[string]string{}
+		maps.Copy(labels, c.Labels)
+		maps.Copy(labels, f.labels)
+		maps.DeleteFunc(labels, func(_, value string) bool { return value == "" })
+		c.Labels = labels
+	}
 	return s, s.Validate()
 }

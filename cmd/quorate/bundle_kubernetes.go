@@ -30,7 +30,7 @@ func printKubernetesObjects(stdout, stderr io.Writer, dir string, labels map[str
 	if len(settings.Clusters) == 0 {
 		return fmt.Errorf("%s has no bundle with nodes: first run `quorate bundle write` with --cluster and --nodes", dir)
 	}
-	content, err := bundle.Render(settings)
+	content, err := bundle.Render(settings.BesideOthers()) // a Prometheus in Kubernetes has node_exporter
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"strings"
 
 	"github.com/alecthomas/kingpin/v2"
 
@@ -18,41 +19,64 @@ func newBundlePrometheusCommand(app *kingpin.Application) subcommand {
 	dir := c.Flag("bundle", "Directory of `quorate bundle write` (default: quorate, beside the file).").PlaceHolder("DIR").String()
 	write := c.Flag("write", "Replace the file, and keep a backup beside it.").Bool()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		merged, notes, err := mergePrometheus(stdout, *file, *dir)
-		if err != nil {
-			return exitFailed, err
-		}
-		for _, note := range notes {
-			say(stderr, "%s\n", note)
-		}
-		if !*write {
-			_, err := stdout.Write(merged)
-			return 0, err
-		}
-		return 0, replaceConfig(stdout, "Prometheus", *file, merged)
+		return 0, mergePrometheus(stdout, stderr, *file, *dir, *write)
 	}}
 }
 
-func mergePrometheus(stdout io.Writer, file, dir string) (merged []byte, notes []string, err error) {
+func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (err error) {
 	var f bundle.PrometheusFile
 	if f.Text, err = yamledit.ReadFile(file, stdout); err != nil {
-		return nil, nil, err
+		return err
 	}
 	if f.Dir, err = filepath.Abs(filepath.Dir(file)); err != nil {
-		return nil, nil, err
+		return err
 	}
 	if f.BundleDir, err = filepath.Abs(cmp.Or(dir, filepath.Join(f.Dir, "quorate"))); err != nil {
-		return nil, nil, err
+		return err
 	}
 	settings, err := bundle.ReadSettings(f.BundleDir)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	if len(settings.Clusters) == 0 {
-		return nil, nil, fmt.Errorf("%[1]s has no bundle with nodes: run `quorate bundle write %[1]s --cluster NAME --nodes HOSTS`, or name another directory with --bundle", f.BundleDir)
+		return fmt.Errorf("%[1]s has no bundle with nodes: run `quorate bundle write %[1]s --cluster NAME --nodes HOSTS`, or name another directory with --bundle", f.BundleDir)
 	}
-	if merged, notes, err = f.Merge(settings.Jobs()); err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", file, err)
+
+	merged, err := f.Merge(settings)
+	if err != nil {
+		return fmt.Errorf("%s: %w", file, err)
 	}
-	return merged, notes, nil
+	for _, note := range merged.Notes {
+		say(stderr, "%s\n", note)
+	}
+
+	if write {
+		if err := updateBundleNames(stdout, f.BundleDir, settings, merged.Settings); err != nil {
+			return err
+		}
+		return replaceConfig(stdout, "Prometheus", file, merged.Text)
+	}
+	if merged.Settings.NameFlags() != settings.NameFlags() {
+		say(stderr, "warning: the rules of the bundle do not read these jobs yet: use --write, or run `quorate bundle write %s %s`\n",
+			f.BundleDir, merged.Settings.NameFlags())
+	}
+	_, err = stdout.Write(merged.Text)
+	return err
+}
+
+// updateBundleNames gives a bundle the names that a merge has chosen.
+func updateBundleNames(stdout io.Writer, dir string, before, after bundle.Settings) error {
+	if after.NameFlags() == before.NameFlags() {
+		return after.Write(dir)
+	}
+	if _, _, err := writeBundleFiles(stdout, dir, after, false, hasComposeFile(dir)); err != nil {
+		return fmt.Errorf("the bundle needs `quorate bundle write %s %s`: %w", dir, after.NameFlags(), err)
+	}
+
+	names := after.Names()
+	say(stdout, "%s: the rules and dashboards now read the jobs %s.\n", dir, strings.Join(names.Jobs(), ", "))
+	if names.Prefix != "" {
+		say(stdout, "So that your queries keep their results, metrics such as pve_up are stored as %spve_up.\n", names.Prefix)
+	}
+	return nil
 }

@@ -76,7 +76,7 @@ func TestBundleWriteKeepsItsSettings(t *testing.T) {
 	save("mine.yaml", "alerts:\n  StorageNearFull: {threshold: 77}\n  PagersMissing: {enabled: false}\n")
 	write("--cluster a --nodes a1,a2 --alerts mine.yaml --ca-file ca.pem --password-file pw --compose", 0, "changes StorageNearFull")
 	has("prometheus.yml", "scrape_config_files: [scrape.yaml]")
-	write("--cluster a --ca-file quorate/ca.pem", 0, "/pw: compose.yaml")
+	write("--cluster a --ca-file quorate/ca.pem", 0, "/pw: the containers do not get this file")
 	has("scrape.yaml", "ca_file: /etc/prometheus/quorate/ca.pem")
 	write("--cluster b --nodes b1,b2,b3,b4,b5,b6 --runbook-url https://q.example/runbooks/", 0, "Cluster a: a1, a2")
 	write("--nodes c1", exitSyntax, "add --cluster")

@@ -24,6 +24,7 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 	all := c.Flag("all", "Check all nodes of the cluster over SSH. --host and --file do this too. A node without a fault gets one line; --verbose shows each check.").Bool()
 	prometheus := c.Flag("prometheus", "Check the targets, the rules and the Alertmanager of this Prometheus instead. Runs on any machine.").PlaceHolder("URL").String()
 	alertmanager := c.Flag("alertmanager", "With --prometheus: read Alertmanager at this address (default: the address that Prometheus uses).").PlaceHolder("URL").String()
+	testAlert := c.Flag("test-alert", "With --prometheus: send a critical test alert for each cluster through your routes, and wait until Alertmanager has sent it.").Bool()
 	flags := c.Arg("serve-flags", "Check with these flags of `quorate serve` (default: the flags of the service). Write them after --.").Strings()
 	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
 		overSSH := *all || *f.host != "" || *f.file != defaultFile
@@ -31,9 +32,11 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 		case *prometheus != "" && (overSSH || len(*flags) > 0):
 			return exitSyntax, errors.New("--prometheus checks no exporter: leave out --all, --host, --file and the flags of quorate serve")
 		case *prometheus != "":
-			return f.checkPrometheus(stdout, stderr, client.Proxied(*prometheus, *alertmanager))
+			return f.checkPrometheus(stdout, stderr, client.Proxied(*prometheus, *alertmanager), *testAlert)
 		case *alertmanager != "":
 			return exitSyntax, errors.New("--alertmanager needs --prometheus")
+		case *testAlert:
+			return exitSyntax, errors.New("--test-alert needs --prometheus")
 		case overSSH:
 			return f.withConnection(stderr, func(ctx context.Context, l connection) (int, error) {
 				reports := check.Nodes(ctx, l.spec.NodeNames(), namedInNotice(l.fleet, stderr))
@@ -60,12 +63,12 @@ func newCheckCommand(app *kingpin.Application) subcommand {
 	}}
 }
 
-func (f *connectionFlags) checkPrometheus(stdout, stderr io.Writer, p client.Pager) (int, error) {
+func (f *connectionFlags) checkPrometheus(stdout, stderr io.Writer, p client.Pager, testAlert bool) (int, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 	defer cancel()
 	p.Timeout = 20 * time.Second // some rules read weeks of data
 	shown := ""
-	r, err := promcheck.Run(ctx, p, func(line string) {
+	r, err := promcheck.Run(ctx, p, testAlert, func(line string) {
 		if line != shown {
 			say(stderr, "%s\n", line)
 		}

@@ -38,7 +38,7 @@ func newHistoryCommand(app *kingpin.Application) subcommand {
 		readOne := func(address string) (code int, err error) {
 			ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
 			defer cancel()
-			report.Events, err = history.Read(ctx, client.Proxied(address, ""), from, to)
+			report.Events, err = history.Read(ctx, client.Proxied(address, "").WithBundleNames(), from, to)
 			return exitFailed, err
 		}
 		readAll := func(ctx context.Context, l connection) (code int, err error) {

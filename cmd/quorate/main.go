@@ -97,7 +97,7 @@ func addCommands(app *kingpin.Application, log *promslog.Config) []subcommand {
 		newOperateCommands(app), newOSDCommands(app), newNodeCommands(app), newProvisionCommand(app))
 	serve, _ := newServeCommand(app, log)
 	return append(all, serve, newRunbookCommand(app), newBundleCommand(app), newBundlePrometheusCommand(app), newBundleKubernetesCommand(app),
-		newBundleAlertmanagerCommand(app), newCompletionCommand(app), newVersionCommand(app))
+		newBundleAlertmanagerCommand(app), newBundleRemoveCommand(app), newCompletionCommand(app), newVersionCommand(app))
 }
 
 // run of a subcommand returns the exit code; with an error, 0 means exitFailed. The error may have several lines, one for each

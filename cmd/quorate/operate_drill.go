@@ -52,7 +52,7 @@ func nodeDown(c *kingpin.CmdClause, d operate.NodeDown) subcommand {
 			return exitSyntax, fmt.Errorf("give both --alertmanager and --prometheus, or none of them; %s and %s count as these flags", alertmanagerVariable, prometheusVariable)
 		}
 		if *alertmanager != "" {
-			own := client.Direct(strings.TrimSuffix(*prometheus, "/"), strings.TrimSuffix(*alertmanager, "/"))
+			own := client.Direct(strings.TrimSuffix(*prometheus, "/"), strings.TrimSuffix(*alertmanager, "/")).WithBundleNames()
 			d.Pager = &own
 		}
 		d.Probe, d.Accept = prober(*probe), list(*accept)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	dashboardjson "github.com/quorate/quorate/dashboards/json"
@@ -23,6 +24,7 @@ type Content struct {
 	Rules      map[string][]byte // by file name, such as quorum.yaml
 	Dashboards map[string][]byte // by file name
 	Jobs       []Job
+	MountedAt  string   // the path of the bundle for the programs that read it, or ""
 	Changes    string   // what Settings.AlertsFile changes, or ""
 	Warnings   []string // about the rules in that file
 }
@@ -33,6 +35,7 @@ func Render(s Settings) (c Content, err error) {
 		return c, err
 	}
 	c.Jobs = s.Jobs()
+	c.MountedAt = s.MountedAt
 	if c.Dashboards, err = packaging.ReadParts(packaging.Part{Files: dashboardjson.Files(), Pattern: "*.json"}); err != nil {
 		return c, err
 	}
@@ -42,9 +45,13 @@ func Render(s Settings) (c Content, err error) {
 			return c, fmt.Errorf("cannot read your changes to the alerts: %w: name the file with --alerts, or use --alerts='' for the shipped rules", err)
 		}
 	}
-	if err := c.changeAlerts(changes, s.AlertsFile); err != nil {
+	if err := c.changeAlerts(changes, s); err != nil {
 		return c, errors.New(strings.Replace(err.Error(), alertconfig.Path, s.AlertsFile, 1))
 	}
+	if err := c.useNames(s.Names()); err != nil {
+		return c, err
+	}
+
 	forRules, forDashboards, err := s.linkBases()
 	if err != nil {
 		return c, err
@@ -57,6 +64,18 @@ func Render(s Settings) (c Content, err error) {
 	return c, err
 }
 
+// useNames changes the dashboards, and adds the rule from which the commands get the names.
+func (c *Content) useNames(names rulegen.Names) (err error) {
+	if names.IsDefault() {
+		return nil
+	}
+	for file, text := range c.Dashboards {
+		c.Dashboards[file] = renameInDashboard(text, names)
+	}
+	c.Rules["names.yaml"], err = names.RecordFile()
+	return err
+}
+
 // splitGroups splits the shipped groups for Mimir. The user's own rules stay as they are.
 func (c *Content) splitGroups() error {
 	shipped := maps.Clone(c.Rules)
@@ -67,35 +86,53 @@ func (c *Content) splitGroups() error {
 }
 
 // changeAlerts applies the text of the user's file. That file can also name the alerts that only a pager has.
-func (c *Content) changeAlerts(text []byte, file string) error {
+func (c *Content) changeAlerts(text []byte, s Settings) error {
 	config, err := alertconfig.Parse(text)
 	if err != nil {
 		return err
 	}
+	names := s.Names()
+	if !names.IsDefault() {
+		exported := install.ExportedNames()
+		config = config.RenameInOwnRules(func(expr string) string {
+			return names.OwnQuery(expr, func(metric string) bool { return slices.Contains(exported, metric) })
+		})
+	}
+
 	const pagerFile = "pager.yaml"
-	if c.Rules, err = config.Apply(rulegen.DefaultNames(), map[string][]byte{pagerFile: install.PagerRules()}); err != nil {
+	if c.Rules, err = config.Apply(names, map[string][]byte{pagerFile: install.PagerRules()}); err != nil {
 		return err
 	}
 	delete(c.Rules, pagerFile)
 	if !config.HasOwnRules() {
 		delete(c.Rules, alertconfig.OwnFile)
 	}
-	header := fmt.Appendf(nil, "# Written by `quorate bundle write`. Make your changes in %q.\n", file)
+	if err := alertconfig.EditAlerts(c.Rules, s.completeAlert); err != nil {
+		return err
+	}
+
+	header := []byte("# Written by `quorate bundle write`. Make your changes in a file for its flag --alerts.\n")
+	if s.AlertsFile != "" {
+		header = fmt.Appendf(nil, "# Written by `quorate bundle write`. Make your changes in %q.\n", s.AlertsFile)
+	}
 	for name, rules := range c.Rules {
 		c.Rules[name] = bytes.Replace(rules, []byte(alertconfig.Header), header, 1)
 	}
 	c.Changes = config.Summary()
-	c.Warnings, err = ownRuleWarnings(config, file)
+	c.Warnings, err = ownRuleWarnings(config, s)
 	return err
 }
 
 // ownRuleWarnings names the unknown metrics that look like ours. The user's Prometheus can have any other from another exporter.
-func ownRuleWarnings(config alertconfig.Config, file string) (warnings []string, err error) {
+func ownRuleWarnings(config alertconfig.Config, s Settings) (warnings []string, err error) {
 	unknown, err := install.Config{Alerts: config}.ListUnknownMetrics()
 	for _, m := range unknown {
+		if s.MetricPrefix != "" && slices.Contains(install.ExportedNames(), strings.TrimPrefix(m.Name, s.MetricPrefix)) {
+			continue
+		}
 		if strings.HasPrefix(m.Name, "quorate:") || strings.HasPrefix(m.Name, "quorate_") {
 			warnings = append(warnings, fmt.Sprintf("%s, line %d: Quorate has no metric %.100s%s, so the rule gets no data from it; "+
-				"docs/reference/metrics.md lists the names", file, m.Line, m.Name, m.Suggestion))
+				"docs/reference/metrics.md lists the names", s.AlertsFile, m.Line, m.Name, m.Suggestion))
 		}
 	}
 	return warnings, err

@@ -43,7 +43,7 @@ func promtool(t *testing.T, args ...string) {
 
 func TestLinksLeadToANodeThatRuns(t *testing.T) {
 	checkLinks(t, twoClusters(), "http://pve1:9921", "https://n2:9921")
-	checkLinks(t, Settings{}, "http://NODE:9921", "http://n2:9921")
+	checkLinks(t, Settings{JobLabels: []string{"mine"}}, "http://NODE:9921", "http://n2:9921")
 }
 
 func checkLinks(t *testing.T, s Settings, allLost, otherCluster string) {
@@ -79,10 +79,10 @@ func checkLinks(t *testing.T, s Settings, allLost, otherCluster string) {
 	} {
 		tests += "- name: " + c.name + "\n  interval: 1m\n  input_series:\n"
 		for i := range 2 {
-			tests += fmt.Sprintf(`  - {series: 'up{job="proxmox",cluster=%[1]q,instance="n%[2]d:9921"}', values: '_ %[3]c'}
+			tests += fmt.Sprintf(`  - {series: 'up{job=%[5]q,cluster=%[1]q,instance="n%[2]d:9921"}', values: '_ %[3]c'}
   - {series: 'quorate:instance_node{cluster=%[1]q,instance="n%[2]d:9921",node="n%[2]d"}', values: '_ 1'}
   - {series: 'quorate:node_up{cluster=%[1]q,node="n%[2]d"}', values: '_ %[4]c'}
-`, c.cluster, i+1, c.up[i], c.member[i])
+`, c.cluster, i+1, c.up[i], c.member[i], s.Names().NodeJob)
 		}
 		tests += fmt.Sprintf("  alert_rule_test: [{eval_time: 1m, alertname: A, exp_alerts: [{exp_labels: {cluster: %s}, exp_annotations: {link: %q}}]}]\n",
 			c.cluster, c.want+"/runbooks/NodeDown")
@@ -94,7 +94,9 @@ func checkLinks(t *testing.T, s Settings, allLost, otherCluster string) {
 
 func TestPrometheusAcceptsTheMergedFile(t *testing.T) {
 	dir := t.TempDir()
-	content, err := Render(twoClusters())
+	s := twoClusters()
+	s.ChooseNames = true
+	content, err := Render(s.BesideOthers())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,33 +107,23 @@ func TestPrometheusAcceptsTheMergedFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, dir, "own.yml", `groups:
-- name: own
-  rules:
-  - {alert: Down, expr: up == 0}
-  - {record: osds, expr: sum(ceph_osd_up)}
-  - {alert: NodeExporterDown, expr: 'up{job="node"} == 0 or node_load1 > 9'}
-  - {alert: Repaired, expr: 'up{job!~"proxmox|quorate-ceph"} == 0'}
-`)
 	const global = "global: # ours\n  scrape_interval: 60s\n  scrape_timeout: 45s\n  external_labels: {cluster: office}\n"
-	f := PrometheusFile{Dir: dir, BundleDir: dir + "/quorate", Text: []byte(global + `rule_files: [own.yml]
-scrape_configs:
-- job_name: ceph
+	f := PrometheusFile{Dir: dir, BundleDir: dir + "/quorate", Text: []byte(global + `scrape_configs:
+- job_name: proxmox
   static_configs: [{targets: ['pve1:9283']}]
 `)}
-	merged, notes, err := f.Merge(content.Jobs)
-	if err != nil || !strings.HasPrefix(string(merged), global) || !strings.Contains(string(merged), `"quorate/rules/*.yaml"`) {
-		t.Fatalf("%v\n%s", err, merged)
+	m, err := f.Merge(s)
+	merged := m.Text
+	if err != nil || !strings.HasPrefix(string(merged), global) || !strings.Contains(string(merged), `"quorate/rules/*.yaml"`) || m.Notes != nil {
+		t.Fatalf("%v, %v\n%s", err, m.Notes, merged)
 	}
-	want := `The rules of Quorate also read the metrics of your job "ceph". Give its targets the label cluster, with the name of their cluster. Otherwise you get false alerts.
-/own.yml: your rule Down can also match the series of Quorate. To keep its result, write up{job!~"proxmox|quorate-ceph"}.
-/own.yml: your rule osds can also match the series of Quorate. To keep its result, write ceph_osd_up{job!~"proxmox|quorate-ceph"}.`
-	if got := strings.ReplaceAll(strings.Join(notes, "\n"), dir, ""); got != want {
-		t.Errorf("notes:\n%s", got)
+	if removed, err := RemoveFromPrometheus(merged, nil); err != nil || string(removed) != string(f.Text) {
+		t.Errorf("removal: %v\n%s", err, removed)
 	}
+
 	f.Text = merged
-	if again, _, err := f.Merge(content.Jobs); err != nil || string(again) != string(merged) {
-		t.Errorf("second run: %v\n%s", err, again)
+	if again, err := f.Merge(m.Settings); err != nil || string(again.Text) != string(merged) {
+		t.Errorf("second run: %v\n%s", err, again.Text)
 	}
 	promtool(t, "check", "config", "--lint=none", writeFile(t, dir, "prometheus.yml", string(merged)))
 }
@@ -155,7 +147,8 @@ func TestMergeNeverScrapesOrEvaluatesTwice(t *testing.T) {
 		{text: "route: {receiver: a}\n", refusal: "give your prometheus.yml"},
 	} {
 		f := PrometheusFile{Text: []byte(c.text), Dir: "/etc/prometheus", BundleDir: "/etc/prometheus/quorate"}
-		merged, _, err := f.Merge(twoClusters().Jobs())
+		m, err := f.Merge(twoClusters())
+		merged := m.Text
 		if c.refusal != "" {
 			if err == nil || !strings.Contains(err.Error(), c.refusal) {
 				t.Errorf("got %v, want %s", err, c.refusal)
@@ -180,7 +173,8 @@ func TestAReplacedJobForCephKeepsItsLabel(t *testing.T) {
 `)}
 	s := twoClusters()
 	for run := range 2 {
-		merged, _, err := f.Merge(s.Jobs())
+		m, err := f.Merge(s)
+		merged := m.Text
 		for _, want := range []string{"{cluster: pve, job: ceph}", "{cluster: pve, job: proxmox}", "{cluster: b, job: quorate-ceph}"} {
 			if err != nil || !strings.Contains(string(merged), want) {
 				t.Fatalf("run %d lacks %s: %v\n%s", run, want, err, merged)
@@ -188,5 +182,27 @@ func TestAReplacedJobForCephKeepsItsLabel(t *testing.T) {
 		}
 		f.Text = merged
 		s.Clusters[0].Nodes = append(s.Clusters[0].Nodes, "pve4")
+	}
+}
+
+func TestRemovalGivesBackAReplacedJob(t *testing.T) {
+	const original = `scrape_configs:
+  - job_name: ceph
+    metrics_path: /ceph
+    static_configs: [{targets: ['pve1:9921', 'pve2:9921', 'pve3:9921'], labels: {cluster: pve}}]
+`
+	m, err := PrometheusFile{Text: []byte(original), Dir: "/p", BundleDir: "/p/quorate"}.Merge(twoClusters())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, backup := range [][]byte{nil, []byte(original)} {
+		if got, err := RemoveFromPrometheus(m.Text, backup); err != nil || string(got) != original {
+			t.Errorf("%v\n%s", err, got)
+		}
+	}
+
+	withOwnRules := strings.Replace(string(m.Text), "rule_files:\n", "rule_files:\n  - own.yml\n", 1)
+	if _, err := RemoveFromPrometheus([]byte(withOwnRules), nil); err == nil || !strings.Contains(err.Error(), "move them there") {
+		t.Errorf("got %v", err)
 	}
 }

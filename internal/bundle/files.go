@@ -1,7 +1,10 @@
 package bundle
 
 import (
+	"bytes"
+	"cmp"
 	"maps"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -24,23 +27,27 @@ alerting:
         - targets: ['localhost:9093']
 `
 
-// composeDir is where compose.yaml mounts the bundle.
-const composeDir = "/etc/prometheus/quorate/"
+// usualDir is the path of the bundle in the shipped files. compose.yaml mounts it there.
+const usualDir = "/etc/prometheus/quorate"
 
-// UseContainerPaths gives the CA and password files in dir the paths that they have in the containers of compose.yaml. It returns
-// the files that the containers do not have.
+// UseContainerPaths gives the CA and password files in dir the paths that they have in the containers. It returns the other files,
+// which need mounts of their own.
 func (c *Content) UseContainerPaths(dir string) (outside []string, err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
 		return nil, err
 	}
+	return useContainerPaths(c.Jobs, dir, cmp.Or(c.MountedAt, usualDir)), nil
+}
+
+func useContainerPaths(jobs []Job, dir, mountedAt string) (outside []string) {
 	move := func(file *string) {
 		if name, inside := strings.CutPrefix(*file, dir+"/"); inside {
-			*file = composeDir + name
-		} else if filepath.IsAbs(*file) && !strings.HasPrefix(*file, composeDir) && !slices.Contains(outside, *file) {
+			*file = path.Join(mountedAt, name)
+		} else if filepath.IsAbs(*file) && !strings.HasPrefix(*file, path.Clean(mountedAt)+"/") && !slices.Contains(outside, *file) {
 			outside = append(outside, *file)
 		}
 	}
-	for _, job := range c.Jobs {
+	for _, job := range jobs {
 		if job.TLS != nil {
 			move(&job.TLS.CAFile)
 		}
@@ -48,7 +55,7 @@ func (c *Content) UseContainerPaths(dir string) (outside []string, err error) {
 			move(&job.Login.PasswordFile)
 		}
 	}
-	return outside, nil
+	return outside
 }
 
 // Files returns the files of the directory by their slash-separated paths, except those that the user may edit.
@@ -65,7 +72,14 @@ func (c Content) Files(compose bool) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.MountedAt != "" {
+		for name, text := range files {
+			files[name] = bytes.ReplaceAll(text, []byte(usualDir), []byte(path.Clean(c.MountedAt)))
+		}
+	}
+
 	maps.Copy(files, manual.Files())
+	files[amtemplate.SlackPath] = []byte(amtemplate.SlackFile)
 	files[amtemplate.Path] = amtemplate.File()
 	for name, text := range c.Rules {
 		files["rules/"+name] = text

@@ -3,16 +3,13 @@ package bundle
 import (
 	"cmp"
 
+	"github.com/quorate/quorate/internal/rulegen"
 	"github.com/quorate/quorate/internal/secure"
 )
 
 const (
 	// JobPrefix begins each job_name of a bundle, so that it differs from those of the user.
 	JobPrefix = "quorate/"
-	// NodeJob is the label job that the rules need.
-	NodeJob = "proxmox"
-	// CephJob is the label job of the metrics of Ceph. The rules accept any, and "ceph" is often the user's job for Ceph's own module.
-	CephJob = "quorate-ceph"
 
 	cephPath = "/ceph"
 
@@ -31,6 +28,15 @@ type Job struct {
 	TLS      *TLS                `yaml:"tls_config,omitempty"`
 	Login    *Login              `yaml:"basic_auth,omitempty"`
 	Static   []TargetGroup       `yaml:"static_configs"`
+	Renames  []Rename            `yaml:"metric_relabel_configs,omitempty"`
+}
+
+// A Rename is an entry of metric_relabel_configs.
+type Rename struct {
+	Source      []string `yaml:"source_labels,flow"`
+	Regex       string   `yaml:"regex"`
+	Target      string   `yaml:"target_label"`
+	Replacement string   `yaml:"replacement"`
 }
 
 // TLS is the tls_config of a Job.
@@ -54,9 +60,16 @@ type TargetGroup struct {
 // Jobs returns two jobs for each cluster.
 func (s Settings) Jobs() (all []Job) {
 	for _, c := range s.Clusters {
-		nodes := c.job(c.Name, NodeJob, "/metrics")
+		nodes := c.job(c.Name, s.Names().NodeJob, "/metrics")
 		nodes.Params["exclude[]"] = []string{"ceph"}
-		all = append(all, nodes, c.job(c.Name+"/ceph", CephJob, cephPath))
+		all = append(all, nodes, c.job(c.Name+"/ceph", s.cephJob(), cephPath))
+	}
+
+	if s.MetricPrefix != "" {
+		rename := Rename{Source: []string{"__name__"}, Regex: "(" + rulegen.CompatibleMetrics + ")", Target: "__name__", Replacement: s.MetricPrefix + "$1"}
+		for i := range all {
+			all[i].Renames = []Rename{rename}
+		}
 	}
 	return all
 }

@@ -20,20 +20,21 @@ func (s Settings) linkBases() (rules, dashboards string, err error) {
 		base, err := manual.ParseBase(s.RunbookURL)
 		return base, base, err
 	}
+	query := strings.ReplaceAll(runningExporter, `job="proxmox"`, fmt.Sprintf("job=%q", s.Names().NodeJob))
 	if len(s.Clusters) == 0 {
-		return "http://" + instanceOf("(printf `"+runningExporter+"` $labels.cluster)", "NODE:"+exporterPort), "", nil
+		return "http://" + instanceOf("(printf `"+query+"` $labels.cluster)", "NODE:"+exporterPort), "", nil
 	}
 	first := s.Clusters[0]
-	rules = first.runningNode() // also for alerts without a cluster
+	rules = first.runningNode(query) // also for alerts without a cluster
 	for _, c := range s.Clusters[1:] {
-		rules = fmt.Sprintf(`{{ if eq $labels.cluster %q }}%s{{ else }}%s{{ end }}`, c.Name, c.runningNode(), rules)
+		rules = fmt.Sprintf(`{{ if eq $labels.cluster %q }}%s{{ else }}%s{{ end }}`, c.Name, c.runningNode(query), rules)
 	}
 	return "http" + rules, first.scheme() + "://" + first.Targets()[0], nil
 }
 
 // runningNode returns a template for what follows "http" in the address of a node that runs, or else of the first node.
-func (c Cluster) runningNode() string {
-	query := "`" + fmt.Sprintf(runningExporter, c.Name) + "`"
+func (c Cluster) runningNode(query string) string {
+	query = "`" + fmt.Sprintf(query, c.Name) + "`"
 	return strings.TrimPrefix(c.scheme(), "http") + "://" + instanceOf(query, c.Targets()[0])
 }
 

@@ -2,6 +2,7 @@ package bundle
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"path/filepath"
@@ -19,27 +20,77 @@ type PrometheusFile struct {
 	Text      []byte
 	Dir       string // absolute; the paths in Text are relative to it
 	BundleDir string // absolute
+
+	mountedAt string // Settings.MountedAt
 }
 
-// Merge returns the text with the rule files of the bundle and with jobs, and notes for the user. It replaces the entries of an
-// earlier run, and changes no global setting.
-func (f PrometheusFile) Merge(jobs []Job) (merged []byte, notes []string, err error) {
-	text, replaced, err := yamledit.CommentOut(f.Text, []string{"scrape_configs"}, func(n *yaml.Node) bool { return isCopy(n, jobs) })
+// A MergedPrometheus is the user's prometheus.yml with our entries.
+type MergedPrometheus struct {
+	Text     []byte
+	Settings Settings // that the bundle needs for this text
+	Notes    []string
+}
+
+// Merge returns the text with the rule files and the jobs of the bundle. It replaces the entries of an earlier run, and changes no global
+// setting.
+func (f PrometheusFile) Merge(s Settings) (m MergedPrometheus, err error) {
+	text, replaced, err := yamledit.CommentOut(f.Text, []string{"scrape_configs"}, func(n *yaml.Node) bool { return isCopy(n, s.Jobs()) })
 	if err != nil {
-		return nil, nil, err
+		return m, err
 	}
-	root, err := yamledit.Theirs(text)
+	root, theirs, err := readTheirJobs(text)
 	if err != nil {
-		return nil, nil, err
+		return m, err
 	}
-	switch {
-	case !f.includes(root, "scrape_config_files", ScrapeFile):
-		jobs = f.keepCephLabels(jobs)
-	case replaced > 0:
-		notes = append(notes, "With "+ScrapeFile+", the metrics of Ceph get the label job=\""+CephJob+"\".")
+
+	f.mountedAt = s.MountedAt
+	hasOthers := f.hasOtherJobs(root, theirs)
+	s = f.chooseNames(s, hasOthers && replaced == 0)
+	jobs := s.Jobs()
+	if !f.includes(root, "scrape_config_files", ScrapeFile) {
+		jobs = f.keepCephLabels(jobs, s)
+	} else if replaced > 0 {
+		m.Notes = append(m.Notes, fmt.Sprintf("With %s, the metrics of Ceph get the label job=%q.", ScrapeFile, s.cephJob()))
+	}
+	for _, job := range jobs {
+		s = s.alsoReading(job.Static[0].Labels["job"])
+	}
+	if s.MountedAt != "" {
+		useContainerPaths(jobs, f.BundleDir, s.MountedAt)
+	}
+
+	for i, job := range theirs {
+		if err := job.conflict(jobs); err != nil {
+			return m, fmt.Errorf("line %d: %w", yamledit.Items(root, "scrape_configs")[i].Line, err)
+		}
 	}
 	if replaced > 0 {
-		notes = append(notes, "The jobs of the bundle replace yours for the same exporters.")
+		m.Notes = append(m.Notes, "The jobs of the bundle replace yours for the same exporters.")
+	}
+	if hasOthers && s.MetricPrefix == "" {
+		m.Notes = append(m.Notes, "Quorate's metrics have the names of prometheus-pve-exporter, Ceph's module and node_exporter. If you also scrape these, "+
+			"your queries can change. To prevent that, run `quorate bundle write DIR "+Settings{ChooseNames: true}.BesideOthers().NameFlags()+"`, and this command again.")
+	}
+
+	blocks, err := f.blocks(root, jobs)
+	if err != nil {
+		return m, err
+	}
+	m.Settings = s
+	m.Text, err = yamledit.Merge(text, blocks...)
+	return m, errors.Join(err, s.Validate())
+}
+
+// RemoveFromPrometheus returns the text of a prometheus.yml without what Merge has added. original is the file before the first merge,
+// or nil.
+func RemoveFromPrometheus(text, original []byte) ([]byte, error) {
+	return yamledit.Remove(text, original, "scrape_configs", []string{"rule_files"})
+}
+
+// readTheirJobs parses a file without our blocks.
+func readTheirJobs(text []byte) (root *yaml.Node, jobs []Job, err error) {
+	if root, err = yamledit.Theirs(text); err != nil {
+		return nil, nil, err
 	}
 	for _, key := range []string{"route", "groups", "clusters"} {
 		if yamledit.Get(root, key) != nil {
@@ -47,30 +98,59 @@ func (f PrometheusFile) Merge(jobs []Job) (merged []byte, notes []string, err er
 		}
 	}
 	for _, n := range yamledit.Items(root, "scrape_configs") {
-		var theirs Job
-		if err := n.Decode(&theirs); err != nil {
+		var job Job
+		if err := n.Decode(&job); err != nil {
 			return nil, nil, yamledit.Redact(err)
 		}
-		if err := theirs.conflict(jobs); err != nil {
-			return nil, nil, fmt.Errorf("line %d: %w", n.Line, err)
-		}
-		notes = append(notes, theirs.overlap()...)
+		jobs = append(jobs, job)
 	}
-	blocks, err := f.blocks(root, jobs)
-	if err != nil {
-		return nil, nil, err
+	return root, jobs, nil
+}
+
+// hasOtherJobs reports whether Prometheus scrapes more than itself and our exporters. A configuration does not show which metrics a job
+// has, so each can have our names.
+func (f PrometheusFile) hasOtherJobs(root *yaml.Node, theirs []Job) bool {
+	if slices.ContainsFunc(theirs, func(j Job) bool { return j.Name != "prometheus" }) {
+		return true
 	}
-	merged, err = yamledit.Merge(text, blocks...)
-	// Jobs that replace those of the user add no series.
-	if slices.ContainsFunc(jobs, func(j Job) bool { return j.Static[0].Labels["job"] == CephJob }) {
-		notes = append(notes, f.affectedRules(root)...)
+	ours := f.places(ScrapeFile)
+	return slices.ContainsFunc(f.patterns(root, "scrape_config_files"), func(pattern string) bool { return !slices.Contains(ours, pattern) })
+}
+
+// chooseNames gives a new bundle its names. If the file has jobs of an earlier bundle, their names stay, and so does the history.
+func (f PrometheusFile) chooseNames(s Settings, besideOthers bool) Settings {
+	if !s.ChooseNames {
+		return s
 	}
-	return merged, notes, err
+
+	var file struct {
+		Jobs []Job `yaml:"scrape_configs"`
+	}
+	_ = yaml.Unmarshal(f.Text, &file) // without valid jobs, there are no names to keep
+	i := slices.IndexFunc(file.Jobs, func(j Job) bool {
+		return strings.HasPrefix(j.Name, JobPrefix) && j.Path != cephPath && len(j.Static) == 1
+	})
+	if i < 0 && besideOthers {
+		return s.BesideOthers()
+	}
+	s.ChooseNames = false
+	if i < 0 {
+		return s
+	}
+
+	earlier := file.Jobs[i]
+	if job := earlier.Static[0].Labels["job"]; len(s.JobLabels) == 0 && job != "" && job != s.Names().NodeJob {
+		s.JobLabels = []string{job}
+	}
+	if len(earlier.Renames) == 1 {
+		s.MetricPrefix = strings.TrimSuffix(earlier.Renames[0].Replacement, "$1")
+	}
+	return s
 }
 
 // keepCephLabels returns jobs in which those for Ceph have the label job of the entry that they replace. The user's rules can select
-// that label, and would never fire again with another one.
-func (f PrometheusFile) keepCephLabels(jobs []Job) []Job {
+// that label, and would never fire again with another one. If the settings list the jobs, only these labels are kept.
+func (f PrometheusFile) keepCephLabels(jobs []Job, s Settings) []Job {
 	var file struct {
 		Jobs []yaml.Node `yaml:"scrape_configs"`
 	}
@@ -83,11 +163,15 @@ func (f PrometheusFile) keepCephLabels(jobs []Job) []Job {
 		if n.Decode(&old) != nil || old.Path != cephPath || len(old.Static) != 1 {
 			continue
 		}
+		label := cmp.Or(old.Static[0].Labels["job"], old.Name)
+		if len(s.JobLabels) > 0 && !slices.Contains(s.Names().OtherJobs, label) {
+			continue
+		}
 		for i, ours := range jobs {
 			if old.Name == ours.Name || isCopy(&n, []Job{ours}) {
 				group := ours.Static[0]
 				group.Labels = maps.Clone(group.Labels)
-				group.Labels["job"] = cmp.Or(old.Static[0].Labels["job"], old.Name)
+				group.Labels["job"] = label
 				jobs[i].Static = []TargetGroup{group}
 			}
 		}
@@ -100,6 +184,9 @@ func (f PrometheusFile) blocks(root *yaml.Node, jobs []Job) (all []yamledit.Bloc
 	if !f.includes(root, "rule_files", "rules/*.yaml") {
 		// A relative path is also valid in a container that has the directory at another place.
 		pattern := strings.TrimPrefix(filepath.Join(f.BundleDir, "rules/*.yaml"), f.Dir+"/")
+		if f.mountedAt != "" {
+			pattern = filepath.Join(f.mountedAt, "rules/*.yaml")
+		}
 		all = append(all, yamledit.Block{Path: []string{"rule_files"}, Items: fmt.Sprintf("- %q\n", pattern)})
 	}
 	if f.includes(root, "scrape_config_files", ScrapeFile) {
@@ -111,10 +198,23 @@ func (f PrometheusFile) blocks(root *yaml.Node, jobs []Job) (all []yamledit.Bloc
 
 // includes reports whether a pattern below key matches a name in the bundle.
 func (f PrometheusFile) includes(root *yaml.Node, key, name string) bool {
-	return slices.ContainsFunc(f.patterns(root, key), func(pattern string) bool {
-		matches, err := filepath.Match(pattern, filepath.Join(f.BundleDir, name))
-		return err == nil && matches
-	})
+	for _, pattern := range f.patterns(root, key) {
+		for _, file := range f.places(name) {
+			if matches, err := filepath.Match(pattern, file); err == nil && matches {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// places returns the paths of a name in the bundle, here and in a container.
+func (f PrometheusFile) places(name string) []string {
+	all := []string{filepath.Join(f.BundleDir, name)}
+	if f.mountedAt != "" {
+		all = append(all, filepath.Join(f.mountedAt, name))
+	}
+	return all
 }
 
 // patterns returns the entries below key as absolute paths.
@@ -138,7 +238,7 @@ func isCopy(n *yaml.Node, jobs []Job) bool {
 	var theirs Job
 	d := yaml.NewDecoder(strings.NewReader(text))
 	d.KnownFields(true)
-	if d.Decode(&theirs) != nil || len(theirs.Static) != 1 || len(theirs.Static[0].Labels) != 1 {
+	if d.Decode(&theirs) != nil || len(theirs.Static) != 1 || len(theirs.Static[0].Labels) != 1 || theirs.Renames != nil {
 		return false
 	}
 	return slices.ContainsFunc(jobs, func(ours Job) bool { return reflect.DeepEqual(ours.essentials(), theirs.essentials()) })
@@ -173,9 +273,14 @@ func (j Job) conflict(jobs []Job) error {
 			}
 		}
 	}
-	if j.Name == NodeJob || slices.ContainsFunc(j.Static, func(g TargetGroup) bool { return g.Labels["job"] == NodeJob }) {
-		return fmt.Errorf("your job %q has the label job=%q, which the rules use for the exporters of Quorate: "+
-			"rename it, also in your queries; if it scrapes such exporters, remove it and give its nodes to `quorate bundle write`", j.Name, NodeJob)
+
+	for _, ours := range jobs {
+		label := ours.Static[0].Labels["job"]
+		hasLabel := j.Name == label || slices.ContainsFunc(j.Static, func(g TargetGroup) bool { return g.Labels["job"] == label })
+		if hasLabel && ours.Path != cephPath {
+			return fmt.Errorf("your job %q has the label job=%q, which the rules use for the exporters of Quorate: "+
+				"choose another label with `quorate bundle write DIR --jobs NAME`; if the job scrapes such exporters, remove it and give its nodes to that command", j.Name, label)
+		}
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"net"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"reflect"
 	"strconv"
@@ -31,6 +32,8 @@ const (
 var (
 	clusterName = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`)
 	hostName    = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,252}$`)
+
+	containerPath = lazyregexp.New(`^/[A-Za-z0-9_./-]{1,200}$`)
 )
 
 // Settings are the choices of the user. The zero value gives the shipped rules and no scrape job.
@@ -39,6 +42,13 @@ type Settings struct {
 	RunbookURL string    `yaml:"runbook_url,omitempty"` // "": a node that runs
 	AlertsFile string    `yaml:"alerts_file,omitempty"` // in the format of package alertconfig
 	Mimir      bool      `yaml:"mimir,omitempty"`       // large rule groups are split
+	MountedAt  string    `yaml:"mounted_at,omitempty"`  // the path of the bundle in containers; "": the same as here
+
+	// JobLabels are the label job for the nodes, that for Ceph, and further ones that the rules read. Empty: those of the shipped rules.
+	JobLabels    []string `yaml:"jobs,flow,omitempty"`
+	MetricPrefix string   `yaml:"metric_prefix,omitempty"` // for the metrics that other exporters have too
+	// ChooseNames is set in a new bundle, until the user or the first merge has chosen the two settings above.
+	ChooseNames bool `yaml:"choose_names,omitempty"`
 
 	Stored bool `yaml:"-"` // they are from a SettingsFile
 }
@@ -51,6 +61,9 @@ type Cluster struct {
 	ServerName   string   `yaml:"server_name,omitempty"`
 	User         string   `yaml:"user,omitempty"`
 	PasswordFile string   `yaml:"password_file,omitempty"` // "": no login
+
+	Labels   map[string]string `yaml:"labels,omitempty"`   // for its alerts
+	Severity string            `yaml:"severity,omitempty"` // of all its alerts that are sent; "": each has its own
 }
 
 // Targets returns HOST:PORT of each node.
@@ -78,6 +91,13 @@ func (s Settings) Validate() error {
 			return err
 		}
 	}
+	if s.MountedAt != "" && !containerPath.MatchString(s.MountedAt) {
+		return fmt.Errorf("%.200q cannot be the path of the bundle in a container: give an absolute path of letters, digits and _ . / -", s.MountedAt)
+	}
+	if err := s.validateNames(); err != nil {
+		return err
+	}
+
 	names := map[string]bool{}
 	clusterOf := map[string]string{}
 	for _, c := range s.Clusters {
@@ -113,6 +133,9 @@ func (c Cluster) validate() error {
 		return fmt.Errorf("cluster %s has a server name but no CA: add --ca-file", c.Name)
 	case c.User != "" && c.PasswordFile == "":
 		return fmt.Errorf("cluster %s has a user but no password: add --password-file", c.Name)
+	}
+	if err := c.validateLabels(); err != nil {
+		return fmt.Errorf("cluster %s: %w", c.Name, err)
 	}
 	for i, target := range c.Targets() {
 		if !validTarget(target) {
@@ -179,6 +202,16 @@ func (s Settings) Write(dir string) error {
 		return err
 	}
 	return packaging.ReplaceFile(filepath.Join(dir, SettingsFile), text, 0o644)
+}
+
+// IsNew reports whether dir has no bundle yet. The bundles of the first versions have only their checksums.
+func IsNew(dir string) bool {
+	for _, name := range []string{SettingsFile, packaging.Sums} {
+		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
+			return false
+		}
+	}
+	return true
 }
 
 func marshal[T any](header string, content T) ([]byte, error) {

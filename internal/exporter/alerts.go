@@ -15,7 +15,11 @@ import (
 
 // pager returns the Prometheus and the Alertmanager that the status page reads.
 func (p *Program) pager() client.Pager {
-	return client.Direct(p.Prometheus, p.Alertmanager)
+	programs := client.Direct(p.Prometheus, p.Alertmanager)
+	if p.Prometheus == client.Here().Prometheus {
+		return programs
+	}
+	return programs.WithBundleNames()
 }
 
 // alertFinder returns what reads the alerts for the status page.

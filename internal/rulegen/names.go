@@ -18,8 +18,8 @@ type Names struct {
 	Prefix string
 }
 
-// CompatibleMetrics is a regular expression for the names of prometheus-pve-exporter, Ceph's module and node_exporter.
-const CompatibleMetrics = `(?:pve|ceph|node)_.+`
+// CompatibleMetrics is a regular expression for the names of prometheus-pve-exporter, Ceph's module, node_exporter and smartctl_exporter.
+const CompatibleMetrics = `(?:pve|ceph|node|smartctl)_.+`
 
 // DefaultNames returns the names that the shipped rules and dashboards use.
 func DefaultNames() Names {

@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// An alert has the labels of one of our alerts that are known in advance. All three are needed to distinguish it from the user's alerts.
+// An alert has the labels of one of our alerts that are known in advance. The values of subject distinguish it from the user's alerts.
 type alert = amroute.Labels
 
 func ourAlerts() ([]alert, error) {
@@ -38,20 +38,6 @@ func filter(all []alert, keep func(alert) bool) (kept []alert) {
 	return kept
 }
 
-// groupBy returns the alerts with the same key together, in their order.
-func groupBy(all []alert, key func(alert) string) (groups [][]alert) {
-	index := map[string]int{}
-	for _, a := range all {
-		k := key(a)
-		if _, seen := index[k]; !seen {
-			index[k] = len(groups)
-			groups = append(groups, nil)
-		}
-		groups[index[k]] = append(groups[index[k]], a)
-	}
-	return groups
-}
-
 // values returns the distinct values of a label, sorted.
 func values(all []alert, label string) (found []string) {
 	for _, a := range all {
@@ -61,19 +47,32 @@ func values(all []alert, label string) (found []string) {
 	return slices.Compact(found)
 }
 
-// selector returns the list of matchers for alerts with the same subject.
-func selector(all []alert) *yaml.Node {
+// oneOf returns a matcher for the values that a label has in some alerts.
+func oneOf(label string, all []alert) string {
+	v := values(all, label)
+	if len(v) == 1 {
+		return label + " = " + v[0]
+	}
+	return fmt.Sprintf("%s =~ %q", label, strings.Join(v, "|"))
+}
+
+// flowList returns a list that is written in one line.
+func flowList(texts ...string) *yaml.Node {
 	list := yamledit.Sequence()
 	list.Style = yaml.FlowStyle
-	for _, label := range []string{"subject", "severity", "alertname"} {
-		v := values(all, label)
-		text := label + " = " + v[0]
-		if len(v) > 1 {
-			text = fmt.Sprintf("%s =~ %q", label, strings.Join(v, "|"))
-		}
+	for _, text := range texts {
 		list.Content = append(list.Content, yamledit.String(text))
 	}
 	return list
+}
+
+func withSeverity(all []alert, severity string) []alert {
+	return filter(all, func(a alert) bool { return a["severity"] == severity })
+}
+
+// sent returns the alerts that cause messages.
+func sent(all []alert) []alert {
+	return filter(all, func(a alert) bool { return a["severity"] != "info" })
 }
 
 // someNames names alerts in a warning.

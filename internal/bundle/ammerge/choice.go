@@ -4,12 +4,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 )
 
 // A Choice is what the user has set with flags. A comment in the merged file keeps it for later runs.
 type Choice struct {
-	Critical []string `json:"critical,omitempty"` // names of receivers; if empty, the user's routes decide
+	Critical []string `json:"critical,omitempty"` // names of receivers; if empty, the user's routes decide; "" clears the stored names
 	Warning  []string `json:"warning,omitempty"`
 	Bundle   string   `json:"bundle,omitempty"` // the directory; if empty, `quorate` beside the file
 }
@@ -21,13 +22,17 @@ type storedChoice struct {
 	Choice
 }
 
+// note returns the comment that stores the choice, or "" if there is nothing to store.
 func (c Choice) note() (string, error) {
+	if len(c.Critical)+len(c.Warning) == 0 && c.Bundle == "" {
+		return "", nil
+	}
 	text, err := json.Marshal(storedChoice{Version: 1, Choice: c})
 	return choiceNote + string(text), err
 }
 
-// completeFrom fills the empty fields from the comment of an earlier run.
-func (c *Choice) completeFrom(text []byte) error {
+// CompleteFrom fills the empty fields from the comment of an earlier run.
+func (c *Choice) CompleteFrom(text []byte) error {
 	for i, line := range strings.Split(string(text), "\n") {
 		note, found := strings.CutPrefix(strings.TrimSpace(line), "# "+choiceNote)
 		if !found {
@@ -46,4 +51,10 @@ func (c *Choice) completeFrom(text []byte) error {
 		c.Bundle = cmp.Or(c.Bundle, stored.Bundle)
 	}
 	return nil
+}
+
+// chosen returns the distinct names of receivers.
+func chosen(names []string) []string {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }

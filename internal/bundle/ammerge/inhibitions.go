@@ -11,64 +11,69 @@ import (
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
-// ourInhibitions limits both sides of the example's rules to our alerts. A rule becomes one for each pair of subjects.
+// ourInhibitions returns the example's rules, each in one line, with both sides limited to our alerts.
 func ourInhibitions(example *yaml.Node, all []alert) (rules []*yaml.Node, err error) {
 	for _, rule := range yamledit.Items(example, "inhibit_rules") {
-		sources, sourceErr := limitSide(rule, "source_", all)
-		targets, targetErr := limitSide(rule, "target_", all)
-		if err := errors.Join(sourceErr, targetErr); err != nil {
+		limited := yamledit.Clone(rule)
+		limited.Style = yaml.FlowStyle
+		if err := errors.Join(limitSide(limited, "source_", all), limitSide(limited, "target_", all)); err != nil {
 			return nil, err
 		}
-		for _, source := range sources {
-			for _, target := range targets {
-				limited := yamledit.Clone(rule)
-				yamledit.Set(limited, "source_matchers", source)
-				yamledit.Set(limited, "target_matchers", target)
-				rules = append(rules, limited)
-			}
-		}
+		rules = append(rules, limited)
 	}
 	return rules, nil
 }
 
-// limitSide returns a list of matchers for each subject on one side of a rule.
-func limitSide(rule *yaml.Node, side string, all []alert) (lists []*yaml.Node, err error) {
+// limitSide replaces the conditions on the subject by the list of the subjects that one side of a rule selects.
+func limitSide(rule *yaml.Node, side string, all []alert) error {
 	conditions, err := amroute.ReadMatchers(rule, side)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	for _, group := range groupBy(filter(all, conditions.MayMatch), func(a alert) string { return a["subject"] }) {
-		list := selector(group)
-		for i, item := range yamledit.Items(rule, side+"matchers") { // the example has one matcher in each entry
-			if _, known := group[0][conditions[i].Label]; !known {
-				list.Content = append(list.Content, item)
-			}
+
+	var matchers []string
+	for i, item := range yamledit.Items(rule, side+"matchers") { // the example has one matcher in each entry
+		if conditions[i].Label != "subject" {
+			matchers = append(matchers, item.Value)
 		}
-		lists = append(lists, list)
 	}
-	return lists, nil
+	matchers = append(matchers, oneOf("subject", filter(all, conditions.MayMatch)))
+	yamledit.Set(rule, side+"matchers", flowList(matchers...))
+	return nil
 }
 
-// inhibitionWarnings names the user's rules that can suppress our alerts. It counts them, because the merge changes line numbers.
+// inhibitionWarnings names the user's rules that can match our alerts. It counts them, because the merge changes line numbers.
 func inhibitionWarnings(theirs *yaml.Node, all []alert) (warnings []string, err error) {
 	for i, rule := range yamledit.Items(theirs, "inhibit_rules") {
-		target, err := amroute.ReadMatchers(rule, "target_")
-		if err != nil {
+		source, sourceErr := amroute.ReadMatchers(rule, "source_")
+		target, targetErr := amroute.ReadMatchers(rule, "target_")
+		if err := errors.Join(sourceErr, targetErr); err != nil {
 			return nil, err
 		}
 		if slices.ContainsFunc(yamledit.Items(rule, "equal"), func(n *yaml.Node) bool { return n.Value == "alertname" }) {
 			continue // the usual rule between two severities of one alert
 		}
-		muted := filter(all, func(a alert) bool { return a["severity"] != "info" && target.MayMatch(a) })
-		if len(muted) == 0 {
-			continue
+
+		if found := describeMatches(target, sent(all)); found != "" {
+			warnings = append(warnings, fmt.Sprintf("your inhibition rule number %d can suppress alerts of Quorate %s: "+
+				`to prevent that, add 'subject = ""' to its target_matchers`, i+1, found))
 		}
-		condition := ""
-		if !slices.ContainsFunc(muted, target.Match) {
-			condition = ", if their other labels match"
+		if found := describeMatches(source, all); found != "" {
+			warnings = append(warnings, fmt.Sprintf("your inhibition rule number %d lets alerts of Quorate suppress yours %s: "+
+				`to prevent that, add 'subject = ""' to its source_matchers`, i+1, found))
 		}
-		warnings = append(warnings, fmt.Sprintf("your inhibition rule number %d can suppress alerts of Quorate (%s)%s: "+
-			`to prevent that, add 'subject = ""' to its target_matchers`, i+1, someNames(muted), condition))
 	}
 	return warnings, nil
+}
+
+// describeMatches names the alerts that one side of a rule can match, or returns "".
+func describeMatches(side amroute.Matchers, all []alert) string {
+	matched := filter(all, side.MayMatch)
+	switch {
+	case len(matched) == 0:
+		return ""
+	case slices.ContainsFunc(matched, side.Match):
+		return "(" + someNames(matched) + ")"
+	}
+	return "(" + someNames(matched) + "), if their other labels match"
 }

@@ -1,5 +1,5 @@
-// Package ammerge adds the routes, inhibition rules and templates of Quorate to the user's alertmanager.yml. They come from the example
-// configuration, and are limited to our alerts. The receivers are copies of the user's.
+// Package ammerge adds the inhibition rules of Quorate to the user's alertmanager.yml, and a route that drops our info alerts. The
+// rules come from the example configuration, and are limited to our alerts. The user's routes and receivers send all other alerts.
 package ammerge
 
 import (
@@ -22,7 +22,6 @@ import (
 // A Result is a merged file, and what the user must know about it.
 type Result struct {
 	Text     []byte
-	Template string // the file that Text needs; Alertmanager resolves a relative path from the directory of its configuration
 	Notes    []string
 	Warnings []string
 }
@@ -53,13 +52,16 @@ func readExample() (config, error) {
 	return readConfig(text)
 }
 
-// Merge returns text with our blocks added or replaced.
-func Merge(text []byte, choice Choice) (*Result, error) {
+// Merge returns text with our blocks added or replaced. mountedAt is the path of the bundle in a container, or "".
+func Merge(text []byte, choice Choice, mountedAt string) (*Result, error) {
 	example, exampleErr := readExample()
 	all, alertsErr := ourAlerts()
-	if err := errors.Join(exampleErr, alertsErr, choice.completeFrom(text)); err != nil {
+	if err := errors.Join(exampleErr, alertsErr, choice.CompleteFrom(text)); err != nil {
 		return nil, err
 	}
+	choice.Critical = chosen(choice.Critical)
+	choice.Warning = chosen(choice.Warning)
+
 	text, pasted, err := commentOutPasted(text, example.root)
 	if err != nil {
 		return nil, err
@@ -68,81 +70,104 @@ func Merge(text []byte, choice Choice) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Result{Template: path.Join(cmp.Or(choice.Bundle, "quorate"), amtemplate.Path)}
-	if r.Warnings, err = inhibitionWarnings(theirs.root, all); err != nil {
+	if r := theirs.receiver(nobody); r != nil {
+		return nil, fmt.Errorf("line %d: the receiver name %q is reserved for Quorate: rename or remove this receiver", r.Line, nobody)
+	}
+	if err := errors.Join(theirs.checkRoutedReceivers(nobody), theirs.checkChosen(slices.Concat(choice.Critical, choice.Warning))); err != nil {
 		return nil, err
 	}
-	receivers, err := r.ourReceivers(theirs, all, &choice)
+
+	// Alertmanager resolves a relative path from the directory of its configuration.
+	templates := theirs.neededTemplates(cmp.Or(mountedAt, choice.Bundle, "quorate"))
+	blocks, err := ourBlocks(example, all, choice, templates)
 	if err != nil {
 		return nil, err
 	}
-	r.Notes = append(r.Notes, "Run this command again after you change the address or password of a receiver.")
+	r := &Result{}
+	if r.Text, err = yamledit.Merge(text, blocks...); err != nil {
+		return nil, err
+	}
+
 	if pasted > 0 {
 		r.Notes = append(r.Notes, "Commented out and replaced: "+human.Count(pasted, "inhibition rule")+" from the example of Quorate.")
 	}
-	if hasPastedRoute(theirs.route) {
-		r.Notes = append(r.Notes, "The routes that you copied from the example no longer get the alerts of Quorate. "+
-			"Remove them unless your own alerts need them. Keep their receivers.")
+	if theirs.hasEmptySlackText() {
+		r.Notes = append(r.Notes, "Slack shows the text of Quorate's alerts only if Alertmanager can read "+templates[0]+". Otherwise it shows only the title.")
 	}
+	return r, r.describe(theirs, example, all)
+}
+
+// neededTemplates returns the template files of the bundle in dir that the user's receivers use.
+func (c config) neededTemplates(dir string) (files []string) {
+	if c.hasEmptySlackText() {
+		files = append(files, path.Join(dir, amtemplate.SlackPath))
+	}
+	if c.callsOurTemplates() {
+		files = append(files, path.Join(dir, amtemplate.Path))
+	}
+	return files
+}
+
+func ourBlocks(example config, all []alert, choice Choice, templates []string) (blocks []yamledit.Block, err error) {
 	inhibitions, inhibitionsErr := ourInhibitions(example.root, all)
 	note, noteErr := choice.note()
 	if err := errors.Join(inhibitionsErr, noteErr); err != nil {
 		return nil, err
 	}
-	var blocks []yamledit.Block
+	receiver := &yaml.Node{Kind: yaml.MappingNode}
+	yamledit.Set(receiver, "name", yamledit.String(nobody))
+
 	for _, part := range []struct {
 		block yamledit.Block
 		items []*yaml.Node
 	}{
-		{yamledit.Block{Path: []string{"templates"}}, []*yaml.Node{yamledit.String(r.Template)}},
-		{yamledit.Block{Path: []string{"route", "routes"}, First: true}, ourRoutes(example.route, all)},
+		// A later file replaces a template, so the user's own default for Slack stays.
+		{yamledit.Block{Path: []string{"templates"}, First: true}, flowList(templates...).Content},
+		{yamledit.Block{Path: []string{"route", "routes"}, First: true, Note: note}, ourRoutes(all, choice)},
 		{yamledit.Block{Path: []string{"inhibit_rules"}}, inhibitions},
-		{yamledit.Block{Path: []string{"receivers"}, Note: copiesNote + "\n" + note}, receivers},
+		{yamledit.Block{Path: []string{"receivers"}}, []*yaml.Node{receiver}},
 	} {
+		if len(part.items) == 0 {
+			continue
+		}
 		if part.block.Items, err = yamledit.Encode(yamledit.Sequence(part.items...)); err != nil {
 			return nil, err
 		}
 		blocks = append(blocks, part.block)
 	}
-	if r.Text, err = yamledit.Merge(text, blocks...); err != nil {
-		return nil, err
-	}
-	return r, nil
+	return blocks, nil
 }
 
-// ourReceivers returns a receiver for each severity, and notes where it sends.
-func (r *Result) ourReceivers(theirs config, all []alert, choice *Choice) (receivers []*yaml.Node, err error) {
-	for _, level := range []struct {
-		severity, receiver string
-		chosen             *[]string
-	}{{"critical", "page", &choice.Critical}, {"warning", "day", &choice.Warning}} {
-		from := slices.Compact(slices.Sorted(slices.Values(*level.chosen)))
-		isChosen := len(from) > 0
-		if !isChosen {
-			var warnings []string
-			from, warnings = usualReceivers(theirs.route, filter(all, func(a alert) bool { return a["severity"] == level.severity }))
-			r.Warnings = append(r.Warnings, warnings...)
-		}
-		if hasPastedRoute(theirs.route) {
-			*level.chosen = from // so that the user can remove that route
-		}
-		derived, err := deriveReceiver(theirs.root, receiverPrefix+level.receiver, from)
-		if err != nil {
-			return nil, err
-		}
-		switch {
-		case sendsNothing(derived) && !isChosen:
-			return nil, fmt.Errorf("your routes send %s alerts to receiver %s, which has no address: choose a receiver with --%[1]s-receiver",
-				level.severity, quoted(from))
-		case sendsNothing(derived):
-			r.Warnings = append(r.Warnings, fmt.Sprintf("receiver %s has no address, so %s alerts are not sent", quoted(from), level.severity))
-		case placeholder.MatchString(yamledit.Canonical(derived)):
-			r.Warnings = append(r.Warnings, fmt.Sprintf("receiver %s for %s alerts has an example address: enter yours, and run this command again",
-				quoted(from), level.severity))
-		}
-		r.Notes = append(r.Notes, fmt.Sprintf("Quorate's %s alerts go to a copy of receiver %s.", level.severity, quoted(from)))
-		receivers = append(receivers, derived)
+// describe adds what the user's routes and inhibition rules do with our alerts.
+func (r *Result) describe(theirs, example config, all []alert) error {
+	root, err := yamledit.Parse(r.Text)
+	if err != nil {
+		return err
 	}
-	nobody, err := deriveReceiver(theirs.root, receiverPrefix+"nobody", nil)
-	return append(receivers, nobody), err
+	tree, err := amroute.Read(yamledit.Get(root, "route"))
+	if err != nil {
+		return err
+	}
+	merged := config{root, tree}
+
+	r.describeRoutes(merged, all, "critical")
+	r.describeRoutes(merged, all, "warning")
+	inhibitions, err := inhibitionWarnings(theirs.root, all)
+	r.Warnings = slices.Concat(r.Warnings, groupWaitWarnings(merged, example, all), inhibitions)
+	return err
+}
+
+// Remove returns text without what Merge has added. original is the file before the first merge, or nil.
+func Remove(text, original []byte) ([]byte, error) {
+	theirs, err := readConfig(text)
+	if err != nil {
+		return nil, err
+	}
+	if err := theirs.checkRoutedReceivers(); err != nil {
+		return nil, err
+	}
+	if theirs.callsOurTemplates() && len(yamledit.Items(theirs.root, "templates")) == 0 {
+		return nil, errors.New("your receivers call templates of Quorate, and would fail without them: remove these calls, or list the file below `templates` yourself")
+	}
+	return yamledit.Remove(text, original, "inhibit_rules", []string{"templates"}, []string{"route", "routes"}, []string{"receivers"})
 }

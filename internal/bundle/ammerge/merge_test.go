@@ -33,8 +33,8 @@ func sample(name string) string { return string(must(os.ReadFile("testdata/" + n
 // mergeTwice also checks that a second run, without flags, changes nothing.
 func mergeTwice(t *testing.T, text string, choice Choice) *Result {
 	t.Helper()
-	r := must(Merge([]byte(text), choice))
-	if !bytes.Equal(must(Merge(r.Text, Choice{})).Text, r.Text) {
+	r := must(Merge([]byte(text), choice, ""))
+	if !bytes.Equal(must(Merge(r.Text, Choice{}, "")).Text, r.Text) {
 		t.Errorf("a second run changes the result of\n%s", text)
 	}
 	return r
@@ -54,9 +54,10 @@ func TestAmtoolAcceptsAndRoutesTheResult(t *testing.T) {
 		if err := os.WriteFile(file, mergeTwice(t, text, Choice{}).Text, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		for subject, want := range map[string]string{"quorum": "quorate-page", "hardware": own} {
+		for alert, want := range map[string]string{"alertname=NodeDown severity=critical": own, "alertname=NodeAway severity=info": nobody} {
+			name, severity, _ := strings.Cut(alert, " ")
 			out, err := exec.CommandContext(t.Context(), "amtool", "config", "routes", "test", "--config.file="+file,
-				"--verify.receivers="+want, "alertname=NodeDown", "severity=critical", "subject="+subject).CombinedOutput()
+				"--verify.receivers="+want, name, severity, "subject=quorum").CombinedOutput()
 			if err != nil {
 				t.Errorf("%v: %s\n%s", err, out, text)
 			}
@@ -90,28 +91,12 @@ func TestOurAlertsBehaveAsInTheExampleAndOthersAsBefore(t *testing.T) {
 	tree := must(amroute.Read(yamledit.Get(root, "route")))
 	var foreign []alert
 	for _, a := range all {
-		got, want := tree.Find(a)[0], example.route.Find(a)[0]
-		if got.Receiver() != "quorate-"+want.Receiver() {
+		if got := tree.Find(a)[0]; (got != tree) != (a["severity"] == "info") {
 			t.Errorf("%v goes to %s", a, got.Receiver())
 		}
-		for _, r := range append(example.route.Children, example.route) {
-			if r.Matchers.Match(a) != r.Matchers.MayMatch(a) {
-				t.Fatalf("the route in line %d of the example cannot be flattened", r.Node.Line)
-			}
-		}
-		for pair := range slices.Chunk(slices.Concat(want.Node.Content, example.route.Node.Content), 2) {
-			key := pair[0].Value
-			if !slices.Contains([]string{"matchers", "receiver", "routes"}, key) && yamledit.Canonical(got.Setting(key)) != yamledit.Canonical(want.Setting(key)) {
-				t.Errorf("%v has another %s", a, key)
-			}
-		}
-		for _, change := range []alert{{"alertname": "Mine"}, {"subject": "mine"}, {"subject": "ceph"}, {"severity": "page"}} {
-			other := maps.Clone(a)
-			maps.Copy(other, change)
-			if !maps.Equal(other, a) {
-				foreign = append(foreign, other)
-			}
-		}
+		other := maps.Clone(a)
+		other["subject"] = "mine"
+		foreign = append(foreign, other)
 	}
 	if caught := filter(foreign, func(a alert) bool { return tree.Find(a)[0] != tree }); caught != nil {
 		t.Errorf("our routes catch %v", caught)
@@ -121,12 +106,104 @@ func TestOurAlertsBehaveAsInTheExampleAndOthersAsBefore(t *testing.T) {
 	}
 }
 
-func TestReceiversAreCopiesWithOurTemplates(t *testing.T) {
-	page := yamledit.Items(must(yamledit.Parse(mergeTwice(t, sample("typical"), Choice{}).Text)), "receivers")[3]
-	mail, chat := yamledit.Items(page, "email_configs")[1], yamledit.Items(page, "slack_configs")[0]
-	got := []string{yamledit.Text(mail, "to"), yamledit.Text(mail, "auth_password"), yamledit.Text(mail, "headers", "subject"), yamledit.Text(chat, "footer")}
-	if want := []string{"second@localhost", "0123", `{{ template "quorate.title" . }}`, "one\n# two\n"}; !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
+func routesOf(text []byte) *amroute.Route {
+	return must(amroute.Read(yamledit.Get(must(yamledit.Parse(text)), "route")))
+}
+
+func nodeDown(cluster string) alert {
+	return alert{"alertname": "NodeDown", "subject": "quorum", "severity": "critical", "cluster": cluster}
+}
+
+func TestNothingOfAReceiverIsCopied(t *testing.T) {
+	text := string(mergeTwice(t, minimal, Choice{Critical: []string{"a"}}).Text)
+	if strings.Count(text, "hunter2") != 1 || strings.Contains(text, "templates") || strings.Count(text, "\n") > 100 {
+		t.Error(text)
+	}
+}
+
+func TestChosenReceiversAreRoutes(t *testing.T) {
+	text := mergeTwice(t, "route:\n  receiver: a\n"+hook, Choice{Critical: []string{"b", "a"}}).Text
+	if got := routesOf(text).Receivers(nodeDown("pve")); !slices.Equal(got, []string{"a", "b"}) {
+		t.Errorf("the alert goes to %v", got)
+	}
+	if got := routesOf(text).Receivers(alert{"severity": "critical"}); !slices.Equal(got, []string{"a"}) {
+		t.Errorf("an alert of the user goes to %v", got)
+	}
+
+	above := strings.Replace(string(text), "  routes:\n", "  routes:\n    - {match: {cluster: lab}, receiver: b}\n", 1)
+	if got := routesOf(mergeTwice(t, above, Choice{}).Text).Receivers(nodeDown("lab")); !slices.Equal(got, []string{"b"}) {
+		t.Errorf("with a route above the block, the alert goes to %v", got)
+	}
+
+	cleared := mergeTwice(t, string(text), Choice{Critical: []string{""}}).Text
+	if got := routesOf(cleared).Receivers(nodeDown("pve")); !slices.Equal(got, []string{"a"}) {
+		t.Errorf("without the choice, the alert goes to %v", got)
+	}
+}
+
+// The sample is from the program of 687bd9d4, with --warning-receiver b. Most of its routes and inhibition rules are cut.
+func TestCopiesOfAnOlderMergeAreRemoved(t *testing.T) {
+	old := sample("687bd9d4")
+	text := mergeTwice(t, old, Choice{}).Text
+	warning := alert{"alertname": "DiskLost", "subject": "hardware", "severity": "warning"}
+	got := slices.Concat(routesOf(text).Receivers(nodeDown("pve")), routesOf(text).Receivers(warning))
+	if !slices.Equal(got, []string{"a", "b"}) || bytes.Count(text, []byte("hunter2")) != 1 {
+		t.Errorf("the alerts go to %v:\n%s", got, text)
+	}
+	if removed := must(Remove(text, nil)); bytes.Contains(removed, []byte("quorate")) || bytes.Contains(removed, []byte("templates")) {
+		t.Errorf("left:\n%s", removed)
+	}
+
+	toCopy := []byte(strings.Replace(old, "  routes:\n", "  routes:\n    - {match: {team: x}, receiver: quorate-day}\n", 1))
+	_, mergeErr := Merge(toCopy, Choice{}, "")
+	_, removeErr := Remove(toCopy, nil)
+	for _, err := range []error{mergeErr, removeErr} {
+		if err == nil || !strings.Contains(err.Error(), `your route uses the receiver "quorate-day"`) {
+			t.Errorf("got %v", err)
+		}
+	}
+}
+
+func TestRemoveGivesBackTheBytes(t *testing.T) {
+	for _, original := range []string{
+		minimal,
+		sample("typical"),
+		sample("pasted"),
+		"\ufeff" + strings.ReplaceAll(sample("typical"), "\n", "\r\n"),
+		"route:\n  receiver: a\n  routes:\ninhibit_rules: []\nreceivers:\n- name: a",
+		"route: {receiver: a, routes: [\n  {receiver: b}]}\n" + hook,
+	} {
+		merged := string(mergeTwice(t, original, Choice{Bundle: "/b"}).Text)
+		if got := string(must(Remove([]byte(merged), []byte(original)))); got != original {
+			t.Errorf("got\n%s\nwant\n%s", got, original)
+		}
+
+		edit := strings.NewReplacer("route:", "# new\nroute:")
+		if got := string(must(Remove([]byte(edit.Replace(merged)), []byte(original)))); got != edit.Replace(original) {
+			t.Errorf("after an edit, got\n%s\nwant\n%s", got, original)
+		}
+	}
+
+	const null = "route: {receiver: a}\ninhibit_rules: null # none\n" + hook
+	if got := string(must(Remove(mergeTwice(t, null, Choice{}).Text, []byte(null)))); got != null {
+		t.Errorf("got\n%s", got)
+	}
+}
+
+func TestOnlyNeededTemplatesAreAdded(t *testing.T) {
+	for slack, want := range map[string][]string{
+		"{channel: a}":  {"/in/templates/slack.tmpl"},
+		"{text: Alert}": nil,
+		`{text: '{{ template "quorate.text" . }}'}`: {"/in/templates/quorate.tmpl"},
+	} {
+		r := must(Merge([]byte("route: {receiver: a}\nreceivers: [{name: a, slack_configs: ["+slack+"]}]\n"), Choice{Bundle: "/host"}, "/in"))
+		var got []string
+		for _, item := range yamledit.Items(must(yamledit.Parse(r.Text)), "templates") {
+			got = append(got, item.Value)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %v", slack, got)
+		}
 	}
 }
 
@@ -138,16 +215,20 @@ func TestNotesAndWarnings(t *testing.T) {
 		warnings int
 		want     string
 	}{
-		{sample("typical"), Choice{}, 0, `critical alerts go to a copy of receiver "chat", "mail".`},
-		{sample("typical"), Choice{Warning: []string{"chat"}, Bundle: "/b"}, 0, `warning alerts go to a copy of receiver "chat".`},
+		{sample("typical"), Choice{}, 0, `critical alerts go to your receiver "chat", "mail".`},
+		{sample("typical"), Choice{Warning: []string{"chat"}, Bundle: "/b"}, 0, `warning alerts go to your receiver "chat".`},
 		{sample("pasted"), Choice{}, 0, "replaced: 29 inhibition rules"},
 		{strings.ReplaceAll(sample("typical"), "ops@localhost", "x@example.org"), Choice{}, 2, "has an example address"},
 		{minimal, Choice{Warning: []string{"b"}}, 1, "warning alerts are not sent"},
-		{minimal + "inhibit_rules: [{target_match: {severity: warning}, equal: [cluster]}]", Choice{}, 1, "rule number 1 can suppress"},
-		{minimal + `inhibit_rules: [{target_matchers: ['subject = ""']}, {equal: [alertname]}]`, Choice{}, 0, ""},
-		{withRoute("{match: {alertname: NodeDown}, receiver: b}"), Choice{}, 1, `your routes select "b" for NodeDown`},
-		{withRoute("{match: {cluster: pve}, receiver: b}"), Choice{}, 2, "by the label cluster"},
-		{withRoute("{match: {severity: warning}, mute_time_intervals: [night]}"), Choice{}, 1, "do not apply to the warning alerts"},
+		{"route: {receiver: b}\n" + hook, Choice{}, 2, "choose a receiver with --critical-receiver"},
+		{minimal + "inhibit_rules: [{source_match: {alertname: Mine}, target_match: {severity: warning}}]", Choice{}, 1, "rule number 1 can suppress"},
+		{minimal + "inhibit_rules: [{source_match: {severity: info}, target_match: {alertname: Mine}}]", Choice{}, 1, "to its source_matchers"},
+		{minimal + `inhibit_rules: [{source_matchers: ['subject = ""'], target_matchers: ['subject = ""']}, {equal: [alertname]}]`, Choice{}, 0, ""},
+		{withRoute("{match: {alertname: NodeDown}, receiver: b}"), Choice{}, 1, "critical alerts are not sent (NodeDown)"},
+		{withRoute("{match: {cluster: pve}, receiver: b}"), Choice{}, 0, `"a", or with other labels to "b"`},
+		{withRoute("{match: {severity: page}, receiver: b}"), Choice{}, 1, "none selects Quorate's critical alerts"},
+		{withRoute("{match: {env: prod}, group_wait: 14s}"), Choice{}, 1, "group_wait of 14s"},
+		{withRoute("{match: {alertname: Mine}, group_wait: 0s}, {group_wait: 15s}"), Choice{}, 0, ""},
 	} {
 		r := mergeTwice(t, c.text, c.choice)
 		if got := strings.Join(append(r.Notes, r.Warnings...), "\n"); len(r.Warnings) != c.warnings || !strings.Contains(got, c.want) {
@@ -158,21 +239,20 @@ func TestNotesAndWarnings(t *testing.T) {
 
 func TestRefusalsQuoteNoSecret(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                              "the file is empty",
-		"hunter2":                       "line 1: a value has the wrong type",
-		"scrape_configs: []":            "no `route`",
-		"route: {receiver: b}\n" + hook: "has no address: choose a receiver with --critical-receiver",
-		"route: {receiver: c}\n" + hook: `no receiver "c"`,
-		minimal + "x: *hunter2":         "invalid YAML",
-		minimal + hook:                  "line 3: a key is repeated",
-		minimal + "---\n" + hook:        "a second YAML document",
-		minimal + "# BEGIN quorate\n":   `line 3: "# BEGIN quorate" has no`,
-		minimal + "templates: hunter2":  "cannot edit `templates`",
-		minimal + "templates: &t []\ntime_intervals: *t":            "cannot edit `templates`",
-		minimal + `# quorate flags: {"version":2}`:                  "flags of the last run",
-		strings.Replace(minimal, "name: b", "name: quorate-day", 1): "is reserved",
+		"":                                 "the file is empty",
+		"hunter2":                          "line 1: a value has the wrong type",
+		"scrape_configs: []":               "no `route`",
+		"route: {receiver: c}\n" + hook:    `no receiver "c"`,
+		minimal + "x: *hunter2":            "invalid YAML",
+		minimal + hook:                     "line 3: a key is repeated",
+		minimal + "---\n" + hook:           "a second YAML document",
+		minimal + "# BEGIN quorate\n":      `line 3: "# BEGIN quorate" has no`,
+		minimal + "inhibit_rules: hunter2": "cannot edit `inhibit_rules`",
+		minimal + "inhibit_rules: &t []\ntime_intervals: *t":           "cannot edit `inhibit_rules`",
+		minimal + `# quorate flags: {"version":2}`:                     "flags of the last run",
+		strings.Replace(minimal, "name: b", "name: quorate-nobody", 1): "is reserved",
 	} {
-		if _, err := Merge([]byte(text), Choice{}); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter") {
+		if _, err := Merge([]byte(text), Choice{}, ""); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter") {
 			t.Errorf("%q: got %v, want %s", text, err, want)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
@@ -31,14 +30,4 @@ func commentOutPasted(text []byte, example *yaml.Node) ([]byte, int, error) {
 	return yamledit.CommentOut(text, []string{"inhibit_rules"}, func(rule *yaml.Node) bool {
 		return slices.Contains(known, fingerprint(rule))
 	})
-}
-
-// hasPastedRoute reports whether a tree has the first route of the example. The copy stays, because the user's alerts may depend on it.
-func hasPastedRoute(r *amroute.Route) bool {
-	for _, m := range yamledit.Items(r.Node, "matchers") {
-		if strings.Contains(m.Value, `"ClusterQuorumLost|ClusterUnreachable"`) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(r.Children, hasPastedRoute)
 }

@@ -9,15 +9,14 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
-// receiverPrefix and a name from the example make the name of one of our receivers.
-const receiverPrefix = "quorate-"
+// nobody is our only receiver. It has no address.
+const nobody = "quorate-nobody"
 
-const copiesNote = "These are copies of your receivers. After you change an address or a password in yours,\n" +
-	"run `quorate bundle alertmanager FILE --write`. Until then, the alerts of Quorate use the old one."
+// IsCopy reports whether a receiver is a copy of one of the user's, which older versions have made.
+func IsCopy(receiver string) bool { return receiver == "quorate-page" || receiver == "quorate-day" }
 
 // placeholder matches the addresses in Debian's default file and in our example.
 var placeholder = regexp.MustCompile(`"to":"[^"]*@example\.org"|"http://127\.0\.0\.1:9095/(page|day)"`)
@@ -30,61 +29,69 @@ func quoted(names []string) string {
 	return strings.Join(all, ", ")
 }
 
-// deriveReceiver returns a receiver with copies of the integrations of the user's receivers. The copies use our templates.
-func deriveReceiver(theirs *yaml.Node, name string, from []string) (*yaml.Node, error) {
-	receivers := yamledit.Items(theirs, "receivers")
-	var names []string
-	for _, r := range receivers {
+// receiver returns the entry with a name, or nil.
+func (c config) receiver(name string) *yaml.Node {
+	for _, r := range yamledit.Items(c.root, "receivers") {
 		if yamledit.Text(r, "name") == name {
-			return nil, fmt.Errorf("line %d: the receiver name %q is reserved for Quorate: rename or remove this receiver", r.Line, name)
+			return r
 		}
-		names = append(names, yamledit.Text(r, "name"))
-	}
-	derived := &yaml.Node{Kind: yaml.MappingNode}
-	yamledit.Set(derived, "name", yamledit.String(name))
-	for _, source := range from {
-		i := slices.Index(names, source)
-		if i < 0 || source == "" {
-			return nil, fmt.Errorf("the file has no receiver %q: choose from [%s] with --critical-receiver and --warning-receiver", source, quoted(names))
-		}
-		for pair := range slices.Chunk(yamledit.Clone(receivers[i]).Content, 2) {
-			kind := pair[0].Value
-			for _, integration := range yamledit.Items(pair[1]) {
-				if err := useTemplates(integration, kind); err != nil {
-					return nil, err
-				}
-				yamledit.Set(derived, kind, yamledit.Sequence(append(yamledit.Items(derived, kind), integration)...))
-			}
-		}
-	}
-	return derived, nil
-}
-
-func useTemplates(integration *yaml.Node, kind string) error {
-	if integration.Kind != yaml.MappingNode {
-		return fmt.Errorf("line %d: an entry of a receiver has no settings: complete or remove it", integration.Line)
-	}
-	for _, field := range amtemplate.Fields()[kind] {
-		var value yaml.Node
-		if err := yaml.Unmarshal([]byte(field.Value), &value); err != nil {
-			return err
-		}
-		parent := integration
-		if field.Parent != "" {
-			if old := yamledit.Get(integration, field.Parent); old == nil || old.Kind != yaml.MappingNode {
-				yamledit.Set(integration, field.Parent, &yaml.Node{Kind: yaml.MappingNode})
-			}
-			parent = yamledit.Get(integration, field.Parent)
-		}
-		for pair := range slices.Chunk(parent.Content, 2) {
-			if strings.EqualFold(pair[0].Value, field.Key) { // Alertmanager rejects a mail header in two spellings
-				field.Key = pair[0].Value
-			}
-		}
-		yamledit.Set(parent, field.Key, value.Content[0])
 	}
 	return nil
 }
 
-// sendsNothing reports whether a derived receiver has only its name.
-func sendsNothing(derived *yaml.Node) bool { return len(derived.Content) == 2 }
+func (c config) hasAddress(name string) bool {
+	r := c.receiver(name)
+	return r != nil && slices.ContainsFunc(r.Content, func(value *yaml.Node) bool { return len(yamledit.Items(value)) > 0 })
+}
+
+func (c config) hasPlaceholder(name string) bool {
+	r := c.receiver(name)
+	return r != nil && placeholder.MatchString(yamledit.Canonical(r))
+}
+
+// checkChosen refuses receivers that the file does not have.
+func (c config) checkChosen(names []string) error {
+	var known []string
+	for _, r := range yamledit.Items(c.root, "receivers") {
+		known = append(known, yamledit.Text(r, "name"))
+	}
+	for _, name := range names {
+		if !slices.Contains(known, name) {
+			return fmt.Errorf("the file has no receiver %q: choose from [%s] with --critical-receiver and --warning-receiver", name, quoted(known))
+		}
+	}
+	return nil
+}
+
+// checkRoutedReceivers refuses a route of the user to a receiver that will not exist. ours are the receivers in our block.
+func (c config) checkRoutedReceivers(ours ...string) error {
+	for _, r := range c.route.All() {
+		name := yamledit.Text(r.Node, "receiver")
+		switch {
+		case name == "", c.receiver(name) != nil, slices.Contains(ours, name):
+		case IsCopy(name), name == nobody:
+			return fmt.Errorf("line %d: your route uses the receiver %q, which this command removes: name one of your own receivers", r.Node.Line, name)
+		default:
+			return fmt.Errorf("line %d: the file has no receiver %q: correct this route", r.Node.Line, name)
+		}
+	}
+	return nil
+}
+
+// hasEmptySlackText reports whether a receiver sends Slack's default text, which is empty.
+func (c config) hasEmptySlackText() bool {
+	for _, r := range yamledit.Items(c.root, "receivers") {
+		for _, slack := range yamledit.Items(r, "slack_configs") {
+			if text := yamledit.Get(slack, "text"); text == nil || strings.Contains(text.Value, `"slack.default.text"`) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// templateCall matches a call of our templates in the canonical form of a node.
+var templateCall = regexp.MustCompile(`template +\\"quorate\.`)
+
+// callsOurTemplates reports whether the user has put our templates into a receiver.
+func (c config) callsOurTemplates() bool { return templateCall.MatchString(yamledit.Canonical(c.root)) }

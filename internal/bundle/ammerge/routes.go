@@ -1,71 +1,125 @@
 package ammerge
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
+	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
-// usualReceivers returns where most of the alerts go, and warnings about the routes that no longer apply to them.
-func usualReceivers(r *amroute.Route, all []alert) (names, warnings []string) {
-	groups := groupBy(all, func(a alert) string { return quoted(r.Receivers(a)) })
-	slices.SortStableFunc(groups, func(a, b []alert) int { return cmp.Compare(len(b), len(a)) })
-	usual := groups[0][0]
-	names = r.Receivers(usual)
-	for _, g := range groups[1:] {
-		warnings = append(warnings, fmt.Sprintf("your routes select %s for %s, but the routes of Quorate come first and use %s",
-			quoted(r.Receivers(g[0])), someNames(g), quoted(names)))
-	}
-	for _, found := range r.Find(usual) {
-		if len(yamledit.Items(found.Node, "mute_time_intervals"))+len(yamledit.Items(found.Node, "active_time_intervals")) > 0 {
-			warnings = append(warnings, fmt.Sprintf("the time intervals of your route to %q do not apply to the %s alerts of Quorate",
-				found.Receiver(), usual["severity"]))
-		}
-	}
-	if label := targetLabel(r, usual); label != "" {
-		warnings = append(warnings, fmt.Sprintf("your routes also select by the label %s, which this command ignores: "+
-			"if %s is the wrong receiver, use --%s-receiver", label, quoted(names), usual["severity"]))
-	}
-	return names, warnings
+// minGroupWait is one evaluation of the rules. The alert of a cause can come that much later than the alerts that it suppresses.
+const minGroupWait = 15 * time.Second
+
+// ourRoutes returns the route that drops our info alerts, and those to the receivers that the user has chosen.
+func ourRoutes(all []alert, choice Choice) []*yaml.Node {
+	info := withSeverity(all, "info")
+	routes := []*yaml.Node{newRoute(nobody, "severity = info", oneOf("subject", info), oneOf("alertname", info))}
+	routes = append(routes, routesTo(choice.Critical, "critical", all)...)
+	return append(routes, routesTo(choice.Warning, "warning", all)...)
 }
 
-// targetLabel returns a label of the scrape target on which the route of an alert can depend, or "".
-func targetLabel(r *amroute.Route, a alert) string {
-	for _, child := range r.Children {
-		if !child.Matchers.MayMatch(a) {
-			continue
+func routesTo(receivers []string, severity string, all []alert) (routes []*yaml.Node) {
+	for i, receiver := range receivers {
+		route := newRoute(receiver, "severity = "+severity, oneOf("subject", all))
+		if i < len(receivers)-1 {
+			yamledit.Set(route, "continue", &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!bool", Value: "true"})
 		}
-		for _, m := range child.Matchers {
-			if slices.Contains([]string{"cluster", "job", "instance", "node"}, m.Label) {
-				return m.Label
-			}
-		}
-		if label := targetLabel(child, a); label != "" {
-			return label
-		}
-	}
-	return ""
-}
-
-// ourRoutes flattens the example's tree. Each route names its alerts, so all others reach the user's routes. Each has all settings, so
-// it inherits none of the user's.
-func ourRoutes(example *amroute.Route, all []alert) (routes []*yaml.Node) {
-	for _, group := range groupBy(all, func(a alert) string {
-		return fmt.Sprint(a["subject"], example.Find(a)[0].Node.Line, a["severity"])
-	}) {
-		found := example.Find(group[0])[0]
-		n := &yaml.Node{Kind: yaml.MappingNode}
-		yamledit.Set(n, "matchers", selector(group))
-		yamledit.Set(n, "receiver", yamledit.String(receiverPrefix+found.Receiver()))
-		for _, key := range []string{"group_by", "group_wait", "group_interval", "repeat_interval"} {
-			yamledit.Set(n, key, found.Setting(key))
-		}
-		routes = append(routes, n)
+		routes = append(routes, route)
 	}
 	return routes
+}
+
+func newRoute(receiver string, matchers ...string) *yaml.Node {
+	route := &yaml.Node{Kind: yaml.MappingNode}
+	yamledit.Set(route, "receiver", yamledit.String(receiver))
+	yamledit.Set(route, "matchers", flowList(matchers...))
+	return route
+}
+
+// possibleRoutes returns the routes that one of the alerts can take.
+func (c config) possibleRoutes(all []alert) (routes []*amroute.Route) {
+	for _, a := range all {
+		for _, r := range c.route.MayFind(a) {
+			if !slices.Contains(routes, r) {
+				routes = append(routes, r)
+			}
+		}
+	}
+	return routes
+}
+
+// describeRoutes says where the alerts of one severity go in the merged file.
+func (r *Result) describeRoutes(merged config, all []alert, severity string) {
+	all = withSeverity(all, severity)
+	var usual, others []string
+	for _, a := range all {
+		usual = append(usual, merged.route.Receivers(a)...)
+	}
+	usual = chosen(usual)
+	for _, route := range merged.possibleRoutes(all) {
+		if !slices.Contains(usual, route.Receiver()) {
+			others = append(others, route.Receiver())
+		}
+	}
+
+	note := fmt.Sprintf("Quorate's %s alerts go to your receiver %s", severity, quoted(usual))
+	if others != nil {
+		note += ", or with other labels to " + quoted(chosen(others))
+	}
+	r.Notes = append(r.Notes, note+".")
+
+	advice := fmt.Sprintf("add a route for them, or choose a receiver with --%s-receiver", severity)
+	lost := filter(all, func(a alert) bool { return !slices.ContainsFunc(merged.route.Receivers(a), merged.hasAddress) })
+	switch {
+	case lost != nil:
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s alerts are not sent (%s), because their receiver has no address: %s", severity, someNames(lost), advice))
+	case slices.ContainsFunc(usual, merged.hasPlaceholder):
+		r.Warnings = append(r.Warnings, fmt.Sprintf("receiver %s for %s alerts has an example address: enter yours", quoted(usual), severity))
+	case severity == "critical" && merged.selectsOnlyOtherSeverities():
+		r.Warnings = append(r.Warnings, "your routes select by severity, but none selects Quorate's critical alerts: "+advice)
+	}
+}
+
+// selectsOnlyOtherSeverities reports whether the routes use other values for urgent alerts, such as "page".
+func (c config) selectsOnlyOtherSeverities() bool {
+	other := false
+	for _, r := range c.route.All() {
+		for _, m := range r.Matchers {
+			selects := func(severity string) bool { return amroute.Matchers{m}.Match(alert{"severity": severity}) }
+			switch {
+			case m.Label != "severity":
+			case selects("critical"):
+				return false
+			case !selects("warning") && !selects("info") && !selects("none"):
+				other = true
+			}
+		}
+	}
+	return other
+}
+
+// groupWaitWarnings names the receivers whose routes can send an alert before its cause suppresses it. The example shows which alerts
+// need less time.
+func groupWaitWarnings(merged, example config, all []alert) []string {
+	var receivers []string
+	shortest := minGroupWait
+	for _, a := range sent(all) {
+		needed := min(minGroupWait, example.route.Find(a)[0].Duration("group_wait"))
+		for _, r := range merged.route.MayFind(a) {
+			if wait := r.Duration("group_wait"); wait < needed && merged.hasAddress(r.Receiver()) {
+				receivers = append(receivers, r.Receiver())
+				shortest = min(shortest, wait)
+			}
+		}
+	}
+	if receivers == nil {
+		return nil
+	}
+	return []string{fmt.Sprintf("your route to %s has a group_wait of %s, so one fault can cause several messages: set it to at least %s",
+		quoted(chosen(receivers)), model.Duration(shortest), minGroupWait)}
 }

@@ -3,7 +3,9 @@ package amroute
 
 import (
 	"slices"
+	"time"
 
+	"github.com/prometheus/common/model"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/bundle/yamledit"
@@ -79,4 +81,46 @@ func (r *Route) Receivers(a Labels) (names []string) {
 	}
 	slices.Sort(names)
 	return slices.Compact(names)
+}
+
+// MayFind returns the routes that can send an alert which has reached r, whatever its other labels are.
+func (r *Route) MayFind(a Labels) (found []*Route) {
+	taken := false
+	for _, child := range r.Children {
+		if !child.Matchers.MayMatch(a) {
+			continue
+		}
+		found = append(found, child.MayFind(a)...)
+		if slices.ContainsFunc(child.Matchers, func(m Matcher) bool { return a[m.Label] == "" }) {
+			continue
+		}
+		taken = true
+		if !child.continues {
+			break
+		}
+	}
+	if !taken {
+		found = append(found, r)
+	}
+	return found
+}
+
+// All returns r and all routes below it.
+func (r *Route) All() []*Route {
+	all := []*Route{r}
+	for _, child := range r.Children {
+		all = append(all, child.All()...)
+	}
+	return all
+}
+
+// Duration returns group_wait or group_interval. If no route has a valid value, it is the default of Alertmanager.
+func (r *Route) Duration(key string) time.Duration {
+	if d, err := model.ParseDuration(yamledit.Text(r.Setting(key))); err == nil {
+		return time.Duration(d)
+	}
+	if key == "group_wait" {
+		return 30 * time.Second
+	}
+	return 5 * time.Minute
 }

@@ -31,7 +31,7 @@ func (a alert) ended() alert {
 
 func TestEachServiceGetsTheFaultAndItsEnd(t *testing.T) {
 	a := startAlertmanager(t)
-	down := firing("critical", "Node pve3 is down (pve)", " HA restarts\nvm:103 (db1).\n")
+	down := firing("critical", "Node pve3 is down (pve)", " HA restarts\nvm:103 (db1).\n First step: Try ping.")
 	a.post(t, down)
 	title, text := "CRITICAL Node pve3 is down (pve)", since+"HA restarts vm:103 (db1)."+advice
 	a.want(t, title, "mail.subject", "slack.attachments.title", "slack.attachments.fallback", "discord.embeds.title",

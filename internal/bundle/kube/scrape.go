@@ -24,6 +24,15 @@ type scrapeSpec struct {
 	TLS      tlsConfig            `yaml:"tlsConfig,omitempty"`
 	Login    basicAuth            `yaml:"basicAuth,omitempty"`
 	Static   []bundle.TargetGroup `yaml:"staticConfigs"`
+	Renames  []relabeling         `yaml:"metricRelabelings,omitempty"`
+}
+
+// relabeling has the fields of bundle.Rename.
+type relabeling struct {
+	Source      []string `yaml:"sourceLabels,flow"`
+	Regex       string   `yaml:"regex"`
+	Target      string   `yaml:"targetLabel"`
+	Replacement string   `yaml:"replacement"`
 }
 
 type tlsConfig struct {
@@ -51,6 +60,9 @@ func scrapeConfig(job bundle.Job, labels map[string]string) object[scrapeSpec] {
 		Path:     job.Path,
 		Params:   job.Params,
 		Static:   job.Static,
+	}
+	for _, rename := range job.Renames {
+		spec.Renames = append(spec.Renames, relabeling(rename))
 	}
 	secret := secretName(job)
 	if job.TLS != nil {

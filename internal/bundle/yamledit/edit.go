@@ -13,13 +13,15 @@ import (
 const (
 	beginMarker = "# BEGIN quorate"
 	endMarker   = "# END quorate"
+	// replacedMarker begins each line that CommentOut has changed.
+	replacedMarker = "# replaced by quorate: "
 )
 
 // A Block is our entries of one list.
 type Block struct {
 	Path  []string // the keys that lead to the list; missing ones are added
 	Items string   // a YAML list in block style, not indented
-	First bool     // before the user's entries; always so in a list in flow style
+	First bool     // before the user's entries, unless an earlier block is behind some; always so in a list in flow style
 	Note  string   // a comment
 }
 
@@ -69,18 +71,24 @@ func Merge(text []byte, blocks ...Block) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if text, err = Strip(text); err != nil {
+	stripped, err := Strip(text)
+	if err != nil {
 		return nil, err
 	}
-	s := newSource(text)
+	s := newSource(stripped)
+	var positions []int
+	for _, b := range blocks {
+		positions = append(positions, entriesBeforeBlock(text, want, b.Path))
+	}
+
 	// All keys and line breaks come first, so that the blocks go into the same text as in the next run.
 	for _, b := range blocks {
 		if !s.addKeys(b.Path, want) || !s.breakAfterBracket(b.Path) || !s.parsesTo(want) {
 			return nil, refusal(b.Path)
 		}
 	}
-	for _, b := range blocks {
-		if err := s.addBlock(b, want); err != nil {
+	for i, b := range blocks {
+		if err := s.addBlock(b, positions[i], want); err != nil {
 			return nil, err
 		}
 		if !s.parsesTo(want) {
@@ -88,6 +96,21 @@ func Merge(text []byte, blocks ...Block) ([]byte, error) {
 		}
 	}
 	return s.bytes(), nil
+}
+
+// entriesBeforeBlock returns how many of the user's entries of a list are above our block. It is 0 if the list has no block.
+func entriesBeforeBlock(text []byte, theirs *yaml.Node, path []string) int {
+	whole, err := Parse(text)
+	if err != nil {
+		return 0 // the block is not valid, and is replaced
+	}
+	own := Items(theirs, path...)
+	for i, item := range Items(whole, path...) {
+		if i == len(own) || item.Line != own[i].Line {
+			return i
+		}
+	}
+	return 0
 }
 
 func refusal(path []string) error {
@@ -148,8 +171,8 @@ func (s *source) addKeys(path []string, want *yaml.Node) bool {
 	return true
 }
 
-// addBlock adds the entries of a block to the text and to want.
-func (s *source) addBlock(b Block, want *yaml.Node) error {
+// addBlock adds the entries of a block to the text and to want. If b.First is set, it goes behind the first at entries.
+func (s *source) addBlock(b Block, at int, want *yaml.Node) error {
 	parsed, err := Parse([]byte("items:\n" + b.Items))
 	if err != nil {
 		return fmt.Errorf("entries for %s: %w", strings.Join(b.Path, "."), err)
@@ -172,14 +195,17 @@ func (s *source) addBlock(b Block, want *yaml.Node) error {
 		return refusal(b.Path)
 	case isFlow(list):
 		line = list.Line
-		b.First = true
+		at = 0
 		if b.Items, err = flowEntries(items); err != nil {
 			return err
 		}
 	default:
 		indent = indentation(s.lines[s.dashLine(list.Content[0])-1])
 		if !b.First {
-			line = s.lastLine(list, indent)
+			at = len(list.Content)
+		}
+		if at > 0 {
+			line = s.lastLine(list.Content[at-1], indent)
 		}
 	}
 	head := beginMarker + ": `quorate bundle` replaces this block. Put your own entries outside of it.\n"
@@ -189,10 +215,6 @@ func (s *source) addBlock(b Block, want *yaml.Node) error {
 	s.insertAfter(line, indent, head+strings.TrimSuffix(b.Items, "\n")+"\n"+endMarker)
 
 	wanted := Get(want, b.Path...)
-	at := len(wanted.Content)
-	if b.First {
-		at = 0
-	}
 	*wanted = *Sequence(slices.Insert(wanted.Content, at, items...)...)
 	return nil
 }
@@ -250,7 +272,7 @@ func CommentOut(text []byte, path []string, isObsolete func(*yaml.Node) bool) ([
 		first := original.dashLine(item)
 		indent := indentation(original.lines[first-1])
 		for i := first - 1; i < original.lastLine(&yaml.Node{Line: first}, indent); i++ {
-			edited.lines[i] = "# replaced by quorate: " + original.lines[i]
+			edited.lines[i] = replacedMarker + original.lines[i]
 		}
 	}
 	Get(want, path...).Content = kept

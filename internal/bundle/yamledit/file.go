@@ -2,6 +2,7 @@ package yamledit
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -10,6 +11,8 @@ import (
 	"github.com/quorate/quorate/internal/text/atomicfile"
 	"github.com/quorate/quorate/internal/text/textfile"
 )
+
+const maxFileSize = 16 << 20
 
 // ReadFile reads a file to merge into. It fails if the output of the command is redirected to that file.
 func ReadFile(path string, output io.Writer) ([]byte, error) {
@@ -26,11 +29,11 @@ func ReadFile(path string, output io.Writer) ([]byte, error) {
 			return nil, fmt.Errorf("the output is redirected to %s itself: use --write instead", path)
 		}
 	}
-	return textfile.Read(path, 16<<20)
+	return textfile.Read(path, maxFileSize)
 }
 
-// WriteFile replaces a file atomically, with the same mode and owner, and returns the name of a new backup. It follows symbolic links.
-// If the file has this text already, it writes nothing and returns no name.
+// WriteFile changes the content of a file, and returns the name of a new backup. It follows symbolic links. If the file has this text
+// already, it writes nothing and returns no name.
 func WriteFile(path string, text []byte) (backup string, err error) {
 	if path, err = filepath.EvalSymlinks(path); err != nil {
 		return "", err
@@ -46,18 +49,64 @@ func WriteFile(path string, text []byte) (backup string, err error) {
 	if err != nil || bytes.Equal(old, text) {
 		return "", err
 	}
-	backup = path + ".before-quorate"
-	for n := 2; ; n++ {
-		if _, err := os.Lstat(backup); err != nil {
-			break
-		}
-		backup = fmt.Sprintf("%s.before-quorate.%d", path, n)
-	}
-	if err = atomicfile.WriteLike(backup, old, info); err == nil {
-		err = atomicfile.WriteLike(path, text, info)
-	}
-	if err != nil {
+
+	backup = backupName(path, backupCount(path)+1)
+	if err := atomicfile.WriteLike(backup, old, info); err != nil {
 		return "", fmt.Errorf("%s is unchanged: %w (without --write, the command prints the result)", path, err)
 	}
-	return backup, nil
+	return backup, overwrite(path, text, old, backup)
+}
+
+// overwrite keeps the inode, because a container that has mounted only this file would not see a new one.
+func overwrite(path string, text, old []byte, backup string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return errors.Join(fmt.Errorf("%s is unchanged: %w (without --write, the command prints the result)", path, err), os.Remove(backup))
+	}
+	fill := func(content []byte) error {
+		if _, err := f.WriteAt(content, 0); err != nil {
+			return err
+		}
+		return errors.Join(f.Truncate(int64(len(content))), f.Sync())
+	}
+
+	switch err = fill(text); {
+	case err == nil:
+	case fill(old) == nil:
+		err = fmt.Errorf("%s is unchanged: %w", path, err)
+	default:
+		err = fmt.Errorf("%s is damaged: %w: copy %s over it before you reload its service", path, err, backup)
+	}
+	return errors.Join(err, f.Close())
+}
+
+func backupName(path string, number int) string {
+	if number == 1 {
+		return path + ".before-quorate"
+	}
+	return fmt.Sprintf("%s.before-quorate.%d", path, number)
+}
+
+// backupCount returns the number of backups without a gap.
+func backupCount(path string) (n int) {
+	for {
+		if _, err := os.Lstat(backupName(path, n+1)); err != nil {
+			return n
+		}
+		n++
+	}
+}
+
+// ReadOriginal returns the newest backup of a file that has none of our blocks, or nil if none can be read.
+func ReadOriginal(path string) []byte {
+	path, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return nil
+	}
+	for n := backupCount(path); n > 0; n-- {
+		if text, err := textfile.Read(backupName(path, n), maxFileSize); err == nil && !HasBlocks(text) {
+			return text
+		}
+	}
+	return nil
 }

@@ -13,7 +13,7 @@ import (
 // readOwnPrometheus reads the alerts of a cluster from the user's Prometheus. If that reads no node, alerts can be missing: then it
 // returns an error, together with the alerts that fire.
 func readOwnPrometheus(ctx context.Context, address, clusterName string) (*cluster.Pager, error) {
-	p, err := client.Proxied(address, "").Problems(ctx, clusterName)
+	p, err := client.Proxied(address, "").WithBundleNames().Problems(ctx, clusterName)
 	if err != nil {
 		return nil, fmt.Errorf("your Prometheus cannot be read: %w", cmp.Or(errors.Unwrap(err), err))
 	}

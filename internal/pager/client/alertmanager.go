@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"encoding/json"
+	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -95,4 +97,24 @@ func (p Pager) Status(ctx context.Context) (Status, error) {
 		return Status{}, err
 	}
 	return receive[Status](ctx, alertmanager, request{path: "/api/v2/status"})
+}
+
+// A NewAlert is an alert to send to Alertmanager.
+type NewAlert struct {
+	Labels      map[string]string `json:"labels"`
+	Annotations map[string]string `json:"annotations"`
+}
+
+// SendAlert gives an alert to Alertmanager. It ends after Alertmanager's resolve_timeout, by default 5 minutes.
+func (p Pager) SendAlert(ctx context.Context, a NewAlert) error {
+	alertmanager, err := p.alertmanager(p.limits())
+	if err != nil {
+		return err
+	}
+	body, err := json.Marshal([]NewAlert{a})
+	if err != nil {
+		return err
+	}
+	_, err = alertmanager.send(ctx, request{method: http.MethodPost, path: "/api/v2/alerts", body: body})
+	return err
 }

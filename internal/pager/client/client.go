@@ -29,6 +29,8 @@ type Pager struct {
 	Prometheus, Alertmanager, Relay string // each a URL or HOST:PORT, or "" if it is unknown
 	Client                          *http.Client
 	Timeout                         time.Duration // of one request; 0 is 5 seconds
+
+	names *cachedNames // nil: the default names
 }
 
 // Local returns the pager on the loopback address of the machine that a transport reaches.

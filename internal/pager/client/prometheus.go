@@ -21,7 +21,7 @@ func (p Pager) prometheus() (v1.API, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v1.NewAPI(onlyGet{explained{prometheus}}), nil
+	return p.renaming(v1.NewAPI(onlyGet{explained{prometheus}})), nil
 }
 
 // Unlimited returns the API of Prometheus for long queries over long periods. Only the context limits a request.
@@ -30,7 +30,7 @@ func (p Pager) Unlimited() (v1.API, error) {
 	if err != nil {
 		return nil, err
 	}
-	return v1.NewAPI(explained{prometheus}), nil
+	return p.renaming(v1.NewAPI(explained{prometheus})), nil
 }
 
 // explained names the cause if something other than the API of Prometheus answers, such as a proxy. client_golang would give only a code.

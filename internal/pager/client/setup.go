@@ -10,6 +10,7 @@ import (
 
 	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
 	"github.com/prometheus/common/model"
+	"go.yaml.in/yaml/v3"
 )
 
 // A Target is an active target of Prometheus. The type of client_golang has no interval.
@@ -67,6 +68,23 @@ func (p Pager) RuleGroups(ctx context.Context) ([]RuleGroup, error) {
 func (p Pager) LastReload(ctx context.Context) (at time.Time, succeeded bool, err error) {
 	data, err := prometheusData[v1.RuntimeinfoResult](ctx, p, request{path: "/api/v1/status/runtimeinfo"})
 	return data.LastConfigTime, data.ReloadConfigSuccess, err
+}
+
+// ExternalLabels returns the labels that Prometheus adds to each alert that does not have them.
+func (p Pager) ExternalLabels(ctx context.Context) (map[string]string, error) {
+	data, err := prometheusData[v1.ConfigResult](ctx, p, request{path: "/api/v1/status/config"})
+	if err != nil {
+		return nil, err
+	}
+	var config struct {
+		Global struct {
+			Labels map[string]string `yaml:"external_labels"`
+		}
+	}
+	if yaml.Unmarshal([]byte(data.YAML), &config) != nil {
+		return nil, errors.New("the answer has no valid configuration")
+	}
+	return config.Global.Labels, nil
 }
 
 // Alertmanagers returns the base URLs to which Prometheus sends alerts.

@@ -57,7 +57,8 @@ func (c Config) alertmanager() ([]byte, error) {
 		"matchers": []string{"subject = pager"}, "group_by": []string{"cluster", "alertname"},
 	}, object{
 		// The other pagers leave a new event to the first one, which may not have seen it. They try again at this interval.
-		"matchers": []string{"subject = " + relay.EventSubject}, "group_interval": "1m",
+		// An event that the user has made critical takes the route for critical alerts, which has a short interval too.
+		"matchers": []string{"subject = " + relay.EventSubject, "severity != critical"}, "group_interval": "1m",
 	}, object{
 		// The message about a shutdown must leave before the router and the pager go off.
 		"matchers": []string{fmt.Sprintf(`alertname =~ "%s|%s"`, pager.ShutdownAlert, pager.StartedAlert), "severity = warning"},

@@ -25,7 +25,7 @@ func TestAnEventThatWasLeftToAnotherPagerIsTriedAgainWithinAMinute(t *testing.T)
 	}
 	interval := doc.Route.Interval
 	for _, r := range doc.Route.Routes {
-		if slices.Equal(r.Matchers, []string{"subject = boot"}) && r.Interval > 0 {
+		if slices.Equal(r.Matchers, []string{"subject = boot", "severity != critical"}) && r.Interval > 0 {
 			interval = r.Interval
 		}
 	}

@@ -111,7 +111,7 @@ func TestLabTheManualAddsTheBundleToAnExistingSetup(t *testing.T) {
 
 	u.nextOwnMessages(t)
 	for _, m := range u.messages() {
-		if !slices.Contains(own, m) && (strings.Contains(m, "archive") || !strings.Contains(m, "/runbooks/")) {
+		if !slices.Contains(own, m) && (strings.Contains(m, "archive") || !strings.Contains(m, "First step: ")) {
 			t.Errorf("a message about the user's alerts has changed:\n%s\nbefore: %s", m, own)
 		}
 	}

@@ -40,7 +40,14 @@ receivers:
 `
 	file := mergeBundle(t, d, "alertmanager", config)
 	d.Tool(t, "exec", "1", "amtool", "config", "routes", "test", "--config.file="+file,
-		"alertname=NodeDown", "subject=quorum", "severity=critical").Want(t, 0, "quorate-page")
+		"alertname=NodeDown", "subject=quorum", "severity=critical").Want(t, 0, "own")
+}
+
+func checkBundleRemove(t *testing.T, d *Demo) {
+	const config = "global:\n  scrape_interval: 1m\n"
+	file := mergeBundle(t, d, "prometheus", config)
+	d.Quorate(t, "bundle", "remove", file, "--write").Want(t, 0, "updated")
+	d.Tool(t, "exec", "1", "sh", "-c", `printf %s "$1" | cmp - "$2"`, "sh", config, file).Want(t, 0)
 }
 
 func checkBundleKubernetes(t *testing.T, d *Demo) {

@@ -21,6 +21,7 @@ func setupEntries() []Entry {
 		{Command: "bundle write", Run: checkBundle},
 		{Command: "bundle prometheus", Run: checkBundlePrometheus},
 		{Command: "bundle alertmanager", Run: checkBundleAlertmanager},
+		{Command: "bundle remove", Run: checkBundleRemove},
 		{Command: "bundle kubernetes", Run: checkBundleKubernetes},
 		{Command: "runbook", Run: checkRunbook},
 		{Command: "version", Run: func(t *testing.T, d *Demo) { d.Quorate(t, "version").Want(t, 0, "quorate, version") }},

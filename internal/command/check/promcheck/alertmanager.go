@@ -16,7 +16,16 @@ import (
 
 const alertmanagerItem = "Alertmanager"
 
-func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, example routing, alerts []amroute.Labels) (items []check.Item) {
+// A deliveryCheck is what the check of each Alertmanager needs.
+type deliveryCheck struct {
+	example   routing
+	alerts    []amroute.Labels // as shipped
+	samples   []amroute.Labels // as this Prometheus sends them
+	testAlert bool
+	show      func(line string)
+}
+
+func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deliveryCheck) (items []check.Item) {
 	all, err := p.Alertmanagers(ctx)
 	switch {
 	case err != nil:
@@ -24,13 +33,21 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, exampl
 	case len(all) == 0:
 		return []check.Item{failed(alertmanagerItem, "Prometheus has no Alertmanager, so no alert is sent",
 			"add `alerting: {alertmanagers: [{static_configs: [{targets: ['HOST:9093']}]}]}` to prometheus.yml, and reload Prometheus")}
-	case p.Alertmanager != "":
-		return s.checkAlertmanager(ctx, p, example, alerts, true)
+	}
+
+	external, err := p.ExternalLabels(ctx)
+	if err != nil {
+		items = append(items, unreadable("external labels", err))
+	}
+	d.samples = s.sampleAlerts(d.alerts, external)
+
+	if p.Alertmanager != "" {
+		return append(items, d.checkAlertmanager(ctx, p, true)...)
 	}
 	for _, address := range all {
 		var same bool
 		p.Alertmanager, same = addressFromHere(*address, p.Prometheus)
-		items = append(items, s.checkAlertmanager(ctx, p, example, alerts, same)...)
+		items = append(items, d.checkAlertmanager(ctx, p, same)...)
 	}
 	return items
 }
@@ -52,7 +69,7 @@ func addressFromHere(alertmanager url.URL, prometheus string) (address string, s
 }
 
 // checkAlertmanager checks the Alertmanager of p. mustListen is false for a guessed address.
-func (s snapshot) checkAlertmanager(ctx context.Context, p client.Pager, example routing, alerts []amroute.Labels, mustListen bool) []check.Item {
+func (d deliveryCheck) checkAlertmanager(ctx context.Context, p client.Pager, mustListen bool) []check.Item {
 	address := cmp.Or(client.WithoutLogin(p.Alertmanager), "--alertmanager")
 	status, err := p.Status(ctx)
 	var config routing
@@ -69,18 +86,16 @@ func (s snapshot) checkAlertmanager(ctx context.Context, p client.Pager, example
 		return []check.Item{unknown(alertmanagerItem, address+" cannot be read from this machine: "+err.Error(),
 			"check that Alertmanager runs; then use --alertmanager URL, or run this check on the machine of Prometheus")}
 	}
-	var clusters []string
-	for _, t := range s.targets {
-		clusters = append(clusters, t.cluster)
-	}
-	samples := sampleAlerts(alerts, distinct(clusters))
+
 	items := slices.Concat([]check.Item{
 		good(alertmanagerItem, address+" answers"),
-		config.checkRoutes(example, samples),
-		config.checkInhibitions(example, alerts),
-	}, config.checkReceivers(example, samples), config.checkNotifications(ctx, p, samples))
-	if u, err := url.Parse(address); err == nil && isLoopback(u) {
-		items = append(items, config.checkLocalFile(example, samples)...)
+		config.checkRoutes(d.samples),
+		config.checkInhibitions(d.example, d.alerts),
+	}, config.checkReceivers(d.example, d.samples))
+	if d.testAlert {
+		items = append(items, config.sendTestAlerts(ctx, p, d.samples, d.show)...)
+	} else {
+		items = append(items, config.checkTemplates(d.samples)...)
 	}
-	return items
+	return append(items, config.checkNotifications(ctx, p, d.samples)...)
 }

@@ -25,8 +25,7 @@ func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples
 		items = append(items, failed(alertmanagerItem, "the last reload failed, so Alertmanager uses an older configuration",
 			"correct the error in the log of Alertmanager, and reload it"))
 	}
-	attempts := byIntegration(metrics, "alertmanager_notification_requests_total")
-	failures := byIntegration(metrics, "alertmanager_notification_requests_failed_total")
+	attempts, failures := readCounters(metrics)
 	var counts []string
 	for _, kind := range sortedKeys(attempts) {
 		switch {
@@ -41,10 +40,15 @@ func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples
 			counts = append(counts, fmt.Sprintf("%s %.0f sent, %.0f failed", kind, attempts[kind]-failures[kind], failures[kind]))
 		}
 	}
-	if counts == nil {
-		return orGood(items, name, "none since Alertmanager started, so delivery is not tested")
+	if counts == nil && items == nil {
+		return []check.Item{unknown(name, "none since Alertmanager started, so delivery is not tested", "add --test-alert; for a pager, run `quorate pager test`")}
 	}
 	return orGood(items, name, "attempts since Alertmanager started: "+strings.Join(counts, "; "))
+}
+
+// readCounters returns the attempts to send a message, and the failed ones, by integration.
+func readCounters(metrics collector.Facts) (attempts, failures map[string]float64) {
+	return byIntegration(metrics, "alertmanager_notification_requests_total"), byIntegration(metrics, "alertmanager_notification_requests_failed_total")
 }
 
 func byIntegration(metrics collector.Facts, name string) map[string]float64 {

@@ -32,8 +32,8 @@ const (
 )
 
 // Run checks the Prometheus of p, and its Alertmanagers. If p has an Alertmanager, that address is read in place of theirs. show gets
-// what Run waits for.
-func Run(ctx context.Context, p client.Pager, show func(line string)) (check.Report, error) {
+// what Run waits for. With testAlert, it also sends an alert through the routes of Alertmanager.
+func Run(ctx context.Context, p client.Pager, testAlert bool, show func(line string)) (check.Report, error) {
 	report := check.Report{Machine: cmp.Or(client.WithoutLogin(p.Prometheus), "Prometheus")}
 	shipped, err := shippedRules()
 	if err != nil {
@@ -48,7 +48,8 @@ func Run(ctx context.Context, p client.Pager, show func(line string)) (check.Rep
 		report.Items = []check.Item{unreadable("Prometheus", err)}
 		return report, nil
 	}
-	report.Items = slices.Concat(s.checkReload(), s.checkTargets(), s.checkRules(ctx, p, shipped), s.checkAlertmanagers(ctx, p, example, alertLabels(shipped)))
+	delivery := deliveryCheck{example: example, alerts: alertLabels(shipped), testAlert: testAlert, show: show}
+	report.Items = slices.Concat(s.checkReload(), s.checkTargets(), s.checkRules(ctx, p, shipped), s.checkAlertmanagers(ctx, p, delivery))
 	return report, nil
 }
 

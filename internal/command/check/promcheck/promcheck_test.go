@@ -2,12 +2,11 @@ package promcheck
 
 import (
 	"bytes"
-	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"net/netip"
 	"net/url"
-	"os"
 	"os/exec"
 	"path"
 	"regexp"
@@ -28,7 +27,6 @@ import (
 	"github.com/quorate/quorate/internal/pager/install"
 	"github.com/quorate/quorate/internal/pager/relay"
 	"github.com/quorate/quorate/internal/test/testkit"
-	"github.com/quorate/quorate/internal/wait"
 )
 
 // expect requires that the items that are not ok match the patterns, one each.
@@ -46,6 +44,17 @@ func expect(t *testing.T, items []check.Item, patterns ...string) {
 	}
 }
 
+// withoutUntestedDelivery removes the item that each new Alertmanager must cause.
+func withoutUntestedDelivery(t *testing.T, s *site, items []check.Item) []check.Item {
+	t.Helper()
+	if s.alertmanager == "" || s.routing == "" {
+		return items
+	}
+	last := len(items) - 1
+	expect(t, items[last:], "unknown notifications: .*delivery is not tested => add --test-alert")
+	return items[:last]
+}
+
 func needsLogin(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }
 
 func TestMistakesInARealPrometheus(t *testing.T) {
@@ -59,23 +68,27 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				s := newSite(t)
 				change(s)
-				expect(t, must(Run(t.Context(), s.start(), nil)).Items, want...)
+				expect(t, withoutUntestedDelivery(t, s, must(Run(t.Context(), s.start(), false, nil)).Items), want...)
 			})
 		})
 	}
 
 	run("none with two clusters and the changes of a user", func(s *site) {
+		lab := s.cluster("lab")
+		lab.Labels = map[string]string{"env": "test"}
+		lab.Severity = "warning"
 		s.render(bundle.Settings{
-			Clusters:   []bundle.Cluster{s.cluster("home"), s.cluster("work")},
-			RunbookURL: "https://wiki.example/quorate",
-			AlertsFile: s.write("changes", "alerts: {GuestNotBackedUp: {enabled: false}, StorageNearFull: {threshold: 95}, DiskLost: {for: 1m}}"),
+			Clusters:     []bundle.Cluster{s.cluster("home"), lab},
+			JobLabels:    []string{"mine"},
+			MetricPrefix: "my_",
+			RunbookURL:   "https://wiki.example/quorate",
+			AlertsFile:   s.write("changes", "alerts: {GuestNotBackedUp: {enabled: false}, StorageNearFull: {threshold: 95}, DiskLost: {for: 1m}}"),
 		})
 		for name, text := range must(mimir.SplitFiles(s.rules)) {
 			s.rules[name] = bytes.ReplaceAll(text, []byte("- name: "), []byte("- name: my-"))
 		}
 		own := fmt.Appendf(nil, "route:\n  receiver: me\nreceivers:\n  - {name: me, webhook_configs: [{url: 'http://%s'}]}\n", testkit.Address(s))
-		s.routing = string(must(ammerge.Merge(own, ammerge.Choice{})).Text)
-		s.write("quorate/"+amtemplate.Path, string(amtemplate.File()))
+		s.routing = string(must(ammerge.Merge(own, ammerge.Choice{}, "")).Text)
 		s.rules["user.yaml"] = []byte("groups: [{name: user, rules: [{alert: NodeDown, expr: up == 0}]}]")
 	})
 
@@ -155,7 +168,7 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		"failed labels: the label cluster differs",
 		"failed rules: .* loaded twice.*boot.yaml.*copy.yaml",
 		"failed evaluation: .*exceeded limit",
-		"failed routes: .* for CephPGsInactive, ClusterQuorumLost, CorosyncLinkDown, NodeAway.*quorate bundle alertmanager",
+		"failed routes: .* such as NodeAway, cause messages.*quorate bundle alertmanager",
 		"failed inhibitions: missing")
 
 	run("failed reload, node scraped twice, foreign exporter, no Ceph", func(s *site) {
@@ -180,13 +193,12 @@ func TestMistakesInARealPrometheus(t *testing.T) {
 		"failed scrape interval: 1y in job quorate/home/ceph.*scrape_interval: 15s",
 		"failed labels: nodes of different clusters",
 		"failed rules: Prometheus has no rules",
-		"failed routes: the routes of Quorate are missing, old, or behind another route for NodeDown =>",
 		"failed receivers: no address in nobody")
 }
 
 func TestWhatCannotBeReadIsUnknown(t *testing.T) {
 	s := site{T: t}
-	report := must(Run(t.Context(), client.Direct("http://me:secret@"+s.serve(false, needsLogin), ""), nil))
+	report := must(Run(t.Context(), client.Direct("http://me:secret@"+s.serve(false, needsLogin), ""), false, nil))
 	expect(t, report.Items, "unknown Prometheus: cannot be read: the answer is 401.*USER:PASSWORD")
 	if text := report.Text(); strings.Contains(text, "secret") || !strings.HasSuffix(text, "1 unknown\n") {
 		t.Error(text)
@@ -199,7 +211,7 @@ func TestWhatCannotBeReadIsUnknown(t *testing.T) {
 		}
 		fmt.Fprint(w, `{"status":"success","data":{"resultType":"vector","result":[{"metric":{},"value":[1800000000,"1"]}]}}`)
 	})
-	expect(t, must(Run(t.Context(), client.Direct(onlyQueries, ""), nil)).Items,
+	expect(t, must(Run(t.Context(), client.Direct(onlyQueries, ""), false, nil)).Items,
 		"unknown configuration", "unknown targets", "unknown rules", "unknown Alertmanager")
 }
 
@@ -208,50 +220,55 @@ func TestAHiddenURLIsNoMistake(t *testing.T) {
 	expect(t, hidden.checkReceivers(must(shippedRouting()), []amroute.Labels{{"severity": "critical"}}))
 }
 
-func TestFaultsAfterAMergeInARealAlertmanager(t *testing.T) {
+func TestDeliveryInARealAlertmanager(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs Alertmanager")
 	}
 	s := &site{T: t, dir: t.TempDir(), alertmanager: testkit.Address(t)}
-	own := fmt.Appendf(nil, `route: {receiver: none}
+	messages := make(chan string, 1)
+	slack := s.serve(false, func(w http.ResponseWriter, r *http.Request) {
+		messages <- string(must(io.ReadAll(r.Body)))
+		fmt.Fprint(w, "ok")
+	})
+	own := fmt.Appendf(nil, `route:
+  receiver: none
+  group_wait: 0s
+  group_by: [cluster]
+  routes: [{match: {env: prod}, receiver: me}, {match: {env: old}, receiver: gone}]
 receivers:
   - name: none
-  - name: me
-    email_configs: [{to: old@localhost, from: am@localhost, smarthost: '%s', auth_password: hunter2}]
-    slack_configs: [{api_url: 'http://%[1]s'}]
-`, testkit.Address(t))
-	merged := string(must(ammerge.Merge(own, ammerge.Choice{Critical: []string{"me"}, Warning: []string{"me"}})).Text)
-	template := s.write("quorate/"+amtemplate.Path, string(amtemplate.File()))
+  - {name: me, slack_configs: [{api_url: 'http://%s'}]}
+  - {name: gone, webhook_configs: [{url: 'http://%s'}]}
+`, slack, testkit.Address(t))
+	merged := string(must(ammerge.Merge(own, ammerge.Choice{}, "")).Text)
+	s.write("quorate/"+amtemplate.SlackPath, amtemplate.SlackFile)
 	s.daemon(s.alertmanager, "prometheus-alertmanager", "--config.file="+s.write("alertmanager.yml", merged),
 		"--storage.path="+s.dir, "--cluster.listen-address=")
-	example, alerts := must(shippedRouting()), alertLabels(must(shippedRules()))
+
 	p := client.Direct("", s.alertmanager)
 	p.Timeout = time.Minute
-	reload := func(text string) []check.Item {
-		s.write("alertmanager.yml", text)
-		s.post(s.alertmanager+"/-/reload", "")
-		return snapshot{}.checkAlertmanager(t.Context(), p, example, alerts, true)
+	run := func(env string, testAlert bool) []check.Item {
+		d := deliveryCheck{example: must(shippedRouting()), alerts: alertLabels(must(shippedRules())), testAlert: testAlert}
+		d.samples = snapshot{}.sampleAlerts(d.alerts, map[string]string{"env": env})
+		return d.checkAlertmanager(t.Context(), p, true)
 	}
-	expect(t, reload(merged))
-	expect(t, reload(strings.Replace(merged, "old@", "new@", 1)), "failed receivers: your receivers have changed.* quorate-day, quorate-page")
-	expect(t, reload(strings.Replace(merged, "hunter2", "hunter3", 1)), "failed alertmanager.yml: .* your receivers have changed")
-	expect(t, reload(merged+"mistake: 1\n"), "failed Alertmanager: the last reload failed")
-	if err := os.Remove(template); err != nil {
-		t.Fatal(err)
-	}
-	expect(t, reload(merged), "failed alertmanager.yml: the template file .* is missing")
 
-	s.post(s.alertmanager+"/api/v2/alerts", `[{"labels": {"alertname": "ClusterQuorumLost", "subject": "quorum", "severity": "critical"}}]`)
-	config := must(parseRouting([]byte(merged)))
-	var items []check.Item
-	poll := wait.Poll{What: "two failures", Every: 100 * time.Millisecond, Limit: time.Minute}
-	if err := poll.Until(t.Context(), func(ctx context.Context) (bool, string, error) {
-		items = config.checkNotifications(ctx, p, alerts)
-		return len(items) == 2, "", nil
-	}); err != nil {
-		t.Error(err)
+	expect(t, run("prod", false), "unknown message text: the text for me needs a template file", "unknown notifications: none since")
+	expect(t, run("prod", true))
+	if got := <-messages; !strings.Contains(got, `"text":"Test alert of Quorate\nThis is a test`) {
+		t.Errorf("the message is %s", got)
 	}
-	expect(t, items, "failed notifications: each attempt to send by email", "failed notifications: each attempt to send by slack")
+	expect(t, run("other", true), "failed receivers: no address in none", "failed test alert: your routes send it to none", "unknown notifications")
+	expect(t, run("old", true), "failed test alert: an attempt to send by webhook has failed", "failed notifications: each attempt to send by webhook")
+
+	s.write("alertmanager.yml", merged+"mistake: 1\n")
+	s.post(s.alertmanager+"/-/reload", "")
+	expect(t, run("prod", false), "unknown message text", "failed Alertmanager: the last reload failed")
+}
+
+func TestCopiesOfReceiversAreAMistake(t *testing.T) {
+	c := must(parseRouting([]byte("route: {receiver: quorate-page}\nreceivers: [{name: quorate-page, email_configs: [{to: me@localhost}]}]")))
+	expect(t, c.checkReceivers(must(shippedRouting()), []amroute.Labels{{"severity": "critical"}}), "failed receivers: alerts go to copies")
 }
 
 func TestOneSentMessageDoesNotHideManyFailures(t *testing.T) {
@@ -266,17 +283,6 @@ alertmanager_notification_requests_failed_total{integration="email"} 500
 	c := must(parseRouting([]byte("route: {receiver: x}\nreceivers: [{name: x, email_configs: [{to: me@localhost}]}]")))
 	items := c.checkNotifications(t.Context(), client.Direct("", address), []amroute.Labels{{"severity": "critical"}})
 	expect(t, items, "unknown notifications: most attempts to send by email")
-}
-
-func TestALocalFileThatCannotBeReadIsUnknown(t *testing.T) {
-	dir := t.TempDir()
-	c := must(parseRouting(fmt.Appendf(nil, "route: {receiver: x}\ntemplates: ['%s/quorate/%s']", dir, amtemplate.Path)))
-	expect(t, c.checkLocalFile(must(shippedRouting()), nil)) // Alertmanager can run in a container
-
-	if err := os.Mkdir(dir+"/alertmanager.yml", 0o700); err != nil {
-		t.Fatal(err)
-	}
-	expect(t, c.checkLocalFile(must(shippedRouting()), nil), "unknown alertmanager.yml: passwords and templates are not checked")
 }
 
 func TestDebiansDefaultAddressIsAPlaceholder(t *testing.T) {

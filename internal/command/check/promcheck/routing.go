@@ -6,11 +6,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"text/template"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/quorate/quorate/internal/bundle/ammerge"
 	"github.com/quorate/quorate/internal/bundle/amroute"
+	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 	"github.com/quorate/quorate/internal/command/check"
 	"github.com/quorate/quorate/packaging"
@@ -85,23 +87,46 @@ func alertLabels(rules []rule) (all []amroute.Labels) {
 	return all
 }
 
-// sampleAlerts returns an alert for each main route and cluster. A user may route single other alerts elsewhere.
-func sampleAlerts(alerts []amroute.Labels, clusters []string) (all []amroute.Labels) {
-	if len(clusters) == 0 {
+// sampleAlerts returns some alerts of each severity for each cluster, with the labels that Prometheus gives them. A user may route single
+// other alerts elsewhere.
+func (s snapshot) sampleAlerts(alerts []amroute.Labels, external map[string]string) (all []amroute.Labels) {
+	var clusters []string
+	for _, t := range s.targets {
+		clusters = append(clusters, t.cluster)
+	}
+	if clusters == nil {
 		clusters = []string{""}
 	}
-	names := []string{"ClusterQuorumLost", "NodeDown", "CephPGsInactive", "CorosyncLinkDown", "NodeAway"}
-	for _, alert := range alerts {
-		if !slices.Contains(names, alert["alertname"]) {
-			continue
+
+	loaded := byName(s.rules)
+	for _, name := range []string{testModel, "NodeDown", "CephPGsInactive", "CorosyncLinkDown", "NodeAway"} {
+		labels := alerts[slices.IndexFunc(alerts, func(a amroute.Labels) bool { return a["alertname"] == name })]
+		if rules := loaded[name]; rules != nil {
+			labels = rules[0].Labels
 		}
-		for _, cluster := range clusters {
-			sample := maps.Clone(alert)
-			sample["cluster"] = cluster
+		for _, cluster := range distinct(clusters) {
+			sample := amroute.Labels{}
+			maps.Copy(sample, external)
+			maps.Copy(sample, expandLabels(labels, cluster))
+			sample["alertname"] = name
 			all = append(all, sample)
 		}
 	}
 	return all
+}
+
+// expandLabels returns the labels of a rule for an alert of a cluster. A bundle uses templates for those that depend on the cluster.
+func expandLabels(labels map[string]string, cluster string) amroute.Labels {
+	expanded := amroute.Labels{"cluster": cluster}
+	for name, value := range labels {
+		var text strings.Builder
+		t, err := template.New(name).Parse("{{ $labels := . }}" + value)
+		if err == nil && t.Execute(&text, map[string]string{"cluster": cluster}) == nil {
+			expanded[name] = text.String()
+		}
+	}
+	maps.DeleteFunc(expanded, func(_, value string) bool { return value == "" })
+	return expanded
 }
 
 func (c routing) receiverOf(r *amroute.Route) receiver {
@@ -118,35 +143,40 @@ func (c routing) hasAddress(r *amroute.Route) bool {
 	return len(to.Webhooks)+len(to.Mails) > 0 || slices.ContainsFunc(sortedKeys(to.Others), func(key string) bool { return strings.HasSuffix(key, "_configs") })
 }
 
-func includes[T comparable](all, part []T) bool {
-	return !slices.ContainsFunc(part, func(one T) bool { return !slices.Contains(all, one) })
+// checkRoutes checks the only route that Quorate needs. The user's routes send all other alerts.
+func (c routing) checkRoutes(samples []amroute.Labels) check.Item {
+	for _, alert := range samples {
+		if alert["severity"] == "info" && slices.ContainsFunc(c.route.Find(alert), c.hasAddress) {
+			return failed("routes", "alerts that only suppress others, such as "+alert["alertname"]+", cause messages", mergeRepair)
+		}
+	}
+	return good("routes", "alerts that only suppress others are not sent")
 }
 
-// checkRoutes recognises a route by its effect, because the user chooses the receivers and can change the times.
-func (c routing) checkRoutes(example routing, samples []amroute.Labels) check.Item {
-	var wrong []string
-	for _, alert := range samples {
-		want := example.route.Find(alert)[0]
-		isOurs := func(r *amroute.Route) bool {
-			if alert["severity"] == "info" {
-				return !c.hasAddress(r)
-			}
-			return includes(texts(r.Setting("group_by")), texts(want.Setting("group_by")))
+// checkTemplates names the receivers whose text is in a file of the bundle. Alertmanager does not report that such a file is missing.
+func (c routing) checkTemplates(samples []amroute.Labels) []check.Item {
+	var names []string
+	for _, r := range yamledit.Items(c.root, "receivers") {
+		name := yamledit.Text(r, "name")
+		needsFile := strings.Contains(yamledit.Canonical(r), `template \"quorate.`)
+		for _, slack := range yamledit.Items(r, "slack_configs") {
+			needsFile = needsFile || yamledit.Text(slack, "text") == amtemplate.SlackDefault
 		}
-		if !slices.ContainsFunc(c.route.Find(alert), isOurs) {
-			wrong = append(wrong, alert["alertname"])
+		if needsFile && slices.ContainsFunc(samples, func(a amroute.Labels) bool { return slices.Contains(c.route.Receivers(a), name) }) {
+			names = append(names, name)
 		}
 	}
-	if wrong != nil {
-		return failed("routes", "the routes of Quorate are missing, old, or behind another route for "+list(wrong), mergeRepair)
+	if names == nil {
+		return nil
 	}
-	return good("routes", "alerts take the routes of Quorate")
+	return []check.Item{unknown("message text", "the text for "+list(names)+" needs a template file, and Alertmanager does not report if it is missing",
+		"add --test-alert, and check that the message has a text")}
 }
 
 func (c routing) checkReceivers(example routing, samples []amroute.Labels) (items []check.Item) {
 	const (
 		name   = "receivers"
-		repair = "enter your own service in alertmanager.yml, run `quorate bundle alertmanager --write FILE`, and reload Alertmanager; " +
+		repair = "enter your own service in alertmanager.yml, or route these alerts to it, and reload Alertmanager; " +
 			"for a pager, run `quorate pager install --notify ADDRESS`"
 	)
 	var used, empty, placeholders []string
@@ -175,8 +205,8 @@ func (c routing) checkReceivers(example routing, samples []amroute.Labels) (item
 	if placeholders != nil {
 		items = append(items, failed(name, "the placeholder address of an example is still in "+list(placeholders), repair))
 	}
-	if old := ammerge.OutdatedCopies(c.root); old != nil {
-		items = append(items, failed(name, "your receivers have changed, but not their copies in "+list(old), mergeRepair))
+	if slices.ContainsFunc(used, ammerge.IsCopy) {
+		items = append(items, failed(name, "alerts go to copies of your receivers from an older version, which can have an old address", mergeRepair))
 	}
 	return orGood(items, name, list(used)+hidden)
 }

@@ -108,11 +108,14 @@ func expectedSignatures(shipped []rule, names rulegen.Names) (map[string][]strin
 
 var promQLToken = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|'[^']*'|` + "`[^`]*`" + `|#.*|\b[a-zA-Z_][\w:]*|[<>=!~]+|[*/]`)
 
+// labelsOfAlert matches a list that also has the labels which the user has added to alerts.
+var labelsOfAlert = regexp.MustCompile(`without\s*\([^)]*\balertstate\b[^)]*\)`)
+
 // signature returns the sorted names, strings and comparisons of an expression. They stay when Prometheus prints it in its own form, and
 // when a user changes a threshold. The parser of Prometheus would add much to the memory of the exporter.
 func signature(expr string) string {
 	var tokens []string
-	for _, token := range promQLToken.FindAllString(expr, -1) {
+	for _, token := range promQLToken.FindAllString(labelsOfAlert.ReplaceAllString(expr, ""), -1) {
 		switch {
 		case token[0] == '#':
 		case token == "by", token == "ignoring": // not printed with an empty list

@@ -22,6 +22,8 @@ import (
 const (
 	exporterPort  = "9921"
 	cephCollector = "ceph"
+
+	orTellBundle = "; or name your jobs with `quorate bundle write DIR --jobs JOB,CEPH-JOB`"
 )
 
 // A target is an exporter of Quorate in one job, or has the job name or the port of one.
@@ -152,7 +154,7 @@ func (s snapshot) checkJobName() (items []check.Item) {
 	const name = "job name"
 	if wrong := s.named(s.isMisnamed); wrong != nil {
 		items = append(items, failed(name, fmt.Sprintf("the rules need the label job=%q, which is missing on %s", s.names.NodeJob, list(wrong)),
-			fmt.Sprintf("set `job_name: %s` in prometheus.yml, or `job: %[1]s` in the labels of the targets", s.names.NodeJob)))
+			fmt.Sprintf("set `job_name: %s` in prometheus.yml, or `job: %[1]s` in the labels of the targets", s.names.NodeJob)+orTellBundle))
 	}
 	items = append(items, s.checkUnreadJobs(name)...)
 
@@ -178,7 +180,7 @@ func (s snapshot) checkUnreadJobs(name string) (items []check.Item) {
 	others := cmp.Or(strings.Join(s.names.OtherJobs, ", "), s.names.NodeJob)
 	for _, job := range sortedKeys(instances) {
 		items = append(items, failed(name, fmt.Sprintf("the rules do not read the job %q, so no alert can fire for its metrics from %s", job, list(instances[job])),
-			"give the targets one of these job labels: "+others))
+			"give the targets one of these job labels: "+others+orTellBundle))
 	}
 	return items
 }

@@ -1,4 +1,4 @@
-// Package alertconfig reads the file in which users switch alerts off, change their limits and add rules, and applies it to the
+// Package alertconfig reads the file in which users switch alerts off, change their limits and labels, and add rules, and applies it to the
 // shipped rules.
 package alertconfig
 
@@ -42,7 +42,8 @@ type change struct {
 	line      int
 	off       bool
 	threshold *float64
-	hold      string // the new "for"
+	hold      string            // the new "for"
+	labels    map[string]string // also a new severity
 }
 
 func errorAt(line int, format string, args ...any) error {
@@ -115,8 +116,8 @@ func unknownKey(key *yaml.Node, known string) error {
 }
 
 func (c *Config) readChange(name, settings *yaml.Node) error {
-	one := change{alert: name.Value, line: name.Line}
-	const keys = "enabled, threshold, for"
+	one := change{alert: name.Value, line: name.Line, labels: map[string]string{}}
+	const keys = "enabled, threshold, for, severity, labels"
 	err := eachKey(settings, "an indented line below the alert, with one of "+keys, func(key, value *yaml.Node) error {
 		switch key.Value {
 		case "enabled":
@@ -136,6 +137,22 @@ func (c *Config) readChange(name, settings *yaml.Node) error {
 				return errorAt(value.Line, "for: expected a duration such as 30m, 12h or 2d")
 			}
 			one.hold = value.Value
+		case "severity":
+			if err := CheckSeverity(value.Value); err != nil {
+				return errorAt(value.Line, "%v; to send no message, use enabled: false", err)
+			}
+			one.labels["severity"] = value.Value
+		case "labels":
+			return eachKey(value, "labels as NAME: VALUE", func(label, text *yaml.Node) error {
+				if yamlfile.IsNull(text) {
+					return errorAt(label.Line, "the label %.40q has no value", label.Value)
+				}
+				if err := CheckLabel(label.Value, text.Value); err != nil {
+					return errorAt(label.Line, "%v", err)
+				}
+				one.labels[label.Value] = text.Value
+				return nil
+			})
 		default:
 			return unknownKey(key, keys)
 		}
@@ -202,7 +219,7 @@ func (c Config) Summary() string {
 	for _, one := range c.changes {
 		if one.off {
 			off = append(off, one.alert)
-		} else if one.threshold != nil || one.hold != "" {
+		} else if one.threshold != nil || one.hold != "" || len(one.labels) > 0 {
 			changed = append(changed, one.alert)
 		}
 	}

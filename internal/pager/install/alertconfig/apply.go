@@ -95,7 +95,7 @@ func (c Config) change(files map[string][]byte, names rulegen.Names, pagerFiles 
 			return fmt.Errorf("rule file %s: %w", name, err)
 		}
 	}
-	return nil
+	return c.changeLabels(files)
 }
 
 // Causes are the alerts whose faults the other rules leave out, whether or not the alert exists.
@@ -103,29 +103,32 @@ func Causes() []string { return []string{"ClusterQuorumLost", "ClusterUnreachabl
 
 // checkNames refuses alerts that do not exist. Those without the label subject make the pager work, and cannot be changed.
 func (c Config) checkNames(files map[string]ruleFile) error {
-	canChange := map[string]bool{}
+	subjects := map[string]string{}
 	for _, f := range files {
 		for _, g := range f.Groups {
 			for _, r := range g.Rules {
 				if r.Alert != "" {
-					canChange[r.Alert] = r.Labels["subject"] != ""
+					subjects[r.Alert] = r.Labels["subject"]
 				}
 			}
 		}
 	}
 	for _, one := range c.changes {
-		can, exists := canChange[one.alert]
-		if exists && !can {
+		subject, exists := subjects[one.alert]
+		if exists && subject == "" {
 			return errorAt(one.line, "the pager needs the alert %s as it is: remove it from the file", one.alert)
 		}
 		if one.off && slices.Contains(Causes(), one.alert) {
 			return errorAt(one.line, "%s cannot be switched off, because other alerts do not fire for the fault that it reports: "+
 				"use `quorate silence add`", one.alert)
 		}
+		if one.labels["severity"] != "" && subject == "pager" {
+			return errorAt(one.line, "the severity of %s cannot be changed, because the pager has a fixed route for it", one.alert)
+		}
 		if exists {
 			continue
 		}
-		for _, name := range slices.Sorted(maps.Keys(canChange)) {
+		for _, name := range slices.Sorted(maps.Keys(subjects)) {
 			if strings.EqualFold(name, one.alert) {
 				return errorAt(one.line, "unknown alert %.60q: write %s", one.alert, name)
 			}
@@ -165,4 +168,26 @@ func marshal[T any](file T) ([]byte, error) {
 	e.SetIndent(2)
 	err := e.Encode(file)
 	return b.Bytes(), err
+}
+
+// RenameInOwnRules returns the config with the result of rename in place of each expression of the user.
+func (c Config) RenameInOwnRules(rename func(expr string) string) Config {
+	if c.groups != nil {
+		c.groups = withExpressions(c.groups, rename)
+	}
+	return c
+}
+
+// withExpressions returns a copy of a node, in which each value of a key expr is renamed.
+func withExpressions(n *yaml.Node, rename func(string) string) *yaml.Node {
+	changed := *n
+	changed.Content = nil
+	for i, child := range n.Content {
+		child = withExpressions(child, rename)
+		if n.Kind == yaml.MappingNode && i%2 == 1 && n.Content[i-1].Value == "expr" {
+			child.Value = rename(child.Value)
+		}
+		changed.Content = append(changed.Content, child)
+	}
+	return &changed
 }

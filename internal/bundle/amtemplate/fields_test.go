@@ -7,7 +7,7 @@ type Field struct {
 	Value  string // one line of YAML
 }
 
-// Fields returns the settings that make a receiver use the templates, by its kind, such as "slack_configs". Kinds that are
+// Fields returns the settings, as the manual lists them, that make a receiver use the templates, by its kind, such as "slack_configs". Kinds that are
 // missing, such as webhooks, need no change.
 func Fields() map[string][]Field {
 	title, text := call("title"), call("text")

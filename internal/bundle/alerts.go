@@ -1,0 +1,60 @@
+package bundle
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/pager/install/alertconfig"
+)
+
+func (c Cluster) validateLabels() error {
+	for _, name := range slices.Sorted(maps.Keys(c.Labels)) {
+		if err := alertconfig.CheckLabel(name, c.Labels[name]); err != nil {
+			return err
+		}
+	}
+	if c.Severity == "" {
+		return nil
+	}
+	return alertconfig.CheckSeverity(c.Severity)
+}
+
+// completeAlert gives an alert what the user's routes and receivers need. Their templates print only the summary and the description.
+func (s Settings) completeAlert(r *alerts.Rule) {
+	if step := r.Annotations["first_step"]; step != "" {
+		r.Annotations["description"] = strings.TrimSpace(r.Annotations["description"]) + " First step: " + step
+	}
+
+	if own := r.Labels["severity"]; own != "info" && len(s.Clusters) > 0 {
+		r.Labels["severity"] = s.byCluster(own, func(c Cluster) string { return c.Severity })
+	}
+	for _, c := range s.Clusters {
+		for name := range c.Labels {
+			if r.Labels[name] == "" { // a label of the alert wins
+				r.Labels[name] = s.byCluster("", func(c Cluster) string { return c.Labels[name] })
+			}
+		}
+	}
+}
+
+// byCluster returns the value of an alert's label. It is a template if the clusters differ. A label on the targets would not reach the
+// alerts, because the rules aggregate.
+func (s Settings) byCluster(usual string, valueOf func(Cluster) string) string {
+	var values []string
+	template := ""
+	for _, c := range s.Clusters {
+		value := cmp.Or(valueOf(c), usual)
+		values = append(values, value)
+		if value != usual {
+			template += fmt.Sprintf("{{ if eq $labels.cluster %q }}%s{{ else }}", c.Name, value)
+		}
+	}
+	if len(slices.Compact(values)) == 1 {
+		return values[0]
+	}
+	return template + usual + strings.Repeat("{{ end }}", strings.Count(template, "{{ if "))
+}

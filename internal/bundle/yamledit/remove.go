@@ -1,0 +1,126 @@
+package yamledit
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// HasBlocks reports whether a text has a part of a merge.
+func HasBlocks(text []byte) bool {
+	return bytes.Contains(text, []byte(beginMarker)) || bytes.Contains(text, []byte(replacedMarker))
+}
+
+// Remove undoes CommentOut for the list at the key commented, and Merge for that list and the others. original is the file before the first merge, or nil.
+//
+// Merge also adds keys and line breaks. If the user has changed nothing since, the result is original. Otherwise, original shows which
+// empty keys and line breaks are the user's.
+func Remove(text, original []byte, commented string, others ...[]string) ([]byte, error) {
+	if _, err := Theirs(text); err != nil || !HasBlocks(text) {
+		return text, err
+	}
+	s := newSource(text)
+	s.joinBrackets(newSource(original).lines)
+	stripped, err := Strip(s.bytes())
+	if err != nil {
+		return nil, err
+	}
+
+	s = newSource(stripped)
+	before, _ := Parse(original)  // nil without a valid original
+	for _, path := range others { // first, because a new key can stand above the comments
+		if Get(before, path...) == nil {
+			s.removeEmptyKey(path)
+		}
+	}
+	if err := s.restoreComments(commented); err != nil {
+		return nil, err
+	}
+	if Get(before, commented) == nil {
+		s.removeEmptyKey([]string{commented})
+	}
+	s.removeLastLineEnd(newSource(original).lines)
+
+	after, err := Parse(s.bytes())
+	if err != nil {
+		return nil, err
+	}
+	if before != nil && Canonical(before) == Canonical(after) && bytes.Equal(withoutLayout(original), withoutLayout(s.bytes())) {
+		return original, nil
+	}
+	return s.bytes(), nil
+}
+
+// restoreComments undoes CommentOut. It refuses if that changes anything but the list at key.
+func (s *source) restoreComments(key string) error {
+	if !bytes.Contains(s.bytes(), []byte(replacedMarker)) {
+		return nil
+	}
+	want, err := Parse(s.bytes())
+	if err != nil {
+		return err
+	}
+	for i, line := range s.lines {
+		s.lines[i] = strings.TrimPrefix(line, replacedMarker)
+	}
+
+	if got, err := Parse(s.bytes()); err == nil && Get(got, key) != nil {
+		Set(want, key, Get(got, key))
+		if s.parsesTo(want) {
+			return nil
+		}
+	}
+	return fmt.Errorf("the lines that begin with %q are no longer in the list `%s`: move them there, or delete them", replacedMarker, key)
+}
+
+// layout matches all that Merge changes outside of its blocks, apart from new keys.
+var layout = regexp.MustCompile(`[\s~\[\]{}]|\b(?:null|Null|NULL)\b`)
+
+func withoutLayout(text []byte) []byte { return layout.ReplaceAll(text, nil) }
+
+// joinBrackets undoes breakAfterBracket, unless the original has that line break. It removes the block between the two lines.
+func (s *source) joinBrackets(original []string) {
+	for i := 0; i+1 < len(s.lines); i++ {
+		opening := strings.TrimRight(s.lines[i], "\r\n")
+		isOurBreak := strings.HasSuffix(opening, "[") && !isBlankOrComment(opening) && !slices.Contains(original, s.lines[i])
+		if !isOurBreak || !strings.HasPrefix(strings.TrimSpace(s.lines[i+1]), beginMarker) {
+			continue
+		}
+
+		next := i + slices.IndexFunc(s.lines[i:], func(line string) bool { return strings.HasPrefix(strings.TrimSpace(line), endMarker) }) + 1
+		if next == len(s.lines) {
+			return
+		}
+		rest := strings.TrimPrefix(s.lines[next], strings.Repeat(" ", indentation(opening)+2))
+		s.lines = slices.Replace(s.lines, i, next+1, opening+rest)
+		i-- // the joined line can end with a further bracket
+	}
+}
+
+// removeEmptyKey removes a key without entries, if it has the form that addKeys gives it.
+func (s *source) removeEmptyKey(path []string) {
+	root, err := parseAsWritten(s.bytes())
+	last := len(path) - 1
+	key, value := entry(Get(root, path[:last]...), path[last])
+	if err != nil || key == nil || len(value.Content) > 0 {
+		return
+	}
+
+	before, from := s.cut(key)
+	if rest, inFlow := strings.CutPrefix(from, key.Value+": [], "); inFlow && value.Kind == yaml.SequenceNode {
+		s.lines[key.Line-1] = before + rest
+	} else if strings.TrimSpace(before+from) == key.Value+":" && value.Tag == nullTag {
+		s.lines = slices.Delete(s.lines, key.Line-1, key.Line)
+	}
+}
+
+// removeLastLineEnd undoes the line end that Merge has added to the last line of the original.
+func (s *source) removeLastLineEnd(original []string) {
+	if last := len(s.lines) - 1; last >= 0 && len(original) > 0 && s.lines[last] == original[len(original)-1]+s.newline {
+		s.lines[last] = original[len(original)-1]
+	}
+}

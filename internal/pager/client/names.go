@@ -1,0 +1,104 @@
+package client
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	v1 "github.com/prometheus/client_golang/api/prometheus/v1"
+	"github.com/prometheus/common/model"
+
+	"github.com/quorate/quorate/internal/rulegen"
+)
+
+// namesMaxAge is how long the names of a Prometheus are used before they are read again.
+const namesMaxAge = time.Minute
+
+// WithBundleNames returns a Pager for the user's own Prometheus, in which a bundle can have changed the names of jobs and metrics. Its
+// queries are written with the default names, and are sent with those of that Prometheus.
+func (p Pager) WithBundleNames() Pager {
+	p.names = &cachedNames{}
+	return p
+}
+
+type cachedNames struct {
+	mu     sync.Mutex
+	names  rulegen.Names
+	readAt time.Time
+}
+
+func (c *cachedNames) get(ctx context.Context, api v1.API) (rulegen.Names, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.readAt.IsZero() && time.Since(c.readAt) < namesMaxAge {
+		return c.names, nil
+	}
+
+	value, _, _, err := api.Query(ctx, rulegen.NamesRecord, time.Time{})
+	if err != nil {
+		return rulegen.Names{}, err
+	}
+	names := rulegen.DefaultNames()
+	if found, _ := value.(model.Vector); len(found) > 0 && found[0].Metric[model.MetricNameLabel] == rulegen.NamesRecord {
+		if names, err = rulegen.NamesOfRecord(found[0].Metric); err != nil {
+			return names, err
+		}
+	}
+
+	c.names = names
+	c.readAt = time.Now()
+	return names, nil
+}
+
+func (p Pager) renaming(api v1.API) v1.API {
+	if p.names == nil {
+		return api
+	}
+	return renamingAPI{api, p.names}
+}
+
+// A renamingAPI gives each query the names of its Prometheus.
+type renamingAPI struct {
+	v1.API
+	names *cachedNames
+}
+
+func (r renamingAPI) rename(ctx context.Context, query string) (string, error) {
+	names, err := r.names.get(ctx, r.API)
+	if err != nil || names.IsDefault() {
+		return query, err
+	}
+	return names.Query(query), nil
+}
+
+// Query implements v1.API.
+func (r renamingAPI) Query(ctx context.Context, query string, at time.Time, options ...v1.Option) (model.Value, v1.Warnings, v1.Infos, error) {
+	query, err := r.rename(ctx, query)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	return r.API.Query(ctx, query, at, options...)
+}
+
+// QueryRange implements v1.API.
+func (r renamingAPI) QueryRange(ctx context.Context, query string, steps v1.Range, options ...v1.Option) (model.Value, v1.Warnings, v1.Infos, error) {
+	query, err := r.rename(ctx, query)
+	if err != nil {
+		return nil, nil, nil, err
+	}
+	return r.API.QueryRange(ctx, query, steps, options...)
+}
+
+// LabelValues implements v1.API.
+func (r renamingAPI) LabelValues(ctx context.Context, label string, selectors []string, from, to time.Time,
+	options ...v1.Option) (model.LabelValues, v1.Warnings, v1.Infos, error) {
+	var renamed []string
+	for _, selector := range selectors {
+		selector, err := r.rename(ctx, selector)
+		if err != nil {
+			return nil, nil, nil, err
+		}
+		renamed = append(renamed, selector)
+	}
+	return r.API.LabelValues(ctx, label, renamed, from, to, options...)
+}

@@ -1,0 +1,126 @@
+package alertconfig
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/quorate/quorate/alerts"
+	"github.com/quorate/quorate/internal/text/lazyregexp"
+	"github.com/quorate/quorate/packaging"
+)
+
+var (
+	labelName  = lazyregexp.New(`^[a-zA-Z][a-zA-Z0-9_]{0,62}$`)
+	labelValue = lazyregexp.New(`^[^\pC{}]{1,200}$`)
+	// labelUse matches where a rule file names labels: in a list, a matcher, a template or label_replace, or as a key.
+	labelUse = lazyregexp.New(`\b(?:by|on|without|ignoring|group_left|group_right) ?\(([\w, ]+)\)|(\w+)(?:=|=~|!=|!~)["%]|[lL]abels\.(\w+)|"(\w+)", "|(?m)^ {10}(\w+): `)
+	word     = lazyregexp.New(`\w+`)
+)
+
+// ownLabelsRemoved begins the list in a rule that makes the labels of an alert from the series ALERTS. The list must have each label
+// that the rule of the alert adds. Otherwise that rule gets its subject twice, and fails.
+const ownLabelsRemoved = "without (alertstate"
+
+// CheckSeverity refuses a severity that a user cannot give to an alert. An alert with the severity info would still suppress others, and
+// the dashboards and `quorate status` would not show one with an unknown severity.
+func CheckSeverity(severity string) error {
+	if severity != "critical" && severity != "warning" {
+		return fmt.Errorf("severity %.20q: expected critical or warning", severity)
+	}
+	return nil
+}
+
+// CheckLabel refuses a label that a user cannot add to an alert.
+func CheckLabel(name, value string) error {
+	switch {
+	case !labelName.MatchString(name):
+		return fmt.Errorf("%.70q cannot be the name of a label: use letters, digits and _", name)
+	case !labelValue.MatchString(value):
+		return fmt.Errorf("label %s: expected a text of 1 to 200 characters in one line, without { and }", name)
+	case name == "severity":
+		return fmt.Errorf("%s is a setting of its own: do not list it with the labels", name)
+	}
+
+	used, err := usedLabels()
+	if err == nil && used[name] {
+		return fmt.Errorf("the rules of Quorate use the label %s: choose another name", name)
+	}
+	return err
+}
+
+func usedLabels() (map[string]bool, error) {
+	files, err := packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"})
+	used := map[string]bool{}
+	for _, text := range files {
+		for _, found := range labelUse.FindAllStringSubmatch(string(text), -1) {
+			for _, name := range word.FindAllString(strings.Join(found[1:], " "), -1) {
+				used[name] = true
+			}
+		}
+	}
+	return used, err
+}
+
+func (c Config) changeLabels(files map[string][]byte) error {
+	labels := map[string]map[string]string{} // by alert
+	for _, one := range c.changes {
+		if len(one.labels) > 0 {
+			labels[one.alert] = one.labels
+		}
+	}
+	if len(labels) == 0 {
+		return nil
+	}
+	return EditAlerts(files, func(r *alerts.Rule) { maps.Copy(r.Labels, labels[r.Alert]) })
+}
+
+// EditAlerts changes the labels or annotations of each alert in rule files, except in OwnFile.
+func EditAlerts(files map[string][]byte, edit func(*alerts.Rule)) error {
+	added := map[string]bool{}
+	for name, text := range files {
+		if name == OwnFile {
+			continue
+		}
+		edited, err := editFile(text, func(r *alerts.Rule) {
+			before := maps.Clone(r.Labels)
+			edit(r)
+			for label := range r.Labels {
+				if _, had := before[label]; !had {
+					added[label] = true
+				}
+			}
+		})
+		if err != nil {
+			return fmt.Errorf("rule file %s: %w", name, err)
+		}
+		files[name] = edited
+	}
+
+	list := strings.Join(append([]string{ownLabelsRemoved}, slices.Sorted(maps.Keys(added))...), ", ")
+	for name, text := range files {
+		if name != OwnFile {
+			files[name] = bytes.ReplaceAll(text, []byte(ownLabelsRemoved), []byte(list))
+		}
+	}
+	return nil
+}
+
+func editFile(text []byte, edit func(*alerts.Rule)) ([]byte, error) {
+	var f ruleFile
+	if err := yaml.Unmarshal(text, &f); err != nil {
+		return nil, err
+	}
+	for _, g := range f.Groups {
+		for i, r := range g.Rules {
+			if r.Alert != "" {
+				edit(&g.Rules[i])
+			}
+		}
+	}
+	return marshal(f)
+}
