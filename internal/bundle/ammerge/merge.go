@@ -166,8 +166,9 @@ func Remove(text, original []byte) ([]byte, error) {
 	if err := theirs.checkRoutedReceivers(); err != nil {
 		return nil, err
 	}
-	if theirs.callsOurTemplates() && len(yamledit.Items(theirs.root, "templates")) == 0 {
-		return nil, errors.New("your receivers call templates of Quorate, and would fail without them: remove these calls, or list the file below `templates` yourself")
+	if yamledit.HasBlocks(text) && theirs.callsOurTemplates() && !theirs.listsOurTemplates() {
+		return nil, errors.New("your receivers call templates of Quorate, and would fail without them: " +
+			"remove these calls, or keep a copy of quorate.tmpl and list it by that name below `templates`")
 	}
 	return yamledit.Remove(text, original, "inhibit_rules", []string{"templates"}, []string{"route", "routes"}, []string{"receivers"})
 }

@@ -190,6 +190,22 @@ func TestRemoveGivesBackTheBytes(t *testing.T) {
 	}
 }
 
+func TestRemoveLeavesNoReceiverWithoutItsTemplate(t *testing.T) {
+	const calls = "route: {receiver: a}\nreceivers: [{name: a, slack_configs: [{text: '{{ template \"quorate.text\" . }}'}]}]\n"
+	for templates, refused := range map[string]bool{
+		"":                                   true,
+		"templates: [/etc/mine/*.tmpl]\n":    true,
+		"templates: [/etc/a/quorate.tmpl]\n": false,
+	} {
+		if _, err := Remove(mergeTwice(t, calls+templates, Choice{}).Text, nil); (err != nil) != refused {
+			t.Errorf("%q: got %v", templates, err)
+		}
+	}
+	if _, err := Remove([]byte(calls), nil); err != nil {
+		t.Errorf("with nothing to remove: %v", err)
+	}
+}
+
 func TestOnlyNeededTemplatesAreAdded(t *testing.T) {
 	for slack, want := range map[string][]string{
 		"{channel: a}":  {"/in/templates/slack.tmpl"},

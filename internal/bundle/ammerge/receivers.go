@@ -2,6 +2,7 @@ package ammerge
 
 import (
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/quorate/quorate/internal/bundle/amtemplate"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
 )
 
@@ -95,3 +97,10 @@ var templateCall = regexp.MustCompile(`template +\\"quorate\.`)
 
 // callsOurTemplates reports whether the user has put our templates into a receiver.
 func (c config) callsOurTemplates() bool { return templateCall.MatchString(yamledit.Canonical(c.root)) }
+
+// listsOurTemplates reports whether the user's own list names the file with our templates. A pattern does not show which files it finds.
+func (c config) listsOurTemplates() bool {
+	return slices.ContainsFunc(yamledit.Items(c.root, "templates"), func(file *yaml.Node) bool {
+		return path.Base(file.Value) == path.Base(amtemplate.Path)
+	})
+}
