@@ -13,7 +13,7 @@ import (
 	"github.com/quorate/quorate/internal/text/human"
 )
 
-// An alert has the labels of one of our alerts that are known in advance. The values of subject distinguish it from the user's alerts.
+// An alert has the labels of one of our alerts that are known in advance. Only its name and subject together distinguish it from the user's alerts.
 type alert = amroute.Labels
 
 func ourAlerts() ([]alert, error) {

@@ -24,20 +24,21 @@ func ourInhibitions(example *yaml.Node, all []alert) (rules []*yaml.Node, err er
 	return rules, nil
 }
 
-// limitSide replaces the conditions on the subject by the list of the subjects that one side of a rule selects.
+// limitSide replaces the conditions on the name and the subject by lists of those that one side of a rule selects.
 func limitSide(rule *yaml.Node, side string, all []alert) error {
 	conditions, err := amroute.ReadMatchers(rule, side)
 	if err != nil {
 		return err
 	}
 
-	var matchers []string
+	selected := filter(all, conditions.MayMatch)
+	matchers := []string{oneOf("subject", selected)}
 	for i, item := range yamledit.Items(rule, side+"matchers") { // the example has one matcher in each entry
-		if conditions[i].Label != "subject" {
+		if label := conditions[i].Label; label != "subject" && label != "alertname" {
 			matchers = append(matchers, item.Value)
 		}
 	}
-	matchers = append(matchers, oneOf("subject", filter(all, conditions.MayMatch)))
+	matchers = append(matchers, oneOf("alertname", selected))
 	yamledit.Set(rule, side+"matchers", flowList(matchers...))
 	return nil
 }

@@ -94,9 +94,11 @@ func TestOurAlertsBehaveAsInTheExampleAndOthersAsBefore(t *testing.T) {
 		if got := tree.Find(a)[0]; (got != tree) != (a["severity"] == "info") {
 			t.Errorf("%v goes to %s", a, got.Receiver())
 		}
-		other := maps.Clone(a)
-		other["subject"] = "mine"
-		foreign = append(foreign, other)
+		for _, label := range []string{"subject", "alertname"} {
+			other := maps.Clone(a)
+			other[label] = "mine"
+			foreign = append(foreign, other)
+		}
 	}
 	if caught := filter(foreign, func(a alert) bool { return tree.Find(a)[0] != tree }); caught != nil {
 		t.Errorf("our routes catch %v", caught)
@@ -126,8 +128,11 @@ func TestChosenReceiversAreRoutes(t *testing.T) {
 	if got := routesOf(text).Receivers(nodeDown("pve")); !slices.Equal(got, []string{"a", "b"}) {
 		t.Errorf("the alert goes to %v", got)
 	}
-	if got := routesOf(text).Receivers(alert{"severity": "critical"}); !slices.Equal(got, []string{"a"}) {
+	if got := routesOf(text).Receivers(alert{"alertname": "SwitchDown", "subject": "network", "severity": "critical"}); !slices.Equal(got, []string{"a"}) {
 		t.Errorf("an alert of the user goes to %v", got)
+	}
+	if got := routesOf(text).Receivers(alert{"alertname": "PagerTest", "subject": "quorum", "severity": "critical"}); !slices.Equal(got, []string{"a", "b"}) {
+		t.Errorf("the test alert goes to %v", got)
 	}
 
 	above := strings.Replace(string(text), "  routes:\n", "  routes:\n    - {match: {cluster: lab}, receiver: b}\n", 1)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/quorate/quorate/internal/bundle/amroute"
 	"github.com/quorate/quorate/internal/bundle/yamledit"
+	"github.com/quorate/quorate/internal/pager"
 )
 
 // minGroupWait is one evaluation of the rules. The alert of a cause can come that much later than the alerts that it suppresses.
@@ -24,8 +25,10 @@ func ourRoutes(all []alert, choice Choice) []*yaml.Node {
 }
 
 func routesTo(receivers []string, severity string, all []alert) (routes []*yaml.Node) {
+	// The user can change the severity of each alert. The test alert of `quorate check` must take the same route.
+	names := oneOf("alertname", slices.Concat(all, []alert{{"alertname": pager.TestAlert}}))
 	for i, receiver := range receivers {
-		route := newRoute(receiver, "severity = "+severity, oneOf("subject", all))
+		route := newRoute(receiver, "severity = "+severity, oneOf("subject", all), names)
 		if i < len(receivers)-1 {
 			yamledit.Set(route, "continue", &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!bool", Value: "true"})
 		}
