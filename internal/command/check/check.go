@@ -29,6 +29,9 @@ const (
 	Failed  State = "failed"
 	Absent  State = "absent"  // this machine does not have it
 	Unknown State = "unknown" // it cannot be read, for example without root
+
+	// Untested is unknown until the user asks for a further test. It is no fault: a healthy setup has it too.
+	Untested State = "untested"
 )
 
 type Item struct {

@@ -30,7 +30,7 @@ func Overview(reports []Report, verbose bool) string {
 // Highlights returns the verdicts in Text and Overview.
 func (r Report) Highlights() []ui.Highlight {
 	switch {
-	case r.OK():
+	case r.OK() && r.count()[Untested] == 0:
 		return []ui.Highlight{{Text: r.summary(), Color: ui.Green}}
 	case r.count()[Failed] == 0:
 		return []ui.Highlight{{Text: r.summary(), Color: ui.Yellow}}
@@ -44,7 +44,7 @@ func itemLines(items []Item, indent string) string {
 	for _, i := range items {
 		width = max(width, len(i.Name))
 	}
-	marks := map[State]string{OK: "ok", Failed: "FAIL", Absent: "-", Unknown: "?"}
+	marks := map[State]string{OK: "ok", Failed: "FAIL", Absent: "-", Unknown: "?", Untested: "?"}
 	for _, i := range items {
 		fmt.Fprintf(&b, "%s%-4s %-*s  %s\n", indent, marks[i.State], width, plaintext.Line(i.Name), plaintext.Line(i.Found))
 		if i.Repair != "" {
@@ -62,6 +62,9 @@ func (r Report) summary() string {
 	}
 	if slices.ContainsFunc(r.Items, func(i Item) bool { return i.State == Unknown && strings.HasPrefix(i.Repair, "sudo ") }) {
 		text += " without root"
+	}
+	if n[Untested] > 0 {
+		text += fmt.Sprintf(", %d not tested", n[Untested])
 	}
 	return text
 }

@@ -21,3 +21,10 @@ pve2: 1 ok, 1 failed, 1 unknown
 		t.Errorf("with all items:\n%s", got)
 	}
 }
+
+func TestWhatIsNotTestedIsShownButIsNoFault(t *testing.T) {
+	r := Report{"a", []Item{{"routes", OK, "loaded", ""}, {"notifications", Untested, "none yet", "add --test-alert"}}}
+	if got, want := r.summary(), "a: 1 ok, 0 failed, 1 not tested"; got != want || !r.OK() {
+		t.Errorf("got %q, OK is %t", got, r.OK())
+	}
+}

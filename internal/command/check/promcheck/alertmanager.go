@@ -37,7 +37,8 @@ func (s snapshot) checkAlertmanagers(ctx context.Context, p client.Pager, d deli
 
 	external, err := p.ExternalLabels(ctx)
 	if err != nil {
-		items = append(items, unreadable("external labels", err))
+		items = append(items, untested("external labels", "unknown, so the routes are checked without them: "+err.Error(),
+			"allow access to /api/v1/status/config of Prometheus"))
 	}
 	d.samples = s.sampleAlerts(d.alerts, external)
 

@@ -41,7 +41,7 @@ func (c routing) checkNotifications(ctx context.Context, p client.Pager, samples
 		}
 	}
 	if counts == nil && items == nil {
-		return []check.Item{unknown(name, "none since Alertmanager started, so delivery is not tested", "add --test-alert; for a pager, run `quorate pager test`")}
+		return []check.Item{untested(name, "none since Alertmanager started, so delivery is unknown", "add --test-alert; for a pager, run `quorate pager test`")}
 	}
 	return orGood(items, name, "attempts since Alertmanager started: "+strings.Join(counts, "; "))
 }

@@ -154,6 +154,10 @@ func unknown(name, found, repair string) check.Item {
 	return check.Item{Name: name, State: check.Unknown, Found: found, Repair: repair}
 }
 
+func untested(name, found, repair string) check.Item {
+	return check.Item{Name: name, State: check.Untested, Found: found, Repair: repair}
+}
+
 // unreadable is the item for a failed request to Prometheus.
 func unreadable(name string, err error) check.Item {
 	repair := "check that Prometheus runs, and that --prometheus is its own URL, such as http://localhost:9090"

@@ -51,7 +51,7 @@ func withoutUntestedDelivery(t *testing.T, s *site, items []check.Item) []check.
 		return items
 	}
 	last := len(items) - 1
-	expect(t, items[last:], "unknown notifications: .*delivery is not tested => add --test-alert")
+	expect(t, items[last:], "untested notifications: .*delivery is unknown => add --test-alert")
 	return items[:last]
 }
 
@@ -253,17 +253,17 @@ receivers:
 		return d.checkAlertmanager(t.Context(), p, true)
 	}
 
-	expect(t, run("prod", false), "unknown message text: the text for me needs a template file", "unknown notifications: none since")
+	expect(t, run("prod", false), "untested message text: the text for me needs a template file", "untested notifications: none since")
 	expect(t, run("prod", true))
 	if got := <-messages; !strings.Contains(got, `"text":"Test alert of Quorate\nThis is a test`) {
 		t.Errorf("the message is %s", got)
 	}
-	expect(t, run("other", true), "failed receivers: no address in none", "failed test alert: your routes send it to none", "unknown notifications")
+	expect(t, run("other", true), "failed receivers: no address in none", "failed test alert: your routes send it to none", "untested notifications")
 	expect(t, run("old", true), "failed test alert: an attempt to send by webhook has failed", "failed notifications: each attempt to send by webhook")
 
 	s.write("alertmanager.yml", merged+"mistake: 1\n")
 	s.post(s.alertmanager+"/-/reload", "")
-	expect(t, run("prod", false), "unknown message text", "failed Alertmanager: the last reload failed")
+	expect(t, run("prod", false), "untested message text", "failed Alertmanager: the last reload failed")
 }
 
 func TestCopiesOfReceiversAreAMistake(t *testing.T) {

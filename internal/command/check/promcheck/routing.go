@@ -169,7 +169,7 @@ func (c routing) checkTemplates(samples []amroute.Labels) []check.Item {
 	if names == nil {
 		return nil
 	}
-	return []check.Item{unknown("message text", "the text for "+list(names)+" needs a template file, and Alertmanager does not report if it is missing",
+	return []check.Item{untested("message text", "the text for "+list(names)+" needs a template file, and it is unknown if Alertmanager finds it",
 		"add --test-alert, and check that the message has a text")}
 }
 
