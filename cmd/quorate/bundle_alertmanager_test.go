@@ -22,8 +22,8 @@ func TestBundleIsAddedAndRemovedInPlace(t *testing.T) {
 
 	for _, step := range []struct{ args, output, file, content string }{
 		{"write quorate --cluster pve --nodes a --alerts= --mounted-at /in --label env=prod", "Cluster pve", "quorate/rules/boot.yaml", "env: prod"},
-		{"prometheus prometheus.yml", "warning: the rules of the bundle do not read these jobs yet", "quorate/rules/quorum.yaml", `job="proxmox"`},
-		{"prometheus prometheus.yml --write", "now read the jobs quorate, quorate-ceph", "quorate/rules/quorum.yaml", `job="quorate"`},
+		{"prometheus prometheus.yml", "now read the jobs quorate, quorate-ceph", "quorate/rules/quorum.yaml", `job="quorate"`},
+		{"prometheus prometheus.yml --write", "updated", "prometheus.yml", "job: quorate}"},
 		{"prometheus prometheus.yml --write", "unchanged", "prometheus.yml.mounted", "/in/rules/*.yaml"},
 		{"write quorate", "0 new files, 0 updated", "quorate/rules/names.yaml", "quorate_compat_"},
 		{"alertmanager alertmanager.yml --write", "updated", "alertmanager.yml.mounted", "/in/templates/slack.tmpl"},
@@ -41,5 +41,32 @@ func TestBundleIsAddedAndRemovedInPlace(t *testing.T) {
 		if got, err := os.ReadFile(name + ".mounted"); err != nil || string(got) != want {
 			t.Errorf("%s: %v\n%s", name, err, got)
 		}
+	}
+}
+
+func TestBundlePrometheusRewritesTheBundleOnlyForNewNames(t *testing.T) {
+	t.Chdir(t.TempDir())
+	bundle := func(args string) string {
+		t.Helper()
+		var out strings.Builder
+		if code := run(strings.Fields("bundle "+args), &out, &out); code != 0 {
+			t.Fatalf("%s: exit %d, %s", args, code, &out)
+		}
+		return out.String()
+	}
+	if err := os.WriteFile("prometheus.yml", []byte("scrape_configs:\n- job_name: ceph\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	bundle("write quorate --cluster pve --nodes a --alerts=")
+	if out := bundle("prometheus prometheus.yml --write"); !strings.Contains(out, "now read the jobs quorate, quorate-ceph") {
+		t.Error(out)
+	}
+
+	before, beforeErr := os.Stat("quorate/settings.yaml")
+	bundle("prometheus prometheus.yml --write")
+	after, afterErr := os.Stat("quorate/settings.yaml")
+	if err := errors.Join(beforeErr, afterErr); err != nil || !os.SameFile(before, after) {
+		t.Errorf("a second run has replaced the settings: %v", err)
 	}
 }

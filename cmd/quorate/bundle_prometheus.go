@@ -56,7 +56,14 @@ func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (er
 		}
 		return replaceConfig(stdout, "Prometheus", file, merged.Text)
 	}
-	if merged.Settings.NameFlags() != settings.NameFlags() {
+
+	switch {
+	case merged.Settings.NameFlags() == settings.NameFlags():
+	case settings.ChooseNames: // with the printed jobs, no rule of a new bundle would have data
+		if err := updateBundleNames(stderr, f.BundleDir, settings, merged.Settings); err != nil {
+			return err
+		}
+	default:
 		say(stderr, "warning: the rules of the bundle do not read these jobs yet: use --write, or run `quorate bundle write %s %s`\n",
 			f.BundleDir, merged.Settings.NameFlags())
 	}
@@ -67,8 +74,12 @@ func mergePrometheus(stdout, stderr io.Writer, file, dir string, write bool) (er
 // updateBundleNames gives a bundle the names that a merge has chosen.
 func updateBundleNames(stdout io.Writer, dir string, before, after bundle.Settings) error {
 	if after.NameFlags() == before.NameFlags() {
+		if after.ChooseNames == before.ChooseNames {
+			return nil
+		}
 		return after.Write(dir)
 	}
+
 	if _, _, err := writeBundleFiles(stdout, dir, after, false, hasComposeFile(dir)); err != nil {
 		return fmt.Errorf("the bundle needs `quorate bundle write %s %s`: %w", dir, after.NameFlags(), err)
 	}
