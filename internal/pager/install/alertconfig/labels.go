@@ -46,24 +46,29 @@ func CheckLabel(name, value string) error {
 		return fmt.Errorf("%s is a setting of its own: do not list it with the labels", name)
 	}
 
-	used, err := usedLabels()
-	if err == nil && used[name] {
+	used, err := rulesUseLabel(name)
+	if used {
 		return fmt.Errorf("the rules of Quorate use the label %s: choose another name", name)
 	}
 	return err
 }
 
-func usedLabels() (map[string]bool, error) {
+// rulesUseLabel applies labelUse only to the lines that have the name, because it is slow on the whole text.
+func rulesUseLabel(name string) (bool, error) {
 	files, err := packaging.ReadParts(packaging.Part{Files: alerts.Rules(), Pattern: "*.yaml"})
-	used := map[string]bool{}
 	for _, text := range files {
-		for _, found := range labelUse.FindAllStringSubmatch(string(text), -1) {
-			for _, name := range word.FindAllString(strings.Join(found[1:], " "), -1) {
-				used[name] = true
+		for line := range strings.Lines(string(text)) {
+			if !strings.Contains(line, name) {
+				continue
+			}
+			for _, found := range labelUse.FindAllStringSubmatch(line, -1) {
+				if slices.Contains(word.FindAllString(strings.Join(found[1:], " "), -1), name) {
+					return true, nil
+				}
 			}
 		}
 	}
-	return used, err
+	return false, err
 }
 
 func (c Config) changeLabels(files map[string][]byte) error {
