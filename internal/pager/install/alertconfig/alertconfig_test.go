@@ -91,6 +91,9 @@ func TestTheExampleChangesOnlyWhatItNames(t *testing.T) {
 	for _, name := range []string{"quorate:storage_near_full:seen", "quorate:storage_growth:seen", "quorate:storage_growth:lasting"} {
 		want[name] = strings.ReplaceAll(before[name], "> 0.9", "> 0.95")
 	}
+	const lasting = "quorate:storage_near_full:lasting"
+	want[lasting] = strings.NewReplacer("offset 3h", "offset 6h", "offset 6h", "offset 12h", "> 0.9", "> 0.95").Replace(before[lasting])
+
 	for name, data := range testkit.Saved(example(t)) {
 		got, err := applied(t, data)
 		if err != nil || !strings.Contains(got["NodeMemoryHigh"], "pve_memory_usage_bytes") {
