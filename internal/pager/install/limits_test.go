@@ -71,11 +71,12 @@ func TestHistoryNeedsAreThoseOfTheRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	readBy := map[string]string{"quorate:disk_errors:growth1w": "DiskErrors", "quorate:storage_full:seconds": "StorageGrowth"}
+	readBy := map[string]string{"quorate:disk_errors:min1w": "DiskErrors", "quorate:storage_full:seconds": "StorageGrowth"}
 	readBy["quorate:port_speed:max7d"] = "NetworkPortSlow"
 	readBy["quorate:ceph_pool_grows:seen"] = "CephPoolGrowth"
 	readBy["quorate:ceph_pool_grows:trend"] = "CephPoolGrowth"
-	readBy["quorate:temperature_high"] = "TemperatureUnusual"
+	readBy["quorate:temperature_of_week:max"] = "TemperatureUnusual"
+	readBy["quorate:disk_wear:per_day"] = "DiskWearOut"
 	want := map[string]time.Duration{}
 	for _, g := range groups {
 		for _, r := range g.Rules {
