@@ -17,7 +17,7 @@ func Faults() []Fault {
 		{
 			Name: "guest_up forgets stopped containers",
 			File: "alerts/rules/guests.yaml",
-			Old:  `pve_up{id=~"(qemu|lxc)/.+", ` + jobs + `} *`,
+			Old:  `(pve_up{id=~"(qemu|lxc)/.+", ` + jobs + `}) *`,
 			New:  `(pve_up{id=~"qemu/.+"} or pve_up{id=~"lxc/.+"} == 1) *`,
 		},
 		{
