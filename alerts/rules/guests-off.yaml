@@ -20,7 +20,7 @@ groups:
             unless (max by (cluster, node) (quorate_guests_running{job=~"proxmox|ceph|quorate-ceph"}) or 1 - (last_over_time(quorate:node_lost_with_guests[2h]) or last_over_time(quorate:node_lost_with_guests:last_1d[2h]))) == 0
           )
       - record: quorate:guest_runs_again
-        expr: quorate:guest_in_question == 1 unless on (cluster, node) (quorate:node_off or quorate:node_up == 0)
+        expr: quorate:guest_in_question == 1 unless on (cluster, node) (quorate:node_up == 0 or quorate:node_off unless quorate:node_up)
       - record: quorate:guest_node_lost
         expr: |-
           topk by (cluster, id) (1, group by (cluster, id, node, name) (quorate:guest_of_absent_node and on (cluster, node) quorate:node_off))

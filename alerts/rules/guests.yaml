@@ -1,7 +1,7 @@
 # Generated from alerts/source in the repository of Quorate, which has the comments. Do not edit.
 groups:
   - name: quorate-guests
-    interval: 30s
+    interval: 15s
     rules:
       - record: quorate:ha_requested
         expr: group by (cluster, id, state) (pve_ha_requested_state{job=~"proxmox|ceph|quorate-ceph"} == 1 unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or quorate_scrape_copies_omitted{job=~"proxmox|ceph|quorate-ceph"} == 1 or pve_ha_quorate{job=~"proxmox|ceph|quorate-ceph"} == 0))

@@ -22,9 +22,10 @@ groups:
             unless (max by (cluster, node) (quorate_guests_running) or 1 - $last_known(quorate:node_lost_with_guests, 1d)) == 0
           )
 
-      # The guests in question that run. That series is up to 30 s old, so the loss of their node counts before it.
+      # The guests in question that run. That series is up to 15 s old, so the loss of their node counts before it. After a restart of
+      # Prometheus, quorate:node_off can outlive the loss by 5 minutes.
       - record: quorate:guest_runs_again
-        expr: quorate:guest_in_question == 1 unless on (cluster, node) (quorate:node_off or quorate:node_up == 0)
+        expr: quorate:guest_in_question == 1 unless on (cluster, node) (quorate:node_up == 0 or quorate:node_off unless quorate:node_up)
 
       # The time at which a running guest lost its node.
       - record: quorate:guest_node_lost

@@ -2,7 +2,8 @@
 #
 # The exporters decide that: their tracker knows the tasks, the locks and the requests of HA. The rules add only how long it has lasted.
 #
-# Only groups of 30 s or more may read a series of each guest. The others read quorate:guest_in_question.
+# This is the only group of less than 30 s that may read a series of each guest: at 30 s, GuestDown comes late, and can name the node that
+# the guest has just left. The other fast groups read quorate:guest_in_question.
 macros:
   # The guests that an alert holds, and that run again, need not run, or were removed.
   - name: guest_is_back
@@ -13,7 +14,7 @@ macros:
 
 groups:
   - name: quorate-guests
-    interval: 30s
+    interval: 15s
     rules:
       # Guests that are known to run. A node that has just come back can still have the status from before its loss. A backup starts a
       # stopped VM in paused mode.

@@ -1,13 +1,15 @@
 package chaos
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 )
 
 // PromQL reads both sides of each operator. So a rule that names a series of each guest costs time for each, also without a fault.
-func TestFastRulesReadNoGuestOfAHealthyCluster(t *testing.T) {
+// The group of GuestDown pays that price, so that its message is neither late nor out of date.
+func TestOnlyOneFastGroupReadsTheGuestsOfAHealthyCluster(t *testing.T) {
 	p := newPlan(1)
 	p.events = nil
 	p.aftermath = time.Minute
@@ -20,6 +22,10 @@ func TestFastRulesReadNoGuestOfAHealthyCluster(t *testing.T) {
 
 	slowReaders := 0
 	for _, group := range s.monitors[0].prometheus.groups {
+		if slices.ContainsFunc(group.rules, func(r *rule) bool { return r.Alert == "GuestDown" }) {
+			continue
+		}
+
 		for _, r := range group.rules {
 			switch guest := r.firstGuestSeries(); {
 			case guest == nil:
