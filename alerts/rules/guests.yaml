@@ -73,6 +73,7 @@ groups:
       - record: quorate:guest_down:seen
         expr: |-
           quorate:guest_missing unless quorate:guest_interrupted
+          unless on (cluster, id) quorate:guest_up == 1
           unless on (cluster, id)
           (
             quorate:guest_boot_timestamp_seconds

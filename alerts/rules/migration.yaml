@@ -41,7 +41,11 @@ groups:
       - record: quorate:vm_accounted_for
         expr: |-
           group by (cluster, vmid) (label_replace(
-            quorate:guest_in_question{id=~"qemu/.+"}
+            (
+              quorate:guest_in_question{id=~"qemu/.+"}
+              or quorate_guest_off_timestamp_seconds{id=~"qemu/.+", cause="ha", job=~"proxmox|ceph|quorate-ceph"}
+              unless on (cluster, job, instance) (up{job=~"proxmox|ceph|quorate-ceph"} == 0 or pve_cluster_quorum{job=~"proxmox|ceph|quorate-ceph"} == 0)
+            )
               and on (cluster) up{job="proxmox"} == 0
               and on (cluster, node) ((quorate_node_info{job=~"proxmox|ceph|quorate-ceph"} or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1),
             "vmid", "$1", "id", "qemu/(.+)"

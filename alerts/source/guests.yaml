@@ -74,10 +74,12 @@ groups:
         expr: max by (cluster, id) (quorate:guest_missing * on (cluster, node) group_left () (time() - (quorate:node_uptime:seconds <= 900)))
 
       # The missing guests that were not interrupted. After a boot, guests start one after the other, so a guest counts when its start was
-      # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen.
+      # tried, or after 15 minutes; 90 s allow for clocks that differ. Nothing starts one that HA has frozen. After a restart of Prometheus,
+      # quorate:guest_missing can stay for 5 minutes although the guest runs.
       - record: quorate:guest_down:seen
         expr: |
           quorate:guest_missing unless quorate:guest_interrupted
+          unless on (cluster, id) quorate:guest_up == 1
           unless on (cluster, id)
           (
             quorate:guest_boot_timestamp_seconds

@@ -35,11 +35,15 @@ groups:
 
       # The rules about a VM record 0 when its fault is no longer reported. They record nothing while its QEMU or its exporter does not
       # answer, and its alert then continues for up to a day: a node that is cut off still has its VMs. That does not apply to these VMs,
-      # which are on a node whose exporter answers, for example after a failover.
+      # which are on a node whose exporter answers, for example after a failover. The tracker has the new node of an HA guest first.
       - record: quorate:vm_accounted_for
         expr: |
           group by (cluster, vmid) (label_replace(
-            quorate:guest_in_question{id=~"qemu/.+"}
+            (
+              quorate:guest_in_question{id=~"qemu/.+"}
+              or quorate_guest_off_timestamp_seconds{id=~"qemu/.+", cause="ha"}
+              unless on (cluster, job, instance) (up == 0 or pve_cluster_quorum == 0)
+            )
               and on (cluster) up{job="proxmox"} == 0
               and on (cluster, node) ((quorate_node_info or quorate:instance_node) and on (cluster, instance) up{job="proxmox"} == 1),
             "vmid", "$1", "id", "qemu/(.+)"
