@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -180,6 +181,8 @@ func of(expr, cluster string) string {
 // promtool runs tests of expressions on the inputs with the bundle's rules.
 func promtool(t *testing.T, inputs []input, tests []exprTest) {
 	t.Helper()
+	inputs = scraped(inputs)
+
 	if testing.Short() {
 		t.Skip("takes seconds: not under -short")
 	}
@@ -272,4 +275,16 @@ func TestPanelsHaveDataWithOneExporter(t *testing.T) {
 		})
 	}
 	promtool(t, w.inputs(), tests)
+}
+
+// scraped gives the job of the exporters to each raw series that has no job.
+func scraped(inputs []input) []input {
+	inputs = slices.Clone(inputs)
+	for i, in := range inputs {
+		name, labels, hasLabels := strings.Cut(in.Series, "{")
+		if hasLabels && !strings.Contains(name, ":") && name != "ALERTS" && !strings.Contains(labels, "job=") {
+			inputs[i].Series = name + `{job="proxmox",` + labels
+		}
+	}
+	return inputs
 }
