@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/promql/parser"
 	"go.yaml.in/yaml/v3"
 
@@ -103,7 +103,7 @@ func TestNothingKeepsTheShippedNames(t *testing.T) {
 		}
 		for _, selector := range parser.ExtractSelectors(expr) {
 			for _, m := range selector {
-				if m.Name == labels.MetricName && !strings.Contains(m.Value, ":") && compatibleMetric.MatchString(m.Value) {
+				if m.Name == model.MetricNameLabel && !strings.Contains(m.Value, ":") && compatibleMetric.MatchString(m.Value) {
 					t.Errorf("%s%s reads %s", r.Alert, r.Record, m.Value)
 				}
 			}
