@@ -66,13 +66,13 @@ func TestSteadyPeriodsHideNoEvent(t *testing.T) {
 	add(`ceph_daemon:ceph_osd_up:max{cluster="a",ceph_daemon="osd.1",node="pve1"}`, 1, 0, some(), 1)
 	add(`ceph_daemon:ceph_mon_quorum_status:max{cluster="a",ceph_daemon="mon.pve1"}`, 1, 0, some(), 1)
 	add(`quorate:cluster_quorate{cluster="a"}`, 1, 0, some(), 1)
-	add(`quorate_source_up{cluster="a",source="ceph"}`, 1, 0, some(), 3)
-	add(`pve_task_failed_total{cluster="a",instance="pve1:9921",type="vzdump"}`, 0, 1, some(), steps)
-	add(`pve_vm_migrate_failed_total{cluster="a",node="pve1"}`, 0, 1, some(), steps)
-	add(`pve_up{cluster="a",id="qemu/100"}`, 1, 0, some(), 1)
+	add(`quorate_source_up{job="proxmox",cluster="a",source="ceph"}`, 1, 0, some(), 3)
+	add(`pve_task_failed_total{job="proxmox",cluster="a",instance="pve1:9921",type="vzdump"}`, 0, 1, some(), steps)
+	add(`pve_vm_migrate_failed_total{job="proxmox",cluster="a",node="pve1"}`, 0, 1, some(), steps)
+	add(`pve_up{job="proxmox",cluster="a",id="qemu/100"}`, 1, 0, some(), 1)
 	moved := some()
-	add(`pve_guest_info{cluster="a",id="qemu/100",node="pve1"}`, 1, nan, moved, steps)
-	add(`pve_guest_info{cluster="a",id="qemu/100",node="pve2"}`, nan, 1, moved, steps)
+	add(`pve_guest_info{job="proxmox",cluster="a",id="qemu/100",node="pve1"}`, 1, nan, moved, steps)
+	add(`pve_guest_info{job="proxmox",cluster="a",id="qemu/100",node="pve2"}`, nan, 1, moved, steps)
 
 	read := func(url string) ([]Event, int64) {
 		counter := &stepCounter{metric: "ceph_osd_up"}
