@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/quorate/quorate/internal/test/pvesim"
 	"github.com/quorate/quorate/internal/test/testkit"
@@ -30,7 +31,8 @@ func TestGuestsAreMovedAndDrillsRefusedFromTheCommandLine(t *testing.T) {
 	if err := w.Fake.AddVM(pvesim.Guest{VMID: 201, Node: 3, Name: "alone"}); err != nil {
 		t.Fatal(err)
 	}
-	w.Fake.Start(t.Context()) // the program waits in real time
+	w.Fake.Advance(10 * time.Second) // the cluster knows the name of a guest after a round of pvestatd
+	w.Fake.Start(t.Context())        // the program waits in real time
 	for _, tt := range []struct {
 		name string
 		args []string

@@ -54,20 +54,35 @@ func clusterStatus(q *call) any {
 type sample struct {
 	at     time.Time
 	node   obj
-	guests map[int]obj
+	guests map[int]guestSample
 	spaces map[string]space // by storage
 }
+
+// guestSample is the last report of a node about a guest. pmxcfs keeps it after the guest has left the node, until it expires.
+type guestSample struct {
+	at  time.Time
+	row obj
+}
+
+// sampleLifetime is the time for which pmxcfs keeps a report of pvestatd.
+const sampleLifetime = 5 * time.Minute
 
 // sampleNode is a round of pvestatd.
 func (c *Cluster) sampleNode(n *node) {
 	if n.halted["pvestatd"] {
 		return
 	}
-	s := &sample{at: c.now, node: n.numbers(), guests: map[int]obj{}, spaces: map[string]space{}}
+	s := &sample{at: c.now, node: n.numbers(), guests: map[int]guestSample{}, spaces: map[string]space{}}
+	if n.stats != nil {
+		maps.Copy(s.guests, n.stats.guests)
+		maps.DeleteFunc(s.guests, func(_ int, g guestSample) bool { return c.since(g.at) > sampleLifetime })
+	}
+
 	for _, g := range n.view().guests {
 		if g.node == n {
 			status := c.qemuStatus(g, n)
-			s.guests[g.vmid] = with(obj{"name": g.name(), "status": status, "maxcpu": g.cores(), "maxmem": g.maxMem(), "maxdisk": g.disk}, c.usage(g))
+			row := obj{"name": g.name(), "status": status, "maxcpu": g.cores(), "maxmem": g.maxMem(), "maxdisk": g.disk}
+			s.guests[g.vmid] = guestSample{c.now, with(row, c.usage(g))}
 		}
 	}
 	for _, o := range n.view().objects[storages] {
@@ -89,7 +104,7 @@ func (c *Cluster) spreadSamples() {
 
 // stat returns what n knows of another node. That is nothing if the last sample is five minutes old.
 func (n *node) stat(of *node) sample {
-	if s := n.seen[of.id]; s != nil && n.c.since(s.at) <= 300*time.Second {
+	if s := n.seen[of.id]; s != nil && n.c.since(s.at) <= sampleLifetime {
 		return *s
 	}
 	return sample{}
@@ -110,8 +125,8 @@ func clusterResources(q *call) any {
 		}
 		row, newest := obj{"status": "unknown"}, time.Time{} // after a failover the newest numbers may be those of the lost node
 		for _, m := range q.n.mates() {
-			if s := q.n.stat(m); s.guests[g.vmid] != nil && s.at.After(newest) {
-				row, newest = maps.Clone(s.guests[g.vmid]), s.at
+			if s := q.n.stat(m).guests[g.vmid]; s.at.After(newest) {
+				row, newest = maps.Clone(s.row), s.at
 			}
 		}
 		for _, key := range []string{"tags", "lock"} {

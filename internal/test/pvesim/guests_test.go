@@ -43,6 +43,28 @@ func TestResourcesOfADeadNodeGoStaleInTwoSteps(t *testing.T) {
 	}
 }
 
+// pve-cluster src/pmxcfs/status.c: the key of a guest's numbers has no node, and only their age removes them.
+func TestAMovedGuestKeepsItsNameUntilItsNewNodeReports(t *testing.T) {
+	for delay := range 10 { // the nodes report at different seconds
+		c := newCluster(t, Options{Guests: []Guest{{VMID: 100, Node: 3, Name: "off", Stopped: true}}})
+		c.Advance(time.Duration(delay) * time.Second)
+		cl := root(t, c)
+		cl.do(3, "POST", "/nodes/pve3/qemu/100/migrate", url.Values{"target": {"pve2"}})
+
+		var row map[string]any
+		for second := range 20 {
+			c.Advance(time.Second)
+			row = cl.must("/cluster/resources").([]any)[0].(map[string]any)
+			if row["name"] != "off" || row["status"] != "stopped" {
+				t.Fatalf("%d s after a migration that began at second %d: %v", second+1, delay, row)
+			}
+		}
+		if row["node"] != "pve2" {
+			t.Fatalf("the guest has not moved: %v", row)
+		}
+	}
+}
+
 // qemu-server src/PVE/API2/Qemu.pm: these only fail in the task, or before it.
 func TestGuestActionsFailWhereTheRealOnesDo(t *testing.T) {
 	c := newCluster(t, Options{Guests: []Guest{
