@@ -31,6 +31,7 @@ groups:
             or changes(quorate_boot_id{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(quorate_boot_id{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
             or changes(quorate_watchdog_near_miss_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(quorate_watchdog_near_miss_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
             or changes(quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(quorate_guest_oom_kill_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
+            or changes(quorate_guest_restart_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(quorate_guest_restart_timestamp_seconds{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
             or changes(pve_task_failed_total{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(pve_task_failed_total{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
             or changes(pve_vm_migrate_failed_total{job=~"proxmox|ceph|quorate-ceph"}[11m]) > 0 or count_over_time(pve_vm_migrate_failed_total{job=~"proxmox|ceph|quorate-ceph"}[10m:15s]) < 40
             or count_over_time(present_over_time(up{job="proxmox"}[30s])[10m:15s]) < 40

@@ -7,18 +7,21 @@ import (
 	"github.com/quorate/quorate/internal/source/boot/bootreason"
 )
 
+// A bootKey identifies a boot.
+type bootKey struct {
+	cluster, node string
+	number        float64
+}
+
 // boots reports each boot with its reason, also that of a node that was back before the cluster missed it.
 func (b *builder) boots() {
-	type boot struct {
-		cluster, node string
-		number        float64
-	}
 	read := func(metric string) []span {
 		return b.queryEach(b.whileRunning("max by (cluster, node, reason, before, journal) (" + metric + " unless on (cluster, job, instance) (up == 0))"))
 	}
 	times := read("quorate_boot_timestamp_seconds")
 	b.bootIDs = read("quorate_boot_id")
-	reported := map[boot]int{} // index in b.events
+	b.bootTimes = map[bootKey]time.Time{}
+	reported := map[bootKey]int{} // index in b.events
 	for _, s := range b.bootIDs {
 		// The time changes if the clock is set, so the last one is the best.
 		var at time.Time
@@ -32,13 +35,14 @@ func (b *builder) boots() {
 			continue
 		}
 		e := Event{Start: at, Kind: "boot", Cluster: s.label("cluster"), Text: s.label("node") + " booted: " + why.Sentence(), node: s.label("node"), alone: true}
-		key := boot{e.Cluster, e.node, s.value}
+		key := bootKey{e.Cluster, e.node, s.value}
 		if i, known := reported[key]; !known {
 			reported[key] = len(b.events)
 			b.events = append(b.events, e)
 		} else if why.Journal == bootreason.JournalRead { // it was unreadable at first
 			b.events[i] = e
 		}
+		b.bootTimes[key] = b.events[reported[key]].Start
 	}
 }
 
@@ -56,7 +60,7 @@ func (b *builder) incidents() {
 func (b *builder) moments(expr string) (all []span) {
 	for _, s := range b.queryEach(expr) {
 		s.from = time.Unix(int64(s.value), 0)
-		known := slices.ContainsFunc(all, func(o span) bool { return o.labels.Equal(s.labels) && o.around(s.from, 2*time.Second) })
+		known := slices.ContainsFunc(all, func(o span) bool { return o.around(s.from, 2*time.Second) && o.labels.Equal(s.labels) })
 		if !known && !s.from.Before(b.from) {
 			all = append(all, s)
 		}

@@ -96,13 +96,14 @@ func (b *builder) guestsOfCluster() error {
 			outages = append(outages, o)
 		}
 	}
-	facts, err := b.readGuests(b.ctx, outages)
+	facts, err := b.readGuests(b.ctx, outages, b.readLost)
 	if err != nil {
 		return err
 	}
 	stays, names, off := facts.stays, facts.names, facts.off
 	var all []absence
 	for i, node := range outages {
+		mayBeOff := b.powerDuring(node) != keptRunning
 		var lost []absence
 		for _, g := range facts.lost[i] {
 			id := g.id
@@ -119,10 +120,16 @@ func (b *builder) guestsOfCluster() error {
 					a.moved = p.from
 				}
 			}
+			if a.moved.IsZero() && mayBeOff {
+				a.span = b.untilQuorum(a.span)
+			}
 			// For some minutes, Proxmox VE reports the guests of a lost node as running.
 			off = slices.DeleteFunc(off, func(s span) bool {
 				if !facts.continues(a, s) {
 					return false
+				}
+				if mayBeOff {
+					s = b.untilNextStatus(s, &facts)
 				}
 				if s.to.After(a.to) {
 					a.to, a.lasts = s.to, s.lasts
@@ -138,9 +145,13 @@ func (b *builder) guestsOfCluster() error {
 		b.lost(node, lost)
 		all = append(all, lost...)
 	}
+
+	for i, s := range off {
+		off[i] = b.untilNextStatus(s, &facts)
+	}
 	told := slices.Clone(all)
 	silent := b.readNodes(`group by (cluster, node) (quorate:instance_node and on (cluster, instance) (up{job="proxmox"} == 0))`)
-	for _, s := range bridged(off, func(pause span) bool { return b.stayedOff(pause, &facts) }) {
+	for _, s := range bridged(off, facts.stayedOff) {
 		id := s.label("id")
 		a := absence{span: s, id: id, name: names[id], before: stays[id].at(s.from.Add(-b.step))}
 		all = append(all, a)
@@ -153,13 +164,10 @@ func (b *builder) guestsOfCluster() error {
 	return b.err
 }
 
-// stayedOff reports whether only the status of a guest was missing between two times in which it was off. No guest starts without quorum.
-func (b *builder) stayedOff(pause span, facts *guestFacts) bool {
-	unknown := pause.length()
-	for _, s := range overlapping(b.withoutQuorum, pause) {
-		unknown -= min(s.length(), s.to.Sub(pause.from), pause.to.Sub(s.from))
-	}
-	return unknown <= longestUnknown && !facts.lastRun(pause.label("id"), pause.to).After(pause.from)
+// stayedOff reports whether only the status of a guest was missing between two times in which it was off. After a longer pause, it is a
+// new guest with the same ID.
+func (f *guestFacts) stayedOff(pause span) bool {
+	return pause.length() <= longestUnknown && !f.lastRun(pause.label("id"), pause.to).After(pause.from)
 }
 
 // stopped reports a guest that did not run while its node did, unless that was on purpose. silent are the times in which the

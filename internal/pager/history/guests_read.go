@@ -41,6 +41,8 @@ type guestFacts struct {
 	locks map[string][]span      // by ID: locks near the start of a time in off
 	stops map[string][]time.Time // by ID: tasks that stopped it near the start of such a time
 	lost  [][]lostGuest          // for each outage of a node
+
+	listed map[int64]bool // the results of hasStatusAt, by Unix time
 }
 
 // A lostGuest ran on a node when the cluster lost it.
@@ -49,8 +51,8 @@ type lostGuest struct {
 	ha bool
 }
 
-// readGuests reads the facts about guests. outages are those of nodes.
-func (r reader) readGuests(ctx context.Context, outages []span) (guestFacts, error) {
+// readGuests reads the facts about guests. outages are those of nodes, and lostIn returns the guests of one.
+func (r reader) readGuests(ctx context.Context, outages []span, lostIn func(outage span) ([]lostGuest, error)) (guestFacts, error) {
 	running := guestStates{
 		inBlock:  `avg by (cluster, id) (avg_over_time(pve_up` + r.allGuests() + `[BLOCK])` + hadQuorum + `)`,
 		metric:   "pve_up",
@@ -63,7 +65,7 @@ func (r reader) readGuests(ctx context.Context, outages []span) (guestFacts, err
 		atStep:   `max by (cluster, id, node, name) (%s)`,
 		statesOf: func(runs []span) []span { return runs },
 	}
-	var f guestFacts
+	f := guestFacts{listed: map[int64]bool{}}
 	steady, err := r.readSteady(ctx, "guests", leastOfGuests)
 	if err != nil {
 		return f, err
@@ -90,7 +92,7 @@ func (r reader) readGuests(ctx context.Context, outages []span) (guestFacts, err
 		}
 	}
 	for _, node := range outages {
-		lost, err := r.readLost(ctx, node)
+		lost, err := lostIn(node)
 		if err != nil {
 			return f, err
 		}
@@ -149,6 +151,22 @@ func (f *guestFacts) lastRun(id string, t time.Time) (end time.Time) {
 	return end
 }
 
+// nextStatus returns the first time from t on at which a guest had a status.
+func (f *guestFacts) nextStatus(id string, t time.Time) (next time.Time, found bool) {
+	for _, spans := range [][]span{f.on, f.off} {
+		for _, s := range spans {
+			if s.to.After(t) && (!found || s.from.Before(next)) && s.label("id") == id {
+				next = s.from
+				found = true
+			}
+		}
+	}
+	if found && next.Before(t) {
+		return t, true
+	}
+	return next, found
+}
+
 // longestUnknown is the time for which the status of a guest can be old or missing after its node is back.
 const longestUnknown = 5 * time.Minute
 
@@ -183,18 +201,23 @@ func (f *guestFacts) setPlaces(places []span) {
 }
 
 // readLost returns the guests that ran on a node right before its outage.
-func (r reader) readLost(ctx context.Context, node span) ([]lostGuest, error) {
-	if node.before {
+func (b *builder) readLost(node span) ([]lostGuest, error) {
+	crash, crashed := b.crashOf(node)
+	switch {
+	case node.before, crash.neverJoined:
 		return nil, nil
+	case crashed:
+		return b.readLastRunning(b.ctx, node, crash.lastStatus)
 	}
+
 	// After a minute, each exporter has been scraped, and HA has not moved a guest yet.
-	recorded := fmt.Sprintf(`quorate:guest_of_absent_node{cluster=%q, node=%q}`, r.cluster, node.label("node"))
-	found, err := r.vector(ctx, current(recorded), earlier(node.from.Add(time.Minute), node.to.Add(-r.step)))
+	recorded := fmt.Sprintf(`quorate:guest_of_absent_node{cluster=%q, node=%q}`, b.cluster, node.label("node"))
+	found, err := b.vector(b.ctx, current(recorded), earlier(node.from.Add(time.Minute), node.to.Add(-b.step)))
 	if err != nil {
 		return nil, err
 	}
 	if len(found) == 0 {
-		return r.readLastRunning(ctx, node)
+		return b.readLastRunning(b.ctx, node, node.from.Add(-b.step))
 	}
 	var lost []lostGuest
 	for _, s := range found {
@@ -206,12 +229,12 @@ func (r reader) readLost(ctx context.Context, node span) ([]lostGuest, error) {
 	return lost, nil
 }
 
-// readLastRunning is readLost from the last status in Proxmox VE, for a time of which the exporters have reported no lost guests.
-func (r reader) readLastRunning(ctx context.Context, node span) ([]lostGuest, error) {
+// readLastRunning is readLost from the status in Proxmox VE at a time, for an outage of which the exporters have reported no lost guests.
+func (r reader) readLastRunning(ctx context.Context, node span, at time.Time) ([]lostGuest, error) {
 	there := fmt.Sprintf(`pve_guest_info{cluster=%q, node=%q, template!="1"}`, r.cluster, node.label("node"))
 	ran := fmt.Sprintf(`max by (cluster, id) (%s) and on (cluster, id) max by (cluster, id) (pve_up%s) == 1`, inLastScrape(there), r.allGuests())
 	// The value is 2 for a guest under HA. Without a manager, it has only its requested state.
-	found, err := r.vector(ctx, fmt.Sprintf(`2 * (%s) and on (cluster, id) (pve_ha_state == 1 or pve_ha_requested_state{state="started"} == 1) or %[1]s`, ran), node.from.Add(-r.step))
+	found, err := r.vector(ctx, fmt.Sprintf(`2 * (%s) and on (cluster, id) (pve_ha_state == 1 or pve_ha_requested_state{state="started"} == 1) or %[1]s`, ran), at)
 	if err != nil {
 		return nil, err
 	}

@@ -83,11 +83,12 @@ func readEvents(ctx context.Context, apis []*member, from, to time.Time) ([]Even
 	b.gaps()
 	b.quorum()
 	b.shutdowns()
-	b.nodes()
 	b.boots()
+	b.nodes()
 	b.incidents()
 	b.maintenance()
 	b.guests()
+	b.restarts()
 	b.halted()
 	b.links()
 	b.networks()
@@ -112,7 +113,14 @@ func ordered(events []Event) []Event {
 	order := slices.Collect(maps.Keys(cause))
 	slices.SortFunc(order, func(a, b int) int {
 		x, y := events[a], events[b]
-		return cmp.Or(cause[a].Compare(cause[b]), cmp.Compare(x.story(), y.story()), compareEffect(x, y), x.Start.Compare(y.Start), a-b)
+		return cmp.Or(
+			cause[a].Compare(cause[b]),
+			falseFirst(x.Kind == "boot", y.Kind == "boot"), // a reset can have the time of the boot after it
+			cmp.Compare(x.story(), y.story()),
+			falseFirst(x.Effect, y.Effect),
+			x.Start.Compare(y.Start),
+			a-b,
+		)
 	})
 	all := make([]Event, len(order))
 	for i, at := range order {
@@ -129,11 +137,11 @@ func (e Event) story() string {
 	return ""
 }
 
-func compareEffect(a, b Event) int {
+func falseFirst(a, b bool) int {
 	switch {
-	case a.Effect == b.Effect:
+	case a == b:
 		return 0
-	case a.Effect:
+	case a:
 		return 1
 	}
 	return -1
@@ -184,6 +192,8 @@ type builder struct {
 	steadyNodes   []period
 	pagers        []reader // each for the whole period, with its own steadyNodes
 	bootIDs       []span   // of each pager; the value is the boot ID of a node
+	bootTimes     map[bootKey]time.Time
+	crashOutages  []crashOutage // those of outages that began with a crash
 }
 
 // query returns the runs of an expression in the whole period.
@@ -378,9 +388,10 @@ func (b *builder) ceph() {
 	silent := b.readNodes(cephUnreadQuery)
 	// A state that exists only while Ceph is silent is from before a restart of Prometheus. The rules lag by a step.
 	down := func(rule string) []span {
-		return slices.DeleteFunc(b.readNodes(rule+" == 0"), func(s span) bool {
+		faults := slices.DeleteFunc(b.readNodes(rule+" == 0"), func(s span) bool {
 			return slices.ContainsFunc(overlapping(silent, s), func(o span) bool { return !s.from.Before(o.from) && s.to.Sub(o.to) <= b.step })
 		})
+		return b.untilSeenOver(faults, slices.Concat(silent, b.withoutData(rule, faults, b.readNodes)))
 	}
 	if len(silent) > 0 {
 		b.cephUnread()
@@ -399,14 +410,14 @@ func (b *builder) ceph() {
 			b.events[len(b.events)-1].alone = true
 		}
 	}
-	for _, part := range []struct{ expr, text string }{
-		{"cluster:ceph_pg_inactive:sum > 0", "Ceph: guests could not use a part of the data"},
-		{"cluster:ceph_pg_degraded:sum > 0", "Ceph: a part of the data had too few copies"},
+	for _, part := range []struct{ rule, text string }{
+		{"cluster:ceph_pg_inactive:sum", "Ceph: guests could not use a part of the data"},
+		{"cluster:ceph_pg_degraded:sum", "Ceph: a part of the data had too few copies"},
 	} {
-		for _, s := range b.read(part.expr) {
-			if s.to.Sub(s.from) > 2*b.step { // placement groups are inactive for a moment after each change
-				b.add("ceph", s, "%s", part.text)
-			}
+		// Placement groups are inactive for a moment after each change.
+		faults := slices.DeleteFunc(b.read(part.rule+" > 0"), func(s span) bool { return s.length() <= 2*b.step })
+		for _, s := range b.untilSeenOver(faults, slices.Concat(silent, b.withoutData(part.rule, faults, b.read))) {
+			b.add("ceph", s, "%s", part.text)
 		}
 	}
 }

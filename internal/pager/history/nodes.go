@@ -27,7 +27,15 @@ func (b *builder) nodes() {
 	maintenance := b.read(current("quorate:node_maintenance"))
 	corosyncDown := b.read(current("quorate:node_corosync_down"))
 	left := b.read(current("quorate:node_left"))
+	crashes := b.crashes()
 	for _, l := range b.withExactStarts(b.readNodes(outagesQuery), seenLoss, b.online) {
+		if reset, found := b.resetBehind(l, crashes); found {
+			l.from = l.seen.from
+			l.before = false
+			b.addCrash(reset, l.span)
+			continue
+		}
+
 		s := l.seen
 		// The rules need a moment to find the reason, and to drop a wrong one.
 		settled := s
@@ -62,6 +70,8 @@ func (b *builder) nodes() {
 		b.outages = append(b.outages, l.span)
 		b.add("node", l.span, text, s.label("node"))
 	}
+	b.unseenCrashes(crashes)
+
 	for _, s := range b.read(`cluster_node_state:pve_ha_state:max{state="fence"} == 1`) {
 		text := "HA fenced %s"
 		if s.lasts {
@@ -117,7 +127,15 @@ func (b *builder) links() {
 			return explained && l.to.Sub(l.from) < together && l.around(node.from, together)
 		})
 	})
-	for _, group := range groups(bridged(down, isBrief), "link") {
+
+	// The links of a node are known only while it is in the cluster. Their rule can see its loss first.
+	unknown := b.withoutData("quorate:link_down:share", down, b.readNodes)
+	for _, s := range b.missed {
+		s.from = s.from.Add(-2 * b.step)
+		unknown = append(unknown, s)
+	}
+
+	for _, group := range groups(bridged(b.untilSeenOver(down, unknown), isBrief), "link") {
 		s := whole(group)
 		what := "was down"
 		if n := b.timesDown(s); n > 1 {

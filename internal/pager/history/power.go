@@ -20,7 +20,7 @@ const (
 type seenBoot struct {
 	id          float64
 	first, last time.Time
-	byWatchdog  bool
+	reason      bootreason.Code
 }
 
 // bootsOf returns the boots of the node of a span, oldest first.
@@ -37,8 +37,8 @@ func (b *builder) bootsOf(node span) (all []seenBoot) {
 		if s.to.After(all[i].last) {
 			all[i].last = s.to
 		}
-		if s.label("reason") == string(bootreason.Watchdog) {
-			all[i].byWatchdog = true
+		if reason := bootreason.Code(s.label("reason")); reason != bootreason.Unknown { // the journal can be unreadable at first
+			all[i].reason = reason
 		}
 	}
 	return all
@@ -47,6 +47,10 @@ func (b *builder) bootsOf(node span) (all []seenBoot) {
 // powerDuring compares the boot ID with which a node was last in the cluster with that at the end of its outage. The time of a boot
 // proves nothing, because it is from another clock.
 func (b *builder) powerDuring(outage span) power {
+	if _, crashed := b.crashOf(outage); crashed {
+		return wasOff
+	}
+
 	boots := b.bootsOf(outage)
 	online := b.lastOnline(outage)
 	next := 0
@@ -75,7 +79,7 @@ func (b *builder) powerBetween(old, next seenBoot, outage span) power {
 	switch {
 	case next.first.Before(outage.from), outage.from.Sub(old.last) > together+b.step, lostAgain:
 		return powerUnknown // it can have booted outside of this outage
-	case next.byWatchdog, b.ranAfterLoss(outage):
+	case next.reason == bootreason.Watchdog, b.ranAfterLoss(outage):
 		return powerUnknown // it was off only for a part of the time
 	}
 	return wasOff

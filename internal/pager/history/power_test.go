@@ -1,13 +1,22 @@
 package history
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 // boot adds a boot of pve2 at a minute of its own clock. Prometheus sees it from one minute until another.
 func (n *night) boot(reason string, booted, from, to float64) {
-	labels := `{node="pve2",instance="` + reason + `",reason="` + reason + `"}`
+	n.bootWithJournal("", reason, booted, from, to)
+}
+
+// bootWithJournal is boot with the label journal. With "read", the boot is an event.
+func (n *night) bootWithJournal(journal, reason string, booted, from, to float64) {
+	instance := fmt.Sprint(reason, from)
+	labels := fmt.Sprintf(`{node="pve2",instance=%q,reason=%q,journal=%q}`, instance, reason, journal)
 	n.add("quorate_boot_id"+labels, at(from, 1000+booted), at(to, nan))
 	n.add("quorate_boot_timestamp_seconds"+labels, at(from, float64(n.begin.Unix())+60*booted), at(to, nan))
-	n.add(`up{instance="`+reason+`"}`, at(from, 1), at(to, 0)) // ends both series
+	n.add(`up{instance="`+instance+`"}`, at(from, 1), at(to, 0)) // ends both series
 }
 
 func TestAWrongClockDoesNotHideABoot(t *testing.T) {

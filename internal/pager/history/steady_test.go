@@ -73,6 +73,12 @@ func TestSteadyPeriodsHideNoEvent(t *testing.T) {
 	moved := some()
 	add(`pve_guest_info{job="proxmox",cluster="a",id="qemu/100",node="pve1"}`, 1, nan, moved, steps)
 	add(`pve_guest_info{job="proxmox",cluster="a",id="qemu/100",node="pve2"}`, nan, 1, moved, steps)
+	// HA restarts a guest twice within hours. The second value replaces the first one.
+	restarted := func(step int) float64 { return float64(n.begin.Add(time.Duration(step) * scrapeInterval).Unix()) }
+	const restart = `quorate_guest_restart_timestamp_seconds{job="proxmox",cluster="a",instance="pve1:9921",id="qemu/100"}`
+	add(restart, nan, restarted(5000), 5000, 100)
+	add(restart, nan, restarted(5100), 5100, steps)
+	add(`pve_ha_requested_state{cluster="a",id="qemu/100",state="started"}`, nan, 1, 4990, 200)
 
 	read := func(url string) ([]Event, int64) {
 		counter := &stepCounter{metric: "ceph_osd_up"}
@@ -86,7 +92,7 @@ func TestSteadyPeriodsHideNoEvent(t *testing.T) {
 	want, allSteps := read(plain)
 	n.record(t, plain, "quorate-history", length)
 	got, fewerSteps := read(n.serve(t))
-	if d := cmp.Diff(want, got, cmp.AllowUnexported(Event{})); d != "" || len(want) < 11 || fewerSteps > allSteps/3 {
+	if d := cmp.Diff(want, got, cmp.AllowUnexported(Event{})); d != "" || len(want) < 13 || fewerSteps > allSteps/3 {
 		t.Errorf("%d events in %d instead of %d steps\n%s", len(want), fewerSteps, allSteps, d)
 	}
 }

@@ -22,6 +22,8 @@ func historyForms() []form {
 		says(`{N} ran, but not all nodes reached it`, nodesHold(exporterRuns), aNodeWasApart),
 		says(`{N} lost contact with the cluster`, nodesWereLost, eventBegan),
 		says(`{N} lost contact with other nodes, and later did not answer`, nodesLostContact, eventBegan, whileItLasted(nodesAreSilent)),
+		says(`{N} was off until its next boot`, nodesHold(nodeIsOff)),
+		says(`{N} was reset by the HA watchdog`, nodesHold(nodeIsOff), watchdogHasReset),
 		says(`corosync did not run on {N}`, nodesLack(corosyncRuns)),
 		says(`{N} was (shut down or rebooted|off for maintenance)`, nodesAreOutside, nodesLeftOnPurpose),
 		says(`{N} (was|went offline) in maintenance mode`, nodesHold(inMaintenance)),
@@ -41,6 +43,7 @@ func historyForms() []form {
 		says(`{G} on {N} was off or unreachable`, guestsAreOn, guestsWereUnreachable, guestsShouldRun),
 		says(`{G} on {N} did not run, and no task had stopped it`, guestsHave(guestOff, guestLost)),
 		says(`HA restarted {G} on {N}`, underHA(true), guestsRanAgain, atItsEnd(guestsAreOn)),
+		says(`HA restarted {G} on {N}( several times)? after it had ended without a task`, underHA(true), guestsAreOn, guestsStartedThen),
 		says(`{G} moved from {N} to {N}`, guestsHaveMoved),
 		says(`(the migration of {G}|a migration) from {N} failed or was cancelled|the task \w+ failed on {N}`, nodesHave(migrationFailed, taskFailed)),
 		says(`a backup failed on {N}`, nodesHave(taskFailed)),
@@ -90,6 +93,16 @@ func atItsEnd(a assertion) assertion {
 
 func eventBegan(s *sentence) {
 	s.checkStart(s.troubles, s.event.Start.Sub(s.start), usualInterval, s.text)
+}
+
+// watchdogHasReset asserts that a boot of the nodes since the start of an event followed a reset by the watchdog.
+func watchdogHasReset(s *sentence) {
+	for _, n := range where(s.nodes, func(*node) bool { return s.hosts != nil }) { // a lab has no such journal
+		from := s.event.Start.Sub(s.start) - settleTime
+		if !slices.ContainsFunc(n.journal.history, func(b *bootTruth) bool { return b.at >= from && b.reason == byWatchdog }) {
+			s.isFalse("the watchdog has reset a node that it has not", n.name+" had no such boot then")
+		}
+	}
 }
 
 func aNodeWasApart(s *sentence) {
@@ -195,6 +208,16 @@ func guestsRanAgain(s *sentence) {
 	}
 	for _, g := range s.guests {
 		if s.event.End == nil || !slices.ContainsFunc(g.runs, func(at time.Duration) bool { return at > from && at < s.event.End.Sub(s.start)+settleTime }) {
+			s.isFalse("HA restarted a guest that it did not", g.name+" did not start then")
+		}
+	}
+}
+
+// guestsStartedThen asserts that the guests were started at the start of an event.
+func guestsStartedThen(s *sentence) {
+	start := s.event.Start.Sub(s.start)
+	for _, g := range s.guests {
+		if !slices.ContainsFunc(g.runs, func(at time.Duration) bool { return (at - start).Abs() <= usualInterval }) {
 			s.isFalse("HA restarted a guest that it did not", g.name+" did not start then")
 		}
 	}
