@@ -100,7 +100,7 @@ func (b *builder) guestsOfCluster() error {
 	if err != nil {
 		return err
 	}
-	stays, names, off := facts.stays, facts.names, facts.off
+	stays, names, off := facts.stays, facts.names, slices.Clone(facts.off)
 	var all []absence
 	for i, node := range outages {
 		mayBeOff := b.powerDuring(node) != keptRunning

@@ -213,11 +213,10 @@ func guestsRanAgain(s *sentence) {
 	}
 }
 
-// guestsStartedThen asserts that the guests were started at the start of an event.
+// guestsStartedThen asserts that the guests were started at the start of an event, by the clock of their node.
 func guestsStartedThen(s *sentence) {
-	start := s.event.Start.Sub(s.start)
 	for _, g := range s.guests {
-		if !slices.ContainsFunc(g.runs, func(at time.Duration) bool { return (at - start).Abs() <= usualInterval }) {
+		if !slices.ContainsFunc(g.runs, func(at time.Duration) bool { return s.world.clock(at).Equal(s.event.Start) }) {
 			s.isFalse("HA restarted a guest that it did not", g.name+" did not start then")
 		}
 	}
