@@ -2,7 +2,6 @@ package lab
 
 import (
 	"context"
-	"crypto/rand"
 	_ "embed" // journal.sh
 	"fmt"
 	"os"
@@ -47,8 +46,8 @@ func nearMiss(ctx context.Context, l *Lab, f ActiveFault) error {
 
 var bootTimeLine = regexp.MustCompile(`(?m)^btime \d+$`)
 
-// resetByWatchdog kills all processes of a node, and starts them again in a new boot. All nodes have the same kernel, so files
-// cover its ID and its time.
+// resetByWatchdog kills all processes of a node, and starts them again in a new boot. All nodes have the same kernel, so a file
+// covers the time of its boot.
 func resetByWatchdog(ctx context.Context, l *Lab, f ActiveFault) error {
 	node := numbers(f.Args)[0]
 	err := l.logOnNode(ctx, node, "pmxcfs [status] notice: node lost quorum", watchdogWarning,
@@ -67,19 +66,8 @@ func resetByWatchdog(ctx context.Context, l *Lab, f ActiveFault) error {
 	if err != nil {
 		return err
 	}
-	var id [16]byte
-	_, _ = rand.Read(id[:]) // it never fails
-	for target, text := range map[string]string{
-		"/proc/sys/kernel/random/boot_id": fmt.Sprintf("%x-%x-%x-%x-%x\n", id[:4], id[4:6], id[6:8], id[8:10], id[10:]),
-		"/proc/stat":                      bootTimeLine.ReplaceAllString(string(stat), fmt.Sprint("btime ", time.Now().Unix())),
-	} {
-		file := filepath.Join(l.NodeDir(node), filepath.Base(target))
-		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-			return err
-		}
-		if _, err := l.Run(ctx, node, "sh", "-c", `grep -q " $2 " /proc/self/mountinfo || mount --bind "$1" "$2"`, "sh", file, target); err != nil {
-			return err
-		}
+	if err := l.coverFile(ctx, node, "/proc/stat", bootTimeLine.ReplaceAllString(string(stat), fmt.Sprint("btime ", time.Now().Unix()))); err != nil {
+		return err
 	}
 	if err := l.writeJournal(ctx, node, "watchdog-mux Watchdog driver 'Software Watchdog', version 0"); err != nil {
 		return err

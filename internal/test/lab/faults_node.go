@@ -3,6 +3,8 @@ package lab
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"syscall"
 )
@@ -41,7 +43,8 @@ func qnetd(context.Context, *Lab, []string) ([]daemonID, error) {
 	return []daemonID{{qnetdNode, qnetdName}}, nil
 }
 
-// powerOff kills all processes of nodes. Their cables are dead already, so that no other node gets a last message.
+// powerOff kills all processes of nodes, and sets the ID of their next boot. Their cables are dead already, so that no other node
+// gets a last message.
 func powerOff(ctx context.Context, l *Lab, f ActiveFault) error {
 	unlock, err := l.lockHardware(ctx)
 	if err != nil {
@@ -61,8 +64,22 @@ func powerOff(ctx context.Context, l *Lab, f ActiveFault) error {
 		if err == nil && l.o.Operable {
 			err = l.undoCommands(ctx, node) // a boot does
 		}
-		return err
+		if err != nil {
+			return err
+		}
+		return l.coverFile(ctx, node, bootIDFile, nodeBootID()+"\n")
 	})
+}
+
+// coverFile gives a file of the kernel, which all nodes share, another text on one node.
+func (l *Lab) coverFile(ctx context.Context, node int, target, text string) error {
+	file := filepath.Join(l.NodeDir(node), filepath.Base(target))
+	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+		return err
+	}
+
+	_, err := l.Run(ctx, node, "sh", "-c", `[ "$1" -ef "$2" ] || mount --bind "$1" "$2"`, "sh", file, target)
+	return err
 }
 
 // nodesUp are the nodes that no fault has powered off.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -144,6 +145,7 @@ func TestLabExporterRunsInItsNodeAndIsScrapedOutside(t *testing.T) {
 	if got := get(t, l.HTTPClient(2), "http://pve1:"+listener); !strings.Contains(got, "hosts") {
 		t.Errorf("pve2 does not reach pve1 over HTTP: %q", got)
 	}
+	checkEachBootHasANewID(t, l, 2)
 }
 
 // startDaemonListening runs a small web server in a node and returns its port.
@@ -228,4 +230,26 @@ func get(t *testing.T, client *http.Client, url string) string {
 		t.Fatal(err)
 	}
 	return string(text)
+}
+
+// checkEachBootHasANewID cuts the power of a node that has booted once already.
+func checkEachBootHasANewID(t *testing.T, l *Lab, node int) {
+	t.Helper()
+	read := func() string {
+		id, err := l.Run(t.Context(), node, "cat", bootIDFile)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.TrimSpace(id)
+	}
+
+	first := read()
+	if err := powerOff(t.Context(), l, ActiveFault{Args: []string{strconv.Itoa(node)}}); err != nil {
+		t.Fatal(err)
+	}
+	second := read()
+
+	if first == bootID() || second == first || len(second) != len(bootID()) || !isThisBoot(second) {
+		t.Errorf("the machine has the boot ID %s, and the node had %s and %s", bootID(), first, second)
+	}
 }

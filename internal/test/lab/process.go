@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -30,15 +31,31 @@ func identify(pid int) (identity, error) {
 	return identity{Pid: pid, Start: start, Boot: bootID()}, err
 }
 
+const bootIDFile = "/proc/sys/kernel/random/boot_id"
+
 func bootID() string {
-	text, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // without /proc no process is found
+	text, _ := os.ReadFile(bootIDFile) // without /proc no process is found
 	return strings.TrimSpace(string(text))
+}
+
+// nodeBootID returns an ID for a new boot of a node. It differs from the machine's only in its first group, so that the lab's own
+// program recognises the machine's boot on that node too.
+func nodeBootID() string {
+	_, machine, _ := strings.Cut(bootID(), "-")
+	return fmt.Sprintf("%08x-%s", rand.Uint32(), machine)
+}
+
+// isThisBoot reports whether an ID was read in this boot of the machine, on any node.
+func isThisBoot(id string) bool {
+	_, machine, _ := strings.Cut(id, "-")
+	_, current, _ := strings.Cut(bootID(), "-")
+	return machine == current
 }
 
 // alive is false for a zombie, which only waits for its parent.
 func (id identity) alive() bool {
 	start, state, err := processStart(id.Pid)
-	return err == nil && start == id.Start && state != 'Z' && state != 'X' && id.Boot == bootID()
+	return err == nil && start == id.Start && state != 'Z' && state != 'X' && isThisBoot(id.Boot)
 }
 
 // signal fails with os.ErrProcessDone if the process has ended.

@@ -37,7 +37,7 @@ type entry struct {
 // abandoned returns whether the owner has ended.
 func (e entry) abandoned() bool {
 	if e.Owner.Pid == 0 {
-		return e.Owner.Boot != bootID()
+		return !isThisBoot(e.Owner.Boot)
 	}
 	return !e.Owner.alive()
 }
