@@ -195,17 +195,3 @@ func numberArg(c *kingpin.CmdClause, name, help string) *int {
 	c.Arg(name, help).Required().SetValue(n)
 	return n.to
 }
-
-func newStatusCommand(app *kingpin.Application) subcommand {
-	c := app.Command("status", "Show the state of the cluster. Also shows whether the cluster survives the loss of a node. Changes nothing.")
-	f := newLivingFlags(c, provision.FormatText, provision.FormatJSON)
-	accept := acceptFlag(c)
-	prometheus := c.Flag("prometheus", "Read the alerts from this Prometheus (default: those of the pagers).").Envar(prometheusVariable).PlaceHolder("URL").String()
-	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
-		return withCluster(f, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.Status, error) {
-			cluster.Prometheus = *prometheus
-			cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
-			return cluster.Status(ctx, list(*accept)...)
-		})
-	}}
-}

@@ -72,7 +72,7 @@ func (s State) risks() (all []Problem) {
 		}
 	}
 	for _, u := range s.Undelivered {
-		all = append(all, Problem{Code: AlertsNotDelivered, Severity: Warning, Subject: u.Node, Text: u.Node + " cannot send alerts to " + u.To})
+		all = append(all, u.Risk())
 	}
 	all = append(all, s.poolRisks()...)
 	for _, d := range s.Disks {
@@ -131,4 +131,9 @@ func (s State) poolRisks() (all []Problem) {
 		all = append(all, p)
 	}
 	return all
+}
+
+// Risk returns the risk that a receiver gets no alerts.
+func (u Undelivered) Risk() Problem {
+	return Problem{Code: AlertsNotDelivered, Severity: Warning, Subject: u.Node, Text: u.Node + " cannot send alerts to " + u.To}
 }

@@ -183,6 +183,7 @@ func (p *Program) open(ctx context.Context, root *privsep.Client, log *slog.Logg
 				log.Warn("cannot report the start to systemd", "err", err)
 			}
 		},
+		Started: time.Now(),
 		Version: version.Version,
 		Log:     log,
 	})

@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"net"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/quorate/quorate/internal/secure"
 )
@@ -73,16 +76,22 @@ func (e Exporter) Read(ctx context.Context, collector string) (Output, error) {
 // ReadAll returns the metrics of all collectors.
 func (e Exporter) ReadAll(ctx context.Context) (Output, error) { return e.read(ctx, "/metrics") }
 
-func (e Exporter) read(ctx context.Context, path string) (Output, error) {
+// ReadPage returns a page that can take longer than the metrics.
+func (e Exporter) ReadPage(ctx context.Context, path string, limit time.Duration) (Output, error) {
+	return e.read(ctx, path, "--max-time", strconv.Itoa(int(limit.Seconds()))) // curl takes the last of several
+}
+
+func (e Exporter) read(ctx context.Context, path string, options ...string) (Output, error) {
+	request := func(url string, more ...string) Command { return curl(url, slices.Concat(options, more)...) }
 	if e.Secure {
-		return e.shell.Run(ctx, curl("https://"+secure.ServerName+path, "--config", secure.CurlConfig, "--connect-to", "::"+e.address))
+		return e.shell.Run(ctx, request("https://"+secure.ServerName+path, "--config", secure.CurlConfig, "--connect-to", "::"+e.address))
 	}
 	get := func(scheme string) (Output, error) {
 		url := scheme + e.address + path
 		if e.password == "" {
-			return e.shell.Run(ctx, curl(url, "--insecure"))
+			return e.shell.Run(ctx, request(url, "--insecure"))
 		}
-		c := curl(url, "--insecure", "--config", "-")
+		c := request(url, "--insecure", "--config", "-")
 		c.Stdin = fmt.Appendf(nil, "user = \"%s:%s\"\n", secure.PagerUser, e.password)
 		return e.shell.Run(ctx, c)
 	}

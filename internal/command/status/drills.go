@@ -18,9 +18,9 @@ type Drill = pve.DrillRecord
 // A DrillRun is one run of a drill.
 type DrillRun = pve.DrillRun
 
-// readDrills reads the results of the drills from the node with quorum.
-func readDrills(ctx context.Context, c *operation.Cluster, r *Report) error {
-	text, err := nodes.ReadDrillsFile(ctx, c.Nodes.Shell(r.Reader))
+// readDrills reads the results of the drills on a node.
+func readDrills(ctx context.Context, shell nodes.Shell, r *Report) error {
+	text, err := nodes.ReadDrillsFile(ctx, shell)
 	if err == nil {
 		r.Drills, err = pve.ParseDrills(text)
 	}

@@ -139,10 +139,19 @@ func (n *nodeReport) readPager(ctx context.Context, c *operation.Cluster, node s
 	} else {
 		n.pager.Node = node
 	}
-	if text, err := nodes.Read(ctx, shell, pager.UndeliveredFile); err == nil { // else the relay does not run
-		for line := range strings.Lines(text) {
-			n.undelivered = append(n.undelivered, cluster.Undelivered{Node: node, To: strings.TrimSpace(line)})
-		}
-	}
+	n.undelivered = readUndelivered(ctx, shell, node)
 	return true
+}
+
+// readUndelivered reads the receivers to which the pager of a node cannot send.
+func readUndelivered(ctx context.Context, shell nodes.Shell, node string) (all []cluster.Undelivered) {
+	text, err := nodes.Read(ctx, shell, pager.UndeliveredFile)
+	if err != nil { // the relay does not run
+		return nil
+	}
+
+	for line := range strings.Lines(text) {
+		all = append(all, cluster.Undelivered{Node: node, To: strings.TrimSpace(line)})
+	}
+	return all
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
@@ -49,6 +50,7 @@ type Report struct {
 
 	state     cluster.State
 	exporters map[string]*nodes.Exporter // those that work, by node
+	answer    *nodestatus.Answer         // nil unless the report is from ReadLocal
 }
 
 // An HA is the state of the HA manager.
@@ -60,23 +62,7 @@ type HA struct {
 }
 
 // A Task is a task of Proxmox VE.
-type Task struct {
-	UPID   string    `json:"upid"`
-	Node   string    `json:"node"`
-	Type   string    `json:"type"`
-	ID     string    `json:"id,omitempty"`
-	Start  time.Time `json:"start"`
-	End    time.Time `json:"end,omitzero"`     // zero while it runs, or if the list lacks it
-	Status string    `json:"status,omitempty"` // "" while it runs
-}
-
-// changed returns the end of a task, or its start if no end is known.
-func (t Task) changed() time.Time {
-	if t.End.IsZero() {
-		return t.Start
-	}
-	return t.End
-}
+type Task = nodestatus.Task
 
 // A Loss says whether the cluster survives the loss of a node.
 type Loss struct {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/quorate/quorate/internal/cluster"
 	"github.com/quorate/quorate/internal/command/shutdown"
+	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/nodes"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/parallel"
@@ -135,7 +136,7 @@ func readWithQuorum(ctx context.Context, c *operation.Cluster, r *Report, m pve.
 		r.state.Shutdown, err = shutdown.Began(ctx, c, r.Reader)
 		return err
 	})
-	r.read(ctx, "the last drills", func(ctx context.Context) error { return readDrills(ctx, c, r) })
+	r.read(ctx, "the last drills", func(ctx context.Context) error { return readDrills(ctx, c.Nodes.Shell(r.Reader), r) })
 	r.read(ctx, "corosync links", func(ctx context.Context) error {
 		links, err := c.ReadLinks(ctx, r.Reader)
 		for _, l := range links {
@@ -190,28 +191,12 @@ func readWithoutQuorum(ctx context.Context, c *operation.Cluster, r *Report) {
 // readTasks reads the tasks that run, and those that have failed in the last 24 hours.
 func readTasks(ctx context.Context, c *operation.Cluster, r *Report) error {
 	rows, err := c.ClusterTasks(ctx, r.Reader)
-	for _, t := range rows {
-		row := Task{
-			UPID:   t.UPID,
-			Node:   t.Node,
-			Type:   string(t.Type),
-			ID:     string(t.ID),
-			Start:  time.Unix(t.StartTime.V, 0),
-			Status: string(t.Status),
-		}
-		if t.EndTime.Known {
-			row.End = time.Unix(t.EndTime.V, 0)
-		}
-		switch {
-		case t.Runs():
-			r.Running = append(r.Running, row)
-		case t.Failed() && r.At.Sub(row.changed()) < 24*time.Hour:
-			r.Failed = append(r.Failed, row)
-		}
-	}
 	if err != nil {
 		return err
 	}
+	selected := nodestatus.SelectTasks(rows, r.At)
+	r.Running = selected.Running
+	r.Failed = selected.Failed
 	readMigrations(ctx, c, r, rows)
 	r.state.Locking = map[string]pve.LockingTasks{}
 	for _, n := range r.state.Nodes {

@@ -7,6 +7,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/operation"
 	"github.com/quorate/quorate/internal/pve"
 	"github.com/quorate/quorate/internal/text/human"
@@ -47,7 +48,7 @@ func (r *Report) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s (%s)\n", r.headline().Text, r.At.Format("2006-01-02 15:04:05 MST"))
 	r.writeOperations(&b)
-	for _, p := range r.Details {
+	for i, p := range r.Details {
 		mark := "!"
 		if p.IsEffect() {
 			mark = "  !"
@@ -55,13 +56,13 @@ func (r *Report) Text() string {
 		if p.Severity == cluster.Unknown {
 			mark = "? unknown:"
 		}
-		fmt.Fprintf(&b, "  %s %s\n", mark, plaintext.Line(p.Sentence()+operation.Brackets(p.Note(r.At))))
+		fmt.Fprintf(&b, "  %s %s\n", mark, plaintext.Line(p.Sentence()+operation.Brackets(r.note(i))))
 		if len(p.Alerts) > 0 && p.Runbook != "" {
 			fmt.Fprintf(&b, "  %*s %s\n", len(mark), "", plaintext.Line(runbookText(p)))
 		}
 	}
 	b.WriteString("\n")
-	for _, s := range append(r.state.Sections(), r.withoutHASection(), r.drillSection(), r.migrationSection(), r.taskSection(), r.riskSection()) {
+	for _, s := range r.sections() {
 		if s.Text == "" {
 			continue
 		}
@@ -75,6 +76,23 @@ func (r *Report) Text() string {
 	return b.String()
 }
 
+// note returns the note of a problem in Details.
+func (r *Report) note(i int) string {
+	if r.answer != nil {
+		return r.answer.Problems[i].NoteText
+	}
+	return r.Details[i].Note(r.At)
+}
+
+// sections returns all that follows the problems.
+func (r *Report) sections() []cluster.Section {
+	own := []cluster.Section{r.withoutHASection(), r.drillSection(), r.migrationSection(), r.taskSection(), r.riskSection(), r.sourceSection()}
+	if r.answer != nil {
+		return slices.Concat(r.answer.Sections, own)
+	}
+	return slices.Concat(r.state.Sections(), own)
+}
+
 // taskSection lists tasks, locked guests and what could not be read.
 func (r *Report) taskSection() (s cluster.Section) {
 	if r.Reader == "" {
@@ -82,26 +100,33 @@ func (r *Report) taskSection() (s cluster.Section) {
 	}
 	s = cluster.Section{Title: "Tasks", Text: fmt.Sprintf("%d running, %d failed in the last 24 hours", len(r.Running), len(r.Failed))}
 	add := func(name, text string) { s.Lines = append(s.Lines, cluster.Line{Name: name, Text: text}) }
-	age := func(t Task) string { return human.Duration(max(r.At.Sub(t.changed()), 0)) }
+	age := func(t Task) string { return human.Duration(max(r.At.Sub(nodestatus.LastChange(t)), 0)) }
 	for _, t := range r.Running[:min(len(r.Running), shownTasks)] {
 		add("running for "+age(t), r.state.NamedTask(t.Type, t.ID)+" on "+t.Node)
 	}
 	for _, t := range r.Failed[:min(len(r.Failed), shownTasks)] {
 		add("failed "+age(t)+" ago", r.state.NamedTask(t.Type, t.ID)+" on "+t.Node+": "+pve.Outcome(t.Status))
 	}
-	if r.Locked != nil {
-		var locked []string
-		for _, g := range r.state.Guests {
-			if g.Lock.IsSet() {
-				locked = append(locked, g.String()+": "+string(g.Lock))
-			}
+	var locked []string
+	for _, g := range r.state.Guests {
+		if g.Lock.IsSet() {
+			locked = append(locked, g.String()+": "+string(g.Lock))
 		}
+	}
+	if locked != nil {
 		add("locked guests", strings.Join(locked, ", "))
 	}
-	for _, what := range r.NotRead {
-		add("not read", what)
+	if r.answer == nil { // else sourceSection has them
+		s.Lines = append(s.Lines, r.notReadLines()...)
 	}
 	return s
+}
+
+func (r *Report) notReadLines() (lines []cluster.Line) {
+	for _, what := range r.NotRead {
+		lines = append(lines, cluster.Line{Name: "not read", Text: what})
+	}
+	return lines
 }
 
 // withoutHASection names the running guests without HA. Most clusters have some on purpose, so they are no warning.

@@ -115,11 +115,16 @@ func (r *migrationReader) readLogs(ctx context.Context, s cluster.State) ([]migr
 		r.tasks = tasks
 	}
 	r.tasks = migration.Current(r.tasks, r.follower.Now())
+	return r.follow(ctx, r.tasks, s), nil
+}
+
+// follow returns the progress of tasks. It is not safe for concurrent use.
+func (r *migrationReader) follow(ctx context.Context, tasks []pve.Task, s cluster.State) []migration.Progress {
 	r.follower.Sample = func(ctx context.Context, vmid int, t pve.Task) (migration.Sample, bool) {
 		if r.history == nil || t.Node == s.Reader { // its own metrics are newer
 			return migration.Sample{}, false
 		}
 		return r.querySample(ctx, vmid, t)
 	}
-	return r.follower.Read(ctx, r.tasks, s), nil
+	return r.follower.Read(ctx, tasks, s)
 }

@@ -1,5 +1,5 @@
-// Package server is the HTTP server of the exporter: /metrics, /ceph, /pve, /prometheus, /-/healthy, /-/ready, /runbooks/,
-// /docs/ and the status page at /.
+// Package server is the HTTP server of the exporter: /metrics, /ceph, /pve, /prometheus, /-/healthy, /-/ready, /-/status,
+// /runbooks/, /docs/ and the status page at /.
 //
 // The way of a scrape: Server.New routes it to a sharedPage, which reads the time limit of the request and renders
 // the page once for all requests that want the same at the same time. metricsPage runs the collectors and writes
@@ -28,6 +28,7 @@ import (
 	"github.com/prometheus/exporter-toolkit/web"
 
 	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/exporter/nodestatus"
 	"github.com/quorate/quorate/internal/manual/site"
 	"github.com/quorate/quorate/internal/pager/client"
 	"github.com/quorate/quorate/internal/pager/history"
@@ -54,6 +55,7 @@ type Config struct {
 
 	Listening func() // called for each address when the server accepts connections; may be nil
 
+	Started time.Time // of the exporter
 	Version string
 	Log     *slog.Logger
 }
@@ -102,6 +104,7 @@ func New(cfg Config) (*Server, error) {
 		return nil, fmt.Errorf("the page at /: %w", err)
 	}
 	mux.Handle("GET /{$}", s.share(page))
+	mux.Handle("GET "+nodestatus.Path, onlyLocal(s.share(statusPage{page})))
 	site.Register(mux)
 	all := http.NewServeMux()
 	all.Handle("/", ignoreBody(mux))

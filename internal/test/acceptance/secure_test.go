@@ -124,7 +124,7 @@ func (c bootedCluster) checkCommandsVerify(t *testing.T) {
 			t.Errorf("check lacks %q, or cannot read an exporter", want)
 		}
 	}
-	if out := run("status"); strings.Contains(out, "halted VMs") {
+	if out := run("status", "--direct"); strings.Contains(out, "halted VMs") {
 		t.Error("status cannot read the exporters")
 	}
 
@@ -147,7 +147,7 @@ func (c bootedCluster) checkCommandsVerify(t *testing.T) {
 		}
 	}
 	first.until(t, "the refusal by Prometheus", `curl -sf http://127.0.0.1:9922/api/v1/targets | grep -q 'unknown authority'`)
-	if !strings.Contains(run("check"), "unknown authority") || !strings.Contains(run("status"), "halted VMs") {
+	if !strings.Contains(run("check"), "unknown authority") || !strings.Contains(run("status", "--direct"), "halted VMs") {
 		t.Error("check or status accepts the certificate of another CA")
 	}
 	t.Log(first.sh(t, "quorate setup --auto-approve"))

@@ -23,11 +23,11 @@ func checkDrillStorage(t *testing.T, d *Demo) {
 	drill := []string{"drill", "storage", "--rate", "2", "--time", "5s"}
 	exporter := d.Pages(t).Status[1] + "/metrics"
 	d.Quorate(t, drill...).Want(t, 0, "ok rest", "ok load", "to an image of 256 MiB", readBack)
-	Contains(t, d.QuorateOn(t, 2, "status").Stdout, "storage passed")
+	d.waitStatusOn(t, 2, "storage passed")
 	WaitPage(t, exporter, `quorate_drill_last_run_passed{drill="storage"} 1`)
 
 	d.Quorate(t, append(drill, "--budget", "load=1us")...).Want(t, exitFinding, "FAIL load", "OVER BUDGET")
-	Contains(t, d.QuorateOn(t, 2, "status").Stdout, "storage FAILED", "last passed")
+	d.waitStatusOn(t, 2, "storage FAILED", "last passed")
 	WaitPage(t, exporter, `quorate_drill_last_run_passed{drill="storage"} 0`, `quorate_drill_last_passed_timestamp_seconds{drill="storage"}`)
 
 	if left := d.Tool(t, "exec", "1", "rbd", "namespace", "ls", "rbd").Want(t, 0).Stdout; strings.Contains(left, "quorate-drill") {

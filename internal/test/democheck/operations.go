@@ -176,7 +176,7 @@ func checkOSDReplace(t *testing.T, d *Demo) {
 	running := d.background(t, 1, replace...)
 	running.until(t, "the unit", func() bool { return strings.Contains(running.output(), "%] ") })
 	running.kill(t, d)
-	Contains(t, d.QuorateOn(t, 2, "status").Text(), "`quorate osd replace 4 --disk /dev/sdd` runs on pve1")
+	d.waitStatusOn(t, 2, "`quorate osd replace 4 --disk /dev/sdd` runs on pve1")
 	d.QuorateOn(t, 2, "operation", "stop").Want(t, 0, "was asked to stop")
 	d.QuorateOn(t, 2, "operation", "follow").Want(t, 130, "run the same command again")
 	d.Quorate(t, replace...).Want(t, 0)

@@ -29,8 +29,15 @@ func (d *Demo) WaitHealthy(t *testing.T) {
 	})
 }
 
+// waitStatusOn waits until `quorate status` on a node has some texts. It reads the copy of /etc/pve, which the lab writes with a delay.
+func (d *Demo) waitStatusOn(t *testing.T, node int, want ...string) {
+	t.Helper()
+	Eventually(t, func() error { return Lacks(d.QuorateOn(t, node, "status").Stdout, want...) })
+}
+
 func checkStatus(t *testing.T, d *Demo) {
 	d.Quorate(t, "status").Want(t, 0, "Cluster quorate-lab: healthy", "3 of 3 online", "6 of 6 up, 6 in", "firing, read from pve", "are simulated")
+	d.Quorate(t, "status", "--direct").Want(t, 0, "Cluster quorate-lab: healthy", "firing, read from pve")
 	d.Tool(t, "fault", "osd-down", "4").Want(t, 0)
 	Eventually(t, func() error {
 		status := d.Quorate(t, "status").Stdout

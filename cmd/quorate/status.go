@@ -1,0 +1,83 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/alecthomas/kingpin/v2"
+
+	"github.com/quorate/quorate/internal/command/status"
+	"github.com/quorate/quorate/internal/nodes"
+	"github.com/quorate/quorate/internal/operation/runner"
+	"github.com/quorate/quorate/internal/text/plaintext"
+	"github.com/quorate/quorate/operate"
+	"github.com/quorate/quorate/provision"
+)
+
+// statusFlags are the flags of `quorate status`.
+type statusFlags struct {
+	*connectionFlags
+	acceptedChecks, prometheus *string
+	direct                     *bool
+}
+
+func newStatusFlags(c *kingpin.CmdClause) statusFlags {
+	return statusFlags{
+		connectionFlags: newLivingFlags(c, provision.FormatText, provision.FormatJSON),
+		acceptedChecks:  acceptFlag(c),
+		prometheus:      c.Flag("prometheus", "Read the alerts from this Prometheus (default: those of the pagers).").Envar(prometheusVariable).PlaceHolder("URL").String(),
+		direct:          c.Flag("direct", "Ask each node, also if the exporter of this node has a verdict.").Bool(),
+	}
+}
+
+func newStatusCommand(app *kingpin.Application) subcommand {
+	c := app.Command("status", "Show the state of the cluster. Also shows whether the cluster survives the loss of a node. Changes nothing.")
+	f := newStatusFlags(c)
+	return subcommand{c, func(stdout, stderr io.Writer) (int, error) {
+		if report := f.readLocal(stderr); report != nil {
+			if err := f.writeResult(stdout, report); err != nil {
+				return exitFailed, err
+			}
+			if !report.OK() {
+				return exitVerify, nil
+			}
+			return 0, nil
+		}
+
+		return withCluster(f.connectionFlags, stdout, stderr, func(ctx context.Context, cluster *operate.Cluster) (*operate.Status, error) {
+			cluster.Prometheus = *f.prometheus
+			cluster.Nodes = nodes.ReadOnly(cluster.Nodes)
+			return cluster.Status(ctx, list(*f.acceptedChecks)...)
+		})
+	}}
+}
+
+// allowsExporter reports whether the flags name no cluster or source, and need no answers of the nodes, as JSON does.
+func (f statusFlags) allowsExporter() bool {
+	namesCluster := *f.host != "" || *f.file != defaultFile || describesCluster(*f.file)
+	namesSource := *f.direct || *f.prometheus != "" || *f.via != nodes.ViaAPI
+	return !namesCluster && !namesSource && *f.format == provision.FormatText
+}
+
+// readLocal returns the verdict of the exporter on this node, or nil if the command has to read the cluster.
+func (f statusFlags) readLocal(stderr io.Writer) *status.Report {
+	if !f.allowsExporter() {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), *f.timeout)
+	defer cancel()
+	members, isNode := runner.ThisNode(ctx, localMembers)
+	if !isNode {
+		return nil
+	}
+
+	node := status.LocalNode{Members: members.Members, Shell: runner.LocalShell{Node: members.Node}, Now: time.Now}
+	report, err := status.ReadLocal(ctx, node, list(*f.acceptedChecks)...)
+	if err != nil && *f.verbose {
+		fmt.Fprintln(stderr, "asking each node:", plaintext.Line(err.Error()))
+	}
+	return report
+}

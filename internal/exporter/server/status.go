@@ -1,0 +1,189 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/quorate/quorate/collector"
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/exporter/nodestatus"
+	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/migration"
+)
+
+const (
+	// startupTime is the time after its start in which the exporter may not have read all of its sources.
+	startupTime = time.Minute
+	// tasksLimit is the time by which an API that does not answer can delay the status.
+	tasksLimit = 1500 * time.Millisecond
+)
+
+// statusPage is the answer for `quorate status` on this node.
+type statusPage struct{ home home }
+
+func (p statusPage) Prepare(query url.Values) (string, func(context.Context) http.Handler, error) {
+	accept := names(query[nodestatus.AcceptParameter])
+	return fmt.Sprintf("%q", accept), func(ctx context.Context) http.Handler {
+		answer, err := p.read(ctx, accept)
+		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if err != nil {
+				http.Error(w, err.Error(), http.StatusServiceUnavailable)
+				return
+			}
+
+			w.Header().Set("Content-Type", "application/json")
+			w.Header().Set("Cache-Control", "no-store")
+			_ = json.NewEncoder(w).Encode(answer) // to memory; the command refuses an empty answer
+		})
+	}, nil
+}
+
+// onlyLocal refuses other machines. The tasks have names of users and error texts, which the other pages do not show.
+func onlyLocal(h http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		peer, _, _ := net.SplitHostPort(r.RemoteAddr)
+		ip := net.ParseIP(peer)
+		own, _ := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr)
+		isOwn := own != nil && own.IP.Equal(ip)
+		if !ip.IsLoopback() && !isOwn {
+			http.Error(w, "this path is only for `quorate status` on the same node; use the status page at /", http.StatusForbidden)
+			return
+		}
+
+		h.ServeHTTP(w, r)
+	})
+}
+
+// read reads the same sources as the status page, and the tasks.
+func (p statusPage) read(ctx context.Context, accept []string) (nodestatus.Answer, error) {
+	cfg := p.home.cfg
+	var pager *cluster.Pager
+	var tasks []pve.Task
+	var pagerErr, tasksErr error
+	var running operations
+	var wg sync.WaitGroup
+	if cfg.Alerts != nil {
+		wg.Go(func() { pager, pagerErr = cfg.Alerts.Read(ctx) })
+	}
+	wg.Go(func() { tasks, tasksErr = p.readTasks(ctx) })
+	wg.Go(func() { running = p.home.readOperations(ctx) })
+	state, facts := cfg.Scraper.Scrape(ctx, collector.Filter{}).State(time.Now())
+	wg.Wait()
+
+	if pager != nil && pager.Node == "" && cfg.Prometheus != "" {
+		own := *pager // other requests share it
+		own.Node = state.Reader
+		pager = &own
+	}
+	state.SetPager(pager)
+	state.Unread[cluster.PartPager] = pagerErr
+	if err := canJudge(state, facts); err != nil {
+		return nodestatus.Answer{}, err
+	}
+
+	if !state.HasQuorum() { // the list is from the time when quorum was lost
+		tasks = nil
+	}
+	migrations := migration.WithSamples(p.readMigrations(ctx, tasks, state), migration.Samples(state.Reader, facts), state)
+
+	answer := newStatus(state, accept)
+	answer.Gaps = statusGaps(state, facts, cfg.Started)
+	answer.Migrations = migrations
+	answer.Operations = running.All
+	if running.Unread != "" {
+		answer.NotRead = append(answer.NotRead, "operations: "+running.Unread)
+	}
+	if tasksErr != nil {
+		answer.NotRead = append(answer.NotRead, "tasks: "+tasksErr.Error())
+	} else if state.HasQuorum() {
+		answer.Tasks = new(nodestatus.SelectTasks(tasks, state.At))
+	}
+	return answer, nil
+}
+
+func (p statusPage) readTasks(ctx context.Context) ([]pve.Task, error) {
+	if p.home.cfg.API == nil {
+		return nil, errors.New("the exporter has no access to the API; run `quorate check`")
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, tasksLimit)
+	defer cancel()
+	return pve.Read[[]pve.Task](ctx, p.home.cfg.API, "/cluster/tasks")
+}
+
+// readMigrations leaves out those that have failed, because they are among the tasks.
+func (p statusPage) readMigrations(ctx context.Context, tasks []pve.Task, s cluster.State) []migration.Progress {
+	ctx, cancel := context.WithTimeout(ctx, migrationsLimit)
+	defer cancel()
+
+	reader := newMigrationReader(p.home.cfg, time.Now)
+	return reader.follow(ctx, slices.DeleteFunc(migration.Current(tasks, s.At), pve.Task.Failed), s)
+}
+
+// canJudge returns an error if the setup of the exporter hides faults that `quorate status` finds when it asks each node.
+func canJudge(s cluster.State, f collector.Facts) error {
+	ran := f.By("quorate_scrape_collector_success", "collector")
+	// The verdict takes a collector that is off for a cluster without its subject.
+	for _, name := range []string{"corosync", "ceph", "ha", "pve", "tasks", "forecast", "migration", "faults"} {
+		if _, on := ran[name]; !on {
+			return fmt.Errorf("the collector %s does not run on this node; use `quorate status --direct`", name)
+		}
+	}
+
+	if s.Pager == nil && s.Unread[cluster.PartPager] == nil {
+		return errors.New("without a pager, the exporter does not see the guests and disks of other nodes fail; use `quorate status --direct`")
+	}
+	return nil
+}
+
+// newStatus returns the parts of the answer that need only the state.
+func newStatus(s cluster.State, accept []string) nodestatus.Answer {
+	verdict := s.Accept(accept).Verdict()
+	answer := nodestatus.Answer{
+		Format:   nodestatus.Format,
+		At:       s.At,
+		Node:     s.Reader,
+		Cluster:  s.Name,
+		Risks:    verdict.Risks,
+		Sections: s.Sections(),
+	}
+
+	for _, p := range verdict.Problems {
+		answer.Problems = append(answer.Problems, nodestatus.Problem{Problem: p, NoteText: p.Note(s.At)})
+	}
+	for _, g := range s.Guests {
+		answer.Guests = append(answer.Guests, nodestatus.Guest{ID: g.ID(), Name: g.Name, Lock: g.Lock})
+	}
+	return answer
+}
+
+// statusGaps returns the reasons why the verdict can lack a problem now.
+func statusGaps(s cluster.State, f collector.Facts, started time.Time) (gaps []string) {
+	if s.At.Sub(started) < startupTime {
+		gaps = append(gaps, "the exporter has just started")
+	}
+	for _, l := range unread(f).Lines {
+		gaps = append(gaps, l.Name+": "+l.Text)
+	}
+	if s.Pager == nil { // the verdict has that as a problem
+		return gaps
+	}
+
+	if s.Pager.Sight.Starting {
+		gaps = append(gaps, "the pager has just started")
+	}
+	for _, n := range s.Nodes {
+		if n.Online && n.Name != s.Reader && !slices.Contains(s.Pager.Sight.Answering, n.Name) {
+			gaps = append(gaps, "the disks, local pools, ports and halted VMs of "+n.Name+": its exporter does not answer Prometheus")
+		}
+	}
+	return gaps
+}

@@ -1,0 +1,89 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/quorate/quorate/internal/cluster"
+	"github.com/quorate/quorate/internal/exporter/nodestatus"
+)
+
+func TestTheStatusIsOnlyForThisMachine(t *testing.T) {
+	s := newTestServer(t, make(chan time.Duration, 9))
+	ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP("192.0.2.1")})
+	for peer, want := range map[string]string{
+		"127.0.0.1:1": "the collector corosync does not run",
+		"[::1]:1":     "the collector corosync does not run",
+		"192.0.2.1:1": "the collector corosync does not run",
+		"192.0.2.2:1": "only for `quorate status` on the same node",
+	} {
+		r := httptest.NewRequestWithContext(ctx, http.MethodGet, nodestatus.Path, nil)
+		r.RemoteAddr = peer
+		w := httptest.NewRecorder()
+		s.Handler().ServeHTTP(w, r)
+		if w.Code == http.StatusOK || !strings.Contains(w.Body.String(), want) {
+			t.Errorf("%s: %d %s", peer, w.Code, w.Body)
+		}
+	}
+}
+
+func TestAnExporterWithoutAPagerHasNoVerdictForStatus(t *testing.T) {
+	text := healthy
+	for _, name := range []string{"corosync", "ceph", "pve", "tasks", "forecast", "migration", "faults"} {
+		text = with(text, `quorate_scrape_collector_success{collector="`+name+`"} 1`)
+	}
+	facts := told(t, text)
+	s := facts.ClusterState(time.Now())
+
+	if err := canJudge(s, facts); err == nil || !strings.Contains(err.Error(), "without a pager") {
+		t.Errorf("without a pager: %v", err)
+	}
+	s.Unread[cluster.PartPager] = errors.New("no route")
+	if err := canJudge(s, facts); err != nil {
+		t.Errorf("with a pager that does not answer: %v", err)
+	}
+}
+
+func TestTheStatusNamesWhatCanHideAProblem(t *testing.T) {
+	all := []string{"pve1", "pve2", "pve3"}
+	for _, tt := range []struct {
+		metrics string
+		uptime  time.Duration
+		sight   cluster.Sight
+		want    []string
+	}{
+		{healthy, time.Hour, cluster.Sight{Answering: all}, nil},
+		{healthy, time.Second, cluster.Sight{Answering: all}, []string{"the exporter has just started"}},
+		{healthy, time.Hour, cluster.Sight{Answering: all, Starting: true}, []string{"the pager has just started"}},
+		{healthy, time.Hour, cluster.Sight{Answering: all[:2]}, []string{"the disks, local pools, ports and halted VMs of pve3: its exporter does not answer Prometheus"}},
+		{with(healthy, `quorate_source_up{source="pve"} 0`), time.Hour, cluster.Sight{Answering: all}, []string{"sources that cannot be read: pve"}},
+		{with(healthy, `quorate_scrape_collector_success{collector="disk"} 0`), time.Hour, cluster.Sight{Answering: all}, []string{"collectors that fail: disk"}},
+	} {
+		facts := told(t, tt.metrics)
+		s := facts.ClusterState(time.Now())
+		s.SetPager(&cluster.Pager{Sight: tt.sight})
+		if got := statusGaps(s, facts, s.At.Add(-tt.uptime)); !slices.Equal(got, tt.want) {
+			t.Errorf("got %q, want %q", got, tt.want)
+		}
+	}
+}
+
+func TestTheStatusAcceptsHealthChecks(t *testing.T) {
+	facts := told(t, with(healthy, `ceph_health_status 1`, `ceph_health_detail{name="RECENT_CRASH",severity="HEALTH_WARN"} 1`))
+	s := facts.ClusterState(time.Now())
+	ofCeph := func(p nodestatus.Problem) bool { return p.Subject == "Ceph" }
+
+	if got := newStatus(s, nil).Problems; !slices.ContainsFunc(got, ofCeph) {
+		t.Errorf("not accepted: %v", got)
+	}
+	if got := newStatus(s, []string{"RECENT_CRASH"}).Problems; slices.ContainsFunc(got, ofCeph) {
+		t.Errorf("accepted: %v", got)
+	}
+}
