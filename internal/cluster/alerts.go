@@ -176,7 +176,7 @@ func (s State) unnamedGuestProblems(told []Problem) (all []Problem) {
 			continue
 		}
 		p := Problem{Code: GuestDown, Severity: Warning, Subject: g.SID(), Guests: []Guest{guestOf(g)}}
-		p.Text = guestOf(g).String() + " does not run, although no task has stopped it"
+		p.Text = guestOf(g).String() + " does not run" // the pager does not report why
 		all = append(all, p)
 	}
 	return all

@@ -69,17 +69,18 @@ const (
 
 // Codes of problems and risks that have no alert.
 const (
-	NotRead               Code = "NotRead"
-	NodeDoesNotAnswer     Code = "NodeDoesNotAnswer"
-	NodeInOtherCluster    Code = "NodeInOtherCluster"
-	ShutdownNotOver       Code = "ShutdownNotOver"
-	HAGuestNotAsRequested Code = "HAGuestNotAsRequested"
-	NodeLossNotTolerated  Code = "NodeLossNotTolerated"
-	GuestsWithoutHA       Code = "GuestsWithoutHA"
-	GuestLockLeftOver     Code = "GuestLockLeftOver"
-	GuestEnded            Code = "GuestEnded"
-	PoolHasFewCopies      Code = "PoolHasFewCopies"
-	AlertsNotDelivered    Code = "AlertsNotDelivered"
+	NotRead                Code = "NotRead"
+	NodeDoesNotAnswer      Code = "NodeDoesNotAnswer"
+	NodeInOtherCluster     Code = "NodeInOtherCluster"
+	ShutdownNotOver        Code = "ShutdownNotOver"
+	HAGuestNotAsRequested  Code = "HAGuestNotAsRequested"
+	NodeLossNotTolerated   Code = "NodeLossNotTolerated"
+	GuestsWithoutHA        Code = "GuestsWithoutHA"
+	GuestLockLeftOver      Code = "GuestLockLeftOver"
+	MigrationTargetOffline Code = "MigrationTargetOffline"
+	GuestEnded             Code = "GuestEnded"
+	PoolHasFewCopies       Code = "PoolHasFewCopies"
+	AlertsNotDelivered     Code = "AlertsNotDelivered"
 )
 
 // Codes of the risks that the forecast finds. The first two are also names of alerts.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/quorate/quorate/internal/pve"
@@ -17,3 +18,21 @@ func (s State) MayMigrate() bool {
 
 // IsKnownOffline reports whether a node is known to be offline. Without quorum, it can be the reader that is cut off.
 func (s State) IsKnownOffline(node string) bool { return s.HasQuorum() && s.isOffline(node) }
+
+// migrationProblems are the migrations that run, although their target is offline. The task notices that only minutes later.
+func (s State) migrationProblems() (all []Problem) {
+	for _, m := range s.Migrations {
+		if m.Ended() || s.isOffline(m.Source) || !s.isOffline(m.Target) {
+			continue
+		}
+		all = append(all, Problem{
+			Code:     MigrationTargetOffline,
+			Severity: Warning,
+			Subject:  m.Guest.String(),
+			Cause:    nodeDown(m.Target),
+			Text:     fmt.Sprintf("%s is being migrated from %s to %s, which is offline", m.Guest.Named(m.Name), m.Source, m.Target),
+			Next:     "if the task fails, the guest normally stays on " + m.Source,
+		})
+	}
+	return all
+}

@@ -17,6 +17,8 @@ type LastSeen struct {
 	VMID int    `json:"vmid"`
 	Name string `json:"name"`
 	Ran  bool   `json:"ran"`
+	// Stopped is when the exporter saw it stop. It is zero if the guest runs, or if that is unknown.
+	Stopped time.Time `json:"-"`
 }
 
 // notSeenRunning is the status of a guest of an offline node that no exporter remembers as running. But none has seen the loss.
@@ -99,15 +101,19 @@ func (s State) NamedTask(taskType, object string) string {
 func (s State) guestProblems() (all []Problem) {
 	for _, n := range s.Nodes {
 		if !n.Online && s.HA != nil && !s.lacksMajority() {
-			all = slices.Concat(all, s.lostGuestProblems(n.Name), s.unseenGuestProblems(n.Name))
+			all = slices.Concat(all, s.lostGuestProblems(n.Name), s.shutDownGuestProblems(n.Name), s.unseenGuestProblems(n.Name))
 		}
 	}
+	all = append(all, s.migrationProblems()...)
 	if s.Unread[PartStopped] != nil {
 		all = append(all, s.unread(PartStopped)...)
 	}
 	for _, g := range s.crashedGuests() {
 		p := Problem{Code: GuestDown, Severity: Critical, Subject: g.SID(), Guests: []Guest{guestOf(g)}, also: []Code{GuestStillDown}}
-		p.Text = g.String() + " does not run, although no task has stopped it"
+		p.Text = g.String() + " does not run"
+		if s.hasRunSinceBoot(g) { // else the shutdown of its node can have stopped it
+			p.Text = g.String() + " does not run, although no task has stopped it"
+		}
 		p.Next = "it stays off until you start it"
 		if g.Lock.IsSet() {
 			p.Next = fmt.Sprintf("it has the lock %q, although no task runs; %s", g.Lock, g.LockAdvice())
@@ -117,6 +123,19 @@ func (s State) guestProblems() (all []Problem) {
 		}
 	}
 	return all
+}
+
+// hasRunSinceBoot reports whether a guest among crashedGuests is known to have run since the last boot of its node.
+func (s State) hasRunSinceBoot(g pve.Guest) bool {
+	n, _ := s.Node(g.Node)
+	boot := s.At.Add(-n.uptime())
+	if s.lastStarts[g.VMID].After(boot) {
+		return true
+	}
+
+	// A guest that the boot has not started is missing from about that time.
+	end, _ := find(s.Missing, func(end GuestEnd) bool { return end.VMID == g.VMID })
+	return end.At.After(boot.Add(guestsStartTime))
 }
 
 // taskEnds is the time after the stop of a guest in which the task that has stopped it ends, and appears in the lists.
@@ -160,12 +179,17 @@ func (s State) lostGuestProblems(node string) []Problem {
 		p.Text = human.Count(n, "guest") + " without HA " + inUnknownState(n)
 	default:
 		p.Text = human.Count(n, "guest") + " without HA" + s.areOff(n, node)
-		p.Next = "nothing starts " + human.Plural(n, "it", "them") + " before " + node + ` is back, and then only with "Start at boot"`
-		if !s.Shutdown.IsZero() {
-			p.Next = "the guests that ran before `quorate shutdown` start when " + node + " is back"
-		}
+		p.Next = s.startAfterReturn(n, node)
 	}
 	return []Problem{p}
+}
+
+// startAfterReturn says when guests without HA start whose node is off.
+func (s State) startAfterReturn(guests int, node string) string {
+	if !s.Shutdown.IsZero() {
+		return "the guests that ran before `quorate shutdown` start when " + node + " is back"
+	}
+	return "nothing starts " + human.Plural(guests, "it", "them") + " before " + node + ` is back, and then only with "Start at boot"`
 }
 
 // unseenGuestProblems are the guests without HA on a node that is offline, which may have been stopped on purpose.

@@ -135,6 +135,9 @@ func (s State) nodeProblems() (all []Problem) {
 			p.Since = s.startOfLoss(n.Name)
 			p.also = []Code{NodeCorosyncDown, NodeNotBack}
 		}
+		if !n.Online && s.wasShutDown(n.Name) {
+			p.Text = n.Name + " was shut down or rebooted"
+		}
 		if !n.Online && s.lacksMajority() {
 			p.Text = n.Name + " is not reached"
 			p.Since = time.Time{} // it can be in the cluster of the others
@@ -238,6 +241,10 @@ func (s State) answerProblems() (all []Problem) {
 			p.Next = "each part can start the same guests and destroy their disks"
 		case a.API || s.isOffline(a.Node):
 			continue
+		case a.SSH && a.Quorate != nil && !*a.Quorate:
+			p.Cause = quorumLost()
+			p.Text = fmt.Sprintf("the API of %s does not answer, but SSH does", a.Node)
+			p.Next = "after a boot, pveproxy waits for quorum"
 		case a.SSH:
 			p.Text = fmt.Sprintf("the API of %s does not answer, but SSH does; check `systemctl status pveproxy pvedaemon` on this node", a.Node)
 		case s.Nodes != nil && !known:

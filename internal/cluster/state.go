@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/quorate/quorate/internal/pve"
+	"github.com/quorate/quorate/internal/pve/migration"
 	"github.com/quorate/quorate/internal/source/ceph/cephhealth"
 	"github.com/quorate/quorate/internal/source/ceph/crush"
 )
@@ -58,6 +59,8 @@ type State struct {
 
 	Probes map[Link]LinkProbes // of the corosync links of Reader; only the exporter has them
 
+	Migrations []migration.Progress // only the views read them
+
 	// Only `quorate status` reads these.
 	Undelivered []Undelivered
 	Growth      Growth
@@ -65,6 +68,7 @@ type State struct {
 	Blind       []BlindExporter
 
 	trustsOfflineOSDs bool
+	lastStarts        map[int]time.Time // of Crashed, by VMID
 }
 
 // A BlindExporter is an exporter that should report something about its node, and does not.
@@ -307,6 +311,10 @@ func (s *State) AddCrashed(g pve.Guest, onBoot bool, started, stopped time.Time)
 	const settled = 3 * time.Minute // until then, Proxmox VE may still show the old status
 	if s.IsOff(g) && onBoot && started.After(stopped) && s.At.Sub(started) > settled {
 		s.Crashed = append(s.Crashed, g)
+		if s.lastStarts == nil {
+			s.lastStarts = map[int]time.Time{}
+		}
+		s.lastStarts[g.VMID] = started
 	}
 }
 
@@ -325,11 +333,15 @@ func (s State) Answering() (names []string) {
 	return names
 }
 
+// guestsStartTime is the time after a boot in which all guests of a node have started.
+const guestsStartTime = 15 * time.Minute
+
+func (n Node) uptime() time.Duration { return time.Duration(n.Uptime) * time.Second }
+
 // IsOff reports whether a guest does not run, and HA, a lock, a recent boot of its node or the tag no-alert do not explain it.
 func (s State) IsOff(g pve.Guest) bool {
-	const booted = 15 * 60 // seconds after which all guests of a node have started
 	n, _ := find(s.Nodes, func(n Node) bool { return n.Name == g.Node })
-	return g.IsOff() && !g.Template && !s.hasReasonForLock(g) && n.Online && !s.Unreachable(g.Node) && n.Uptime > booted && s.HA != nil && !s.UnderHA(g) &&
+	return g.IsOff() && !g.Template && !s.hasReasonForLock(g) && n.Online && !s.Unreachable(g.Node) && n.uptime() > guestsStartTime && s.HA != nil && !s.UnderHA(g) &&
 		!hasNoAlertTag(g)
 }
 

@@ -16,17 +16,23 @@ const progressLimit = 5 * time.Second
 
 // A MigrationReporter sends the progress of migrations as events. No decision depends on it, so it has no errors.
 type MigrationReporter struct {
+	cluster  *Cluster
 	report   Reporter
 	follower migration.Follower
 	ended    map[string]bool // by UPID
+
+	nodes     []cluster.Node // for ReportTask; nil if they are unknown
+	nodesRead time.Time
 }
 
 // MigrationReporter returns a reporter that sends to a log.
 func (c *Cluster) MigrationReporter(log *EventLog) *MigrationReporter {
 	return &MigrationReporter{
-		report:   log.Reporter,
-		follower: migration.Follower{API: c.Nodes.API, Now: c.Clock.Now, Sample: newMigrationSampler(c).sample},
-		ended:    map[string]bool{},
+		cluster:   c,
+		nodesRead: c.Clock.Now(), // the checks before a migration have seen its nodes online
+		report:    log.Reporter,
+		follower:  migration.Follower{API: c.Nodes.API, Now: c.Clock.Now, Sample: newMigrationSampler(c).sample},
+		ended:     map[string]bool{},
 	}
 }
 
@@ -59,5 +65,29 @@ func (m *MigrationReporter) ReportTask(ctx context.Context, upid string, status 
 		StartTime: pve.Int{V: id.Start.Unix(), Known: true},
 		Status:    pve.Text(status.Exit),
 	}
-	m.Report(ctx, []pve.Task{task}, cluster.State{Guests: []pve.Guest{g}})
+	m.readNodes(ctx, id.Node)
+	m.Report(ctx, []pve.Task{task}, cluster.State{Guests: []pve.Guest{g}, Nodes: m.nodes, Quorate: new(m.nodes != nil)})
+}
+
+// nodesInterval is the time between two reads of the nodes during a migration.
+const nodesInterval = 10 * time.Second
+
+// readNodes reads which nodes are online for the source of a migration. Without quorum, that is unknown.
+func (m *MigrationReporter) readNodes(ctx context.Context, source string) {
+	if m.cluster.Clock.Now().Sub(m.nodesRead) < nodesInterval {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, progressLimit)
+	defer cancel()
+	members, err := pve.ReadMembers(ctx, m.cluster.Nodes.API(source))
+	m.nodesRead = m.cluster.Clock.Now()
+	m.nodes = nil
+	if err != nil || !members.Quorate {
+		return
+	}
+
+	for _, n := range members.Nodes {
+		m.nodes = append(m.nodes, cluster.Node{Name: n.Name, Online: n.Online.V})
+	}
 }

@@ -41,7 +41,7 @@ func (t *Tracker) addGuests(f *Facts, r Reading) {
 	f.ShouldRun = map[pve.GuestID]bool{}
 	for id, g := range t.memory.Guests {
 		if g.Name != "" { // else its status was never known
-			f.Guests = append(f.Guests, cluster.LastSeen{VMID: id.VMID, Name: g.Name, Ran: g.Ran})
+			f.Guests = append(f.Guests, cluster.LastSeen{VMID: id.VMID, Name: g.Name, Ran: g.Ran, Stopped: g.Stopped})
 		}
 		if !s.HasQuorum() && !g.staysOn(s.Reader) { // its files can be old
 			continue

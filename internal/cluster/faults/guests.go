@@ -18,6 +18,8 @@ type guest struct {
 	HA   pve.HARequest `json:"ha,omitempty"`
 	Off  outage        `json:"off,omitzero"`
 	Own  intent        `json:"own,omitzero"` // only of a guest of this node
+
+	Stopped time.Time `json:"stopped,omitzero"` // when Ran became false
 }
 
 // staysOn reports whether a guest is on a node, and HA does not move it. That node knows its state also without quorum.
@@ -89,6 +91,11 @@ func (t *Tracker) observeGuests(r Reading) {
 		}
 		g.Off = t.outageOf(g, before[id], status, service, r)
 		g.Ran = t.hasRun(g, listed[id])
+		if g.Ran {
+			g.Stopped = time.Time{}
+		} else if before[id].Ran {
+			g.Stopped = r.State.At
+		}
 		all[id] = g
 	}
 	if r.Own != nil && t.bootDiffers(r.Own) {

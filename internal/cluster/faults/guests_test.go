@@ -214,3 +214,22 @@ func TestAnHAGuestIsOffFromTheBootAfterAReset(t *testing.T) {
 		t.Errorf("got %v, want %v", n.facts.Off, want)
 	}
 }
+
+func TestTheTimeAtWhichAGuestStoppedIsKeptUntilItRuns(t *testing.T) {
+	n := newNode(t)
+	n.run(time.Minute)
+	n.guests[0].Status = "stopped"
+	stopped := n.now.Add(time.Second)
+	n.run(time.Minute)
+	n.restart()
+	n.run(time.Minute)
+	if got := n.facts.Guests[0].Stopped; !got.Equal(stopped) {
+		t.Errorf("stopped at %v, want %v", got, stopped)
+	}
+
+	n.guests[0].Status = "running"
+	n.run(time.Second)
+	if got := n.facts.Guests[0].Stopped; !got.IsZero() {
+		t.Errorf("a guest that runs has stopped at %v", got)
+	}
+}

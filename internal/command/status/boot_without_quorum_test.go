@@ -19,7 +19,7 @@ func TestStatusOnANodeWithoutQuorumAndAPI(t *testing.T) {
 	if r.OK() || r.Answers[0].API || !r.Answers[0].SSH {
 		t.Errorf("%+v", r.Answers)
 	}
-	operatelab.WantWords(t, text, "no node has quorum")
+	operatelab.WantWords(t, text, "no node has quorum", "    ! the API of pve1 does not answer, but SSH does; after a boot, pveproxy waits for quorum\n")
 }
 
 func TestStatusOnTheOnlyNodeThatHasBooted(t *testing.T) {

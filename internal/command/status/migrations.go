@@ -18,6 +18,7 @@ func readMigrations(ctx context.Context, c *operation.Cluster, r *Report, tasks 
 	tasks = slices.DeleteFunc(migration.Current(tasks, r.At), pve.Task.Failed) // they are in Report.Failed
 	follower := migration.Follower{API: func(string) pve.API { return c.Nodes.API(r.Reader) }, Now: c.Clock.Now}
 	r.Migrations = follower.Read(ctx, tasks, r.state)
+	r.state.Migrations = r.Migrations
 }
 
 func (r *Report) migrationSection() (s cluster.Section) {

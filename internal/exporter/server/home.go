@@ -67,6 +67,7 @@ func (h home) Prepare(url.Values) (string, func(context.Context) http.Handler, e
 		scrape := h.cfg.Scraper.Scrape(ctx, collector.Filter{})
 		state, facts := scrape.State(time.Now())
 		migrations := h.migrations.read(ctx, state, facts)
+		state.Migrations = migrations.progress()
 		wg.Wait()
 		return compressed(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			state.SetPager(pager)

@@ -27,6 +27,14 @@ type migrations struct {
 	Unread string // why they are unknown
 }
 
+// progress returns them for the verdict.
+func (m migrations) progress() (all []migration.Progress) {
+	for _, row := range m.All {
+		all = append(all, row.Progress)
+	}
+	return all
+}
+
 type migrationRow struct{ migration.Progress }
 
 func (m migrationRow) Severity() cluster.Severity {

@@ -92,11 +92,11 @@ func (p statusPage) read(ctx context.Context, accept []string) (nodestatus.Answe
 	if !state.HasQuorum() { // the list is from the time when quorum was lost
 		tasks = nil
 	}
-	migrations := migration.WithSamples(p.readMigrations(ctx, tasks, state), migration.Samples(state.Reader, facts), state)
+	state.Migrations = migration.WithSamples(p.readMigrations(ctx, tasks, state), migration.Samples(state.Reader, facts), state)
 
 	answer := newStatus(state, accept)
 	answer.Gaps = statusGaps(state, facts, cfg.Started)
-	answer.Migrations = migrations
+	answer.Migrations = state.Migrations
 	answer.Operations = running.All
 	if running.Unread != "" {
 		answer.NotRead = append(answer.NotRead, "operations: "+running.Unread)

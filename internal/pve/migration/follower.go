@@ -93,6 +93,9 @@ func (f *Follower) Read(ctx context.Context, tasks []pve.Task, c Cluster) []Prog
 	f.logs = logs
 	all, _ := parallel.MapLimit(shown, logsAtOnce, func(t pve.Task) (Progress, error) {
 		p := f.progress(ctx, t, c.IsKnownOffline(t.Node))
+		if !c.IsKnownOffline(t.Node) {
+			p = withLostTarget(p, c)
+		}
 		p.UPID = t.UPID
 		p.Guest = guestOf(t)
 		p.Source = t.Node
@@ -101,6 +104,19 @@ func (f *Follower) Read(ctx context.Context, tasks []pve.Task, c Cluster) []Prog
 		return p, nil // it has its own error
 	})
 	return all
+}
+
+// withLostTarget names a target that is offline. The task of the source waits for it for minutes, and its log says nothing.
+func withLostTarget(p Progress, c Cluster) Progress {
+	if p.Target == "" || p.Phase == Done || !c.IsKnownOffline(p.Target) {
+		return p
+	}
+
+	lost := "the target " + p.Target + " is offline"
+	if p.Phase == Failed {
+		return p.withoutNumbers(Failed, p.Reason+"; "+lost)
+	}
+	return p.withoutNumbers(Unknown, lost)
 }
 
 func guestOf(t pve.Task) pve.GuestID {

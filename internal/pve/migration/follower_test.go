@@ -20,6 +20,7 @@ type fakeSource struct {
 	err       error
 	pagesLeft int // until one request fails
 	offline   bool
+	lost      string // another node that is offline
 	guestOn   string
 	follower  Follower
 }
@@ -56,7 +57,7 @@ func (s *fakeSource) Do(_ context.Context, _, path string, _ pve.Params, out any
 func (s *fakeSource) Guest(int) (pve.Guest, bool) {
 	return pve.Guest{Name: "mail", Node: s.guestOn}, true
 }
-func (s *fakeSource) IsKnownOffline(string) bool { return s.offline }
+func (s *fakeSource) IsKnownOffline(node string) bool { return s.offline || node == s.lost }
 func (s *fakeSource) read(t *testing.T) []Progress {
 	return s.follower.Read(t.Context(), []pve.Task{s.task}, s)
 }
@@ -66,6 +67,8 @@ func TestOldNumbersAreNotShown(t *testing.T) {
 		"progress unknown: pve1 is offline":                            func(s *fakeSource) { s.offline = true },
 		"progress unknown: cannot read the task log: no route":         func(s *fakeSource) { s.err = errors.New("no route") },
 		"progress unknown: the task has reported no progress for 20 s": func(s *fakeSource) { s.now = s.now.Add(20 * time.Second) },
+		"progress unknown: the target pve2 is offline":                 func(s *fakeSource) { s.lost = "pve2" },
+		"the task failed: aborted; the target pve2 is offline":         func(s *fakeSource) { s.lost = "pve2"; s.task.Status = "aborted" },
 		"the task failed: unexpected status":                           func(s *fakeSource) { s.task.Status = "unexpected status" },
 	} {
 		for _, readBefore := range []bool{false, true} {

@@ -81,3 +81,48 @@ func TestStatusPrintsTheVerdictOfTheExporter(t *testing.T) {
 		d.exporterAfter(time.Minute, "NOT HEALTHY", "! pve3 is offline", "vm:103 (db1)")
 	})
 }
+
+func TestStatusNamesARebootAndItsGuests(t *testing.T) {
+	playDemoNow(t, func(d playedDemo) {
+		n, err := d.findNode("3")
+		d.must(err)
+		d.week.powerDown(n, func() {})
+
+		d.exporterAfter(2*time.Minute, "! pve3 was shut down or rebooted (for ", "vm:103 (db1)",
+			"! 1 guest without HA stopped during or shortly before the shutdown: vm:104 (ci-runner)")
+	})
+}
+
+func TestEachViewNamesTheLostTargetOfAMigration(t *testing.T) {
+	playDemoNow(t, func(d playedDemo) {
+		d.startEndlessMigration("gitlab", "3")
+		d.exporterAfter(5*time.Second, "lab: healthy")
+		d.must(d.Inject("node-down", "3"))
+
+		const effect = "vm:111 (gitlab) is being migrated from pve2 to pve3, which is offline"
+		d.exporterAfter(20*time.Second, "    ! "+effect, "the target pve3 is offline")
+		d.after(0, "    ! "+effect, "the target pve3 is offline")
+
+		pages, err := d.Exporter("1")
+		d.must(err)
+		page := httptest.NewRecorder()
+		pages.ServeHTTP(page, httptest.NewRequestWithContext(d.t.Context(), http.MethodGet, "/", nil))
+		if !strings.Contains(page.Body.String(), effect) {
+			d.t.Errorf("the page lacks %q", effect)
+		}
+	})
+}
+
+// startEndlessMigration starts a task that outlives its target, as a real one does for minutes. Those of the model fail at once.
+func (d playedDemo) startEndlessMigration(guest, target string) {
+	g, err := d.findGuest(guest)
+	d.must(err)
+	to, err := d.findNode(target)
+	d.must(err)
+
+	m := &demoMigration{guest: g, from: g.node, to: to, memory: 1 << 30, task: len(g.node.tasks)}
+	d.migrations = append(d.migrations, m)
+	g.lock = "migrate"
+	g.node.tasks = append(g.node.tasks, task{kind: g.migrateTask(), vmid: g.vmid, start: d.week.now})
+	d.log(m, "starting migration of VM %d to node '%s' (%s)", g.vmid, to.name, addressOf(to))
+}

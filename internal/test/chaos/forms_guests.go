@@ -19,6 +19,9 @@ func guestForms() []form {
 		says(`Guests that may be off: {G}`, guestsMayBeOff, guestsShouldRun),
 		says(`{X} guests? without HA (stays? off, unless {N} still runs|(is|are) probably off)`+list, maybeLost(false)...),
 		says(`{X} guests? without HA may have been off before the loss`+list, countsGuests, guestsAreOfLostNodes, underHA(false)),
+		says(`{X} guests? without HA stopped during or shortly before the shutdown`+list, countsGuests, guestsAreOff, guestsAreOfLostNodes, underHA(false)),
+		says(`{G} is being migrated from {N} to {N}, which is offline`, lastNodeIsOutside),
+		says(`if the task fails, the guest normally stays on {N}`),
 		says(`{X} HA guests? (is|are) probably off`+list, maybeLost(true)...),
 		says(`HA tries to restart (it|them) when the node is fenced, which may fail: the HA agent of {N} does not report`,
 			nodesHave(agentDead, nodeLost)),
@@ -54,7 +57,7 @@ func guestForms() []form {
 		says(`HA tries to start it`, underHA(true), guestsHold(haStateIs("started"))),
 		says(`HA should have restarted (it|them) by now: check {C}`, guestsAreOff),
 
-		says(`Guest {G} does not run|{G} does not run, although no task has stopped it`, guestsAreOff, guestsShouldRun),
+		says(`Guest {G} does not run|{G} does not run(, although no task has stopped it)?`, guestsAreOff, guestsShouldRun),
 		says(`It should run on {N}, and no task has stopped it`, guestsAreOn),
 		says(`Guest {G} is still off after the failure of {N}`, guestsAreOff, guestsShouldRun),
 		says(`HA guest {G} ends again and again`, alert("GuestRestartLoop")),
@@ -175,3 +178,10 @@ func hasNamedHAState(s *sentence) {
 }
 
 func nodeHasNamedHAState(s *sentence) { nodesHold(haStateIs(strings.Split(s.text, `"`)[1]))(s) }
+
+// lastNodeIsOutside asserts that the last node of a sentence is outside of the cluster.
+func lastNodeIsOutside(s *sentence) {
+	last := *s
+	last.nodes = s.nodes[len(s.nodes)-1:]
+	nodesAreOutside(&last)
+}

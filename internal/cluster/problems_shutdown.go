@@ -1,0 +1,52 @@
+package cluster
+
+import (
+	"time"
+
+	"github.com/quorate/quorate/internal/text/human"
+)
+
+// guestShutdownTime is how long before its departure a node can have begun to stop its guests.
+const guestShutdownTime = 10 * time.Minute
+
+// wasShutDown reports whether a node that is offline has left in good order. A node that still runs has only stopped corosync.
+func (s State) wasShutDown(node string) bool {
+	isOfNode := func(a Absence) bool { return a.Node == node }
+	own, _ := find(s.Absences, isOfNode)
+	var all Absence
+	if s.Pager != nil {
+		all, _ = find(s.Pager.Absences, isOfNode)
+	}
+
+	if own.How == Failed || all.How == Failed || s.lifeOf(node) == Alive {
+		return false
+	}
+	return own.How == ShutDown || all.How == ShutDown
+}
+
+// shutDownGuestProblems are the guests without HA that have stopped before their node left. Only that node knows whether its shutdown
+// or a person has stopped them.
+func (s State) shutDownGuestProblems(node string) []Problem {
+	left := s.absence(node).Since
+	if !s.wasShutDown(node) || left.IsZero() {
+		return nil
+	}
+
+	p := Problem{Code: NodeDown, Severity: Warning, Subject: node, Cause: nodeDown(node)}
+	for _, seen := range s.LastSeen {
+		if left.Sub(seen.Stopped).Abs() > guestShutdownTime {
+			continue
+		}
+		if g, _ := s.Guest(seen.VMID); g.Node == node && g.IsOff() && !s.UnderHA(g) {
+			p.Guests = append(p.Guests, guestOf(g))
+		}
+	}
+	n := len(p.Guests)
+	if n == 0 {
+		return nil
+	}
+
+	p.Text = human.Count(n, "guest") + " without HA stopped during or shortly before the shutdown"
+	p.Next = s.startAfterReturn(n, node)
+	return []Problem{p}
+}
