@@ -175,13 +175,13 @@ func TestStatusProblems(t *testing.T) {
 		}, []string{"! HA guest vm:101 (web) is in state error on ", "vm:101 (web)  should be started, but its HA state is error on", "failed ", "qmstart vm:101 (web) on"}, nil},
 		{"a guest crashed", func(_ *testing.T, l *lab) {
 			l.Fake.SetConfig(200, "onboot", "1")
-			l.Fake.AddTask(2, "qmstart", "200", "root@pam", "OK", 2*time.Hour, time.Second)
+			l.Fake.AddTask(2, "qmstart", "200", "root@pam", "OK", 30*time.Minute, time.Second)
 			l.Fake.KillGuest(200)
 			l.Fake.Advance(20 * time.Minute)
 		}, []string{"! vm:200 (build) does not run, although no task has stopped it"}, nil},
 		{"a guest crashed, and has the lock of a task that has died", func(_ *testing.T, l *lab) {
 			l.Fake.SetConfig(200, "onboot", "1")
-			l.Fake.AddTask(2, "qmstart", "200", "root@pam", "OK", 2*time.Hour, time.Second)
+			l.Fake.AddTask(2, "qmstart", "200", "root@pam", "OK", 30*time.Minute, time.Second)
 			l.Fake.KillGuest(200)
 			l.Fake.SetLock(200, "snapshot")
 			l.Fake.Advance(20 * time.Minute)
